@@ -1,14 +1,15 @@
-//! Decides whether an address can belong to an ed25519 key.
+//! Checks whether an address can belong to an ed25519 key.
 //!
-//! An SS58 address does not name its key scheme, and Bittensor wallets are sr25519 by default. Units
-//! sent to such an address can never move. About 15 of 16 sr25519 keys are not points of ed25519's
-//! prime-order group, so commands refuse those. The ledger's own, weaker test cannot change.
+//! An SS58 address does not name its key scheme, and Bittensor wallets are sr25519 by default.
+//! Funds sent to such an address can never be spent. About 15 of 16 sr25519 keys are not points of
+//! ed25519's prime-order group, so commands reject those. The released ledger rules have a weaker
+//! check, which cannot change.
 
 use ed25519_dalek::VerifyingKey;
 use ganglion_types::{Hotkey, Manifest};
 
-/// Whether `key` is what ed25519 key generation produces: the canonical encoding of a point of
-/// prime order.
+/// Returns whether `key` is what ed25519 key generation produces: the canonical encoding of a point
+/// of prime order.
 #[must_use]
 pub fn can_sign(key: &[u8; 32]) -> bool {
     VerifyingKey::from_bytes(key).is_ok_and(|decoded| {
@@ -17,7 +18,7 @@ pub fn can_sign(key: &[u8; 32]) -> bool {
     })
 }
 
-/// Explains why `key`, named as `what`, is refused; `None` if it can sign.
+/// Returns an error message if `key` cannot sign. `what` names the key's role in the message.
 #[must_use]
 pub fn problem(what: &str, key: &[u8; 32]) -> Option<String> {
     (!can_sign(key)).then(|| {
@@ -29,7 +30,7 @@ pub fn problem(what: &str, key: &[u8; 32]) -> Option<String> {
     })
 }
 
-/// The [`problem`] of each key in a manifest that has one.
+/// Returns the [`problem`] of each key in a manifest that has one.
 #[must_use]
 pub fn problems_in(manifest: &Manifest) -> Vec<String> {
     let owner = manifest.owner.iter().map(|owner| ("owner", owner.as_bytes()));

@@ -14,36 +14,37 @@ use ganglion_base::files;
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::paths;
 
-/// Longest key or node name.
+/// Maximum length of a key or node name.
 const NAME_MAX: usize = 64;
 
-/// The base directory.
+/// The base directory for keys and node data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Home(PathBuf);
 
 impl Home {
-    /// The directory given, else `.ganglion` in the user's home, else in the current directory.
+    /// Uses `given`, or else `.ganglion` in the user's home directory, or else in the current
+    /// directory.
     #[must_use]
     pub fn new(given: Option<PathBuf>) -> Self {
-        // A HOME of `~` was not expanded either, and must not become a directory of that name.
+        // Ignore a `HOME` with an unexpanded `~`, which would create a directory of that name.
         let home = || std::env::home_dir().filter(|home| !home.starts_with("~"));
         let user = || home().unwrap_or_default().join(".ganglion");
         Self(given.unwrap_or_else(user))
     }
 
-    /// The directory itself.
+    /// Returns the base directory's path.
     #[must_use]
     pub fn path(&self) -> &Path {
         &self.0
     }
 
-    /// Where all keys lie.
+    /// Returns the directory of all keys.
     #[must_use]
     pub fn keys(&self) -> PathBuf {
         self.0.join("keys")
     }
 
-    /// Where keys of one kind lie.
+    /// Returns the directory for keys of one kind.
     #[must_use]
     pub fn keys_of(&self, kind: KeyKind) -> PathBuf {
         self.keys().join(match kind {
@@ -52,34 +53,34 @@ impl Home {
         })
     }
 
-    /// The file of a named key.
+    /// Returns the path of a named key's file.
     ///
     /// # Errors
-    /// When the name would not make a sound file name.
+    /// If the name is invalid.
     pub fn key_file(&self, kind: KeyKind, name: &str) -> Result<PathBuf, KeyError> {
         check_name(name)?;
         Ok(self.keys_of(kind).join(format!("{name}.json")))
     }
 
-    /// Where the data directories of nodes lie.
+    /// Returns the parent of the nodes' data directories.
     #[must_use]
     pub fn nodes(&self) -> PathBuf {
         self.0.join("nodes")
     }
 
-    /// The data directory of a named node.
+    /// Returns the data directory of a named node.
     ///
     /// # Errors
-    /// When the name would not make a sound directory name.
+    /// If the name is invalid.
     pub fn node(&self, name: &str) -> Result<PathBuf, KeyError> {
         check_name(name)?;
         Ok(self.nodes().join(name))
     }
 
-    /// The key file that `text` means: a path if it looks like one, else a name here.
+    /// Resolves `text` to a key file: as a path if it looks like one, otherwise as a key name.
     ///
     /// # Errors
-    /// When the name is invalid, or a `~` cannot be expanded.
+    /// If the name is invalid, or a `~` cannot be expanded.
     pub fn find_key(&self, kind: KeyKind, text: &str) -> Result<PathBuf, KeyError> {
         if text.contains(std::path::MAIN_SEPARATOR) || text.ends_with(".json") {
             let failed = |error| files::FileError::Io {
@@ -92,10 +93,10 @@ impl Home {
         self.key_file(kind, text)
     }
 
-    /// The names of all keys of a kind, in order.
+    /// Returns the sorted names of all keys of a kind.
     ///
     /// # Errors
-    /// When the directory cannot be read; none is no error.
+    /// If the directory exists but cannot be read.
     pub fn key_names(&self, kind: KeyKind) -> Result<Vec<String>, KeyError> {
         let dir = self.keys_of(kind);
         let io = |source| files::FileError::Io { verb: "read", path: dir.clone(), source };
@@ -113,10 +114,10 @@ impl Home {
         Ok(names)
     }
 
-    /// Reads the key file that `text` means, with a cure for a name that does not exist.
+    /// Reads the key file with the name or path `text`.
     ///
     /// # Errors
-    /// Whatever [`KeyFile::read`] refuses.
+    /// [`KeyError::NoSuchKey`] for an unknown name; otherwise as [`KeyFile::read`].
     pub fn read_key(&self, kind: KeyKind, text: &str) -> Result<(PathBuf, KeyFile), KeyError> {
         let path = self.find_key(kind, text)?;
         match KeyFile::read(&path) {

@@ -1,5 +1,6 @@
-//! The role that a node's hotkey is going to register in. Its worker starts in that role, so that a
-//! scorer is not first started as a miner. A registered hotkey has the ledger's role.
+//! Stores the role in which a node's hotkey is going to register. The worker starts in that role,
+//! so that a scorer is not first started as a miner. After registration, the role in the ledger
+//! applies.
 
 use std::path::Path;
 
@@ -9,7 +10,7 @@ use ganglion_types::Role;
 /// The file in the data directory.
 const FILE_NAME: &str = "role";
 
-/// The role stored in `data_dir`, if there is one.
+/// Returns the role stored in `data_dir`, if there is one.
 #[must_use]
 pub fn read(data_dir: &Path) -> Option<Role> {
     let text = files::read_text(&data_dir.join(FILE_NAME), 64).ok()?;

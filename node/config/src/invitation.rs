@@ -1,4 +1,4 @@
-//! The line with which a newcomer finds a subnet (`docs/spec/joining.md`).
+//! The one-line invitation that lets a new node find a subnet (`docs/spec/joining.md`).
 //!
 //! ```text
 //! ganglion:SUBNET,ADDRESS[,ADDRESS...][,EPOCH:CUTID],CHECKSUM
@@ -14,11 +14,11 @@ use ganglion_types::{SubnetId, hex, limits};
 use multiaddr::{Multiaddr, Protocol};
 
 const PREFIX: &str = "ganglion:";
-/// Addresses in one invitation.
+/// Maximum number of addresses in an invitation.
 pub const ADDRESSES_MAX: usize = 8;
-/// Bytes of a line: above the longest valid one.
+/// Maximum input size, which exceeds the longest valid invitation.
 const LINE_BYTES_MAX: usize = 4 * 1024;
-/// Fields that are searched for the checksum: more than a valid line has.
+/// Maximum number of fields searched for the checksum; more than a valid invitation has.
 const FIELDS_MAX: usize = 32;
 const CHECKSUM_BYTES: usize = 4;
 
@@ -26,13 +26,13 @@ const CHECKSUM_BYTES: usize = 4;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum InvitationError {
-    /// It is some other text.
+    /// The text lacks the invitation prefix.
     #[error("invalid invitation: it must begin with `{PREFIX}`")]
     Prefix,
-    /// It was changed or cut short.
+    /// The invitation was altered or truncated.
     #[error("invalid invitation: its checksum does not match, so a character is wrong or missing")]
     Checksum,
-    /// It has the right checksum and breaks this rule.
+    /// The invitation is malformed for the given reason.
     #[error("invalid invitation: {0}")]
     Form(&'static str),
     /// An address that cannot be dialed.
@@ -42,20 +42,20 @@ pub enum InvitationError {
     Address(String),
 }
 
-/// From where an address can be dialed, narrowest first.
+/// The network from which an address can be dialed, ordered narrowest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Scope {
-    /// One machine.
+    /// The same machine only.
     Loopback,
-    /// One private network.
+    /// The same private network only.
     Private,
-    /// Anywhere, as far as the address shows.
+    /// The internet, as far as the address shows.
     Public,
 }
 
 impl Scope {
-    /// Its name in JSON.
+    /// Returns the scope's name in JSON.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -87,11 +87,11 @@ pub struct PeerAddress {
 }
 
 impl PeerAddress {
-    /// The address of `peer_id` at `place`, which is `HOST:PORT` or a multiaddr. A multiaddr may name
-    /// another peer.
+    /// Creates the address of `peer_id` at `endpoint`, which is `HOST:PORT` or a multiaddr. A peer
+    /// id in the multiaddr takes precedence.
     ///
     /// # Errors
-    /// If others could not dial it.
+    /// If other nodes could not dial the address.
     pub fn at(place: &str, peer_id: &str) -> Result<Self, InvitationError> {
         let base = match (place.parse::<SocketAddr>(), place.split_once(':')) {
             (Ok(SocketAddr::V4(at)), _) => format!("/ip4/{}/tcp/{}", at.ip(), at.port()),
@@ -126,33 +126,33 @@ impl PeerAddress {
         Some(Self { text: address.to_string(), scope })
     }
 
-    /// The multiaddr, which ends in the peer id.
+    /// Returns the multiaddr, which ends in the peer id.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.text
     }
 
-    /// From where it can be dialed.
+    /// Returns the network from which the address can be dialed.
     #[must_use]
     pub const fn scope(&self) -> Scope {
         self.scope
     }
 }
 
-/// A subnet, and where to find it.
+/// A subnet's id and the addresses of some of its peers.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Invitation {
     /// The hash of the manifest.
     pub subnet: SubnetId,
-    /// Peers to begin with, 1 to [`ADDRESSES_MAX`].
+    /// The peers to contact first, 1 to [`ADDRESSES_MAX`].
     pub addresses: Vec<PeerAddress>,
     /// A cut that the inviter vouches for.
     pub checkpoint: Option<Checkpoint>,
 }
 
 impl Invitation {
-    /// An invitation.
+    /// Creates an invitation.
     ///
     /// # Errors
     /// If there are no addresses, or too many.
@@ -167,13 +167,13 @@ impl Invitation {
         Ok(Self { subnet, addresses, checkpoint })
     }
 
-    /// The widest scope of its addresses.
+    /// Returns the widest scope among the addresses.
     #[must_use]
     pub fn scope(&self) -> Scope {
         self.addresses.iter().map(PeerAddress::scope).max().unwrap_or(Scope::Loopback)
     }
 
-    /// Its addresses as multiaddrs.
+    /// Returns the addresses as multiaddrs.
     #[must_use]
     pub fn bootnodes(&self) -> Vec<String> {
         self.addresses.iter().map(|address| address.text.clone()).collect()
@@ -184,12 +184,12 @@ fn checksum(body: &str) -> String {
     hex(&tagged_hash("ganglion/invitation", &[body.as_bytes()]).as_bytes()[..CHECKSUM_BYTES])
 }
 
-/// Whether a field may contain `c`.
+/// Returns whether a field may contain `c`.
 fn is_plain(c: char) -> bool {
     c.is_ascii_alphanumeric() || "/.:-_".contains(c)
 }
 
-/// The part of `text` between the prefix and a matching checksum.
+/// Returns the part of `text` between the prefix and a matching checksum.
 fn find_body(text: &str) -> Result<&str, InvitationError> {
     // Phones capitalise the first word of a message.
     let lowercase = text.to_ascii_lowercase();
@@ -221,8 +221,9 @@ impl fmt::Display for Invitation {
 impl FromStr for Invitation {
     type Err = InvitationError;
 
-    /// Ignores what mail and chat add: text around the line, and characters that no line contains,
-    /// such as white space and quotation marks. The checksum shows that nothing else has changed.
+    /// Parses an invitation, ignoring what mail and chat programs add: surrounding text, and
+    /// characters that no invitation contains, such as white space and quotes. The checksum detects
+    /// any other change.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         if text.len() > LINE_BYTES_MAX {
             return Err(InvitationError::Form("it is longer than 4 KiB"));

@@ -8,43 +8,43 @@ use ganglion_types::{Change, ConsensusMode, Parameter, Rao};
 
 use crate::manifest::extensions;
 
-/// The start of the names of the parameters in `[marking]`.
+/// Name prefix of the parameters in `[marking]`.
 pub const MARKING_PREFIX: &str = "marking.";
 
-/// The start of the names of the parameters in `[competition]`.
+/// Name prefix of the parameters in `[competition]`.
 pub const COMPETITION_PREFIX: &str = "competition.";
 
-/// The list that stands for the parameters `payout.share_1` to `payout.share_4`.
+/// Name of the list that sets the parameters `payout.share_1` to `payout.share_4`.
 const SHARES: &str = "payout.shares";
 pub(crate) const SHARE_PREFIX: &str = "payout.share_";
-/// The value of a parameter that names no uid.
+/// The value of a uid parameter that means "none".
 pub(crate) const NO_UID: u64 = 65_535;
 
-/// Text that is no change of a parameter.
+/// An invalid `NAME=VALUE` parameter change.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ChangeError {
     /// Not of the form `NAME=VALUE`.
     #[error("invalid parameter change {text:?}: expected NAME=VALUE")]
     Form {
-        /// What was given.
+        /// The invalid argument.
         text: String,
     },
-    /// A name that no parameter has.
+    /// No parameter has this name.
     #[error("unknown parameter {name:?}")]
     Unknown {
         /// The name given.
         name: String,
     },
-    /// A value that cannot be one of this parameter.
+    /// The value cannot be parsed in the parameter's unit.
     #[error("invalid value {value:?} for {name}")]
     Value {
         /// The parameter.
         name: &'static str,
-        /// What was given.
+        /// The invalid value.
         value: String,
         /// The parameter's unit.
         unit: &'static str,
-        /// Its bounds.
+        /// The parameter's bounds.
         bounds: &'static str,
     },
     /// Two values for one parameter.
@@ -77,13 +77,13 @@ impl Diagnose for ChangeError {
     }
 }
 
-/// The unit that the manifest gives a parameter.
+/// Returns the unit that the manifest gives a parameter.
 #[must_use]
 pub fn unit(parameter: &Parameter) -> &'static str {
     Declaration::of(parameter.number).map_or("", |one| one.unit.name())
 }
 
-/// A value as the manifest's file writes it, without quotes.
+/// Formats a value in manifest notation, without quotes.
 #[must_use]
 pub fn show(parameter: &Parameter, value: u64) -> String {
     show_value(Declaration::of(parameter.number).map_or(Unit::Number(""), |one| one.unit), value)
@@ -103,10 +103,10 @@ pub(crate) fn show_value(unit: Unit, value: u64) -> String {
     }
 }
 
-/// Reads `NAME=VALUE` as the manifest's file would.
+/// Parses `NAME=VALUE`, with the value in manifest notation.
 ///
 /// # Errors
-/// What is wrong with it; whether the value keeps to the rules is the ledger's to say.
+/// If the name or the value's syntax is invalid. Ranges are checked by the ledger.
 pub fn parse(text: &str) -> Result<Change, ChangeError> {
     let (name, value) =
         text.split_once('=').ok_or_else(|| ChangeError::Form { text: text.into() })?;
@@ -150,11 +150,11 @@ fn parse_shares(value: &str) -> Result<Vec<Change>, ChangeError> {
     Ok(parameters.zip(shares).map(change).collect())
 }
 
-/// Reads several, in any order; a revision holds them by number. `payout.shares=0.8,0.2` sets all
-/// four shares.
+/// Parses several changes and sorts them by parameter number, as a revision requires.
+/// `payout.shares=0.8,0.2` sets all four shares.
 ///
 /// # Errors
-/// What is wrong with the first bad one.
+/// The first invalid or duplicate change.
 pub fn parse_all(texts: &[String]) -> Result<Vec<Change>, ChangeError> {
     let mut changes = Vec::new();
     for text in texts {

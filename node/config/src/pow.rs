@@ -7,25 +7,25 @@ use std::time::{Duration, Instant};
 
 use ganglion_types::op::PowChallenge;
 
-/// Tries between two looks at whether to go on: some milliseconds.
+/// Nonces that a thread tries between checks of the stop flag; takes a few milliseconds.
 const BATCH: u64 = 16_384;
-/// Pause between two reports.
+/// Interval between progress reports.
 const REPORT: Duration = Duration::from_millis(500);
 
-/// How far the search is.
+/// The progress of a search.
 #[derive(Clone, Copy, Debug)]
 pub struct Progress {
-    /// Tries so far.
+    /// Number of nonces tried so far.
     pub tries: u64,
-    /// Time so far.
+    /// Time since the search started.
     pub elapsed: Duration,
 }
 
 impl Progress {
-    /// Tries per second.
+    /// Returns the number of nonces tried per second.
     #[must_use]
     pub fn rate(&self) -> f64 {
-        // Far below 2^53 tries in any life.
+        // The count stays far below 2^53 in practice.
         #[allow(clippy::cast_precision_loss, reason = "shown with three digits")]
         let tries = self.tries as f64;
         tries / self.elapsed.as_secs_f64().max(1e-3)
@@ -35,16 +35,16 @@ impl Progress {
 /// How a search ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Search<R> {
-    /// A nonce that holds.
+    /// A nonce that solves the challenge.
     Found(u64),
-    /// Whoever is told of the progress wanted it so.
+    /// The progress callback stopped the search with this value.
     Stopped(R),
 }
 
-/// Searches from `start` on, on `threads` threads, twice a second telling `report`, which may stop it.
+/// Searches for a nonce from `start` upwards, on `threads` threads. Calls `report` twice a second,
+/// which may stop the search.
 ///
-/// The chance per try does not depend on what was tried before: a search that is stopped and begun
-/// anew for another challenge has lost nothing but what it might have found.
+/// Attempts are independent, so restarting with another challenge loses no progress.
 pub fn search<R>(
     challenge: &PowChallenge,
     difficulty: u64,
@@ -64,7 +64,8 @@ pub fn search<R>(
                 while !stop.load(Ordering::Relaxed) {
                     for _ in 0..BATCH {
                         if challenge.is_solved_by(nonce, difficulty) {
-                            // As many places as threads, each of which sends once.
+                            // The channel cannot be full: it has one slot per thread, and each
+                            // thread sends once.
                             let _ = found_in.try_send(nonce);
                             return;
                         }
@@ -76,7 +77,8 @@ pub fn search<R>(
             if lane == 0 {
                 scope.spawn(work);
             } else if std::thread::Builder::new().spawn_scoped(scope, work).is_err() {
-                // A container may allow fewer threads than it shows cores.
+                // Use the threads started so far: a container may allow fewer threads than it has
+                // cores.
                 break;
             }
         }

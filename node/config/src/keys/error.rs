@@ -7,25 +7,26 @@ use ganglion_base::files::{FileError, shell_word};
 
 use super::KeyKind;
 
-/// What goes wrong with keys.
+/// A failure to create, read or decrypt a key.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyError {
     /// A file cannot be read or written.
     #[error(transparent)]
     File(#[from] FileError),
-    /// The phrase has a number of words that BIP-39 does not know.
+    /// The phrase's word count is not valid in BIP-39.
     #[error("invalid phrase length: {words} words")]
     WordCount {
         /// Words found.
         words: usize,
     },
-    /// One word is not in the list. Which one is not shown: it is part of a secret.
+    /// A word is not in the BIP-39 list. The word itself is not shown, because it is part of a
+    /// secret.
     #[error("word {position} of the phrase is not in the English BIP-39 list")]
     UnknownWord {
-        /// Counted from 1.
+        /// Position of the word, from 1.
         position: usize,
     },
-    /// All words are known and yet do not belong together.
+    /// All words are valid, but the phrase's checksum does not match.
     #[error("invalid phrase checksum: a word is wrong or two are swapped")]
     PhraseChecksum,
     /// A soft junction in a derivation path.
@@ -34,25 +35,25 @@ pub enum KeyError {
         /// The step without its slash.
         junction: String,
     },
-    /// Something in the path that is no junction.
+    /// The derivation path has an empty junction.
     #[error("the derivation path has an empty step")]
     EmptyJunction,
-    /// A derivation without a phrase means the phrase that everybody knows.
+    /// A path without a phrase would derive from the public development phrase.
     #[error("a path without a phrase derives from the public development phrase")]
     DevelopmentPhrase,
-    /// A secret that should not stand on a command line.
+    /// A secret was passed on the command line.
     #[error("--uri contains a secret, and command lines are visible to every user of this machine")]
     SecretOnCommandLine,
     /// A raw seed that is not 32 bytes of hexadecimal.
     #[error("invalid secret seed: expected 0x and 64 hexadecimal digits")]
     Seed,
-    /// A raw seed has no passphrase.
+    /// A passphrase was given with a raw seed.
     #[error("a secret seed cannot have a ///passphrase")]
     SeedPassphrase,
-    /// A name that would not make a sound file name.
+    /// The name is not safe to use as a file name.
     #[error("invalid key or node name '{name}'")]
     Name {
-        /// What was given.
+        /// The invalid name.
         name: String,
     },
     /// No key file of that name.
@@ -60,23 +61,23 @@ pub enum KeyError {
     NoSuchKey {
         /// The name asked for.
         name: String,
-        /// The directory of all keys.
+        /// The directory that was searched.
         keys: PathBuf,
     },
-    /// A file that is no key file.
+    /// The file is not a valid key file.
     #[error("{} is not a key file: {reason}", path.display())]
     Format {
         /// The file.
         path: PathBuf,
-        /// What is wrong, with line and column where known.
+        /// The parse error, with line and column where known.
         reason: String,
     },
-    /// A newer version.
+    /// The key file has an unsupported version.
     #[error("{} has version {version}; this program reads version 1", path.display())]
     Version {
         /// The file.
         path: PathBuf,
-        /// Its version.
+        /// The file's format version.
         version: u32,
     },
     /// A coldkey where a hotkey is needed, or the reverse.
@@ -84,45 +85,45 @@ pub enum KeyError {
     WrongKind {
         /// The file.
         path: PathBuf,
-        /// What it holds.
+        /// The kind of key in the file.
         found: KeyKind,
-        /// What is needed.
+        /// The required kind of key.
         expected: KeyKind,
     },
-    /// The password does not open the file, or the file was changed.
+    /// Decryption failed: the password is wrong, or the file was modified.
     #[error("wrong password for {}", path.display())]
     WrongPassword {
         /// The file.
         path: PathBuf,
     },
-    /// The secret inside is not that of the address outside.
+    /// The file's secret key does not match its address.
     #[error("{} is damaged: its secret key does not match its address", path.display())]
     Mismatch {
         /// The file.
         path: PathBuf,
     },
-    /// A password is needed and there is nobody to ask.
+    /// A password is required, but there is no terminal to prompt on.
     #[error("a password is required{}, but there is no terminal to prompt on", of(path))]
     NoPassword {
-        /// The key file, where one exists already.
+        /// The key file; `None` for a new key.
         path: Option<PathBuf>,
     },
-    /// An empty password file or answer.
+    /// The password is empty.
     #[error("the password is empty")]
     EmptyPassword,
-    /// Two different answers to the two questions.
+    /// The password and its confirmation differ.
     #[error("the two passwords differ")]
     PasswordsDiffer,
-    /// The terminal failed.
+    /// Reading from the terminal failed.
     #[error("cannot ask for a password: {source}")]
     Terminal {
-        /// The reason given.
+        /// The underlying error.
         source: std::io::Error,
     },
-    /// The operating system gives no randomness.
+    /// The system's random number generator failed.
     #[error("cannot get random bytes from the operating system: {reason}")]
     Entropy {
-        /// The reason given.
+        /// The underlying error.
         reason: String,
     },
 }
@@ -184,7 +185,7 @@ impl Diagnose for KeyError {
                 "Specify a password file with --password-file FILE or GANGLION_PASSWORD_FILE."
                     .into()
             }
-            // A new key may also do without.
+            // This hint also mentions --no-password, which applies only to a new key.
             Self::NoPassword { path: None } => Code::EMPTY_PASSWORD.hint().into(),
             _ => self.code().hint().into(),
         }

@@ -21,11 +21,11 @@ use zeroize::{Zeroize as _, Zeroizing};
 use super::password::PasswordSource;
 use super::{KeyError, KeyKind, KeyPair, Password};
 
-/// The one version there is.
+/// The only supported format version.
 const VERSION: u32 = 1;
-/// A key file is below 1 KiB.
+/// Size limit for reading a key file. Real ones are below 1 KiB.
 const BYTES_MAX: u64 = 16 * 1024;
-/// What a stranger's file may make us spend before its password is known to be wrong.
+/// Limits on the Argon2 cost that an untrusted key file can demand before its password is checked.
 const MEMORY_KIB_MAX: u32 = 512 * 1024;
 const PASSES_MAX: u32 = 16;
 
@@ -34,7 +34,7 @@ const ASSOCIATED: &[u8] = b"ganglion/1 key file";
 const BITTENSOR: &str = "it is from a Bittensor wallet, whose keys are sr25519 by default; a node uses an \
                          ed25519 key, which `ganglion link` links to the wallet's hotkey";
 
-/// A key file as it stands on disk: readable without its password, except for the secret.
+/// The contents of a key file. Everything except the secret is readable without the password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct KeyFile {
@@ -61,7 +61,7 @@ enum Crypto {
     None { seed: Seed },
 }
 
-/// Text of a secret: shown by nothing but the file itself.
+/// An unencrypted seed in hex. It is hidden from `Debug` output and zeroized on drop.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(transparent)]
 struct Seed(String);
@@ -84,10 +84,10 @@ enum AeadName {
     XChaCha20Poly1305,
 }
 
-/// What one guess of the password costs.
+/// Returns the Argon2 memory in KiB and the number of passes for a new key file.
 ///
-/// A coldkey is opened by hand and rarely. A hotkey is opened by every start of a node, and many
-/// nodes may start on one machine at once, so it gets the least that OWASP recommends.
+/// A coldkey is decrypted rarely and interactively. A hotkey is decrypted at every node start, and
+/// many nodes may start on one machine at once, so it uses OWASP's recommended minimum.
 const fn cost(kind: KeyKind) -> (u32, u32) {
     match kind {
         KeyKind::Coldkey => (64 * 1024, 3),
@@ -96,10 +96,10 @@ const fn cost(kind: KeyKind) -> (u32, u32) {
 }
 
 impl KeyFile {
-    /// Seals a pair; [`Password::none`] leaves it unencrypted.
+    /// Encrypts a key pair; [`Password::none`] leaves it unencrypted.
     ///
     /// # Errors
-    /// When the operating system gives no randomness.
+    /// If the system's random number generator fails.
     pub fn seal(kind: KeyKind, pair: &KeyPair, password: &Password) -> Result<Self, KeyError> {
         let public = pair.public();
         let crypto = match password.bytes() {
@@ -133,10 +133,10 @@ impl KeyFile {
         Ok(Self { version: VERSION, kind, address, public, crypto })
     }
 
-    /// Writes the file with mode 0600, whole or not at all.
+    /// Writes the file atomically, with mode 0600.
     ///
     /// # Errors
-    /// When it exists and is not to be replaced, or cannot be written.
+    /// If the file exists and `replace` is false, or writing fails.
     pub fn write(&self, path: &Path, replace: bool) -> Result<(), KeyError> {
         let mut text =
             Zeroizing::new(serde_json::to_string_pretty(self).expect("a key file is plain JSON"));
@@ -144,17 +144,17 @@ impl KeyFile {
         Ok(files::write_atomic(path, text.as_bytes(), Access::Private, replace)?)
     }
 
-    /// Reads a key file. Nothing in it is proven until [`Self::open`].
+    /// Reads a key file. Its contents are not authenticated until [`Self::open`].
     ///
     /// # Errors
-    /// When it is missing, open to others, or no key file of this version.
+    /// If the file is missing, accessible to other users, malformed or of another version.
     pub fn read(path: &Path) -> Result<Self, KeyError> {
         files::require_private(path)?;
         let text = Zeroizing::new(files::read_text(path, BYTES_MAX)?);
         Self::parse(path, &text)
     }
 
-    /// The text of a key file; `path` is what errors call it.
+    /// Parses the text of a key file. `path` is used only in errors.
     pub fn parse(path: &Path, text: &str) -> Result<Self, KeyError> {
         let format = |reason: String| KeyError::Format { path: path.into(), reason };
         if text.contains("\"ss58Address\"") {
@@ -178,40 +178,40 @@ impl KeyFile {
         Ok(file)
     }
 
-    /// What the key is for.
+    /// Returns whether this is a hotkey or a coldkey.
     #[must_use]
     pub const fn kind(&self) -> KeyKind {
         self.kind
     }
 
-    /// The SS58 address.
+    /// Returns the SS58 address.
     #[must_use]
     pub fn address(&self) -> &str {
         &self.address
     }
 
-    /// The public key in hexadecimal.
+    /// Returns the public key in hexadecimal.
     #[must_use]
     pub fn public_hex(&self) -> &str {
         &self.public
     }
 
-    /// The public key.
+    /// Returns the public key.
     #[must_use]
     pub fn public(&self) -> Option<[u8; 32]> {
         ganglion_types::Hotkey::from_hex(&self.public).map(|key| *key.as_bytes())
     }
 
-    /// Whether a password protects the secret.
+    /// Returns whether a password protects the secret.
     #[must_use]
     pub const fn is_encrypted(&self) -> bool {
         matches!(self.crypto, Crypto::Argon2id { .. })
     }
 
-    /// Decrypts the pair and proves that it is that of the address.
+    /// Decrypts the key pair and checks that it matches the file's address.
     ///
     /// # Errors
-    /// When the password is wrong or anything in the file was changed.
+    /// If the password is wrong or the file was modified.
     pub fn open(&self, path: &Path, password: &Password) -> Result<KeyPair, KeyError> {
         let format = |reason: &str| KeyError::Format { path: path.into(), reason: reason.into() };
         let public = *self.hotkey_of(path)?.as_bytes();
@@ -258,10 +258,11 @@ impl KeyFile {
         Ok(pair)
     }
 
-    /// Reads, asks for a password if one is needed, and opens a key of the expected kind.
+    /// Reads and decrypts a key of the expected kind, asking for a password if one is needed.
     ///
     /// # Errors
-    /// Whatever [`Self::read`], the password source and [`Self::open`] refuse, and a wrong kind.
+    /// If the key is of the other kind, or [`Self::read`], the password source or [`Self::open`]
+    /// fails.
     pub fn load(
         path: &Path,
         expected: KeyKind,
@@ -284,7 +285,7 @@ impl KeyFile {
     }
 }
 
-/// The encryption key, or `None` for costs that Argon2 does not know.
+/// Derives the encryption key from a password. Returns `None` if the Argon2 parameters are invalid.
 fn stretch(
     password: &[u8],
     salt: &[u8; 16],
@@ -328,7 +329,7 @@ mod tests {
         assert!(matches!(unasked, Err(KeyError::WrongPassword { .. })));
     }
 
-    /// A key as release 0.1.0 encrypted it: with the password's bytes as they were given.
+    /// Encrypts a key as release 0.1.0 did, without normalising the password.
     fn sealed_verbatim(password: &str) -> KeyFile {
         let (salt, nonce, memory_kib, passes) = ([1; 16], [2; 24], 8, 1);
         let key = stretch(password.as_bytes(), &salt, memory_kib, passes).unwrap();

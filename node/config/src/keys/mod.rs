@@ -28,20 +28,20 @@ pub use password::{Password, PasswordSource, Prompt, read_secret};
 pub use phrase::{Phrase, WordCount};
 pub use uri::{DEVELOPMENT_PHRASE, SecretUri};
 
-/// What a key is for.
+/// The purpose of a key.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
 )]
 #[serde(rename_all = "lowercase")]
 pub enum KeyKind {
-    /// Signs work. Its libp2p peer id derives from it.
+    /// Signs a node's work, and determines its libp2p peer id.
     Hotkey,
     /// Owns stake and balance.
     Coldkey,
 }
 
 impl KeyKind {
-    /// `hotkey` or `coldkey`.
+    /// Returns `hotkey` or `coldkey`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -57,55 +57,69 @@ impl fmt::Display for KeyKind {
     }
 }
 
-/// An ed25519 pair. Its secret is wiped from memory when it is dropped.
+/// An ed25519 key pair. Its secret is zeroized on drop.
+///
+/// # Examples
+///
+/// ```
+/// use ganglion_config::keys::{KeyFile, KeyKind, KeyPair, Password};
+///
+/// let pair = KeyPair::from_seed(&[7; 32]);
+/// let password = Password::new("correct horse")?;
+/// let file = KeyFile::seal(KeyKind::Hotkey, &pair, &password)?;
+/// assert_eq!(file.open("miner.json".as_ref(), &password)?.hotkey(), pair.hotkey());
+/// # Ok::<(), ganglion_config::keys::KeyError>(())
+/// ```
 #[derive(Clone)]
 pub struct KeyPair(SigningKey);
 
 impl KeyPair {
-    /// The pair of a 32-byte secret seed (RFC 8032's private key).
+    /// Creates a key pair from a 32-byte secret seed (RFC 8032's private key).
     #[must_use]
     pub fn from_seed(seed: &[u8; 32]) -> Self {
         Self(SigningKey::from_bytes(seed))
     }
 
-    /// The secret seed.
+    /// Returns the secret seed.
     #[must_use]
     pub fn seed(&self) -> Zeroizing<[u8; 32]> {
         Zeroizing::new(self.0.to_bytes())
     }
 
-    /// For `ganglion_types::sign`, the one place that says what a signature covers.
+    /// Returns the signing key. Use it with `ganglion_types::sign`, which defines what signatures
+    /// cover.
     #[must_use]
     pub const fn signing_key(&self) -> &SigningKey {
         &self.0
     }
 
-    /// The 32-byte public key, on a Substrate chain the account id.
+    /// Returns the 32-byte public key, which is also the account id on a Substrate chain.
     #[must_use]
     pub fn public(&self) -> [u8; 32] {
         self.0.verifying_key().to_bytes()
     }
 
-    /// The public key as the one that signs work.
+    /// Returns the public key as a [`Hotkey`].
     #[must_use]
     pub fn hotkey(&self) -> Hotkey {
         Hotkey::new(self.public())
     }
 
-    /// The public key as the one that owns.
+    /// Returns the public key as a [`Coldkey`].
     #[must_use]
     pub fn coldkey(&self) -> Coldkey {
         Coldkey::new(self.public())
     }
 
-    /// Where the `index`-th task-seed chain of this hotkey starts; an operator registers one of
-    /// these, and the node renews it with [`seed::period_start`].
+    /// Returns the secret start of this hotkey's `index`-th task-seed chain. An operator registers
+    /// one chain, and the node renews it with [`seed::period_start`].
     #[must_use]
     pub fn seed_chain_start(&self, index: u32) -> Digest {
         Digest::new(seed_chain_secret(&self.seed(), index))
     }
 
-    /// The tail of that chain: what a validator registers. Takes some 65,536 hashes.
+    /// Computes the public tail of the `index`-th task-seed chain, which a validator registers.
+    /// Takes about 65,536 hashes.
     #[must_use]
     pub fn seed_chain_tail(&self, index: u32) -> Digest {
         let start = self.seed_chain_start(index);
@@ -119,8 +133,8 @@ impl fmt::Debug for KeyPair {
     }
 }
 
-/// The start of the `index`-th task-seed chain of a hotkey, bound to nothing but its secret, so that
-/// a restart from the key file alone finds it again.
+/// Derives the start of a hotkey's `index`-th task-seed chain. It depends only on the secret key,
+/// so a node can recover it from the key file alone.
 #[must_use]
 pub fn seed_chain_secret(hotkey_secret: &[u8; 32], index: u32) -> [u8; 32] {
     let mut hasher = blake3::Hasher::new_derive_key("ganglion/1 task-seed chain");
@@ -129,7 +143,7 @@ pub fn seed_chain_secret(hotkey_secret: &[u8; 32], index: u32) -> [u8; 32] {
     *hasher.finalize().as_bytes()
 }
 
-/// The libp2p peer id of a hotkey, in its usual text form `12D3Koo…`.
+/// Returns the libp2p peer id of a hotkey, in its usual text form `12D3Koo…`.
 #[must_use]
 pub fn peer_id(hotkey: &Hotkey) -> PeerId {
     // Identity multihash (code 0, 36 bytes) of the protobuf {1: Ed25519 = 1, 2: 32 bytes}.

@@ -10,22 +10,23 @@ use zeroize::Zeroizing;
 
 use super::KeyError;
 
-/// A password file holds one line.
+/// Size limit for a password or secret file, which needs only one line.
 const FILE_BYTES_MAX: u64 = 4 * 1024;
 
 const BYTE_ORDER_MARK: &str = "\u{feff}";
 
-/// A password, wiped from memory when dropped, or the explicit absence of one.
+/// A password that is zeroized on drop, or the explicit absence of one.
 ///
-/// It holds the normalized form first, then the other forms that an existing key may be encrypted with.
+/// It stores the normalized form first, then the other forms that an existing key may be encrypted
+/// with.
 #[derive(Clone)]
 pub struct Password(Vec<Zeroizing<String>>);
 
 impl Password {
-    /// A password of at least one character.
+    /// Creates a password.
     ///
     /// # Errors
-    /// When it is empty.
+    /// If `text` is empty.
     pub fn new(text: impl Into<String>) -> Result<Self, KeyError> {
         let given = Zeroizing::new(text.into());
         if given.is_empty() {
@@ -35,7 +36,7 @@ impl Password {
         let (nfc, nfd) = (collect("", bare.nfc()), collect("", bare.nfd()));
         // Release 0.1.0 encrypted with the text as it was given, including a file's byte-order mark.
         let marked = [&nfc, &nfd].map(|form| collect(BYTE_ORDER_MARK, form.chars()));
-        // An editor may have added blanks since the key was made.
+        // An editor may have added white space to the password file since the key was created.
         let trimmed = collect("", text::trim(&nfc).chars());
         let mut forms = Vec::new();
         for form in [nfc, given, nfd, trimmed].into_iter().chain(marked) {
@@ -46,30 +47,31 @@ impl Password {
         Ok(Self(forms))
     }
 
-    /// No password: the key is stored unencrypted.
+    /// Returns the absence of a password, with which a key is stored unencrypted.
     #[must_use]
     pub const fn none() -> Self {
         Self(Vec::new())
     }
 
-    /// The bytes that encrypt a new key: Unicode NFC without a byte-order mark. `None` without a password.
+    /// Returns the bytes that encrypt a new key: Unicode NFC without a byte-order mark. `None`
+    /// without a password.
     #[must_use]
     pub fn bytes(&self) -> Option<&[u8]> {
         self.forms().next()
     }
 
-    /// Whether it begins or ends with white space, which is part of the password.
+    /// Returns whether the password begins or ends with white space, which counts as part of it.
     #[must_use]
     pub fn is_padded(&self) -> bool {
         self.0.first().is_some_and(|form| text::trim(form).len() < form.len())
     }
 
-    /// The at most six forms to try on an existing key, the likeliest first.
+    /// Returns up to six forms of the password to try on an existing key, the most likely first.
     pub(crate) fn forms(&self) -> impl Iterator<Item = &[u8]> {
         self.0.iter().map(|form| form.as_bytes())
     }
 
-    /// Refuses the password of a file that an editor saved empty, but with a byte-order mark.
+    /// Rejects a password that is only a byte-order mark, as when an editor saves an empty file.
     fn for_new_key(self) -> Result<Self, KeyError> {
         match self.0.first() {
             Some(form) if form.starts_with(BYTE_ORDER_MARK) => Err(KeyError::EmptyPassword),
@@ -78,7 +80,8 @@ impl Password {
     }
 }
 
-/// Allocates once, so that growing leaves no copy of the password behind.
+/// Concatenates `prefix` and `chars` with a single allocation, so that no reallocation leaves a
+/// copy of the password in memory.
 fn collect(prefix: &str, chars: impl Iterator<Item = char> + Clone) -> Zeroizing<String> {
     let length = prefix.len() + chars.clone().map(char::len_utf8).sum::<usize>();
     let mut form = Zeroizing::new(String::with_capacity(length));
@@ -92,31 +95,32 @@ impl std::fmt::Debug for Password {
     }
 }
 
-/// Whether a person may be asked.
+/// Whether the user may be prompted for a password.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Prompt {
-    /// If standard input is a terminal.
+    /// Prompt if standard input is a terminal.
     OnTerminal,
-    /// Never: a node that runs unattended.
+    /// Never prompt, as in an unattended node.
     Never,
 }
 
-/// Where to take a password from: what was said first counts.
+/// The source of a key's password.
 #[derive(Clone, Debug)]
 pub enum PasswordSource {
-    /// On purpose none.
+    /// No password, by explicit choice.
     None,
     /// The first line of a file.
     File(PathBuf),
-    /// A person.
+    /// An interactive prompt.
     Ask(Prompt),
 }
 
 impl PasswordSource {
-    /// The password of a new key; a person is asked twice.
+    /// Obtains the password for a new key. A prompt asks for it twice.
     ///
     /// # Errors
-    /// When there is nobody to ask, the file is open to others, or the password is empty.
+    /// If there is no terminal, the file is accessible to other users, or the password is empty or
+    /// not confirmed.
     pub fn fresh(&self) -> Result<Password, KeyError> {
         match self {
             Self::None => Ok(Password::none()),
@@ -133,10 +137,10 @@ impl PasswordSource {
         }
     }
 
-    /// The password of the existing, encrypted key file `key`.
+    /// Obtains the password of the existing, encrypted key file `key`.
     ///
     /// # Errors
-    /// When there is nobody to ask, the file is open to others, or the password is empty.
+    /// If there is no terminal, the file is accessible to other users, or the password is empty.
     pub fn existing(&self, key: &Path) -> Result<Password, KeyError> {
         match self {
             Self::None => Err(KeyError::NoPassword { path: Some(key.into()) }),
@@ -165,17 +169,17 @@ fn ask(question: &str) -> Result<Zeroizing<String>, KeyError> {
 fn read_file(path: &Path) -> Result<Password, KeyError> {
     files::require_private(path)?;
     let bytes = Zeroizing::new(files::read_bytes(path, FILE_BYTES_MAX)?);
-    // UTF-8 is taken as it is, because an existing key's password may include the byte-order mark.
+    // Keep a UTF-8 byte-order mark, because an existing key's password may include it.
     let content =
         str::from_utf8(&bytes).map(str::to_owned).ok().or_else(|| text::decode(bytes.to_vec()));
     let content = Zeroizing::new(content.ok_or_else(|| FileError::NotText { path: path.into() })?);
     Password::new(content.lines().next().unwrap_or_default())
 }
 
-/// Reads a secret from a file that is closed to others, or from standard input for `-`.
+/// Reads a secret from a private file, or from standard input if `path` is `-`.
 ///
 /// # Errors
-/// When the file is open to others, too large or unreadable.
+/// If the file is accessible to other users, too large or unreadable.
 pub fn read_secret(path: &Path) -> Result<Zeroizing<String>, KeyError> {
     if path.as_os_str() != "-" {
         files::require_private(path)?;

@@ -19,15 +19,15 @@ pub enum WordCount {
     TwentyFour,
 }
 
-/// A phrase of English words that stands for a secret.
+/// A BIP-39 mnemonic phrase in English.
 #[derive(Clone)]
 pub struct Phrase(Mnemonic);
 
 impl Phrase {
-    /// A new phrase from the operating system's randomness.
+    /// Generates a random phrase.
     ///
     /// # Errors
-    /// When the operating system gives none.
+    /// If the system's random number generator fails.
     pub fn generate(words: WordCount) -> Result<Self, KeyError> {
         let mut entropy = Zeroizing::new([0; 32]);
         let bytes = match words {
@@ -40,10 +40,10 @@ impl Phrase {
         Ok(Self(mnemonic))
     }
 
-    /// Reads a phrase; case and the kind of white space do not matter.
+    /// Parses a phrase, ignoring case and the kind of white space.
     ///
     /// # Errors
-    /// Names what is wrong without repeating any word.
+    /// If the phrase is invalid. The error never quotes a word.
     pub fn parse(text: &str) -> Result<Self, KeyError> {
         let lower = Zeroizing::new(text.to_lowercase());
         let mnemonic =
@@ -55,15 +55,15 @@ impl Phrase {
         Ok(Self(mnemonic))
     }
 
-    /// The words, to be shown once.
+    /// Returns the secret words, separated by spaces.
     #[must_use]
     pub fn words(&self) -> Zeroizing<String> {
         Zeroizing::new(self.0.to_string())
     }
 
-    /// The secret seed of the ed25519 pair.
+    /// Derives the secret seed of the ed25519 key pair.
     ///
-    /// Substrate stretches the *entropy* of the phrase, where BIP-39 stretches its words, and keeps
+    /// Substrate applies PBKDF2 to the phrase's *entropy*, where BIP-39 uses its words, and keeps
     /// the first half: `PBKDF2-HMAC-SHA512(entropy, "mnemonic" + passphrase, 2048)[..32]`.
     #[must_use]
     pub fn seed(&self, passphrase: &str) -> Zeroizing<[u8; 32]> {

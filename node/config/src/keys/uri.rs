@@ -6,13 +6,13 @@ use zeroize::Zeroizing;
 
 use super::{KeyError, KeyPair, Phrase};
 
-/// The phrase whose accounts `//Alice`, `//Bob` … everybody can sign with.
+/// Substrate's public development phrase. Anyone can sign with its accounts, such as `//Alice`.
 pub const DEVELOPMENT_PHRASE: &str =
     "bottom drive obey lake curtain smoke basket hold race lonely fit walk";
 
 const SEPARATOR: &str = "///";
 
-/// Where a pair comes from: a phrase or a raw seed, hard derivation steps, a passphrase.
+/// The inputs of key derivation: a phrase or raw seed, hard derivation steps and a passphrase.
 pub struct SecretUri {
     root: Root,
     chain_codes: Vec<[u8; 32]>,
@@ -24,12 +24,12 @@ enum Root {
 }
 
 impl SecretUri {
-    /// Reads a secret URI.
+    /// Parses a secret URI.
     ///
-    /// An empty phrase means the development phrase, see [`Self::is_development`].
+    /// An empty phrase means the development phrase; see [`Self::is_development`].
     ///
     /// # Errors
-    /// Names what is wrong without repeating the secret.
+    /// If the URI is invalid. The error never quotes the secret.
     pub fn parse(text: &str) -> Result<Self, KeyError> {
         let text = ganglion_base::text::trim(text);
         let (text, passphrase) = text.split_once(SEPARATOR).map_or((text, ""), |parts| parts);
@@ -50,22 +50,22 @@ impl SecretUri {
         Ok(Self { root, chain_codes })
     }
 
-    /// The URI of a phrase without steps.
+    /// Creates a URI from a phrase, without derivation steps.
     #[must_use]
     pub fn of_phrase(phrase: Phrase) -> Self {
         Self { root: Root::Phrase(phrase, Zeroizing::default()), chain_codes: Vec::new() }
     }
 
-    /// Adds hard steps, written like `//miner//0`.
+    /// Appends hard derivation steps, written like `//miner//0`.
     ///
     /// # Errors
-    /// A soft or empty step.
+    /// If a step is soft or empty.
     pub fn derive(mut self, path: &str) -> Result<Self, KeyError> {
         self.chain_codes.extend(junctions(path)?);
         Ok(self)
     }
 
-    /// Whether this is an account of the public development phrase.
+    /// Returns whether this is an account of the public development phrase.
     #[must_use]
     pub fn is_development(&self) -> bool {
         match &self.root {
@@ -74,7 +74,7 @@ impl SecretUri {
         }
     }
 
-    /// The pair.
+    /// Derives the key pair.
     #[must_use]
     pub fn pair(&self) -> KeyPair {
         let root = match &self.root {
@@ -92,8 +92,8 @@ impl std::fmt::Debug for SecretUri {
     }
 }
 
-/// `blake2b-256(SCALE("Ed25519HDKD", seed, chain code))`. A SCALE string is its length, doubled
-/// twice, then its bytes; arrays stand as they are.
+/// Applies one hard derivation step: `blake2b-256(SCALE("Ed25519HDKD", seed, chain code))`. SCALE
+/// encodes a short string as `length << 2` followed by its bytes, and arrays without a prefix.
 fn hard_step(seed: &[u8; 32], chain_code: &[u8; 32]) -> Zeroizing<[u8; 32]> {
     let mut hasher = Blake2b::<U32>::new();
     hasher.update([11 << 2]);
@@ -103,7 +103,7 @@ fn hard_step(seed: &[u8; 32], chain_code: &[u8; 32]) -> Zeroizing<[u8; 32]> {
     Zeroizing::new(hasher.finalize().into())
 }
 
-/// The chain codes of a path of hard steps; none for an empty path.
+/// Returns the chain codes of a path of hard steps; none for an empty path.
 fn junctions(path: &str) -> Result<Vec<[u8; 32]>, KeyError> {
     let mut codes = Vec::new();
     let mut rest = path.trim();
@@ -123,8 +123,8 @@ fn junctions(path: &str) -> Result<Vec<[u8; 32]>, KeyError> {
     Ok(codes)
 }
 
-/// A number is its eight little-endian bytes, any other text its SCALE string; short codes are
-/// padded with zeros, longer ones hashed.
+/// Computes a junction's chain code. A number is encoded as eight little-endian bytes, and other
+/// text as a SCALE string. The encoding is zero-padded to 32 bytes, or hashed if it is longer.
 fn chain_code(junction: &str) -> [u8; 32] {
     let scale = match junction.parse::<u64>() {
         Ok(number) => number.to_le_bytes().to_vec(),
@@ -138,7 +138,7 @@ fn chain_code(junction: &str) -> [u8; 32] {
     code
 }
 
-/// SCALE's compact length, in its one-, two- and four-byte modes.
+/// Encodes a length in SCALE's compact format, using its one-, two- or four-byte mode.
 fn compact(length: usize) -> Vec<u8> {
     let length = u32::try_from(length).unwrap_or(u32::MAX >> 2);
     match length {
@@ -154,8 +154,8 @@ fn compact(length: usize) -> Vec<u8> {
 mod tests {
     use super::*;
 
-    /// Public keys that polkadot.js (`@polkadot/keyring`, type ed25519) gives for the same secret;
-    /// a leading `/` or nothing stands for the development phrase.
+    /// Secret URIs and the public keys that polkadot.js (`@polkadot/keyring`, type ed25519) derives
+    /// from them. A URI without a phrase uses the development phrase.
     const ACCOUNTS: [(&str, &str); 17] = [
         ("", "345071da55e5dccefaaa440339415ef9f2663338a38f7da0df21be5ab4e055ef"),
         ("//Alice", "88dc3417d5058ec4b4503e0c12ea1a0a89be200fe98922423d4334014fa6b0ee"),
@@ -169,7 +169,8 @@ mod tests {
         ("//a//b//c", "d8daac5484390f6619c415e5d9287bbb0a33de6f2eade517d8b7be61c95aa771"),
         ("//Alice///secret", "749359c2116a245efb1f224dcca5d4c72ec1d64d02537721a9c36e124894ad65"),
         ("///secret", "68af7ac0d61be8c7b40acee55aa6084af8f1b074f46f7a31b92e2761b28b02c8"),
-        // 31 bytes just fit a chain code, 32 no longer do, and 70 need a two-byte length.
+        // A junction of 31 bytes just fits a chain code, one of 32 is hashed, and one of 70 needs a
+        // two-byte length.
         (
             "//xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx",
             "47b678dade4ab8276d71591e9d358e3253fde8c3994addb495c90625f23068ec",

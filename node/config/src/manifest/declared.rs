@@ -6,19 +6,19 @@ use ganglion_types::{ConsensusMode, Parameters, Rao};
 
 use crate::parameters::{NO_UID, SHARE_PREFIX, show_value};
 
-/// The description of a parameter as a field of the file.
+/// Converts a parameter's declaration to the description of a manifest field.
 #[must_use]
 pub const fn field_of(one: &Declaration) -> Field {
     let Declaration { key, about, origin, default_toml: default, .. } = *one;
     Field { key, unit: one.unit.name(), bounds: one.bounds.text, default, about, origin }
 }
 
-/// The field of a named parameter, for use in constants.
+/// Returns the field of a named parameter, for use in constants.
 pub(super) const fn named(name: &str) -> Field {
     field_of(Declaration::known(name))
 }
 
-/// The fields of the first `N` parameters of a table, for use in constants.
+/// Returns the fields of the first `N` parameters of a table, for use in constants.
 pub(super) const fn first<const N: usize>(table: &str) -> [Field; N] {
     let mut fields = [field_of(&DECLARATIONS[0]); N];
     let (mut next, mut found) = (0, 0);
@@ -32,13 +32,14 @@ pub(super) const fn first<const N: usize>(table: &str) -> [Field; N] {
     fields
 }
 
-/// The parameters that have a key in `table`. The four shares of `[payout]` are one list instead.
+/// Returns the parameters that have a key in `table`. The four shares of `[payout]` are excluded,
+/// because the file has them as one list.
 pub fn declared_in(table: &str) -> impl Iterator<Item = &'static Declaration> {
     DECLARATIONS.iter().filter(move |one| one.table == table && !one.name.starts_with(SHARE_PREFIX))
 }
 
-/// Reads the parameters of the table `name` into `values`, and returns the keys that it has. Ranges
-/// are left to the manifest's rules.
+/// Reads the parameters of the table `name` into `values`, and returns the keys that were present.
+/// Ranges are checked later, when the manifest is validated.
 pub(super) fn read(
     notes: &mut Notes,
     section: &mut Section<'_>,
@@ -76,7 +77,7 @@ fn take_into(one: &Declaration, item: &Found<'_>, values: &mut Parameters) -> Re
         Unit::Uid => whole(NO_UID - 1)?,
         Unit::Thousandths => whole(1_000)?,
         Unit::Epochs | Unit::Number(_) => whole(u64::MAX)?,
-        // `set` refuses to add the mode, because only a manifest may.
+        // Assign directly: `set` cannot add the mode, which only a manifest may introduce.
         Unit::Mode => {
             let mode: ConsensusMode = take::parsed(item)?;
             values.hyperparameters.liquid_alpha_consensus_mode = Some(mode);
@@ -86,7 +87,7 @@ fn take_into(one: &Declaration, item: &Found<'_>, values: &mut Parameters) -> Re
     one.set(values, value).then_some(()).ok_or_else(rule)
 }
 
-/// The fields that the file has in `table`, with their values as TOML.
+/// Returns the fields to write in `table`, with their values as TOML.
 #[must_use]
 pub fn table_values(values: &Parameters, table: &str) -> Vec<(Field, String)> {
     let written = |one: &Declaration| {
@@ -102,7 +103,7 @@ pub fn table_values(values: &Parameters, table: &str) -> Vec<(Field, String)> {
     declared_in(table).filter_map(written).collect()
 }
 
-/// The nominal time that a parameter stands for, if it is a number of epochs above 0.
+/// Returns a parameter's nominal duration, if its value is a positive number of epochs.
 #[must_use]
 pub fn duration_ms(one: &Declaration, values: &Parameters) -> Option<u64> {
     let counts_evaluations =

@@ -62,7 +62,7 @@ pub(super) const PARENT: Field = field!(
     ""
 );
 
-/// Fields above all tables.
+/// Top-level fields.
 pub const TOP: [Field; 6] = [NAME, SALT, GENESIS_TIME, EPOCH_LENGTH, OWNER, PARENT];
 
 /// Fields of `[phases]`.

@@ -1,7 +1,6 @@
 //! The optional table `[marking]` (`docs/spec/marking.md`).
 //!
-//! Its fields may be omitted. Their defaults are therefore part of the id of such a file, and must
-//! never change.
+//! Its fields may be omitted. Their defaults therefore affect subnet ids, and must never change.
 
 use ganglion_base::document::{Field, Notes, Section};
 use ganglion_types::internal::default_parameters;
@@ -30,7 +29,7 @@ pub(super) fn read(
     }
 }
 
-/// Each field with its value as the file writes it.
+/// Returns each field of `[marking]` with its value as TOML.
 #[must_use]
 pub fn values(marking: &Marking) -> [(Field, String); 7] {
     let mut values = default_parameters();

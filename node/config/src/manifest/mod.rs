@@ -27,17 +27,17 @@ pub use parse::{Genesis, parse, parse_genesis};
 pub use render::{render, render_genesis};
 pub use timetable::{Committee, Moment, timetable};
 
-/// A manifest of 4096 participants takes about 1.3 MiB. A successor adds about 100 bytes for each account
-/// and 180 for each delegation.
+/// Maximum size of a manifest file. One with 4096 participants takes about 1.3 MiB. A successor's
+/// adds about 100 bytes per account and 180 per delegation.
 pub const BYTES_MAX: u64 = 64 * 1024 * 1024;
 
-/// Why a file is no manifest that can be run.
+/// A failure to load a manifest.
 #[derive(Debug, thiserror::Error)]
 pub enum ManifestError {
-    /// It cannot be read.
+    /// The file cannot be read.
     #[error(transparent)]
     File(#[from] FileError),
-    /// It breaks rules.
+    /// The file's content is invalid.
     #[error(transparent)]
     Problems(#[from] Problems),
 }
@@ -75,10 +75,18 @@ impl Diagnose for ManifestError {
     }
 }
 
-/// Reads the manifest in `path`.
+/// Reads and validates the manifest at `path`.
 ///
 /// # Errors
-/// When the file cannot be read, or with every problem in it.
+/// If the file is unreadable or invalid. The error lists every problem.
+///
+/// # Examples
+///
+/// ```no_run
+/// let manifest = ganglion_config::manifest::load("subnet.toml".as_ref())?;
+/// println!("{} has the id {}", manifest.name, manifest.subnet_id());
+/// # Ok::<(), ganglion_config::manifest::ManifestError>(())
+/// ```
 pub fn load(path: &Path) -> Result<Manifest, ManifestError> {
     let text = files::read_text(path, BYTES_MAX)?;
     Ok(parse(&path.display().to_string(), &text)?)
@@ -87,7 +95,7 @@ pub fn load(path: &Path) -> Result<Manifest, ManifestError> {
 /// Reads a file of `[[validator]]`, `[[miner]]` and `[[account]]` tables.
 ///
 /// # Errors
-/// When the file cannot be read, or with every problem in it.
+/// If the file is unreadable or invalid. The error lists every problem.
 pub fn load_genesis(path: &Path) -> Result<Genesis, ManifestError> {
     let text = files::read_text(path, BYTES_MAX)?;
     Ok(parse_genesis(&path.display().to_string(), &text)?)
@@ -166,7 +174,7 @@ mod tests {
             name in "[ -~]{1,64}",
             salt in any::<[u8; 16]>(),
             times in (1..=7_258_118_400_000_u64, 2_000..=86_400_000_u64),
-            // The first is a validator; beyond it the roles come in any order.
+            // The first participant is a validator; the others have random roles.
             stakes in prop::collection::vec(prop::option::of(1..=1_u64 << 56), 0..8),
             balances in prop::collection::vec(0..=1_u64 << 56, 0..4),
             owned in any::<bool>(),

@@ -11,15 +11,15 @@ use toml_edit::{Item, Key, TableLike, Value};
 const FLOAT_HINT: &str = "Write an integer in millionths (0.25 is 250000), or a string in quotes.";
 const DATE_HINT: &str = "Write it as a string in quotes, or as an integer in unix milliseconds.";
 
-/// A parameter that cannot be represented.
+/// An invalid task parameter.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{key}: {rule}. {hint}")]
 pub struct ParamError {
-    /// Its path, such as `limits.steps[2]`.
+    /// The parameter's path, such as `limits.steps[2]`.
     pub key: String,
-    /// The rule that it breaks.
+    /// The rule that the parameter violates.
     pub rule: &'static str,
-    /// What to write instead.
+    /// A hint on what to write instead.
     pub hint: &'static str,
     span: Option<Range<usize>>,
 }
@@ -37,17 +37,17 @@ impl ParamError {
 /// Converts a TOML table. Size and depth are checked by [`TaskParams::violation`].
 ///
 /// # Errors
-/// Every float and date in it.
+/// One error for each float or date, since task parameters cannot represent those.
 pub fn from_toml(table: &dyn TableLike) -> Result<TaskParams, Vec<ParamError>> {
     let mut errors = Vec::new();
     let params = convert_table(table, "", &mut errors);
     if errors.is_empty() { Ok(params) } else { Err(errors) }
 }
 
-/// Reads a TOML file that contains only parameters; `file` is its name for error messages.
+/// Parses a TOML file that contains only parameters; `file` is its name for error messages.
 ///
 /// # Errors
-/// Invalid TOML, every float and date, or parameters that are too large.
+/// If the TOML is invalid, contains floats or dates, or is too large.
 pub fn parse(file: &str, text: &str) -> Result<TaskParams, Problems> {
     let (document, mut notes) = Notes::parse(file, text)?;
     let params = note_errors(&mut notes, "", from_toml(document.as_table()));
@@ -94,7 +94,7 @@ const ERRORS_MAX: usize = 1_000;
 fn convert_table(table: &dyn TableLike, path: &str, errors: &mut Vec<ParamError>) -> TaskParams {
     let entries = table.iter().filter_map(|(key, item)| {
         let dot = if path.is_empty() { "" } else { "." };
-        // Every error below this key holds a copy of the path.
+        // Truncate long keys, because every error below this key stores a copy of the path.
         let path = format!("{path}{dot}{:.KEY_CHARS_SHOWN$}", render_key(key));
         let value = match item {
             Item::None => return None,
@@ -136,14 +136,14 @@ fn convert_value(value: &Value, path: &str, errors: &mut Vec<ParamError>) -> Opt
     None
 }
 
-/// The parameters as TOML, one line per top-level key. Control characters are escaped, so the text is
-/// safe to print.
+/// Renders the parameters as TOML, one line per top-level key. Control characters are escaped, so
+/// the text is safe to print.
 #[must_use]
 pub fn render(params: &TaskParams) -> String {
     entries(params).map(|entry| entry + "\n").collect()
 }
 
-/// One value as TOML on one line.
+/// Renders one value as TOML on a single line.
 #[must_use]
 pub fn render_value(value: &ParamValue) -> String {
     match value {
@@ -169,7 +169,8 @@ fn render_key(key: &str) -> String {
     if !key.is_empty() && key.chars().all(bare) { key.to_owned() } else { quoted(key) }
 }
 
-/// Always a one-line basic string; `toml_edit` would choose a multi-line one for some texts.
+/// Quotes `text` as a single-line TOML string. `toml_edit` would choose a multi-line string for
+/// some texts.
 fn quoted(text: &str) -> String {
     let mut quoted = String::from('"');
     for c in text.chars() {
@@ -212,10 +213,10 @@ impl FromStr for Assignment {
 }
 
 impl Assignment {
-    /// Sets the value, replacing an earlier one and creating the tables above it.
+    /// Sets the value, replacing an earlier one and creating its parent tables.
     ///
     /// # Errors
-    /// When a key above it holds something other than a table.
+    /// If a parent key exists and is not a table.
     pub fn apply(&self, params: &mut TaskParams) -> Result<(), ParamError> {
         let Some((last, parents)) = self.path.split_last() else { return Ok(()) };
         let mut table = params;
@@ -255,7 +256,7 @@ fn dotted(path: &[String]) -> String {
     path.iter().map(|key| render_key(key)).collect::<Vec<_>>().join(".")
 }
 
-/// A dotted TOML key. Unlike in TOML, a part without quotes may contain any letter.
+/// Splits a dotted TOML key. Unlike in TOML, an unquoted part may contain non-ASCII characters.
 fn key_path(key: &str) -> Option<Vec<String>> {
     let path: Vec<String> = if key.contains(['"', '\'']) {
         Key::parse(key).ok()?.iter().map(|part| part.get().to_owned()).collect()
@@ -281,7 +282,7 @@ fn parse_value(key: &str, text: &str) -> Result<ParamValue, ParamError> {
         let hint = "Close every bracket and quote, and put strings inside arrays in quotes.";
         return Err(ParamError::new(key, "invalid TOML value", hint));
     }
-    // `.5` and integers beyond 64 bits are not TOML, but nobody means them as strings.
+    // `.5` and integers beyond 64 bits are not valid TOML, but are clearly not meant as strings.
     if trimmed.contains(|c: char| c.is_ascii_digit()) && trimmed.parse::<f64>().is_ok() {
         return Err(ParamError::new(key, "a number must be a 64-bit integer", FLOAT_HINT));
     }

@@ -12,22 +12,22 @@ use ganglion_types::{
 
 use super::{declared, extensions, fields, marking, params, relaunch};
 
-/// The lists that grow with a ledger.
+/// Lists whose length depends on the size of a ledger. Their tables are parsed one at a time.
 const LONG_LISTS: &[&str] = &["account", "relaunch.amount", "relaunch.row"];
 
-/// Who and what a subnet begins with.
+/// A subnet's initial participants and balances.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Genesis {
-    /// Uid by position.
+    /// The participants; each one's index is its uid.
     pub participants: Vec<GenesisParticipant>,
-    /// Rising by coldkey.
+    /// The balances, sorted by coldkey.
     pub accounts: Vec<(Coldkey, Rao)>,
 }
 
-/// Reads a manifest and checks every rule.
+/// Parses and validates a manifest; `file` is its name for error messages.
 ///
 /// # Errors
-/// All problems in the order of the file; `file` is what the user calls it.
+/// All problems, ordered by line.
 pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     let (document, mut notes) = Notes::parse_with_lists(file, text, LONG_LISTS)?;
     let notes_ref = &mut notes;
@@ -46,8 +46,8 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     let (genesis, members, paths) = read_genesis(notes_ref, &mut root, succession.is_some());
     root.finish(notes_ref);
 
-    // A field that could not be read gets a harmless value here, so that the rules about all the
-    // others are checked in the same run. The manifest leaves this function only if nothing failed.
+    // Use placeholders for unreadable fields, so that the other fields are still validated in this
+    // run. The manifest is returned only if there was no problem.
     let manifest = Manifest {
         name: name.unwrap_or_else(|| "unnamed".into()),
         salt: salt.unwrap_or_default(),
@@ -72,10 +72,10 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     if notes.is_clean() { Ok(manifest) } else { Err(notes.into_problems(file)) }
 }
 
-/// Reads a file that holds nothing but genesis tables.
+/// Parses a file that contains only genesis tables.
 ///
 /// # Errors
-/// All problems in the order of the file.
+/// All problems, ordered by line.
 pub fn parse_genesis(file: &str, text: &str) -> Result<Genesis, Problems> {
     let (document, mut notes) = Notes::parse_with_lists(file, text, LONG_LISTS)?;
     let mut root = Section::root(&document);
@@ -84,7 +84,7 @@ pub fn parse_genesis(file: &str, text: &str) -> Result<Genesis, Problems> {
     if notes.is_clean() { Ok(genesis) } else { Err(notes.into_problems(file)) }
 }
 
-/// A table that must be there, with every field in it.
+/// Opens the table `key`, and records a problem if it is missing.
 fn section<'d>(notes: &mut Notes, root: &mut Section<'d>, key: &'static str) -> Section<'d> {
     let section = root.table(notes, key);
     if section.is_absent() && !notes.has_problem(key) {
@@ -138,7 +138,7 @@ fn read_task(notes: &mut Notes, root: &mut Section<'_>) -> TaskSpec {
     }
 }
 
-/// The optional table `[registry]`: the chain, and `max_uids` if it is given.
+/// Reads the optional table `[registry]`: the chain, and `max_uids` if it is given.
 fn read_registry(
     notes: &mut Notes,
     root: &mut Section<'_>,
@@ -170,8 +170,8 @@ fn read_registry(
     Some((RegistrySource { genesis, netuid: netuid?, every: every? }, max_uids))
 }
 
-/// Reads the genesis tables, what a successor's participants have besides, and where in the file each
-/// participant stands, such as `validator[0]`.
+/// Reads the genesis tables. Also returns the extra fields of a successor's participants, and each
+/// participant's path in the file, such as `validator[0]`.
 fn read_genesis(
     notes: &mut Notes,
     root: &mut Section<'_>,
@@ -185,7 +185,7 @@ fn read_genesis(
             placed.push((place, member, format!("{key}[{index}]"), participant));
         }
     }
-    // Uids are given in the order of the file, whatever the order of roles in it.
+    // Uids follow the order in the file, even if validators and miners are interleaved.
     placed.sort_by_key(|(place, ..)| *place);
     let members = placed.iter().filter_map(|(_, member, ..)| *member).collect();
     let (paths, participants) =
@@ -233,7 +233,8 @@ fn read_participant(
     }
 }
 
-/// The file's path of a manifest field: participants stand in two lists there.
+/// Maps a manifest field's name to its path in the file, which lists validators and miners
+/// separately.
 fn in_file(field: &str, paths: &[String]) -> String {
     let indexed = field.strip_prefix("participants[").and_then(|rest| rest.split_once(']'));
     let path = indexed.and_then(|(uid, rest)| Some((paths.get(uid.parse::<usize>().ok()?)?, rest)));

@@ -1,4 +1,4 @@
-//! The table `[relaunch]` of a successor's manifest, and the fields that its participants gain.
+//! The `[relaunch]` table of a successor's manifest, and the extra fields of its participants.
 
 use std::fmt::Write as _;
 
@@ -34,7 +34,7 @@ const TAKE: Field = field("take", "a u16 fraction", "0 to 11796");
 
 const EPOCH_MAX: u64 = i64::MAX.unsigned_abs();
 
-/// Reads the table, if there is one. `members` stays empty.
+/// Reads `[relaunch]`, if present. The result's `members` is empty until [`extensions`] fills it.
 pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Succession> {
     let mut table = root.table(notes, "relaunch");
     if table.is_absent() {
@@ -50,14 +50,14 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Successi
     table.each_table(notes, "amount", |notes, _, one| all.amounts.extend(read_amount(notes, one)));
     table.each_table(notes, "row", |notes, _, one| all.rows.extend(read_row(notes, one)));
     table.finish(notes);
-    // The order in the file does not affect the id.
+    // Sort, so that the order in the file does not affect the subnet id.
     all.without.sort_unstable();
     all.amounts.sort_unstable();
     all.rows.sort_unstable();
     Some(all)
 }
 
-/// Joins the table with what its participants' tables have.
+/// Combines `[relaunch]` with the extra fields from the participants' tables.
 pub(super) fn extensions(
     succession: Option<Succession>,
     members: Vec<CarriedMember>,

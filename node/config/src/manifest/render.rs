@@ -10,8 +10,8 @@ use ganglion_types::{GenesisParticipant, Manifest, Parameters, Role};
 use super::declared::table_values;
 use super::{Committee, Genesis, fields, params, relaunch, timetable};
 
-/// The manifest as TOML that [`super::parse()`] reads back to the same manifest, with a comment on
-/// every field: what it does, unit, bounds, default.
+/// Renders the manifest as TOML that [`super::parse()`] reads back unchanged. Each field gets a
+/// comment with its meaning, unit, bounds and default.
 #[must_use]
 pub fn render(manifest: &Manifest) -> String {
     let mut text = String::new();
@@ -69,7 +69,7 @@ pub fn render(manifest: &Manifest) -> String {
     text
 }
 
-/// Genesis tables alone, as `ganglion subnet entry` prints them.
+/// Renders only the genesis tables, as `ganglion subnet entry` prints them.
 #[must_use]
 pub fn render_genesis(genesis: &Genesis) -> String {
     let committee = Committee::of(&genesis.participants, u16::MAX);

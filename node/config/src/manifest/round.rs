@@ -6,9 +6,9 @@ use ganglion_types::{Phases, TaskSpec};
 
 /// Epoch length of a new subnet.
 pub const DEFAULT_EPOCH_MS: u64 = 10_000;
-/// Answer time of a derived schedule if none is asked for, as in the default schedule.
+/// The default schedule's answer time, which [`derive_schedule`] uses if none is given.
 const DEFAULT_ANSWER_MS: u64 = 3_000;
-/// Scoring time of a derived schedule if none is asked for, as in the default schedule.
+/// The default schedule's scoring time, which [`derive_schedule`] uses if none is given.
 const DEFAULT_SCORING_MS: u64 = 1_000;
 /// The largest `least_window` of a manifest.
 const WINDOW_MAX: u64 = 950;
@@ -16,16 +16,17 @@ const WINDOW_MAX: u64 = 950;
 /// The time that workers have in every round, in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RoundTimes {
-    /// For a model to answer all tasks of all validators. Making and sending the tasks counts too.
+    /// Time for a model to answer all validators' tasks, including the time to generate and send
+    /// them.
     pub answer_ms: u64,
-    /// For answers to reach the validators.
+    /// Time for answers to reach the validators.
     pub transfer_ms: u64,
-    /// For a scorer to score all answers, however late they arrive.
+    /// Time that a scorer is guaranteed for scoring all answers, even if they arrive late.
     pub scoring_ms: u64,
 }
 
 impl RoundTimes {
-    /// The times that a schedule gives a task.
+    /// Computes the times for a task under the given schedule.
     #[must_use]
     pub fn of(epoch_ms: u64, phases: &Phases, task: &TaskSpec) -> Self {
         let schedule = Schedule::new(epoch_ms, phases);
@@ -33,19 +34,19 @@ impl RoundTimes {
         Self {
             answer_ms: schedule.commit,
             transfer_ms: schedule.score.saturating_sub(schedule.batches),
-            // In round format 1, fetching blobs may take the first half.
+            // In round format 1, fetching blobs may take the first half of the scoring phase.
             scoring_ms: if task.uses_bundles() { scoring_ms } else { scoring_ms / 2 },
         }
     }
 }
 
-/// No valid epoch is long enough.
+/// The requested times do not fit into the longest valid epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the answer time and scoring time do not fit into the longest epoch, 24 h")]
 pub struct TimesTooLong;
 
-/// The shortest epoch in whole seconds, in milliseconds, and its phases, that give a model and a scorer
-/// at least these times.
+/// Finds the shortest epoch that allows the given answer and scoring times. Returns its length in
+/// milliseconds, which is a whole number of seconds, and its phases.
 ///
 /// # Errors
 /// [`TimesTooLong`].
@@ -63,14 +64,15 @@ pub fn derive_schedule(
         .ok_or(TimesTooLong)
 }
 
-/// Phases for an epoch of so many seconds, in which a thousandth lasts `seconds` milliseconds.
+/// Lays out the phases of an epoch of `seconds`, or returns `None` if they do not fit. Phases are
+/// in thousandths of the epoch, so each unit lasts `seconds` milliseconds.
 fn fit(seconds: u64, answer_ms: u64, scoring_phase_ms: u64) -> Option<Phases> {
     let part = |ms: u64, least: u64| ms.div_ceil(seconds).max(least);
     // The time allowed for one message to reach every node: 350 ms in a 5 s epoch, 5 s from 4 min on.
     let hop_ms = (250 + seconds * 20).min(5_000);
     let margin = part(hop_ms, 10);
     let (grace, propose, vote) = (part(hop_ms / 2, 1), part(hop_ms * 2, 5), part(hop_ms, 5));
-    // Agreement with one silent proposer must not delay the next epoch.
+    // Leave enough time that one proposer timeout does not delay the next epoch.
     let least_window = 1_000_u64.checked_sub(grace + propose + vote)?.min(WINDOW_MAX);
     let weights = least_window.checked_sub(part(hop_ms, 1))?;
     let earliest = part(answer_ms, 1).checked_add(margin)?.max(50);
@@ -89,17 +91,17 @@ fn fit(seconds: u64, answer_ms: u64, scoring_phase_ms: u64) -> Option<Phases> {
     })
 }
 
-/// Bytes of inputs and answers that one node moves in a round in which every payload is at its limit.
+/// Bytes that one node transfers in a round if every input and answer is at its size limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct RoundBytes {
-    /// Received by a miner, sent by a validator.
+    /// Input bytes, received by a miner or sent by a validator.
     pub inputs: u64,
-    /// Sent by a miner, received by a validator.
+    /// Answer bytes, sent by a miner or received by a validator.
     pub answers: u64,
 }
 
 impl RoundBytes {
-    /// For a miner with `peers` validators, or a validator with `peers` miners.
+    /// Computes the bytes for a miner with `peers` validators, or a validator with `peers` miners.
     #[must_use]
     pub fn of(task: &TaskSpec, peers: u64) -> Self {
         let all = |limit| task.batch_bytes(limit).saturating_mul(peers);
@@ -114,7 +116,8 @@ mod tests {
 
     use super::*;
 
-    /// From milliseconds to hours, with every order of magnitude equally likely.
+    /// Generates durations from milliseconds to hours, with every order of magnitude equally
+    /// likely.
     fn times() -> impl Strategy<Value = u64> {
         (0..=23_u32).prop_flat_map(|bits| 0..=1_u64 << bits)
     }

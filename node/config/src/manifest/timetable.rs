@@ -2,18 +2,19 @@
 
 use ganglion_types::{GenesisParticipant, Manifest, Rao, Role};
 
-/// Something that happens in every epoch.
+/// A scheduled event in every epoch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Moment {
-    /// Stable word for machines.
+    /// Stable machine-readable name.
     pub name: &'static str,
-    /// Milliseconds after the window opened, or for agreement after the lists are held.
+    /// Milliseconds after the window opens. Times of agreement assume that the inclusion lists
+    /// arrive promptly.
     pub at_ms: u64,
-    /// In plain words.
+    /// Human-readable description.
     pub what: String,
 }
 
-/// The moments of an epoch in their order, at the manifest's epoch length.
+/// Returns an epoch's events in chronological order, for the manifest's epoch length.
 #[must_use]
 pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
     let phases = &manifest.phases;
@@ -61,7 +62,7 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
     ]
 }
 
-/// The stake that votes at genesis and what can be done with how much of it.
+/// The genesis committee and its stake thresholds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Committee {
     /// Uid and stake of each member, most stake first.
@@ -70,7 +71,7 @@ pub struct Committee {
 }
 
 impl Committee {
-    /// The first committee of a subnet. A successor inherits its permits and uids.
+    /// Returns a subnet's first committee. A successor inherits permits and uids from its parent.
     #[must_use]
     pub fn at_genesis(manifest: &Manifest) -> Self {
         let Some(succession) = manifest.succession() else {
@@ -85,7 +86,8 @@ impl Committee {
         Self { total: members.iter().map(|(_, stake)| u128::from(stake.get())).sum(), members }
     }
 
-    /// The validators with stake, at most `max_validators`, most stake and then lower uid first.
+    /// Selects up to `max_validators` staked validators, by descending stake and then ascending
+    /// uid.
     #[must_use]
     pub fn of(participants: &[GenesisParticipant], max_validators: u16) -> Self {
         let mut members: Vec<(usize, Rao)> = participants
@@ -100,25 +102,25 @@ impl Committee {
         Self { members, total }
     }
 
-    /// All of it.
+    /// Returns the committee's total stake.
     #[must_use]
     pub fn total(&self) -> Rao {
         rao(self.total)
     }
 
-    /// The least stake that certifies an epoch: strictly more than two thirds.
+    /// Returns the least stake that certifies an epoch: strictly more than two thirds.
     #[must_use]
     pub fn to_certify(&self) -> Rao {
         rao(self.total * 2 / 3 + 1)
     }
 
-    /// The least stake whose absence halts the subnet: what it leaves is not above two thirds.
+    /// Returns the least stake whose absence leaves no quorum, and so halts the subnet.
     #[must_use]
     pub fn to_halt(&self) -> Rao {
         rao(self.total - self.total * 2 / 3)
     }
 
-    /// How few members together hold `stake`.
+    /// Returns the smallest number of members that together have at least `stake`.
     #[must_use]
     pub fn fewest_holding(&self, stake: Rao) -> usize {
         let mut held: u128 = 0;
@@ -130,7 +132,7 @@ impl Committee {
         short.count()
     }
 
-    /// A part of the whole as `28.0 %`, rounded down.
+    /// Formats `part` as a percentage of the total stake, rounded down: `28.0 %`.
     #[must_use]
     pub fn share(&self, part: Rao) -> String {
         let tenths = u128::from(part.get()) * 1_000 / self.total.max(1);

@@ -1,4 +1,5 @@
-//! The packages that an operator lets a node run. A running node reads the file again every second.
+//! Records which packages an operator allows a node to run. A running node rereads the file every
+//! second.
 
 use std::path::Path;
 
@@ -12,10 +13,10 @@ use super::PackageError;
 
 const FILE_NAME: &str = "package-consent.json";
 const FILE_BYTES_MAX: u64 = 64 * 1024;
-/// Digests in each list; the oldest is forgotten.
+/// Maximum number of digests in each list; the oldest is evicted.
 const DIGESTS_MAX: usize = 256;
 
-/// What a consent covers.
+/// The scope of a consent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Consent {
@@ -33,7 +34,8 @@ pub struct Consents {
     allowed: Vec<String>,
     /// Exceptions to `all`.
     withdrawn: Vec<String>,
-    /// Makes a repeated consent a change, after which a node retries what failed.
+    /// Time of the last write. It makes a repeated consent count as a change, which prompts the
+    /// node to retry a failed installation.
     changed_at_ms: u64,
 }
 
@@ -51,19 +53,19 @@ impl Consents {
         }
     }
 
-    /// Whether the node may install and run this package.
+    /// Returns whether the node may install and run this package.
     #[must_use]
     pub fn allows(&self, digest: &Digest) -> bool {
         self.names(digest) || (self.all && !self.withdrawn.contains(&digest.to_hex()))
     }
 
-    /// Whether this package was allowed by its digest.
+    /// Returns whether this package was allowed by its digest.
     #[must_use]
     pub fn names(&self, digest: &Digest) -> bool {
         self.allowed.contains(&digest.to_hex())
     }
 
-    /// Whether future upgrades are allowed.
+    /// Returns whether future upgrades are allowed.
     #[must_use]
     pub const fn allows_all(&self) -> bool {
         self.all

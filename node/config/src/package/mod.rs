@@ -15,13 +15,13 @@ use ganglion_types::Digest;
 pub use project::{FILE_NAME, Project};
 pub use selection::Selection;
 
-/// Where nodes with this home directory look for an archive before they ask their peers.
+/// Returns the path at which nodes under `home` look for a package's archive before asking peers.
 #[must_use]
 pub fn saved_archive(home: &Path, digest: &Digest) -> PathBuf {
     home.join("packages").join(format!("{}.tar", digest.to_hex()))
 }
 
-/// Why a project or the record of consent cannot be used.
+/// A failure to read a project or the consent file.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum PackageError {
@@ -31,18 +31,18 @@ pub enum PackageError {
     /// The directory has no `ganglion.toml`.
     #[error("{} has no {FILE_NAME}", .0.display())]
     NoProject(PathBuf),
-    /// `ganglion.toml` breaks rules.
+    /// `ganglion.toml` is invalid.
     #[error(transparent)]
     Project(#[from] Problems),
-    /// The files cannot become a package.
+    /// The project's files cannot be packaged.
     #[error("{0}")]
     Content(String),
-    /// The record of consent is damaged.
+    /// The consent file is damaged.
     #[error("invalid record of consent {}: {reason}", path.display())]
     Consent {
         /// The file.
         path: PathBuf,
-        /// What is wrong with it.
+        /// The parse error.
         reason: String,
     },
 }

@@ -1,4 +1,4 @@
-//! `ganglion.toml`: what a package is, and how its programs are started.
+//! Parses `ganglion.toml`, which describes a package and the commands that start its programs.
 
 use std::path::Path;
 
@@ -10,7 +10,7 @@ use ganglion_types::Role;
 use super::PackageError;
 use crate::settings::split_words;
 
-/// The file at the top of a project and of its package.
+/// Name of the file at the root of a project and of its package.
 pub const FILE_NAME: &str = "ganglion.toml";
 const FILE_BYTES_MAX: u64 = 64 * 1024;
 const DESCRIPTION_CHARS_MAX: usize = 1_000;
@@ -41,21 +41,21 @@ const EXCLUDE: Field = field("exclude", "a list of patterns", "such as [\"tests\
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Project {
-    /// What the subnet is for.
+    /// A description of the subnet's purpose.
     pub description: Option<String>,
     /// Names and `https` URLs.
     pub links: Vec<(String, String)>,
-    /// The validators' worker.
+    /// Command of the validators' worker.
     pub validator: Vec<String>,
-    /// A worker for miners.
+    /// Command of a worker that miners may use.
     pub miner: Vec<String>,
     /// In a competition, the program that loads a submission.
     pub runner: Vec<String>,
-    /// What the runner may read besides the files in its command.
+    /// Paths that the runner may read in addition to the files in its command.
     pub runner_paths: Vec<String>,
     /// A requirements file for pip.
     pub requirements: Option<String>,
-    /// The Python that the package needs.
+    /// The required Python version.
     #[doc(hidden)]
     pub python: Option<PythonVersion>,
     /// Whether the package declares that it runs confined.
@@ -66,10 +66,10 @@ pub struct Project {
 }
 
 impl Project {
-    /// Reads the file of the project in `dir`.
+    /// Reads `ganglion.toml` in `dir`.
     ///
     /// # Errors
-    /// If it is missing or breaks a rule.
+    /// If the file is missing or invalid.
     pub fn read(dir: &Path) -> Result<Self, PackageError> {
         let path = dir.join(FILE_NAME);
         match files::read_text(&path, FILE_BYTES_MAX) {
@@ -78,10 +78,10 @@ impl Project {
         }
     }
 
-    /// Parses the file; `file` is its name for error messages.
+    /// Parses `ganglion.toml`; `file` is its name for error messages.
     ///
     /// # Errors
-    /// Every rule that it breaks.
+    /// All problems in the file.
     pub fn parse(file: &str, text: &str) -> Result<Self, Problems> {
         let (document, mut notes) = Notes::parse(file, text)?;
         let (mut root, n) = (Section::root(&document), &mut notes);
@@ -103,7 +103,7 @@ impl Project {
         if notes.is_clean() { Ok(project) } else { Err(notes.into_problems(file)) }
     }
 
-    /// The worker's command for a role.
+    /// Returns the worker's command for a role.
     #[must_use]
     pub fn worker(&self, role: Role) -> &[String] {
         match role {
@@ -116,14 +116,14 @@ impl Project {
 /// A required version of Python 3.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PythonVersion {
-    /// The number after `3.`.
+    /// The minor version, such as 12 for Python 3.12.
     pub minor: u8,
-    /// Whether later versions will do.
+    /// Whether later versions are accepted.
     pub or_later: bool,
 }
 
 impl PythonVersion {
-    /// Whether Python 3 of this minor version meets the requirement.
+    /// Returns whether Python 3 of this minor version meets the requirement.
     #[must_use]
     pub const fn accepts(self, minor: u8) -> bool {
         minor == self.minor || (self.or_later && minor > self.minor)
@@ -177,7 +177,7 @@ fn links(found: &Found<'_>) -> Result<Vec<(String, String)>, String> {
     table.iter().map(link).collect()
 }
 
-/// A command line, or a list of its words.
+/// Reads a command, given as one line or as a list of arguments.
 fn command(found: &Found<'_>) -> Result<Vec<String>, String> {
     let words = match found.as_str() {
         Some(line) => split_words(line).ok_or("has an unclosed quote or a trailing backslash")?,
@@ -203,7 +203,7 @@ fn paths(found: &Found<'_>) -> Result<Vec<String>, String> {
     texts.iter().map(|text| path(text)).collect()
 }
 
-/// Without a leading `./` and a trailing `/`.
+/// Validates a path inside the project, and strips a leading `./` and a trailing `/`.
 pub(super) fn path(text: &str) -> Result<String, String> {
     let path = text.strip_prefix("./").unwrap_or(text);
     let path = path.strip_suffix('/').unwrap_or(path);

@@ -1,4 +1,4 @@
-//! Checks that a requirements file can be installed on other machines than its author's.
+//! Checks that a requirements file can be installed on machines other than its author's.
 
 use std::path::{Component, Path};
 
@@ -9,25 +9,26 @@ use super::PackageError;
 const FILE_BYTES_MAX: u64 = 4 << 20;
 const OTHER_FORMATS: [&str; 5] = [".toml", ".yml", ".yaml", "uv.lock", "poetry.lock"];
 const ARCHIVES: [&str; 3] = [".whl", ".tar.gz", ".zip"];
-/// The files from which an installer builds a directory.
+/// The files that pip needs in order to build a source directory.
 const BUILD_FILES: [&str; 3] = ["pyproject.toml", "setup.py", "setup.cfg"];
 const OWN_PACKAGES: [&str; 2] = ["ganglion-sdk", "ganglion-node"];
 const OUTSIDE: &str = "it names a path outside the project, which nodes lack. Write NAME==VERSION, or ./PATH in the project";
 
-/// What one line needs.
+/// The resource that one line of a requirements file depends on.
 enum Need<'a> {
     Nothing,
     /// Another requirements file, relative to this one.
     File(&'a str),
     /// An archive or a source directory, relative to the project.
     Source(&'a str),
-    /// A further index: a URL, or a directory relative to this file.
+    /// An additional package index: a URL, or a directory relative to this file.
     Index(&'a str),
     /// A version such as `2.5+cpu`, which the default index never has.
     LocalVersion,
 }
 
-/// The paths that the requirements `file` of the project in `dir` needs, beginning with itself.
+/// Returns the paths that the requirements `file` of the project in `dir` depends on, starting with
+/// `file` itself.
 ///
 /// # Errors
 /// If a line would not work on another machine.
@@ -41,7 +42,7 @@ pub fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> 
     let (mut has_index, mut needs_index) = (false, None);
     while let Some(file) = unread.pop() {
         let text = match files::read_text(&dir.join(&file), FILE_BYTES_MAX) {
-            // The caller reports it.
+            // The caller reports missing files.
             Err(FileError::Missing { .. }) => continue,
             text => text?,
         };
@@ -81,7 +82,8 @@ pub fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> 
     needs_index.filter(|_| !has_index).map_or(Ok(paths), Err)
 }
 
-/// Whether a line asks for the executable or the SDK, by name or as a clone's directory.
+/// Returns whether a line requires Ganglion's node or SDK package, by name or as a path into a
+/// checkout.
 #[must_use]
 pub fn names_own_package(line: &str) -> bool {
     let line = line.trim().to_lowercase().replace('_', "-");
@@ -142,12 +144,12 @@ fn is_path(line: &str) -> bool {
         || ARCHIVES.iter().any(|end| line.ends_with(end))
 }
 
-/// Drops the extras, as in `./lib[fast]`.
+/// Treats `text` as a local source, without any extras such as the `[fast]` in `./lib[fast]`.
 fn source(text: &str) -> Need<'_> {
     Need::Source(text.split('[').next().unwrap_or_default())
 }
 
-/// The path without `.` and `..`, unless it leaves the project.
+/// Resolves `.` and `..` in a relative path. Returns `None` if the path leaves the project.
 fn within_project(path: &Path) -> Option<String> {
     let mut names = Vec::new();
     for part in path.components() {

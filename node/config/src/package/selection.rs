@@ -8,24 +8,25 @@ use ganglion_base::internal::{SelectError, matches_pattern, select_files};
 use super::project::{self, FILE_NAME};
 use super::{PackageError, Project, requirements};
 
-/// Directories that a package never has, besides hidden ones and those that nothing publishes.
+/// Directories that are never packaged, in addition to hidden ones and those that [`select_files`]
+/// skips.
 const SKIPPED: [&str; 2] = ["node_modules", "testnet"];
 
 /// The files of a project, as paths relative to it, sorted.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Selection {
-    /// What goes into the package.
+    /// The files to package.
     pub files: Vec<String>,
-    /// The other files, and with a trailing `/` the directories of which nothing goes in.
+    /// The skipped files, and (with a trailing `/`) the directories from which nothing is packaged.
     pub left_out: Vec<String>,
 }
 
 impl Project {
-    /// Lists the project in `dir`.
+    /// Selects the files to package from the project in `dir`.
     ///
     /// # Errors
-    /// If a chosen file looks like a secret, or one that `ganglion.toml` names would be missing.
+    /// If a selected file looks like a secret, or one that `ganglion.toml` names would be missing.
     pub fn select(&self, dir: &Path) -> Result<Selection, PackageError> {
         self.check_excludes(dir)?;
         let needed = self.requirements.as_ref().map(|file| requirements::local_paths(dir, file));
@@ -57,7 +58,8 @@ impl Project {
         Ok(Selection { files: listing.files, left_out: listing.left_out })
     }
 
-    /// A pattern in the syntax of another tool would match nothing, and its files would be published.
+    /// Rejects `exclude` patterns in unsupported glob syntax. They would match nothing, and the
+    /// files would be published.
     fn check_excludes(&self, dir: &Path) -> Result<(), PackageError> {
         let is_foreign =
             |one: &&String| one.contains(['?', '[', '{', '!']) && !dir.join(one).exists();
@@ -67,7 +69,8 @@ impl Project {
         )))
     }
 
-    /// What goes in whatever `include` says.
+    /// Returns the files that `ganglion.toml` refers to, which are packaged regardless of
+    /// `include`.
     fn named_files(&self, dir: &Path) -> Vec<String> {
         let commands = [&self.validator, &self.miner, &self.runner];
         let words = commands.into_iter().flatten().filter_map(|word| project::path(word).ok());

@@ -1,4 +1,4 @@
-//! Paths among the words of a worker's or service's command. No shell runs these commands.
+//! Resolves the paths in a worker's or service's command, since no shell runs it.
 
 use std::path::Path;
 
@@ -19,24 +19,24 @@ pub fn expand_home(command: &[String]) -> Result<Vec<String>, PathError> {
     command.iter().map(expand).collect()
 }
 
-/// A form of the command that does the same in any working directory as it does in `dir`.
+/// Rewrites a command so that it behaves in any working directory as it does in `dir`.
 ///
 /// # Errors
-/// When a path cannot be written as absolute text.
+/// If a path cannot be made absolute or is not UTF-8.
 pub fn portable(command: &[String], dir: &Path) -> Result<Vec<String>, PathError> {
     let command = make_absolute(command, dir)?;
     if ambiguous_argument(&command, dir).is_none() {
         return Ok(command);
     }
-    // It runs even if the directory is gone, because the argument may not have meant it.
+    // Run the command even if `cd` fails: the ambiguous argument may not be a path at all.
     let change_directory = ["/bin/sh", "-c", r#"cd "$0"; exec "$@""#].map(String::from);
     Ok([&change_directory[..], &[absolute_text(dir)?], &command].concat())
 }
 
-/// Makes the words absolute that are paths relative to `dir`.
+/// Converts the arguments that are paths relative to `dir` to absolute paths.
 ///
 /// # Errors
-/// When a path cannot be written as absolute text.
+/// If a path cannot be made absolute or is not UTF-8.
 pub fn make_absolute(command: &[String], dir: &Path) -> Result<Vec<String>, PathError> {
     let absolute = |(index, word): (usize, &String)| match assignment(word) {
         // A bare program name is looked up in PATH, as in a shell.
@@ -50,7 +50,7 @@ pub fn make_absolute(command: &[String], dir: &Path) -> Result<Vec<String>, Path
     command.iter().enumerate().map(absolute).collect()
 }
 
-/// Makes the paths absolute that exist in `dir` but not in the working directory, which comes first.
+/// Resolves a command's paths against `dir` if they exist there but not in the working directory.
 #[must_use]
 pub(crate) fn fall_back_to(command: &[String], dir: &Path) -> Vec<String> {
     let find = |(index, word): (usize, &String)| {
@@ -62,8 +62,8 @@ pub(crate) fn fall_back_to(command: &[String], dir: &Path) -> Vec<String> {
     command.iter().enumerate().map(find).collect()
 }
 
-/// An argument that [`make_absolute`] left alone but that may refer to something in `dir`: a bare
-/// directory name, a Python module, or a file inside a shell script's text.
+/// Finds an argument that [`make_absolute`] left unchanged but that may refer to something in
+/// `dir`: a bare directory name, a Python module, or a file named in an inline shell script.
 fn ambiguous_argument<'a>(command: &'a [String], dir: &Path) -> Option<&'a str> {
     let is_local = |name: &&str| {
         let module = name.split('.').next().unwrap_or_default();
@@ -85,10 +85,11 @@ fn is_relative_path(word: &str, dir: &Path) -> bool {
     }
     let found = dir.join(path);
     if found.exists() {
-        // The name of a directory may as well be a subcommand or a model's name.
+        // A bare directory name could also be a subcommand or a model's name.
         return found.is_file() || word.contains('/') || word == "." || word == "..";
     }
-    // A file that is yet to be created. `org/model` and a shell script's text are not.
+    // Accept the path of a file that does not exist yet, but not `org/model` or an inline shell
+    // script.
     let is_explicit = path.starts_with(".") || path.starts_with("..");
     let has_directory = word.contains('/') && found.parent().is_some_and(Path::is_dir);
     (is_explicit || has_directory) && !word.contains(char::is_whitespace)

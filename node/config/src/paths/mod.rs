@@ -9,16 +9,16 @@ use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 /// Why a path cannot be used.
 #[derive(Debug, thiserror::Error)]
 pub enum PathError {
-    /// It begins with `~user`.
+    /// The path begins with `~user`.
     #[error("cannot expand {0:?}: only ~ and ~/ are supported, not ~user")]
     OtherUser(PathBuf),
-    /// It begins with `~`, and the user has no home directory.
+    /// The path begins with `~`, but the user has no home directory.
     #[error("cannot expand {0:?}: HOME is not set to an absolute path")]
     NoHome(PathBuf),
-    /// It has to be stored or passed on as text.
+    /// The path is not UTF-8, but has to be stored or passed as text.
     #[error("cannot use {0:?} here: the path is not valid UTF-8")]
     NotText(PathBuf),
-    /// It is relative, and the working directory is gone.
+    /// The path is relative, and the working directory is unavailable.
     #[error("cannot make {0:?} absolute: {1}")]
     Relative(PathBuf, std::io::Error),
 }
@@ -63,7 +63,7 @@ fn expand(path: &Path, home: impl FnOnce() -> Option<PathBuf>) -> Result<PathBuf
     Ok(expanded)
 }
 
-/// [`expand_home`] for a path that is kept as text.
+/// Like [`expand_home`], for a path in a string.
 ///
 /// # Errors
 /// As [`expand_home`] and [`into_text`].
@@ -71,19 +71,19 @@ pub fn expand_text(path: &str) -> Result<String, PathError> {
     into_text(expand_home(Path::new(path))?)
 }
 
-/// The path as text that means the same in any working directory. Symbolic links are kept: the
-/// interpreter of a virtual environment is one.
+/// Converts a path to an absolute path string. Symlinks are not resolved, because a virtual
+/// environment's interpreter is a symlink.
 ///
 /// # Errors
-/// When the working directory is gone, and as [`into_text`].
+/// If the working directory is unavailable, or as [`into_text`].
 pub fn absolute_text(path: &Path) -> Result<String, PathError> {
     into_text(std::path::absolute(path).map_err(|error| PathError::Relative(path.into(), error))?)
 }
 
-/// The path as text, without loss.
+/// Converts a path to a string.
 ///
 /// # Errors
-/// When it is not UTF-8.
+/// If it is not UTF-8.
 pub fn into_text(path: PathBuf) -> Result<String, PathError> {
     path.into_os_string().into_string().map_err(|path| PathError::NotText(path.into()))
 }

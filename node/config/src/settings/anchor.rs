@@ -9,11 +9,12 @@ use super::table::*;
 /// Where and how epochs are anchored.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AnchorConfig {
-    /// The chain.
+    /// The backend that stores the anchors.
     pub backend: AnchorBackend,
-    /// Epochs that have to wait before an anchor is made.
+    /// Number of pending epochs that triggers an anchor.
     pub every: u64,
-    /// How long this node waits for each one before it in rank.
+    /// How long this node waits, per validator with more stake, before it publishes an anchor
+    /// itself.
     pub takeover: Duration,
 }
 
@@ -23,16 +24,16 @@ pub struct AnchorConfig {
 pub struct AnchorFees {
     /// Lowest tip on an EVM chain, in wei per unit of gas.
     pub tip_floor: u128,
-    /// Most that is spent in 24 hours, in the chain's smallest unit.
+    /// Maximum spending in 24 hours, in the chain's smallest unit.
     pub daily_budget: Option<u128>,
 }
 
-/// A chain.
+/// The backend that stores anchors.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum AnchorBackend {
-    /// None.
+    /// Anchoring is disabled.
     None,
-    /// A log of the node's own.
+    /// The node's own witness log.
     Embedded,
     /// A contract of an EVM chain.
     Evm(EvmConfig),
@@ -40,44 +41,45 @@ pub enum AnchorBackend {
     Substrate(SubstrateConfig),
 }
 
-/// A Substrate chain, on which the node's own hotkey is an account.
+/// Settings for anchoring on a Substrate chain, with the node's hotkey as the account.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SubstrateConfig {
-    /// The chain's node.
+    /// URL of the chain's RPC endpoint.
     pub rpc: String,
     /// Hash of the chain's first block.
     pub genesis: [u8; 32],
-    /// Where anchors are put.
+    /// How anchors are stored on the chain.
     pub place: SubstratePlace,
 }
 
-/// Where on a Substrate chain anchors are put. A commitment is made to the subnet of this number on subtensor.
+/// How anchors are stored on a Substrate chain. The number is the netuid of the subtensor subnet
+/// that receives commitments.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SubstratePlace {
-    /// A remark.
+    /// In a `System::remark`.
     Remark,
-    /// The hotkey's commitment.
+    /// In the hotkey's commitment on subtensor.
     Commitment(u16),
-    /// Both in one transaction.
+    /// In a remark and a commitment, in one transaction.
     Both(u16),
 }
 
-/// A contract of an EVM chain.
+/// Settings for anchoring in a contract on an EVM chain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EvmConfig {
-    /// The chain's node.
+    /// URL of the chain's RPC endpoint.
     pub rpc: String,
-    /// Number of the chain.
+    /// The EVM chain id.
     pub chain_id: u64,
-    /// The contract.
+    /// Address of the anchor contract.
     pub contract: [u8; 20],
-    /// File of the key that pays, if any does.
+    /// File with the key that pays the fees. Without it, the node only reads anchors.
     pub key_file: Option<PathBuf>,
-    /// The block that made the contract.
+    /// The block in which the contract was deployed.
     pub from_block: u64,
-    /// Most per unit of gas, gwei.
+    /// Maximum fee per unit of gas, in gwei.
     pub fee_cap_gwei: u64,
-    /// Blocks after which one is final; none asks the chain.
+    /// Confirmations after which a block counts as final; `None` uses the chain's finalized block.
     pub final_after: Option<u64>,
 }
 
@@ -145,7 +147,8 @@ impl Resolver<'_> {
         Some(AnchorConfig { backend, every: every.into(), takeover })
     }
 
-    /// Call it after [`Self::anchor`]. Invalid values are reported as problems.
+    /// Resolves the fee limits. Must be called after [`Self::anchor`], which reads the fee cap.
+    /// Invalid values are recorded as problems.
     pub(super) fn anchor_fees(&mut self) -> AnchorFees {
         let cap = self.last_value(&ANCHOR_FEE_CAP).parse::<u128>();
         let cap = cap.map_or(u128::MAX, |gwei| gwei.saturating_mul(1_000_000_000));
@@ -162,7 +165,7 @@ impl Resolver<'_> {
         AnchorFees { tip_floor: tip_floor.unwrap_or(0), daily_budget: daily_budget.flatten() }
     }
 
-    /// Commitments are made to a subnet of the chain, remarks to none.
+    /// Resolves `anchor_place`. Commitments require a netuid; remarks do not.
     fn place(&mut self, word: &str, netuid: Option<u32>) -> Option<SubstratePlace> {
         if word == "remark" {
             return Some(SubstratePlace::Remark);
@@ -174,7 +177,8 @@ impl Resolver<'_> {
         })
     }
 
-    /// A setting that the chosen chain needs.
+    /// Returns `value`, and records a problem if `setting`, which the chosen backend requires, is
+    /// unset.
     fn needed<T>(&mut self, setting: &Setting, value: Option<T>) -> Option<T> {
         if value.is_none() && self.last_value(setting).is_empty() {
             let source = self.source(&ANCHOR);
@@ -185,7 +189,7 @@ impl Resolver<'_> {
     }
 }
 
-/// Address of a Substrate node.
+/// Validates the WebSocket URL of a Substrate node.
 pub(super) fn socket_url(text: &str) -> Result<String, String> {
     url(text, &["ws://", "wss://"])
 }
@@ -195,14 +199,14 @@ fn url(text: &str, schemes: &[&str]) -> Result<String, String> {
     fits.then(|| text.to_owned()).ok_or_else(|| format!("must begin with {}", schemes.join(" or ")))
 }
 
-/// Hash of a block.
+/// Parses a 32-byte genesis hash from hex.
 pub fn genesis(text: &str) -> Result<[u8; 32], String> {
     let bytes = hex::decode(text.strip_prefix("0x").unwrap_or(text)).ok();
     let bytes = bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok());
     bytes.ok_or_else(|| "must be 0x and 64 hexadecimal digits".into())
 }
 
-/// An address of 20 bytes.
+/// Parses a 20-byte contract address from hex.
 pub fn contract(text: &str) -> Result<[u8; 20], String> {
     let bytes = hex::decode(text.strip_prefix("0x").unwrap_or(text)).ok();
     let bytes = bytes.and_then(|bytes| <[u8; 20]>::try_from(bytes).ok());

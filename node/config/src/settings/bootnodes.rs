@@ -8,8 +8,8 @@ use multiaddr::PeerId;
 use super::{Address, Config, Relaunched};
 use crate::keys::peer_id;
 
-/// The hotkeys of the bootnodes whose addresses end with a peer id. The former peers that a relaunch
-/// adds are left out, since the operator did not choose them.
+/// Returns the hotkeys of the bootnodes whose addresses end with a peer id. The former peers that a
+/// relaunch adds are left out, since the operator did not choose them.
 #[must_use]
 pub fn bootnode_hotkeys(config: &Config) -> BTreeSet<Hotkey> {
     let added = Relaunched::read(&config.data_dir).unwrap_or_default().peers;

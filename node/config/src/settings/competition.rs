@@ -102,7 +102,7 @@ pub struct CompetitionArgs {
 }
 
 impl CompetitionArgs {
-    /// What a flag says of a setting.
+    /// Returns the values given on the command line for the setting `key`.
     pub(super) fn given(&self, key: &str) -> Vec<String> {
         let one = |value: &Option<String>| value.iter().cloned().collect();
         match key {
@@ -123,7 +123,7 @@ impl CompetitionArgs {
     }
 }
 
-/// The competition settings, by their keys. A command that is not set is empty.
+/// The competition settings. Field names match the keys in `node.toml`. An unset command is empty.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 #[allow(missing_docs, reason = "the settings table describes them")]

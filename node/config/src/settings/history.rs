@@ -31,16 +31,17 @@ pub(super) const REQUIRE_CHECKPOINT: Setting = setting!(
 /// The setting `history_epochs`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum History {
-    /// Limited in a new data directory, unlimited in an older one.
+    /// Keep limited history in a new data directory, and all of it in one that predates this
+    /// setting.
     #[default]
     Auto,
-    /// Unlimited.
+    /// Keep all history.
     All,
-    /// The latest epochs.
+    /// Keep this many recent epochs.
     Epochs(u64),
 }
 
-/// Whether a node may skip epochs only from a checkpoint.
+/// Returns whether a node may skip epochs only from a checkpoint.
 #[must_use]
 pub fn requires_checkpoint(config: &Config) -> bool {
     config.require_checkpoint || config.archive || config.serving.history == History::All

@@ -16,7 +16,7 @@ pub(super) const METRICS: Setting = setting!(
      name. Open this port to Prometheus instead of the API's; the files in deploy/ use 9780."
 );
 
-/// The setting `metrics`.
+/// Returns the setting `metrics`.
 #[must_use]
 pub const fn metrics_address(config: &Config) -> Option<SocketAddr> {
     config.metrics

@@ -42,26 +42,26 @@ pub use table::{ConfigArgs, SETTINGS, Setting, render};
 
 use crate::keys::PasswordSource;
 
-/// The file in the data directory.
+/// Name of the settings file in the data directory.
 pub const FILE_NAME: &str = "node.toml";
-/// The node's copy of its manifest.
+/// Name of the node's copy of the manifest in the data directory.
 pub const MANIFEST_NAME: &str = "subnet.toml";
 
-/// Where a value came from.
+/// The source of a setting's value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// A flag of this command.
+    /// A command-line flag, identified by the setting's key.
     Flag(&'static str),
     /// An environment variable.
     Environment(&'static str),
-    /// A line of the file.
+    /// A line of `node.toml`.
     File {
         /// The file.
         path: PathBuf,
-        /// Counted from 1.
+        /// Line number, from 1.
         line: usize,
     },
-    /// Nowhere.
+    /// The built-in default.
     Default,
 }
 
@@ -76,27 +76,27 @@ impl fmt::Display for Source {
     }
 }
 
-/// A value as it is shown, with its source.
+/// A setting's effective value and its source, for `ganglion config show`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Shown {
     /// The setting's key.
     pub key: &'static str,
-    /// Its values; one, unless the setting takes many.
+    /// The setting's values; at most one unless it is a list or a command.
     pub values: Vec<String>,
     /// Whether the setting takes many values.
     pub many: bool,
-    /// The path that a name or relative path stands for.
+    /// The resolved path, if the value is a key name or a path.
     pub path: Option<PathBuf>,
-    /// Where they came from.
+    /// The source of the values.
     pub source: Source,
 }
 
-/// A multiaddr that was checked when it was read: TCP over IP or DNS.
+/// A validated multiaddr: TCP (or QUIC, if built in) over IP or DNS.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Address(String);
 
 impl Address {
-    /// The address as text.
+    /// Returns the address as text.
     #[must_use]
     pub fn as_str(&self) -> &str {
         &self.0
@@ -109,27 +109,39 @@ impl fmt::Display for Address {
     }
 }
 
-/// How to log.
+/// The format of log output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogFormat {
-    /// For people.
+    /// Human-readable text.
     Pretty,
     /// One JSON object per line.
     Json,
 }
 
-/// Who does the work.
+/// The worker that a node runs.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Worker {
-    /// What the manifest names.
+    /// The scorer named in the manifest.
     Auto,
-    /// A built-in one, by name.
+    /// A built-in worker, by name.
     Builtin(String),
     /// A program and its arguments, at least one word.
     Command(Vec<String>),
 }
 
-/// A node's settings, all checked.
+/// A node's validated settings.
+///
+/// # Examples
+///
+/// ```no_run
+/// use ganglion_config::home::Home;
+/// use ganglion_config::settings::{ConfigArgs, resolve};
+///
+/// let args = ConfigArgs { node: "miner".into(), ..ConfigArgs::default() };
+/// let config = resolve(&args, &Home::new(None), &|name| std::env::var(name).ok())?;
+/// println!("the API listens on {}", config.api);
+/// # Ok::<(), ganglion_config::settings::ConfigError>(())
+/// ```
 #[derive(Clone, Debug)]
 pub struct Config {
     /// Directory of the node's data.
@@ -138,33 +150,33 @@ pub struct Config {
     pub manifest: PathBuf,
     /// The hotkey's file.
     pub hotkey: PathBuf,
-    /// Where its password comes from.
+    /// The source of the hotkey's password.
     pub password: PasswordSource,
     /// Addresses to listen on, 1 to 8.
     pub listen: Vec<Address>,
-    /// Addresses to tell others, at most 8.
+    /// Addresses to advertise to peers, at most 8.
     pub external: Vec<Address>,
     /// Whether others can connect to this node.
     pub nat: Nat,
-    /// Whether it carries connections of others.
+    /// Whether this node relays connections for peers behind NAT.
     pub relay: Relay,
-    /// Nodes to begin with, each with a peer id, at most 32.
+    /// Addresses of up to 32 bootnodes, each with a peer id.
     pub bootnodes: Vec<Address>,
-    /// Where HTTP is served.
+    /// Listen address of the HTTP API.
     pub api: SocketAddr,
-    /// What is logged, a `tracing_subscriber::EnvFilter`.
+    /// The log filter, in the syntax of `tracing_subscriber::EnvFilter`.
     pub log_level: String,
-    /// How it is logged.
+    /// The format of log output.
     pub log_format: LogFormat,
-    /// Who does the work.
+    /// The worker to run.
     pub worker: Worker,
     /// How long the worker may take to answer `hello`.
     pub worker_startup_timeout: std::time::Duration,
     /// The model server, the gateway and probes. With a `worker_url`, `worker` is [`Worker::Auto`].
     pub serving: Serving,
-    /// Connections to other nodes at most.
+    /// Maximum number of peer connections.
     pub max_connections: u32,
-    /// How many uids have metrics of their own.
+    /// Maximum number of uids with per-uid metrics.
     pub metrics_uids: u32,
     /// Cut to trust when joining by a snapshot.
     pub checkpoint: Option<Checkpoint>,
@@ -172,7 +184,7 @@ pub struct Config {
     pub archive: bool,
     /// Epochs between snapshots; 0 for none.
     pub snapshot_every: u64,
-    /// A node of the chain that registers participants.
+    /// RPC endpoint of the chain that registers participants.
     pub registry_rpc: Option<String>,
     /// Where epochs are anchored.
     pub anchor: AnchorConfig,
@@ -190,43 +202,44 @@ pub struct Config {
 }
 
 impl Config {
-    /// Every setting with its source, in the order of [`SETTINGS`].
+    /// Returns every setting with its source, in the order of [`SETTINGS`].
     #[must_use]
     pub fn shown(&self) -> &[Shown] {
         &self.shown
     }
 
-    /// The settings that matter in a competition subnet.
+    /// Returns the settings that matter in a competition subnet.
     #[must_use]
     pub fn competition(&self) -> &CompetitionSettings {
         &self.competition
     }
 
-    /// The setting `package_worker`. With it, `worker` is [`Worker::Auto`].
+    /// Returns the setting `package_worker`. With it, `worker` is [`Worker::Auto`].
     #[must_use]
     pub const fn package_worker(&self) -> Option<Role> {
         self.package_worker
     }
 
-    /// The setting `audit_calls`.
+    /// Returns the setting `audit_calls`.
     #[must_use]
     pub const fn audit_calls(&self) -> bool {
         self.audit_calls
     }
 
-    /// The setting `gateway_hosts`.
+    /// Returns the setting `gateway_hosts`.
     #[must_use]
     pub fn gateway_hosts(&self) -> &[String] {
         &self.gateway_hosts
     }
 
-    /// The base directory of keys and nodes.
+    /// Returns the base directory of keys and nodes.
     #[must_use]
     pub fn home(&self) -> &Path {
         &self.home
     }
 
-    /// The files and directories that hold this machine's keys, passwords, tokens and node data.
+    /// Returns the files and directories that hold this machine's keys, passwords, tokens and node
+    /// data.
     #[must_use]
     pub fn private_paths(&self) -> Vec<PathBuf> {
         let named = self.shown.iter().filter(|shown| shown.key != "manifest");
@@ -235,16 +248,17 @@ impl Config {
     }
 }
 
-/// Why settings are refused.
+/// A failure to load or validate the settings.
 #[derive(Debug, thiserror::Error)]
 pub enum ConfigError {
     /// The file cannot be read.
     #[error(transparent)]
     File(#[from] FileError),
-    /// A node name that is no directory name, or a key name that is no file name.
+    /// A node name or key name is invalid.
     #[error(transparent)]
     Key(#[from] crate::keys::KeyError),
-    /// Settings that break rules; each sentence begins with the source.
+    /// Invalid settings, each as a message that begins with the value's source, and an optional
+    /// hint.
     #[error("{}", .0.iter().map(|(sentence, _)| sentence.as_str()).collect::<Vec<_>>().join("\n"))]
     Problems(Vec<(String, Option<String>)>),
 }

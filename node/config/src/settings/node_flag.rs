@@ -6,7 +6,7 @@ use ganglion_base::files::shell_word;
 
 use super::Config;
 
-/// The flag that selects this node, after a space. Empty for the default node.
+/// Returns the flag that selects this node, with a leading space; empty for the default node.
 #[must_use]
 pub fn node_flag(config: &Config) -> String {
     let name = config.data_dir.strip_prefix(config.home.join("nodes")).ok().and_then(Path::to_str);

@@ -51,13 +51,13 @@ pub struct PackageSettings {
     pub paths: Vec<PathBuf>,
 }
 
-/// The settings for confining packages.
+/// Returns the settings for confining packages.
 #[must_use]
 pub const fn package_settings(config: &Config) -> &PackageSettings {
     &config.packages
 }
 
-/// The rule that a second worker breaks.
+/// The message for `package_worker` conflicting with another worker setting.
 pub(super) const CONFLICT: &str = "cannot be combined with worker, worker_command or worker_url";
 
 impl Resolver<'_> {
@@ -69,7 +69,8 @@ impl Resolver<'_> {
         }
     }
 
-    /// Of the package's program and another worker, the stronger source wins.
+    /// Resolves `package_worker`. If another worker is also set, the source with higher precedence
+    /// wins; a tie is an error.
     pub(super) fn package_worker(
         &mut self,
         worker: &mut Option<Worker>,

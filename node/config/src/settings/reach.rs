@@ -25,7 +25,7 @@ mod tests {
     use super::*;
     use crate::settings::SETTINGS;
 
-    /// The words in the reference are those that are taken, and the default is one of them.
+    /// The documented values are all accepted, and include the default.
     #[test]
     fn the_reference_names_every_word() {
         for (key, takes) in [

@@ -5,7 +5,7 @@ use ganglion_base::{files, text};
 use super::{Setting, split_words};
 
 impl Setting {
-    /// The values of this setting as they may be shown: without credentials in URLs and commands.
+    /// Redacts credentials in the URLs and commands among this setting's `values`.
     #[must_use]
     pub fn redact(&self, values: &[String]) -> Vec<String> {
         let redact: fn(&String) -> String = match self.field.unit {
@@ -17,7 +17,7 @@ impl Setting {
     }
 }
 
-/// A command that is given as one line or as a list. A line without secrets stays as it was written.
+/// Redacts a command given as one line or as a list. A line without secrets is returned unchanged.
 fn command(values: &[String]) -> Vec<String> {
     let [line] = values else { return text::redact_command(values) };
     let Some(words) = split_words(line) else { return text::redact_command(values) };

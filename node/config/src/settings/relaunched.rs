@@ -1,6 +1,7 @@
-//! Adjusts the settings of a node that has moved to a successor (`docs/spec/relaunch.md`).
+//! Adjusts the settings of a node that has moved to a successor subnet (`docs/spec/relaunch.md`).
 //!
-//! Settings may come from flags or the environment, which a move cannot rewrite. It leaves a record instead.
+//! The move cannot rewrite settings that come from flags or the environment, so it stores a record
+//! that is applied after they are resolved.
 
 use std::path::Path;
 
@@ -14,34 +15,35 @@ use super::{Config, MANIFEST_NAME};
 const FILE: &str = "relaunched.json";
 const BYTES_MAX: u64 = 64 * 1024;
 const BOOTNODES_MAX: usize = 32;
-/// For so long the parent's peers are dialled. By then the node has stored those that moved.
+/// How long after the move the parent subnet's peers are used as bootnodes. By then the node has
+/// stored the peers that also moved.
 const PEERS_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
 
-/// What a data directory records of its last move.
+/// The record of a node's last move to a successor subnet.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Relaunched {
-    /// When it moved, in unix milliseconds.
+    /// Time of the move, in Unix milliseconds.
     pub at_ms: u64,
-    /// The ids of the subnets that it has left, in hexadecimal.
+    /// The ids of the subnets that the node has left, in hexadecimal.
     pub parents: Vec<String>,
-    /// The values that `checkpoint` had for those subnets.
+    /// The values of the `checkpoint` setting for the subnets in `parents`.
     pub checkpoints: Vec<String>,
     /// Addresses of the parent's peers, each with its peer id.
     pub peers: Vec<String>,
 }
 
 impl Relaunched {
-    /// The record in a data directory; `None` if there is none, or it is damaged.
+    /// Reads the record in a data directory; returns `None` if it is missing or damaged.
     #[must_use]
     pub fn read(data_dir: &Path) -> Option<Self> {
         serde_json::from_str(&files::read_text(&data_dir.join(FILE), BYTES_MAX).ok()?).ok()
     }
 
-    /// Writes the record, without the peers that could not be bootnodes.
+    /// Writes the record, omitting peers that are not valid bootnode addresses.
     ///
     /// # Errors
-    /// The file cannot be written.
+    /// If the file cannot be written.
     pub fn write(mut self, data_dir: &Path) -> Result<(), FileError> {
         self.peers.retain(|peer| address(peer, true).is_ok());
         self.peers.truncate(BOOTNODES_MAX);

@@ -19,7 +19,7 @@ use crate::home::Home;
 use crate::keys::{KeyKind, PasswordSource, Prompt};
 use crate::paths;
 
-/// More than a file of all settings needs.
+/// Size limit of `node.toml`; far more than all settings need.
 const BYTES_MAX: u64 = 256 * 1024;
 
 /// Start of every error about a value that needs a Cargo feature missing from this build.
@@ -29,13 +29,13 @@ const NO_FEATURE_HINT: &str = "Change the setting, or install a build with all o
 const URL_CONFLICT: &str = "cannot be combined with worker or worker_command";
 const WORKER_CONFLICT: &str = "cannot be combined with worker_command";
 
-/// Puts the settings together. `env` reads one environment variable.
+/// Resolves and validates all settings. `env` reads one environment variable.
 ///
-/// Paths in the file are relative to the data directory, all others to the current one. No file is
-/// no error: flags and environment may say everything.
+/// Paths in `node.toml` are relative to the data directory, and all others to the working
+/// directory. The file is optional, since flags and environment variables may suffice.
 ///
 /// # Errors
-/// Every setting that breaks a rule, with its source and the cure.
+/// Every invalid setting, with its source and a hint.
 pub fn resolve(
     args: &ConfigArgs,
     home: &Home,
@@ -44,7 +44,7 @@ pub fn resolve(
     resolve_with(args, &CompetitionArgs::default(), home, env)
 }
 
-/// As [`resolve()`], with the flags of the competition settings.
+/// Like [`resolve()`], with the additional flags of [`CompetitionArgs`].
 ///
 /// # Errors
 /// As [`resolve()`].
@@ -145,7 +145,7 @@ pub(super) fn time(text: &str) -> Result<Duration, String> {
     ms.map(Duration::from_millis).ok_or_else(|| "must be 1s to 24h, such as 90s or 15m".into())
 }
 
-/// The values of the file, by key.
+/// The entries of `node.toml`: key, line number and values.
 type FileValues = Vec<(&'static str, usize, Vec<String>)>;
 
 pub(super) struct Resolver<'a> {
@@ -174,7 +174,8 @@ impl<'a> Resolver<'a> {
         Ok(Self { args, competition_args, env, data_dir, file, problems, shown: Vec::new() })
     }
 
-    /// The texts of a setting and where they came from; notes them to be shown.
+    /// Returns a setting's unparsed values and their source, and records both for
+    /// [`Config::shown`].
     pub(super) fn texts(&mut self, setting: &Setting) -> (Vec<String>, Source) {
         let key = setting.field.key;
         let flag = [self.args.given(key), self.competition_args.given(key)].concat();
@@ -237,7 +238,8 @@ impl<'a> Resolver<'a> {
         parsed
     }
 
-    /// Expands `~`. A path of the file or a default is relative to the data directory.
+    /// Resolves a path setting: expands `~`, and makes a value from `node.toml` or a default
+    /// relative to the data directory.
     pub(super) fn path(&mut self, setting: &Setting, text: Option<String>) -> Option<PathBuf> {
         let path = self.locate(setting, &text?)?;
         let shown = self.shown.iter_mut().rfind(|shown| shown.key == setting.field.key)?;
@@ -245,7 +247,7 @@ impl<'a> Resolver<'a> {
         Some(path)
     }
 
-    /// A list of paths, each read like [`Self::path`].
+    /// Resolves a list of paths, each like [`Self::path`].
     pub(super) fn paths(&mut self, setting: &Setting, most: usize) -> Vec<PathBuf> {
         let texts = self.list(setting, 0, most, |text| match text {
             "" => Err("must not be empty".into()),
@@ -265,7 +267,7 @@ impl<'a> Resolver<'a> {
         })
     }
 
-    /// The words of a command; none if it is not set or has a problem.
+    /// Resolves a command into its words; empty if it is unset or invalid.
     pub(super) fn command(&mut self, setting: &Setting) -> Vec<String> {
         let (given, source) = self.texts(setting);
         let words = command_words(&given)
@@ -277,7 +279,8 @@ impl<'a> Resolver<'a> {
         }
     }
 
-    /// A key's name stands for a file at home, a key's path is one like any other.
+    /// Resolves a hotkey setting: a name refers to a key file under `home`, and a path is resolved
+    /// as usual.
     fn key(&mut self, setting: &Setting, home: &Home) -> Option<PathBuf> {
         let mut name = String::new();
         let found = self.one(setting, |text| {
@@ -293,7 +296,7 @@ impl<'a> Resolver<'a> {
         Some(found)
     }
 
-    /// Where a setting that was read came from.
+    /// Returns the source of a setting that has already been read.
     pub(super) fn source(&self, setting: &Setting) -> Source {
         let shown = self.shown.iter().rfind(|shown| shown.key == setting.field.key);
         shown.map_or(Source::Default, |shown| shown.source.clone())
@@ -304,8 +307,8 @@ impl<'a> Resolver<'a> {
         shown.and_then(|shown| shown.values.first().cloned()).unwrap_or_default()
     }
 
-    /// A built-in worker and a command exclude each other; the stronger source wins, and within one
-    /// source it is a contradiction.
+    /// Chooses between `worker` and `worker_command`. The source with higher precedence wins; a tie
+    /// is an error.
     fn worker(&mut self) -> Option<Worker> {
         let builtin = self.one(&WORKER, |text| {
             let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
@@ -332,7 +335,8 @@ impl<'a> Resolver<'a> {
         Some(Worker::Command(words))
     }
 
-    /// The same between that worker and a URL.
+    /// Chooses between `worker` and `worker_url`. The source with higher precedence wins; a tie is
+    /// an error.
     fn worker_or_url(&mut self, worker: Worker, url: &mut Option<String>) -> Worker {
         let other = match (&worker, &url) {
             (Worker::Auto, _) | (_, None) => return worker,
@@ -368,7 +372,7 @@ impl<'a> Resolver<'a> {
     }
 }
 
-/// The words of a command that is given as one line or as a list.
+/// Returns the words of a command that is given as one line or as a list.
 fn command_words(given: &[String]) -> Result<Vec<String>, String> {
     let words = match given {
         [line] => split_words(line).ok_or("has an unclosed quote or a trailing backslash")?,
@@ -377,7 +381,7 @@ fn command_words(given: &[String]) -> Result<Vec<String>, String> {
     paths::command::expand_home(&words).map_err(|error| error.to_string())
 }
 
-/// The strongest source first.
+/// Returns a source's precedence; a lower number wins.
 pub(super) const fn rank(source: &Source) -> u8 {
     match source {
         Source::Flag(_) => 0,
@@ -445,7 +449,8 @@ pub(super) fn number(text: &str, least: u32, most: u32) -> Result<u32, String> {
     number.ok_or_else(|| format!("must be a whole number from {least} to {most}"))
 }
 
-/// TCP (or QUIC, where it is built in) over IP or DNS, with a peer id at the end where one is needed.
+/// Parses a multiaddr for TCP (or QUIC, if built in) over IP or DNS. It must end in a peer id if
+/// and only if `with_peer` is set.
 pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, String> {
     let rule = match with_peer {
         true => "must look like /ip4/203.0.113.7/tcp/7800/p2p/12D3Koo...",
@@ -477,8 +482,8 @@ const fn is_host(part: &Protocol<'_>) -> bool {
     matches!(part, Ip4(_) | Ip6(_) | Dns(_) | Dns4(_) | Dns6(_))
 }
 
-/// Splits a command line as a POSIX shell splits words: quotes and backslashes, nothing else.
-/// `None` for an open quote.
+/// Splits a command line into words like a POSIX shell, handling only quotes and backslashes.
+/// Returns `None` for an unclosed quote or a trailing backslash.
 pub fn split_words(line: &str) -> Option<Vec<String>> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;

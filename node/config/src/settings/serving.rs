@@ -1,4 +1,4 @@
-//! Settings of what a node serves: the model server, the gateway and a validator's probes.
+//! Settings for the model server, the gateway and a validator's probes.
 
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -151,11 +151,11 @@ pub(super) const AUDIT_TOKEN_FILE: Setting = setting!(
      requests with that secret name their miner, and read a sample of its users' calls."
 );
 
-/// How a miner treats users. Only a testnet's nodes can be anything but honest.
+/// How a miner serves users' calls. Dishonest behaviour is available only in testnets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "kebab-case")]
 pub enum Conduct {
-    /// Like validators.
+    /// Serves users the same way as validators.
     #[default]
     Honest,
     /// Always answers "busy".
@@ -164,12 +164,12 @@ pub enum Conduct {
     TwoFaced {
         /// The cheaper model's server.
         cheap_url: String,
-        /// Whether it does so only at temperatures above 0.
+        /// Whether the cheaper model is used only for requests with a temperature above 0.
         sampled_only: bool,
     },
 }
 
-/// These settings, by their keys.
+/// The serving settings. Field names match the keys in `node.toml`.
 #[derive(Clone, Debug)]
 #[allow(missing_docs, reason = "the settings table describes them")]
 pub struct Serving {
@@ -187,7 +187,7 @@ pub struct Serving {
     pub audit_token_file: Option<PathBuf>,
     pub explorer: Explorer,
     pub history: History,
-    /// Not a setting.
+    /// Set only by testnets; `node.toml` has no key for it.
     pub conduct: Conduct,
 }
 
@@ -221,7 +221,7 @@ impl Resolver<'_> {
         self.path(setting, text)
     }
 
-    /// The settings `gateway_hosts` and `audit_calls`.
+    /// Resolves `gateway_hosts` and `audit_calls`.
     pub(super) fn gateway(&mut self) -> (Vec<String>, bool) {
         let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
         (self.list(&GATEWAY_HOSTS, 0, 32, host), self.one(&AUDIT_CALLS, boolean).unwrap_or(true))

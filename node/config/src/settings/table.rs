@@ -7,25 +7,26 @@ use ganglion_base::document::{Field, comment};
 use super::{competition, explorer, history, metrics, package, serving};
 use crate::home::Home;
 
-/// One setting: its field in the file, and what it is called elsewhere.
+/// The definition of one setting.
 #[derive(Clone, Copy, Debug)]
 pub struct Setting {
     /// Key, unit, bounds, default and meaning.
     pub field: Field,
     /// The environment variable.
     pub env: &'static str,
-    /// Whether it takes several values, separated by commas in the environment.
+    /// Whether the setting is a list. In an environment variable, its values are separated by
+    /// commas.
     pub many: bool,
 }
 
 impl Setting {
-    /// Whether its value is always a path.
+    /// Returns whether the setting's value is always a path.
     #[must_use]
     pub fn is_path(&self) -> bool {
         self.field.unit == "path"
     }
 
-    /// Whether its value is a command, given as one line or as a list of words.
+    /// Returns whether the setting's value is a command, given as one line or as a list of words.
     pub(super) fn is_command(&self) -> bool {
         self.field.unit == "command line"
     }
@@ -394,7 +395,7 @@ pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
      later anchored as one range."
 );
 
-/// Every setting, in the order of the file.
+/// Every setting, in the order of `node.toml`.
 pub const SETTINGS: [Setting; 63] = [
     MANIFEST,
     HOTKEY,
@@ -578,15 +579,15 @@ pub struct ConfigArgs {
 }
 
 impl ConfigArgs {
-    /// The data directory.
+    /// Returns the node's data directory.
     ///
     /// # Errors
-    /// When the node's name is no directory name.
+    /// If the node's name is invalid.
     pub fn data_dir(&self, home: &Home) -> Result<PathBuf, crate::keys::KeyError> {
         self.data_dir.clone().map_or_else(|| home.node(&self.node), Ok)
     }
 
-    /// What a flag says of a setting.
+    /// Returns the values given on the command line for the setting `key`.
     pub(super) fn given(&self, key: &str) -> Vec<String> {
         let one = |value: &Option<String>| value.iter().cloned().collect();
         match key {
@@ -630,8 +631,8 @@ impl ConfigArgs {
     }
 }
 
-/// A commented `node.toml` with the given values; every other setting is there as a comment with its
-/// default.
+/// Renders a commented `node.toml` with the given values. Every other setting appears commented
+/// out, with its default.
 #[must_use]
 pub fn render(given: &[(&str, Vec<String>)]) -> String {
     let mut text = String::new();

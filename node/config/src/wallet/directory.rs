@@ -1,4 +1,4 @@
-//! Finds and creates wallets in a directory of wallets.
+//! Opens and creates wallets in Bittensor's wallet directory.
 
 use std::fs::{self, File};
 use std::io::Read as _;
@@ -18,7 +18,7 @@ pub const DEFAULT_HOTKEY: &str = "default";
 const HOTKEYS: &str = "hotkeys";
 const COLDKEY: &str = "coldkey";
 const PUBLIC_SUFFIX: &str = "pub.txt";
-/// A key file is below 1 KiB.
+/// Size limit for reading a key file. Real ones are below 1 KiB.
 const BYTES_MAX: u16 = 16 * 1024;
 
 /// Reads the hotkey `hotkey_name` of the wallet `name`. A password is requested only if its file is
@@ -36,7 +36,7 @@ pub fn open(
     let wallet = wallets_dir.join(file_name(name)?);
     let hotkeys = wallet.join(HOTKEYS);
     let path = hotkeys.join(file_name(hotkey_name)?);
-    // A directory that cannot be searched is reported by reading the file.
+    // Other errors, such as a denied permission, are reported when the file is read.
     let is_missing = |path: &Path| matches!(path.try_exists(), Ok(false));
     if is_missing(&wallet) {
         let found = names(wallets_dir, Path::is_dir);
@@ -80,7 +80,8 @@ fn create_key(dir: &Path, name: &str) -> Result<Sr25519Key, WalletError> {
     Ok(key)
 }
 
-/// Bittensor allows any name, so only those that would leave the directory are refused.
+/// Validates a wallet or hotkey name. Bittensor allows any name, so only path traversal is
+/// rejected.
 fn file_name(name: &str) -> Result<&str, WalletError> {
     match Path::new(name).file_name() {
         Some(last) if last == name => Ok(name),
@@ -88,7 +89,8 @@ fn file_name(name: &str) -> Result<&str, WalletError> {
     }
 }
 
-/// Allocates once, so that growing leaves no copy of the secret behind.
+/// Reads a key file with a single allocation, so that no reallocation leaves a copy of the secret
+/// in memory.
 fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, FileError> {
     files::require_private(path)?;
     let limit = u64::from(BYTES_MAX);
@@ -102,7 +104,7 @@ fn read(path: &Path) -> Result<Zeroizing<Vec<u8>>, FileError> {
     Ok(content)
 }
 
-/// The visible entries of `dir` that are `wanted`, in order.
+/// Returns the sorted names of the non-hidden entries of `dir` that satisfy `wanted`.
 fn names(dir: &Path, wanted: fn(&Path) -> bool) -> Vec<String> {
     let entries = fs::read_dir(dir).into_iter().flatten().flatten();
     let mut names: Vec<String> = entries

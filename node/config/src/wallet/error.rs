@@ -8,7 +8,7 @@ use ganglion_base::text;
 
 use crate::keys::KeyError;
 
-/// How many names an error lists.
+/// Maximum number of names listed in an error.
 const NAMES_MAX: usize = 20;
 
 /// Why a Bittensor wallet cannot be read or created.
@@ -21,10 +21,10 @@ pub enum WalletError {
     /// The password or randomness is unavailable.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// A name that is not the name of one file.
+    /// The name is not a single path component.
     #[error("invalid wallet or hotkey name {name:?}")]
     Name {
-        /// What was given.
+        /// The invalid name.
         name: String,
     },
     /// There is no wallet of that name.
@@ -52,10 +52,10 @@ pub enum WalletError {
     Damaged {
         /// The file.
         path: PathBuf,
-        /// What is wrong.
+        /// A description of the damage.
         reason: String,
     },
-    /// The password does not open the file, or the file was changed.
+    /// Decryption failed: the password is wrong, or the file was modified.
     #[error("wrong password for {}", path.display())]
     WrongPassword {
         /// The file.
@@ -67,7 +67,7 @@ pub enum WalletError {
         /// The file.
         path: PathBuf,
     },
-    /// An encryption that Bittensor no longer writes.
+    /// The file uses a legacy encryption format.
     #[error("{} is encrypted with {method}, which is not supported", path.display())]
     Encryption {
         /// The file.
@@ -75,7 +75,7 @@ pub enum WalletError {
         /// `Ansible Vault` or `Fernet`.
         method: &'static str,
     },
-    /// An ed25519 key, which a node can use directly.
+    /// The file contains an ed25519 key, which a node can use without a link.
     #[error("{} contains an ed25519 key; only sr25519 hotkeys can be linked", path.display())]
     Ed25519 {
         /// The file.
@@ -86,7 +86,7 @@ pub enum WalletError {
     Scheme {
         /// The file.
         path: PathBuf,
-        /// Its `cryptoType`.
+        /// The file's `cryptoType`.
         number: u8,
     },
     /// The file has an address and no secret.

@@ -1,4 +1,4 @@
-//! The content of a Bittensor key file.
+//! Decodes and encodes Bittensor key files.
 
 use std::path::Path;
 
@@ -16,10 +16,12 @@ const SR25519: u8 = 1;
 /// Prefixes of the encryptions that Bittensor used before `$NACL`.
 const UNSUPPORTED: [(&[u8], &str); 2] =
     [(b"$ANSIBLE_VAULT", "Ansible Vault"), (b"gAAAAA", "Fernet")];
-/// More than the JSON of any key, so that writing it never reallocates.
+/// Buffer capacity that exceeds any key's JSON, so that writing never reallocates and copies the
+/// secret.
 const JSON_CAPACITY: usize = 1024;
 
-/// Every field is optional, and older wallets write `null` for one that they lack.
+/// The JSON fields of a key file. All are optional, and older wallets write `null` for missing
+/// ones.
 #[derive(Default, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 struct Fields {
@@ -47,11 +49,11 @@ impl Drop for Secret {
     }
 }
 
-/// The key in the content of a Bittensor key file; `path` is what errors call it. A password is
-/// requested only for a `$NACL` file, whose decryption takes seconds and 512 MiB.
+/// Decodes a Bittensor key file; `path` is used only in messages. A password is requested only for
+/// a `$NACL` file, whose decryption takes seconds and 512 MiB.
 ///
 /// # Errors
-/// When the file is damaged or unsupported, has no sr25519 secret, or the password is wrong.
+/// If the file is damaged or unsupported, has no sr25519 secret, or the password is wrong.
 pub fn decode(
     path: &Path,
     content: &[u8],
@@ -90,7 +92,7 @@ fn parse(content: &[u8]) -> Result<Fields, String> {
     if !trimmed.starts_with('{') {
         return Err("it is neither a JSON object nor encrypted".into());
     }
-    // The parser's own message may quote a secret.
+    // Replace the parser's message, which may quote a secret.
     serde_json::from_str(trimmed).map_err(|error| {
         let problem = match error.classify() {
             serde_json::error::Category::Eof => "its JSON ends early",
@@ -102,7 +104,7 @@ fn parse(content: &[u8]) -> Result<Fields, String> {
 }
 
 impl Fields {
-    /// The public key, as often as the file states it.
+    /// Returns the public key from each field that contains one.
     fn addresses(&self) -> Result<Vec<Hotkey>, String> {
         let read = |name: &str, field: &Option<String>| {
             let value = text::trim(field.as_deref()?);
@@ -117,7 +119,8 @@ impl Fields {
         stated.into_iter().flatten().collect()
     }
 
-    /// Takes the first secret in the order of Bittensor's reader, so that both use the same key.
+    /// Derives the key from the first secret field that is present. The order matches Bittensor's,
+    /// so both use the same key.
     fn key(&self) -> Result<Option<Sr25519Key>, String> {
         if let Some(Secret(words)) = &self.secret_phrase {
             let phrase = Phrase::parse(words).map_err(|error| error.to_string())?;
@@ -164,7 +167,7 @@ impl Secret {
     }
 }
 
-/// The key of `phrase`, with the content of its unencrypted key file.
+/// Derives the key of `phrase`, and encodes it as an unencrypted key file.
 pub(super) fn encode(phrase: &Phrase) -> (Sr25519Key, Zeroizing<Vec<u8>>) {
     let seed = phrase.seed("");
     let key = Sr25519Key::from_seed(&seed);
@@ -178,7 +181,7 @@ pub(super) fn encode(phrase: &Phrase) -> (Sr25519Key, Zeroizing<Vec<u8>>) {
     (key, fields.to_json())
 }
 
-/// The content of a key's `pub.txt` file.
+/// Returns the content of a key's `pub.txt` file.
 pub(super) fn encode_public(key: &Sr25519Key) -> Vec<u8> {
     Fields::public(key).to_json().to_vec()
 }

@@ -25,26 +25,26 @@ pub use directory::{DEFAULT_DIRECTORY, DEFAULT_HOTKEY, create, open};
 pub use error::WalletError;
 pub use file::decode;
 
-/// An sr25519 pair. Its secret is wiped from memory when it is dropped.
+/// An sr25519 key pair. Its secret is zeroized on drop.
 #[derive(Clone)]
 pub struct Sr25519Key(Keypair);
 
 impl Sr25519Key {
-    /// The pair of a 32-byte secret seed, expanded as Substrate does.
+    /// Creates a key pair from a 32-byte secret seed, expanded as Substrate does.
     #[must_use]
     pub fn from_seed(seed: &[u8; 32]) -> Self {
         let secret = MiniSecretKey::from_bytes(seed).expect("any 32 bytes are a mini secret key");
         Self(secret.expand_to_keypair(ExpansionMode::Ed25519))
     }
 
-    /// The public key: the address under which Bittensor knows the hotkey.
+    /// Returns the public key: the address under which Bittensor knows the hotkey.
     #[must_use]
     pub fn hotkey(&self) -> Hotkey {
         Hotkey::new(self.0.public.to_bytes())
     }
 
-    /// Lets the ed25519 key `key` act for this hotkey in `subnet`, or with `revoke` ends the link.
-    /// `key` must sign the operation that carries the result, with the same `valid_until`.
+    /// Signs a link that lets the ed25519 `key` act for this hotkey in `subnet`, or with `revoke`
+    /// ends that link. `key` must sign the enclosing operation, with the same `valid_until`.
     #[must_use]
     pub fn sign_link(
         &self,

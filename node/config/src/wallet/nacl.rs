@@ -19,7 +19,7 @@ const SALT: [u8; 16] = 0x1371_83df_f15a_09bc_9c90_b551_8739_e9b1_u128.to_be_byte
 const MEMORY_KIB: u32 = 512 * 1024;
 const PASSES: u32 = 8;
 
-/// The JSON inside `sealed`, which is the file without its prefix.
+/// Decrypts `sealed`, the file's content after its prefix, and returns the JSON.
 pub(super) fn decrypt(
     path: &Path,
     sealed: &[u8],
@@ -35,7 +35,8 @@ pub(super) fn decrypt(
     };
     let (nonce, tag) = (Nonce::from_slice(nonce), Tag::from_slice(tag));
     let password = passwords.existing(path)?;
-    // Each form costs seconds, and only Ganglion 0.1.0 kept a byte-order mark in a password.
+    // Skip forms with a byte-order mark: each attempt takes seconds, and only Ganglion 0.1.0 used
+    // them.
     for form in password.forms().filter(|form| !form.starts_with("\u{feff}".as_bytes())) {
         let key = stretch(form).ok_or_else(|| WalletError::Memory { path: path.into() })?;
         let cipher = XSalsa20Poly1305::new(Key::from_slice(key.as_slice()));
@@ -47,7 +48,7 @@ pub(super) fn decrypt(
     Err(WalletError::WrongPassword { path: path.into() })
 }
 
-/// The encryption key, or `None` if the memory cannot be allocated.
+/// Derives the encryption key from a password. Returns `None` if the memory cannot be allocated.
 fn stretch(password: &[u8]) -> Option<Zeroizing<[u8; 32]>> {
     let params = Params::new(MEMORY_KIB, PASSES, 1, Some(32)).expect("the costs are valid");
     // The key can be computed from the last block, so the blocks are wiped too.

@@ -12,7 +12,7 @@ use super::*;
 use crate::keys::PasswordSource;
 
 const ADDRESS: &str = "5EeQQpKXXDusJkBRddhAdNhrDnVNgGxYU8K5Pfy2EGWNzv4h";
-/// The start of the phrase, the seed and the private key.
+/// Fragments of the phrase, the seed and the private key, which no error may contain.
 const SECRETS: [&str; 4] = ["gauge", "inhale", "72b7e97e", "0ec775d7"];
 const NONE: &PasswordSource = &PasswordSource::None;
 
@@ -20,7 +20,7 @@ fn fixture(name: &str) -> Vec<u8> {
     fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/wallets").join(name)).unwrap()
 }
 
-/// A fixture with some fields replaced.
+/// Returns a fixture with some fields replaced.
 fn edited(name: &str, changes: &Value) -> Vec<u8> {
     let mut file: Value = serde_json::from_slice(&fixture(name)).unwrap();
     file.as_object_mut().unwrap().extend(changes.as_object().unwrap().clone());

@@ -1,8 +1,7 @@
 //! The optional tables `[payout]`, `[records]`, `[competition]`, `[weights]`, `[links]`,
 //! `[committee]`, `[rewards]` and `[serving]`.
 //!
-//! Their fields may be omitted. The defaults are therefore part of the id of such a file, and must
-//! never change.
+//! Their fields may be omitted. The defaults therefore affect subnet ids, and must never change.
 
 pub mod fields;
 
@@ -13,13 +12,15 @@ use ganglion_types::{Competition, Extensions, Parameters, PayoutRules};
 
 use super::declared::{self, declared_in, table_values};
 
-/// The default of `records.per_uid` under `[serving]`, which needs a record.
+/// Default of `records.per_uid` if `[serving]` is enabled, because validators list their gateways
+/// in a record.
 const SERVING_RECORDS: u16 = 4;
 
-/// Reads `rules` and the tables from the top level of a manifest, or of a file that embeds them.
+/// Reads `rules` and the optional tables from the top level of a manifest, or of a file that embeds
+/// them.
 ///
-/// Wrong types and unknown fields are noted here. Ranges and prerequisites are rules of the manifest:
-/// pass each of its `violations` to [`Notes::broken`], which finds the line by the field's name.
+/// This records wrong types and unknown fields. To check ranges and prerequisites, pass each of the
+/// finished manifest's `violations` to [`Notes::broken`], which finds the line by the field's name.
 pub fn read(notes: &mut Notes, root: &mut Section<'_>) -> Extensions {
     let mut values = default_parameters();
     let mut given = Vec::new();
@@ -56,7 +57,7 @@ fn read_rules(notes: &mut Notes, root: &mut Section<'_>) -> Option<Rules> {
     Rules::from_number(number)
 }
 
-/// The optional tables other than `[marking]`, in the order of the file.
+/// Returns the optional tables other than `[marking]`, in the order of the file.
 fn table_names() -> Vec<&'static str> {
     let mut names = fields::TABLES.map(|(name, _)| name).to_vec();
     for one in DECLARATIONS.iter().filter(|one| one.is_in_optional_table()) {
@@ -67,7 +68,7 @@ fn table_names() -> Vec<&'static str> {
     names
 }
 
-/// Reads a table that the file has, and returns its keys.
+/// Reads one optional table into `values`, and returns the keys that were present.
 fn read_table(
     notes: &mut Notes,
     table: &mut Section<'_>,
@@ -107,14 +108,14 @@ fn take_shares(item: &Found<'_>) -> Result<[u32; 4], String> {
     shares.ok_or_else(|| "must be a list of 1 to 4 decimals from 0 to 1, such as [0.8, 0.2]".into())
 }
 
-/// Fills up one to four shares with zeros.
+/// Pads a list of one to four shares with zeros. Returns `None` for any other length.
 pub(crate) fn pad_shares(list: &[u32]) -> Option<[u32; 4]> {
     let mut shares = [0; 4];
     shares.get_mut(..list.len())?.copy_from_slice(list);
     (!list.is_empty()).then_some(shares)
 }
 
-/// The name of each table that is present, and its fields with their values as TOML.
+/// Returns the name of each table that is present, and its fields with their values as TOML.
 #[must_use]
 pub fn values(extensions: &Extensions) -> Vec<(&'static str, Vec<(Field, String)>)> {
     let mut values = default_parameters();

@@ -273,7 +273,7 @@ fn a_rendered_file_reads_back_and_sets_only_what_was_given() {
         set.map(|shown| shown.key).collect::<Vec<_>>(),
         ["hotkey", "listen", "metrics_uids"]
     );
-    // The defaults in the comments are the defaults.
+    // Uncommenting the defaults must give a valid file.
     let uncommented = render(&[])
         .lines()
         .filter_map(|line| line.strip_prefix("# ").filter(|line| line.contains(" = ")))
