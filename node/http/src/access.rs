@@ -1,4 +1,4 @@
-//! Decides what a request may reach, from its listener and its `Host` header.
+//! Determines which routes a request may use, from its listener and its `Host` header.
 
 use std::net::IpAddr;
 
@@ -10,8 +10,8 @@ use crate::error::ApiError;
 
 /// The `GET` routes of the published explorer. A new route is private until it is listed here.
 ///
-/// Left out are metrics, scores, vectors and round reports, which would show a validator's weights
-/// before it reveals them, and routes that replay epochs or query a chain on demand.
+/// Metrics, scores, weights and round reports are excluded, because they would show a validator's
+/// weights before it reveals them. So are routes that replay epochs or query a chain on demand.
 const PUBLIC: &[&str] = &[
     "/healthz",
     "/v1/accounts/{coldkey}",
@@ -55,14 +55,14 @@ const PUBLIC: &[&str] = &[
 const PLAYGROUND: [&str; 4] =
     ["/v1/tasks", "/v1/tasks/sample", "/v1/models", "/v1/chat/completions"];
 
-/// What a request may reach. Handlers find it in the request's extensions.
+/// The set of routes that a request may use. Handlers read it from the request's extensions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Access {
     /// Every route.
     Full,
     /// The published explorer.
     Public { playground: bool },
-    /// Only the gateway's routes, so no handler of the API sees this.
+    /// Only the gateway's routes. Such requests never reach an API handler.
     Gateway,
 }
 
@@ -75,12 +75,14 @@ impl Access {
         matches!(self, Self::Full | Self::Public { playground: true })
     }
 
-    /// Whether the request is a visitor's that reaches miners without passing the gateway.
+    /// Returns whether the API key must be checked here, because a public request reaches miners
+    /// without passing through the gateway.
     pub(crate) fn needs_key(self, route: &str) -> bool {
         self.is_public() && route == "/v1/tasks"
     }
 
-    /// `route` is the pattern that the request matched, or else its path.
+    /// Checks that the request is allowed. `route` is the matched route pattern, or else the
+    /// request's path.
     pub(crate) fn check(self, method: &Method, route: &str) -> Result<(), ApiError> {
         if self == Self::Gateway {
             return Err(ApiError::busy("this name serves only the gateway, which is not running"));
@@ -98,14 +100,14 @@ impl Access {
     }
 }
 
-/// The names that a listener answers to.
+/// The host names that a listener accepts.
 ///
-/// A browser on this machine can be led here by a page whose own name was made to resolve to our
-/// address; it then sends that name. An address in the header cannot have come about that way.
+/// This prevents DNS rebinding: a page whose name resolves to this node makes the browser send that
+/// name in `Host`. IP addresses cannot be rebound, so they are always accepted.
 #[derive(Clone, Debug)]
 pub(crate) struct Hosts {
     names: Vec<String>,
-    /// The access of `names`, `localhost` and IP addresses.
+    /// The access granted to `names`, `localhost` and IP addresses.
     access: Access,
     public_names: Vec<String>,
     gateway_names: Vec<String>,
@@ -117,7 +119,7 @@ fn normalized(name: &str) -> String {
 }
 
 impl Hosts {
-    /// For the API's listener.
+    /// Creates the host rules of the API's listener.
     pub(crate) fn new(names: &[String], explorer: &Explorer) -> Self {
         let all = |names: &[String]| names.iter().map(|name| normalized(name)).collect();
         let (names, public_names) = (all(names), all(&explorer.hosts));
@@ -130,7 +132,7 @@ impl Hosts {
         Self { gateway_names: names.iter().map(|name| normalized(name)).collect(), ..self }
     }
 
-    /// For the explorer's listener, where no `Host` header gives full access.
+    /// Creates the host rules of the explorer's listener, where no `Host` header gives full access.
     pub(crate) fn public(explorer: &Explorer) -> Self {
         let access = Access::Public { playground: explorer.playground };
         Self { access, ..Self::new(&[], explorer) }
@@ -157,15 +159,16 @@ impl Hosts {
         {
             return Ok(access);
         }
-        // A proxy may put our address in `Host` and the visitor's name here. Anybody can send these
-        // headers, so they can only take access away.
+        // A proxy may put our address in `Host` and the public name in `X-Forwarded-Host`. Anyone
+        // can forge that header, so it can only reduce access.
         let forwarded = headers.get_all("x-forwarded-host").into_iter();
         let forwarded = forwarded.filter_map(|value| value.to_str().ok());
         let mut names = header.into_iter().chain(forwarded.flat_map(|names| names.split(',')));
         Ok(names.find_map(|name| self.published(&host_of(name.trim()), path)).unwrap_or(access))
     }
 
-    /// A published name is restricted even if it is also one of the API's.
+    /// Returns the access for a host, or `None` if it is not allowed. An explorer or gateway name
+    /// is restricted even if it is also in `api_hosts`.
     fn access_of(&self, authority: &str, path: &str) -> Option<Access> {
         let host = host_of(authority);
         self.published(&host, path).or_else(|| {
@@ -174,7 +177,8 @@ impl Hosts {
         })
     }
 
-    /// A name of both the explorer and the gateway reaches the routes of both.
+    /// Returns the access for an explorer or gateway name. A name in both lists gets the routes of
+    /// both.
     fn published(&self, host: &str, path: &str) -> Option<Access> {
         let is_in = |names: &[String]| names.iter().any(|name| name == host);
         match (is_in(&self.public_names), is_in(&self.gateway_names)) {
@@ -186,7 +190,7 @@ impl Hosts {
     }
 }
 
-/// The normalized host of `host`, `host:port`, `[v6]` or `[v6]:port`.
+/// Returns the normalized host of `host`, `host:port`, `[v6]` or `[v6]:port`.
 fn host_of(authority: &str) -> String {
     if let Some(rest) = authority.strip_prefix('[') {
         return normalized(rest.split(']').next().unwrap_or(""));

@@ -12,14 +12,14 @@ use prost::Message as _;
 
 use crate::{ApiError, App};
 
-/// What follows from the manifest alone.
+/// The genesis cut id and committee, derived from the manifest.
 #[derive(Debug)]
 pub(crate) struct Genesis {
     pub(crate) cut: CutId,
     committee: Option<Committee>,
 }
 
-/// Computed on first use; `None` only for an invalid manifest.
+/// Returns the genesis data, computing it on first use. `None` only for an invalid manifest.
 pub(crate) fn genesis(app: &App) -> Option<&Genesis> {
     let compute = || {
         let state = State::genesis(Arc::clone(app.context.view.state().manifest())).ok()?;
@@ -28,7 +28,7 @@ pub(crate) fn genesis(app: &App) -> Option<&Genesis> {
     app.genesis.get_or_init(compute).as_ref()
 }
 
-/// The committee that certifies `epoch`; `None` if it is not stored.
+/// Returns the committee that certifies `epoch`; `None` if it is not stored.
 pub(crate) fn of_epoch(
     app: &App,
     reader: &Reader,

@@ -1,7 +1,8 @@
-//! Reads and drops what a handler leaves of a request's body.
+//! Drains the part of a request body that the handler did not read.
 //!
 //! Closing a socket with unread data resets the connection, so a client that is still sending would
-//! see that instead of its refusal. The response does not wait for this, and the connection stays usable.
+//! see a reset instead of the error response. Draining runs in the background, and keeps the
+//! connection usable.
 
 use std::pin::Pin;
 use std::task::{Context, Poll, ready};
@@ -12,12 +13,13 @@ use axum::extract::Request;
 use futures::{Stream, StreamExt as _};
 use tokio::time::timeout;
 
-/// The connection is closed after so many more bytes, so long a pause, or so much time.
+/// Limits on draining: bytes, time between chunks and total time. Exceeding any closes the
+/// connection.
 const BYTES_MAX: usize = 256 << 20;
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 const TIME_MAX: Duration = Duration::from_secs(60);
 
-/// A body, until it has ended.
+/// A request body that is drained when dropped. `None` once the stream has ended.
 struct Drained(Option<BodyDataStream>);
 
 impl Stream for Drained {

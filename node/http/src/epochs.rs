@@ -14,7 +14,7 @@ use prost::Message;
 
 use super::error::ApiError;
 
-/// Epochs that are gone back at most for a row of weights that still counts.
+/// Maximum number of earlier epochs to search for a weight vector that is still in effect.
 const ROW_AGE_MAX: u64 = 64;
 
 /// One decided epoch.
@@ -29,13 +29,13 @@ pub(super) struct Decided {
 }
 
 impl Decided {
-    /// The result, or 410.
+    /// Takes the result, or fails with status 410 if it is not stored.
     pub(super) fn take_result(&mut self) -> Result<EpochResult, ApiError> {
         self.result.take().ok_or_else(|| not_kept(self.cut.epoch))
     }
 }
 
-/// The error for a result that is not stored.
+/// Returns the error for a result that is not stored.
 pub(super) fn not_kept(epoch: Epoch) -> ApiError {
     ApiError::gone(format!(
         "the result of epoch {epoch} is no longer kept by this node, or is older than the \
@@ -43,18 +43,18 @@ pub(super) fn not_kept(epoch: Epoch) -> ApiError {
     ))
 }
 
-/// A row of weights as Yuma took it.
+/// A validator's weight vector as used by Yuma.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct CountedRow {
-    /// `(uid, weight)`, rising by uid.
+    /// `(uid, weight)` pairs, sorted by uid.
     pub(crate) entries: Vec<(u16, u16)>,
-    /// Epoch whose cut holds it.
+    /// The epoch whose cut contains the vector.
     pub(crate) epoch: Epoch,
-    /// Its validator signed two rows with one number, so that none counts.
+    /// Whether the validator signed two vectors with the same sequence number, which voids both.
     pub(crate) equivocated: bool,
 }
 
-/// A decided epoch; `None` if it is not decided here yet.
+/// Loads an epoch; returns `None` if this node has not decided it yet.
 pub(super) fn load(
     reader: &Reader,
     state: &State,
@@ -74,7 +74,7 @@ pub(super) fn load_summary(
     })
 }
 
-/// The header of a stored result.
+/// Returns the header of a stored result.
 pub(super) fn header(reader: &Reader, epoch: Epoch) -> Result<Option<ResultHeader>, ApiError> {
     let bytes = StoredResult::read_header(reader, epoch)?;
     bytes.map(|bytes| ResultHeader::from_bytes(&bytes).ok_or_else(|| corrupt(epoch))).transpose()
@@ -87,7 +87,7 @@ fn load_with(
     result: fn(&Reader, Epoch) -> Result<Option<EpochResult>, ApiError>,
 ) -> Result<Option<Decided>, ApiError> {
     let Some(cut) = cut(reader, epoch)? else {
-        // Genesis follows from the manifest, even before it is stored.
+        // The genesis cut can be derived from the manifest before it is stored.
         return Ok(state.genesis_cut().filter(|cut| cut.epoch == epoch).map(genesis));
     };
     if epoch == Epoch::GENESIS {
@@ -103,19 +103,19 @@ fn genesis(cut: Cut) -> Decided {
     Decided { id: cut.id(), cut, certificate: None, result: Some(EpochResult::default()) }
 }
 
-/// The cut of a stored epoch.
+/// Returns the cut of a stored epoch.
 pub(super) fn cut(reader: &Reader, epoch: Epoch) -> Result<Option<Cut>, ApiError> {
     reader.cut(epoch.get())?.as_deref().map(decode).transpose()
 }
 
-/// The one field of a stored cut that a time axis needs.
+/// A partial `Cut` message, for decoding only the timestamp.
 #[derive(Message)]
 struct CutTime {
     #[prost(uint64, tag = "6")]
     time: u64,
 }
 
-/// The time of an epoch's cut. This skips its item ids, which are most of its bytes.
+/// Returns the timestamp of an epoch's cut, without decoding the item ids that make up most of it.
 pub(super) fn cut_time(reader: &Reader, epoch: Epoch) -> Result<Option<u64>, ApiError> {
     let time = |bytes: Vec<u8>| CutTime::decode(&*bytes).map(|cut| cut.time);
     reader.cut(epoch.get())?.map(time).transpose().map_err(|error| ApiError::internal(&error))
@@ -125,7 +125,7 @@ fn corrupt(epoch: Epoch) -> ApiError {
     ApiError::internal(&format!("the stored result of epoch {epoch} is corrupt"))
 }
 
-/// One uid's row of a stored result.
+/// Returns one uid's row of a stored result.
 pub(super) fn result_row(
     reader: &Reader,
     epoch: Epoch,
@@ -135,7 +135,7 @@ pub(super) fn result_row(
     bytes.map(|bytes| checked_row(epoch, &bytes)).transpose()
 }
 
-/// The stored rows of several uids, by uid and epoch.
+/// Returns the stored rows of several uids, by uid and epoch.
 pub(super) fn result_rows(
     reader: &Reader,
     epochs: RangeInclusive<u64>,
@@ -149,14 +149,15 @@ pub(super) fn result_rows(
         .collect()
 }
 
-/// The rows of a coldkey's uids in a stored result; `None` if the result is not stored.
+/// Returns the rows of a coldkey's uids in a stored result; `None` if the result is not stored.
 pub(super) fn rows_of_coldkey(
     reader: &Reader,
     epoch: Epoch,
     coldkey: Coldkey,
 ) -> Result<Option<EpochResult>, ApiError> {
     let mut stored = StoredResult::read(reader, epoch)?;
-    // Searching a row costs far less than decoding it. A match may also be the row's hotkey.
+    // Filter by byte search first, which is far cheaper than decoding. The match may be the row's
+    // hotkey, so the decoded rows are filtered again.
     let key = memchr::memmem::Finder::new(coldkey.as_bytes());
     stored.rows.retain(|(_, bytes)| key.find(bytes).is_some());
     let mut result = checked_result(epoch, stored)?;
@@ -170,8 +171,8 @@ fn checked_row(epoch: Epoch, bytes: &[u8]) -> Result<ResultRow, ApiError> {
     ResultRow::from_bytes(bytes).ok_or_else(|| corrupt(epoch))
 }
 
-/// The runs of consecutive epochs up to `last` whose results are stored, oldest first. There are
-/// several if the node has jumped to a snapshot.
+/// Returns the ranges of epochs up to `last` whose results are stored, oldest first. There are
+/// several if the node has skipped ahead to a snapshot.
 pub(super) fn result_runs(
     reader: &Reader,
     last: Epoch,
@@ -187,20 +188,20 @@ pub(super) fn result_runs(
     Ok(found)
 }
 
-/// The oldest epoch whose result is stored; one after `last` if there is none.
+/// Returns the oldest epoch whose result is stored; one after `last` if there is none.
 pub(super) fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
     Ok(result_runs(reader, last)?.first().map_or(last.next().get(), |run| *run.start()))
 }
 
-/// The oldest epoch from which every result through `last` is stored; one after `last` if that
-/// epoch has none.
+/// Returns the oldest epoch from which every result through `last` is stored; one after `last` if
+/// that epoch has none.
 pub(super) fn unbroken_from(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
     let run = result_runs(reader, last)?.pop().filter(|run| *run.end() == last.get());
     Ok(run.map_or(last.next().get(), |run| *run.start()))
 }
 
-/// The first epoch from `from` on that is held, if the last one is. A node that joined by a snapshot, or was repaired from
-/// one, holds the later epochs only, and genesis.
+/// Binary-searches `from..=last` for the first stored epoch, assuming that `last` is stored. A node
+/// that joined or was repaired from a snapshot stores only genesis and the later epochs.
 pub(super) fn first_stored(
     from: u64,
     last: u64,
@@ -221,7 +222,7 @@ pub(super) fn first_stored(
     Ok(held)
 }
 
-/// The result of a decided epoch, if it is stored.
+/// Returns the result of a decided epoch, if it is stored.
 pub(super) fn result(reader: &Reader, epoch: Epoch) -> Result<Option<EpochResult>, ApiError> {
     checked_result(epoch, StoredResult::read(reader, epoch)?)
 }
@@ -239,7 +240,7 @@ fn checked_result(epoch: Epoch, stored: StoredResult) -> Result<Option<EpochResu
     Ok(Some(EpochResult { header, rows }))
 }
 
-/// The bundle of a decided epoch; `None` for genesis and later ones.
+/// Loads an epoch's bundle; returns `None` for genesis, or if the bundle is not stored.
 pub(super) fn bundle(reader: &Reader, epoch: Epoch) -> Result<Option<EpochBundle>, ApiError> {
     if epoch == Epoch::GENESIS {
         return Ok(None);
@@ -247,9 +248,10 @@ pub(super) fn bundle(reader: &Reader, epoch: Epoch) -> Result<Option<EpochBundle
     reader.bundle(epoch.get())?.as_deref().map(decode).transpose()
 }
 
-/// The rows of weights that counted in an epoch, by uid: those of its cut, and of validators without
-/// one there the last before it, as long as they were active. A hidden row counts from the cut that
-/// shows it on, and falls with a later commit that was never shown.
+/// Returns the weight vectors that were in effect in an epoch, by uid. For each active validator
+/// this is the vector in the epoch's cut, or else its latest earlier one. With commit-reveal, a
+/// vector applies from the cut that reveals it, and is cleared by a later commit that expires
+/// unrevealed.
 pub(super) fn counted_rows(
     reader: &Reader,
     state: &State,
@@ -260,7 +262,7 @@ pub(super) fn counted_rows(
     let rules = state.hyperparameters();
     let counting = result.rows.iter().filter(|row| row.active && row.stake_weight > 0);
     let mut search = Search {
-        // A commit up to here has expired before this epoch's rows counted.
+        // Commits from this epoch or earlier can no longer be revealed.
         expired: epoch.get().checked_sub(u64::from(rules.reveal_grace) + 1),
         wanted: counting.map(|row| (row.hotkey, row.uid)).collect(),
         shown: BTreeSet::new(),
@@ -276,7 +278,7 @@ pub(super) fn counted_rows(
             search.take(&bundle);
         }
     }
-    // A reveal with a sheet has no entries: the ledger derived them.
+    // A reveal with a score sheet has no entries, so use those that the ledger derived.
     for (uid, entries) in StoredResult::read_weights(reader, epoch)?.unwrap_or_default() {
         if let Some((_, row)) = search.rows.get_mut(&uid) {
             row.entries = entries;
@@ -285,18 +287,18 @@ pub(super) fn counted_rows(
     Ok(search.rows.into_iter().map(|(uid, (_, row))| (uid, row)).collect())
 }
 
-/// The way back through the cuts, from the newest on.
+/// The state of a search for weight vectors, going backwards through the cuts.
 struct Search {
     expired: Option<u64>,
     wanted: BTreeMap<Hotkey, Uid>,
-    /// Commits that a later cut shows, by uid and epoch.
+    /// The commits whose reveal was seen in a later cut, by uid and epoch.
     shown: BTreeSet<(Uid, u64)>,
-    /// With the epoch that each row is of.
+    /// The newest vector found for each uid, with the epoch in which it was set or committed.
     rows: BTreeMap<Uid, (u64, CountedRow)>,
 }
 
 impl Search {
-    /// Takes the rows that a bundle gives to wanted validators.
+    /// Collects the vectors in `bundle` of the validators that are still being searched for.
     fn take(&mut self, bundle: &EpochBundle) {
         let cut = bundle.cut.epoch;
         let mut plain: BTreeMap<Uid, Vec<&Weights>> = BTreeMap::new();
@@ -326,12 +328,13 @@ impl Search {
                 self.stand(uid, cut.get(), cut, Vec::new(), false);
             }
         }
-        // A cut before this one shows rows of epochs up to two before this cut's.
+        // Earlier cuts can only reveal vectors from two or more epochs before this cut, so stop
+        // searching for validators whose vector is at least that recent.
         let rows = &self.rows;
         self.wanted.retain(|_, uid| rows.get(uid).is_none_or(|(of, _)| of + 2 < cut.get()));
     }
 
-    /// Of two rows the one of the later epoch stands.
+    /// Stores a vector from epoch `set_in`, unless `uid` already has one that is as recent.
     fn stand(
         &mut self,
         uid: Uid,
@@ -346,7 +349,7 @@ impl Search {
     }
 }
 
-/// Decodes what this node wrote itself.
+/// Decodes a value from this node's own store, without a size limit.
 pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Result<T, ApiError> {
     T::from_bytes(bytes, usize::MAX).map_err(|error| ApiError::internal(&error))
 }

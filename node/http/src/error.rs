@@ -13,21 +13,21 @@ use ganglion_storage::StoreError;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::http::error";
 
-/// A request that was not answered as asked.
+/// An error response of the HTTP API.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ApiError {
     status: StatusCode,
-    /// The rule of the ledger that says no, with its code.
+    /// The name and code of the ledger rule that rejected the request.
     rule: Option<(&'static str, Code)>,
-    /// The code whose hint replaces that of the status.
+    /// A more specific code, whose hint replaces the default hint for the status.
     cause: Option<&'static Code>,
     message: String,
-    /// Seconds after which a request over its key's limits may be repeated.
+    /// Value of the `Retry-After` header in seconds, for a rate-limited API key.
     retry_after: Option<u64>,
 }
 
 impl ApiError {
-    /// A status with the code that belongs to it.
+    /// Creates an error whose code is derived from `status`.
     pub(super) fn new(status: StatusCode, message: impl Into<String>) -> Self {
         Self { status, rule: None, cause: None, message: message.into(), retry_after: None }
     }
@@ -48,17 +48,17 @@ impl ApiError {
         Self::new(StatusCode::CONFLICT, message)
     }
 
-    /// Was here, and is not kept any more.
+    /// Creates a 410 error, for data that this node no longer stores.
     pub(super) fn gone(message: impl Into<String>) -> Self {
         Self::new(StatusCode::GONE, message)
     }
 
-    /// Understood, and against a rule of the subnet.
+    /// Creates a 422 error, for a well-formed request that violates a subnet rule.
     pub(super) fn refused(message: impl Into<String>) -> Self {
         Self::new(StatusCode::UNPROCESSABLE_ENTITY, message)
     }
 
-    /// Against a rule of the ledger.
+    /// Creates a 422 error that names the violated ledger rule.
     pub(super) fn against(rule: &Inadmissible) -> Self {
         Self {
             rule: Some((rule.name(), ganglion_services::codes::inadmissible(rule))),
@@ -70,14 +70,14 @@ impl ApiError {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, message)
     }
 
-    /// Unavailable, and trying again does not help.
+    /// Creates the 503 error of a node that does not host the leader. Retrying does not help.
     pub(super) fn not_hosted() -> Self {
         let message =
             "the miners of a competition are offline, and this node does not host the leader";
         Self { cause: Some(&Code::LEADER_NOT_HOSTED), ..Self::busy(message) }
     }
 
-    /// Replaces the hint of the status by that of a code.
+    /// Uses the hint of `cause` instead of the default hint for the status.
     pub(super) fn with_cause(self, cause: &'static Code) -> Self {
         Self { cause: Some(cause), ..self }
     }
@@ -86,7 +86,7 @@ impl ApiError {
         Self::new(StatusCode::GATEWAY_TIMEOUT, message)
     }
 
-    /// Something of ours is broken: the log says what, the client that it is not to blame.
+    /// Logs `error` and creates a 500 error that omits the details.
     pub(super) fn internal(error: &dyn std::fmt::Display) -> Self {
         tracing::error!(target: LOG, %error, "a request failed");
         let message = "this node could not read its own data; see its log";
@@ -94,7 +94,7 @@ impl ApiError {
     }
 }
 
-/// The code of a status as the API writes it.
+/// Returns the `code` field of an error response with this status.
 pub(super) fn word_of(status: StatusCode) -> String {
     code_of(status).name().replace('-', "_")
 }

@@ -16,19 +16,21 @@ use super::access::{Access, Hosts};
 use super::error::{ApiError, word_of};
 use super::listen::Connection;
 
-/// Requests answered at a time. They read a snapshot or a few rows: this is far more than a CPU
-/// can do, and it bounds the threads that read the disk.
+/// Maximum number of concurrent requests. Each reads only a snapshot or a few rows, so this is
+/// enough to saturate the CPU. It also bounds the threads that read the disk.
 const REQUESTS_MAX: usize = 64;
-/// Task calls at a time. One with a large body counts once for each [`TASK_CALL_BYTES`].
+/// Maximum number of concurrent task calls. A call takes one more permit per [`TASK_CALL_BYTES`] of
+/// body.
 const TASK_CALLS_MAX: usize = 1_024;
 const TASK_CALL_BYTES: u64 = 64 << 10;
-/// Time for an answer.
+/// Timeout for receiving a request body, and for handling an ordinary request.
 const ANSWER_MAX: Duration = Duration::from_secs(10);
-/// Time for the answer to a task call: the longest that may be asked for, and a margin.
+/// Timeout for a task call: the longest that a client may request, plus a margin.
 const TASK_ANSWER_MAX: Duration = Duration::from_secs(605);
-/// Time for what may execute many epochs again. One at a time does so; after this it is still under way.
+/// Timeout for requests that may re-execute many epochs. Only one such job runs at a time, and it
+/// continues after the timeout.
 const AUDIT_ANSWER_MAX: Duration = Duration::from_secs(60);
-/// Bytes of an error text of the framework that is passed on.
+/// Maximum size of an axum error message that is forwarded to the client.
 const TEXT_BYTES_MAX: usize = 4 << 10;
 
 #[derive(Debug)]
@@ -36,7 +38,7 @@ pub(super) struct Guard {
     hosts: Hosts,
     requests: Semaphore,
     tasks: Semaphore,
-    /// Bytes of the body of a task call.
+    /// Maximum body size of a task call.
     task_body_bytes: usize,
     gateway: Option<Gateway>,
 }
@@ -48,7 +50,7 @@ impl Guard {
     }
 }
 
-/// The middleware.
+/// Checks a request's access, passes it to the gateway or the API, and records metrics.
 pub(super) async fn check(
     State(guard): State<Arc<Guard>>,
     request: Request,
@@ -64,7 +66,8 @@ pub(super) async fn check(
     let access = access.and_then(|access| {
         access.check(request.method(), matched.unwrap_or(path)).map(|()| access)
     });
-    // The gateway words its own refusal of a host name.
+    // Requests with a disallowed host also go to the gateway, which rejects them in its own error
+    // format.
     let gateway = guard.gateway.as_ref().filter(|_| access.is_ok() || !host_is_allowed);
     if let Some(gateway) = gateway.filter(|_| Gateway::handles(path)) {
         return to_gateway(gateway, host_is_allowed, request).await;
@@ -81,7 +84,7 @@ pub(super) async fn check(
         Err(error) => error.into_response(),
     };
     let status = response.status();
-    // A node that is not ready says so with an error's status, as probes want it.
+    // A 503 from `/readyz` is a probe result, so it does not count as a rejected request.
     let refused = (status.is_client_error() || status.is_server_error()) && route != "/readyz";
     answering.end(route, status.as_u16(), refused.then(|| word_of(status)));
     response
@@ -91,7 +94,7 @@ pub(super) fn connection(request: &Request) -> Option<Connection> {
     request.extensions().get::<ConnectInfo<Connection>>().map(|info| info.0.clone())
 }
 
-/// Hands a request to the gateway, which has its own limits and its own shape of errors.
+/// Passes a request to the gateway, which has its own limits and error format.
 pub(super) async fn to_gateway(
     gateway: &Gateway,
     host_is_allowed: bool,
@@ -108,8 +111,8 @@ pub(super) async fn to_gateway(
 
 async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) -> Response {
     request.extensions_mut().insert(access);
-    // Whether the process lives and does its part must be told even when it is busy: both come from memory.
-    // Metrics are made for all who wait at once, so that waiting for them takes no place.
+    // These routes need no permit. Health probes are served from memory and must work under load,
+    // and concurrent metrics requests share one rendering.
     if matches!(request.uri().path(), "/healthz" | "/readyz" | "/metrics") {
         return next.run(request).await;
     }
@@ -147,8 +150,8 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
     }
 }
 
-/// The request once its body is here. A place is for those who can be answered: one that is sent slowly
-/// waits at its own connection only. What says that it is over the limit is refused by whoever reads it.
+/// Buffers the request body before a permit is taken, so that a slow sender blocks only its own
+/// connection. A body declared larger than `limit` is left for the handler to reject.
 async fn whole(request: Request, limit: usize) -> Result<Request, ApiError> {
     // An upload is larger than other bodies, so it is read only after its token was checked.
     let is_upload = request.uri().path().starts_with("/v1/uploads");
@@ -157,12 +160,12 @@ async fn whole(request: Request, limit: usize) -> Result<Request, ApiError> {
     }
     let (parts, body) = request.into_parts();
     let bytes = axum::body::to_bytes(body, limit).await;
-    // What breaks off otherwise has nobody left to read an answer.
+    // Any other read error means that the client is gone, so the response does not matter.
     let bytes = bytes.map_err(|_| too_large(limit))?;
     Ok(Request::from_parts(parts, Body::from(bytes)))
 }
 
-/// Bytes that a body will have, if the request says so.
+/// Returns the value of the `Content-Length` header.
 fn announced(headers: &HeaderMap) -> Option<usize> {
     headers.get(header::CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
 }
@@ -178,7 +181,7 @@ fn is_audit(path: &str) -> bool {
     matches!(what, Some("proof" | "replay" | "stages" | "dump"))
 }
 
-/// Errors that the framework words itself get our form.
+/// Converts axum's plain-text error responses to the API's JSON format.
 async fn as_json(response: Response) -> Response {
     let status = response.status();
     let is_error = status.is_client_error() || status.is_server_error();
@@ -203,8 +206,8 @@ fn header_bytes(value: &axum::http::HeaderValue) -> &[u8] {
     value.as_bytes()
 }
 
-/// Refuses a body that a web page of another site could have sent without asking: browsers ask
-/// first for this content type.
+/// Requires a JSON content type. This blocks cross-site requests, because browsers send that type
+/// only after a CORS preflight.
 pub(super) fn require_json(headers: &HeaderMap) -> Result<(), ApiError> {
     let kind = headers.get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let essence = kind.and_then(|kind| kind.split(';').next()).map(str::trim);
@@ -217,7 +220,7 @@ pub(super) fn require_json(headers: &HeaderMap) -> Result<(), ApiError> {
     }
 }
 
-/// Reads a JSON body within the limit of the router.
+/// Reads a JSON body of at most `limit` bytes.
 pub(super) async fn read_json<T: serde::de::DeserializeOwned>(
     headers: &HeaderMap,
     body: Body,

@@ -20,9 +20,11 @@ use super::access::Access;
 use super::privacy::hides_worker_texts;
 use super::{App, Shared, WorkerHealth};
 
-/// Above what the driver may take for one thing: the close of a large epoch, a write to a busy disk.
+/// A driver stalled for this long makes the node not ready. It exceeds the slowest normal step,
+/// such as closing a large epoch or writing to a busy disk.
 const STILL: Duration = Duration::from_secs(15);
-/// Above what it may take to open its store again, which alone gets five minutes.
+/// A driver stalled for this long fails the liveness probe. It exceeds the five minutes allowed for
+/// reopening the store.
 const STUCK: Duration = Duration::from_secs(600);
 
 const WORKER_FAILING: &str = "the worker is failing";
@@ -61,12 +63,13 @@ pub(super) async fn ready(State(app): Shared, headers: HeaderMap) -> impl IntoRe
     probe_answer(readiness(&app, text_access(&app, &headers, Access::Full)))
 }
 
-/// Treats a caller as public if the worker's texts could quote a private submission to it.
+/// Downgrades `access` to public if worker messages could reveal a private submission to the
+/// caller.
 pub(super) fn text_access(app: &App, headers: &HeaderMap, access: Access) -> Access {
     if hides_worker_texts(app, headers) { Access::Public { playground: false } } else { access }
 }
 
-/// The readiness probe of the metrics listener, which shows no text from the worker.
+/// Serves the readiness probe on the metrics listener, without worker messages.
 pub(super) async fn ready_in_public(State(app): Shared) -> impl IntoResponse {
     probe_answer(readiness(&app, Access::Public { playground: false }))
 }
@@ -76,13 +79,13 @@ fn probe_answer(ready: Ready) -> (StatusCode, Json<Ready>) {
     (status, Json(ready))
 }
 
-/// The same for metrics.
+/// Returns whether the node is ready, for the readiness metric.
 pub(super) fn is_ready(app: &App) -> bool {
     readiness(app, Access::Full).ready
 }
 
-/// Public callers get no text that a worker or the file system produced, which may contain paths or
-/// secrets.
+/// Builds the readiness report. Public callers get no text from a worker or the file system, which
+/// may contain paths or secrets.
 pub(super) fn readiness(app: &App, access: Access) -> Ready {
     let peers = app.context.network.peers();
     let connected = peers.iter().filter(|peer| peer.connected).count();
@@ -144,7 +147,7 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
     if let Some(stranded) = &now.stranded {
         reasons.push(stranded_text(stranded));
     }
-    // A subnet of one needs nobody.
+    // The only participant of a subnet needs no peers.
     let alone = now.state.participants().count() == 1 && now.uid().is_some();
     if connected == 0 && !alone {
         reasons.push(NO_PEERS.into());
@@ -218,7 +221,8 @@ fn needs_worker(now: &Snapshot) -> bool {
     }
 }
 
-/// With external weights, why this validator earns no dividends.
+/// Returns a warning if the subnet uses external weights and this validator has stopped publishing
+/// them.
 fn lacks_weights(now: &Snapshot) -> Option<String> {
     let state = &now.state;
     let uid = now.uid().filter(|_| state.hyperparameters().extensions.external_weights)?;
@@ -233,7 +237,7 @@ fn lacks_weights(now: &Snapshot) -> Option<String> {
     })
 }
 
-/// What is missing when no peer can give the next epoch, and the cure.
+/// Explains that no peer can serve the next epoch, and what the operator can do.
 pub fn stranded_text(stranded: &Stranded) -> String {
     let Stranded { next, oldest } = stranded;
     format!(
@@ -255,7 +259,7 @@ fn not_signing(now: &Snapshot) -> String {
 
 fn ledger_warnings(now: &Snapshot) -> Vec<String> {
     let state = &now.state;
-    // These would describe a past state of the ledger.
+    // While the node is behind, these warnings would describe a past state of the ledger.
     if now.phase == "joining" || now.behind.is_some() || now.stranded.is_some() {
         return Vec::new();
     }
@@ -290,7 +294,8 @@ fn ledger_warnings(now: &Snapshot) -> Vec<String> {
     warnings
 }
 
-/// Warns a validator that is near or below a floor, whether or not its factor is applied yet.
+/// Returns a warning if this validator is near or below a cross-marking floor, even if its factor
+/// is not applied yet.
 fn marking_warning(now: &Snapshot) -> Option<String> {
     let own = now.result.as_ref()?.rows.iter().find(|row| row.hotkey == now.hotkey)?;
     let report = Some(MarkingReport::from(own.marking?)).filter(MarkingReport::has_low_headroom)?;

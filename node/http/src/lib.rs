@@ -57,23 +57,25 @@ pub use submission_store::{SubmissionStore, UploadError};
 
 use self::rendering::Rendering;
 
-/// Bytes of a request's body.
+/// Maximum size of a request body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
-/// Time from one scrape to the next: one takes some 8 ms of a core, and anybody may ask.
+/// Minimum interval between metrics renderings. Each takes about 8 ms of CPU time, and the route is
+/// unauthenticated.
 const SCRAPE_PAUSE: Duration = Duration::from_millis(500);
-/// File in the data directory with the address that is served, for a port that was 0.
+/// File in the data directory that stores the API's bound address, which is needed if the
+/// configured port is 0.
 const ADDRESS_FILE: &str = "api.addr";
 
-/// How the worker is.
+/// The state of the node's worker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum WorkerHealth {
-    /// There is none: an observer, or a bootnode.
+    /// The node has no worker, as with an observer or a bootnode.
     None,
-    /// It has not said hello yet.
+    /// The worker has not completed its handshake yet.
     Starting,
-    /// It answers.
+    /// The worker accepts requests.
     Ready,
-    /// It went down and is started again after a pause.
+    /// The worker failed, and will be restarted after a backoff.
     Failing {
         /// The last failure.
         reason: String,
@@ -91,28 +93,28 @@ impl WorkerHealth {
     }
 }
 
-/// Everything that the server needs.
+/// The server's dependencies.
 #[derive(Clone)]
 pub struct Context {
-    /// What the driver shows.
+    /// The node state published by the driver.
     pub view: View,
-    /// History.
+    /// Read access to the store.
     pub library: SharedReader,
-    /// Takes operations.
+    /// Submits operations to the driver.
     pub submit: Arc<dyn Submit>,
-    /// Asks miners.
+    /// Sends external tasks to miners.
     pub tasks: Arc<dyn AskMiners>,
-    /// Knows the peers.
+    /// Provides peer information and network metrics.
     pub network: Arc<dyn Network>,
-    /// Knows the worker.
+    /// Returns the worker's current state.
     pub worker: Arc<dyn Fn() -> WorkerHealth + Send + Sync>,
     /// All metrics of the process.
     pub metrics: PrometheusHandle,
-    /// What brings epochs to a chain, if anything does.
+    /// The anchoring service, if enabled.
     pub anchors: Option<ganglion_services::anchors::Anchors>,
-    /// What this node reads of the registry that the subnet follows, if it reads it.
+    /// This node's latest reading of the external registry, if it watches one.
     pub registry: Option<ganglion_services::registry_watcher::SharedSeen>,
-    /// What whoever changes the node's state has to show; none where nothing can be changed.
+    /// The bearer token required by routes that change the node's state. `None` disables the check.
     pub token: Option<ApiToken>,
     /// Host names that the server answers to, besides `localhost` and all IP addresses.
     pub hosts: Vec<String>,
@@ -124,7 +126,7 @@ impl std::fmt::Debug for Context {
     }
 }
 
-/// What the routes share.
+/// State shared by all handlers.
 #[derive(Debug)]
 pub(crate) struct App {
     context: Context,
@@ -133,7 +135,8 @@ pub(crate) struct App {
     submission_store: Option<Arc<dyn SubmissionStore>>,
     package_store: Option<Arc<dyn PackageStore>>,
     replayed: v1::outcomes::Replayed,
-    /// Executing epochs again takes a core and the memory of a state: one at a time.
+    /// Allows one re-execution of epochs at a time, since each needs a core and memory for a ledger
+    /// state.
     auditing: Arc<tokio::sync::Semaphore>,
     /// Held while a posted weight vector is stored.
     weighing: tokio::sync::Mutex<()>,
@@ -166,7 +169,8 @@ impl App {
         self.context.view.now()
     }
 
-    /// 404 for something that the ledger lacks. A node that is behind may only not have it yet.
+    /// Creates a 404 error for something missing from the ledger, with a caveat if this node is
+    /// behind.
     fn absent(&self, what: &str) -> ApiError {
         let view = &self.context.view;
         let caveat = if view.condition().current { "" } else { ", but this node is not current" };
@@ -174,13 +178,13 @@ impl App {
         ApiError::not_found(format!("{what} as of epoch {epoch}{caveat}"))
     }
 
-    /// The store, as long as it is open.
+    /// Returns a reader for the store, or a 503 error while it is being reopened.
     fn reader(&self) -> Result<Reader, ApiError> {
         let closed = || ApiError::busy("the store is being reopened; try again in a moment");
         self.context.library.reader().ok_or_else(closed)
     }
 
-    /// Runs what reads the disk on a thread that may wait.
+    /// Runs `read`, which may access the disk, on a blocking thread.
     async fn read<T: Send + 'static>(
         self: &Arc<Self>,
         read: impl FnOnce(&Self) -> Result<T, ApiError> + Send + 'static,
@@ -190,7 +194,8 @@ impl App {
         task.await.map_err(|error| ApiError::internal(&error))?
     }
 
-    /// The same for what may execute many epochs again; refused while another one is at it.
+    /// Like [`Self::read`], for work that may re-execute many epochs. Fails with 503 while another
+    /// such job runs.
     async fn audit<T: Send + 'static>(
         self: &Arc<Self>,
         audit: impl FnOnce(&Self) -> Result<T, ApiError> + Send + 'static,
@@ -207,22 +212,22 @@ impl App {
 
 type Shared = State<Arc<App>>;
 
-/// Notes in the data directory where the API is served, so that commands find a port that the system
-/// chose.
+/// Writes the API's address to the data directory, so that commands can find an automatically
+/// chosen port.
 ///
 /// # Errors
-/// When the file cannot be written.
+/// If the file cannot be written.
 pub fn announce(data_dir: &Path, address: std::net::SocketAddr) -> io::Result<()> {
     std::fs::write(data_dir.join(ADDRESS_FILE), format!("{address}\n"))
 }
 
-/// Where a running or former node said that it serves; `None` if it never did.
+/// Returns the address last written by [`announce`]. The node may no longer be running.
 #[must_use]
 pub fn announced(data_dir: &Path) -> Option<std::net::SocketAddr> {
     ganglion_base::files::read_text(&data_dir.join(ADDRESS_FILE), 1 << 10).ok()?.trim().parse().ok()
 }
 
-/// The built-in routes and `extra`, without a guard.
+/// Returns the built-in routes and `extra`, without a guard.
 fn routes(app: &Arc<App>, extra: Router) -> Router {
     Router::new()
         .route("/healthz", get(health::live))
@@ -236,7 +241,8 @@ fn routes(app: &Arc<App>, extra: Router) -> Router {
         .merge(extra)
 }
 
-/// The routes of the metrics listener. They read no body and change nothing, so they need no guard.
+/// Returns the routes of the metrics listener. They read no body and change nothing, so they need
+/// no guard.
 fn monitoring_routes(app: &Arc<App>) -> Router {
     Router::new()
         .route("/healthz", get(health::live))
@@ -273,7 +279,7 @@ async fn wrong_method() -> ApiError {
     ApiError::new(StatusCode::METHOD_NOT_ALLOWED, "method not allowed for this route")
 }
 
-/// Milliseconds until `moment`, 0 once it is past.
+/// Returns the milliseconds until `moment`, or 0 if it has passed.
 fn until_ms(moment: Option<Instant>) -> u64 {
     let left = moment.map(|moment| moment.saturating_duration_since(Instant::now()));
     u64::try_from(left.unwrap_or_default().as_millis()).unwrap_or(u64::MAX)

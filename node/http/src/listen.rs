@@ -21,20 +21,21 @@ use tokio::time::{Instant, Sleep, sleep};
 
 use crate::slots::{Slot, Slots};
 
-/// Evicted connections that may still be open.
+/// Maximum number of evicted connections that have not closed yet.
 const LEAVING_MAX: usize = 16;
-/// Connections that are in a call, or idle, if the limit on open files allows.
+/// Maximum number of connections that are idle or waiting for a miner, if the open-file limit
+/// allows.
 const CALLERS_MAX: u64 = 4_096;
-/// The limit on open files that a node asks for.
+/// The open-file limit that the node requests.
 const FILES_WANTED: u64 = 16_384;
-/// Time in which a client must read something of a response that is waiting for it.
+/// A connection is closed if a write stays blocked for this long because the client does not read.
 const UNREAD_MAX: Duration = Duration::from_secs(30);
 
-/// Opens a listening socket whose backlog holds a burst of clients, and raises the process's limit on
-/// open files as far as they need and the system allows. Call within a tokio runtime.
+/// Binds a listener with a large backlog, and raises the process's open-file limit for its clients
+/// as far as the system allows. Must be called within a tokio runtime.
 ///
 /// # Errors
-/// If the address cannot be listened on.
+/// If the address cannot be bound.
 pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     let mut files = getrlimit(Resource::Nofile);
     let wanted = files.maximum.map_or(FILES_WANTED, |most| most.min(FILES_WANTED));
@@ -49,19 +50,20 @@ pub fn bind(address: SocketAddr) -> io::Result<TcpListener> {
     socket.listen(4_096)
 }
 
-/// The size of a listener's idle pool. Two listeners must leave files for peers and the store.
+/// Returns the size of a listener's idle pool: at most a third of the open-file limit, so that two
+/// listeners leave descriptors for peers and the store.
 pub(super) fn callers_max() -> usize {
     let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
     usize::try_from(CALLERS_MAX.min(files / 3)).unwrap_or(usize::MAX)
 }
 
-/// Accepts connections, and evicts others once there are too many.
+/// A listener that evicts old connections when there are too many.
 #[derive(Debug)]
 pub(super) struct Bounded {
     listener: TcpListener,
     is_local: bool,
     slots: Arc<Slots>,
-    /// Bounds what is open even if evicted connections are slow to go.
+    /// A hard limit on open connections, including evicted ones that are slow to close.
     permits: Arc<Semaphore>,
     silence_max: Duration,
 }
@@ -85,9 +87,10 @@ impl Listener for Bounded {
     async fn accept(&mut self) -> (Quiet, SocketAddr) {
         let permit = Arc::clone(&self.permits).acquire_owned().await;
         let _permit = permit.expect("the semaphore is never closed");
-        // `Listener::accept` of the socket itself retries what is transient.
+        // axum's `Listener::accept` for `TcpListener` retries transient errors.
         let (stream, address) = Listener::accept(&mut self.listener).await;
-        // Answers and tokens are small, and must not wait for more.
+        // Disable Nagle's algorithm: responses and streamed tokens are small and must not be
+        // delayed.
         let _ = stream.set_nodelay(true);
         let (silence_max, idle) = (self.silence_max, Box::pin(sleep(self.silence_max)));
         let connection = Connection { slot: self.slots.take(), is_local: self.is_local };
@@ -99,11 +102,11 @@ impl Listener for Bounded {
     }
 }
 
-/// What a handler knows about its connection.
+/// Connection information for handlers.
 #[derive(Clone, Debug)]
 pub(super) struct Connection {
     pub(super) slot: Arc<Slot>,
-    /// Whether its listener is on loopback.
+    /// Whether the listener is bound to loopback.
     pub(super) is_local: bool,
 }
 
@@ -113,20 +116,21 @@ impl Connected<IncomingStream<'_, Bounded>> for Connection {
     }
 }
 
-/// A connection that ends when it is idle or unread for too long, or evicted.
+/// A TCP stream that fails once it is evicted, or is idle or blocked on a write for too long.
 #[derive(Debug)]
 pub(super) struct Quiet {
     stream: TcpStream,
     idle: Pin<Box<Sleep>>,
     silence_max: Duration,
-    /// Runs while a write is blocked.
+    /// The write timeout, which is set while a write is blocked.
     unread: Option<Pin<Box<Sleep>>>,
     connection: Connection,
     _permit: OwnedSemaphorePermit,
 }
 
 impl Quiet {
-    /// Passes on what the stream says; waiting is an error once the time is up.
+    /// Returns `polled`, but turns `Pending` into an error if the connection is evicted or has been
+    /// idle for too long.
     fn watch<T>(
         &mut self,
         polled: Poll<io::Result<T>>,
@@ -194,7 +198,8 @@ impl AsyncWrite for Quiet {
         self.watch(polled, context)
     }
 
-    /// With this, hyper queues a few chunks for a slow client instead of copying 400 KiB of them.
+    /// Enables vectored writes, so that hyper queues a few chunks for a slow client instead of
+    /// copying 400 KiB of them.
     fn is_write_vectored(&self) -> bool {
         true
     }
@@ -217,7 +222,7 @@ mod tests {
 
     const LONG: Duration = Duration::from_secs(60);
 
-    /// Answers a byte with a byte.
+    /// Echoes each byte.
     async fn echo(mut connection: Quiet) {
         let mut byte = [0];
         while matches!(connection.read(&mut byte).await, Ok(1..)) {

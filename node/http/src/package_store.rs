@@ -1,4 +1,4 @@
-//! What the routes for the subnet's package need from the node.
+//! The storage interface behind the package routes.
 
 use futures::future::BoxFuture;
 use ganglion_api::package::SubnetPackages;
@@ -8,12 +8,13 @@ use ganglion_types::submission::SubmissionIndex;
 
 use crate::UploadError;
 
-/// Holds the archives of packages, by their digests.
+/// Stores package archives by digest.
 pub trait PackageStore: Send + Sync + std::fmt::Debug {
-    /// The packages that the certified state names.
+    /// Returns the status of the packages that the certified state names.
     fn status(&self) -> SubnetPackages;
 
-    /// A verified part, or without a number the encoded index, if this node holds it.
+    /// Returns a verified part, or the encoded index if `part` is `None`, provided that this node
+    /// stores it.
     fn content(&self, digest: Digest, part: Option<u32>) -> BoxFuture<'_, Option<Vec<u8>>>;
 
     /// Begins or resumes the upload of a package that is about to be proposed.

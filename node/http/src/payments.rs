@@ -5,19 +5,20 @@
 
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 
-/// The effect of an epoch's applied factors on the validators' rewards.
+/// An epoch's validator reward totals, before and after the applied cross-marking factors.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Payments {
     /// The sum of Yuma's amounts for validating, without those that were forfeited.
     pub(crate) earned: u64,
-    /// The same sum after multiplying each amount by its factor.
+    /// The value of `earned` if each amount is multiplied by its factor.
     pub(crate) left: u64,
-    /// If `[payout]` replaced the incentives: the emission for all claims, and Yuma's amounts for them.
+    /// If `[payout]` replaced the incentives, the ratio that converts Yuma's amounts to payments:
+    /// the participants' emission over the sum of those amounts.
     scale: Option<(u64, u64)>,
 }
 
-/// Yuma's amounts are truncated, so a part that is estimated from them may miss 0 by these rao and a
-/// millionth of the emission.
+/// Rounding tolerance in rao. Yuma's amounts are truncated, so an estimate up to this plus a
+/// millionth of the emission is treated as 0.
 const ROUNDING: u64 = 4;
 
 impl Payments {
@@ -28,7 +29,7 @@ impl Payments {
         Self { earned: sum(|row| row.validator_emission), left: sum(after_factor), scale: None }
     }
 
-    /// As [`Self::of`], and also right where `[payout]` replaced the incentives.
+    /// Like [`Self::of`], but also correct if `[payout]` replaced the incentives.
     pub(crate) fn of_result(result: &EpochResult) -> Self {
         let (header, payments) = (&result.header, Self::of(&result.rows));
         let mining = result.rows.iter().map(|row| row.server_emission).fold(0, u64::saturating_add);
@@ -38,20 +39,22 @@ impl Payments {
         Self { scale, ..payments }
     }
 
-    /// Whether factors changed any payment. The ledger ignores them if they would leave nothing.
+    /// Returns whether the factors changed any payment. The ledger ignores them if they would
+    /// reduce all amounts to 0.
     pub(crate) const fn are_redistributed(self) -> bool {
         0 < self.left && self.left < self.earned
     }
 
-    /// The part of a payment that is for mining. A uid can earn in both roles in the epochs after it
-    /// changes its role.
+    /// Returns the part of a payment that is for mining. A uid can earn in both roles in the epochs
+    /// after it changes its role.
     pub(crate) fn for_mining(self, row: &ResultRow) -> u64 {
         let validating = match self.are_redistributed() {
             true => u128::from(after_factor(row)) * u128::from(self.earned) / u128::from(self.left),
             false => row.validator_emission.into(),
         };
         if let Some((shared, claims)) = self.scale.filter(|_| validating > 0 && row.incentive > 0) {
-            // Its claim for mining is unknown, but the one for validating is not.
+            // The mining amount is unknown under `[payout]`, so subtract the validating amount from
+            // the payment.
             let validating = validating * u128::from(shared) / u128::from(claims.max(1));
             let rest = u128::from(row.paid.get()).saturating_sub(validating);
             let rest = u64::try_from(rest).unwrap_or(0);
@@ -59,18 +62,19 @@ impl Payments {
         }
         let mining = u128::from(row.server_emission);
         let part = (u128::from(row.paid.get()) * mining).checked_div(mining + validating);
-        // Both amounts are truncated, so a tiny payment may have neither.
+        // Truncation can make both amounts 0 for a tiny payment; then decide by stake.
         let part = part.unwrap_or(if row.stake_weight == 0 { u128::MAX } else { 0 });
         u64::try_from(part).unwrap_or(u64::MAX).min(row.paid.get())
     }
 
-    /// The rest of the payment, including the delegators' part.
+    /// Returns the part of a payment that is for validating, including the delegators' part.
     pub(crate) fn for_validating(self, row: &ResultRow) -> u64 {
         row.paid.get() - self.for_mining(row)
     }
 }
 
-/// Whether a uid was paid nothing although Yuma and its factor leave it more than a rounding error.
+/// Returns whether a uid was paid nothing, although its validator reward after the factor exceeds a
+/// rounding error.
 pub(crate) fn is_forfeited(row: &ResultRow) -> bool {
     row.paid.is_zero() && after_factor(row) > 1
 }

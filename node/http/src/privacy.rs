@@ -1,4 +1,4 @@
-//! Keeps private submissions, and texts that can quote them, from callers without the API token.
+//! Hides private submissions, and messages that may quote them, from callers without the API token.
 
 use axum::http::HeaderMap;
 use ganglion_api::internal::{Privacy, private_epochs};
@@ -11,7 +11,8 @@ use crate::{ApiError, App, token};
 
 const WITHHELD: &str = "submissions are private, so details need the token: run `ganglion rounds`";
 
-/// Refuses a private submission, unless this node may read it and the caller is its operator.
+/// Denies access to a private submission, unless this node may read it and the caller has the API
+/// token.
 pub(crate) fn check(app: &App, headers: &HeaderMap, row: &Submission) -> Result<(), ApiError> {
     let (state, me) = app.context.view.read(|now| (now.state.clone(), now.hotkey));
     let privacy = Privacy::of(&state, row);
@@ -22,7 +23,7 @@ pub(crate) fn check(app: &App, headers: &HeaderMap, row: &Submission) -> Result<
     Err(ApiError::forbidden(message).with_cause(&Code::SUBMISSION_PRIVATE))
 }
 
-/// Whether the caller must not see texts from the scorer or the sandbox.
+/// Returns whether the caller must not see texts from the scorer or the sandbox.
 pub(crate) fn hides_worker_texts(app: &App, headers: &HeaderMap) -> bool {
     let view = &app.context.view;
     private_epochs(&view.state()) > 0

@@ -6,9 +6,9 @@ use axum::body::Bytes;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, sleep_until};
 
-/// Makes a text at most once in a while, and never gives one that is older than the question.
+/// Renders a text at a limited rate, and never returns one that predates the request.
 ///
-/// Whoever asks in the meantime waits, and all who wait have the same one.
+/// Requests that arrive between renderings wait for the next one, and share its result.
 #[derive(Debug)]
 pub(super) struct Rendering {
     pause: Duration,
@@ -23,12 +23,13 @@ struct Made {
 }
 
 impl Rendering {
-    /// With so much time between the end of one and the beginning of the next.
+    /// Creates a renderer that waits at least `pause` between renderings.
     pub(super) fn new(pause: Duration) -> Self {
         Self { pause, last: Mutex::new(None) }
     }
 
-    /// What `make` gives, or gave for another who waits.
+    /// Returns the output of `render`, or of a concurrent caller's rendering that started after
+    /// this call.
     pub(super) async fn get(&self, make: impl FnOnce() -> String) -> Bytes {
         let asked = Instant::now();
         let mut last = self.last.lock().await;

@@ -15,14 +15,27 @@ use crate::access::Hosts;
 use crate::guard::{self, Guard};
 use crate::{App, Context, PackageStore, SubmissionStore, listen, monitoring_routes, routes, v1};
 
-/// Connections at a time, besides those of calls to miners and of event streams.
+/// Maximum number of active connections, excluding miner calls and event streams.
 const CONNECTIONS_MAX: usize = 256;
-/// Silence after which a connection is closed.
+/// Idle time after which a connection is closed.
 const SILENCE_MAX: Duration = Duration::from_secs(75);
-/// Time for open requests once the node stops.
+/// Time for requests in flight to finish after shutdown begins.
 const FAREWELL: Duration = Duration::from_secs(2);
 
-/// The HTTP server with its optional parts.
+/// A builder for the HTTP server and its optional listeners.
+///
+/// # Examples
+///
+/// ```no_run
+/// use axum::routing::get;
+/// use ganglion_http::{Context, Router, Server, bind};
+///
+/// async fn run(context: Context) -> std::io::Result<()> {
+///     let listener = bind(([127, 0, 0, 1], 7880).into())?;
+///     let routes = Router::new().route("/hello", get(|| async { "hello" }));
+///     Server::new(context).with_routes(routes).serve(listener, std::future::pending()).await
+/// }
+/// ```
 #[derive(Debug)]
 pub struct Server {
     context: Context,
@@ -38,7 +51,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// A server of the API and the explorer.
+    /// Creates a server of the API and the explorer.
     #[must_use]
     pub fn new(context: Context) -> Self {
         Self {
@@ -100,10 +113,10 @@ impl Server {
         Self { metrics_listener, ..self }
     }
 
-    /// Serves until `shutdown` is done; requests that are under way then get two seconds.
+    /// Serves until `shutdown` completes, then gives requests in flight two seconds to finish.
     ///
     /// # Errors
-    /// If a socket cannot be served at all.
+    /// If a listener fails.
     ///
     /// # Panics
     /// If an extra route collides with a built-in one.
@@ -138,10 +151,10 @@ impl Server {
     }
 }
 
-/// Serves until `shutdown` is done; requests that are under way then get two seconds.
+/// Serves the API with default options; see [`Server::serve`].
 ///
 /// # Errors
-/// If the socket cannot be served at all.
+/// If the listener fails.
 pub async fn serve(
     listener: TcpListener,
     context: Context,
@@ -153,7 +166,7 @@ pub async fn serve(
 /// Like [`serve`], with [`extra` routes](Server::with_routes).
 ///
 /// # Errors
-/// If the socket cannot be served at all.
+/// If the listener fails.
 pub async fn serve_with(
     listener: TcpListener,
     context: Context,
@@ -163,7 +176,7 @@ pub async fn serve_with(
     Server::new(context).with_routes(extra).serve(listener, shutdown).await
 }
 
-/// The server's routes behind its request guard, without a listener.
+/// Returns the server's routes behind its request guard, without a listener.
 pub fn router(context: Context) -> Router {
     let hosts = Hosts::new(&context.hosts, &Explorer::default());
     guarded(&App::new(context, None, None), Router::new(), hosts, None)

@@ -1,9 +1,11 @@
-//! Decides which connection is closed when there are too many.
+//! Decides which connection to close when there are too many.
 //!
-//! A connection is in one of two pools, each of which evicts the one that was active longest ago, or
-//! in none while it waits for a miner. The small pool has those that may hold buffers: they have sent
-//! something, and not been admitted for a call. The large one has those that cost little: new ones
-//! that have sent nothing, and idle ones after a call.
+//! Connections are kept in two pools, each of which evicts its least recently active member:
+//!
+//! * The small request pool has connections that may hold buffers, because they have sent data.
+//! * The large idle pool has cheap ones: new connections, and those whose miner call has ended.
+//!
+//! A connection that is waiting for a miner is in neither pool, and is never evicted.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -21,24 +23,24 @@ enum Pool {
 /// The connections of one listener.
 #[derive(Debug)]
 pub(super) struct Slots {
-    /// The size of each pool. Connections in a call count against the idle one.
+    /// The capacity of each pool. Connections in a miner call count against the idle pool.
     sizes: [usize; 2],
     state: Mutex<State>,
 }
 
 #[derive(Debug, Default)]
 struct State {
-    /// Counts moves; a connection's latest is its key in its pool.
+    /// A logical clock. Each connection is keyed in its pool by the time of its last activity.
     now: u64,
     pools: [BTreeMap<u64, Arc<Slot>>; 2],
     calls: usize,
 }
 
-/// One connection.
+/// The eviction state of one connection.
 #[derive(Debug)]
 pub(super) struct Slot {
     slots: Arc<Slots>,
-    /// Changed only while the state is locked.
+    /// The connection's pool and its key there. Changed only while `Slots::state` is locked.
     place: Mutex<Option<(Pool, u64)>>,
     calls: AtomicUsize,
     is_ending: AtomicBool,
@@ -54,7 +56,7 @@ impl Slots {
         Arc::new(Self { sizes: [requests, idle], state: Mutex::default() })
     }
 
-    /// A slot for a new connection; end it with [`Slot::close`].
+    /// Allocates a slot for a new connection; release it with [`Slot::close`].
     pub(super) fn take(self: &Arc<Self>) -> Arc<Slot> {
         let (place, calls, is_ending, waker) = Default::default();
         let slot = Arc::new(Slot { slots: Arc::clone(self), place, calls, is_ending, waker });
@@ -111,7 +113,8 @@ impl Slot {
         self.calls.load(Ordering::Acquire) > 0
     }
 
-    /// Whether it has been evicted; if not, `context` is woken when it is.
+    /// Returns whether the connection has been evicted, and registers `context` to be woken on
+    /// eviction.
     pub(super) fn is_evicted(&self, context: &Context<'_>) -> bool {
         self.waker.register(context.waker());
         self.is_ending.load(Ordering::Acquire)
@@ -123,7 +126,7 @@ impl Slot {
     }
 }
 
-/// A call on a connection.
+/// A guard that exempts a connection from eviction during a call.
 #[derive(Debug)]
 pub(super) struct InCall(Arc<Slot>);
 

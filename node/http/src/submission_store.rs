@@ -1,4 +1,4 @@
-//! What the routes for a competition's submissions need from the node.
+//! The storage interface behind the routes for a competition's submissions.
 
 use std::sync::Arc;
 
@@ -17,11 +17,11 @@ pub enum UploadError {
     Unknown,
     /// The part does not match the index, or is not the next one.
     Part(String),
-    /// The node cannot store it.
+    /// The node cannot write the upload to disk.
     Disk(String),
 }
 
-/// Holds the bytes of submissions. Each `row` is one of the certified state.
+/// Stores the content of submissions. Each `row` argument comes from the certified state.
 pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
     /// Begins or resumes the upload of a submission by this node's hotkey.
     fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>>;
@@ -34,23 +34,23 @@ pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
         bytes: Vec<u8>,
     ) -> BoxFuture<'_, Result<Holding, UploadError>>;
 
-    /// How much this node holds.
+    /// Returns how much of the submission this node stores.
     fn holding(&self, row: &Submission) -> Holding;
 
     /// Makes this node fetch a submission and keep it for a while.
     fn demand(&self, row: &Submission);
 
-    /// The encoded index, if this node holds it.
+    /// Returns the encoded index, if this node holds it.
     fn index(&self, row: &Submission) -> Option<Vec<u8>>;
 
-    /// A verified part, if this node holds it.
+    /// Returns a verified part, if this node holds it.
     fn part<'a>(&'a self, row: &'a Submission, number: u32) -> BoxFuture<'a, Option<Vec<u8>>>;
 
     /// Asks each member of the committee for its report.
     fn reports<'a>(&'a self, row: &'a Submission) -> BoxFuture<'a, Vec<ValidatorReport>>;
 
-    /// The medians of the validators' reports. Any visitor can cause this call, so the requests that
-    /// it sends must not grow with the number of calls.
+    /// Returns the medians of the validators' reports. Any visitor can trigger this call, so
+    /// implementations must not send peer requests for each one.
     #[doc(hidden)]
     fn reported(&self) -> BoxFuture<'_, Arc<Reported>> {
         Box::pin(async { Arc::default() })

@@ -1,7 +1,7 @@
-//! The operations submitted to this node: which nonces they hold, and who sent them.
+//! Tracks the operations submitted to this node, with their nonces and senders.
 //!
-//! The pool drops an operation once a cut includes it, even if a missing lower nonce kept it from
-//! executing. [`keep_offering`] submits such operations again when their turn has come.
+//! The item pool drops an operation once a cut includes it, even if a missing lower nonce kept it
+//! from executing. [`keep_offering`] resubmits such operations once their nonce is next.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
@@ -15,12 +15,12 @@ use ganglion_types::{
 
 use crate::App;
 
-/// Submissions remembered; the oldest is evicted first.
+/// Maximum number of tracked operations; the oldest is evicted first.
 const COUNT_MAX: usize = 4_096;
-/// Their wire bytes. A transfer has about 250.
+/// Maximum total encoded size of the tracked operations. A transfer takes about 250 bytes.
 const BYTES_MAX: usize = 16 << 20;
 
-/// A sequence of nonces. One key has a separate sequence in each role.
+/// A sequence of nonces. A key has separate sequences as an account and as a participant.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Sequence {
     Account(Coldkey),
@@ -40,7 +40,7 @@ impl Sequence {
         }
     }
 
-    /// The nonce that the ledger executes next.
+    /// Returns the nonce that the ledger executes next.
     fn next(self, state: &State) -> u64 {
         match self {
             Self::Account(coldkey) => state.account(&coldkey).nonce,
@@ -53,12 +53,12 @@ impl Sequence {
     }
 }
 
-/// The conditions that a sender puts on a submission.
+/// The sender's conditions for accepting an operation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Claim {
-    /// Identifies the sender across repeated requests.
+    /// The idempotency key, which identifies the sender across retries.
     pub(crate) key: Option<String>,
-    /// Refuse if a pending operation has the same nonce.
+    /// Whether to reject the operation if a pending one has the same nonce.
     pub(crate) exclusive: bool,
 }
 
@@ -68,13 +68,13 @@ struct Submission {
     sequence: Sequence,
     nonce: u64,
     bytes: usize,
-    /// The epoch being closed when it arrived.
+    /// The epoch that was being closed when the operation arrived.
     epoch: Epoch,
     key: Option<String>,
 }
 
 impl Submission {
-    /// Whether no cut has executed it and the next one could include it.
+    /// Returns whether no cut has executed the operation and the next one could include it.
     fn is_pending(&self, now: &Snapshot) -> bool {
         let receipt = now.receipts.get(&self.item.id());
         receipt.is_none_or(|(_, outcome)| outcome.starts_with(OUTCOME_GAP))
@@ -115,7 +115,7 @@ impl Table {
     }
 }
 
-/// The most recent submissions.
+/// The most recently submitted operations.
 #[derive(Debug)]
 pub(crate) struct Submissions {
     table: Mutex<Table>,
@@ -133,10 +133,11 @@ impl Submissions {
         self.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Records an operation, unless that would break `claim`. Returns whether it is new.
+    /// Records an operation, unless that would violate `claim`. Returns whether it is new.
     ///
     /// # Errors
-    /// The id of the operation that is in the way, which is the same id if another sender sent it.
+    /// The id of the conflicting operation. That is its own id if another sender already submitted
+    /// it.
     pub(crate) fn reserve(
         &self,
         now: &Snapshot,
@@ -167,24 +168,25 @@ impl Submissions {
         Ok(true)
     }
 
-    /// Forgets an operation that the node did not accept after all.
+    /// Removes a reserved operation that the driver then did not accept.
     pub(crate) fn release(&self, id: &ItemId) {
         self.table().remove(id);
     }
 
-    /// An operation, with the epoch that was being closed when it arrived.
+    /// Returns an operation, with the epoch that was being closed when it arrived.
     pub(crate) fn get(&self, id: &ItemId) -> Option<(u64, Item)> {
         self.table().by_id.get(id).map(|one| (one.epoch.get(), one.item.clone()))
     }
 
-    /// The first nonce that no pending operation holds; `None` if they fill the window.
+    /// Returns the first nonce that no pending operation uses; `None` if the nonce window is full.
     pub(crate) fn free_nonce(&self, now: &Snapshot, sequence: Sequence) -> Option<u64> {
         let (table, next) = (self.table(), sequence.next(&now.state));
         let mut window = next..next.saturating_add(NONCE_WINDOW);
         window.find(|nonce| table.holder(now, sequence, *nonce).is_none())
     }
 
-    /// The pending operations that missed a cut and no longer wait for a lower nonce, by nonce.
+    /// Returns the pending operations that missed a cut and no longer wait for a lower nonce, by
+    /// nonce.
     fn overdue(&self, now: &Snapshot) -> Vec<Item> {
         let table = self.table();
         let mut pending: Vec<_> = table.by_id.values().filter(|one| one.is_pending(now)).collect();
@@ -206,7 +208,7 @@ impl Submissions {
     }
 }
 
-/// From now on, submits the overdue operations again after every epoch. Later calls do nothing.
+/// Starts a task that resubmits overdue operations after every epoch. Later calls do nothing.
 pub(crate) fn keep_offering(app: &Arc<App>) {
     app.submissions.offering.call_once(|| {
         let (mut certified, weak) = (app.context.view.certified(), Arc::downgrade(app));
@@ -214,7 +216,7 @@ pub(crate) fn keep_offering(app: &Arc<App>) {
             while certified.changed().await.is_ok() {
                 let Some(app) = weak.upgrade() else { return };
                 for item in app.submissions.overdue(&app.now()) {
-                    // A busy driver gets it again after the next epoch.
+                    // If the driver is busy, the operation is retried after the next epoch.
                     let _ = app.context.submit.submit(item.to_bytes()).await;
                 }
             }
@@ -222,7 +224,7 @@ pub(crate) fn keep_offering(app: &Arc<App>) {
     });
 }
 
-/// The operation in an item.
+/// Returns the operation in an item.
 pub(crate) const fn operation_of(item: &Item) -> Option<&RegistryOp> {
     match item.body() {
         Body::RegistryOp(op) => Some(op),

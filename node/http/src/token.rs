@@ -8,7 +8,7 @@ use axum::response::{IntoResponse as _, Response};
 use super::error::ApiError;
 use super::{App, Shared};
 
-/// The middleware of routes that change the node's state.
+/// Rejects a request that lacks a valid bearer token.
 pub(super) async fn check(State(app): Shared, request: Request, next: Next) -> Response {
     match allowed(&app, request.headers()) {
         Ok(()) => next.run(request).await,

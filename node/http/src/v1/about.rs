@@ -13,7 +13,7 @@ use crate::access::Access;
 use crate::epochs::first_result;
 use crate::{ApiError, Shared, committees, health};
 
-/// What the subnet does: its task, schedule and size.
+/// The subnet's task, schedule and size.
 #[utoipa::path(
     get, path = "/subnet", operation_id = "subnet", tag = "subnet",
     responses((status = 200, description = "The rules now in force.", body = SubnetReport))
@@ -54,7 +54,7 @@ pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetReport>, Api
     .await
 }
 
-/// What this node stores and offers to the caller, and whether it is ready.
+/// This node's stored history, available features and readiness.
 #[utoipa::path(
     get, path = "/node", operation_id = "node", tag = "node",
     responses((status = 200, description = "Also 200 if the node is not ready.", body = NodeInfo))

@@ -25,17 +25,18 @@ use crate::submissions::operation_of;
 use crate::{ApiError, Shared};
 
 const DAY_MS: u64 = 86_400_000;
-/// Epochs in one page of history.
+/// Maximum number of epochs in one page of history.
 const EPOCHS_MAX: u64 = 1_000;
-/// Epochs over which earnings are measured. Every open explorer page reads them again in each epoch.
+/// Maximum number of epochs over which earnings are measured. It is small because every open
+/// explorer page rereads them each epoch.
 const EARNINGS_EPOCHS_MAX: u64 = 256;
-/// Result rows that one request reads.
+/// Maximum number of result rows that one request reads.
 const ROWS_MAX: u64 = 16_384;
-/// A page ends with the epoch whose items reach this many bytes, or this many operations.
+/// A page ends early once its epochs have this many bytes of items, or this many operations.
 const PAGE_ITEM_BYTES: usize = 16 << 20;
 const PAGE_OPERATIONS: usize = 500;
 
-/// What a coldkey's uids earned in the latest epochs, also per day.
+/// A coldkey's earnings in the latest epochs, in total and per day.
 #[utoipa::path(
     get, path = "/accounts/{coldkey}/earnings", operation_id = "account_earnings", tag = "subnet",
     params(("coldkey" = String, Path, description = "SS58 address or 64 hexadecimal digits.")),
@@ -80,7 +81,8 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
         let mut source = EarningsSource::default();
         (source.uid, source.from, source.paid_rao) = (uid.map(|uid| uid.get()), from, Amount(paid));
         source.span_ms = state.chain().time.saturating_sub(before);
-        // After a clock that was ahead is corrected, cuts are only a millisecond apart.
+        // After a fast clock is corrected, cuts are only a millisecond apart; use the nominal
+        // duration then.
         let epochs = last + 1 - from;
         if source.span_ms <= epochs {
             source.span_ms = epochs.saturating_mul(state.timing().epoch_ms);
@@ -92,7 +94,7 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
     Ok(earnings)
 }
 
-/// The payment less the delegators' part.
+/// Returns the payment less the delegators' part.
 pub(super) const fn kept(row: &ResultRow) -> u64 {
     row.paid.get().saturating_sub(row.delegated.get())
 }
@@ -135,7 +137,7 @@ fn read_page(
     page.from = page.to + 1;
     let runs = result_runs(reader, last)?;
     page.results_from = runs.first().map_or(last.next().get(), |run| *run.start());
-    // A page never spans epochs that the node skipped, which would read as unpaid.
+    // A page never spans epochs that the node skipped, because they would appear unpaid.
     let run = runs.iter().find(|run| run.contains(&page.to));
     page.operations_from = reader.complete_from().unwrap_or(1).max(page.results_from);
     if to.is_some() && page.to > 0 && run.is_none() {

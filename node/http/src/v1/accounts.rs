@@ -19,7 +19,7 @@ use crate::{ApiError, Shared};
 const LIMIT_MAX: usize = 1_000;
 const LIMIT_DEFAULT: usize = 100;
 
-/// Which of the amounts that unbond are shown.
+/// Pagination of the unbonding amounts.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
@@ -70,7 +70,7 @@ pub(crate) async fn get(
     .await
 }
 
-/// The coldkey in a path.
+/// Parses a coldkey from a path parameter.
 pub(super) fn coldkey_of(text: &str) -> Result<Coldkey, ApiError> {
     text.parse().map_err(|error| ApiError::bad_request(format!("invalid coldkey address: {error}")))
 }
@@ -146,15 +146,16 @@ fn by_uid<'a>(
     rows
 }
 
-/// The epoch by whose end a queue is empty, if nobody else joins it and the committee's stake stays.
-/// All amounts in it move in proportion, so the last rao of each moves about then.
+/// Estimates the epoch by whose end a stake queue is empty, assuming no new entries and a constant
+/// committee stake. All entries move in proportion, so each completes at about that time.
 fn moved_by<K>(state: &Ledger, queue: &BTreeMap<K, Rao>) -> u64 {
     let all = queue.values().fold(0_u64, |sum, amount| sum.saturating_add(amount.get()));
     let epochs = all.div_ceil(state.churn_capacity().get().max(1));
     state.epoch().get().saturating_add(epochs)
 }
 
-/// What unbonds from an epoch on, and where the next page begins.
+/// Returns one page of unbonding amounts from the release epoch `from`, and the start of the next
+/// page.
 fn unbonding(
     state: &Ledger,
     coldkey: &Coldkey,

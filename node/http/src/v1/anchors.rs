@@ -10,7 +10,7 @@ use utoipa::IntoParams;
 
 use crate::{ApiError, App, Shared};
 
-/// Entries of the witness's log in one answer.
+/// Maximum number of witness log entries in one response.
 const PAGE: usize = 100;
 
 fn anchors(app: &App) -> Result<Anchors, ApiError> {
@@ -75,7 +75,7 @@ pub(crate) async fn find(
     Ok(Json(seen.collect()))
 }
 
-/// Where to begin in the witness's log.
+/// Selects a witness log and the first entry to return.
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]

@@ -84,7 +84,7 @@ pub(crate) async fn list(
     .await
 }
 
-/// One epoch with results, weights, operations, and the offences that its cut proves. The answer is
+/// One epoch with results, weights, operations, and the offences that its cut proves. The status is
 /// 410 if this node lacks the result.
 #[utoipa::path(
     get, path = "/epochs/{epoch}", operation_id = "epoch", tag = "epochs",
@@ -134,21 +134,21 @@ pub(crate) async fn cut(
     .await
 }
 
-/// The epoch in a path.
+/// Parses an epoch number from a path parameter.
 pub(crate) fn epoch_of(text: &str) -> Result<Epoch, ApiError> {
     text.parse()
         .map(Epoch::new)
         .map_err(|_| ApiError::bad_request("invalid epoch: expected a whole number"))
 }
 
-/// A decided epoch with what it counted.
+/// A decided epoch with its result, items and effective weights.
 #[derive(Debug)]
 pub(crate) struct CompleteEpoch {
     pub(crate) decided: Decided,
     result: EpochResult,
     pub(crate) items: Vec<Item>,
     pub(crate) weights: BTreeMap<Uid, CountedRow>,
-    /// Whether items and weights are known.
+    /// Whether this node stores the epoch's items. If not, `items` and `weights` are empty.
     pub(crate) items_kept: bool,
 }
 
@@ -157,14 +157,15 @@ impl CompleteEpoch {
         &self.result
     }
 
-    /// Validators whose weights were not found, although their trust shows that they had some.
+    /// Returns the validators whose weights were not found, although their trust shows that they
+    /// had some.
     pub(crate) fn weights_unknown(&self) -> impl Iterator<Item = Uid> {
         let weighed = self.result.rows.iter().filter(|row| row.active && row.validator_trust > 0);
         weighed.map(|row| row.uid).filter(|uid| !self.weights.contains_key(uid))
     }
 }
 
-/// A decided epoch, or the error for one that is not stored.
+/// Loads a decided epoch, or returns an error that explains why it is not stored.
 pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<Decided, ApiError> {
     load(reader, state, epoch)?.ok_or_else(|| {
         let last = state.epoch();
@@ -184,7 +185,7 @@ pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<D
     })
 }
 
-/// All that is known of a decided epoch.
+/// Loads a decided epoch with its result and, if they are stored, its items and weights.
 pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteEpoch, ApiError> {
     let reader = &app.reader()?;
     let mut decided = decided(reader, &now.state, epoch)?;

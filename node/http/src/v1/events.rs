@@ -22,7 +22,7 @@ use super::status::status;
 use crate::access::Access;
 use crate::{ApiError, App, Shared, guard, listen};
 
-/// Streams at a time for each kind of access, if the limit on open files allows.
+/// Maximum number of streams for each of full and public access, if the open-file limit allows.
 const STREAMS_MAX: usize = 512;
 const POLL: Duration = Duration::from_millis(250);
 /// Longest time between events. Clients use it to notice a dead connection.
@@ -120,7 +120,8 @@ fn progress(now: &Snapshot) -> Progress {
     (now.state.epoch(), now.phase, now.round, now.halted.is_some())
 }
 
-/// Runs until the last stream ends. The reference is weak because `App` keeps the store open.
+/// Publishes status events until the last stream ends. The reference is weak because `App` keeps
+/// the store open.
 async fn poll(app: Weak<App>, mut shown: Progress) {
     let mut sent = Instant::now();
     loop {

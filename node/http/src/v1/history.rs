@@ -22,12 +22,13 @@ use crate::{ApiError, App, Shared, committees};
 
 const POINTS_MAX: u64 = 500;
 const POINTS_DEFAULT: u64 = 100;
-/// Rows that one request reads for ranks. A rank needs every row of its epoch.
+/// Maximum number of rows that one request reads to compute ranks. A rank needs every row of its
+/// epoch.
 const RANK_ROWS_MAX: u64 = 16_384;
 const RECENT_UIDS_MAX: usize = 256;
 const RECENT_EPOCHS_MAX: u64 = 64;
 const RECENT_EPOCHS_DEFAULT: u64 = 24;
-/// The most uids times epochs.
+/// Maximum product of uids and epochs in one request.
 const RECENT_ROWS_MAX: u64 = 8_192;
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -91,8 +92,8 @@ pub(super) fn find<'a>(
     found.ok_or_else(|| app.absent("no such participant is registered"))
 }
 
-/// The step, and at most `points` epochs: its multiples in the range, and the last epoch. Multiples
-/// keep a chart steady while its range moves with each new epoch.
+/// Returns a step and at most `points` epochs: the step's multiples in the range, and the last
+/// epoch. Using multiples keeps a chart steady while its range advances.
 fn sample(from: u64, to: u64, points: u64) -> (u64, Vec<u64>) {
     let Some(span) = to.checked_sub(from) else { return (1, Vec::new()) };
     let step = span.div_ceil(points - 1).max(1);
@@ -100,7 +101,7 @@ fn sample(from: u64, to: u64, points: u64) -> (u64, Vec<u64>) {
     (step, multiples.take_while(|epoch| *epoch < to).chain([to]).collect())
 }
 
-/// The one field of a stored result row that a rank needs.
+/// A partial result row, for decoding only the incentive.
 #[derive(Message)]
 struct Incentive {
     #[prost(uint32, tag = "6")]
@@ -142,7 +143,8 @@ impl Series<'_> {
         Ok(points)
     }
 
-    /// As in the metagraph. Results do not record roles, so today's validators are left out.
+    /// Computes a miner's rank as the metagraph does. Results do not record roles, so current
+    /// validators are excluded.
     fn rank(&self, epoch: Epoch, own: &ResultRow) -> Result<u16, ApiError> {
         let is_validator =
             |uid| self.state.participant(Uid::new(uid)).is_some_and(|one| one.role != Role::Miner);
@@ -154,7 +156,8 @@ impl Series<'_> {
         Ok(u16::try_from(better + 1).unwrap_or(u16::MAX))
     }
 
-    /// Past stakes are stored only in committees: that of the next epoch has the stake after this one.
+    /// Returns a validator's stake after `epoch` from the next epoch's committee, the only record
+    /// of past stakes.
     fn stake(&self, epoch: Epoch, row: &ResultRow) -> Result<Option<u64>, ApiError> {
         if !row.validator_permit {
             return Ok(None);

@@ -13,11 +13,11 @@ use ganglion_types::{Canonical as _, Hotkey, Snapshot, limits};
 
 use crate::{ApiError, App, Shared};
 
-/// Addresses in the line, and how many of them may be this node's.
+/// Maximum number of addresses in the invitation, and of this node's own among them.
 const ADDRESSES: usize = 4;
 const OWN_ADDRESSES: usize = 2;
 
-/// The line with which others join this subnet.
+/// The invitation with which others join this subnet.
 #[utoipa::path(
     get, path = "/invitation", operation_id = "invitation", tag = "subnet",
     responses((
@@ -50,7 +50,7 @@ fn addresses(app: &App) -> Vec<PeerAddress> {
         committee.iter().find(|member| member.hotkey == *hotkey).map(|member| member.stake)
     };
     let mut peers = network.peers();
-    // A peer that names a relay is behind NAT.
+    // A peer that advertises a relay address is behind NAT.
     let is_relayed = |address: &String| address.contains("/p2p-circuit");
     peers.retain(|peer| peer.connected && !peer.relayed && !peer.addresses.iter().any(is_relayed));
     peers.sort_by_cached_key(|peer| Reverse(stake(&peer.hotkey)));
@@ -61,10 +61,10 @@ fn addresses(app: &App) -> Vec<PeerAddress> {
     choose(dialable(&own, &now.hotkey), peers.collect())
 }
 
-/// Widest scope first.
+/// Returns a peer's directly dialable addresses, widest scope first.
 fn dialable(places: &[String], hotkey: &Hotkey) -> Vec<PeerAddress> {
     let id = peer_id(hotkey).to_string();
-    // A link-local address means nothing without its interface.
+    // Skip link-local addresses, which are unusable without an interface name.
     let direct =
         places.iter().filter(|place| !place.contains("/p2p/") && !place.starts_with("/ip6/fe80:"));
     let mut found: Vec<_> = direct.filter_map(|place| PeerAddress::at(place, &id).ok()).collect();
@@ -72,11 +72,12 @@ fn dialable(places: &[String], hotkey: &Hotkey) -> Vec<PeerAddress> {
     found
 }
 
-/// This node's best addresses, then those of peers, each with whether it is in the committee. Anyone
-/// can connect, so other peers are named only if they reach further than this node.
+/// Selects this node's best addresses, then those of `peers`, whose flag marks committee members.
+/// Anyone can become a peer, so a non-member is included only if its scope is wider than this
+/// node's.
 fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec<PeerAddress> {
     let best = own.first().map(PeerAddress::scope);
-    // A newcomer may have only one of IPv4 and IPv6, so the best address of each is named.
+    // A new node may have only IPv4 or only IPv6, so include the best address of each.
     let is_ipv6 = |address: &PeerAddress| address.as_str().starts_with("/ip6/");
     let other = own
         .iter()
@@ -87,7 +88,8 @@ fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec
         own.insert(1, other);
     }
     own.truncate(OWN_ADDRESSES);
-    // Home routers give out public IPv6 addresses, but block connections to them.
+    // Assume this node's narrowest scope: home routers assign public IPv6 addresses, but block
+    // connections to them.
     let best = own.iter().map(PeerAddress::scope).min();
     peers.retain(|(address, is_member)| {
         Some(address.scope()) > best || (*is_member && Some(address.scope()) == best)
@@ -101,7 +103,8 @@ fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec
     all
 }
 
-/// The cut of the newest snapshot, if a newcomer could not sync from genesis here.
+/// Returns the newest snapshot's cut as a checkpoint, if this node cannot serve a sync from
+/// genesis.
 fn checkpoint(reader: &Reader) -> Option<Checkpoint> {
     reader.complete_from().filter(|first| *first > 1)?;
     let files = reader.snapshots();

@@ -7,7 +7,7 @@ use ganglion_consensus::ledger::State as Ledger;
 
 use crate::Shared;
 
-/// The sr25519 hotkeys that keys of nodes act for.
+/// The links between sr25519 wallet hotkeys and the node keys that act for them.
 #[utoipa::path(
     get, path = "/links", operation_id = "links", tag = "subnet",
     responses((status = 200, description = "One entry per hotkey.", body = Links))
@@ -27,7 +27,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Links> {
     Json(all)
 }
 
-/// The links for the metagraph, by uid.
+/// Returns the links for the metagraph, by uid.
 pub(super) fn linked_uids(state: &Ledger) -> Vec<LinkedUid> {
     let linked = state.linked_hotkeys().into_iter().map(|(uid, hotkey)| {
         let mut row = LinkedUid::default();

@@ -33,7 +33,8 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<MetagraphReport>, Api
     .await
 }
 
-/// The result of the last epoch; empty after genesis. A snapshot brings none, which gives 503.
+/// Returns the last epoch's result, which is empty at genesis. Fails with 503 right after loading a
+/// snapshot, which contains no result.
 pub(crate) fn last_result(app: &App, now: &Snapshot) -> Result<Arc<EpochResult>, ApiError> {
     let epoch = now.state.epoch();
     match &now.result {
@@ -48,7 +49,7 @@ pub(crate) fn last_result(app: &App, now: &Snapshot) -> Result<Arc<EpochResult>,
     }
 }
 
-/// The participants that are wanted, with their figures of the last epoch.
+/// Returns the metagraph rows of the participants that satisfy `wanted`.
 pub(crate) fn rows(
     state: &Ledger,
     result: &EpochResult,
@@ -97,13 +98,13 @@ pub(crate) fn rows(
     state.participants().filter(|(_, one)| wanted(one)).map(row).collect()
 }
 
-/// The first epoch in which a participant is no newcomer any more.
+/// Returns the first epoch after a participant's immunity period.
 pub(crate) fn immune_until(state: &Ledger, one: &Participant) -> Epoch {
     let period = state.hyperparameters().immunity_period;
     Epoch::new(one.registered_at.get().saturating_add(period))
 }
 
-/// Yuma's activity rule at the last epoch.
+/// Returns whether a participant set weights within Yuma's activity cutoff, as of the last epoch.
 fn is_active(state: &Ledger, one: &Participant) -> bool {
     let cutoff = state.hyperparameters().activity_cutoff;
     one.last_update.get().saturating_add(cutoff) >= state.epoch().get()

@@ -50,7 +50,7 @@ use super::{App, token};
 
 type Routes = OpenApiRouter<Arc<App>>;
 
-/// Routes that change node state and require the bearer token.
+/// Returns the routes that change node state and require the bearer token.
 fn changing() -> Routes {
     OpenApiRouter::new()
         .routes(routes!(anchors::retry))
@@ -123,7 +123,7 @@ fn reading() -> Routes {
         .routes(routes!(openapi::get))
 }
 
-/// What stands at the routes, which [`openapi`] makes a document of.
+/// Returns all routes with their annotations, from which [`openapi`] builds its document.
 pub(super) fn documented() -> Routes {
     changing().merge(reading())
 }

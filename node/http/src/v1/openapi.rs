@@ -17,7 +17,7 @@ use utoipa_axum::routes;
 
 use crate::health;
 
-/// Name of the token among the document's security schemes, as the routes that want it say.
+/// Name of the bearer token's security scheme, as used in the routes' annotations.
 const TOKEN: &str = "token";
 /// Version of the interface, not of the program.
 const VERSION: &str = "1";
@@ -36,16 +36,16 @@ pub(crate) async fn get() -> impl IntoResponse {
     ([(header::CONTENT_TYPE, "application/json")], TEXT.as_str())
 }
 
-/// The document as it is served.
+/// Serializes the document as it is served.
 #[must_use]
 pub(crate) fn text(document: &OpenApi) -> String {
-    // Nothing in it can fail to be written: all keys are text.
+    // Serialization cannot fail, because all map keys are strings.
     let mut text = document.to_pretty_json().unwrap_or_default();
     text.push('\n');
     text
 }
 
-/// The whole document.
+/// Builds the OpenAPI document.
 #[must_use]
 pub(crate) fn document() -> OpenApi {
     let mut info = Info::new("Ganglion node", VERSION);
@@ -63,7 +63,7 @@ pub(crate) fn document() -> OpenApi {
     components.add_security_scheme(TOKEN, SecurityScheme::Http(scheme));
     components.schemas.insert(ErrorBody::name().into(), ErrorBody::schema());
     for (path, item) in &mut document.paths.paths {
-        // What a probe asks for has forms of its own.
+        // The health and metrics routes have their own response formats.
         if path.starts_with("/v1/") {
             operations(item).for_each(may_refuse);
         }
@@ -75,7 +75,7 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
     [&mut item.get, &mut item.post].into_iter().flatten()
 }
 
-/// Every status of 400 and above has one form.
+/// Adds the default response, which describes the body of every status from 400 up.
 fn may_refuse(operation: &mut Operation) {
     let body = Content::new(Some(Ref::from_schema_name(ErrorBody::name())));
     let refusal: Response = ResponseBuilder::new()

@@ -41,7 +41,7 @@ fn claim(headers: &HeaderMap) -> Result<Claim, ApiError> {
     Ok(Claim { key, exclusive })
 }
 
-/// The operation in a request, with its wire bytes.
+/// Reads the item in a request body, and returns it with its encoded bytes.
 async fn read_item(headers: &HeaderMap, body: Body) -> Result<(Vec<u8>, Item), ApiError> {
     let request: SubmitOp = read_json(headers, body, BODY_BYTES_MAX).await?;
     let bytes = hex::decode(request.item.trim_start_matches("0x"))
@@ -51,7 +51,7 @@ async fn read_item(headers: &HeaderMap, body: Body) -> Result<(Vec<u8>, Item), A
     Ok((bytes, item))
 }
 
-/// The operation that an item of this subnet holds.
+/// Returns the operation in `item`. Fails for another kind of item or another subnet.
 fn operation<'a>(state: &Ledger, item: &'a Item) -> Result<&'a RegistryOp, ApiError> {
     let ItemBody::RegistryOp(op) = item.body() else {
         let kind = item.kind().name();
@@ -103,7 +103,8 @@ pub(crate) async fn submit(
     }
     let claim = claim(&headers)?;
     let exclusive = claim.exclusive;
-    // Before the ledger's rules, so that a sender never takes another's decided operation for its own.
+    // Reserve before checking the ledger's rules, so that a sender never mistakes another sender's
+    // executed operation for its own.
     let is_new = app.submissions.reserve(&now, (&item, op), claim).map_err(|holder| {
         ApiError::conflict(match op.operation {
             Operation::Register { .. } => {
@@ -114,11 +115,11 @@ pub(crate) async fn submit(
     })?;
     submissions::keep_offering(&app);
     let accepted = match ledger::admissible(&now.state, &item) {
-        // A repeated request whose operation has used its nonce since.
+        // This is a retry, and the operation has used its nonce since the first request.
         Err(_) if exclusive && !is_new => Ok(item.id()),
         Err(rule) => Err(ApiError::against(&rule)),
         Ok(()) => app.context.submit.submit(bytes).await.map_err(|error| match error {
-            // A cut may have come since the check above.
+            // A new cut may have changed the state since the check above.
             SubmitError::Refused(reason) => match ledger::admissible(&app.now().state, &item) {
                 Err(rule) => ApiError::against(&rule),
                 Ok(()) => ApiError::refused(reason),
@@ -172,7 +173,8 @@ fn judged(state: &Ledger, op: &RegistryOp) -> OpCheck {
         passes_from_epoch: from.map(Epoch::get),
     };
     let preflight = ledger::preflight(state, op);
-    // Also ahead of a missing proof of work, which would be done in vain.
+    // Report an unspendable address even before a missing proof of work, so that the work is not
+    // wasted.
     if !matches!(preflight, Preflight::Inadmissible { reason: Inadmissible::WeakKey { .. }, .. })
         && let Some(problem) = unspendable(&op.operation)
     {
@@ -208,7 +210,7 @@ fn judged(state: &Ledger, op: &RegistryOp) -> OpCheck {
     }
 }
 
-/// Why the funds of the coldkey that an operation pays or creates would be lost, if they would.
+/// Returns an error message if the operation pays or creates a coldkey that cannot sign.
 fn unspendable(operation: &Operation) -> Option<String> {
     match operation {
         Operation::Transfer { to, .. } => address::problem("receiver", to.as_bytes()),
@@ -217,12 +219,12 @@ fn unspendable(operation: &Operation) -> Option<String> {
     }
 }
 
-/// Which rules of the manifest a revision would break as things stand.
+/// Lists the manifest rules that a revision would violate in the current state.
 fn broken_rules(state: &Ledger, operation: &Operation) -> String {
     let Operation::Revise { changes, .. } = operation.inner() else { return String::new() };
     let mut parameters = *state.parameters();
     for change in changes {
-        // What cannot be set is told as inadmissible before.
+        // A change that cannot be applied has already been rejected as inadmissible.
         let _ = parameters.set(change);
     }
     let violations = parameters.violations(state.manifest());

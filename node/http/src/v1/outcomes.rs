@@ -21,15 +21,15 @@ use utoipa::IntoParams;
 use crate::submissions::operation_of;
 use crate::{ApiError, App, Shared};
 
-/// Replayed epochs whose outcomes are cached.
+/// Maximum number of replayed epochs whose outcomes are cached.
 const REPLAYED_MAX: usize = 16;
-/// How long a request waits for a replay, which continues without it.
+/// How long a request waits for a replay. The replay continues after the timeout.
 const REPLAY_WAIT: Duration = Duration::from_secs(8);
 const UNKNOWN: &str = "unknown";
 
 type Outcomes = BTreeMap<ItemId, String>;
 
-/// The outcomes of the epochs replayed last.
+/// A cache of the operation outcomes of recently replayed epochs.
 #[derive(Debug, Default)]
 pub(crate) struct Replayed(Mutex<VecDeque<(Epoch, Outcomes)>>);
 
@@ -50,7 +50,7 @@ impl Replayed {
     }
 }
 
-/// Where to look for an operation that the node no longer remembers.
+/// The epochs to search for an operation that is no longer in the node's memory.
 #[derive(Clone, Copy, Debug, Deserialize, IntoParams)]
 #[into_params(parameter_in = Query)]
 pub(crate) struct Search {
@@ -60,11 +60,11 @@ pub(crate) struct Search {
     until: Option<u64>,
 }
 
-/// What the node knows without a replay.
+/// The result of looking up an operation without a replay.
 enum Found {
-    /// The last cut that includes it, with the outcome if the view has it.
+    /// The epoch of the last cut that includes the operation, and its outcome if the view has it.
     Included(Epoch, Option<String>),
-    /// None of the cuts that could include it does.
+    /// No cut in the operation's validity range includes it.
     Absent,
     Unknown,
 }
@@ -92,7 +92,7 @@ pub(crate) async fn get(
         let epoch = epoch.map(Epoch::get);
         Ok(Json(OpStatus { id: id.to_hex(), state: state.into(), epoch, outcome }))
     };
-    // `Ok` if a later cut could include it, else the reason why none can.
+    // `Ok` if a later cut could still include the operation; otherwise the reason why none can.
     let open = item.as_ref().map(|item| match admissible(&now.state, item) {
         Err(reason) if FINAL_REFUSALS.contains(&codes::inadmissible(&reason)) => Err(reason),
         _ => Ok(()),
@@ -146,7 +146,8 @@ fn find(
     Ok((now, item, found))
 }
 
-/// Searches backwards, because the cuts that include an operation before its last one skipped it.
+/// Finds the last cut that includes the operation. Any earlier cut that includes it did not execute
+/// it.
 fn search_cuts(
     app: &App,
     now: &Snapshot,
@@ -194,7 +195,8 @@ async fn replayed_outcome(app: &Arc<App>, epoch: Epoch, id: ItemId) -> Result<St
     })?
 }
 
-/// The outcome of an item of a cut, as far as the view or the state shows it, else `unknown`.
+/// Returns the outcome of an item of a cut, as far as the view or the state shows it, else
+/// `unknown`.
 pub(crate) fn outcome_of(now: &Snapshot, epoch: Epoch, item: &Item) -> String {
     if let Some((_, outcome)) = now.receipts.get(&item.id()) {
         return outcome.clone();

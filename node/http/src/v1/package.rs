@@ -40,7 +40,7 @@ fn binary(bytes: Option<Vec<u8>>) -> Result<impl IntoResponse, ApiError> {
     Ok(([(header::CONTENT_TYPE, BINARY)], bytes.ok_or_else(absent)?))
 }
 
-/// The subnet's package and its pending upgrades, and how far this node is with each.
+/// The subnet's package and its pending upgrades, with their installation state on this node.
 #[utoipa::path(
     get, path = "/package", operation_id = "package", tag = "subnet",
     responses((status = 200, description = "The packages.", body = SubnetPackages))

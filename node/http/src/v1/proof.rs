@@ -14,7 +14,8 @@ use super::epochs::epoch_of;
 use crate::access::Access;
 use crate::{ApiError, Shared};
 
-/// Epochs that a proof of the published explorer may span. Its size grows with each.
+/// Maximum number of epochs that a proof for a public caller may span, since its size grows with
+/// each.
 const PUBLIC_EPOCHS_MAX: u64 = 1_024;
 
 #[derive(Debug, Deserialize, IntoParams)]

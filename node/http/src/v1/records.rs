@@ -10,7 +10,7 @@ use utoipa::IntoParams;
 use super::history::find;
 use crate::{ApiError, Shared};
 
-/// A page ends with the participant whose records reach this number.
+/// A page ends once it has this many records, but never splits a participant's records.
 const PAGE_RECORDS: usize = 512;
 
 #[derive(Debug, Deserialize, IntoParams)]

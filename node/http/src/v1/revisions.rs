@@ -58,7 +58,8 @@ fn hotkey_voters(state: &Ledger) -> Vec<HotkeyVoter> {
     voters
 }
 
-/// The stake of the wanted members by coldkey, largest first.
+/// Returns the stake of the committee members that satisfy `wanted`, summed by coldkey, largest
+/// first.
 fn approvers(state: &Ledger, wanted: impl Fn(&Participant) -> bool) -> Vec<Approver> {
     let mut stakes = BTreeMap::new();
     for one in members(state).filter(|one| wanted(one)) {

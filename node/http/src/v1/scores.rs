@@ -6,7 +6,7 @@ use ganglion_api::types::Score;
 
 use crate::Shared;
 
-/// One of a last round is a million, one of an average a billion.
+/// Fixed-point scales: the last round's score is in millionths, and the average in billionths.
 const LAST_ONE: f64 = 1e6;
 const AVERAGE_ONE: f64 = 1e9;
 
@@ -22,7 +22,6 @@ const AVERAGE_ONE: f64 = 1e9;
 pub(crate) async fn get(State(app): Shared) -> Json<Vec<Score>> {
     let scores = app.now().scores;
     let rows = scores.iter().map(|(hotkey, score)| {
-        // Both are far below 2^53.
         #[allow(clippy::cast_precision_loss, reason = "at most 10^9")]
         let (last, average) = (score.last as f64 / LAST_ONE, score.average as f64 / AVERAGE_ONE);
         Score { hotkey: hotkey.to_string(), tasks: score.tasks, last, average }

@@ -13,7 +13,7 @@ use crate::{ApiError, Shared};
 
 const BILLION: u64 = 1_000_000_000;
 
-/// How the last certified epoch divided the miners' part, after the leader rule and the burn.
+/// How the last certified epoch divided the miners' emission, after the leader rule and the burn.
 #[utoipa::path(
     get, path = "/shares", operation_id = "shares", tag = "subnet",
     responses((status = 200, description = "The vector that a publisher sets on a chain.", body = Shares))
@@ -28,7 +28,7 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<Shares>, ApiError> {
     .await
 }
 
-/// Nobody should pay by a history that has a certified rival.
+/// Fails if the node has seen a fork: payments must not rely on one of two conflicting histories.
 pub(super) fn refuse_if_forked(now: &Snapshot) -> Result<(), ApiError> {
     if !now.forks.is_empty() {
         return Err(ApiError::busy("the node is frozen, because an epoch has two certified cuts"));

@@ -32,7 +32,7 @@ pub(crate) struct Page {
     limit: Option<usize>,
 }
 
-/// Cut and stages of an epoch: from memory for the last few, else executed again.
+/// Returns an epoch's cut and stages: from memory for recent epochs, otherwise by re-executing it.
 fn taken_apart(app: &App, epoch: Epoch) -> Result<(Cut, Vec<Stage>), ApiError> {
     let now = app.now();
     let reader = &app.reader()?;

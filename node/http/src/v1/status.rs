@@ -30,7 +30,8 @@ pub(crate) async fn get(
 pub(super) fn status(app: &App, access: Access) -> StatusReport {
     let (condition, notices) = (app.context.view.condition(), app.context.view.notices());
     let worker = (app.context.worker)();
-    // Not a copy of the view, which has thousands of receipts: clients poll this route.
+    // Borrow the view instead of copying it: it has thousands of receipts, and clients poll this
+    // route.
     let mut report = StatusReport::new(app.context.view.read(|now| node(app, access, now, worker)));
     (report.current, report.presence) = (condition.current, condition.presence);
     report.notices = if access.is_public() { notices.list_public() } else { notices.list() };
@@ -109,7 +110,7 @@ fn joining(now: &Joining) -> JoinStatus {
 }
 
 fn sync(following: &SyncProgress) -> SyncStatus {
-    // Thousandths of an epoch per second: far below 2^32.
+    // The rate is in epochs per 1,000 seconds, and far below 2^32.
     let rate = following.per_kilosecond.map(|rate| u32::try_from(rate).unwrap_or(u32::MAX));
     SyncStatus {
         verified: following.verified,

@@ -46,7 +46,7 @@ fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiErro
     Ok((SubmissionDetail::of(&state, uid, row), row.clone()))
 }
 
-/// The row of a submission whose bytes the caller may read.
+/// Looks up a submission, and checks that the caller may read its content.
 fn readable(app: &App, headers: &HeaderMap, id: &str) -> Result<Submission, ApiError> {
     let (_, row) = row_of(app, id)?;
     privacy::check(app, headers, &row).map(|()| row)

@@ -27,7 +27,8 @@ const MINERS: std::ops::RangeInclusive<u16> = 1..=16;
 const TIMEOUT_MS: std::ops::RangeInclusive<u64> = 100..=600_000;
 const TIMEOUT_MS_DEFAULT: u64 = 5_000;
 
-/// A [`TaskCall`] with the input's own bytes, which the receipt's request digest covers.
+/// A [`TaskCall`] that preserves the input's exact bytes, which the receipt's request digest
+/// covers.
 #[derive(Deserialize)]
 struct ExactCall {
     input: Box<RawValue>,
@@ -39,12 +40,12 @@ fn input_bytes(state: &Ledger) -> usize {
     INPUT_BYTES.min(state.manifest().task.input_limit() as usize)
 }
 
-/// Bytes of the body of a task call.
+/// Returns the maximum body size of a task call.
 pub(crate) fn body_bytes(state: &Ledger) -> usize {
     BODY_BYTES_MAX.max(input_bytes(state) + 4_096)
 }
 
-/// The input as it was written, or without its white space if only that fits.
+/// Returns the input verbatim, or as compact JSON if that is needed to fit `limit`.
 fn input(exact: &RawValue, limit: usize) -> Result<Vec<u8>, ApiError> {
     if exact.get().len() <= limit {
         return Ok(exact.get().into());
@@ -98,7 +99,7 @@ pub(crate) async fn call(
     if let Some(refusal) = ganglion_services::serving::refusal(&state, &me) {
         return Err(ApiError::forbidden(refusal).with_cause(&Code::GATEWAY_NOT_AUTHORISED));
     }
-    // Else nobody was asked at all, and waiting longer would not help.
+    // Report a subnet without miners separately, since a longer timeout would not help.
     let is_miner = |one: &Participant| one.role == Role::Miner;
     let began = Instant::now();
     if !state.participants().any(|(_, one)| is_miner(one)) {

@@ -68,7 +68,8 @@ pub(crate) async fn part(
     Ok(Json(store(&app)?.upload_part(commitment, number, bytes.into()).await?))
 }
 
-/// As with JSON, a browser asks first before it sends this content type to another site.
+/// Reads a binary body of at most `limit` bytes. Requiring its content type blocks cross-site
+/// requests, as it does for JSON.
 pub(super) async fn read_binary(
     headers: &HeaderMap,
     body: Body,

@@ -16,15 +16,15 @@ use ganglion_types::{Epoch, Hotkey, Uid};
 use crate::guard::read_json;
 use crate::{ApiError, App, Shared};
 
-/// Enough for 4,096 hotkeys in indented JSON.
+/// Maximum body size; enough for 4,096 hotkeys in indented JSON.
 const BODY_BYTES: usize = 512 << 10;
 const VALID_FOR_MAX: u64 = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
 
-/// Values by uid. JSON writers turn NaN into null.
+/// Weights by uid. A value is optional because JSON writers turn NaN into null.
 type Entries = Vec<(Uid, Option<f64>)>;
 
-/// Sets the vector that this validator publishes until it is replaced or expires.
+/// Sets the weight vector that this validator publishes until it is replaced or expires.
 #[utoipa::path(
     post, path = "/weights", operation_id = "set_weights", tag = "subnet",
     request_body = SetWeights,
@@ -37,7 +37,7 @@ pub(crate) async fn set(
     body: Body,
 ) -> Result<Json<OwnWeights>, ApiError> {
     let request: SetWeights = read_json(&headers, body, BODY_BYTES).await.map_err(with_hint)?;
-    // One at a time, so that each finds its own vector in the store.
+    // Serialize requests, so that each reads its own vector back from the store.
     let _turn = app.weighing.lock().await;
     let now = app.now();
     let signer = validator(&now)?;
@@ -53,7 +53,8 @@ pub(crate) async fn set(
     Ok(Json(answer))
 }
 
-/// The vector that this validator got from its own program or from the worker method `weigh`.
+/// The weight vector that this validator got from its own program or from the worker method
+/// `weigh`.
 #[utoipa::path(
     get, path = "/weights", operation_id = "own_weights", tag = "subnet",
     responses((status = 200, description = "The last vector, which may have expired.", body = OwnWeights))
@@ -77,7 +78,7 @@ fn invalid(message: impl Into<String>) -> ApiError {
     with_hint(ApiError::bad_request(message))
 }
 
-/// This node's uid, if it can publish a vector.
+/// Returns this node's uid, or an error if it cannot publish external weights.
 fn validator(now: &Snapshot) -> Result<Uid, ApiError> {
     if !now.state.hyperparameters().extensions.external_weights {
         let message = "this subnet's validators get their weights from rounds";
@@ -93,7 +94,7 @@ fn validator(now: &Snapshot) -> Result<Uid, ApiError> {
     })
 }
 
-/// The entries of a request by uid, and the epoch of the metagraph that they refer to.
+/// Returns the entries of a request by uid, and the epoch of the metagraph that they refer to.
 fn entries(state: &Ledger, request: &SetWeights) -> Result<(Entries, Epoch), ApiError> {
     let (uids, values, epoch) = match request {
         SetWeights { weights: Some(weights), uids: None, values: None, epoch: None, .. } => {
@@ -127,7 +128,7 @@ fn entries(state: &Ledger, request: &SetWeights) -> Result<(Entries, Epoch), Api
             state.epoch()
         )));
     }
-    // An older metagraph may have had more uids, and a miner must not spoil a vector by leaving.
+    // An older metagraph may have had more uids, and a miner leaving must not invalidate a vector.
     let count = match epoch == state.epoch() {
         true => state.uid_count(),
         false => u16::try_from(ganglion_types::limits::UIDS).unwrap_or(u16::MAX),
@@ -148,7 +149,8 @@ fn uid_of(state: &Ledger, name: &str) -> Result<Uid, ApiError> {
     })
 }
 
-/// Checks a request. Entries that cannot count are dropped, as Bittensor's chain does.
+/// Validates a request and builds its vector. Entries for the validator itself and for vacant or
+/// reassigned uids are dropped, as on Bittensor's chain.
 fn vector(
     state: &Ledger,
     signer: Uid,
@@ -182,7 +184,7 @@ fn vector(
         (entry.uid, entry.reason) = (uid.get(), reason);
         dropped.push(entry);
     }
-    // Miners that registered since must not make an older vector too short.
+    // Miners that registered after `epoch` do not count towards the minimum number of entries.
     let known =
         state.participants().filter(|(uid, one)| *uid != signer && one.registered_at <= epoch);
     let least = usize::from(rules.least).min(known.count()).max(1);

@@ -19,9 +19,9 @@ use super::account_history::kept;
 use crate::payments::Payments;
 use crate::{ApiError, Shared};
 
-/// Epochs in a page. At the highest emission, their sum is far below 2^64.
+/// Maximum number of epochs in a page. Even at the highest emission, their sum is far below 2^64.
 const PAGE_EPOCHS: u64 = 256;
-/// A page ends with the epoch whose result rows reach this number.
+/// A page ends early once its epochs have this many result rows.
 const PAGE_ROWS: usize = 16_384;
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -30,7 +30,7 @@ const PAGE_ROWS: usize = 16_384;
 pub(crate) struct Selection {
     /// The start of the period; by default just after genesis.
     from_ms: Option<u64>,
-    /// Its end, which is excluded; by default just after the last cut.
+    /// The end of the period, exclusive; by default just after the last cut.
     to_ms: Option<u64>,
     /// A prize for the whole period, in billionths.
     pool_rao: Option<u64>,
@@ -64,7 +64,7 @@ fn read_page(
 ) -> Result<StatementPage, ApiError> {
     let period = period::resolve(reader, state, selection.from_ms, selection.to_ms)?;
     let epochs = period.first_epoch..period.first_epoch + period.epochs;
-    // Without a fixed end, each page could divide the pool by another number of epochs.
+    // Without a fixed end, each page could divide the pool by a different number of epochs.
     if selection.page.is_some_and(|page| selection.to_ms.is_none() || !epochs.contains(&page)) {
         return Err(ApiError::bad_request("page needs to_ms, and must be an epoch of the period"));
     }
@@ -115,7 +115,8 @@ impl Sums {
         }
     }
 
-    /// Only a coldkey's oldest participant names it, because anyone can register another one for it.
+    /// Returns the rows, each with the display name of the coldkey's oldest participant. Newer ones
+    /// are ignored, because anyone can register a participant for any coldkey.
     fn into_rows(self, state: &Ledger) -> Vec<StatementRow> {
         let mut oldest = BTreeMap::new();
         for (uid, one) in state.participants() {

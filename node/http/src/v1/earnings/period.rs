@@ -1,6 +1,6 @@
-//! Finds the epochs of a period, and names the cause if one is missing.
+//! Finds the epochs of a time period, and explains why any of them is missing.
 //!
-//! The times of cuts are certified and rise strictly, so every node finds the same epochs.
+//! Cut timestamps are certified and strictly increasing, so every node finds the same epochs.
 
 use axum::http::StatusCode;
 use ganglion_api::internal::StatementPeriod;
@@ -14,7 +14,7 @@ use ganglion_types::Epoch;
 use crate::ApiError;
 use crate::epochs::{cut, cut_time, first_stored, result};
 
-/// The period between two times, if no further epoch can fall into it.
+/// Resolves two timestamps to a range of epochs. Fails if a future epoch could still fall into it.
 pub(super) fn resolve(
     reader: &Reader,
     state: &State,
@@ -54,7 +54,7 @@ pub(super) fn resolve(
     Ok(StatementPeriod { subnet, from_ms, to_ms, first_epoch, epochs, last_cut })
 }
 
-/// The first epoch whose cut has, or will have, a time of at least `time`.
+/// Returns the first epoch whose cut has, or will have, a time of at least `time`.
 fn first_at(reader: &Reader, state: &State, time: u64) -> Result<u64, ApiError> {
     let time_of =
         |epoch| cut_time(reader, Epoch::new(epoch))?.ok_or_else(|| missing(reader, epoch));
@@ -62,7 +62,8 @@ fn first_at(reader: &Reader, state: &State, time: u64) -> Result<u64, ApiError> 
     let (mut next, mut time_before) = (1, state.manifest().genesis_time);
     for run in runs(reader).into_iter().filter(|run| *run.start() <= last) {
         let (start, end) = (next.max(*run.start()), last.min(*run.end()));
-        // No later cut can be before `time`, or else one that this node lacks can be after it.
+        // Stop if `next` is certainly the answer, or if the answer may be in a gap in this node's
+        // history.
         if time <= time_before.saturating_add(1) || (next < start && time < time_of(start)?) {
             break;
         }
@@ -74,7 +75,7 @@ fn first_at(reader: &Reader, state: &State, time: u64) -> Result<u64, ApiError> 
     if time <= time_before.saturating_add(1) { Ok(next) } else { Err(missing(reader, next)) }
 }
 
-/// The result of an epoch, checked against the root in its cut.
+/// Returns the result of an epoch, checked against the root in its cut.
 pub(super) fn certified_result(reader: &Reader, epoch: Epoch) -> Result<EpochResult, ApiError> {
     let damaged = |problem: &str| {
         let message = format!("the stored result of epoch {epoch} {problem}");
@@ -87,7 +88,7 @@ pub(super) fn certified_result(reader: &Reader, epoch: Epoch) -> Result<EpochRes
     if stored.root() == root { Ok(stored) } else { Err(damaged("differs from the certified one")) }
 }
 
-/// The error for a certified epoch whose result is not stored.
+/// Returns the error for a certified epoch whose result is not stored.
 fn missing(reader: &Reader, epoch: u64) -> ApiError {
     let kept_from = match pruned_before(reader) {
         Ok(first) => first,
@@ -95,7 +96,7 @@ fn missing(reader: &Reader, epoch: u64) -> ApiError {
     };
     let runs = runs(reader);
     let before = runs.iter().rfind(|run| *run.end() < epoch).map(|run| *run.end());
-    // A run that begins with a snapshot has that epoch's cut, but not its result.
+    // A stored range that starts at a snapshot has that epoch's cut, but not its result.
     let start = runs.iter().find(|run| epoch <= *run.end()).map(|run| *run.start());
     let (first, last, cause) = match (before, start.filter(|start| epoch.max(2) <= *start)) {
         (Some(before), Some(start)) => (before + 1, start, "jumped to a snapshot after an absence"),

@@ -1,4 +1,4 @@
-//! The sentences about cross-marking (`docs/spec/marking.md`).
+//! Explains the effect of cross-marking on rewards (`docs/spec/marking.md`).
 
 use ganglion_api::show_fraction;
 use ganglion_api::types::{MarkingMeasure, MarkingReport};
@@ -11,12 +11,12 @@ use crate::payments::{Payments, is_forfeited};
 pub(super) struct Factors<'a> {
     result: &'a EpochResult,
     payments: Payments,
-    /// All that was paid for validating.
+    /// Total paid for validating, in rao.
     validating: u64,
 }
 
 impl<'a> Factors<'a> {
-    /// `None` if marking was off in that epoch.
+    /// Collects an epoch's factors; returns `None` if cross-marking was off.
     pub(super) fn of(result: &'a EpochResult) -> Option<Self> {
         result.rows.iter().find_map(|row| row.marking)?;
         let payments = Payments::of(&result.rows);
@@ -24,7 +24,7 @@ impl<'a> Factors<'a> {
         Some(Self { result, payments, validating: parts.fold(0, u64::saturating_add) })
     }
 
-    /// Where the weights and factors come from, and what the factors changed.
+    /// Describes how weights and factors were derived, and how the factors changed payments.
     pub(super) fn summary(&self) -> String {
         let origin = "Cross-marking: each validator reveals a sheet with its scores for its own \
                       tasks and for a sample of other validators' tasks. The ledger derives its \
@@ -46,7 +46,7 @@ impl<'a> Factors<'a> {
         )
     }
 
-    /// A validator's measures, factor and final share, each sentence after a space.
+    /// Describes a validator's measures, factor and final share. Each sentence has a leading space.
     pub(super) fn explain(&self, row: &ResultRow) -> String {
         let mut text = row.marking.map(|one| findings(&one.into())).unwrap_or_default();
         if self.validating == 0 {

@@ -28,7 +28,7 @@ use super::epochs::{epoch_of, whole};
 use crate::epochs::{CountedRow, not_kept, result};
 use crate::{ApiError, App, Shared, committees};
 
-/// Others named in one sentence.
+/// Maximum number of uids named in one sentence.
 const NAMED_MAX: usize = 3;
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -107,7 +107,8 @@ fn explanation(app: &App, epoch: Epoch, only: Option<Uid>) -> Result<Explanation
     Ok(Explanation { epoch: epoch.get(), cut, summary, rows })
 }
 
-/// The uids that could set weights in an epoch: by the previous result, or else by the committee.
+/// Returns the uids that could set weights in an epoch, according to the previous result or else
+/// the committee.
 fn permits(app: &App, state: &Ledger, of: &EpochResult) -> Result<BTreeSet<Uid>, ApiError> {
     let (reader, epoch) = (app.reader()?, of.header.epoch);
     let select = |is_permitted: &dyn Fn(&ResultRow) -> bool| {
@@ -130,15 +131,15 @@ fn role_of(state: &Ledger, row: &ResultRow) -> Option<Role> {
     Some(state.participant(state.uid_of(&row.hotkey)?)?.role)
 }
 
-/// What the sentences are made from.
+/// The data from which an epoch's explanation is generated.
 struct Facts<'a> {
     rules: &'a Hyperparameters,
     result: &'a EpochResult,
     weights: &'a BTreeMap<Uid, CountedRow>,
     roles: BTreeMap<Uid, Role>,
-    /// Who could set weights in this epoch.
+    /// The uids that could set weights in this epoch.
     permits: BTreeSet<Uid>,
-    /// Stake of validators that counted, in 65535ths of all stake.
+    /// The stake of each active validator with a permit, out of 65535 for all stake.
     stakes: BTreeMap<Uid, u64>,
     factors: Option<Factors<'a>>,
     contest: Option<Contest<'a>>,
@@ -171,7 +172,8 @@ impl<'a> Facts<'a> {
         self.result.rows.iter().map(read).fold(0, u64::saturating_add)
     }
 
-    /// Whether anything but stake was paid for.
+    /// Returns whether rewards followed incentives and dividends, rather than falling back to stake
+    /// alone.
     fn by_merit(&self) -> bool {
         self.sum(|row| u64::from(row.incentive) + u64::from(row.dividends)) > 0
     }
@@ -307,7 +309,7 @@ impl<'a> Facts<'a> {
         text
     }
 
-    /// The share that a validator's row gives a uid, as Yuma takes it, in 65535ths.
+    /// Returns the weight of `target` in a validator's vector, normalized as in Yuma, out of 65535.
     fn share(&self, validator: Uid, target: Uid) -> u16 {
         let Some(row) = self.weights.get(&validator) else { return 0 };
         let all: u64 = row.entries.iter().map(|(_, weight)| u64::from(*weight)).sum();
@@ -392,7 +394,7 @@ impl<'a> Facts<'a> {
         text
     }
 
-    /// What a validator's row of weights was worth.
+    /// Describes a validator's weight vector: its age, its validator trust and the clipped entries.
     fn row_of(&self, row: &ResultRow, standing: Option<&CountedRow>) -> String {
         let Some(standing) = standing.filter(|standing| !standing.entries.is_empty()) else {
             return " It has no weights in effect: its dividends come from bonds of earlier epochs."
@@ -432,7 +434,7 @@ impl<'a> Facts<'a> {
     }
 }
 
-/// `part` of `whole` to a tenth of a percent; what is not nothing is not shown as nothing.
+/// Formats `part / whole` as a percentage with one decimal. A non-zero part is never shown as 0.
 fn percent(part: u64, whole: u64) -> String {
     let whole = u128::from(whole.max(1));
     // Rounded half up.
@@ -443,7 +445,7 @@ fn percent(part: u64, whole: u64) -> String {
     }
 }
 
-/// A 65535th as a share of one.
+/// Formats a fraction of 65535 as a decimal from 0 to 1.
 fn weight(share: u16) -> String {
     let thousandths = (u32::from(share) * 1_000 + 32_767) / 65_535;
     match (share, thousandths) {
@@ -453,7 +455,7 @@ fn weight(share: u16) -> String {
     }
 }
 
-/// `a`, `a and b`, `a, b and c`, `a, b, c and 4 more`.
+/// Joins names in English, given their total count: `a`, `a and b`, `a, b, c and 4 more`.
 fn list(names: impl Iterator<Item = String>, all: usize) -> String {
     let mut names: Vec<String> = names.collect();
     if all > names.len() {

@@ -1,6 +1,7 @@
-//! The sentences about the burn and the leader rule (`docs/spec/competitions.md`).
+//! Explains the effect of the burn and the leader rule on rewards (`docs/spec/competitions.md`).
 //!
-//! Their figures come only from the epoch's result, because the parameters may have been revised since.
+//! The figures come only from the epoch's result, because the parameters may have been revised
+//! since.
 
 use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
 use ganglion_api::internal::show_capped_lead;
@@ -18,7 +19,7 @@ pub(super) struct Contest<'a> {
 }
 
 impl<'a> Contest<'a> {
-    /// `None` if miners were paid by incentive alone.
+    /// Collects an epoch's payout data; returns `None` if miners were paid by incentive alone.
     pub(super) fn of(result: &'a EpochResult, rules: Extensions) -> Option<Self> {
         let outcome = PayoutOutcome::from(result.header.extensions);
         let (payments, standings) = (Payments::of_result(result), outcome.standings);
@@ -29,7 +30,7 @@ impl<'a> Contest<'a> {
         self.standings.is_some()
     }
 
-    /// Where the emission went.
+    /// Describes how the emission was divided.
     pub(super) fn division(&self, by_merit: bool) -> String {
         let EpochResult { header, rows } = self.result;
         let sum = |part: fn(Payments, &ResultRow) -> u64| {
@@ -51,7 +52,7 @@ impl<'a> Contest<'a> {
         )
     }
 
-    /// The leader and its challenger.
+    /// Describes the leader and the challenger.
     pub(super) fn summary(&self) -> Option<String> {
         let standings = self.standings?;
         let stalled = match standings.counted {
@@ -69,7 +70,7 @@ impl<'a> Contest<'a> {
         ))
     }
 
-    /// Why a miner's pay differs from its incentive, each sentence after a space.
+    /// Explains why a miner's pay differs from its incentive. Each sentence has a leading space.
     pub(super) fn explain(&self, row: &ResultRow) -> String {
         let mining = self.payments.for_mining(row);
         if self.rules.burn_uid() == Some(row.uid) && row.incentive > 0 && mining == 0 {
