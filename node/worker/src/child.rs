@@ -16,31 +16,31 @@ use crate::noise::{LogGate, StderrForward};
 use crate::process::Link;
 use crate::python;
 
-/// The node's variables with one of these words in their name hold or point to secrets.
+/// `GANGLION_*` variables with one of these words in their name contain or point to secrets.
 const SECRET_WORDS: [&str; 4] = ["KEY", "PASSWORD", "RPC", "TOKEN"];
 
 /// A running worker.
 pub(crate) struct Child {
     link: Arc<Link>,
-    /// Before the process, so that on drop it is killed before the process is waited for.
+    /// Declared before `process`, so that on drop the group is killed before the process is reaped.
     group: Group,
     process: tokio::process::Child,
     stdin: ChildStdin,
     pub(crate) stdout: LineReader<ChildStdout>,
     stderr: StderrForward,
     pub(crate) gate: Arc<LogGate>,
-    /// Lines to be written, and how much of them the pipe has taken.
+    /// Buffered input for the worker's stdin; the first `written` bytes have been sent.
     out: Vec<u8>,
     written: usize,
 }
 
-/// What happened on a worker's pipes.
+/// An event on a worker's pipes.
 pub(crate) enum Pipes {
-    /// Something came out of stdout; `None` is its end.
+    /// A line was read from stdout; `None` at the end of the stream.
     Read(Result<Option<Vec<u8>>, LineError>),
     /// Some input was written.
     Wrote,
-    /// Stdin takes nothing any more.
+    /// The worker closed its stdin.
     StdinClosed,
 }
 
@@ -115,7 +115,8 @@ impl Child {
         Pipes::Wrote
     }
 
-    /// Waits a moment for the end of a process that closed a pipe, and says how it ended.
+    /// Waits briefly for a process that closed a pipe to exit, and describes how it ended.
+    /// `fallback` is used if it keeps running.
     pub(crate) async fn exit_reason(&mut self, what: &str) -> String {
         let how = match timeout(self.link.spec.limits.stop, self.process.wait()).await {
             Ok(Ok(status)) => ended(status),
@@ -128,7 +129,8 @@ impl Child {
         }
     }
 
-    /// Kills the process and what it started. If `gently`, the end of stdin first asks it to leave.
+    /// Kills the process and its descendants. If `gently` is set, first closes stdin and gives it
+    /// time to exit.
     pub(crate) async fn end(mut self, gently: bool) {
         if gently {
             drop(self.stdin);
@@ -149,7 +151,8 @@ fn ended(status: ExitStatus) -> String {
     }
 }
 
-/// A command with a worker's environment: without the node's secrets, and with [`search_path`].
+/// Creates a command with a worker's environment: without the node's secrets, and with
+/// [`search_path`].
 pub fn child_command(program: impl AsRef<OsStr>) -> Command {
     let mut command = Command::new(&program);
     // Built-in workers need no SDK.
@@ -163,15 +166,16 @@ pub fn child_command(program: impl AsRef<OsStr>) -> Command {
     command
 }
 
-/// Whether a variable is one of the node's secrets. Others, such as a model hub's token, are the worker's.
+/// Returns whether a variable is one of the node's secrets. Other secrets, such as a model hub's
+/// token, are passed to the worker.
 fn is_secret(name: &OsStr) -> bool {
     let name = name.to_string_lossy();
     let setting = name.strip_prefix("GANGLION_").unwrap_or_default();
     name == "CREDENTIALS_DIRECTORY" || SECRET_WORDS.iter().any(|word| setting.contains(word))
 }
 
-/// The `PATH` of workers if no Python environment is active, but the node was set up in one or this
-/// binary was installed into one: `python3` then means that environment's.
+/// Returns a `PATH` for workers that starts with the Python environment in which the node was set
+/// up or installed. Returns `None` if there is none, or if a virtual environment is already active.
 pub fn search_path() -> Option<OsString> {
     let binary = std::env::current_exe().ok()?;
     let own = binary.parent().filter(|bin| bin.with_file_name("pyvenv.cfg").is_file());

@@ -1,5 +1,5 @@
-//! The worker's side of the protocol, for workers in Rust that wait on something else: calls run
-//! concurrently and can be cancelled.
+//! The worker's side of the protocol for asynchronous Rust workers: calls run concurrently and can
+//! be cancelled.
 
 use std::collections::HashMap;
 use std::sync::Arc;
@@ -27,10 +27,10 @@ pub trait AsyncWorker: Send + Sync + 'static {
     fn call(&self, method: &str, params: &str) -> impl Future<Output = Reply> + Send;
 }
 
-/// Reads a call's parameters.
+/// Parses a call's parameters.
 ///
 /// # Errors
-/// The error to reply with.
+/// An `INVALID_PARAMS` error, to be sent as the reply.
 pub fn parse_params<T: DeserializeOwned>(params: &str) -> Result<T, RpcError> {
     serde_json::from_str(params).map_err(|error| RpcError::new(INVALID_PARAMS, error.to_string()))
 }
@@ -78,7 +78,8 @@ pub async fn serve(
             }
         };
         let (key, value) = match reply {
-            // In JSON a line break can only be white space.
+            // Keep the reply on one line. Raw line breaks in JSON are only white space, so this is
+            // safe.
             Ok(result) => ("result", result.get().replace(['\n', '\r'], " ")),
             Err(error) => ("error", json!(error).to_string()),
         };

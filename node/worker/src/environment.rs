@@ -16,15 +16,15 @@ pub const EPISODES: &str = "episodes";
 /// The environment's reply to the start of an episode, or to an action.
 #[derive(Debug, PartialEq)]
 pub enum Transition {
-    /// JSON for the submission.
+    /// The next observation for the submission, as JSON.
     Observation(Vec<u8>),
     /// The episode has ended.
     Outcome {
-        /// In millionths.
+        /// The episode's score, in millionths.
         score: i64,
-        /// For the submission's author.
+        /// An explanation of the score for the submission's author.
         reason: Option<String>,
-        /// For the leaderboard.
+        /// Metrics for the leaderboard.
         metrics: Vec<Measure>,
     },
 }
@@ -59,7 +59,7 @@ pub(crate) fn read_transition(
 pub struct Environment(pub WorkerHandle);
 
 impl Environment {
-    /// Discards any open episode, and starts that of `task`.
+    /// Starts an episode for `task`, discarding any open one.
     ///
     /// # Errors
     /// Any [`WorkerError`]. Its details may quote the task's secret.
@@ -81,7 +81,8 @@ impl Environment {
         read_transition("step", &self.call(request, due).await?, limits.input)
     }
 
-    /// Tests the environment without any submission, and that it can start `task`.
+    /// Runs the environment's self-check, which needs no submission, and then starts `task` if one
+    /// is given.
     ///
     /// # Errors
     /// As [`Self::start`].

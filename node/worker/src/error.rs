@@ -4,81 +4,81 @@ use std::time::Duration;
 
 use super::protocol::RpcError;
 
-/// Why a call to a worker gave no result.
+/// A failed call to a worker.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WorkerError {
-    /// As many calls as the queue holds are already waiting.
+    /// The call queue is full.
     #[error("the worker's queue of {queue_max} calls is full")]
     Busy {
-        /// Bound of the queue.
+        /// Capacity of the queue.
         queue_max: usize,
     },
-    /// No reply came in time. A later one is dropped.
+    /// The worker did not reply in time. A late reply is dropped.
     #[error("the worker did not answer {method} within {limit:?}")]
     Timeout {
-        /// The call.
+        /// The call's method.
         method: &'static str,
-        /// Time it was given, waiting in the queue included.
+        /// The timeout, which includes time in the queue.
         limit: Duration,
     },
     /// The time ran out while the worker was starting or waiting to be restarted.
     #[error("the worker is not ready: {reason}")]
     NotReady {
-        /// What it is doing, and why it last failed.
+        /// The worker's state, or why it last failed.
         reason: String,
     },
-    /// The worker ended, or was ended for breaking the protocol, before it replied.
+    /// The worker exited, or was killed for violating the protocol, before it replied.
     #[error("the worker went down during the call: {reason}")]
     WentDown {
-        /// How it ended.
+        /// How the process ended.
         reason: String,
     },
     /// The worker replied with an error.
     #[error("the worker refused {method}")]
     Refused {
-        /// The call.
+        /// The call's method.
         method: &'static str,
-        /// What it said.
+        /// The worker's error.
         #[source]
         error: RpcError,
     },
-    /// The result does not have the shape the protocol gives it.
+    /// The result does not match the protocol's schema.
     #[error("the worker's result for {method} is malformed: {what}")]
     Malformed {
-        /// The call.
+        /// The call's method.
         method: &'static str,
-        /// The first thing that does not fit.
+        /// A description of the first mismatch.
         what: String,
     },
     /// A payload is longer than the protocol allows.
     #[error("{what} has {bytes} bytes, the limit is {bytes_max}")]
     TooLarge {
-        /// Which payload.
+        /// Name of the payload, such as `the input`.
         what: &'static str,
-        /// Its size.
+        /// The payload's size.
         bytes: usize,
-        /// The limit.
+        /// The size limit.
         bytes_max: usize,
     },
     /// A payload given by the caller is not JSON.
     #[error("{what} is not JSON")]
     NotJson {
-        /// Which payload.
+        /// Name of the payload, such as `the input`.
         what: &'static str,
     },
-    /// An earlier outside call of this caller crashed or blocked the worker.
+    /// An earlier external call from this caller crashed or blocked the worker.
     #[error("this caller is throttled for another {} s", wait.as_secs() + 1)]
     Throttled {
-        /// Until it is served again.
+        /// Time until the caller is served again.
         wait: Duration,
     },
-    /// The worker was stopped for good.
+    /// The worker was stopped permanently.
     #[error("the worker is stopped")]
     Stopped,
 }
 
 impl WorkerError {
-    /// Whether the same call may succeed later without anyone changing anything.
+    /// Returns whether retrying the same call may succeed.
     pub fn is_transient(&self) -> bool {
         match self {
             Self::Busy { .. }
@@ -94,7 +94,8 @@ impl WorkerError {
         }
     }
 
-    /// The error with the worker's own message, if it gave one. For the worker's operator only.
+    /// Returns the worker's own error message if there is one, otherwise this error's. Show it only
+    /// to the worker's operator.
     pub fn detail(&self) -> String {
         match self {
             Self::Refused { error, .. } => error.message.clone(),
@@ -102,7 +103,7 @@ impl WorkerError {
         }
     }
 
-    /// Label of `ganglion_worker_calls_total`.
+    /// Returns the `result` label for `ganglion_worker_calls_total`.
     pub(crate) fn label(&self) -> &'static str {
         match self {
             Self::Busy { .. } => "busy",

@@ -9,7 +9,7 @@ use crate::protocol::{
 };
 use crate::values;
 
-/// A line of a worker's output and, if it is an answer, what it would mean to each call.
+/// Parses a line of worker output, and decodes any result as the reply to each method.
 pub fn worker_line(line: &[u8]) {
     let _ = crate::lines::Overflow { head: line.to_vec(), tail: line.to_vec(), bytes: 0 }.id();
     let _ = crate::protocol::read_reply(line);
@@ -46,7 +46,7 @@ pub fn worker_line(line: &[u8]) {
     let _ = serde_json::from_str::<Health>(text);
 }
 
-/// A stranger's JSON as it would stand in a line for a worker; `None` if it may not.
+/// Validates untrusted JSON for embedding in a protocol line; returns `None` if it is rejected.
 #[must_use]
 pub fn payload(bytes: Vec<u8>) -> Option<String> {
     values::payload("the input", bytes, PAYLOAD_BYTES_MAX).ok().map(|value| value.get().to_owned())

@@ -1,8 +1,8 @@
-//! Decides when a worker is asked for its `health`, and what follows from the answers.
+//! Schedules a worker's health checks and acts on their results.
 //!
-//! Only an idle worker is asked, so that load is never taken for a fault. One bad answer is checked
-//! again while external calls wait; three in a row are reported; and a worker that stays unhealthy is
-//! restarted, after twice as long each time.
+//! Only an idle worker is checked, so that load is never mistaken for a fault. A failed check is
+//! repeated while external calls wait, and three failures in a row are reported. A worker that
+//! stays unhealthy is restarted, with exponential backoff.
 
 use std::time::Duration;
 
@@ -11,64 +11,68 @@ use tokio::time::Instant;
 use crate::handle::WorkerHandle;
 use crate::protocol::{Caller, Health};
 
-/// Bad answers in a row after which the worker counts as unhealthy.
+/// Number of consecutive failed checks after which the worker counts as unhealthy.
 const STRIKES: u32 = 3;
-/// Intervals for which a worker stays unhealthy before its first restart, and at most.
+/// Initial and maximum time for which a worker may stay unhealthy before a restart, in check
+/// intervals.
 const PATIENCE_MIN: u32 = 3;
 const PATIENCE_MAX: u32 = 180;
-/// Intervals of good health after which earlier restarts are forgotten.
+/// Check intervals of good health after which the restart backoff is reset.
 const FORGET_AFTER: u32 = 720;
-/// A check may take one part in this many of the worker's time.
+/// The pause after a check is at least this multiple of its duration, which limits checks to about
+/// 5 % of the worker's time.
 const TIME_SHARE: u32 = 20;
 
-/// What is known about a worker's health, across restarts.
+/// A worker's health history, kept across restarts.
 #[derive(Debug, Default)]
 pub(crate) struct Record {
-    /// Time between checks; `None` if the worker is not to be asked.
+    /// Interval between checks; `None` disables them.
     pub(crate) every: Option<Duration>,
-    /// Whether the program went down over `health`, and is therefore not asked again.
+    /// Whether the program failed during its first health check, and is therefore not checked
+    /// again.
     pub(crate) intolerant: bool,
-    /// How long its last check took; `None` if the program has never given a verdict.
+    /// Duration of the last check; `None` if the program has never sent a valid reply.
     pub(crate) took: Option<Duration>,
-    /// Why it is unhealthy. Lasts until a check says otherwise.
+    /// Why the worker is unhealthy. Cleared by the next successful check.
     pub(crate) fault: Option<String>,
-    /// Why the server behind it is unusable.
+    /// Why the worker's model server is unusable.
     server_fault: Option<String>,
-    /// Restarts for bad health in a row, and the hotkey whose call failed first before the last one.
+    /// Number of consecutive restarts for bad health, and the hotkey of the caller suspected of
+    /// causing the last one.
     restarts: u32,
     last_culprit: Option<String>,
 }
 
 impl Record {
-    /// Forgets what was learned about another program.
+    /// Clears the history of the previous program.
     pub(crate) fn reset(&mut self) {
         let server_fault = self.server_fault.take();
         *self = Self { every: self.every, server_fault, ..Self::default() };
     }
 
-    /// Counts a restart. Returns whether the same caller failed first before the previous one too.
+    /// Records a restart. Returns whether the same caller was also the suspect of the previous one.
     pub(crate) fn restarted(&mut self, culprit: Option<&Caller>) -> bool {
         self.restarts = self.restarts.saturating_add(1);
-        // Unregistered callers count as one, since keys are free.
+        // Unregistered callers count as one, since new keys cost nothing.
         let key = culprit.map(|one| one.uid.map(|_| one.hotkey.clone()).unwrap_or_default());
         std::mem::replace(&mut self.last_culprit, key) == self.last_culprit && culprit.is_some()
     }
 }
 
-/// The checks of one process.
+/// The health check state of one process.
 #[derive(Debug)]
 pub(crate) struct Checks {
-    /// When the next one is due; `None` if the worker does not offer `health`.
+    /// When the next check is due; `None` if the worker does not implement `health`.
     pub(crate) due: Option<Instant>,
-    /// Whether it has given a verdict.
+    /// Whether the process has replied to a check.
     pub(crate) has_answered: bool,
-    /// When it began to load its model.
+    /// When the process began to load its model.
     loading_since: Instant,
-    /// Its first good answer.
+    /// Time of the first successful check.
     well_since: Option<Instant>,
     strikes: u32,
     first_strike: Instant,
-    /// The first external caller whose call failed since the last good answer.
+    /// The first external caller whose call failed since the last successful check.
     pub(crate) culprit: Option<Caller>,
 }
 
@@ -85,14 +89,16 @@ impl Checks {
         }
     }
 
-    /// Whether the next check has to confirm a bad answer.
+    /// Returns whether the last check failed, so that the next one has to confirm it.
     pub(crate) const fn is_confirming(&self) -> bool {
         self.strikes > 0
     }
 
-    /// Takes an answer that was `took` in coming. A bad one that other calls may have caused is only a
-    /// reason to ask again. Returns whether the worker must be restarted; one that has never been well
-    /// has `startup` to finish loading.
+    /// Records the reply to a check that lasted `took`, and returns whether the worker must be
+    /// restarted.
+    ///
+    /// A failure that overlapped other calls only triggers another check. A worker that has never
+    /// been healthy gets `startup` to finish loading.
     pub(crate) fn answered(
         &mut self,
         record: &mut Record,
@@ -128,25 +134,25 @@ impl Checks {
 }
 
 impl WorkerHandle {
-    /// Has the worker asked for its `health` at this interval, and restarted if it stays unhealthy.
+    /// Enables health checks at this interval. A worker that stays unhealthy is restarted.
     pub fn watch_health(&self, every: Duration) {
         self.link().health().every = Some(every);
         self.link().queue.wake();
     }
 
-    /// Why the worker cannot serve although it may take calls: it or its model server is unhealthy.
+    /// Returns why the worker or its model server is unhealthy. The worker may still accept calls.
     pub fn fault(&self) -> Option<String> {
         let record = self.link().health();
         record.server_fault.clone().or_else(|| record.fault.clone())
     }
 
-    /// Records why the worker's model server is unusable, or that it works. The worker is not
-    /// restarted for it.
+    /// Records why the worker's model server is unusable; `None` clears the fault. This never
+    /// restarts the worker.
     pub fn set_server_fault(&self, fault: Option<String>) {
         self.link().health().server_fault = fault;
     }
 
-    /// Whether the worker has no call.
+    /// Returns whether the worker has no call in flight.
     pub fn is_idle(&self) -> bool {
         self.link().facts().flights == 0
     }
@@ -163,8 +169,8 @@ mod tests {
         Record { every: Some(5 * SECOND), ..Record::default() }
     }
 
-    /// Answers well `good` times and then badly, whenever it is asked. Returns the seconds from the
-    /// first bad answer to the restart.
+    /// Passes `good` checks and fails all later ones. Returns the seconds from the first failure to
+    /// the restart.
     fn seconds_to_restart(record: &mut Record, good: usize) -> u64 {
         let (mut checks, mut first_bad) = (Checks::new(Instant::now()), None);
         for ok in (0..10_000).map(|asked| asked < good) {

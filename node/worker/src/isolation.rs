@@ -16,41 +16,43 @@ use tokio::time::Instant;
 
 use crate::protocol::Caller;
 
-/// Allowance for a busy machine in every estimate.
+/// Margin added to time estimates, to allow for a busy machine.
 const JITTER: Duration = Duration::from_millis(250);
-/// Time that a call may take before any round task was timed.
+/// Time allowed for an external call while no round task has been timed yet.
 const UNKNOWN_CALL: Duration = Duration::from_secs(60);
 const THROTTLE_MIN: Duration = Duration::from_secs(5);
-/// Where doubling ends, and the time after which a caller's offences are forgotten.
+/// The cap on doubling a throttle, and the time after which a caller's offences are forgotten.
 const THROTTLE_MAX: Duration = Duration::from_secs(3_600);
 
-/// When a miner's worker is needed next.
+/// The schedule of the next round for which a miner's worker is needed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NextRound {
-    /// Number of its epoch.
+    /// The round's epoch.
     pub epoch: u64,
-    /// When its tasks can first arrive.
+    /// The earliest arrival time of the round's tasks.
     pub opens: Instant,
-    /// When its answers are due.
+    /// The deadline for the round's answers.
     pub due: Instant,
     /// Time from one round to the next.
     pub period: Duration,
 }
 
-/// What is known of the worker's timing, and who is throttled.
+/// The worker's measured timings and the throttled callers.
 #[derive(Debug, Default)]
 pub(crate) struct Isolation {
     round: Option<NextRound>,
-    /// From the start of the process to its `hello`.
+    /// Time from the start of the process to its `hello` reply.
     pub(crate) startup: Duration,
-    /// Time of a round task: follows a slower one at once and faster ones gradually.
+    /// Estimated duration of a round task. It rises at once after a slow task, and decays
+    /// gradually.
     typical: Option<Duration>,
     /// Time spent on tasks in this round, and in the last one that had any.
     work: Duration,
     last_work: Option<Duration>,
-    /// When an outside call last crashed or blocked the worker.
+    /// When an external call last crashed or blocked the worker.
     pub(crate) last_offence: Option<Instant>,
-    /// By hotkey; unregistered callers share the entry `None`, since keys are free. Bounded by the uids.
+    /// Throttled callers by hotkey. Unregistered callers share the key `None`, since new keys cost
+    /// nothing, so the number of uids bounds the map.
     offenders: BTreeMap<Option<String>, Offender>,
 }
 
@@ -72,53 +74,55 @@ impl Isolation {
         }
     }
 
-    /// Notes how long a round task took while no outside call was in its way.
+    /// Records the duration of a round task that no external call delayed.
     pub(crate) fn answered(&mut self, took: Duration) {
         self.work += took;
         self.typical = Some(self.typical.map_or(took, |old| took.max((old * 7 + took) / 8)));
     }
 
-    /// When a worker with one slot must be free; `None` if no round is ahead.
+    /// Returns the time by which a single-slot worker must be free; `None` if no round is pending.
     pub(crate) fn cutoff(&self, now: Instant) -> Option<Instant> {
         let round = self.round.filter(|round| now < round.due)?;
         let span = round.due - round.opens;
         let slack = self.last_work.map_or(Duration::ZERO, |work| span.saturating_sub(work * 2) / 2);
-        // Time for a restart is not worth more than half of every epoch.
+        // Reserve time for a restart only if that costs at most half of each epoch.
         let restart = Some(self.startup * 5 / 4).filter(|restart| *restart <= round.period / 2);
         Some((round.opens + slack).checked_sub(restart.unwrap_or_default()).unwrap_or(now))
     }
 
-    /// When a worker with one slot can take an outside call again; `None` if it can now. It can earlier
-    /// once the round is done.
+    /// Returns when a single-slot worker can accept an external call again, or `None` if it can
+    /// now. Finishing the round early makes that sooner.
     pub(crate) fn closed_until(&self, now: Instant) -> Option<Instant> {
         let ends = now + self.typical.unwrap_or_default() * 5 / 4 + JITTER;
         self.round.filter(|_| self.cutoff(now).is_some_and(|at| ends > at)).map(|round| round.due)
     }
 
-    /// Until when a round needs the worker, if one is running or opens within `needed`.
+    /// Returns the deadline of the round that is running or opens within `needed`, if there is one.
     pub(crate) fn busy_until(&self, now: Instant, needed: Duration) -> Option<Instant> {
         let round = self.round?;
         let shift = if now < round.due { Duration::ZERO } else { round.period };
         Some(round.due + shift).filter(|due| now < *due && now + needed > round.opens + shift)
     }
 
-    /// When a worker that has answered no round task since `since` counts as stalled.
+    /// Returns when a worker that has answered no round task since `since` counts as stalled.
     pub(crate) fn stalled_at(&self, since: Instant, deadline: Instant) -> Instant {
         let left = deadline.saturating_duration_since(since);
         since + self.typical.map_or(left / 2, |typical| (typical * 2 + JITTER).max(left / 4))
     }
 
-    /// How long an outside call may take, whatever its deadline, before it can count as hung.
+    /// Returns how long an external call may take, whatever its deadline, before it can count as
+    /// hung.
     pub(crate) fn patience(&self) -> Duration {
         self.typical.map_or(UNKNOWN_CALL, |typical| typical * 2)
     }
 
-    /// Whether a worker that is restarted now is back before the answers of the next round are due.
+    /// Returns whether a worker that is restarted now would be ready before the next round's
+    /// deadline.
     pub(crate) fn restart_helps(&self, now: Instant) -> bool {
         self.round.is_none_or(|round| now + self.startup < round.due)
     }
 
-    /// Throttles the callers of the outside calls that a worker went down with or was blocked by.
+    /// Throttles the callers whose external calls crashed or blocked the worker.
     pub(crate) fn punish<'a>(
         &mut self,
         callers: impl Iterator<Item = Option<&'a Caller>>,
@@ -141,7 +145,7 @@ impl Isolation {
         }
     }
 
-    /// How much longer a caller is throttled.
+    /// Returns how much longer a caller is throttled.
     pub(crate) fn throttled(&self, caller: Option<&Caller>, now: Instant) -> Option<Duration> {
         let until = self.offenders.get(&key(caller))?.until;
         (now < until).then(|| until - now)
@@ -156,7 +160,7 @@ mod tests {
         Duration::from_secs(seconds)
     }
 
-    /// Epochs of 100 s, of which the first 30 are for answers.
+    /// Returns a round of a 100 s epoch, with 30 s for answers.
     fn round(start: Instant, epoch: u64) -> NextRound {
         let opens = start + secs(100 * epoch);
         NextRound { epoch, opens, due: opens + secs(30), period: secs(100) }
@@ -171,7 +175,7 @@ mod tests {
         assert_eq!(isolation.cutoff(start), Some(start + secs(90)));
         isolation.answered(secs(4));
         isolation.reserve(round(start, 2));
-        // Half of what twice the work leaves of 30 s is lent to outside calls.
+        // External calls get half of the slack: 200 + (30 - 2 * 4) / 2 - 10 for a restart.
         assert_eq!(isolation.cutoff(start), Some(start + secs(201)));
         assert_eq!(isolation.closed_until(start + secs(195)), None);
         assert_eq!(isolation.closed_until(start + secs(196)), Some(start + secs(230)));

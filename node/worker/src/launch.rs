@@ -12,31 +12,32 @@ use crate::process::Link;
 pub struct Program {
     /// Program and arguments.
     pub command: Vec<String>,
-    /// Added to the environment.
+    /// Additional environment variables.
     pub env: Vec<(String, String)>,
-    /// Its working directory; `None` for the node's.
+    /// The program's working directory; `None` for the node's.
     pub dir: Option<PathBuf>,
-    /// Tells programs apart that have the same command.
+    /// Distinguishes programs that have the same command.
     pub version: String,
 }
 
 impl Program {
-    /// A command in the node's working directory.
+    /// Creates a program that runs `command` in the node's working directory.
     #[must_use]
     pub fn new(command: Vec<String>) -> Self {
         Self { command, ..Self::default() }
     }
 }
 
-/// What a worker's supervisor runs. Without a program, the text tells the operator why.
+/// The program for a worker's supervisor to run, or a message for the operator on why there is
+/// none.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Launch {
-    /// This program.
+    /// Run this program.
     Run(Arc<Program>),
-    /// Nothing yet. The worker counts as starting, and calls wait.
+    /// The program is not available yet. The worker counts as starting, and calls wait.
     Wait(String),
-    /// Nothing. The worker counts as down, and calls fail at once.
+    /// No program may run. The worker counts as down, and calls fail at once.
     Refuse(String),
 }
 
@@ -46,10 +47,10 @@ impl Launch {
     }
 }
 
-/// A process that was started ahead of its turn, and waits for `hello`.
+/// A preloaded process that has not been sent `hello` yet.
 pub(crate) struct Standby {
     pub(crate) program: Arc<Program>,
-    /// `None` if it did not start. Its turn will show why.
+    /// `None` if the process failed to start. The regular start will then report the error.
     child: Option<Child>,
 }
 
@@ -58,7 +59,7 @@ impl Standby {
         Self { child: Child::spawn(link, &program).ok(), program }
     }
 
-    /// The process, if it still runs.
+    /// Returns the process, if it still runs.
     pub(crate) fn into_child(self) -> Option<Child> {
         self.child.and_then(|mut child| child.is_running().then_some(child))
     }

@@ -3,22 +3,22 @@
 use ganglion_base::text::is_unsafe;
 use tokio::io::{AsyncRead, AsyncReadExt};
 
-/// Bytes kept of each end of a line that is too long.
+/// Number of bytes kept from each end of an oversized line.
 const END_BYTES: usize = 512;
-/// A line is given up after so many bytes over the limit, even without a newline.
+/// An oversized line is reported after this many bytes, even if no newline has arrived.
 const SKIP_BYTES_MAX: usize = 1 << 30;
 const READ_BYTES: usize = 64 * 1024;
 
 /// Why a line could not be read.
 #[derive(Debug)]
 pub(crate) enum LineError {
-    /// The line is longer than the reader's bound. It was skipped, and reading can go on.
+    /// The line exceeds the reader's limit. It was skipped, and reading can continue.
     TooLong(Overflow),
-    /// The pipe broke.
+    /// Reading from the pipe failed.
     Io(std::io::Error),
 }
 
-/// What is kept of a line that is too long.
+/// The first and last bytes of an oversized line, and its length.
 #[derive(Debug, Default)]
 pub(crate) struct Overflow {
     pub(crate) head: Vec<u8>,
@@ -34,7 +34,7 @@ impl Overflow {
         self.tail.drain(..self.tail.len().saturating_sub(END_BYTES));
     }
 
-    /// The id of the call that the line answers: it stands before the result or after it.
+    /// Extracts the JSON-RPC id, which may come before or after the oversized result.
     pub(crate) fn id(&self) -> Option<u64> {
         let number = |text: &str| {
             let text = text.trim_start().strip_prefix(':')?.trim_start();
@@ -49,15 +49,16 @@ impl Overflow {
     }
 }
 
-/// Splits a byte stream at newlines and holds at most one line and one read.
+/// Splits a byte stream at newlines, buffering at most one line plus one read.
 #[derive(Debug)]
 pub(crate) struct LineReader<R> {
     source: R,
     held: Vec<u8>,
-    /// Bytes of `held` known to hold no newline.
+    /// Length of the prefix of `held` that is known to contain no line ending.
     scanned: usize,
     pub(crate) bytes_max: usize,
-    /// Whether a carriage return ends a line too, as progress bars use it. It stays in the line.
+    /// Whether a carriage return also ends a line, as in progress bars. It is kept in the returned
+    /// line.
     returns: bool,
     overflow: Option<Overflow>,
 }
@@ -67,13 +68,13 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
         Self { source, held: Vec::new(), scanned: 0, bytes_max, returns: false, overflow: None }
     }
 
-    /// A reader for text that was meant for a terminal.
+    /// Creates a reader for terminal output, in which a carriage return also ends a line.
     pub(crate) fn of_terminal(source: R, bytes_max: usize) -> Self {
         Self { returns: true, ..Self::new(source, bytes_max) }
     }
 
-    /// The next line without its newline, `None` at the end of the stream. A last line without a
-    /// newline counts. Cancel safe: a dropped call loses nothing.
+    /// Returns the next line without its newline, or `None` at the end of the stream. A final line
+    /// needs no newline. Cancel safe.
     pub(crate) async fn next(&mut self) -> Result<Option<Vec<u8>>, LineError> {
         loop {
             if let Some(at) = self.line_end() {
@@ -118,9 +119,10 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
     }
 }
 
-/// The text of a line for a log: lossy UTF-8 without terminal and bidirectional controls, cut at `chars_max`.
+/// Sanitises a line for logging: decodes it lossily, redacts URLs, removes terminal and
+/// bidirectional controls, and truncates it to `chars_max`.
 pub fn printable(line: &[u8], chars_max: usize) -> String {
-    // Four bytes a character at most: a long line is not decoded in full.
+    // A character has at most four bytes, so only this prefix needs decoding.
     let head = &line[..line.len().min(chars_max.saturating_mul(4))];
     let text = ganglion_base::text::redact_urls(&String::from_utf8_lossy(head)).into_owned();
     let text = text.trim_end().replace(['\t', '\n'], " ");

@@ -9,21 +9,21 @@ use crate::lines::printable;
 pub const METRICS_MAX: usize = 8;
 /// Maximum length of a name or a unit, in characters.
 const LABEL_CHARS: usize = 32;
-/// Larger values are limited to this one, so that means stay finite.
+/// Values are clamped to this magnitude, so that means stay finite.
 const VALUE_MAX: f64 = 1e30;
 
 /// Which values of a metric are better.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Better {
-    /// As for accuracy.
+    /// Higher is better, as for accuracy.
     Higher,
-    /// As for loss.
+    /// Lower is better, as for loss.
     Lower,
 }
 
 impl Better {
-    /// `higher` or `lower`.
+    /// Returns `higher` or `lower`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -38,22 +38,22 @@ impl Better {
 pub struct Measure {
     /// The metric's name.
     pub name: String,
-    /// Its unit, which may be empty.
+    /// The metric's unit, which may be empty.
     pub unit: String,
-    /// Its direction.
+    /// Whether higher or lower values are better.
     pub better: Better,
     /// The value.
     pub value: f64,
 }
 
 impl Measure {
-    /// Whether both are values of one metric.
+    /// Returns whether `other` has the same name, unit and direction.
     #[must_use]
     pub fn is_same_metric(&self, other: &Self) -> bool {
         (&self.name, &self.unit, self.better) == (&other.name, &other.unit, other.better)
     }
 
-    /// Whether the labels are short and printable, and the value is within its bounds.
+    /// Returns whether the labels are short and printable, and the value is within its bounds.
     #[must_use]
     pub fn is_valid(&self) -> bool {
         let is_label = |text: &str| {
@@ -78,7 +78,8 @@ struct Column {
     values: Vec<Option<f64>>,
 }
 
-/// The metrics of each of `count` answers in a worker's result. An invalid metric is left out.
+/// Returns the metrics of each of `count` answers in a worker's result. An invalid metric is left
+/// out.
 pub(crate) fn of_reply(result: &RawValue, count: usize) -> Vec<Vec<Measure>> {
     let mut answers = vec![Vec::new(); count];
     let reply = serde_json::from_str::<MetricsReply<'_>>(result.get());
@@ -106,7 +107,7 @@ impl Means {
         self.add_recent(sample, u32::MAX);
     }
 
-    /// As [`Self::add`], but the sample has a weight of at least `1 / window`.
+    /// Like [`Self::add`], but the sample has a weight of at least `1 / window`.
     pub fn add_recent(&mut self, sample: &[Measure], window: u32) {
         for one in sample.iter().take(METRICS_MAX) {
             match self.0.iter_mut().find(|(mean, _)| mean.name == one.name) {
@@ -124,7 +125,8 @@ impl Means {
         }
     }
 
-    /// The means, to six significant digits: a submission could hide a test input in further ones.
+    /// Returns the means, rounded to six significant digits so that a submission cannot leak test
+    /// inputs in further digits.
     #[must_use]
     pub fn get(&self) -> Vec<Measure> {
         let rounded = |(mean, _): &(Measure, u32)| Measure {

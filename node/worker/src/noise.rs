@@ -11,18 +11,18 @@ use crate::lines::{LineError, LineReader, printable};
 use crate::process::Link;
 use ganglion_base::bucket::Bucket;
 
-/// Lines a quiet worker may write at once.
+/// Maximum number of log lines in a burst.
 const BURST: u32 = 20;
-/// One more line per this time.
+/// After a burst, one more line is allowed per this interval.
 const REFILL: Duration = Duration::from_millis(100);
 /// A progress bar, which redraws its line, is logged at most this often.
 const PROGRESS_PAUSE: Duration = Duration::from_secs(5);
-/// Characters of a line that are shown.
+/// Log lines are truncated to this many characters.
 const LINE_CHARS_MAX: usize = 400;
-/// Bytes of stderr held without a newline.
+/// Maximum length of a buffered stderr line.
 const STDERR_LINE_BYTES_MAX: usize = 8 * 1024;
 
-/// A token bucket in front of the log, one per child process.
+/// Rate-limits one child process's log output with a token bucket.
 #[derive(Debug)]
 pub(crate) struct LogGate {
     worker: String,

@@ -1,4 +1,4 @@
-//! The calls with which a validator tests how miners serve users.
+//! The worker calls that generate and judge probes, which test how miners serve users.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ pub struct MakeProbe {
 pub struct Probe {
     /// The body of a chat or embeddings request, without `model`.
     pub input: Box<RawValue>,
-    /// For a stream: hang up after so many bytes of text.
+    /// For a streamed request, the number of text bytes after which to disconnect.
     #[serde(default)]
     pub cut_after: Option<usize>,
 }
@@ -30,24 +30,25 @@ pub struct Probe {
 /// `score_probe` and `score_call`: judge a miner's answer to a probe, or to a user's call.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ScoreProbe {
-    /// The miner, SS58.
+    /// The miner's hotkey, SS58.
     pub hotkey: String,
-    /// The gateway that sent it: 0 for the validator's own node, then its audit gateways.
+    /// The gateway that sent the request: 0 for the validator's own node, and from 1 its audit
+    /// gateways.
     pub source: usize,
-    /// As made.
+    /// The request body.
     pub input: Box<RawValue>,
-    /// The answer, in the form of a round's.
+    /// The miner's answer, in the same format as in a round.
     pub output: Box<RawValue>,
-    /// Whether the validator hung up before the end.
+    /// Whether the stream was disconnected before its end.
     pub cut: bool,
 }
 
 /// Reply to `score_probe`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ProbeVerdict {
-    /// `None` if the scorer cannot tell.
+    /// Whether the answer passed; `None` if the scorer cannot tell.
     pub passed: Option<bool>,
-    /// Why not.
+    /// Why the answer did not pass.
     #[serde(default)]
     pub reason: String,
 }

@@ -24,7 +24,7 @@ use crate::queue::CallQueue;
 use crate::session::{Blame, Down, Session};
 use crate::spec::{Limits, WorkerSpec};
 
-/// What the handles and the owning task share.
+/// State shared by the handles and the supervisor task.
 #[derive(Debug)]
 pub(crate) struct Link {
     pub(crate) spec: WorkerSpec,
@@ -35,24 +35,24 @@ pub(crate) struct Link {
     standby: Mutex<Option<Standby>>,
 }
 
-/// What a worker is told in `hello` and may change while it runs.
+/// The values in `hello` that can change while the node runs.
 #[derive(Clone, Debug)]
 pub(crate) struct Assignment {
     pub(crate) role: Role,
     pub(crate) params: Option<Value>,
 }
 
-/// What is known of the latest process.
+/// The status of the latest worker process.
 #[derive(Debug, Default)]
 pub(crate) struct Facts {
     pub(crate) program: Option<Arc<Program>>,
     pub(crate) last_line: Option<String>,
     pub(crate) features: Features,
-    /// Calls that it has and has not answered.
+    /// Number of calls in flight.
     pub(crate) flights: usize,
-    /// Why its last `hello` does not fit the subnet's task.
+    /// A description of the mismatch, if the last `hello` reply lacked the subnet's task type.
     pub(crate) task_mismatch: Option<String>,
-    /// Why the last start failed; `None` once one has worked.
+    /// Why the last start failed; `None` after a successful start.
     pub(crate) start_failure: Option<String>,
 }
 
@@ -80,7 +80,7 @@ impl Link {
     }
 }
 
-/// Runs until every handle is gone or asks to stop.
+/// Runs and restarts the worker until a handle stops it or all handles are dropped.
 pub(crate) async fn supervise(
     link: Arc<Link>,
     (assignment, mut launch): (watch::Receiver<Assignment>, watch::Receiver<Launch>),
@@ -126,7 +126,7 @@ pub(crate) async fn supervise(
         }
         metrics::counter!("ganglion_worker_restarts_total").increment(1);
         let Blame::Worker { served } = blame else {
-            // The caller is throttled, so this cannot become a crash loop.
+            // Restart without backoff: the caller is throttled, so this cannot become a crash loop.
             tracing::warn!(
                 target: "ganglion::worker::process", worker, %reason,
                 "an external call crashed or blocked the worker; its caller is throttled"
@@ -147,7 +147,8 @@ pub(crate) async fn supervise(
     state.send_replace(WorkerState::Stopped);
 }
 
-/// Callers must not wait for a task that is gone, however it went.
+/// Closes the queue when the supervisor ends, even by panic or abort, so that no caller keeps
+/// waiting.
 struct CloseOnDrop(Arc<Link>);
 
 impl Drop for CloseOnDrop {
@@ -157,13 +158,15 @@ impl Drop for CloseOnDrop {
     }
 }
 
-/// `back_off_min` doubled per attempt after the first, up to `back_off_max`.
+/// Returns the delay before a restart: `back_off_min`, doubled for each further attempt, up to
+/// `back_off_max`.
 pub(crate) fn back_off(limits: &Limits, attempt: u32) -> Duration {
     let doublings = attempt.saturating_sub(1).min(20);
     limits.back_off_min.saturating_mul(1 << doublings).min(limits.back_off_max)
 }
 
-/// Resolves when a handle asks to stop (`true`: let the worker finish) or the last one is gone.
+/// Waits for a stop request (`true`: stop gracefully) or for the last handle to be dropped
+/// (`false`).
 pub(crate) async fn stopped(stop: &mut watch::Receiver<bool>) -> bool {
     stop.wait_for(|asked| *asked).await.is_ok()
 }

@@ -11,22 +11,22 @@ use serde_json::value::RawValue;
 pub use crate::probes::{MakeProbe, Probe, ProbeVerdict, ScoreProbe};
 pub use crate::weights::{Weigh, WeighedMiner};
 
-/// The version both sides name in `hello`.
+/// The protocol version, sent in `hello`.
 pub const PROTOCOL: u32 = 1;
-/// The task type in `hello` where any is accepted.
+/// The task type sent in `hello` if the node accepts any.
 pub const ANY_TASK: &str = "any";
 /// Longest line in either direction, newline not counted, unless `hello` names another limit.
 pub const LINE_BYTES_MAX: usize = 1 << 20;
 /// Longest task input, secret or output, unless `hello` names other limits.
 pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024;
-/// Most calls a worker may ask to hold at once.
+/// Maximum number of concurrent calls that a worker may request.
 pub const CONCURRENCY_MAX: u32 = 1_024;
-/// Most tasks one `make_task` may ask for.
+/// Maximum number of tasks in one `make_task`.
 pub const TASKS_PER_CALL_MAX: u32 = 1_024;
-/// Most rows of `field` in one `feedback`; the best by rank stay.
+/// Maximum number of rows of `field` in one `feedback`; the best-ranked are kept.
 pub const FIELD_ROWS_MAX: usize = 1_024;
 
-/// Feature: the worker takes new parameters by `configure`.
+/// Feature: the worker accepts new task parameters through `configure`.
 pub const CONFIGURE: &str = "configure";
 /// Feature: `make_task` takes `start`.
 pub const TASK_RANGES: &str = "task_ranges";
@@ -39,7 +39,8 @@ pub const CANCEL: &str = "cancel";
 pub const PROBES: &str = "probes";
 /// Feature: the scorer offers `score_call`.
 pub const REAL_CALLS: &str = "real_calls";
-/// Feature: the scorer verifies the first answers that it gets, so tasks must come in a random order.
+/// Feature: the scorer verifies only the first answers that it gets, so tasks must be scored in
+/// random order.
 pub const SAMPLING: &str = "sampling";
 /// Feature: the scorer offers `weigh`, whose result replaces the moving average of its scores.
 pub const WEIGH: &str = "weigh";
@@ -52,7 +53,7 @@ pub const PARSE_ERROR: i64 = -32_700;
 pub const INVALID_REQUEST: i64 = -32_600;
 /// JSON-RPC: the worker does not offer this method.
 pub const METHOD_NOT_FOUND: i64 = -32_601;
-/// JSON-RPC: the parameters or the task input do not fit.
+/// JSON-RPC: the parameters or the task input are invalid.
 pub const INVALID_PARAMS: i64 = -32_602;
 /// JSON-RPC: the worker failed.
 pub const INTERNAL_ERROR: i64 = -32_603;
@@ -64,7 +65,7 @@ pub const DECLINED: i64 = -32_001;
 /// The call was cancelled.
 pub const CANCELLED: i64 = -32_800;
 
-/// A call as it stands on one line.
+/// A JSON-RPC request, for serialization.
 #[derive(Debug, Serialize)]
 pub(crate) struct RequestLine<'a> {
     pub(crate) jsonrpc: &'static str,
@@ -83,7 +84,7 @@ pub(crate) struct RequestParams<'a> {
     pub(crate) epoch: Option<u64>,
 }
 
-/// Anything that may stand on one line, in either direction.
+/// Any JSON-RPC message: a request, a response or a notification.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Line {
     #[serde(default, deserialize_with = "present")]
@@ -96,8 +97,8 @@ pub(crate) struct Line {
 }
 
 impl Line {
-    /// What one line of a worker's output says; `None` if it is no message, even with the floats
-    /// put right that are not JSON.
+    /// Parses one line, treating `NaN` and `Infinity` as `null`. Returns `None` if it is not a
+    /// JSON-RPC message.
     pub(crate) fn read(line: &[u8]) -> Option<Self> {
         serde_json::from_slice(line).ok().or_else(|| {
             without_non_finite(line).and_then(|fixed| serde_json::from_slice(&fixed).ok())
@@ -105,14 +106,14 @@ impl Line {
     }
 }
 
-/// The id and the outcome of the call that a line of a worker's output answers; `None` for any other
+/// Parses a line of worker output as a reply, and returns its id and outcome; `None` for any other
 /// line.
 pub fn read_reply(line: &[u8]) -> Option<(u64, Result<Box<RawValue>, RpcError>)> {
     let Line { id, result, error, .. } = Line::read(line)?;
     Some((id?.get().parse().ok()?, error.map(Err).or(result.map(Ok))?))
 }
 
-/// Keeps a `null` apart from a field that is not there.
+/// Deserializes `null` as `Some`, to distinguish it from a missing field.
 pub(crate) fn present<'de, D: Deserializer<'de>>(
     field: D,
 ) -> Result<Option<Box<RawValue>>, D::Error> {
@@ -125,18 +126,18 @@ pub(crate) fn present<'de, D: Deserializer<'de>>(
 pub struct RpcError {
     /// One of the codes of this module, or the worker's own.
     pub code: i64,
-    /// One sentence for a person.
+    /// A human-readable description.
     pub message: String,
 }
 
 impl RpcError {
-    /// An error object.
+    /// Creates an error object.
     pub fn new(code: i64, message: impl Into<String>) -> Self {
         Self { code, message: message.into() }
     }
 }
 
-/// The calls a node makes, by their parameters.
+/// The parameters of each method that a node can call.
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
 pub(crate) enum Request {
@@ -210,13 +211,13 @@ pub enum Role {
 pub struct Hello {
     /// [`PROTOCOL`].
     pub protocol: u32,
-    /// What the node wants of this worker.
+    /// The role in which the worker runs.
     pub role: Role,
     /// Id of the subnet, in hex.
     pub subnet: String,
     /// Task type of the subnet.
     pub task: String,
-    /// A folder the worker may keep state in. It exists. Absent: keep nothing.
+    /// An existing directory in which the worker may store state. If absent, it should store none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dir: Option<PathBuf>,
     /// The node's hotkey, SS58.
@@ -225,18 +226,18 @@ pub struct Hello {
     /// The task's parameters, if the subnet has any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub params: Option<serde_json::Value>,
-    /// Bytes of one task's input.
+    /// Maximum size of one task's input.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_input_bytes: Option<usize>,
-    /// Bytes of one answer.
+    /// Maximum size of one answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_output_bytes: Option<usize>,
-    /// Bytes of one line.
+    /// Maximum size of one protocol line.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_line_bytes: Option<usize>,
 }
 
-/// What the reply to `hello` offers beyond the methods that every worker has.
+/// The optional features that a worker lists in its reply to `hello`.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub(crate) struct Features {
     features: Vec<String>,
@@ -251,14 +252,14 @@ impl Features {
 /// Reply to `hello`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WorkerInfo {
-    /// Name of the model, shown to people.
+    /// Display name of the model.
     pub name: String,
     /// Version of the model.
     #[serde(default)]
     pub version: String,
-    /// Task types it can serve.
+    /// The task types that the worker supports.
     pub tasks: Vec<String>,
-    /// Calls it wants to hold at once, 1 to [`CONCURRENCY_MAX`].
+    /// Maximum number of concurrent calls, 1 to [`CONCURRENCY_MAX`].
     #[serde(default = "one")]
     pub max_concurrency: u32,
 }
@@ -267,12 +268,12 @@ fn one() -> u32 {
     1
 }
 
-/// Who asks, already authenticated by the node.
+/// The sender of a call, as authenticated by the node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Caller {
     /// SS58 address.
     pub hotkey: String,
-    /// Slot in the subnet; `None` for one who is not registered.
+    /// The caller's uid; `None` if it is not registered.
     pub uid: Option<u16>,
     /// Stake in rao.
     pub stake: u64,
@@ -285,11 +286,11 @@ pub struct Caller {
 pub struct Forward {
     /// Task type.
     pub task: String,
-    /// The task.
+    /// The task's input.
     pub input: Box<RawValue>,
-    /// Who asks; `None` for a task of the round, whose answer goes to every validator.
+    /// The caller; `None` for a round task, whose answer goes to every validator.
     pub caller: Option<Caller>,
-    /// Milliseconds left; a later reply is dropped.
+    /// Milliseconds until the deadline; a later reply is dropped.
     pub deadline_ms: u64,
 }
 
@@ -300,58 +301,59 @@ pub struct ForwardReply {
     pub output: Box<RawValue>,
 }
 
-/// `make_task`: draw the tasks of a round. Equal parameters must give equal tasks, on any machine.
+/// `make_task`: generate the tasks of a round. Equal parameters must give equal tasks, on any
+/// machine.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MakeTask {
-    /// 32 bytes in hex.
+    /// The random seed, 32 bytes in hex.
     pub seed: String,
     /// Round within the epoch.
     pub round: u64,
-    /// How many tasks, up to [`TASKS_PER_CALL_MAX`].
+    /// Number of tasks, up to [`TASKS_PER_CALL_MAX`].
     pub n: u32,
 }
 
-/// A task and what its scorer needs to know.
+/// A generated task with its secret.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct DrawnTask {
-    /// Sent to miners.
+    /// The input that is sent to miners.
     pub input: Box<RawValue>,
-    /// Kept by the validator until it scores.
+    /// Data for the scorer, which the validator keeps private.
     pub secret: Box<RawValue>,
 }
 
 /// Reply to `make_task`: exactly `n` tasks.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MakeTaskReply {
-    /// In drawing order.
+    /// The tasks, in the order in which they were generated.
     pub tasks: Vec<DrawnTask>,
 }
 
-/// What one miner answered.
+/// One miner's answer, as passed to the scorer.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Response {
-    /// Who answered.
+    /// The miner's uid.
     pub uid: u16,
-    /// Its hotkey, SS58.
+    /// The miner's hotkey, SS58.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hotkey: Option<String>,
     /// The answer; `None` if there is none.
     pub output: Option<Box<RawValue>>,
-    /// Time from asking to the answer.
+    /// Time from request to answer.
     pub latency_ms: u64,
     /// Why there is no answer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub error: Option<String>,
 }
 
-/// `score`: judge answers to one task, each on its own.
+/// `score`: score each answer to one task independently.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Score {
     /// Task type.
     pub task: String,
-    /// As drawn.
+    /// The task's input, from `make_task`.
     pub input: Box<RawValue>,
-    /// As drawn.
+    /// The task's secret, from `make_task`.
     pub secret: Box<RawValue>,
     /// The answers.
     pub responses: Vec<Response>,
@@ -360,29 +362,30 @@ pub struct Score {
 /// Reply to `score`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct ScoreReply {
-    /// One per response in its order: 0 to 1, or `null` for "cannot say".
+    /// One score per response, in order: 0 to 1, or `null` if the scorer cannot judge it.
     pub scores: Vec<Box<RawValue>>,
     /// Remarks for the log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub notes: Option<String>,
 }
 
-/// What a reply to `score` may say besides its scores.
+/// The optional fields of a reply to `score`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Findings {
     /// Answers that failed a check.
     pub rejected: Vec<Rejection>,
-    /// Why no answer of this round can be judged.
+    /// If set, the reason why the round is void and none of its answers can be judged.
     pub void: Option<String>,
 }
 
 /// An answer that failed a check.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Rejection {
-    /// Who answered.
+    /// The miner's uid.
     pub uid: u16,
-    /// For the round report, and for the miner unless the result has a reason for the answer.
+    /// The reason, shown in the round report. The miner also gets it, unless `reasons` has an entry
+    /// for the answer.
     pub reason: String,
     /// Whether the miner loses all its scores of this round.
     #[serde(default)]
@@ -392,7 +395,7 @@ pub struct Rejection {
 /// One participant in a [`Feedback`].
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct FieldRow {
-    /// Slot in the subnet.
+    /// The participant's uid.
     pub uid: u16,
     /// SS58 address.
     pub hotkey: String,
@@ -400,26 +403,26 @@ pub struct FieldRow {
     pub score: Option<f64>,
     /// Share of the miners' reward, 0 to 1.
     pub incentive: f64,
-    /// 1 is the best.
+    /// Rank, where 1 is the best.
     pub rank: u32,
 }
 
-/// `feedback`: how the epoch went for this worker's node and for everyone.
+/// `feedback`: an epoch's results for this node and for the other participants.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Feedback {
     /// The certified epoch.
     pub epoch: u64,
-    /// This node's slot.
+    /// This node's uid.
     pub uid: u16,
     /// Share of the miners' reward, 0 to 1.
     pub incentive: f64,
-    /// 1 is the best.
+    /// This node's rank, where 1 is the best.
     pub rank: u32,
     /// Stake-weighted median weight, 0 to 1.
     pub consensus_weight: f64,
     /// Average score over validators, 0 to 1; `None` when nobody scored it.
     pub score: Option<f64>,
-    /// Everyone, this node included.
+    /// The results of all participants, including this node.
     pub field: Vec<FieldRow>,
 }
 
@@ -428,12 +431,12 @@ pub struct Feedback {
 pub struct Health {
     /// Whether the worker believes it can serve.
     pub ok: bool,
-    /// What is wrong, if anything.
+    /// A description of the problem, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
 }
 
-/// The notifications `chunk` and, without an output, `cancel`.
+/// Parameters of the notifications `chunk` and `cancel`. Only `chunk` has an output.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Notice {
     pub(crate) id: u64,
@@ -448,10 +451,10 @@ pub(crate) struct Log {
     pub(crate) message: String,
 }
 
-/// Replaces the bare words `NaN`, `Infinity` and `-Infinity` by `null`.
+/// Replaces the bare words `NaN`, `Infinity` and `-Infinity` with `null`, or returns `None` if the
+/// line has none.
 ///
-/// They are not JSON, but the JSON writers of Python and others emit them for such floats. Returns
-/// `None` when the line holds none, so a parse error stays one.
+/// They are not valid JSON, but the JSON writers of Python and others emit them for such floats.
 pub(crate) fn without_non_finite(line: &[u8]) -> Option<Vec<u8>> {
     const WORDS: [&[u8]; 3] = [b"-Infinity", b"Infinity", b"NaN"];
     let mut out = Vec::with_capacity(line.len());

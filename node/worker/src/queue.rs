@@ -10,29 +10,29 @@ use tokio::time::Instant;
 use super::error::WorkerError;
 use super::protocol::{Caller, Request};
 
-/// What a caller gets back.
+/// The raw JSON result of a call, or its error.
 pub(crate) type CallResult = Result<Box<RawValue>, WorkerError>;
 
-/// Chunks of one call that may wait for a slow client. All calls share the worker's pipe, so none can
-/// hold it up; beyond this the call fails.
+/// Maximum number of chunks buffered for one slow client. Beyond this the call fails, because
+/// backpressure would block the pipe that all calls share.
 pub const CHUNKS_MAX: usize = 16_384;
 
-/// Where the chunks of a streamed call go.
+/// The destination of a streamed call's chunks.
 #[derive(Debug)]
 pub(crate) struct Chunks {
     pub(crate) sender: mpsc::Sender<Box<RawValue>>,
-    /// Bytes so far.
+    /// Total size of the chunks received so far.
     pub(crate) bytes: usize,
 }
 
-/// Whom a call serves.
+/// The origin of a call, which determines how it is queued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
-    /// The node itself; refused when the queue is full.
+    /// A call by the node itself; rejected if the queue is full.
     Plain,
-    /// A round of the subnet; never refused, since the handle bounds their number.
+    /// A call for a round; never rejected, since the handle limits their number.
     Round,
-    /// Anybody on the network.
+    /// An external call from any peer; has the lowest priority.
     Outside,
 }
 
@@ -43,10 +43,10 @@ pub(crate) struct Call {
     /// When the caller stops waiting.
     pub(crate) deadline: Instant,
     pub(crate) class: Class,
-    /// Whether it may have crashed the worker, and therefore must not share it with other calls.
+    /// Whether the call may have crashed the worker, and must therefore run alone.
     pub(crate) suspect: bool,
     pub(crate) chunks: Option<Chunks>,
-    /// The epoch of the round that it belongs to.
+    /// The epoch of the round that the call belongs to.
     pub(crate) epoch: Option<u64>,
     pub(crate) reply: oneshot::Sender<CallResult>,
 }
@@ -61,7 +61,7 @@ impl Call {
         Self { request, deadline, class, suspect: false, chunks: None, epoch: None, reply }
     }
 
-    /// Ends the call for its caller while the worker still has it.
+    /// Fails the call for its caller, while it remains in flight at the worker.
     pub(crate) fn abandon(&mut self, error: WorkerError) {
         self.chunks = None;
         let _ = std::mem::replace(&mut self.reply, oneshot::channel().0).send(Err(error));
@@ -75,8 +75,8 @@ impl Call {
     }
 }
 
-/// First in, first out, but calls from outside after all others. Calls whose caller gave up take no place and
-/// are never sent.
+/// A FIFO queue in which external calls come after all others. Abandoned calls do not count towards
+/// its capacity and are never sent.
 #[derive(Debug)]
 pub(crate) struct CallQueue {
     calls_max: usize,
@@ -97,7 +97,7 @@ impl Waiting {
     }
 }
 
-/// Drops the calls at the front that nobody waits for.
+/// Drops the abandoned calls at the front of the queue.
 fn skip_abandoned(calls: &mut VecDeque<Call>) {
     while calls.pop_front_if(|call| call.reply.is_closed()).is_some() {}
 }
@@ -108,7 +108,7 @@ impl CallQueue {
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        // Nothing in here panics halfway through a change, so a poisoned queue is still whole.
+        // No update can panic halfway, so the queue is consistent even if the mutex is poisoned.
         self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -117,7 +117,8 @@ impl CallQueue {
         if waiting.closed {
             return Err(WorkerError::Stopped);
         }
-        // Abandoned calls hold their payloads, and a worker that is loading takes none of them.
+        // Drop abandoned calls here to free their payloads: while the worker is loading, nothing
+        // pops them.
         waiting.calls.retain(|call| !call.reply.is_closed());
         waiting.outside.retain(|call| !call.reply.is_closed());
         if call.class != Class::Round && waiting.len() >= self.calls_max {
@@ -133,13 +134,13 @@ impl CallQueue {
         Ok(())
     }
 
-    /// Puts back a call that a worker went down with; it goes first.
+    /// Requeues, at the front, a call that was in flight when the worker failed.
     pub(crate) fn push_front(&self, call: Call) {
         self.waiting().calls.push_front(call);
     }
 
-    /// The next call that somebody still waits for. A suspect is given only to an `idle` worker, and an
-    /// outside call only if `outside` allows it and no other call waits.
+    /// Takes the next call that is not abandoned. A suspect call is returned only if the worker is
+    /// `idle`, and an external call only if `outside` is set and no other call waits.
     pub(crate) fn pop(&self, idle: bool, outside: bool) -> Option<Call> {
         let mut waiting = self.waiting();
         skip_abandoned(&mut waiting.calls);
@@ -150,7 +151,7 @@ impl CallQueue {
         waiting.calls.pop_front_if(|call| idle || !call.suspect)
     }
 
-    /// Whether a call waits that is not from outside.
+    /// Returns whether a call other than an external one is waiting.
     pub(crate) fn has_own_calls(&self) -> bool {
         self.waiting().calls.iter().any(|call| !call.reply.is_closed())
     }
@@ -166,7 +167,7 @@ impl CallQueue {
         }
     }
 
-    /// Has the worker's task look at the queue again.
+    /// Wakes the supervisor task, so that it checks the queue again.
     pub(crate) fn wake(&self) {
         self.added.notify_one();
     }
@@ -185,7 +186,7 @@ impl CallQueue {
             std::mem::take(&mut waiting.calls).into_iter().chain(outside)
         };
         for call in calls {
-            // A caller who gave up is not told.
+            // Sending fails only if the caller has stopped waiting.
             let _ = call.reply.send(Err(WorkerError::Stopped));
         }
     }

@@ -1,4 +1,4 @@
-//! The reasons that a scorer gives for its scores, and a bounded count of them.
+//! Parses the reasons that a scorer gives for its scores, and counts them in bounded memory.
 
 use std::cmp::Reverse;
 
@@ -7,16 +7,16 @@ use serde_json::value::RawValue;
 
 use crate::lines::printable;
 
-/// Bytes of one reason.
+/// Maximum length of one reason.
 pub const REASON_BYTES: usize = 256;
-/// Reasons that are reported for one miner and round.
+/// Maximum number of reasons reported for one miner and round.
 pub const REASONS_MAX: usize = 5;
-/// Distinct texts that are counted, of each of the two kinds.
+/// Maximum number of distinct texts counted, separately for important and ordinary reasons.
 const DISTINCT_MAX: usize = 16;
-/// Stands for the reasons that are not reported one by one.
+/// Label of the entry that sums up the reasons not listed individually.
 const OTHERS: &str = "other reasons";
 
-/// `text` on one line, without control characters, in at most [`REASON_BYTES`].
+/// Sanitises `text` to one line of at most [`REASON_BYTES`], without control characters.
 #[must_use]
 pub fn shortened(text: &str) -> String {
     let mut text = printable(text.as_bytes(), REASON_BYTES);
@@ -33,8 +33,8 @@ struct ReasonsReply<'a> {
     reasons: Vec<&'a RawValue>,
 }
 
-/// The reason for each of `count` answers in a result of `score`. Anything but a text is no reason, and
-/// never costs a score.
+/// Extracts the reason for each of `count` answers from a `score` result. Malformed reasons are
+/// ignored, and never invalidate a score.
 pub(crate) fn of_reply(result: &RawValue, count: usize) -> Vec<Option<String>> {
     match serde_json::from_str::<ReasonsReply<'_>>(result.get()) {
         Ok(ReasonsReply { reasons }) if reasons.len() == count => {
@@ -60,14 +60,14 @@ impl Reasons {
         self.uncounted = self.uncounted.saturating_add(count(&mut self.ordinary, text, 1));
     }
 
-    /// Counts a reason that applies to so many tasks, and that ordinary ones must not crowd out.
+    /// Counts a reason that applies to `tasks` tasks, and takes priority over ordinary reasons.
     pub fn add_important(&mut self, text: &str, tasks: usize) {
         let tasks = u32::try_from(tasks).unwrap_or(u32::MAX);
         self.uncounted = self.uncounted.saturating_add(count(&mut self.important, text, tasks));
     }
 
-    /// At most [`REASONS_MAX`] texts with their counts, the most frequent first. If there are more, the
-    /// last one stands for the rest.
+    /// Returns at most [`REASONS_MAX`] texts with their counts, the most frequent first. If there
+    /// are more, the last entry sums up the rest.
     #[must_use]
     pub fn most_frequent(&self) -> Vec<(String, u32)> {
         let by_count = |mut reasons: Vec<(String, u32)>| {
@@ -87,7 +87,7 @@ impl Reasons {
     }
 }
 
-/// Adds to the count of `text`, and returns what found no place.
+/// Adds `times` to the count of `text`. Returns `times` if the table is full, and otherwise 0.
 fn count(counts: &mut Vec<(String, u32)>, text: &str, times: u32) -> u32 {
     let text = shortened(text);
     if let Some((_, count)) = counts.iter_mut().find(|(known, _)| *known == text) {

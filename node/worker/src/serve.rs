@@ -12,12 +12,35 @@ use super::protocol::{
     Response, RpcError, Score, WorkerInfo,
 };
 
-/// A model, or the maker and judge of tasks. Calls come one at a time, `hello` first.
+/// A miner's model or a validator's scorer. Calls arrive one at a time, starting with `hello`.
 ///
-/// What is not overridden is answered with "method not found", `feedback` and `health` with
-/// success.
+/// Methods that are not overridden reply "method not found", except that `feedback` and `health`
+/// succeed.
+///
+/// # Examples
+///
+/// ```no_run
+/// use ganglion_worker::protocol::{Forward, Hello, RpcError, WorkerInfo};
+/// use ganglion_worker::serve::{Worker, serve};
+/// use serde_json::value::RawValue;
+///
+/// struct Echo;
+///
+/// impl Worker for Echo {
+///     fn hello(&mut self, _: &Hello) -> Result<WorkerInfo, RpcError> {
+///         let tasks = vec!["echo".into()];
+///         Ok(WorkerInfo { name: "echo".into(), version: "1".into(), tasks, max_concurrency: 1 })
+///     }
+///     fn forward(&mut self, call: &Forward) -> Result<Box<RawValue>, RpcError> {
+///         Ok(call.input.clone())
+///     }
+/// }
+///
+/// serve(&mut Echo, std::io::stdin().lock(), std::io::stdout().lock())?;
+/// # Ok::<(), std::io::Error>(())
+/// ```
 pub trait Worker {
-    /// Loads or trains, then says what this is.
+    /// Loads or trains the model, and returns its description.
     fn hello(&mut self, hello: &Hello) -> Result<WorkerInfo, RpcError>;
 
     /// Answers a task with its output.
@@ -25,22 +48,23 @@ pub trait Worker {
         Err(not_offered("forward"))
     }
 
-    /// Draws tasks; equal calls must give equal tasks.
+    /// Generates tasks; equal calls must give equal tasks.
     fn make_task(&mut self, _call: &MakeTask) -> Result<Vec<DrawnTask>, RpcError> {
         Err(not_offered("make_task"))
     }
 
-    /// Scores answers from 0 to 1 in their order; `None` for "cannot say".
+    /// Returns one score from 0 to 1 per answer, in order; `None` if an answer cannot be judged.
     fn score(&mut self, _call: &Score) -> Result<Vec<Option<f64>>, RpcError> {
         Err(not_offered("score"))
     }
 
-    /// Why `response` got `score`. Its miner reads this, so it must not give the secret away.
+    /// Explains why `response` got `score`. The miner can read the text, so it must not reveal the
+    /// secret.
     fn score_reason(&self, _response: &Response, _score: Option<f64>) -> Option<String> {
         None
     }
 
-    /// Learns how the last epoch went.
+    /// Receives the results of the last epoch.
     fn feedback(&mut self, _feedback: &Feedback) -> Result<(), RpcError> {
         Ok(())
     }
@@ -53,19 +77,19 @@ fn not_offered(method: &str) -> RpcError {
 /// Answers calls from `input` on `output` until `input` ends.
 ///
 /// # Errors
-/// The first failure to read or write. A line over the protocol's limit is one.
+/// If reading or writing fails, or a line exceeds the protocol's limit.
 pub fn serve(
     worker: &mut dyn Worker,
     mut input: impl BufRead,
     mut output: impl Write,
 ) -> std::io::Result<()> {
-    // The line limit, once `hello` was answered.
+    // The negotiated line limit; `None` until `hello` has been answered.
     let mut greeted = None;
     let mut line = Vec::new();
     loop {
         line.clear();
         let limit = greeted.unwrap_or(LINE_BYTES_MAX);
-        // Two more than the limit: one for the newline, one to see that it is exceeded.
+        // Read two bytes more than the limit: one for the newline, and one to detect an overflow.
         let bytes_max = (limit as u64).saturating_add(2);
         let read = input.by_ref().take(bytes_max).read_until(b'\n', &mut line)?;
         if read == 0 {
@@ -110,7 +134,7 @@ struct ScoresAndReasons {
     reasons: Vec<Option<String>>,
 }
 
-/// `None` for a notification, which gets no reply.
+/// Handles one line and returns the reply, or `None` for a notification.
 fn answer(worker: &mut dyn Worker, line: &[u8], greeted: &mut Option<usize>) -> Option<ReplyLine> {
     let failed = |id, error| Some(ReplyLine { jsonrpc: "2.0", id, body: ReplyBody::Error(error) });
     let Ok(call) = serde_json::from_slice::<Line>(line) else {
@@ -173,7 +197,7 @@ fn parse<T: DeserializeOwned>(params: Option<&RawValue>) -> Result<T, RpcError> 
     serde_json::from_str(text).map_err(|e| RpcError::new(INVALID_PARAMS, e.to_string()))
 }
 
-/// The JSON of a value, or the error object that says why there is none.
+/// Serializes a value as a call's result.
 pub fn raw<T: Serialize>(value: &T) -> Result<Box<RawValue>, RpcError> {
     serde_json::value::to_raw_value(value).map_err(|e| RpcError::new(INTERNAL_ERROR, e.to_string()))
 }

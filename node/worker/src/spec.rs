@@ -5,12 +5,12 @@ use std::time::Duration;
 
 use crate::protocol::{LINE_BYTES_MAX, PAYLOAD_BYTES_MAX, Role};
 
-/// Bytes that a subnet's tasks and answers may have.
+/// Size limits for a subnet's tasks and answers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PayloadLimits {
-    /// One task's input.
+    /// Maximum bytes of one task's input.
     pub input: usize,
-    /// One answer.
+    /// Maximum bytes of one answer.
     pub output: usize,
 }
 
@@ -21,12 +21,14 @@ impl Default for PayloadLimits {
 }
 
 impl PayloadLimits {
-    /// One task's secret, which is often the right answer or the original of the input.
+    /// Returns the size limit of a task's secret, which is often the expected answer or the
+    /// original of the input.
     pub fn secret(self) -> usize {
         self.input.max(self.output).max(PAYLOAD_BYTES_MAX)
     }
 
-    /// One line of the protocol: room for a `score` call with an input, a secret and an answer.
+    /// Returns the size limit of a protocol line: enough for a `score` call with an input, a secret
+    /// and an answer.
     pub fn line(self) -> usize {
         match self.secret() {
             PAYLOAD_BYTES_MAX => LINE_BYTES_MAX,
@@ -34,33 +36,34 @@ impl PayloadLimits {
         }
     }
 
-    /// The line that answers a `make_task` for `n` tasks.
+    /// Returns the size limit of the reply to a `make_task` for `n` tasks.
     pub(crate) fn tasks_line(self, n: u32) -> usize {
         let each = self.input + self.secret() + 64;
         self.line().max(each.saturating_mul(n as usize).saturating_add(4_096))
     }
 }
 
-/// Times after which a worker is no longer waited for.
+/// A worker's timeouts and restart backoff.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// From start to the reply to `hello`; loading and training count.
+    /// Timeout from process start to the reply to `hello`, including loading and training.
     pub hello: Duration,
-    /// For one `make_task` without a deadline of its own.
+    /// Timeout of a `make_task` call that has no deadline.
     pub make_task: Duration,
-    /// For one `score` without a deadline of its own.
+    /// Timeout of a `score` call that has no deadline.
     pub score: Duration,
-    /// For one `feedback`; learning from it counts.
+    /// Timeout of a `feedback` call, including any training on it.
     pub feedback: Duration,
-    /// For one `health`.
+    /// Timeout of a `health` call.
     pub health: Duration,
-    /// A call without a reply this long after its own limit means the worker hung: it is killed.
+    /// If a call has no reply this long after its deadline, the worker counts as hung and is
+    /// killed.
     pub hung: Duration,
-    /// Pause before the first restart; doubles from one to the next.
+    /// Delay before the first restart; it doubles with each further failure.
     pub back_off_min: Duration,
-    /// Longest pause before a restart.
+    /// Maximum delay before a restart.
     pub back_off_max: Duration,
-    /// What a worker gets to leave by itself once its stdin ends.
+    /// Time for a worker to exit after its stdin is closed, before it is killed.
     pub stop: Duration,
 }
 
@@ -88,9 +91,10 @@ pub type Prepare = fn(&[u8], &str) -> Option<Vec<u8>>;
 pub struct WorkerSpec {
     /// Program and arguments.
     pub command: Vec<String>,
-    /// Added to the node's environment, from which the node's secrets are removed.
+    /// Additional environment variables. The worker also inherits the node's, except for its
+    /// secrets.
     pub env: Vec<(String, String)>,
-    /// What it is wanted for.
+    /// The role in which the worker starts.
     pub role: Role,
     /// Id of the subnet, in hex.
     pub subnet: String,
@@ -100,20 +104,20 @@ pub struct WorkerSpec {
     pub hotkey: Option<String>,
     /// The task's parameters at the start; see [`crate::WorkerHandle::configure`].
     pub params: Option<serde_json::Value>,
-    /// Applied to the tasks of rounds.
+    /// A function that adapts each round task's input to this miner.
     pub prepare: Option<Prepare>,
     /// Size limits.
     pub payloads: PayloadLimits,
-    /// Where it may keep state; created if missing. `None`: it keeps nothing.
+    /// The worker's state directory, created if missing; `None` for a stateless worker.
     pub dir: Option<PathBuf>,
-    /// Calls that may wait; at least 1.
+    /// Capacity of the call queue; at least 1.
     pub queue_max: usize,
     /// Time limits.
     pub limits: Limits,
 }
 
 impl WorkerSpec {
-    /// A worker with default limits, a queue of 256 calls and no state folder.
+    /// Creates a worker with default limits, a queue of 256 calls and no state folder.
     pub fn new(command: Vec<String>, role: Role, subnet: &str, task: &str) -> Self {
         Self {
             command,
@@ -131,7 +135,8 @@ impl WorkerSpec {
         }
     }
 
-    /// The state directory, unless JSON cannot name it.
+    /// Returns the state directory, or `None` if its path is not UTF-8 and so cannot be sent as
+    /// JSON.
     pub(crate) fn dir_for_hello(&self) -> Option<PathBuf> {
         let dir = self.dir.as_ref()?;
         if dir.to_str().is_none() {
@@ -144,7 +149,7 @@ impl WorkerSpec {
         Some(dir.clone())
     }
 
-    /// The word of the command that tells workers apart in a log: its last.
+    /// Returns the worker's name in logs: the file name in the command's last word.
     pub(crate) fn label(&self) -> &str {
         let word = self.command.last().map_or("", String::as_str);
         Path::new(word).file_name().and_then(|name| name.to_str()).unwrap_or(word)

@@ -8,7 +8,7 @@ use crate::handle::Answer;
 use crate::lines::printable;
 use crate::protocol::{METHOD_NOT_FOUND, Response};
 
-/// Characters kept of a miner's error when it is passed to the scorer.
+/// A miner's error is truncated to this many characters before it is passed to the scorer.
 pub(crate) const ERROR_CHARS_MAX: usize = 200;
 
 pub(crate) fn read<T: DeserializeOwned>(
@@ -23,7 +23,8 @@ pub(crate) fn unknown_method(error: &WorkerError) -> bool {
     matches!(error, WorkerError::Refused { error, .. } if error.code == METHOD_NOT_FOUND)
 }
 
-/// Checks bytes that are to stand inside a line.
+/// Validates the size and syntax of a JSON payload, and removes line breaks so that it fits on a
+/// protocol line.
 pub(crate) fn payload(
     what: &'static str,
     bytes: Vec<u8>,
@@ -63,14 +64,14 @@ pub(crate) fn response(hotkey: Option<String>, answer: Answer, bytes_max: usize)
     Response { uid, hotkey, output, latency_ms, error }
 }
 
-/// Upper bound of what a response takes on the line: escaping at most doubles printable text.
+/// Returns an upper bound on a response's serialized size. Escaping at most doubles printable text.
 pub(crate) fn line_bytes(response: &Response) -> usize {
     let output = response.output.as_ref().map_or(4, |output| output.get().len());
     output + 2 * response.error.as_ref().map_or(0, String::len) + 192
 }
 
-/// The one place where a worker's number becomes fixed point: whole millionths, rounded to the
-/// nearest, or `None` for anything but a number from 0 to 1.
+/// Converts a worker's score to millionths, rounded to the nearest; `None` unless it is a number
+/// from 0 to 1. All scores become fixed point here.
 pub(crate) fn millionths(score: &str) -> Option<i64> {
     let score: f64 = serde_json::from_str(score).ok()?;
     #[allow(clippy::cast_possible_truncation, reason = "0 to 1,000,000 fits")]

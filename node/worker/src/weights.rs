@@ -10,25 +10,25 @@ use crate::protocol::Request;
 use crate::queue::Class;
 use crate::{WorkerError, WorkerHandle, printable};
 
-/// Characters of a worker's hotkey or value that an error quotes.
+/// Maximum number of characters of an invalid hotkey or weight quoted in an error.
 const QUOTE_CHARS_MAX: usize = 64;
 
 /// A miner in a [`Weigh`].
 #[derive(Clone, Debug, PartialEq, Serialize)]
 #[non_exhaustive]
 pub struct WeighedMiner {
-    /// Slot in the subnet.
+    /// The miner's uid.
     pub uid: u16,
     /// SS58 address.
     pub hotkey: String,
-    /// The epoch whose cut gave it the uid; its first round is in the next epoch.
+    /// The epoch in which the miner got its uid; its first round is in the next epoch.
     pub registered_at: u64,
-    /// Its mean score in this round, 0 to 1; `None` if none of its answers has a score.
+    /// The miner's mean score in this round, 0 to 1; `None` if none of its answers has a score.
     pub score: Option<f64>,
 }
 
 impl WeighedMiner {
-    /// A miner with these fields.
+    /// Creates a miner entry.
     pub const fn new(uid: u16, hotkey: String, registered_at: u64, score: Option<f64>) -> Self {
         Self { uid, hotkey, registered_at, score }
     }
@@ -43,20 +43,21 @@ pub struct Weigh {
     /// The hotkey of the subnet's burn uid, SS58.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub burn_hotkey: Option<String>,
-    /// Entries that a table needs unless it is empty; zeros count.
+    /// Minimum number of entries in a non-empty weight table, including zeros.
     pub min_weights: usize,
 }
 
 /// Reply to `weigh`.
 #[derive(Debug, Deserialize)]
 pub(crate) struct WeighReply {
-    /// Required, so that a table without this key is not mistaken for `null`.
+    /// Required, so that a reply without this key is not mistaken for `null`.
     #[serde(deserialize_with = "Option::deserialize")]
     weights: Option<BTreeMap<String, Box<RawValue>>>,
 }
 
 impl Weigh {
-    /// A call whose table needs `min_allowed_weights` entries, or all that it can name if those are fewer.
+    /// Creates a call. `min_allowed_weights` is capped at the number of hotkeys that can be
+    /// weighted.
     pub fn new(
         miners: Vec<WeighedMiner>,
         burn_hotkey: Option<String>,
@@ -71,7 +72,7 @@ impl Weigh {
         miners.chain(self.burn_hotkey.as_deref()).collect()
     }
 
-    /// The table of a reply, or the first rule that it breaks.
+    /// Validates a reply, and returns its weights or the first rule that it violates.
     pub(crate) fn check(&self, reply: WeighReply) -> Result<Option<Vec<(String, f64)>>, String> {
         let Some(table) = reply.weights else { return Ok(None) };
         let (known, mut weights) = (self.hotkeys(), Vec::new());
@@ -92,7 +93,7 @@ impl Weigh {
                     "the weight of {hotkey} is {shown}, but must be a finite number of at least 0"
                 ));
             };
-            // Without the sign of -0.0.
+            // `abs` turns -0.0 into 0.0.
             weights.push((hotkey, weight.abs()));
         }
         if !weights.is_empty() && weights.len() < self.min_weights {

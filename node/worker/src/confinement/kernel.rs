@@ -11,9 +11,9 @@ use rustix::process::geteuid;
 
 use super::{Confinement, Enforcement};
 
-/// The first version that also covers Unix sockets with a path.
+/// The first Landlock ABI that also restricts pathname Unix sockets.
 const COMPLETE: ABI = ABI::V9;
-/// Entries of `/dev` that begin like this are usable: the harmless ones, and accelerators.
+/// Name prefixes of the allowed entries of `/dev`: harmless devices and accelerators.
 const DEVICES: [&str; 10] =
     ["null", "zero", "full", "random", "urandom", "nvidia", "dri", "kfd", "dxg", "accel"];
 
@@ -41,7 +41,8 @@ pub(super) fn restrict(rules: &Confinement) -> Result<(), Box<dyn Error>> {
     let (all, read) = (AccessFs::from_all(COMPLETE), AccessFs::from_read(COMPLETE));
     let write = all & !(AccessFs::MakeChar | AccessFs::MakeBlock);
     let device = read | AccessFs::WriteFile | AccessFs::Truncate | AccessFs::IoctlDev;
-    // CUDA names its threads through this. Root could change the kernel's settings in the rest.
+    // CUDA writes to `/proc` to name its threads. Root gets only its own tasks, because it could
+    // change kernel settings elsewhere in `/proc`.
     let threads = if geteuid().is_root() { "/proc/self/task" } else { "/proc" };
     let status = Ruleset::default()
         .handle_access(all)?

@@ -1,8 +1,8 @@
-//! Starts a program that can use only a list of paths (`docs/spec/packages.md`, "Confinement").
+//! Starts a program that can access only listed paths (`docs/spec/packages.md`, "Confinement").
 //!
-//! The launcher is this executable: it restricts itself, and then becomes the program. The
-//! program's variables and working directory apply only after that, since either could make the
-//! launcher load the package's code.
+//! This executable acts as the launcher: it restricts itself, and then calls `exec`. The program's
+//! environment and working directory are applied only after the restriction, since either could
+//! make the launcher load the package's code.
 
 #[cfg_attr(not(target_os = "linux"), path = "unsupported.rs")]
 mod kernel;
@@ -14,54 +14,56 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use serde::{Deserialize, Serialize};
 
-/// This path still works after the file was replaced by an upgrade.
+/// The launcher's command. `/proc/self/exe` still works after an upgrade replaces the executable.
 const LAUNCHER: [&str; 2] = ["/proc/self/exe", "--confined"];
 
 static HAS_LAUNCHER: AtomicBool = AtomicBool::new(false);
 
-/// What a confined program may use, besides `/proc`, `/sys` and harmless devices.
+/// The environment of a confined program. It may also use `/proc`, `/sys` and harmless devices.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Confinement {
-    /// Real paths that it may read and execute.
+    /// Canonical paths that the program may read and execute.
     pub read: Vec<PathBuf>,
-    /// Real paths that it may also change.
+    /// Canonical paths that the program may also write.
     pub write: Vec<PathBuf>,
-    /// Its variables that are set, or with `None` removed.
+    /// Environment variables to set; `None` removes one.
     pub env: BTreeMap<String, Option<String>>,
-    /// Its working directory.
+    /// The program's working directory.
     pub dir: PathBuf,
 }
 
 impl Confinement {
-    /// The words to put before the program's command.
+    /// Returns the launcher's command line, to be placed before the program's.
     #[must_use]
     pub fn launcher(&self) -> Vec<String> {
-        // The program could replace a path below a writable one with a link, before its next start.
+        // Drop paths inside a writable directory: the program could replace them with symlinks
+        // before its next start.
         let is_outer = |path: &PathBuf| {
             !self.write.iter().any(|above| path != above && path.starts_with(above))
         };
         let mut outermost = self.clone();
         outermost.read.retain(is_outer);
         outermost.write.retain(is_outer);
-        // With a path that is not UTF-8, the launcher refuses to start the program.
+        // A path that is not UTF-8 gives empty rules, with which the launcher refuses to start the
+        // program.
         let rules = serde_json::to_string(&outermost).unwrap_or_default();
         LAUNCHER.map(String::from).into_iter().chain([rules]).collect()
     }
 }
 
-/// How much of a [`Confinement`] this machine enforces, and why not more.
+/// How much of a [`Confinement`] this machine enforces.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Enforcement {
-    /// All of it.
+    /// All restrictions are enforced.
     Full,
-    /// Files cannot be opened, but there are ways around that.
+    /// Files are protected from direct access; the text describes the remaining gap.
     Partial(&'static str),
-    /// Nothing.
+    /// Nothing is enforced; the text gives the reason.
     None(&'static str),
 }
 
 impl Enforcement {
-    /// `confined`, `partly` or `unconfined`.
+    /// Returns `confined`, `partly` or `unconfined`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -86,7 +88,7 @@ impl std::fmt::Display for Enforcement {
     }
 }
 
-/// What this process can enforce.
+/// Returns how much confinement this process can enforce.
 #[must_use]
 pub fn enforcement() -> Enforcement {
     match HAS_LAUNCHER.load(Ordering::Relaxed) {

@@ -1,4 +1,4 @@
-//! Systems without Landlock.
+//! A stub for systems without Landlock.
 
 use super::{Confinement, Enforcement};
 

@@ -15,9 +15,9 @@ use std::time::{Duration, Instant, SystemTime};
 use rustix::process::Pid;
 use tokio::process::{Child, Command};
 
-/// Smaller than any pipe's buffer, so writing it never blocks.
+/// The guardian's script. It is smaller than any pipe buffer, so writing it never blocks.
 const SCRIPT: &str = include_str!("guardian.sh");
-/// How long a guardian is waited for. One that needs longer continues alone.
+/// How long to wait for a guardian to exit. After that it continues in the background.
 const FINISH: Duration = Duration::from_secs(2);
 
 /// A running guardian. Dropping this makes it kill the process tree.
@@ -38,7 +38,8 @@ impl Guardian {
             .env_clear()
             .envs(std::env::var_os("PATH").map(|path| ("PATH", path)))
             .current_dir("/")
-            // Signals to this process's group, or to the child's, must not reach it.
+            // Use a separate process group, so that signals to this process's group or the child's
+            // do not reach the guardian.
             .process_group(0)
             .stdin(input)
             .stdout(Stdio::null())
@@ -48,7 +49,7 @@ impl Guardian {
         Ok(Self { pipe, shell })
     }
 
-    /// Names the child's process group.
+    /// Sends the id of the child's process group to the guardian.
     pub(super) fn set_leader(&mut self, leader: Pid) {
         // This fails only if the guardian was killed.
         let _ = self.pipe.write_all(format!("leader={}\n", leader.as_raw_nonzero()).as_bytes());
@@ -64,7 +65,7 @@ impl Guardian {
         }
     }
 
-    /// Has the process tree killed, and waits for that.
+    /// Makes the guardian kill the process tree, and waits for it to finish.
     pub(super) async fn finish(self) {
         let Self { pipe, mut shell } = self;
         drop(pipe);
@@ -72,7 +73,8 @@ impl Guardian {
     }
 }
 
-/// A variable name that no other child has. Unique names let nested groups inherit all their markers.
+/// Returns a unique environment variable name. Because names differ, a nested group inherits the
+/// markers of all enclosing ones.
 fn new_marker() -> String {
     static COUNT: AtomicU64 = AtomicU64::new(0);
     let time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default().as_nanos();

@@ -16,7 +16,8 @@ use tokio::process::{Child, Command};
 pub struct Group {
     #[cfg(unix)]
     leader: Option<rustix::process::Pid>,
-    /// `None` without a shell, as in a minimal container, where all processes end with the first one.
+    /// `None` if there is no shell, as in a minimal container, where all processes end with PID 1
+    /// anyway.
     #[cfg(unix)]
     guardian: Option<guardian::Guardian>,
 }

@@ -1,10 +1,10 @@
-//! Gives Python workers their interpreter and the SDK (`docs/spec/worker.md`).
+//! Provides Python workers with their interpreter and the SDK (`docs/spec/worker.md`).
 //!
 //! ```text
 //! packages/sdk/ganglion_sdk.py              on PYTHONPATH; prefers an installed SDK
 //! packages/sdk/sdk-files/ganglion_sdk/      the copy in this executable
 //! ```
-//! Both choices hold for the whole process, like the variables that they extend.
+//! Both locations are process-wide, like the environment variables that they extend.
 
 use std::ffi::OsString;
 use std::os::unix::fs::PermissionsExt as _;
@@ -30,27 +30,28 @@ const SDK: &[(&str, &str)] = sdk_files!(
 );
 const LOADER: &str = include_str!("loader.py");
 const PACKAGE_DIR: &str = "sdk-files/ganglion_sdk";
-/// In a data directory: the directory of the `python3` with which the node was set up.
+/// File in the data directory that names the directory of the `python3` used to set up the node.
 const INTERPRETER_FILE: &str = "python";
-/// A service has these on its `PATH` anyway.
+/// Directories that need no record, because a system service has them on its `PATH`.
 const SYSTEM_DIRS: [&str; 3] = ["/usr/local/bin", "/usr/bin", "/bin"];
 
 static SDK_DIR: Mutex<Option<PathBuf>> = Mutex::new(None);
 static INTERPRETER_DIR: OnceLock<PathBuf> = OnceLock::new();
 
-/// Makes the SDK importable in later workers. It is written below `dir` when one starts.
+/// Makes the SDK importable in workers started from now on. Its files are written below `dir` at
+/// each start.
 pub fn provide_sdk(dir: &Path) {
     *SDK_DIR.lock().unwrap_or_else(PoisonError::into_inner) =
         std::path::absolute(dir.join("packages/sdk")).ok();
 }
 
-/// The directory of the package `ganglion_sdk`, if this process provides it.
+/// Returns the directory of the package `ganglion_sdk`, if this process provides it.
 #[must_use]
 pub fn bundled_sdk() -> Option<PathBuf> {
     Some(sdk_dir()?.join(PACKAGE_DIR))
 }
 
-/// The `PYTHONPATH` of workers, if this process provides the SDK.
+/// Returns the `PYTHONPATH` of workers, if this process provides the SDK.
 pub(crate) fn python_path() -> Option<OsString> {
     let given = env::var_os("PYTHONPATH").filter(|path| !path.is_empty());
     env::join_paths(given.iter().flat_map(env::split_paths).chain([sdk_dir()?])).ok()
@@ -66,7 +67,8 @@ fn sdk_dir() -> Option<PathBuf> {
     Some(dir)
 }
 
-/// Writes the files that differ, which also repairs them after an upgrade or a power cut.
+/// Writes the SDK files that are missing or differ, which also repairs them after an upgrade or a
+/// power cut.
 fn write_sdk(dir: &Path) -> io::Result<()> {
     let package = dir.join(PACKAGE_DIR);
     let all = SDK.iter().map(|(name, text)| (package.join(name), *text));
@@ -77,7 +79,8 @@ fn write_sdk(dir: &Path) -> io::Result<()> {
         files::create_private_dir(&package)
             .and_then(|()| files::write_atomic(&path, text.as_bytes(), Access::Shared, true))
             .map_err(io::Error::other)?;
-        // The sandbox of a node that is root runs as another user.
+        // Make the files world-readable: if the node runs as root, its sandbox runs as another
+        // user.
         fs::set_permissions(&package, fs::Permissions::from_mode(0o755))?;
         fs::set_permissions(&path, fs::Permissions::from_mode(0o644))?;
     }
@@ -116,7 +119,7 @@ pub fn recall_interpreter(data_dir: &Path) {
 }
 
 fn has_active_environment() -> bool {
-    // Conda activates `base` in every shell.
+    // Conda activates `base` in every shell, so that does not count as the user's choice.
     let is_chosen = env::var_os("CONDA_DEFAULT_ENV").is_none_or(|name| name != "base");
     env::var_os("VIRTUAL_ENV").is_some() || (env::var_os("CONDA_PREFIX").is_some() && is_chosen)
 }
@@ -125,10 +128,10 @@ pub(crate) fn interpreter_dir() -> Option<&'static Path> {
     INTERPRETER_DIR.get().map(PathBuf::as_path)
 }
 
-/// Makes what an installer wrote below `dir` durable. Installers sync nothing themselves.
+/// Flushes an installation under `dir` to disk, which installers do not do themselves.
 ///
 /// # Errors
-/// If the file system reports one.
+/// If syncing fails.
 pub fn sync_installation(dir: &Path) -> io::Result<()> {
     let dir = fs::File::open(dir)?;
     #[cfg(target_os = "linux")]

@@ -1,7 +1,7 @@
-//! Sends `health` to a worker and reads its answer.
+//! Sends health checks to a worker and handles its replies.
 //!
-//! The call is not one of the session's flights: a worker that ignores it must neither lose a slot nor
-//! count as hung.
+//! A check is tracked separately from the calls in flight, so that a worker that ignores it neither
+//! loses a slot nor counts as hung.
 
 use std::time::Duration;
 
@@ -12,23 +12,23 @@ use super::{QUOTE_CHARS_MAX, Session};
 use crate::lines::printable;
 use crate::protocol::Health;
 
-/// A check that takes longer than this is kept out of the way of rounds.
+/// A check that takes longer than this is not run during or just before a round.
 const QUICK: Duration = Duration::from_millis(50);
 /// How long other calls wait for a worker that has never answered `health`.
 const FIRST_WAIT: Duration = Duration::from_millis(100);
 
-/// A `health` that is not answered yet.
+/// A health check that awaits its reply.
 pub(super) struct Asked {
     pub(super) id: u64,
     sent: Instant,
-    /// Until when it holds a slot.
+    /// The time until which the check occupies one of the worker's slots.
     holds_until: Instant,
-    /// When the worker last got or answered another call.
+    /// When the worker last received or answered another call during this check.
     pub(super) disturbed: Option<Instant>,
 }
 
 impl Session {
-    /// Asks the worker if it is time, and it is idle. Returns when to look again.
+    /// Sends a health check if one is due and the worker is idle. Returns when to call this again.
     pub(super) fn check_health(&mut self) -> Result<Option<Instant>, String> {
         let (now, limits) = (Instant::now(), &self.link.spec.limits);
         let record = self.link.health();
@@ -37,7 +37,7 @@ impl Session {
         drop(record);
         if let Some(asked) = &self.asked {
             let limit = (limits.health + limits.hung).max(took.unwrap_or_default() * 4);
-            // Only a process that has answered before can be blamed for its silence.
+            // A missing reply counts as a hang only if the process has answered a check before.
             let hung_at = asked.disturbed.unwrap_or(asked.sent) + limit;
             let is_watched = self.checks.has_answered && self.flights.is_empty();
             if is_watched && hung_at <= now {
@@ -67,19 +67,19 @@ impl Session {
         Ok(Some(holds_until))
     }
 
-    /// Whether a check holds one of the worker's slots.
+    /// Returns whether a check holds one of the worker's slots.
     pub(super) fn is_being_checked(&self, now: Instant) -> bool {
         self.asked.as_ref().is_some_and(|asked| now < asked.holds_until)
     }
 
-    /// Notes that the worker has had another call, which may delay or sway its answer.
+    /// Records that another call overlaps the pending check, and may delay or affect its result.
     pub(super) fn disturb(&mut self) {
         if let Some(asked) = &mut self.asked {
             asked.disturbed = Some(Instant::now());
         }
     }
 
-    /// Takes the answer; an error is the reason to restart the worker.
+    /// Handles the reply to a check. An error is the reason to restart the worker.
     pub(super) fn on_health(
         &mut self,
         asked: &Asked,
@@ -92,7 +92,8 @@ impl Session {
             None if record.took.is_some() => {
                 Health { ok: false, message: Some("it gave no verdict".into()) }
             }
-            // Workers refuse unknown methods in many ways.
+            // Workers reject unknown methods in many ways, so treat any invalid first reply as "not
+            // implemented".
             None => {
                 self.checks.due = None;
                 return Ok(());
@@ -113,7 +114,8 @@ impl Session {
         Err(reason.unwrap_or_default())
     }
 
-    /// Whether the process went down over its first `health`. Such a program is not asked again.
+    /// Returns whether the process failed because of its first health check. If that check is still
+    /// pending, disables checks for the program.
     pub(super) fn is_intolerant(&self) -> bool {
         let mut record = self.link.health();
         let Some(asked) = self.asked.as_ref().filter(|_| record.took.is_none()) else {

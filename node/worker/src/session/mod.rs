@@ -26,10 +26,10 @@ use crate::protocol::{
 };
 use crate::queue::{Call, CallResult, Class};
 
-/// Characters of a worker's own words that reach an error or the log.
+/// Maximum number of characters of worker output quoted in an error or the log.
 const QUOTE_CHARS_MAX: usize = 300;
 
-/// Why a process was ended.
+/// The reason why a worker process ended, and the responsible party.
 pub(crate) struct Down {
     pub(crate) reason: String,
     pub(crate) blame: Blame,
@@ -37,23 +37,23 @@ pub(crate) struct Down {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Blame {
-    /// The worker failed; `served` if it had worked before, so that this is no crash loop.
+    /// The worker failed. `served` is set if it had worked before, which resets the backoff.
     Worker { served: bool },
-    /// It failed with an outside call, or was blocked by one.
+    /// An external call crashed or blocked the worker.
     Outside,
-    /// It has to start with other parameters, in another role, or as another program.
+    /// The worker must restart with other parameters, in another role, or as another program.
     Nobody,
 }
 
-/// A call that the worker has and has not answered.
+/// A call that was sent to the worker and awaits its reply.
 struct Flight {
     call: Call,
     sent: Instant,
-    /// For an outside call: when it is in the way of a round.
+    /// For an external call, the time from which it would delay a round.
     cutoff: Option<Instant>,
-    /// Whether it was found to be in the way, and a restart would not have helped.
+    /// Whether the call blocks a round but may continue, because a restart would take too long.
     tolerated: bool,
-    /// When the worker was told to stop it.
+    /// When `cancel` was sent for the call.
     cancelled: Option<Instant>,
 }
 
@@ -67,7 +67,7 @@ pub(crate) struct Session {
     next_id: u64,
     concurrency: usize,
     ready_at: Option<Instant>,
-    /// When it last answered a call of a round.
+    /// When the worker last answered a round call.
     served_at: Option<Instant>,
     reconfiguring: bool,
     checks: Checks,
@@ -99,7 +99,7 @@ impl Session {
         })
     }
 
-    /// Works until the process is gone; `None` if it was asked to stop.
+    /// Serves calls until the process ends. Returns the reason, or `None` if a stop was requested.
     pub(crate) async fn run(
         mut self,
         state: &watch::Sender<WorkerState>,
@@ -110,7 +110,7 @@ impl Session {
         let reason = tokio::select! {
             biased;
             gently = stopped(stop) => {
-                // Their callers take that for `Stopped`.
+                // Dropping the calls makes their callers see `WorkerError::Stopped`.
                 self.flights.clear();
                 self.child.end(gently).await;
                 return None;
@@ -158,7 +158,7 @@ impl Session {
         });
     }
 
-    /// Works until the process must be given up; returns why.
+    /// Serves calls until the process must be restarted, and returns the reason.
     async fn drive(&mut self, state: &watch::Sender<WorkerState>) -> String {
         match self.greet().await {
             Ok(info) => state.send_replace(WorkerState::Ready(Arc::new(info))),
@@ -173,7 +173,7 @@ impl Session {
 
     async fn step(&mut self) -> Result<(), String> {
         self.cancel_abandoned();
-        // New parameters wait for the calls under way, and hold back the others.
+        // New parameters wait for the calls in flight, unless one is external, and block new calls.
         let reassigned = self.assignment.has_changed().unwrap_or(false);
         if reassigned && (self.flights.is_empty() || self.outside().next().is_some()) {
             return self.configure().await;
@@ -250,7 +250,7 @@ impl Session {
         Ok(info)
     }
 
-    /// Tells the worker its new parameters; an error has it restarted with them.
+    /// Sends the worker its new parameters. On an error, the worker is restarted with them instead.
     async fn configure(&mut self) -> Result<(), String> {
         let Assignment { role, params } = self.assignment.borrow_and_update().clone();
         self.reconfiguring = true;
@@ -263,7 +263,7 @@ impl Session {
         if !self.flights.is_empty() {
             return Err("the task's parameters changed while an external call was running".into());
         }
-        // It may load another model, so a check that is under way says nothing.
+        // The worker may load another model, so discard any pending health check.
         self.asked = None;
         self.checks = Checks::new(Instant::now());
         self.exchange(Request::Configure { params }).await?;
@@ -294,8 +294,8 @@ impl Session {
         })
     }
 
-    /// Takes calls while the pipe is free and the worker has room. Returns when to look again for
-    /// outside calls that were held back for a round.
+    /// Sends queued calls while the pipe is free and the worker has capacity. Returns when to retry
+    /// external calls that are deferred for a round.
     fn load(&mut self) -> Option<Instant> {
         let now = Instant::now();
         let (closed_until, cutoff) = match self.concurrency {
@@ -323,7 +323,7 @@ impl Session {
         closed_until
     }
 
-    /// Puts a call on the line.
+    /// Serializes a call, queues it for the worker's stdin, and marks it as in flight.
     fn send(&mut self, mut call: Call, cutoff: Option<Instant>) {
         let sent = Instant::now();
         match &mut call.request {
@@ -346,7 +346,8 @@ impl Session {
             Ok(line) if line.len() <= bytes_max => {
                 self.child.write(line);
                 if let Request::Score(score) = &mut call.request {
-                    // A `score` is never sent twice, and its answers are the bulk of a round.
+                    // Free the answers, which are most of a round's memory; a `score` call is never
+                    // resent.
                     score.responses = Vec::new();
                 }
                 self.flights.insert(
@@ -363,7 +364,7 @@ impl Session {
         let _ = call.reply.send(Err(error));
     }
 
-    /// The reply to `make_task` holds many tasks, and may be longer than other lines.
+    /// Adjusts the line limit to the `make_task` calls in flight, whose replies contain many tasks.
     fn fit_line_limit(&mut self) {
         let tasks = self.flights.values().filter_map(|flight| match &flight.call.request {
             Request::MakeTask { call, .. } => Some(call.n),
@@ -372,8 +373,8 @@ impl Session {
         self.child.stdout.bytes_max = self.link.spec.payloads.tasks_line(tasks.max().unwrap_or(0));
     }
 
-    /// An outside call is in the way of a round: cancels it, or else restarts the worker if that can
-    /// still save the round.
+    /// Handles an external call that blocks a round: cancels it, or else restarts the worker if
+    /// that can still save the round.
     fn on_blocked(&mut self) -> Result<(), String> {
         if self.cancel_outside() {
             return Ok(());
@@ -390,7 +391,7 @@ impl Session {
         Ok(())
     }
 
-    /// Handles what happened on the pipes; an error is the reason to give the process up.
+    /// Handles a pipe event. An error is the reason to restart the process.
     async fn on_pipes(&mut self, pipes: Pipes) -> Result<(), String> {
         match pipes {
             Pipes::Wrote => Ok(()),
@@ -404,7 +405,7 @@ impl Session {
         }
     }
 
-    /// A reply that is too long fails its own call, if it can be told which that is.
+    /// Fails the call whose reply was too long. If its id cannot be found, the worker is restarted.
     fn on_overflow(&mut self, overflow: &Overflow) -> Result<(), String> {
         let line_max = self.child.stdout.bytes_max;
         let found = overflow.id().and_then(|id| Some((id, self.flights.get(&id)?)));
@@ -458,7 +459,7 @@ impl Session {
         Ok(())
     }
 
-    /// Ends a call. The second answer to one call is ignored.
+    /// Completes a call. A duplicate reply is ignored.
     fn reply(&mut self, id: u64, result: impl FnOnce(&'static str) -> CallResult) {
         let Some(Flight { call, sent, .. }) = self.flights.remove(&id) else { return };
         let method = call.request.method();
@@ -486,7 +487,7 @@ impl Session {
         if method == "chunk" {
             return self.on_chunk(params);
         }
-        // Unknown notifications are left to later versions of the protocol.
+        // Ignore unknown notifications, which later protocol versions may define.
         if method == "log"
             && let Some(log) =
                 params.and_then(|params| serde_json::from_str::<Log>(params.get()).ok())
@@ -497,8 +498,8 @@ impl Session {
         }
     }
 
-    /// When the worker counts as hung. An outside caller chooses its own deadline, so its call gets the
-    /// time that tasks usually take, and never ends a worker that is busy with a round.
+    /// Returns when the worker counts as hung. External callers choose their own deadline, so their
+    /// calls get at least the usual task time, and are ignored while a round call is in flight.
     fn hung_at(&self) -> Option<Instant> {
         let in_round = self.flights.values().any(|flight| flight.call.class == Class::Round);
         let patience = self.link.isolation().patience();
@@ -509,7 +510,8 @@ impl Session {
         Some(due.min()? + self.link.spec.limits.hung)
     }
 
-    /// One call that hangs is reason enough: it holds its slot, and mostly the CPU or GPU, for good.
+    /// Describes a hang. One hung call justifies a restart, since it keeps its slot and usually the
+    /// CPU or GPU.
     fn hung(&self) -> String {
         let oldest = self.flights.values().min_by_key(|flight| flight.call.deadline);
         format!(
@@ -520,7 +522,7 @@ impl Session {
     }
 }
 
-/// Never resolves for `None`.
+/// Sleeps until `moment`, or forever if it is `None`.
 async fn until(moment: Option<Instant>) {
     match moment {
         Some(moment) => sleep_until(moment).await,
@@ -528,7 +530,8 @@ async fn until(moment: Option<Instant>) {
     }
 }
 
-/// When the oldest outside call counts as being in the way of a round, if it is still running then.
+/// Returns when the oldest external call will count as blocking a round, if it is still running
+/// then.
 fn blocked_at(
     link: &Link,
     flights: &BTreeMap<u64, Flight>,
@@ -544,8 +547,9 @@ fn blocked_at(
     Some(outside.cancelled.map_or(blocked, |at| blocked.max(at + streams::CANCEL_TIME)))
 }
 
-/// Ends the calls that a process went down with. A round's task is sent again unless it is known to
-/// be the cause; if it may be, it is sent alone, so that a second crash fails no other call.
+/// Fails or requeues the calls that were in flight when a process ended. A round task is resent
+/// unless it is known to be the cause. A possible cause is resent alone, so that a second crash
+/// fails no other call.
 fn settle(link: &Link, flights: BTreeMap<u64, Flight>, reason: &str, blame: Blame) {
     let suspect = matches!(blame, Blame::Worker { .. });
     let guilty = suspect && flights.len() == 1;
@@ -555,7 +559,7 @@ fn settle(link: &Link, flights: BTreeMap<u64, Flight>, reason: &str, blame: Blam
         if repeatable && !guilty {
             link.queue.push_front(Call { suspect, ..call });
         } else {
-            // A caller who gave up is not told.
+            // Sending fails only if the caller has stopped waiting.
             let _ = call.reply.send(Err(WorkerError::WentDown { reason: reason.to_owned() }));
         }
     }

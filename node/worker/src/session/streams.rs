@@ -1,4 +1,4 @@
-//! Chunks and cancellation of the calls that a worker has.
+//! Streaming and cancellation of calls in flight.
 
 use std::time::Duration;
 
@@ -10,11 +10,11 @@ use crate::error::WorkerError;
 use crate::protocol::{CANCEL, Notice};
 use crate::queue::Class;
 
-/// Time for a worker to answer a cancelled call that is in the way of a round.
+/// Time for a worker to answer a cancelled call that blocks a round.
 pub(super) const CANCEL_TIME: Duration = Duration::from_secs(2);
 
 impl Session {
-    /// Passes a chunk on. One for a call that has ended, or was not streamed, is ignored.
+    /// Forwards a chunk to its caller. Chunks of finished or non-streamed calls are ignored.
     pub(super) fn on_chunk(&mut self, params: Option<&RawValue>) {
         let notice = params.and_then(|params| serde_json::from_str(params.get()).ok());
         let Some(Notice { id, output: Some(output) }) = notice else { return };
@@ -27,7 +27,7 @@ impl Session {
         }
     }
 
-    /// Tells a worker that can cancel about the calls that nobody waits for.
+    /// Sends `cancel` for each abandoned call, if the worker supports it.
     pub(super) fn cancel_abandoned(&mut self) {
         let flights = self.flights.iter_mut();
         for (id, flight) in
@@ -42,7 +42,8 @@ impl Session {
         }
     }
 
-    /// Cancels the outside calls; false if the worker cannot, or has ignored it.
+    /// Cancels the external calls. Returns false if the worker does not support cancellation or has
+    /// ignored it.
     pub(super) fn cancel_outside(&mut self) -> bool {
         if !self.link.facts().features.has(CANCEL)
             || self.outside().all(|one| one.cancelled.is_some())

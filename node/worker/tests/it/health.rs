@@ -1,10 +1,10 @@
-//! The node's `health` calls, against real child processes.
+//! Tests of health checks against real child processes.
 
 use super::*;
 
 const EVERY: Duration = Duration::from_millis(20);
 
-/// Answers one call after the other. `$1` is what it does about `health`; `$asked` counts those calls.
+/// A sequential worker. `$1` is the shell code that handles `health`; `$asked` counts those calls.
 const SCRIPT: &str = r#"
 reply() { printf '{"jsonrpc":"2.0","id":%s,"result":%s}\n' "$id" "$1"; }
 ok=true asked=0
@@ -66,7 +66,7 @@ async fn a_worker_that_is_still_loading_is_reported_and_not_restarted() {
     let process = ask(&worker, "pid").await;
     until("a fault", async || worker.fault().is_some()).await;
     assert_eq!(worker.fault().unwrap(), "its health check fails: no device");
-    // Past the time after which a worker that was well is restarted.
+    // Wait past the point at which a previously healthy worker would be restarted.
     asked(&worker, 18).await;
     assert_eq!(ask(&worker, "pid").await, process);
 }

@@ -1,4 +1,4 @@
-//! Workers as real child processes under the load of a round, and under hostile calls.
+//! Tests of real worker processes under the load of a round, and under hostile calls.
 
 mod health;
 
@@ -13,10 +13,11 @@ use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
-/// Longer than anything here takes on a busy machine; reaching it is a failure.
+/// Timeout for every wait; long enough for a busy machine.
 const PATIENCE: Duration = Duration::from_secs(60);
 
-/// Answers one call after the other, whatever concurrency it claims. The input says what it does.
+/// A worker that handles calls sequentially, whatever concurrency it claims. The input selects its
+/// behaviour.
 const SCRIPT: &str = r#"
 reply() { printf '{"jsonrpc":"2.0","id":%s,"result":%s}\n' "$id" "$1"; }
 while read -r line; do
