@@ -13,7 +13,8 @@ use axum::routing::get;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-/// Allows only this node's own files and API: no inline code, and no framing by other sites.
+/// The Content Security Policy. It allows only this node's files and API: no inline code, and no
+/// framing by other sites.
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; \
      connect-src 'self'; worker-src 'self'; font-src 'self'; base-uri 'none'; form-action 'none'; \
      frame-ancestors 'none'";
@@ -31,14 +32,14 @@ static FILES: [File; 5] = [
     File::new("/assets/icon.svg", "image/svg+xml", include_bytes!("../dist/assets/icon.svg")),
 ];
 
-/// The routes of the page and its assets.
+/// Returns the routes of the page and its assets.
 pub fn router<S: Clone + Send + Sync + 'static>() -> Router<S> {
     FILES.iter().fold(Router::new(), |router, file| {
         router.route(file.path, get(async |headers: HeaderMap| file.respond(&headers)))
     })
 }
 
-/// Whether `path` is the page or one of its assets.
+/// Returns whether `path` is the page or one of its assets.
 #[must_use]
 pub fn handles(path: &str) -> bool {
     FILES.iter().any(|file| file.path == path)
@@ -48,7 +49,8 @@ struct File {
     path: &'static str,
     content_type: &'static str,
     bytes: &'static [u8],
-    // Both are computed on first use: most nodes are never visited.
+    // The compressed copy and the ETag are computed on first use, since most nodes never serve the
+    // explorer.
     gzipped: OnceLock<Option<Vec<u8>>>,
     etag: OnceLock<String>,
 }
@@ -82,7 +84,7 @@ impl File {
     }
 }
 
-/// The comma-separated items of a header.
+/// Returns the comma-separated items of a header.
 fn items(headers: &HeaderMap, name: HeaderName) -> impl Iterator<Item = &str> {
     let values = headers.get_all(name).into_iter().filter_map(|value| value.to_str().ok());
     values.flat_map(|value| value.split(',')).map(str::trim)
