@@ -85,8 +85,8 @@ impl Account {
     /// Returns this account's stake on `hotkey`, whether own stake or a delegation.
     #[must_use]
     pub fn staked(&self, hotkey: &str) -> Amount {
-        let delegated = || self.delegations.iter().find(|one| one.hotkey == hotkey);
+        let delegated = || self.delegations.iter().find(|delegation| delegation.hotkey == hotkey);
         let own = self.participant(hotkey).map(MetagraphRow::own_stake);
-        own.or_else(|| delegated().map(|one| one.amount_rao)).unwrap_or_default()
+        own.or_else(|| delegated().map(|delegation| delegation.amount_rao)).unwrap_or_default()
     }
 }

@@ -8,17 +8,18 @@ use utoipa::openapi::{ObjectBuilder, OneOfBuilder, RefOr, Schema, Type};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Amount(pub u64);
 
-const SAFE: u64 = 1 << 53;
+const SAFE_INTEGER_MAX: u64 = 1 << 53;
 
 impl utoipa::PartialSchema for Amount {
     fn schema() -> RefOr<Schema> {
         let number = ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0));
         let text = ObjectBuilder::new().schema_type(Type::String).pattern(Some("^[0-9]{16,20}$"));
-        let what = "Amount in rao (10^9 per unit): a number up to 2^53, a string above that.";
+        let description =
+            "Amount in rao (10^9 per unit): a number up to 2^53, a string above that.";
         OneOfBuilder::new()
-            .item(number.maximum(Some(SAFE)))
+            .item(number.maximum(Some(SAFE_INTEGER_MAX)))
             .item(text)
-            .description(Some(what))
+            .description(Some(description))
             .into()
     }
 }
@@ -27,7 +28,7 @@ impl ToSchema for Amount {}
 
 impl Serialize for Amount {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if self.0 <= SAFE {
+        if self.0 <= SAFE_INTEGER_MAX {
             serializer.serialize_u64(self.0)
         } else {
             serializer.serialize_str(&self.0.to_string())
@@ -55,10 +56,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn large_amounts_travel_as_text() {
-        for (rao, json) in
-            [(5, "5"), (SAFE, "9007199254740992"), (SAFE + 1, "\"9007199254740993\"")]
-        {
+    fn large_amounts_are_encoded_as_strings() {
+        for (rao, json) in [
+            (5, "5"),
+            (SAFE_INTEGER_MAX, "9007199254740992"),
+            (SAFE_INTEGER_MAX + 1, "\"9007199254740993\""),
+        ] {
             assert_eq!(serde_json::to_string(&Amount(rao)).unwrap(), json);
             assert_eq!(serde_json::from_str::<Amount>(json).unwrap(), Amount(rao));
         }

@@ -14,7 +14,7 @@ use crate::ApiToken;
 /// Default request timeout. Task calls set their own.
 const TIMEOUT: Duration = Duration::from_secs(15);
 /// Maximum size of a response body; far above the largest page.
-const ANSWER_BYTES_MAX: u64 = 64 << 20;
+const RESPONSE_BYTES_MAX: u64 = 64 << 20;
 /// Prefixes of the GET routes that need the token to show private submissions.
 const PRIVATE_READS: [&str; 4] = ["/v1/submissions/", "/v1/rounds", "/v1/node", "/readyz"];
 
@@ -144,16 +144,16 @@ impl Client {
     /// # Errors
     /// [`ApiError::Address`] for any other form, including `https`: the API does not support TLS.
     pub fn new(address: &str) -> Result<Self, ApiError> {
-        let wrong = || ApiError::Address { text: address.into() };
+        let invalid = || ApiError::Address { text: address.into() };
         let rest = match address.split_once("://") {
             Some(("http", rest)) => rest,
-            Some(_) => return Err(wrong()),
+            Some(_) => return Err(invalid()),
             None => address,
         };
         let host = rest.trim_end_matches('/');
-        let fits = |c: char| c.is_ascii_alphanumeric() || ".:-[]".contains(c);
-        if host.is_empty() || !host.chars().all(fits) {
-            return Err(wrong());
+        let is_host_char = |c: char| c.is_ascii_alphanumeric() || ".:-[]".contains(c);
+        if host.is_empty() || !host.chars().all(is_host_char) {
+            return Err(invalid());
         }
         let config = ureq::Agent::config_builder()
             .http_status_as_error(false)
@@ -226,9 +226,9 @@ impl Client {
     pub fn get_bytes(&self, path: &str, limit: u64) -> Result<Vec<u8>, ApiError> {
         let request = self.get_request(path);
         match request.config().timeout_global(Some(TIMEOUT)).build().call() {
-            Ok(mut answer) if answer.status().is_success() => {
+            Ok(mut response) if response.status().is_success() => {
                 // The reader fails on reaching its limit, even if the body ends there.
-                let body = answer.body_mut().with_config().limit(limit.saturating_add(1));
+                let body = response.body_mut().with_config().limit(limit.saturating_add(1));
                 body.read_to_vec().map_err(|error| self.unreachable(error))
             }
             other => self.read(other).and(Err(self.foreign(format!("{path} returned no bytes")))),
@@ -322,9 +322,9 @@ impl Client {
     pub fn readiness(&self) -> Result<super::types::Ready, ApiError> {
         let request = self.get_request("/readyz");
         let (status, value) =
-            self.answer(request.config().timeout_global(Some(TIMEOUT)).build().call())?;
+            self.response(request.config().timeout_global(Some(TIMEOUT)).build().call())?;
         // A node that is not ready sends the usual body with status 503.
-        serde_json::from_value(value.clone()).map_err(|_| match self.accept(status, value) {
+        serde_json::from_value(value.clone()).map_err(|_| match self.check_status(status, value) {
             Ok(_) => self.foreign("/readyz returned an unexpected body".into()),
             Err(error) => error,
         })
@@ -332,13 +332,13 @@ impl Client {
 
     fn read(
         &self,
-        answer: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
+        response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
     ) -> Result<Value, ApiError> {
-        let (status, value) = self.answer(answer)?;
-        self.accept(status, value)
+        let (status, value) = self.response(response)?;
+        self.check_status(status, value)
     }
 
-    fn accept(&self, status: u16, value: Value) -> Result<Value, ApiError> {
+    fn check_status(&self, status: u16, value: Value) -> Result<Value, ApiError> {
         if (200..300).contains(&status) {
             return Ok(value);
         }
@@ -349,20 +349,20 @@ impl Client {
 
     fn body(
         &self,
-        answer: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
+        response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
     ) -> Result<(u16, String), ApiError> {
         let unreachable = |error| self.unreachable(error);
-        let mut answer = answer.map_err(unreachable)?;
-        let status = answer.status().as_u16();
-        let body = answer.body_mut().with_config().limit(ANSWER_BYTES_MAX).read_to_string();
+        let mut response = response.map_err(unreachable)?;
+        let status = response.status().as_u16();
+        let body = response.body_mut().with_config().limit(RESPONSE_BYTES_MAX).read_to_string();
         Ok((status, body.map_err(unreachable)?))
     }
 
-    fn answer(
+    fn response(
         &self,
-        answer: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
+        response: Result<ureq::http::Response<ureq::Body>, ureq::Error>,
     ) -> Result<(u16, Value), ApiError> {
-        let (status, body) = self.body(answer)?;
+        let (status, body) = self.body(response)?;
         let value: Value = serde_json::from_str(&body)
             .map_err(|_| self.foreign(format!("status {status} with a body that is not JSON")))?;
         Ok((status, value))
@@ -398,7 +398,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_there_is_said_with_the_way_to_start_a_node() {
+    fn unreachable_node_error_suggests_starting_one() {
         // Bound and not listening: connections are refused, and no other test can take the port.
         let socket = tokio::net::TcpSocket::new_v4().unwrap();
         socket.bind((Ipv4Addr::LOCALHOST, 0).into()).unwrap();

@@ -53,8 +53,10 @@ impl Presence {
     /// Computes the online stake from the committee's `total` in rao and its `missing` members.
     #[must_use]
     pub fn new(total: u64, mut missing: Vec<MissingValidator>) -> Self {
-        missing.sort_by_key(|one| (std::cmp::Reverse(one.stake_rao.0), one.uid));
-        let online = missing.iter().fold(total, |left, one| left.saturating_sub(one.stake_rao.0));
+        missing.sort_by_key(|validator| (std::cmp::Reverse(validator.stake_rao.0), validator.uid));
+        let online = missing
+            .iter()
+            .fold(total, |left, validator| left.saturating_sub(validator.stake_rao.0));
         Self { online_rao: Amount(online), total_rao: Amount(total), missing }
     }
 

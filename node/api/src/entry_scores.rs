@@ -45,8 +45,9 @@ pub struct Medians {
 pub type Reported = BTreeMap<EntryId, Medians>;
 
 fn combine(certified: Option<TrialScores>, reported: Option<&Medians>) -> Option<EntryScores> {
-    let (own, leader) =
-        certified.map(|one| (one.own, one.leader)).or(reported.map(|one| one.trial))?;
+    let (own, leader) = certified
+        .map(|scores| (scores.own, scores.leader))
+        .or(reported.map(|scores| scores.trial))?;
     let reported = reported.cloned().unwrap_or_default();
     Some(EntryScores {
         score_ppm: own,
@@ -81,7 +82,7 @@ pub(crate) fn task(state: &State) -> CompetitionTask {
 pub(crate) fn score_to_beat(state: &State, reported: &Reported) -> Option<ScoreToBeat> {
     let leader = state.leader()?;
     let medians = reported.get(&EntryId::Won(leader.since, leader.submission?));
-    let leader_score_ppm = state.leader_score().or(medians.map(|one| one.recent))?;
+    let leader_score_ppm = state.leader_score().or(medians.map(|medians| medians.recent))?;
     let root = 1.0 / f64::from(state.manifest().task.score_power);
     let factor = (1.0 + f64::from(state.margin()) / 1e6).powf(root);
     let score_ppm = (f64::from(leader_score_ppm) * factor).round() as u32;

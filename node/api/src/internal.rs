@@ -1,8 +1,8 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
-pub use crate::described::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]
 pub use crate::entry_scores::{EntryId, Medians, Reported, entry_scores};
+pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]
 pub use crate::privacy::{Privacy, private_epochs, reads_all};
 pub use crate::revisions::{HotkeyVoter, RevisionsReport};

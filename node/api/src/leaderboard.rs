@@ -33,17 +33,17 @@ impl DisplayName {
 
 impl From<ResultExtensions> for PayoutOutcome {
     fn from(extensions: ResultExtensions) -> Self {
-        let contender = |one: ledger::Contender| Contender {
-            uid: one.uid.get(),
-            epochs: one.epochs,
-            lead_ppm: one.lead,
+        let contender = |contender: ledger::Contender| Contender {
+            uid: contender.uid.get(),
+            epochs: contender.epochs,
+            lead_ppm: contender.lead,
         };
-        let standings = extensions.standings.map(|one| Standings {
-            counted: one.counted,
-            margin_ppm: one.margin,
-            hold: one.hold,
-            leader: one.leader.map(contender),
-            challenger: one.challenger.map(contender),
+        let standings = extensions.standings.map(|standings| Standings {
+            counted: standings.counted,
+            margin_ppm: standings.margin,
+            hold: standings.hold,
+            leader: standings.leader.map(contender),
+            challenger: standings.challenger.map(contender),
         });
         let burned = extensions.burned_pay.get();
         Self { burned_pay_rao: (burned > 0).then_some(Amount(burned)), standings }
@@ -64,13 +64,13 @@ impl Leaderboard {
         let extensions = state.hyperparameters().extensions;
         let outcome = result.header.extensions;
         let rules = extensions.leader_rule();
-        let board = Board { state, reported, rules: rules.unwrap_or(PayoutRules::OFF) };
+        let builder = RowBuilder { state, reported, rules: rules.unwrap_or(PayoutRules::OFF) };
         let (mode, challengers) = match (rules, extensions.competition) {
             (None, _) => ("proportional", Vec::new()),
-            (Some(_), None) => ("live", board.streaks(result)),
-            (Some(_), Some(_)) => ("submissions", board.trials()),
+            (Some(_), None) => ("live", builder.streaks(result)),
+            (Some(_), Some(_)) => ("submissions", builder.trials()),
         };
-        let (leader, former_leaders) = board.leaders();
+        let (leader, former_leaders) = builder.leaders();
         let pending = state.queue().len();
         Self {
             epoch: state.epoch().get(),
@@ -84,8 +84,8 @@ impl Leaderboard {
             burned_pay_rao: Amount(outcome.burned_pay.get()),
             leader,
             challengers,
-            queue: extensions.competition.map(|table| board.queue(&table)).unwrap_or_default(),
-            decided: board.decided(),
+            queue: extensions.competition.map(|table| builder.queue(&table)).unwrap_or_default(),
+            decided: builder.decided(),
             former_leaders,
             task: extensions.competition.map(|_| task(state)),
             score_to_beat: score_to_beat(state, reported),
@@ -94,15 +94,15 @@ impl Leaderboard {
     }
 }
 
-struct Board<'a> {
+struct RowBuilder<'a> {
     state: &'a State,
     reported: &'a Reported,
     rules: PayoutRules,
 }
 
-impl Board<'_> {
+impl RowBuilder<'_> {
     fn hotkey(&self, uid: Uid) -> String {
-        self.state.participant(uid).map(|one| one.hotkey.to_string()).unwrap_or_default()
+        self.state.participant(uid).map(|miner| miner.hotkey.to_string()).unwrap_or_default()
     }
 
     fn name(&self, uid: Uid) -> Option<String> {
@@ -127,8 +127,8 @@ impl Board<'_> {
     fn reign(&self, reign: &Reign, share_ppm: u32) -> LeaderRow {
         let end = reign.until.unwrap_or_else(|| self.state.next_epoch());
         let submission = reign.uid.and_then(|uid| self.state.submissions().get(&uid));
-        let submission = submission.filter(|one| Some(one.commitment) == reign.submission);
-        let privacy = submission.map(|one| Privacy::of(self.state, one));
+        let submission = submission.filter(|row| Some(row.commitment) == reign.submission);
+        let privacy = submission.map(|row| Privacy::of(self.state, row));
         LeaderRow {
             uid: reign.uid.map(Uid::get),
             hotkey: reign.uid.map_or_else(|| reign.hotkey.to_string(), |uid| self.hotkey(uid)),
@@ -143,10 +143,10 @@ impl Board<'_> {
             lead_ppm: reign.lead,
             share_ppm,
             commitment: reign.submission.map(|commitment| commitment.to_hex()),
-            size: submission.map(|one| one.size),
+            size: submission.map(|row| row.size),
             scores: reign_scores(reign, self.reported),
-            private: privacy.is_some_and(|one| one.is_private),
-            released_at: privacy.and_then(|one| one.released_at),
+            private: privacy.is_some_and(|privacy| privacy.is_private),
+            released_at: privacy.and_then(|privacy| privacy.released_at),
         }
     }
 
@@ -174,11 +174,15 @@ impl Board<'_> {
         rows.sort_by_key(|row| Reverse((row.epochs, row.lead_ppm)));
         if rows.is_empty() {
             // The uid may have been reassigned after the epoch was paid.
-            let is_same = |one: &ledger::Contender| {
-                result.row(one.uid).and_then(|row| self.state.uid_of(&row.hotkey)) == Some(one.uid)
+            let is_same = |rival: &ledger::Contender| {
+                result.row(rival.uid).and_then(|row| self.state.uid_of(&row.hotkey))
+                    == Some(rival.uid)
             };
-            let rival = result.header.extensions.standings.and_then(|one| one.challenger);
-            rows.extend(rival.filter(is_same).map(|one| self.challenger(one.uid, 0, one.lead)));
+            let rival =
+                result.header.extensions.standings.and_then(|standings| standings.challenger);
+            rows.extend(
+                rival.filter(is_same).map(|rival| self.challenger(rival.uid, 0, rival.lead)),
+            );
         }
         rows
     }
@@ -187,33 +191,33 @@ impl Board<'_> {
     /// it.
     fn pending(&self, status: SubmissionStatus) -> impl Iterator<Item = (usize, Uid, &Submission)> {
         self.state.queue().into_iter().enumerate().filter_map(move |(ahead, uid)| {
-            let one = self.state.submissions().get(&uid)?;
-            (one.status == status).then_some((ahead, uid, one))
+            let submission = self.state.submissions().get(&uid)?;
+            (submission.status == status).then_some((ahead, uid, submission))
         })
     }
 
     fn trials(&self) -> Vec<ChallengerRow> {
-        let row = |(_, uid, one): (usize, Uid, &Submission)| {
-            let validators = one.tallies.iter().map(|(uid, tally)| ValidatorLead {
+        let row = |(_, uid, submission): (usize, Uid, &Submission)| {
+            let validators = submission.tallies.iter().map(|(uid, tally)| ValidatorLead {
                 uid: uid.get(),
                 epochs: tally.epochs,
                 lead_ppm: tally.mean(),
             });
             ChallengerRow {
-                starts: one.starts.map(Epoch::get),
-                commitment: Some(one.commitment.to_hex()),
-                size: Some(one.size),
+                starts: submission.starts.map(Epoch::get),
+                commitment: Some(submission.commitment.to_hex()),
+                size: Some(submission.size),
                 validators: validators.collect(),
-                scores: entry_scores(uid, one, self.reported),
-                ..self.challenger(uid, one.epochs, one.lead)
+                scores: entry_scores(uid, submission, self.reported),
+                ..self.challenger(uid, submission.epochs, submission.lead)
             }
         };
         self.pending(SubmissionStatus::OnTrial).map(row).collect()
     }
 
     fn queue(&self, table: &Competition) -> Vec<QueueRow> {
-        let row = |(ahead, uid, one): (usize, Uid, &Submission)| {
-            let starts = one.starts.map(Epoch::get);
+        let row = |(ahead, uid, submission): (usize, Uid, &Submission)| {
+            let starts = submission.starts.map(Epoch::get);
             let longest_wait = match starts.filter(|_| ahead < usize::from(table.trials)) {
                 Some(starts) => starts.saturating_sub(self.state.epoch().get()),
                 None => table.longest_wait(longest_trial(self.state), ahead as u64, 0),
@@ -223,9 +227,9 @@ impl Board<'_> {
                 uid: uid.get(),
                 hotkey: self.hotkey(uid),
                 name: self.name(uid),
-                commitment: one.commitment.to_hex(),
-                size: one.size,
-                submitted_at: one.submitted_at.get(),
+                commitment: submission.commitment.to_hex(),
+                size: submission.size,
+                submitted_at: submission.submitted_at.get(),
                 starts,
                 longest_wait,
             }
@@ -234,19 +238,19 @@ impl Board<'_> {
     }
 
     fn decided(&self) -> Vec<VerdictRow> {
-        let row = |(uid, one): (&Uid, &Submission)| {
+        let row = |(uid, submission): (&Uid, &Submission)| {
             Some(VerdictRow {
-                decided_at: one.decided_at?.get(),
+                decided_at: submission.decided_at?.get(),
                 uid: uid.get(),
                 hotkey: self.hotkey(*uid),
                 name: self.name(*uid),
-                commitment: one.commitment.to_hex(),
-                size: one.size,
-                submitted_at: one.submitted_at.get(),
-                status: one.status.name().into(),
-                lead_ppm: one.lead,
-                epochs: one.epochs,
-                scores: entry_scores(*uid, one, self.reported),
+                commitment: submission.commitment.to_hex(),
+                size: submission.size,
+                submitted_at: submission.submitted_at.get(),
+                status: submission.status.name().into(),
+                lead_ppm: submission.lead,
+                epochs: submission.epochs,
+                scores: entry_scores(*uid, submission, self.reported),
             })
         };
         let mut rows: Vec<_> = self.state.submissions().iter().filter_map(row).collect();

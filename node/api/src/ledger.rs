@@ -47,7 +47,8 @@ impl Ledger {
     /// burned and slashed funds.
     #[must_use]
     pub fn is_conserved(&self) -> bool {
-        let sum = |amounts: &[Amount]| amounts.iter().map(|one| u128::from(one.0)).sum::<u128>();
+        let sum =
+            |amounts: &[Amount]| amounts.iter().map(|amount| u128::from(amount.0)).sum::<u128>();
         let forms = [self.balances_rao, self.stakes_rao, self.entering_rao, self.unbonding_rao];
         sum(&forms) == sum(&[self.supply_rao])
             && sum(&[self.supply_rao, self.burned_rao, self.slashed_rao])

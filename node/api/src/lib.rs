@@ -11,7 +11,6 @@ mod anchors;
 mod client;
 pub mod competition;
 pub mod condition;
-mod described;
 #[cfg(feature = "consensus")]
 mod entry_scores;
 mod explanation;
@@ -30,6 +29,7 @@ mod marking_reason;
 mod miners;
 pub mod own_weights;
 pub mod package;
+mod parameter_descriptions;
 mod payout_text;
 #[cfg(feature = "consensus")]
 mod privacy;

@@ -53,7 +53,8 @@ impl MarkingReport {
     /// unknown.
     #[must_use]
     pub fn headroom(&self) -> f64 {
-        let known = [self.agreement, self.coverage].into_iter().filter_map(|one| one.headroom());
+        let known =
+            [self.agreement, self.coverage].into_iter().filter_map(|measure| measure.headroom());
         known.reduce(f64::min).unwrap_or(1.0)
     }
 

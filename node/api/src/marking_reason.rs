@@ -41,11 +41,12 @@ fn reason(report: &MarkingReport, status: MarkingStatus) -> String {
     }
     let (name, measure, hint) = weakest(report);
     let standing = measure.standing().unwrap_or(u16::MAX);
-    let (place, still) = if standing < measure.floor { ("below", "") } else { ("near", "still ") };
+    let (position, still) =
+        if standing < measure.floor { ("below", "") } else { ("near", "still ") };
     let [standing, floor, standard] =
         [standing, measure.floor, measure.standard].map(show_fraction);
     format!(
-        "{name} is {standing}, {place} the floor of {floor} (standard {standard}), which \
+        "{name} is {standing}, {position} the floor of {floor} (standard {standard}), which \
          {still}gives factor {factor}{effect}. {hint}."
     )
 }
@@ -125,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn a_warming_validator_has_factor_one_beside_the_measured_one() {
+    fn warm_up_reports_factor_one_and_the_measured_factor() {
         let mut assessment = Assessment { status: MarkingStatus::WarmingUp, ..healthy() };
         (assessment.agreement.as_author, assessment.agreement.as_marker) = (None, Some(6_554));
         let expected = json!({
@@ -140,9 +141,9 @@ mod tests {
     }
 
     #[test]
-    fn a_healthy_validator_is_given_nothing_to_check() {
-        let reason = reason_after(|one| {
-            (one.agreement.as_author, one.agreement.as_marker) = (None, None);
+    fn a_healthy_validator_gets_no_hint() {
+        let reason = reason_after(|assessment| {
+            (assessment.agreement.as_author, assessment.agreement.as_marker) = (None, None);
         });
         assert_eq!(
             reason,
@@ -153,11 +154,12 @@ mod tests {
 
     #[test]
     fn the_reason_names_the_value_with_the_least_headroom() {
-        let near = reason_after(|one| one.agreement.as_author = Some(58_982));
+        let near = reason_after(|assessment| assessment.agreement.as_author = Some(58_982));
         assert!(near.starts_with("Agreement as author is 0.900, near the floor of"), "{near}");
         assert!(near.contains("still gives factor 1;"), "{near}");
-        let marker = reason_after(|one| {
-            (one.agreement.as_author, one.coverage.as_marker) = (Some(55_000), Some(40_959));
+        let marker = reason_after(|assessment| {
+            (assessment.agreement.as_author, assessment.coverage.as_marker) =
+                (Some(55_000), Some(40_959));
         });
         assert!(marker.starts_with("Coverage as marker is 0.625, below"), "{marker}");
         assert!(marker.contains("gives factor 0.500;"), "{marker}");
@@ -166,8 +168,8 @@ mod tests {
     #[test]
     fn low_coverage_as_author_is_traced_to_the_completion_or_to_the_tasks() {
         let reason = |completion| {
-            reason_after(|one| {
-                (one.completion, one.coverage.as_author) = (completion, Some(39_321))
+            reason_after(|assessment| {
+                (assessment.completion, assessment.coverage.as_author) = (completion, Some(39_321))
             })
         };
         assert!(reason(39_321).contains("Its completion is 0.600"), "{}", reason(39_321));

@@ -46,7 +46,7 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
             table.trials,
             show_ms(table.time_limit_ms),
             show_bytes(table.memory_bytes),
-            describe_turn(&table)
+            describe_run_limits(&table)
         ));
         if table.private_epochs > 0 {
             sentences.push(format!(
@@ -73,7 +73,7 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
     sentences
 }
 
-fn describe_turn(table: &Competition) -> String {
+fn describe_run_limits(table: &Competition) -> String {
     let mut text = String::new();
     if table.load_time_ms > 0 {
         let when = if table.keep_loaded { ", and may stay loaded" } else { " in every round" };

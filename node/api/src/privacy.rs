@@ -33,12 +33,13 @@ impl<'a> Privacy<'a> {
         // the row that the signing hotkey does not own now is the original.
         let (rows, signer) = (state.submissions().iter(), state.uid_of(&row.author));
         let first = rows
-            .filter(|(_, one)| one.commitment == row.commitment && one.author == row.author)
-            .min_by_key(|(uid, one)| (one.submitted_at, Some(**uid) == signer));
+            .filter(|(_, entry)| entry.commitment == row.commitment && entry.author == row.author)
+            .min_by_key(|(uid, entry)| (entry.submitted_at, Some(**uid) == signer));
         let author = first.map(|(uid, _)| *uid);
         let reign = state.leader().filter(|reign| reign.uid == author);
         let released_at = reign.map(|reign| reign.since.get().saturating_add(epochs));
-        let is_released = first.is_some_and(|(_, one)| one.status == SubmissionStatus::Replaced)
+        let is_released = first
+            .is_some_and(|(_, entry)| entry.status == SubmissionStatus::Replaced)
             || released_at.is_some_and(|epoch| epoch <= state.next_epoch().get());
         Self { state, author, is_private: !is_released, released_at }
     }
@@ -71,12 +72,12 @@ impl<'a> Privacy<'a> {
 #[must_use]
 pub fn reads_all(state: &State, hotkey: &Hotkey) -> bool {
     let rules = state.hyperparameters();
-    let stakes = state.manifest().participants.iter().map(|one| one.stake.get());
-    state.uid_of(hotkey).and_then(|uid| state.participant(uid)).is_some_and(|one| {
-        one.is_member()
-            && one.stake >= rules.stake_threshold
+    let stakes = state.manifest().participants.iter().map(|participant| participant.stake.get());
+    state.uid_of(hotkey).and_then(|uid| state.participant(uid)).is_some_and(|participant| {
+        participant.is_member()
+            && participant.stake >= rules.stake_threshold
             && (rules.extensions.committee.approval
                 || state.manifest().succession().is_some()
-                || one.stake.get() >= stakes.fold(0, u64::saturating_add) / 100)
+                || participant.stake.get() >= stakes.fold(0, u64::saturating_add) / 100)
     })
 }

@@ -129,7 +129,12 @@ impl SubmissionReports {
     #[must_use]
     pub fn new(submission: SubmissionDetail, local: Holding, all: Vec<ValidatorReport>) -> Self {
         let stake = |held: u64| {
-            Amount(all.iter().filter(|one| one.held_bytes >= held).map(|one| one.stake_rao.0).sum())
+            Amount(
+                all.iter()
+                    .filter(|report| report.held_bytes >= held)
+                    .map(|report| report.stake_rao.0)
+                    .sum(),
+            )
         };
         let (total_stake_rao, holding_stake_rao) = (stake(0), stake(submission.size));
         Self { submission, local, total_stake_rao, holding_stake_rao, validators: all }

@@ -41,9 +41,9 @@ impl ApiToken {
     /// Creates a token; returns `None` unless `text` is 16 to 128 visible ASCII characters.
     #[must_use]
     pub fn new(text: &str) -> Option<Self> {
-        let fits =
+        let is_valid =
             LENGTHS.contains(&text.len()) && text.bytes().all(|byte| byte.is_ascii_graphic());
-        fits.then(|| Self(text.into()))
+        is_valid.then(|| Self(text.into()))
     }
 
     /// Returns the path of the token file in `data_dir`.
@@ -144,7 +144,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_token_is_made_once_and_is_the_owners() {
+    fn token_is_generated_once_and_kept_private() {
         let dir = tempfile::tempdir().unwrap();
         let token = ApiToken::of(dir.path()).unwrap();
         assert_eq!(token.0.len(), 64);
@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn only_the_whole_token_is_accepted() {
+    fn only_the_exact_token_is_accepted() {
         let token = ApiToken::new("0123456789abcdef").unwrap();
         let shown = |value: &str| token.authorizes(value.as_bytes());
         assert!(shown("Bearer 0123456789abcdef") && shown("bearer  0123456789abcdef "));

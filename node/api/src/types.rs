@@ -160,7 +160,8 @@ impl Status {
     /// Returns whether peers can reach this node neither directly nor through a relay.
     #[must_use]
     pub fn is_hidden(&self) -> bool {
-        self.reach == "behind_nat" && !self.listen.iter().any(|one| one.contains("/p2p-circuit"))
+        self.reach == "behind_nat"
+            && !self.listen.iter().any(|address| address.contains("/p2p-circuit"))
     }
 }
 

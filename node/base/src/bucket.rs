@@ -48,7 +48,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_flood_is_cut_to_the_burst_and_counted() {
+    fn lines_beyond_the_burst_are_suppressed_and_counted() {
         const REFILL: Duration = Duration::from_millis(100);
         let start = Instant::now();
         let mut bucket = Bucket::new(20, REFILL, start);

@@ -22,7 +22,7 @@ use crate::exhaustion::hint_for_exhaustion;
 use crate::text;
 
 /// Errors whose message ends with the last lines of a local process's log, each indented.
-const QUOTE_A_LOG: [Code; 2] = [Code::TESTNET_NODE_ENDED, Code::TESTNET_SERVICE];
+const MULTILINE_CODES: [Code; 2] = [Code::TESTNET_NODE_ENDED, Code::TESTNET_SERVICE];
 
 /// An exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -127,7 +127,7 @@ impl Failure {
         let shown = |part: &str| text::line(&text::redact_urls(part)).into_owned();
         let mut lines = String::new();
         for problem @ Diagnostic { code, sentence, .. } in &self.problems {
-            let sentence = match QUOTE_A_LOG.contains(code) {
+            let sentence = match MULTILINE_CODES.contains(code) {
                 true => sentence.split('\n').map(shown).collect::<Vec<_>>().join("\n"),
                 false => shown(sentence),
             };
@@ -140,10 +140,10 @@ impl Failure {
     /// Renders the failure as one line of JSON for standard error.
     #[must_use]
     pub fn json(&self) -> String {
-        let error = |one: &Diagnostic| {
-            let hint = hint_of(one);
-            let (message, hint) = (text::redact_urls(&one.sentence), text::redact_urls(&hint));
-            json!({"code": one.code.name(), "message": message, "cure": hint})
+        let error = |problem: &Diagnostic| {
+            let hint = hint_of(problem);
+            let (message, hint) = (text::redact_urls(&problem.sentence), text::redact_urls(&hint));
+            json!({"code": problem.code.name(), "message": message, "cure": hint})
         };
         let errors: Vec<_> = self.problems.iter().map(error).collect();
         let line = json!({"errors": errors, "exit": self.exit.number()}).to_string();

@@ -182,7 +182,7 @@ pub fn require_private(path: &Path) -> Result<(), FileError> {
     {
         use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
         let mode = meta.permissions().mode() & 0o7777;
-        if meta.is_file() && !is_closed(mode, meta.uid(), is_root) {
+        if meta.is_file() && !is_private(mode, meta.uid(), is_root) {
             return Err(FileError::TooOpen { path: path.into(), mode });
         }
     }
@@ -194,7 +194,7 @@ pub fn require_private(path: &Path) -> Result<(), FileError> {
 /// Returns whether `mode` and `owner` satisfy [`require_private`]. `is_root` reports whether this
 /// process runs as root.
 #[cfg(unix)]
-fn is_closed(mode: u32, owner: u32, is_root: impl Fn() -> bool) -> bool {
+fn is_private(mode: u32, owner: u32, is_root: impl Fn() -> bool) -> bool {
     mode & 0o077 == 0 || (mode & 0o037 == 0 && owner == 0 && !is_root())
 }
 
@@ -260,7 +260,7 @@ pub fn write_atomic(
     let temporary = parent.join(temporary_name);
 
     let written = write_temporary(&temporary, bytes, access)
-        .and_then(|()| put_in_place(&temporary, path, replace));
+        .and_then(|()| move_into_place(&temporary, path, replace));
     if written.is_err() {
         // Report the original error; a leftover temporary file is harmless.
         let _ = fs::remove_file(&temporary);
@@ -315,7 +315,7 @@ fn give_to_directory_owner(file: &fs::File, path: &Path) {
     }
 }
 
-fn put_in_place(temporary: &Path, path: &Path, replace: bool) -> io::Result<()> {
+fn move_into_place(temporary: &Path, path: &Path, replace: bool) -> io::Result<()> {
     if replace {
         return fs::rename(temporary, path);
     }
@@ -361,7 +361,7 @@ mod tests {
     }
 
     #[test]
-    fn a_taken_name_is_kept_unless_told_otherwise() {
+    fn an_existing_file_is_replaced_only_on_request() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
         write_atomic(&path, b"one", Access::Shared, false).unwrap();
@@ -375,7 +375,7 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn private_files_are_born_private_and_looser_ones_refused_with_the_cure() {
+    fn private_files_pass_and_looser_modes_get_a_chmod_hint() {
         use std::os::unix::fs::PermissionsExt as _;
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("secret");
@@ -391,9 +391,9 @@ mod tests {
 
     #[cfg(unix)]
     #[test]
-    fn a_group_may_read_only_what_root_hands_to_somebody_else() {
+    fn group_read_needs_a_root_owner_and_a_non_root_process() {
         let (root, other) = (0, 65_532);
-        for (mode, owner, as_root, closed) in [
+        for (mode, owner, as_root, expected) in [
             (0o600, other, false, true),
             (0o400, root, true, true),
             (0o440, root, false, true),
@@ -403,8 +403,8 @@ mod tests {
             (0o444, root, false, false),
             (0o460, root, false, false),
         ] {
-            let found = is_closed(mode, owner, || as_root);
-            assert_eq!(found, closed, "mode {mode:o}, owner {owner}, root {as_root}");
+            let found = is_private(mode, owner, || as_root);
+            assert_eq!(found, expected, "mode {mode:o}, owner {owner}, root {as_root}");
         }
     }
 
@@ -424,7 +424,7 @@ mod tests {
     }
 
     #[test]
-    fn files_are_read_as_editors_save_them() {
+    fn reads_utf16_byte_order_marks_and_padded_secrets() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
         let saved = "\u{feff}\r\n key\u{a0}\r\nrest";

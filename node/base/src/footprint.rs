@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn small_objects_are_refused_long_before_text_is() {
+    fn rejects_many_small_objects_but_accepts_a_long_string() {
         let path = Path::new("f");
         let objects = r#"{"":0},"#.repeat(1 << 20);
         let error = require(path, JsonCosts::TREE.of(objects.as_bytes())).unwrap_err();

@@ -75,11 +75,11 @@ fn scaled(number: &str, scale: u64) -> Option<u64> {
     let whole: u64 = whole.parse().ok()?;
     let denominator = 10_u64.checked_pow(u32::try_from(fraction.len()).ok()?)?;
     let fraction: u64 = fraction.parse().ok()?;
-    let fine = fraction.checked_mul(scale)?;
-    if fine % denominator != 0 {
+    let scaled_fraction = fraction.checked_mul(scale)?;
+    if scaled_fraction % denominator != 0 {
         return None;
     }
-    whole.checked_mul(scale)?.checked_add(fine / denominator)
+    whole.checked_mul(scale)?.checked_add(scaled_fraction / denominator)
 }
 
 /// Reads a decimal from 0 to 1, such as `0.15`, as millionths.
@@ -222,7 +222,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_read_and_show_exactly() {
+    fn sizes_round_trip() {
         for (text, bytes, shown) in [
             ("0", 0, "0B"),
             ("4097", 4_097, "4097B"),
@@ -239,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn durations_read_and_show_exactly() {
+    fn durations_round_trip() {
         for (text, ms) in [
             ("500ms", 500),
             ("10s", 10_000),
@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn times_read_and_show_exactly() {
+    fn timestamps_round_trip() {
         for (text, ms) in [
             ("1970-01-01T00:00:00Z", 0),
             ("2000-02-29T23:59:59Z", 951_868_799_000),
@@ -283,7 +283,7 @@ mod tests {
     }
 
     #[test]
-    fn every_day_of_four_centuries_shows_as_it_reads() {
+    fn every_day_of_four_centuries_round_trips() {
         for day in 0..146_097 {
             let ms = day * 86_400_000;
             assert_eq!(parse_time(&show_time(ms)), Ok(ms));

@@ -34,10 +34,9 @@ pub fn problem(what: &str, key: &[u8; 32]) -> Option<String> {
 #[must_use]
 pub fn problems_in(manifest: &Manifest) -> Vec<String> {
     let owner = manifest.owner.iter().map(|owner| ("owner", owner.as_bytes()));
-    let participants = manifest
-        .participants
-        .iter()
-        .flat_map(|one| [("hotkey", one.hotkey.as_bytes()), ("coldkey", one.coldkey.as_bytes())]);
+    let participants = manifest.participants.iter().flat_map(|member| {
+        [("hotkey", member.hotkey.as_bytes()), ("coldkey", member.coldkey.as_bytes())]
+    });
     let accounts = manifest.accounts.iter().map(|(coldkey, _)| ("account", coldkey.as_bytes()));
     let keys = owner.chain(participants).chain(accounts);
     keys.filter_map(|(what, key)| problem(what, key)).collect()
@@ -58,7 +57,7 @@ mod tests {
     }
 
     #[test]
-    fn about_one_in_sixteen_other_strings_passes() {
+    fn about_one_in_sixteen_random_addresses_passes() {
         let keys: Vec<[u8; 32]> =
             (0..1_600_u32).map(|n| *blake3::hash(&n.to_be_bytes()).as_bytes()).collect();
         assert!((700..900).contains(&keys.iter().filter(|key| is_sound_key(key)).count()));

@@ -130,9 +130,9 @@ impl Home {
 }
 
 fn check_name(name: &str) -> Result<(), KeyError> {
-    let fits = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    let begins_well = name.starts_with(|c: char| c.is_ascii_alphanumeric());
-    if begins_well && name.len() <= NAME_MAX && name.chars().all(fits) {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
+    let has_valid_start = name.starts_with(|c: char| c.is_ascii_alphanumeric());
+    if has_valid_start && name.len() <= NAME_MAX && name.chars().all(is_allowed) {
         return Ok(());
     }
     Err(KeyError::Name { name: name.into() })
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn a_path_is_taken_as_it_is() {
+    fn a_key_path_is_used_unchanged() {
         let home = Home::new(Some("/h".into()));
         for path in ["/k/x.json", "./x", "x.json"] {
             assert_eq!(home.find_key(KeyKind::Hotkey, path).unwrap(), Path::new(path));

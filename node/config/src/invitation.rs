@@ -92,17 +92,17 @@ impl PeerAddress {
     ///
     /// # Errors
     /// If other nodes could not dial the address.
-    pub fn at(place: &str, peer_id: &str) -> Result<Self, InvitationError> {
-        let base = match (place.parse::<SocketAddr>(), place.split_once(':')) {
+    pub fn at(endpoint: &str, peer_id: &str) -> Result<Self, InvitationError> {
+        let base = match (endpoint.parse::<SocketAddr>(), endpoint.split_once(':')) {
             (Ok(SocketAddr::V4(at)), _) => format!("/ip4/{}/tcp/{}", at.ip(), at.port()),
             (Ok(SocketAddr::V6(at)), _) => format!("/ip6/{}/tcp/{}", at.ip(), at.port()),
-            (Err(_), Some((host, port))) if !place.contains('/') => {
+            (Err(_), Some((host, port))) if !endpoint.contains('/') => {
                 format!("/dns/{host}/tcp/{port}")
             }
-            _ => place.to_owned(),
+            _ => endpoint.to_owned(),
         };
         let text = if base.contains("/p2p/") { base } else { format!("{base}/p2p/{peer_id}") };
-        Self::checked(&text).ok_or_else(|| InvitationError::Address(place.into()))
+        Self::checked(&text).ok_or_else(|| InvitationError::Address(endpoint.into()))
     }
 
     fn checked(text: &str) -> Option<Self> {
@@ -252,14 +252,14 @@ mod tests {
     use super::*;
     use crate::keys::{KeyPair, peer_id};
 
-    fn at(place: &str) -> Result<PeerAddress, InvitationError> {
-        PeerAddress::at(place, &peer_id(&KeyPair::from_seed(&[1; 32]).hotkey()).to_string())
+    fn at(endpoint: &str) -> Result<PeerAddress, InvitationError> {
+        PeerAddress::at(endpoint, &peer_id(&KeyPair::from_seed(&[1; 32]).hotkey()).to_string())
     }
 
     fn invitation() -> Invitation {
-        let places = ["203.0.113.7:7800", "[2001:db8::1]:7800", "node.example.org:7800"];
+        let endpoints = ["203.0.113.7:7800", "[2001:db8::1]:7800", "node.example.org:7800"];
         let checkpoint = Checkpoint::Cut(Epoch::new(128), CutId::new([9; 32]));
-        let addresses = places.map(|place| at(place).unwrap()).to_vec();
+        let addresses = endpoints.map(|endpoint| at(endpoint).unwrap()).to_vec();
         Invitation::new(SubnetId::new([7; 32]), addresses, Some(checkpoint)).unwrap()
     }
 
@@ -272,7 +272,7 @@ mod tests {
     }
 
     #[test]
-    fn a_line_is_found_in_what_mail_and_chat_make_of_it() {
+    fn parses_an_invitation_mangled_by_mail_or_chat() {
         let line = invitation().to_string();
         let (head, tail) = line.split_at(72);
         for pasted in [
@@ -290,7 +290,7 @@ mod tests {
     }
 
     #[test]
-    fn every_wrong_or_missing_character_is_reported_as_one() {
+    fn any_wrong_or_missing_character_fails_the_checksum() {
         let line = invitation().to_string();
         for at in PREFIX.len()..line.len() {
             let (head, tail) = (&line[..at], &line[at + 1..]);
@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn a_valid_checksum_excuses_nothing_else() {
+    fn rejects_malformed_fields_despite_a_valid_checksum() {
         let (id, address) = (SubnetId::new([7; 32]).to_hex(), at("10.0.0.1:1").unwrap().text);
         for body in [
             id.clone(),
@@ -318,7 +318,7 @@ mod tests {
 
     #[test]
     fn addresses_have_a_scope_or_are_refused() {
-        for (place, scope) in [
+        for (endpoint, scope) in [
             ("127.0.0.1:1", Some(Scope::Loopback)),
             ("localhost:1", Some(Scope::Loopback)),
             ("/ip4/192.168.1.2/tcp/1", Some(Scope::Private)),
@@ -330,7 +330,7 @@ mod tests {
             ("10.0.0.1", None),
             ("/dns/$(id).example.org/tcp/1", None),
         ] {
-            assert_eq!(at(place).ok().map(|address| address.scope()), scope, "{place}");
+            assert_eq!(at(endpoint).ok().map(|address| address.scope()), scope, "{endpoint}");
         }
     }
 }

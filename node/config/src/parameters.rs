@@ -80,13 +80,16 @@ impl Diagnose for ChangeError {
 /// Returns the unit that the manifest gives a parameter.
 #[must_use]
 pub fn unit(parameter: &Parameter) -> &'static str {
-    Declaration::of(parameter.number).map_or("", |one| one.unit.name())
+    Declaration::of(parameter.number).map_or("", |declared| declared.unit.name())
 }
 
 /// Formats a value in manifest notation, without quotes.
 #[must_use]
 pub fn show(parameter: &Parameter, value: u64) -> String {
-    show_value(Declaration::of(parameter.number).map_or(Unit::Number(""), |one| one.unit), value)
+    show_value(
+        Declaration::of(parameter.number).map_or(Unit::Number(""), |declared| declared.unit),
+        value,
+    )
 }
 
 pub(crate) fn show_value(unit: Unit, value: u64) -> String {
@@ -112,7 +115,8 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
         text.split_once('=').ok_or_else(|| ChangeError::Form { text: text.into() })?;
     let name = name.trim();
     let unknown = || ChangeError::Unknown { name: name.into() };
-    let parameter = DECLARATIONS.iter().find(|one| one.name == name).ok_or_else(unknown)?;
+    let parameter =
+        DECLARATIONS.iter().find(|declared| declared.name == name).ok_or_else(unknown)?;
     let value = value.trim().trim_matches('"');
     let read = match parameter.unit {
         Unit::Amount => value.parse::<Rao>().ok().map(Rao::get),
@@ -126,13 +130,13 @@ pub fn parse(text: &str) -> Result<Change, ChangeError> {
             value.replace('_', "").parse().ok()
         }
     };
-    let wrong = || ChangeError::Value {
+    let invalid = || ChangeError::Value {
         name: parameter.name,
         value: value.into(),
         unit: parameter.unit.name(),
         bounds: parameter.bounds.text,
     };
-    read.map(|value| Change { parameter: parameter.number, value }).ok_or_else(wrong)
+    read.map(|value| Change { parameter: parameter.number, value }).ok_or_else(invalid)
 }
 
 /// Reads `0.8,0.2` or `[0.8, 0.2]` as changes of all four shares.
@@ -142,11 +146,14 @@ fn parse_shares(value: &str) -> Result<Vec<Change>, ChangeError> {
     let list: Option<Vec<u32>> =
         list.split(',').map(|share| units::parse_millionths(share).ok()).collect();
     let Field { unit, bounds, .. } = extensions::fields::SHARES;
-    let wrong = || ChangeError::Value { name: SHARES, value: value.into(), unit, bounds };
-    let shares = list.and_then(|list| extensions::pad_shares(&list)).ok_or_else(wrong)?;
-    let parameters = Parameter::ALL.iter().filter(|one| one.name.starts_with(SHARE_PREFIX));
-    let change =
-        |(one, share): (&Parameter, u32)| Change { parameter: one.number, value: share.into() };
+    let invalid = || ChangeError::Value { name: SHARES, value: value.into(), unit, bounds };
+    let shares = list.and_then(|list| extensions::pad_shares(&list)).ok_or_else(invalid)?;
+    let parameters =
+        Parameter::ALL.iter().filter(|parameter| parameter.name.starts_with(SHARE_PREFIX));
+    let change = |(parameter, share): (&Parameter, u32)| Change {
+        parameter: parameter.number,
+        value: share.into(),
+    };
     Ok(parameters.zip(shares).map(change).collect())
 }
 
@@ -177,10 +184,13 @@ mod tests {
 
     #[test]
     fn declared_defaults_mean_the_same_as_in_a_revision() {
-        for one in DECLARATIONS {
-            let change = parse(&format!("{}={}", one.name, one.default_toml)).unwrap();
-            assert_eq!(change, Change { parameter: one.number, value: one.default_value });
-            assert_eq!(show_value(one.unit, change.value), one.default);
+        for parameter in DECLARATIONS {
+            let change = parse(&format!("{}={}", parameter.name, parameter.default_toml)).unwrap();
+            assert_eq!(
+                change,
+                Change { parameter: parameter.number, value: parameter.default_value }
+            );
+            assert_eq!(show_value(parameter.unit, change.value), parameter.default);
         }
     }
 
@@ -216,7 +226,8 @@ mod tests {
     fn a_list_of_shares_sets_all_four() {
         let all = |text: &str| parse_all(&[text.into()]);
         for text in ["payout.shares=0.8,0.2", "payout.shares = [0.8, 0.2]"] {
-            let changes = all(text).unwrap().into_iter().map(|one| (one.parameter, one.value));
+            let changes =
+                all(text).unwrap().into_iter().map(|change| (change.parameter, change.value));
             assert!(changes.eq([(126, 800_000), (127, 200_000), (128, 0), (129, 0)]), "{text}");
         }
         for list in ["", "80,20", "0.8,", "0.2,0.2,0.2,0.2,0.2"] {
@@ -226,8 +237,8 @@ mod tests {
     }
 
     #[test]
-    fn what_is_no_change_is_refused_with_its_cure() {
-        for (text, said, hint) in [
+    fn invalid_changes_are_rejected_with_a_hint() {
+        for (text, message, hint) in [
             ("kappa", "invalid parameter change", "NAME=VALUE"),
             ("kapa=1", "unknown parameter \"kapa\"", "subnet parameters"),
             ("kappa=half", "invalid value \"half\" for kappa", "u16 fraction"),
@@ -239,14 +250,17 @@ mod tests {
             ("yuma3_enabled=1", "invalid value \"1\" for yuma3_enabled", "true or false"),
         ] {
             let error = parse(text).unwrap_err();
-            assert!(error.to_string().contains(said), "{error}");
+            assert!(error.to_string().contains(message), "{error}");
             assert!(error.hint().contains(hint), "{text}: {:?}", error.hint());
         }
         let all =
             |texts: &[&str]| parse_all(&texts.iter().map(|t| (*t).into()).collect::<Vec<_>>());
         assert!(all(&["kappa=1", "kappa=2"]).unwrap_err().to_string().contains("twice"));
-        let numbers: Vec<u32> =
-            all(&["max_burn=5", "kappa=1"]).unwrap().iter().map(|one| one.parameter).collect();
+        let numbers: Vec<u32> = all(&["max_burn=5", "kappa=1"])
+            .unwrap()
+            .iter()
+            .map(|change| change.parameter)
+            .collect();
         assert_eq!(numbers, [2, 27]);
     }
 }

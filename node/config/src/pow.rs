@@ -10,7 +10,7 @@ use ganglion_types::op::PowChallenge;
 /// Nonces that a thread tries between checks of the stop flag; takes a few milliseconds.
 const BATCH: u64 = 16_384;
 /// Interval between progress reports.
-const REPORT: Duration = Duration::from_millis(500);
+const REPORT_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The progress of a search.
 #[derive(Clone, Copy, Debug)]
@@ -56,9 +56,9 @@ pub fn search<R>(
     let (stop, tries) = (AtomicBool::new(false), AtomicU64::new(0));
     let lanes = u64::try_from(threads.max(1)).unwrap_or(1);
     std::thread::scope(|scope| {
-        let (found_in, found) = sync_channel(threads.max(1));
+        let (sender, found) = sync_channel(threads.max(1));
         for lane in 0..lanes {
-            let (found_in, stop, tries) = (found_in.clone(), &stop, &tries);
+            let (sender, stop, tries) = (sender.clone(), &stop, &tries);
             let work = move || {
                 let mut nonce = start.wrapping_add(lane);
                 while !stop.load(Ordering::Relaxed) {
@@ -66,7 +66,7 @@ pub fn search<R>(
                         if challenge.is_solved_by(nonce, difficulty) {
                             // The channel cannot be full: it has one slot per thread, and each
                             // thread sends once.
-                            let _ = found_in.try_send(nonce);
+                            let _ = sender.try_send(nonce);
                             return;
                         }
                         nonce = nonce.wrapping_add(lanes);
@@ -83,7 +83,7 @@ pub fn search<R>(
             }
         }
         let ended = loop {
-            match found.recv_timeout(REPORT) {
+            match found.recv_timeout(REPORT_INTERVAL) {
                 Ok(nonce) => break Search::Found(nonce),
                 Err(RecvTimeoutError::Timeout | RecvTimeoutError::Disconnected) => {}
             }
@@ -115,18 +115,18 @@ mod tests {
     }
 
     #[test]
-    fn what_is_found_holds_on_any_number_of_threads() {
+    fn finds_a_valid_nonce_on_any_number_of_threads() {
         for threads in [0, 1, 3] {
             let found = search(&challenge(), 20_000, u64::MAX - 5, threads, |_| {
                 ControlFlow::<()>::Continue(())
             });
-            let Search::Found(nonce) = found else { panic!("not stopped") };
+            let Search::Found(nonce) = found else { panic!("the search was stopped") };
             assert!(challenge().is_solved_by(nonce, 20_000));
         }
     }
 
     #[test]
-    fn a_search_without_hope_ends_when_it_is_told_to() {
+    fn the_callback_can_stop_a_search() {
         let mut reports = 0;
         let ended = search(&challenge(), u64::MAX, 0, 2, |progress| {
             reports += 1;

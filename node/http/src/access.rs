@@ -203,7 +203,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn addresses_and_own_names_are_hosts_and_others_are_not() {
+    fn accepts_only_ip_addresses_localhost_and_configured_names() {
         let hosts = Hosts::new(&["Node-1.example".into()], &Explorer::default());
         for good in [
             "127.0.0.1",

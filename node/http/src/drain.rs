@@ -20,9 +20,9 @@ const PAUSE_MAX: Duration = Duration::from_secs(5);
 const TIME_MAX: Duration = Duration::from_secs(60);
 
 /// A request body that is drained when dropped. `None` once the stream has ended.
-struct Drained(Option<BodyDataStream>);
+struct DrainOnDrop(Option<BodyDataStream>);
 
-impl Stream for Drained {
+impl Stream for DrainOnDrop {
     type Item = Result<Bytes, axum::Error>;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<Self::Item>> {
@@ -35,7 +35,7 @@ impl Stream for Drained {
     }
 }
 
-impl Drop for Drained {
+impl Drop for DrainOnDrop {
     fn drop(&mut self) {
         if let Some(rest) = self.0.take()
             && let Ok(runtime) = tokio::runtime::Handle::try_current()
@@ -61,7 +61,7 @@ async fn drain(mut rest: BodyDataStream) {
 pub(super) fn on_drop(request: Request) -> std::future::Ready<Request> {
     std::future::ready(request.map(|body| match body.is_end_stream() {
         true => body,
-        false => Body::from_stream(Drained(Some(body.into_data_stream()))),
+        false => Body::from_stream(DrainOnDrop(Some(body.into_data_stream()))),
     }))
 }
 
@@ -74,7 +74,7 @@ mod tests {
 
     use super::*;
 
-    async fn refusing() -> TcpStream {
+    async fn connect_to_rejecting_server() -> TcpStream {
         let router = Router::new().fallback(async || StatusCode::UNAUTHORIZED);
         let router = router.layer(axum::middleware::map_request(on_drop));
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -89,8 +89,8 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_client_that_reads_only_after_sending_gets_each_refusal() {
-        let (mut client, body) = (refusing().await, vec![b'x'; 20 << 20]);
+    async fn a_client_that_reads_only_after_sending_gets_each_error_response() {
+        let (mut client, body) = (connect_to_rejecting_server().await, vec![b'x'; 20 << 20]);
         for connection in ["keep-alive", "close"] {
             client.write_all(&head(body.len(), connection)).await.unwrap();
             client.write_all(&body).await.unwrap();
@@ -102,7 +102,7 @@ mod tests {
 
     #[tokio::test]
     async fn an_endless_body_ends_its_connection() {
-        let (mut client, piece) = (refusing().await, vec![b'x'; 1 << 20]);
+        let (mut client, piece) = (connect_to_rejecting_server().await, vec![b'x'; 1 << 20]);
         client.write_all(&head(4 * BYTES_MAX, "keep-alive")).await.unwrap();
         let mut sent = 0;
         while client.write_all(&piece).await.is_ok() {

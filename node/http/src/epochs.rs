@@ -15,7 +15,7 @@ use prost::Message;
 use super::error::ApiError;
 
 /// Maximum number of earlier epochs to search for a weight vector that is still in effect.
-const ROW_AGE_MAX: u64 = 64;
+const WEIGHTS_AGE_MAX: u64 = 64;
 
 /// One decided epoch.
 #[derive(Debug)]
@@ -45,7 +45,7 @@ pub(super) fn not_kept(epoch: Epoch) -> ApiError {
 
 /// A validator's weight vector as used by Yuma.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct CountedRow {
+pub(crate) struct EffectiveWeights {
     /// `(uid, weight)` pairs, sorted by uid.
     pub(crate) entries: Vec<(u16, u16)>,
     /// The epoch whose cut contains the vector.
@@ -195,7 +195,7 @@ pub(super) fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ApiError
 
 /// Returns the oldest epoch from which every result through `last` is stored; one after `last` if
 /// that epoch has none.
-pub(super) fn unbroken_from(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
+pub(super) fn contiguous_from(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
     let run = result_runs(reader, last)?.pop().filter(|run| *run.end() == last.get());
     Ok(run.map_or(last.next().get(), |run| *run.start()))
 }
@@ -205,21 +205,21 @@ pub(super) fn unbroken_from(reader: &Reader, last: Epoch) -> Result<u64, ApiErro
 pub(super) fn first_stored(
     from: u64,
     last: u64,
-    is_held: impl Fn(u64) -> Result<bool, ApiError>,
+    is_stored: impl Fn(u64) -> Result<bool, ApiError>,
 ) -> Result<u64, ApiError> {
-    if from >= last || is_held(from)? {
+    if from >= last || is_stored(from)? {
         return Ok(from);
     }
-    let (mut missing, mut held) = (from, last);
-    while held - missing > 1 {
-        let middle = missing.midpoint(held);
-        if is_held(middle)? {
-            held = middle;
+    let (mut missing, mut present) = (from, last);
+    while present - missing > 1 {
+        let middle = missing.midpoint(present);
+        if is_stored(middle)? {
+            present = middle;
         } else {
             missing = middle;
         }
     }
-    Ok(held)
+    Ok(present)
 }
 
 /// Returns the result of a decided epoch, if it is stored.
@@ -252,24 +252,24 @@ pub(super) fn bundle(reader: &Reader, epoch: Epoch) -> Result<Option<EpochBundle
 /// this is the vector in the epoch's cut, or else its latest earlier one. With commit-reveal, a
 /// vector applies from the cut that reveals it, and is cleared by a later commit that expires
 /// unrevealed.
-pub(super) fn counted_rows(
+pub(super) fn effective_weights(
     reader: &Reader,
     state: &State,
     result: &EpochResult,
     newest: &EpochBundle,
-) -> Result<BTreeMap<Uid, CountedRow>, ApiError> {
+) -> Result<BTreeMap<Uid, EffectiveWeights>, ApiError> {
     let epoch = newest.cut.epoch;
     let rules = state.hyperparameters();
     let counting = result.rows.iter().filter(|row| row.active && row.stake_weight > 0);
-    let mut search = Search {
+    let mut search = WeightSearch {
         // Commits from this epoch or earlier can no longer be revealed.
         expired: epoch.get().checked_sub(u64::from(rules.reveal_grace) + 1),
         wanted: counting.map(|row| (row.hotkey, row.uid)).collect(),
-        shown: BTreeSet::new(),
+        revealed: BTreeSet::new(),
         rows: BTreeMap::new(),
     };
     search.take(newest);
-    let oldest = epoch.get().saturating_sub(rules.activity_cutoff.min(ROW_AGE_MAX)).max(1);
+    let oldest = epoch.get().saturating_sub(rules.activity_cutoff.min(WEIGHTS_AGE_MAX)).max(1);
     for earlier in (oldest..epoch.get()).rev() {
         if search.wanted.is_empty() {
             break;
@@ -288,30 +288,30 @@ pub(super) fn counted_rows(
 }
 
 /// The state of a search for weight vectors, going backwards through the cuts.
-struct Search {
+struct WeightSearch {
     expired: Option<u64>,
     wanted: BTreeMap<Hotkey, Uid>,
     /// The commits whose reveal was seen in a later cut, by uid and epoch.
-    shown: BTreeSet<(Uid, u64)>,
+    revealed: BTreeSet<(Uid, u64)>,
     /// The newest vector found for each uid, with the epoch in which it was set or committed.
-    rows: BTreeMap<Uid, (u64, CountedRow)>,
+    rows: BTreeMap<Uid, (u64, EffectiveWeights)>,
 }
 
-impl Search {
+impl WeightSearch {
     /// Collects the vectors in `bundle` of the validators that are still being searched for.
     fn take(&mut self, bundle: &EpochBundle) {
         let cut = bundle.cut.epoch;
         let mut plain: BTreeMap<Uid, Vec<&Weights>> = BTreeMap::new();
-        let mut unshown = Vec::new();
+        let mut committers = Vec::new();
         for item in &bundle.items {
             let member = self.wanted.get(&Hotkey::new(*item.body().signer())).copied();
             match (member, item.body()) {
                 (Some(uid), Body::Weights(row)) => plain.entry(uid).or_default().push(row),
                 (Some(uid), Body::WeightReveal(row)) => {
-                    self.shown.insert((uid, row.epoch.get()));
-                    self.stand(uid, row.epoch.get(), cut, row.entries.clone(), false);
+                    self.revealed.insert((uid, row.epoch.get()));
+                    self.keep_newest(uid, row.epoch.get(), cut, row.entries.clone(), false);
                 }
-                (Some(uid), Body::WeightCommit(_)) => unshown.push(uid),
+                (Some(uid), Body::WeightCommit(_)) => committers.push(uid),
                 _ => {}
             }
         }
@@ -320,31 +320,31 @@ impl Search {
             let equivocated = rows.windows(2).any(|pair| pair[0].seq == pair[1].seq);
             let Some(newest) = rows.first() else { continue };
             let entries = if equivocated { Vec::new() } else { newest.entries.clone() };
-            self.stand(uid, cut.get(), cut, entries, equivocated);
+            self.keep_newest(uid, cut.get(), cut, entries, equivocated);
         }
-        for uid in unshown {
+        for uid in committers {
             let expired = self.expired.is_some_and(|last| cut.get() <= last);
-            if expired && !self.shown.contains(&(uid, cut.get())) {
-                self.stand(uid, cut.get(), cut, Vec::new(), false);
+            if expired && !self.revealed.contains(&(uid, cut.get())) {
+                self.keep_newest(uid, cut.get(), cut, Vec::new(), false);
             }
         }
         // Earlier cuts can only reveal vectors from two or more epochs before this cut, so stop
         // searching for validators whose vector is at least that recent.
         let rows = &self.rows;
-        self.wanted.retain(|_, uid| rows.get(uid).is_none_or(|(of, _)| of + 2 < cut.get()));
+        self.wanted.retain(|_, uid| rows.get(uid).is_none_or(|(set_in, _)| set_in + 2 < cut.get()));
     }
 
     /// Stores a vector from epoch `set_in`, unless `uid` already has one that is as recent.
-    fn stand(
+    fn keep_newest(
         &mut self,
         uid: Uid,
-        of: u64,
+        set_in: u64,
         epoch: Epoch,
         entries: Vec<(u16, u16)>,
         equivocated: bool,
     ) {
-        if self.rows.get(&uid).is_none_or(|(standing, _)| *standing < of) {
-            self.rows.insert(uid, (of, CountedRow { entries, epoch, equivocated }));
+        if self.rows.get(&uid).is_none_or(|(known, _)| *known < set_in) {
+            self.rows.insert(uid, (set_in, EffectiveWeights { entries, epoch, equivocated }));
         }
     }
 }
@@ -359,12 +359,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_page_begins_with_the_first_epoch_that_is_held() {
+    fn finds_the_first_stored_epoch() {
         for begins in [1, 2, 129, 296, 300] {
-            let is_held = |epoch| Ok(epoch == 0 || epoch >= begins);
+            let is_stored = |epoch| Ok(epoch == 0 || epoch >= begins);
             for from in [0, 1, 2, 128, 129, 130, 295, 300] {
                 let expected = if from == 0 { 0 } else { from.max(begins) };
-                assert_eq!(first_stored(from, 300, is_held).unwrap(), expected, "{from}, {begins}");
+                assert_eq!(
+                    first_stored(from, 300, is_stored).unwrap(),
+                    expected,
+                    "{from}, {begins}"
+                );
             }
         }
         assert_eq!(first_stored(301, 300, |_| Ok(false)).unwrap(), 301);

@@ -59,7 +59,7 @@ impl ApiError {
     }
 
     /// Creates a 422 error that names the violated ledger rule.
-    pub(super) fn against(rule: &Inadmissible) -> Self {
+    pub(super) fn rule_violation(rule: &Inadmissible) -> Self {
         Self {
             rule: Some((rule.name(), ganglion_services::codes::inadmissible(rule))),
             ..Self::refused(rule.to_string())
@@ -95,7 +95,7 @@ impl ApiError {
 }
 
 /// Returns the `code` field of an error response with this status.
-pub(super) fn word_of(status: StatusCode) -> String {
+pub(super) fn code_name(status: StatusCode) -> String {
     code_of(status).name().replace('-', "_")
 }
 
@@ -124,7 +124,7 @@ impl IntoResponse for ApiError {
     fn into_response(self) -> Response {
         let code = self.cause.copied().unwrap_or(code_of(self.status));
         let body = ErrorBody {
-            code: word_of(self.status),
+            code: code_name(self.status),
             message: self.message,
             rule: self.rule.map(|(name, _)| name.into()),
             cure: Some(self.rule.map_or(code, |(_, code)| code).hint().into()),

@@ -13,7 +13,7 @@ use tokio::sync::Semaphore;
 
 use super::BODY_BYTES_MAX;
 use super::access::{Access, Hosts};
-use super::error::{ApiError, word_of};
+use super::error::{ApiError, code_name};
 use super::listen::Connection;
 
 /// Maximum number of concurrent requests. Each reads only a snapshot or a few rows, so this is
@@ -24,12 +24,12 @@ const REQUESTS_MAX: usize = 64;
 const TASK_CALLS_MAX: usize = 1_024;
 const TASK_CALL_BYTES: u64 = 64 << 10;
 /// Timeout for receiving a request body, and for handling an ordinary request.
-const ANSWER_MAX: Duration = Duration::from_secs(10);
+const DEFAULT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for a task call: the longest that a client may request, plus a margin.
-const TASK_ANSWER_MAX: Duration = Duration::from_secs(605);
+const TASK_TIMEOUT: Duration = Duration::from_secs(605);
 /// Timeout for requests that may re-execute many epochs. Only one such job runs at a time, and it
 /// continues after the timeout.
-const AUDIT_ANSWER_MAX: Duration = Duration::from_secs(60);
+const AUDIT_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum size of an axum error message that is forwarded to the client.
 const TEXT_BYTES_MAX: usize = 4 << 10;
 
@@ -59,8 +59,8 @@ pub(super) async fn check(
     let matched = request.extensions().get::<MatchedPath>().map(MatchedPath::as_str);
     let (path, route) = (request.uri().path(), matched.unwrap_or("none").to_owned());
     let access = guard.hosts.check(request.uri(), request.headers());
-    let (host_is_allowed, is_gateways) = (access.is_ok(), access == Ok(Access::Gateway));
-    if let Some(gateway) = guard.gateway.as_ref().filter(|_| is_gateways) {
+    let (host_is_allowed, is_gateway_host) = (access.is_ok(), access == Ok(Access::Gateway));
+    if let Some(gateway) = guard.gateway.as_ref().filter(|_| is_gateway_host) {
         return to_gateway(gateway, true, request).await;
     }
     let access = access.and_then(|access| {
@@ -72,7 +72,7 @@ pub(super) async fn check(
     if let Some(gateway) = gateway.filter(|_| Gateway::handles(path)) {
         return to_gateway(gateway, host_is_allowed, request).await;
     }
-    let answering = ganglion_services::metrics::Answering::begin();
+    let timer = ganglion_services::metrics::Answering::begin();
     let permitted = access.and_then(|access| {
         let gateway = guard.gateway.as_ref().filter(|_| access.needs_key(&route));
         let is_local = || connection(&request).is_some_and(|connection| connection.is_local);
@@ -86,7 +86,7 @@ pub(super) async fn check(
     let status = response.status();
     // A 503 from `/readyz` is a probe result, so it does not count as a rejected request.
     let refused = (status.is_client_error() || status.is_server_error()) && route != "/readyz";
-    answering.end(route, status.as_u16(), refused.then(|| word_of(status)));
+    timer.end(route, status.as_u16(), refused.then(|| code_name(status)));
     response
 }
 
@@ -118,25 +118,26 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
     }
     let is_task = request.uri().path() == "/v1/tasks";
     let body_bytes = if is_task { guard.task_body_bytes } else { BODY_BYTES_MAX };
-    let request = match tokio::time::timeout(ANSWER_MAX, whole(request, body_bytes)).await {
-        Ok(Ok(request)) => request,
-        Ok(Err(error)) => return error.into_response(),
-        Err(_) => {
-            let message = "the body did not arrive in time";
-            return ApiError::new(StatusCode::REQUEST_TIMEOUT, message).into_response();
-        }
-    };
+    let request =
+        match tokio::time::timeout(DEFAULT_TIMEOUT, buffer_body(request, body_bytes)).await {
+            Ok(Ok(request)) => request,
+            Ok(Err(error)) => return error.into_response(),
+            Err(_) => {
+                let message = "the body did not arrive in time";
+                return ApiError::new(StatusCode::REQUEST_TIMEOUT, message).into_response();
+            }
+        };
     // A search for anchors waits for a chain's endpoint, which may be rate-limited.
     let path = request.uri().path();
     let is_slow = is_audit(path) || path.starts_with("/v1/anchors/find/");
-    let (places, limit) = match (is_task, is_slow) {
-        (true, _) => (&guard.tasks, TASK_ANSWER_MAX),
-        (false, true) => (&guard.requests, AUDIT_ANSWER_MAX),
-        (false, false) => (&guard.requests, ANSWER_MAX),
+    let (permits, limit) = match (is_task, is_slow) {
+        (true, _) => (&guard.tasks, TASK_TIMEOUT),
+        (false, true) => (&guard.requests, AUDIT_TIMEOUT),
+        (false, false) => (&guard.requests, DEFAULT_TIMEOUT),
     };
     let bytes = if is_task { request.body().size_hint().exact().unwrap_or(0) } else { 0 };
-    let Ok(_place) =
-        places.try_acquire_many(u32::try_from(1 + bytes / TASK_CALL_BYTES).unwrap_or(u32::MAX))
+    let Ok(_permit) =
+        permits.try_acquire_many(u32::try_from(1 + bytes / TASK_CALL_BYTES).unwrap_or(u32::MAX))
     else {
         return ApiError::busy("too many concurrent requests; try again").into_response();
     };
@@ -152,10 +153,10 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
 
 /// Buffers the request body before a permit is taken, so that a slow sender blocks only its own
 /// connection. A body declared larger than `limit` is left for the handler to reject.
-async fn whole(request: Request, limit: usize) -> Result<Request, ApiError> {
+async fn buffer_body(request: Request, limit: usize) -> Result<Request, ApiError> {
     // An upload is larger than other bodies, so it is read only after its token was checked.
     let is_upload = request.uri().path().starts_with("/v1/uploads");
-    if is_upload || announced(request.headers()).is_some_and(|bytes| bytes > limit) {
+    if is_upload || content_length(request.headers()).is_some_and(|bytes| bytes > limit) {
         return Ok(request);
     }
     let (parts, body) = request.into_parts();
@@ -166,7 +167,7 @@ async fn whole(request: Request, limit: usize) -> Result<Request, ApiError> {
 }
 
 /// Returns the value of the `Content-Length` header.
-fn announced(headers: &HeaderMap) -> Option<usize> {
+fn content_length(headers: &HeaderMap) -> Option<usize> {
     headers.get(header::CONTENT_LENGTH)?.to_str().ok()?.parse().ok()
 }
 
@@ -227,7 +228,7 @@ pub(super) async fn read_json<T: serde::de::DeserializeOwned>(
     limit: usize,
 ) -> Result<T, ApiError> {
     require_json(headers)?;
-    if announced(headers).is_some_and(|bytes| bytes > limit) {
+    if content_length(headers).is_some_and(|bytes| bytes > limit) {
         return Err(too_large(limit));
     }
     let bytes = axum::body::to_bytes(body, limit).await.map_err(|_| too_large(limit))?;
@@ -247,11 +248,11 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_probe_is_answered_while_every_place_is_taken() {
+    async fn health_probes_are_served_while_all_permits_are_taken() {
         let guard =
             Arc::new(Guard::new(Hosts::new(&[], &Default::default()), BODY_BYTES_MAX, None));
         let all = u32::try_from(REQUESTS_MAX).unwrap();
-        let _held = guard.requests.try_acquire_many(all).expect("all are free");
+        let _held = guard.requests.try_acquire_many(all).expect("all permits are free");
         let routes = ["/healthz", "/readyz", "/v1/status"];
         let router = routes.iter().fold(Router::new(), |all, at| all.route(at, get(|| async {})));
         let router = router.layer(from_fn_with_state(Arc::clone(&guard), check));
@@ -260,12 +261,12 @@ mod tests {
         tokio::spawn(async move { axum::serve(listener, router).await });
         for (route, status) in routes.iter().zip(["200", "200", "503"]) {
             let mut stream = TcpStream::connect(address).await.unwrap();
-            let asked =
+            let request =
                 format!("GET {route} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
-            stream.write_all(asked.as_bytes()).await.unwrap();
-            let mut answer = String::new();
-            stream.read_to_string(&mut answer).await.unwrap();
-            assert!(answer.starts_with(&format!("HTTP/1.1 {status}")), "{route}: {answer}");
+            stream.write_all(request.as_bytes()).await.unwrap();
+            let mut response = String::new();
+            stream.read_to_string(&mut response).await.unwrap();
+            assert!(response.starts_with(&format!("HTTP/1.1 {status}")), "{route}: {response}");
         }
     }
 }

@@ -22,10 +22,10 @@ use super::{App, Shared, WorkerHealth};
 
 /// A driver stalled for this long makes the node not ready. It exceeds the slowest normal step,
 /// such as closing a large epoch or writing to a busy disk.
-const STILL: Duration = Duration::from_secs(15);
+const NOT_READY_AFTER: Duration = Duration::from_secs(15);
 /// A driver stalled for this long fails the liveness probe. It exceeds the five minutes allowed for
 /// reopening the store.
-const STUCK: Duration = Duration::from_secs(600);
+const NOT_LIVE_AFTER: Duration = Duration::from_secs(600);
 
 const WORKER_FAILING: &str = "the worker is failing";
 const NO_PEERS: &str = "no peer is connected. Check that the configured bootnodes are running and \
@@ -40,11 +40,11 @@ const NO_PEERS: &str = "no peer is connected. Check that the configured bootnode
     )
 )]
 pub(super) async fn live(State(app): Shared) -> (StatusCode, &'static str) {
-    life(app.context.view.still())
+    liveness(app.context.view.still())
 }
 
-fn life(still: Duration) -> (StatusCode, &'static str) {
-    if still < STUCK {
+fn liveness(still: Duration) -> (StatusCode, &'static str) {
+    if still < NOT_LIVE_AFTER {
         (StatusCode::OK, "ok\n")
     } else {
         (StatusCode::SERVICE_UNAVAILABLE, "the node is stalled: restart it\n")
@@ -60,7 +60,7 @@ fn life(still: Duration) -> (StatusCode, &'static str) {
     )
 )]
 pub(super) async fn ready(State(app): Shared, headers: HeaderMap) -> impl IntoResponse {
-    probe_answer(readiness(&app, text_access(&app, &headers, Access::Full)))
+    probe_response(readiness(&app, text_access(&app, &headers, Access::Full)))
 }
 
 /// Downgrades `access` to public if worker messages could reveal a private submission to the
@@ -71,10 +71,10 @@ pub(super) fn text_access(app: &App, headers: &HeaderMap, access: Access) -> Acc
 
 /// Serves the readiness probe on the metrics listener, without worker messages.
 pub(super) async fn ready_in_public(State(app): Shared) -> impl IntoResponse {
-    probe_answer(readiness(&app, Access::Public { playground: false }))
+    probe_response(readiness(&app, Access::Public { playground: false }))
 }
 
-fn probe_answer(ready: Ready) -> (StatusCode, Json<Ready>) {
+fn probe_response(ready: Ready) -> (StatusCode, Json<Ready>) {
     let status = if ready.ready { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
     (status, Json(ready))
 }
@@ -112,7 +112,7 @@ pub(super) fn readiness(app: &App, access: Access) -> Ready {
 /// Computes readiness.
 fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealth) -> Ready {
     let mut reasons = Vec::new();
-    if still >= STILL {
+    if still >= NOT_READY_AFTER {
         reasons.push(format!(
             "the node has been stalled for {} s, so the rest of this report is stale. Check \
              that its disk responds; if it does, restart the node",
@@ -179,7 +179,7 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
 /// A halt leaves a node ready: a load balancer must not drop the nodes that can report it.
 fn add_condition(ready: &mut Ready, now: &Snapshot, condition: &Condition, notices: &[Notice]) {
     let problem = |code: &str| {
-        notices.iter().find(|one| one.code == code && one.level == NoticeLevel::Problem)
+        notices.iter().find(|notice| notice.code == code && notice.level == NoticeLevel::Problem)
     };
     if let Some(cause) = problem("other_subnet").or_else(|| problem("wrong_peer_id")) {
         ready.reasons.retain(|reason| reason != NO_PEERS);
@@ -208,8 +208,8 @@ fn add_condition(ready: &mut Ready, now: &Snapshot, condition: &Condition, notic
 }
 
 fn missed_warning(now: &Snapshot) -> Option<String> {
-    let (many, last) = (now.missed.len(), now.missed.last()?);
-    Some(format!("{many} epochs were missed since the node started, the last was {last}"))
+    let (count, last) = (now.missed.len(), now.missed.last()?);
+    Some(format!("{count} epochs were missed since the node started, the last was {last}"))
 }
 
 fn needs_worker(now: &Snapshot) -> bool {
@@ -264,8 +264,9 @@ fn ledger_warnings(now: &Snapshot) -> Vec<String> {
         return Vec::new();
     }
     let mut warnings: Vec<String> = lacks_weights(now).into_iter().collect();
-    let members = state.participants().filter(|(_, one)| one.is_member());
-    let members: Vec<_> = members.map(|(uid, one)| (uid, one.coldkey, one.stake.get())).collect();
+    let members = state.participants().filter(|(_, member)| member.is_member());
+    let members: Vec<_> =
+        members.map(|(uid, member)| (uid, member.coldkey, member.stake.get())).collect();
     let total: u64 = members.iter().fold(0, |sum, member| sum.saturating_add(member.2));
     let halts = |stake: u64| members.len() > 1 && stake >= stake_to_halt(total);
     let percent = |stake: u64| u128::from(stake) * 100 / u128::from(total.max(1));
@@ -281,11 +282,11 @@ fn ledger_warnings(now: &Snapshot) -> Vec<String> {
         let owner = owners.entry(*coldkey).or_default();
         *owner = (owner.0 + 1, owner.1.saturating_add(*stake));
     }
-    for (coldkey, (many, stake)) in owners {
-        if many > 1 && halts(stake) {
+    for (coldkey, (count, stake)) in owners {
+        if count > 1 && halts(stake) {
             let percent = percent(stake);
             warnings.push(format!(
-                "coldkey {coldkey} holds {percent} % of the committee's stake on {many} validators: \
+                "coldkey {coldkey} holds {percent} % of the committee's stake on {count} validators: \
                  together they can halt the subnet"
             ));
         }
@@ -310,7 +311,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_wrong_manifest_replaces_the_advice_on_networks_and_a_halt_is_a_warning() {
+    fn a_wrong_subnet_replaces_the_no_peers_reason_and_a_halt_is_a_warning() {
         let view = View::new(hotkey(9), genesis(true));
         let ready = |connected| {
             let mut ready = judge(&view.now(), Duration::ZERO, connected, &WorkerHealth::None);
@@ -325,14 +326,14 @@ mod tests {
     }
 
     #[test]
-    fn a_driver_that_stands_still_is_told_soon_and_given_up_late() {
+    fn a_stalled_driver_fails_readiness_first_and_liveness_later() {
         let view = View::new(hotkey(1), genesis(true));
         view.update(|view| view.signing = true);
         let judge = |still| judge(&view.now(), still, 1, &WorkerHealth::Ready).reasons;
         assert_eq!(judge(Duration::from_secs(14)), [""; 0]);
         let [reason] = &judge(Duration::from_secs(16))[..] else { panic!("one reason") };
         assert!(reason.starts_with("the node has been stalled for 16 s"), "{reason}");
-        assert_eq!(life(Duration::from_secs(301)).0, StatusCode::OK);
-        assert_eq!(life(Duration::from_secs(601)).0, StatusCode::SERVICE_UNAVAILABLE);
+        assert_eq!(liveness(Duration::from_secs(301)).0, StatusCode::OK);
+        assert_eq!(liveness(Duration::from_secs(601)).0, StatusCode::SERVICE_UNAVAILABLE);
     }
 }

@@ -4,7 +4,7 @@
 //! server's dependencies. `v1` has one file per resource; `docs/API.md` is the reference.
 //!
 //! ```text
-//! TCP ─► Bounded (256 connections, 75 s idle) ─► guard (access, body, permits, time)        ─► route
+//! TCP ─► listener (256 connections, 75 s idle) ─► guard (access, body, permits, time)      ─► route
 //!                                                                  view ── store ── driver ┘
 //! ```
 //! By default the server listens on loopback only. The host check and the required content type of
@@ -26,7 +26,7 @@ mod rendering;
 mod server;
 mod slots;
 mod submission_store;
-mod submissions;
+mod submitted_ops;
 mod token;
 mod v1;
 
@@ -55,7 +55,7 @@ pub use package_store::PackageStore;
 pub use server::{Server, router, serve, serve_with};
 pub use submission_store::{SubmissionStore, UploadError};
 
-use self::rendering::Rendering;
+use self::rendering::SharedRenderer;
 
 /// Maximum size of a request body.
 pub const BODY_BYTES_MAX: usize = 256 << 10;
@@ -130,17 +130,17 @@ impl std::fmt::Debug for Context {
 #[derive(Debug)]
 pub(crate) struct App {
     context: Context,
-    submissions: submissions::Submissions,
+    submitted_ops: submitted_ops::SubmittedOps,
     /// Present in a competition.
     submission_store: Option<Arc<dyn SubmissionStore>>,
     package_store: Option<Arc<dyn PackageStore>>,
     replayed: v1::outcomes::Replayed,
     /// Allows one re-execution of epochs at a time, since each needs a core and memory for a ledger
     /// state.
-    auditing: Arc<tokio::sync::Semaphore>,
+    audit_permit: Arc<tokio::sync::Semaphore>,
     /// Held while a posted weight vector is stored.
-    weighing: tokio::sync::Mutex<()>,
-    scraping: Rendering,
+    weights_lock: tokio::sync::Mutex<()>,
+    metrics_renderer: SharedRenderer,
     events: v1::events::Events,
     genesis: std::sync::OnceLock<Option<committees::Genesis>>,
 }
@@ -153,13 +153,13 @@ impl App {
     ) -> Arc<Self> {
         Arc::new(Self {
             context,
-            submissions: submissions::Submissions::default(),
+            submitted_ops: submitted_ops::SubmittedOps::default(),
             submission_store,
             package_store,
             replayed: v1::outcomes::Replayed::default(),
-            auditing: Arc::new(tokio::sync::Semaphore::new(1)),
-            weighing: tokio::sync::Mutex::default(),
-            scraping: Rendering::new(SCRAPE_PAUSE),
+            audit_permit: Arc::new(tokio::sync::Semaphore::new(1)),
+            weights_lock: tokio::sync::Mutex::default(),
+            metrics_renderer: SharedRenderer::new(SCRAPE_PAUSE),
             events: v1::events::Events::new(),
             genesis: std::sync::OnceLock::new(),
         })
@@ -200,10 +200,11 @@ impl App {
         self: &Arc<Self>,
         audit: impl FnOnce(&Self) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
-        let place = Arc::clone(&self.auditing).try_acquire_owned();
-        let place = place.map_err(|_| ApiError::busy("another audit is in progress; try again"))?;
+        let permit = Arc::clone(&self.audit_permit).try_acquire_owned();
+        let permit =
+            permit.map_err(|_| ApiError::busy("another audit is in progress; try again"))?;
         self.read(move |app| {
-            let _place = place;
+            let _permit = permit;
             audit(app)
         })
         .await
@@ -267,7 +268,7 @@ async fn metrics(State(app): Shared) -> impl IntoResponse {
         let network = app.context.network.metrics();
         ganglion_services::metrics::scrape_view(&app.context.metrics, view, ready, &network)
     };
-    ([(header::CONTENT_TYPE, kind)], app.scraping.get(scrape).await)
+    ([(header::CONTENT_TYPE, kind)], app.metrics_renderer.get(scrape).await)
 }
 
 async fn unknown_route(uri: axum::extract::OriginalUri) -> ApiError {

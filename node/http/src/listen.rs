@@ -22,14 +22,14 @@ use tokio::time::{Instant, Sleep, sleep};
 use crate::slots::{Slot, Slots};
 
 /// Maximum number of evicted connections that have not closed yet.
-const LEAVING_MAX: usize = 16;
+const CLOSING_MAX: usize = 16;
 /// Maximum number of connections that are idle or waiting for a miner, if the open-file limit
 /// allows.
 const CALLERS_MAX: u64 = 4_096;
 /// The open-file limit that the node requests.
 const FILES_WANTED: u64 = 16_384;
 /// A connection is closed if a write stays blocked for this long because the client does not read.
-const UNREAD_MAX: Duration = Duration::from_secs(30);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Binds a listener with a large backlog, and raises the process's open-file limit for its clients
 /// as far as the system allows. Must be called within a tokio runtime.
@@ -59,32 +59,32 @@ pub(super) fn callers_max() -> usize {
 
 /// A listener that evicts old connections when there are too many.
 #[derive(Debug)]
-pub(super) struct Bounded {
+pub(super) struct BoundedListener {
     listener: TcpListener,
     is_local: bool,
     slots: Arc<Slots>,
     /// A hard limit on open connections, including evicted ones that are slow to close.
     permits: Arc<Semaphore>,
-    silence_max: Duration,
+    idle_timeout: Duration,
 }
 
-impl Bounded {
+impl BoundedListener {
     pub(super) fn new(
         listener: TcpListener,
         (requests, callers): (usize, usize),
-        silence_max: Duration,
+        idle_timeout: Duration,
     ) -> Self {
-        let permits = Arc::new(Semaphore::new(requests + callers + LEAVING_MAX));
+        let permits = Arc::new(Semaphore::new(requests + callers + CLOSING_MAX));
         let is_local = listener.local_addr().is_ok_and(|address| address.ip().is_loopback());
-        Self { listener, is_local, slots: Slots::new(requests, callers), permits, silence_max }
+        Self { listener, is_local, slots: Slots::new(requests, callers), permits, idle_timeout }
     }
 }
 
-impl Listener for Bounded {
-    type Io = Quiet;
+impl Listener for BoundedListener {
+    type Io = TimedStream;
     type Addr = SocketAddr;
 
-    async fn accept(&mut self) -> (Quiet, SocketAddr) {
+    async fn accept(&mut self) -> (TimedStream, SocketAddr) {
         let permit = Arc::clone(&self.permits).acquire_owned().await;
         let _permit = permit.expect("the semaphore is never closed");
         // axum's `Listener::accept` for `TcpListener` retries transient errors.
@@ -92,9 +92,12 @@ impl Listener for Bounded {
         // Disable Nagle's algorithm: responses and streamed tokens are small and must not be
         // delayed.
         let _ = stream.set_nodelay(true);
-        let (silence_max, idle) = (self.silence_max, Box::pin(sleep(self.silence_max)));
+        let (idle_timeout, idle) = (self.idle_timeout, Box::pin(sleep(self.idle_timeout)));
         let connection = Connection { slot: self.slots.take(), is_local: self.is_local };
-        (Quiet { stream, idle, silence_max, unread: None, connection, _permit }, address)
+        (
+            TimedStream { stream, idle, idle_timeout, write_timeout: None, connection, _permit },
+            address,
+        )
     }
 
     fn local_addr(&self) -> io::Result<SocketAddr> {
@@ -110,34 +113,34 @@ pub(super) struct Connection {
     pub(super) is_local: bool,
 }
 
-impl Connected<IncomingStream<'_, Bounded>> for Connection {
-    fn connect_info(stream: IncomingStream<'_, Bounded>) -> Self {
+impl Connected<IncomingStream<'_, BoundedListener>> for Connection {
+    fn connect_info(stream: IncomingStream<'_, BoundedListener>) -> Self {
         stream.io().connection.clone()
     }
 }
 
 /// A TCP stream that fails once it is evicted, or is idle or blocked on a write for too long.
 #[derive(Debug)]
-pub(super) struct Quiet {
+pub(super) struct TimedStream {
     stream: TcpStream,
     idle: Pin<Box<Sleep>>,
-    silence_max: Duration,
+    idle_timeout: Duration,
     /// The write timeout, which is set while a write is blocked.
-    unread: Option<Pin<Box<Sleep>>>,
+    write_timeout: Option<Pin<Box<Sleep>>>,
     connection: Connection,
     _permit: OwnedSemaphorePermit,
 }
 
-impl Quiet {
+impl TimedStream {
     /// Returns `polled`, but turns `Pending` into an error if the connection is evicted or has been
     /// idle for too long.
-    fn watch<T>(
+    fn check_idle<T>(
         &mut self,
         polled: Poll<io::Result<T>>,
         context: &mut Context<'_>,
     ) -> Poll<io::Result<T>> {
         if polled.is_ready() || self.connection.slot.is_in_call() {
-            self.idle.as_mut().reset(Instant::now() + self.silence_max);
+            self.idle.as_mut().reset(Instant::now() + self.idle_timeout);
             return polled;
         }
         if self.connection.slot.is_evicted(context) {
@@ -148,13 +151,13 @@ impl Quiet {
     }
 }
 
-impl Drop for Quiet {
+impl Drop for TimedStream {
     fn drop(&mut self) {
         self.connection.slot.close();
     }
 }
 
-impl AsyncRead for Quiet {
+impl AsyncRead for TimedStream {
     fn poll_read(
         mut self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -162,13 +165,13 @@ impl AsyncRead for Quiet {
     ) -> Poll<io::Result<()>> {
         let polled = Pin::new(&mut self.stream).poll_read(context, buffer);
         if polled.is_ready() && !buffer.filled().is_empty() {
-            self.connection.slot.has_read();
+            self.connection.slot.on_read();
         }
-        self.watch(polled, context)
+        self.check_idle(polled, context)
     }
 }
 
-impl AsyncWrite for Quiet {
+impl AsyncWrite for TimedStream {
     fn poll_write(
         self: Pin<&mut Self>,
         context: &mut Context<'_>,
@@ -184,18 +187,18 @@ impl AsyncWrite for Quiet {
     ) -> Poll<io::Result<usize>> {
         let polled = Pin::new(&mut self.stream).poll_write_vectored(context, buffers);
         if polled.is_ready() {
-            self.unread = None;
-            self.connection.slot.has_written();
+            self.write_timeout = None;
+            self.connection.slot.on_write();
         } else if self
-            .unread
-            .get_or_insert_with(|| Box::pin(sleep(UNREAD_MAX)))
+            .write_timeout
+            .get_or_insert_with(|| Box::pin(sleep(WRITE_TIMEOUT)))
             .as_mut()
             .poll(context)
             .is_ready()
         {
             return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
         }
-        self.watch(polled, context)
+        self.check_idle(polled, context)
     }
 
     /// Enables vectored writes, so that hyper queues a few chunks for a slow client instead of
@@ -223,7 +226,7 @@ mod tests {
     const LONG: Duration = Duration::from_secs(60);
 
     /// Echoes each byte.
-    async fn echo(mut connection: Quiet) {
+    async fn echo(mut connection: TimedStream) {
         let mut byte = [0];
         while matches!(connection.read(&mut byte).await, Ok(1..)) {
             if connection.write_all(&byte).await.is_err() {
@@ -234,7 +237,7 @@ mod tests {
 
     async fn serve(connections: usize) -> SocketAddr {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let mut bounded = Bounded::new(listener, (connections, connections), LONG);
+        let mut bounded = BoundedListener::new(listener, (connections, connections), LONG);
         let address = bounded.local_addr().unwrap();
         tokio::spawn(async move {
             loop {
@@ -244,7 +247,7 @@ mod tests {
         address
     }
 
-    async fn ask(stream: &mut TcpStream) -> io::Result<()> {
+    async fn round_trip(stream: &mut TcpStream) -> io::Result<()> {
         stream.write_all(b"x").await?;
         stream.read_exact(&mut [0]).await.map(drop)
     }
@@ -254,44 +257,44 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn silent_ones_give_way_to_whoever_asks() {
+    async fn a_new_connection_evicts_the_oldest_idle_one() {
         let address = serve(4).await;
         let mut silent = Vec::new();
         for _ in 0..4 {
             silent.push(TcpStream::connect(address).await.unwrap());
         }
-        ask(&mut TcpStream::connect(address).await.unwrap()).await.unwrap();
+        round_trip(&mut TcpStream::connect(address).await.unwrap()).await.unwrap();
         let ended = timeout(LONG / 2, is_ended(&mut silent[0])).await;
-        assert_eq!(ended, Ok(true), "it was there first and sent nothing");
-        ask(&mut silent[1]).await.unwrap();
+        assert_eq!(ended, Ok(true), "the oldest idle connection is evicted");
+        round_trip(&mut silent[1]).await.unwrap();
     }
 
     #[tokio::test]
-    async fn the_one_answered_longest_ago_leaves() {
+    async fn evicts_the_least_recently_active_connection() {
         let address = serve(2).await;
         let (mut old, mut idle) = (
             TcpStream::connect(address).await.unwrap(),
             TcpStream::connect(address).await.unwrap(),
         );
-        ask(&mut idle).await.unwrap();
-        ask(&mut old).await.unwrap();
+        round_trip(&mut idle).await.unwrap();
+        round_trip(&mut old).await.unwrap();
         let mut new = TcpStream::connect(address).await.unwrap();
-        ask(&mut new).await.unwrap();
+        round_trip(&mut new).await.unwrap();
         assert_eq!(timeout(LONG / 2, is_ended(&mut idle)).await, Ok(true));
-        ask(&mut old).await.unwrap();
+        round_trip(&mut old).await.unwrap();
     }
 
     #[tokio::test]
-    async fn whoever_goes_leaves_a_free_seat() {
+    async fn a_closed_connection_frees_its_slot() {
         let address = serve(2).await;
-        let mut stays = TcpStream::connect(address).await.unwrap();
-        ask(&mut stays).await.unwrap();
+        let mut long_lived = TcpStream::connect(address).await.unwrap();
+        round_trip(&mut long_lived).await.unwrap();
         for _ in 0..20 {
-            let mut guest = TcpStream::connect(address).await.unwrap();
-            ask(&mut guest).await.unwrap();
-            guest.shutdown().await.unwrap();
-            assert!(is_ended(&mut guest).await);
+            let mut short_lived = TcpStream::connect(address).await.unwrap();
+            round_trip(&mut short_lived).await.unwrap();
+            short_lived.shutdown().await.unwrap();
+            assert!(is_ended(&mut short_lived).await);
         }
-        ask(&mut stays).await.unwrap();
+        round_trip(&mut long_lived).await.unwrap();
     }
 }

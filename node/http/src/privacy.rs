@@ -33,9 +33,9 @@ pub(crate) fn hides_worker_texts(app: &App, headers: &HeaderMap) -> bool {
 
 pub(crate) fn redact_reports(reports: &mut SubmissionReports) {
     reports.local.problem = None;
-    for one in &mut reports.validators {
-        one.problem.clone_from(&one.problem_code);
-        (one.transfer_problem, one.reasons, one.reasons_epoch) = (None, Vec::new(), None);
+    for report in &mut reports.validators {
+        report.problem.clone_from(&report.problem_code);
+        (report.transfer_problem, report.reasons, report.reasons_epoch) = (None, Vec::new(), None);
     }
 }
 
@@ -44,7 +44,7 @@ pub(crate) fn redact_rounds(all: &mut RoundsWithScores) {
     for round in &mut all.rounds {
         round.miner_reasons.clear();
         let own = round.report.problems.iter_mut().map(|problem| &mut problem.message);
-        let miners = round.report.validator.iter_mut().flat_map(|one| &mut one.miners);
+        let miners = round.report.validator.iter_mut().flat_map(|validator| &mut validator.miners);
         for text in own.chain(miners.filter_map(|miner| miner.problem.as_mut())) {
             *text = WITHHELD.into();
         }

@@ -10,19 +10,19 @@ use tokio::time::{Instant, sleep_until};
 ///
 /// Requests that arrive between renderings wait for the next one, and share its result.
 #[derive(Debug)]
-pub(super) struct Rendering {
+pub(super) struct SharedRenderer {
     pause: Duration,
-    last: Mutex<Option<Made>>,
+    last: Mutex<Option<Rendered>>,
 }
 
 #[derive(Debug)]
-struct Made {
+struct Rendered {
     began: Instant,
     ended: Instant,
     text: Bytes,
 }
 
-impl Rendering {
+impl SharedRenderer {
     /// Creates a renderer that waits at least `pause` between renderings.
     pub(super) fn new(pause: Duration) -> Self {
         Self { pause, last: Mutex::new(None) }
@@ -30,18 +30,18 @@ impl Rendering {
 
     /// Returns the output of `render`, or of a concurrent caller's rendering that started after
     /// this call.
-    pub(super) async fn get(&self, make: impl FnOnce() -> String) -> Bytes {
-        let asked = Instant::now();
+    pub(super) async fn get(&self, render: impl FnOnce() -> String) -> Bytes {
+        let requested = Instant::now();
         let mut last = self.last.lock().await;
-        if let Some(made) = &*last {
-            if made.began >= asked {
-                return made.text.clone();
+        if let Some(rendered) = &*last {
+            if rendered.began >= requested {
+                return rendered.text.clone();
             }
-            sleep_until(made.ended + self.pause).await;
+            sleep_until(rendered.ended + self.pause).await;
         }
         let began = Instant::now();
-        let text = Bytes::from(make());
-        *last = Some(Made { began, ended: Instant::now(), text: text.clone() });
+        let text = Bytes::from(render());
+        *last = Some(Rendered { began, ended: Instant::now(), text: text.clone() });
         text
     }
 }
@@ -55,27 +55,29 @@ mod tests {
     const PAUSE: Duration = Duration::from_millis(100);
 
     #[tokio::test]
-    async fn all_who_wait_have_one_text_that_is_not_older_than_their_question() {
-        let (rendering, made) = (Rendering::new(PAUSE), AtomicUsize::new(0));
-        let ask = || rendering.get(|| (made.fetch_add(1, Ordering::SeqCst) + 1).to_string());
-        assert_eq!(ask().await, "1");
+    async fn concurrent_requests_share_one_fresh_rendering() {
+        let (rendering, rendered) = (SharedRenderer::new(PAUSE), AtomicUsize::new(0));
+        let request =
+            || rendering.get(|| (rendered.fetch_add(1, Ordering::SeqCst) + 1).to_string());
+        assert_eq!(request().await, "1");
         let began = Instant::now();
-        let together: Vec<_> = (0..400).map(|_| ask()).collect();
+        let together: Vec<_> = (0..400).map(|_| request()).collect();
         for text in futures::future::join_all(together).await {
             assert_eq!(text, "2");
         }
         assert!(began.elapsed() >= PAUSE);
-        assert_eq!(ask().await, "3");
+        assert_eq!(request().await, "3");
     }
 
     #[tokio::test]
-    async fn one_who_goes_away_leaves_the_others_theirs() {
-        let (rendering, made) = (Rendering::new(PAUSE), AtomicUsize::new(0));
-        let ask = || rendering.get(|| (made.fetch_add(1, Ordering::SeqCst) + 1).to_string());
-        assert_eq!(ask().await, "1");
-        let impatient = tokio::time::timeout(PAUSE / 2, ask());
-        let (gone, text) = futures::future::join(impatient, ask()).await;
-        assert!(gone.is_err());
+    async fn a_cancelled_request_does_not_affect_others() {
+        let (rendering, rendered) = (SharedRenderer::new(PAUSE), AtomicUsize::new(0));
+        let request =
+            || rendering.get(|| (rendered.fetch_add(1, Ordering::SeqCst) + 1).to_string());
+        assert_eq!(request().await, "1");
+        let timed = tokio::time::timeout(PAUSE / 2, request());
+        let (cancelled, text) = futures::future::join(timed, request()).await;
+        assert!(cancelled.is_err());
         assert_eq!(text, "2");
     }
 }

@@ -18,9 +18,9 @@ use crate::{App, Context, PackageStore, SubmissionStore, listen, monitoring_rout
 /// Maximum number of active connections, excluding miner calls and event streams.
 const CONNECTIONS_MAX: usize = 256;
 /// Idle time after which a connection is closed.
-const SILENCE_MAX: Duration = Duration::from_secs(75);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 /// Time for requests in flight to finish after shutdown begins.
-const FAREWELL: Duration = Duration::from_secs(2);
+const SHUTDOWN_GRACE: Duration = Duration::from_secs(2);
 
 /// A builder for the HTTP server and its optional listeners.
 ///
@@ -204,11 +204,14 @@ async fn run(
 ) -> io::Result<()> {
     let router = router.layer(axum::middleware::map_request(crate::drain::on_drop));
     let router = router.into_make_service_with_connect_info::<listen::Connection>();
-    let listener =
-        listen::Bounded::new(listener, (CONNECTIONS_MAX, listen::callers_max()), SILENCE_MAX);
+    let listener = listen::BoundedListener::new(
+        listener,
+        (CONNECTIONS_MAX, listen::callers_max()),
+        IDLE_TIMEOUT,
+    );
     let serving = axum::serve(listener, router).with_graceful_shutdown(shutdown.clone());
     tokio::select! {
         served = serving.into_future() => served,
-        () = shutdown.then(|()| tokio::time::sleep(FAREWELL)) => Ok(()),
+        () = shutdown.then(|()| tokio::time::sleep(SHUTDOWN_GRACE)) => Ok(()),
     }
 }

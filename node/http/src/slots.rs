@@ -31,7 +31,7 @@ pub(super) struct Slots {
 #[derive(Debug, Default)]
 struct State {
     /// A logical clock. Each connection is keyed in its pool by the time of its last activity.
-    now: u64,
+    clock: u64,
     pools: [BTreeMap<u64, Arc<Slot>>; 2],
     calls: usize,
 }
@@ -41,7 +41,7 @@ struct State {
 pub(super) struct Slot {
     slots: Arc<Slots>,
     /// The connection's pool and its key there. Changed only while `Slots::state` is locked.
-    place: Mutex<Option<(Pool, u64)>>,
+    position: Mutex<Option<(Pool, u64)>>,
     calls: AtomicUsize,
     is_ending: AtomicBool,
     waker: AtomicWaker,
@@ -58,8 +58,8 @@ impl Slots {
 
     /// Allocates a slot for a new connection; release it with [`Slot::close`].
     pub(super) fn take(self: &Arc<Self>) -> Arc<Slot> {
-        let (place, calls, is_ending, waker) = Default::default();
-        let slot = Arc::new(Slot { slots: Arc::clone(self), place, calls, is_ending, waker });
+        let (position, calls, is_ending, waker) = Default::default();
+        let slot = Arc::new(Slot { slots: Arc::clone(self), position, calls, is_ending, waker });
         slot.move_to(Some(Pool::Idle));
         slot
     }
@@ -67,9 +67,9 @@ impl Slots {
 
 impl Slot {
     fn move_to(self: &Arc<Self>, pool: Option<Pool>) {
-        let (state, mut place) = (&mut *lock(&self.slots.state), lock(&self.place));
-        if let Some((pool, moment)) = place.take() {
-            state.pools[pool as usize].remove(&moment);
+        let (state, mut position) = (&mut *lock(&self.slots.state), lock(&self.position));
+        if let Some((pool, key)) = position.take() {
+            state.pools[pool as usize].remove(&key);
         }
         let Some(pool) = pool.filter(|_| !self.is_ending.load(Ordering::Acquire)) else { return };
         let (others, members) =
@@ -80,33 +80,33 @@ impl Slot {
             stalest.is_ending.store(true, Ordering::Release);
             stalest.waker.wake();
         }
-        state.now += 1;
-        members.insert(state.now, Arc::clone(self));
-        *place = Some((pool, state.now));
+        state.clock += 1;
+        members.insert(state.clock, Arc::clone(self));
+        *position = Some((pool, state.clock));
     }
 
     fn is_in(&self, pool: Pool) -> bool {
-        lock(&self.place).is_some_and(|(own, _)| own == pool)
+        lock(&self.position).is_some_and(|(own, _)| own == pool)
     }
 
-    pub(super) fn has_read(self: &Arc<Self>) {
+    pub(super) fn on_read(self: &Arc<Self>) {
         if self.is_in(Pool::Idle) {
             self.move_to(Some(Pool::Requests));
         }
     }
 
-    pub(super) fn has_written(self: &Arc<Self>) {
+    pub(super) fn on_write(self: &Arc<Self>) {
         if self.is_in(Pool::Requests) {
             self.move_to(Some(Pool::Requests));
         }
     }
 
     /// Exempts the connection from eviction until the result is dropped.
-    pub(super) fn begin_call(self: &Arc<Self>) -> InCall {
+    pub(super) fn begin_call(self: &Arc<Self>) -> CallGuard {
         self.calls.fetch_add(1, Ordering::AcqRel);
         lock(&self.slots.state).calls += 1;
         self.move_to(None);
-        InCall(Arc::clone(self))
+        CallGuard(Arc::clone(self))
     }
 
     pub(super) fn is_in_call(&self) -> bool {
@@ -128,9 +128,9 @@ impl Slot {
 
 /// A guard that exempts a connection from eviction during a call.
 #[derive(Debug)]
-pub(super) struct InCall(Arc<Slot>);
+pub(super) struct CallGuard(Arc<Slot>);
 
-impl Drop for InCall {
+impl Drop for CallGuard {
     fn drop(&mut self) {
         lock(&self.0.slots.state).calls -= 1;
         if self.0.calls.fetch_sub(1, Ordering::AcqRel) == 1 {
@@ -144,16 +144,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn calls_outlast_any_number_of_other_connections() {
+    fn connections_in_a_call_are_never_evicted() {
         let (slots, context) = (Slots::new(2, 8), Context::from_waker(std::task::Waker::noop()));
-        let asking = || {
+        let active_slot = || {
             let slot = slots.take();
-            slot.has_read();
+            slot.on_read();
             slot
         };
         let callers: Vec<_> =
-            (0..5).map(|_| asking()).map(|slot| (slot.begin_call(), slot)).collect();
-        let others: Vec<_> = (0..20).flat_map(|_| [slots.take(), asking()]).collect();
+            (0..5).map(|_| active_slot()).map(|slot| (slot.begin_call(), slot)).collect();
+        let others: Vec<_> = (0..20).flat_map(|_| [slots.take(), active_slot()]).collect();
         assert!(callers.iter().all(|(_, slot)| !slot.is_evicted(&context)));
         assert!(others.iter().filter(|slot| !slot.is_evicted(&context)).count() <= 2 + 3);
     }

@@ -12,7 +12,7 @@ use tokio::time::timeout;
 use crate::group::Group;
 use crate::launch::Program;
 use crate::lines::{LineError, LineReader};
-use crate::noise::{LogGate, StderrForward};
+use crate::logs::{LogLimiter, StderrForward};
 use crate::process::Link;
 use crate::python;
 
@@ -28,14 +28,14 @@ pub(crate) struct Child {
     stdin: ChildStdin,
     pub(crate) stdout: LineReader<ChildStdout>,
     stderr: StderrForward,
-    pub(crate) gate: Arc<LogGate>,
+    pub(crate) log_limiter: Arc<LogLimiter>,
     /// Buffered input for the worker's stdin; the first `written` bytes have been sent.
     out: Vec<u8>,
     written: usize,
 }
 
 /// An event on a worker's pipes.
-pub(crate) enum Pipes {
+pub(crate) enum PipeEvent {
     /// A line was read from stdout; `None` at the end of the stream.
     Read(Result<Option<Vec<u8>>, LineError>),
     /// Some input was written.
@@ -69,15 +69,15 @@ impl Child {
         let stdin = process.stdin.take().ok_or_else(pipe)?;
         let stdout = process.stdout.take().ok_or_else(pipe)?;
         let stderr = process.stderr.take().ok_or_else(pipe)?;
-        let gate = Arc::new(LogGate::new(spec.label()));
+        let log_limiter = Arc::new(LogLimiter::new(spec.label()));
         Ok(Self {
             link: Arc::clone(link),
             group,
             process,
             stdin,
             stdout: LineReader::new(stdout, spec.payloads.line()),
-            stderr: StderrForward::spawn(stderr, Arc::clone(&gate), Arc::clone(link)),
-            gate,
+            stderr: StderrForward::spawn(stderr, Arc::clone(&log_limiter), Arc::clone(link)),
+            log_limiter,
             out: Vec::new(),
             written: 0,
         })
@@ -102,37 +102,37 @@ impl Child {
     }
 
     /// Reads a line or writes some input, whichever can be done first. Cancel safe.
-    pub(crate) async fn pump(&mut self) -> Pipes {
+    pub(crate) async fn pump(&mut self) -> PipeEvent {
         let written = tokio::select! {
-            line = self.stdout.next() => return Pipes::Read(line),
+            line = self.stdout.next() => return PipeEvent::Read(line),
             written = self.stdin.write(&self.out[self.written..]), if !self.out.is_empty() => written,
         };
-        let Ok(bytes @ 1..) = written else { return Pipes::StdinClosed };
+        let Ok(bytes @ 1..) = written else { return PipeEvent::StdinClosed };
         self.written += bytes;
         if self.written == self.out.len() {
             (self.out, self.written) = (Vec::new(), 0);
         }
-        Pipes::Wrote
+        PipeEvent::Wrote
     }
 
     /// Waits briefly for a process that closed a pipe to exit, and describes how it ended.
     /// `fallback` is used if it keeps running.
-    pub(crate) async fn exit_reason(&mut self, what: &str) -> String {
+    pub(crate) async fn exit_reason(&mut self, fallback: &str) -> String {
         let how = match timeout(self.link.spec.limits.stop, self.process.wait()).await {
-            Ok(Ok(status)) => ended(status),
-            Ok(Err(_)) | Err(_) => what.to_owned(),
+            Ok(Ok(status)) => describe_exit(status),
+            Ok(Err(_)) | Err(_) => fallback.to_owned(),
         };
         self.stderr.drain().await;
-        match &self.link.facts().last_line {
+        match &self.link.status().last_line {
             Some(line) => format!("{how}; its last line: {line}"),
             None => how,
         }
     }
 
-    /// Kills the process and its descendants. If `gently` is set, first closes stdin and gives it
+    /// Kills the process and its descendants. If `gracefully` is set, first closes stdin and gives it
     /// time to exit.
-    pub(crate) async fn end(mut self, gently: bool) {
-        if gently {
+    pub(crate) async fn end(mut self, gracefully: bool) {
+        if gracefully {
             drop(self.stdin);
             let _ = timeout(self.link.spec.limits.stop, self.process.wait()).await;
         }
@@ -141,7 +141,7 @@ impl Child {
     }
 }
 
-fn ended(status: ExitStatus) -> String {
+fn describe_exit(status: ExitStatus) -> String {
     match status.code() {
         Some(code) => format!("it exited with code {code}"),
         None if std::os::unix::process::ExitStatusExt::signal(&status) == Some(9) => {

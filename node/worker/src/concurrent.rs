@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn calls_overtake_each_other_and_a_cancelled_one_is_answered() {
+    async fn calls_run_concurrently_and_a_cancelled_one_gets_a_reply() {
         let (node, worker) = tokio::io::duplex(1_024);
         let ((input, output), (replies, mut calls)) =
             (tokio::io::split(worker), tokio::io::split(node));

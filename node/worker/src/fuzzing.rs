@@ -27,7 +27,7 @@ pub fn worker_line(line: &[u8]) {
         assert!(reasons.iter().flatten().all(|text| text.len() <= crate::reasons::REASON_BYTES));
         let metrics = crate::measures::of_reply(result, reply.scores.len());
         assert!(metrics.iter().flatten().all(crate::measures::Measure::is_valid));
-        let mut scores = reply.scores.iter().filter_map(|one| values::millionths(one.get()));
+        let mut scores = reply.scores.iter().filter_map(|score| values::millionths(score.get()));
         assert!(scores.all(|score| (0..=crate::SCORE_ONE).contains(&score)));
     }
     if let Ok(reply) = serde_json::from_str(text) {

@@ -181,17 +181,17 @@ impl WorkerHandle {
 
     /// Returns the last line that the running process logged, such as a download's progress.
     pub fn last_line(&self) -> Option<String> {
-        self.shared.link.facts().last_line.clone()
+        self.shared.link.status().last_line.clone()
     }
 
     /// Describes the mismatch if the worker's last `hello` reply lacked the subnet's task type.
     pub fn task_mismatch(&self) -> Option<String> {
-        self.shared.link.facts().task_mismatch.clone()
+        self.shared.link.status().task_mismatch.clone()
     }
 
     /// Returns why the worker failed, if it is being restarted without having done any work.
     pub fn start_failure(&self) -> Option<String> {
-        self.shared.link.facts().start_failure.clone()
+        self.shared.link.status().start_failure.clone()
     }
 
     /// Returns when an external call last crashed or blocked the worker.
@@ -206,15 +206,15 @@ impl WorkerHandle {
 
     /// Returns whether the worker named this feature in its last `hello`.
     pub fn has_feature(&self, feature: &str) -> bool {
-        self.shared.link.facts().features.has(feature)
+        self.shared.link.status().features.has(feature)
     }
 
     /// Replaces the task parameters for all later calls. A worker without the `configure` feature
     /// is restarted. Does nothing if the parameters are unchanged.
     pub fn configure(&self, params: Option<Value>) {
-        self.shared.assignment.send_if_modified(|held| {
-            let changed = held.params != params;
-            held.params = params;
+        self.shared.assignment.send_if_modified(|current| {
+            let changed = current.params != params;
+            current.params = params;
             changed
         });
     }
@@ -223,15 +223,15 @@ impl WorkerHandle {
     pub fn set_role(&self, role: Role) {
         self.shared
             .assignment
-            .send_if_modified(|held| std::mem::replace(&mut held.role, role) != role);
+            .send_if_modified(|current| std::mem::replace(&mut current.role, role) != role);
     }
 
     /// Stops the running process at once and runs `launch` instead. Does nothing if `launch` is
     /// unchanged.
     pub fn set_launch(&self, launch: Launch) {
-        self.shared.launch.send_if_modified(|held| {
-            let changed = *held != launch;
-            *held = launch;
+        self.shared.launch.send_if_modified(|current| {
+            let changed = *current != launch;
+            *current = launch;
             changed
         });
     }
@@ -242,7 +242,7 @@ impl WorkerHandle {
     pub async fn unblock(self) {
         let due = Instant::now() + self.link().isolation().startup.max(Duration::from_millis(500));
         let mut poll = tokio::time::interval(Duration::from_millis(10));
-        let is_busy = || self.link().facts().flights > 0;
+        let is_busy = || self.link().status().in_flight > 0;
         poll.reset();
         while poll.tick().await < due && is_busy() {}
         let is_down = matches!(*self.shared.state.borrow(), WorkerState::BackOff { .. });
@@ -270,8 +270,9 @@ impl WorkerHandle {
         let mut standby = link.standby();
         // Also keep a standby of the current program, because the supervisor may be about to use
         // it.
-        let is_needed =
-            |one: &Standby| launch.is(&one.program) || Some(&one.program) == program.as_ref();
+        let is_needed = |standby: &Standby| {
+            launch.is(&standby.program) || Some(&standby.program) == program.as_ref()
+        };
         if !standby.as_ref().is_some_and(is_needed) && !*self.shared.stop.borrow() {
             let program = program.filter(|program| !launch.is(program));
             *standby = program.map(|program| Standby::start(link, program));
@@ -321,7 +322,7 @@ impl WorkerHandle {
         caller: Option<Caller>,
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
-        self.forward_as((Class::Plain, None), input, caller, limit).await
+        self.forward_as((Class::Internal, None), input, caller, limit).await
     }
 
     /// Like [`Self::forward`], for a task of a round: a full queue makes it wait instead of fail,
@@ -337,7 +338,8 @@ impl WorkerHandle {
     ) -> Result<Vec<u8>, WorkerError> {
         let (prepare, hotkey) = (self.spec().prepare, self.spec().hotkey.as_deref());
         let own = prepare.zip(hotkey).and_then(|(prepare, hotkey)| prepare(&input, hotkey));
-        self.forward_as((Class::Round, None), own.unwrap_or(input), caller, left(deadline)).await
+        self.forward_as((Class::Round, None), own.unwrap_or(input), caller, time_left(deadline))
+            .await
     }
 
     /// Like [`Self::forward`], for an external task. Such calls have the lowest priority, use at
@@ -372,7 +374,7 @@ impl WorkerHandle {
             return Err(WorkerError::Throttled { wait });
         }
         let chunks = chunks.map(|sender| Chunks { sender, bytes: 0 });
-        self.forward_as((Class::Outside, chunks), input, caller, limit).await
+        self.forward_as((Class::External, chunks), input, caller, limit).await
     }
 
     async fn forward_as(
@@ -399,7 +401,7 @@ impl WorkerHandle {
         round: u64,
         n: u32,
     ) -> Result<Vec<MadeTask>, WorkerError> {
-        self.make_tasks_as(Class::Plain, (seed, round), 0..n, self.limits().make_task).await
+        self.make_tasks_as(Class::Internal, (seed, round), 0..n, self.limits().make_task).await
     }
 
     /// Generates a range of a round's tasks by `deadline`. The range must begin at 0 unless
@@ -414,7 +416,7 @@ impl WorkerHandle {
         tasks: Range<u32>,
         deadline: Instant,
     ) -> Result<Vec<MadeTask>, WorkerError> {
-        self.make_tasks_as(Class::Round, (seed, round), tasks, left(deadline)).await
+        self.make_tasks_as(Class::Round, (seed, round), tasks, time_left(deadline)).await
     }
 
     async fn make_tasks_as(
@@ -513,19 +515,20 @@ impl WorkerHandle {
         let input = payload("the input", task.input, limits.input)?;
         let secret = payload("the secret", task.secret, limits.secret())?;
         // Reserve 4 KiB for the JSON-RPC envelope; the remainder always fits at least one answer.
-        let room = limits.line() - 4_096 - input.get().len() - secret.get().len();
+        let capacity = limits.line() - 4_096 - input.get().len() - secret.get().len();
         let (mut all, mut all_reasons, mut all_metrics) = Assessed::default();
         let answers = answers.into_iter();
-        let mut answers = answers.map(|(key, one)| response(key, one, limits.output)).peekable();
+        let mut answers =
+            answers.map(|(key, answer)| response(key, answer, limits.output)).peekable();
         while answers.peek().is_some() {
             let mut responses = Vec::new();
             let mut used = 0;
-            while let Some(next) = answers.next_if(|next| used + line_bytes(next) <= room) {
+            while let Some(next) = answers.next_if(|next| used + line_bytes(next) <= capacity) {
                 used += line_bytes(&next);
                 responses.push(next);
             }
             let (input, secret) = (input.clone(), secret.clone());
-            let errors: Vec<_> = responses.iter().map(|one| one.error.clone()).collect();
+            let errors: Vec<_> = responses.iter().map(|response| response.error.clone()).collect();
             let call = Score { task: String::new(), input, secret, responses };
             let (Scored { scores, findings }, reasons, metrics) =
                 self.score_once(call, deadline).await?;
@@ -543,13 +546,14 @@ impl WorkerHandle {
         call: Score,
         deadline: Option<Instant>,
     ) -> Result<Assessed, WorkerError> {
-        let asked = call.responses.len();
-        let (limit, class) = deadline
-            .map_or((self.limits().score, Class::Plain), |deadline| (left(deadline), Class::Round));
+        let expected = call.responses.len();
+        let (limit, class) = deadline.map_or((self.limits().score, Class::Internal), |deadline| {
+            (time_left(deadline), Class::Round)
+        });
         let result = self.call(Request::Score(call), limit, class, None).await?;
         let reply: ScoreReply = read("score", &result)?;
-        if reply.scores.len() != asked {
-            let what = format!("{} scores for {asked} responses", reply.scores.len());
+        if reply.scores.len() != expected {
+            let what = format!("{} scores for {expected} responses", reply.scores.len());
             return Err(WorkerError::Malformed { method: "score", what });
         }
         if let Some(notes) = reply.notes {
@@ -562,13 +566,13 @@ impl WorkerHandle {
             true => read("score", &result)?,
             false => Findings::default(),
         };
-        let reasons = findings.rejected.iter_mut().map(|one| &mut one.reason);
+        let reasons = findings.rejected.iter_mut().map(|rejection| &mut rejection.reason);
         reasons
             .chain(&mut findings.void)
             .for_each(|text| *text = printable(text.as_bytes(), ERROR_CHARS_MAX));
         let scores = reply.scores.iter().map(|score| millionths(score.get())).collect();
-        let metrics = measures::of_reply(&result, asked);
-        Ok((Scored { scores, findings }, reasons::of_reply(&result, asked), metrics))
+        let metrics = measures::of_reply(&result, expected);
+        Ok((Scored { scores, findings }, reasons::of_reply(&result, expected), metrics))
     }
 
     /// Like [`Self::feedback_with_scores`], without scores.
@@ -595,7 +599,7 @@ impl WorkerHandle {
         }
         let limit = self.limits().feedback;
         match self
-            .call(Request::Feedback { feedback, latest_scores }, limit, Class::Plain, None)
+            .call(Request::Feedback { feedback, latest_scores }, limit, Class::Internal, None)
             .await
         {
             Ok(_) => Ok(()),
@@ -610,7 +614,7 @@ impl WorkerHandle {
     /// # Errors
     /// Any [`WorkerError`].
     pub async fn health(&self) -> Result<Health, WorkerError> {
-        match self.ask(Request::Health {}, self.limits().health, Class::Plain).await {
+        match self.ask(Request::Health {}, self.limits().health, Class::Internal).await {
             Err(error) if unknown_method(&error) => Ok(Health { ok: true, message: None }),
             other => other,
         }
@@ -664,7 +668,7 @@ impl WorkerHandle {
         let answered = async {
             let _permit = match class {
                 Class::Round => self.shared.round_calls.acquire().await.ok(),
-                Class::Plain | Class::Outside => None,
+                Class::Internal | Class::External => None,
             };
             // Declared first, so that it is dropped after the receiver.
             let _wake = WakeOnDrop(&self.shared.link.queue);
@@ -681,7 +685,7 @@ impl WorkerHandle {
     }
 
     fn is_being_replaced(&self) -> bool {
-        let running = self.shared.link.facts().program.clone();
+        let running = self.shared.link.status().program.clone();
         !running.is_some_and(|program| self.launch().is(&program))
     }
 
@@ -702,7 +706,7 @@ impl WorkerHandle {
     }
 }
 
-fn left(deadline: Instant) -> Duration {
+fn time_left(deadline: Instant) -> Duration {
     deadline.saturating_duration_since(Instant::now())
 }
 

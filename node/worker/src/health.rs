@@ -12,25 +12,25 @@ use crate::handle::WorkerHandle;
 use crate::protocol::{Caller, Health};
 
 /// Number of consecutive failed checks after which the worker counts as unhealthy.
-const STRIKES: u32 = 3;
+const FAILURE_THRESHOLD: u32 = 3;
 /// Initial and maximum time for which a worker may stay unhealthy before a restart, in check
 /// intervals.
-const PATIENCE_MIN: u32 = 3;
-const PATIENCE_MAX: u32 = 180;
+const RESTART_AFTER_MIN: u32 = 3;
+const RESTART_AFTER_MAX: u32 = 180;
 /// Check intervals of good health after which the restart backoff is reset.
 const FORGET_AFTER: u32 = 720;
 /// The pause after a check is at least this multiple of its duration, which limits checks to about
 /// 5 % of the worker's time.
-const TIME_SHARE: u32 = 20;
+const PAUSE_FACTOR: u32 = 20;
 
 /// A worker's health history, kept across restarts.
 #[derive(Debug, Default)]
-pub(crate) struct Record {
+pub(crate) struct HealthRecord {
     /// Interval between checks; `None` disables them.
     pub(crate) every: Option<Duration>,
     /// Whether the program failed during its first health check, and is therefore not checked
     /// again.
-    pub(crate) intolerant: bool,
+    pub(crate) crashes_on_check: bool,
     /// Duration of the last check; `None` if the program has never sent a valid reply.
     pub(crate) took: Option<Duration>,
     /// Why the worker is unhealthy. Cleared by the next successful check.
@@ -43,7 +43,7 @@ pub(crate) struct Record {
     last_culprit: Option<String>,
 }
 
-impl Record {
+impl HealthRecord {
     /// Clears the history of the previous program.
     pub(crate) fn reset(&mut self) {
         let server_fault = self.server_fault.take();
@@ -54,14 +54,15 @@ impl Record {
     pub(crate) fn restarted(&mut self, culprit: Option<&Caller>) -> bool {
         self.restarts = self.restarts.saturating_add(1);
         // Unregistered callers count as one, since new keys cost nothing.
-        let key = culprit.map(|one| one.uid.map(|_| one.hotkey.clone()).unwrap_or_default());
+        let key =
+            culprit.map(|caller| caller.uid.map(|_| caller.hotkey.clone()).unwrap_or_default());
         std::mem::replace(&mut self.last_culprit, key) == self.last_culprit && culprit.is_some()
     }
 }
 
 /// The health check state of one process.
 #[derive(Debug)]
-pub(crate) struct Checks {
+pub(crate) struct HealthChecks {
     /// When the next check is due; `None` if the worker does not implement `health`.
     pub(crate) due: Option<Instant>,
     /// Whether the process has replied to a check.
@@ -69,29 +70,29 @@ pub(crate) struct Checks {
     /// When the process began to load its model.
     loading_since: Instant,
     /// Time of the first successful check.
-    well_since: Option<Instant>,
-    strikes: u32,
-    first_strike: Instant,
+    healthy_since: Option<Instant>,
+    failures: u32,
+    first_failure: Instant,
     /// The first external caller whose call failed since the last successful check.
     pub(crate) culprit: Option<Caller>,
 }
 
-impl Checks {
+impl HealthChecks {
     pub(crate) const fn new(now: Instant) -> Self {
         Self {
             due: Some(now),
             has_answered: false,
             loading_since: now,
-            well_since: None,
-            strikes: 0,
-            first_strike: now,
+            healthy_since: None,
+            failures: 0,
+            first_failure: now,
             culprit: None,
         }
     }
 
     /// Returns whether the last check failed, so that the next one has to confirm it.
     pub(crate) const fn is_confirming(&self) -> bool {
-        self.strikes > 0
+        self.failures > 0
     }
 
     /// Records the reply to a check that lasted `took`, and returns whether the worker must be
@@ -101,35 +102,36 @@ impl Checks {
     /// been healthy gets `startup` to finish loading.
     pub(crate) fn answered(
         &mut self,
-        record: &mut Record,
-        (health, is_disturbed): (Health, bool),
+        record: &mut HealthRecord,
+        (health, has_overlap): (Health, bool),
         (now, took): (Instant, Duration),
         startup: Duration,
     ) -> bool {
         let every = record.every.unwrap_or_default();
-        let pause = if health.ok { every.max(took * TIME_SHARE) } else { (every / 5).max(took) };
+        let pause = if health.ok { every.max(took * PAUSE_FACTOR) } else { (every / 5).max(took) };
         (self.due, record.took, self.has_answered) = (Some(now + pause), Some(took), true);
         if health.ok {
-            (self.strikes, self.culprit, record.fault) = (0, None, None);
-            if now - *self.well_since.get_or_insert(now) > every * FORGET_AFTER {
+            (self.failures, self.culprit, record.fault) = (0, None, None);
+            if now - *self.healthy_since.get_or_insert(now) > every * FORGET_AFTER {
                 (record.restarts, record.last_culprit) = (0, None);
             }
             return false;
         }
-        if self.strikes == 0 {
-            self.first_strike = now;
-        } else if is_disturbed {
+        if self.failures == 0 {
+            self.first_failure = now;
+        } else if has_overlap {
             return false;
         }
-        self.strikes = self.strikes.saturating_add(1);
-        if self.strikes < STRIKES {
+        self.failures = self.failures.saturating_add(1);
+        if self.failures < FAILURE_THRESHOLD {
             return false;
         }
         let detail = health.message.map_or(String::new(), |message| format!(": {message}"));
         record.fault = Some(format!("its health check fails{detail}"));
-        let patience = every * (PATIENCE_MIN << record.restarts.min(16)).min(PATIENCE_MAX);
-        now - self.first_strike >= patience
-            && (self.well_since.is_some() || now - self.loading_since >= startup)
+        let restart_after =
+            every * (RESTART_AFTER_MIN << record.restarts.min(16)).min(RESTART_AFTER_MAX);
+        now - self.first_failure >= restart_after
+            && (self.healthy_since.is_some() || now - self.loading_since >= startup)
     }
 }
 
@@ -154,7 +156,7 @@ impl WorkerHandle {
 
     /// Returns whether the worker has no call in flight.
     pub fn is_idle(&self) -> bool {
-        self.link().facts().flights == 0
+        self.link().status().in_flight == 0
     }
 }
 
@@ -165,15 +167,15 @@ mod tests {
     const SECOND: Duration = Duration::from_secs(1);
     const STARTUP: Duration = Duration::from_secs(900);
 
-    fn record() -> Record {
-        Record { every: Some(5 * SECOND), ..Record::default() }
+    fn record() -> HealthRecord {
+        HealthRecord { every: Some(5 * SECOND), ..HealthRecord::default() }
     }
 
     /// Passes `good` checks and fails all later ones. Returns the seconds from the first failure to
     /// the restart.
-    fn seconds_to_restart(record: &mut Record, good: usize) -> u64 {
-        let (mut checks, mut first_bad) = (Checks::new(Instant::now()), None);
-        for ok in (0..10_000).map(|asked| asked < good) {
+    fn seconds_to_restart(record: &mut HealthRecord, good: usize) -> u64 {
+        let (mut checks, mut first_bad) = (HealthChecks::new(Instant::now()), None);
+        for ok in (0..10_000).map(|index| index < good) {
             let (now, health) = (checks.due.unwrap(), Health { ok, message: None });
             first_bad = first_bad.or((!ok).then_some(now));
             if checks.answered(record, (health, false), (now, Duration::ZERO), STARTUP) {
@@ -185,20 +187,20 @@ mod tests {
     }
 
     #[test]
-    fn restarts_back_off_until_the_worker_has_been_well_for_an_hour() {
+    fn restarts_back_off_until_the_worker_is_healthy_for_an_hour() {
         let mut record = record();
         let waits = [1, 1, 1, 1, 1, 1, 1, 1, 800].map(|good| seconds_to_restart(&mut record, good));
         assert_eq!(waits, [15, 30, 60, 120, 240, 480, 900, 900, 15]);
     }
 
     #[test]
-    fn a_worker_that_was_never_well_has_its_startup_time() {
+    fn a_worker_that_was_never_healthy_gets_its_startup_time() {
         assert_eq!(seconds_to_restart(&mut record(), 0), STARTUP.as_secs());
     }
 
     #[test]
-    fn bad_answers_beside_other_calls_are_never_reported() {
-        let (mut record, mut checks) = (record(), Checks::new(Instant::now()));
+    fn failed_checks_that_overlap_other_calls_are_not_reported() {
+        let (mut record, mut checks) = (record(), HealthChecks::new(Instant::now()));
         for _ in 0..2_000 {
             let (now, health) = (checks.due.unwrap(), Health { ok: false, message: None });
             assert!(!checks.answered(&mut record, (health, true), (now, SECOND), STARTUP));

@@ -112,7 +112,7 @@ impl Isolation {
 
     /// Returns how long an external call may take, whatever its deadline, before it can count as
     /// hung.
-    pub(crate) fn patience(&self) -> Duration {
+    pub(crate) fn min_external_timeout(&self) -> Duration {
         self.typical.map_or(UNKNOWN_CALL, |typical| typical * 2)
     }
 
@@ -123,7 +123,7 @@ impl Isolation {
     }
 
     /// Throttles the callers whose external calls crashed or blocked the worker.
-    pub(crate) fn punish<'a>(
+    pub(crate) fn throttle<'a>(
         &mut self,
         callers: impl Iterator<Item = Option<&'a Caller>>,
         now: Instant,
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_health_check_keeps_out_of_this_round_and_the_next() {
+    fn a_slow_health_check_avoids_the_current_and_next_round() {
         let (start, mut isolation) = (Instant::now(), Isolation::default());
         isolation.reserve(round(start, 1));
         let busy =
@@ -200,29 +200,30 @@ mod tests {
         let now = Instant::now();
         let caller =
             |hotkey: &str, uid| Caller { hotkey: hotkey.into(), uid, stake: 0, permit: false };
-        let (one, other, registered) = (caller("a", None), caller("b", None), caller("c", Some(3)));
+        let (first, other, registered) =
+            (caller("a", None), caller("b", None), caller("c", Some(3)));
         let mut isolation = Isolation { startup: secs(1), ..Isolation::default() };
-        isolation.punish([Some(&one), Some(&one)].into_iter(), now);
+        isolation.throttle([Some(&first), Some(&first)].into_iter(), now);
         assert_eq!(isolation.throttled(Some(&other), now), Some(secs(20)));
         assert_eq!(isolation.throttled(Some(&registered), now), None);
         let later = now + secs(20);
-        assert_eq!(isolation.throttled(Some(&one), later), None);
-        isolation.punish([Some(&other)].into_iter(), later);
-        assert_eq!(isolation.throttled(Some(&one), later), Some(secs(40)));
+        assert_eq!(isolation.throttled(Some(&first), later), None);
+        isolation.throttle([Some(&other)].into_iter(), later);
+        assert_eq!(isolation.throttled(Some(&first), later), Some(secs(40)));
     }
 
     #[test]
-    fn a_lost_round_costs_its_caller_twenty_epochs() {
+    fn a_lost_round_throttles_the_caller_for_twenty_epochs() {
         let start = Instant::now();
         let mut isolation = Isolation { startup: secs(8), ..Isolation::default() };
         isolation.reserve(round(start, 0));
         let now = start + secs(25);
         assert!(!isolation.restart_helps(now));
-        isolation.punish([None].into_iter(), now);
+        isolation.throttle([None].into_iter(), now);
         assert_eq!(isolation.throttled(None, now), Some(secs(2_000)));
         isolation.offenders.clear();
         isolation.reserve(NextRound { period: secs(1_200), ..round(start, 0) });
-        isolation.punish([None].into_iter(), now);
+        isolation.throttle([None].into_iter(), now);
         assert_eq!(isolation.throttled(None, now), Some(secs(24_000)), "also beyond an hour");
     }
 }

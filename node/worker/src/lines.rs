@@ -53,24 +53,31 @@ impl Overflow {
 #[derive(Debug)]
 pub(crate) struct LineReader<R> {
     source: R,
-    held: Vec<u8>,
-    /// Length of the prefix of `held` that is known to contain no line ending.
+    buffer: Vec<u8>,
+    /// Length of the prefix of `buffer` that is known to contain no line ending.
     scanned: usize,
     pub(crate) bytes_max: usize,
     /// Whether a carriage return also ends a line, as in progress bars. It is kept in the returned
     /// line.
-    returns: bool,
+    splits_at_cr: bool,
     overflow: Option<Overflow>,
 }
 
 impl<R: AsyncRead + Unpin> LineReader<R> {
     pub(crate) fn new(source: R, bytes_max: usize) -> Self {
-        Self { source, held: Vec::new(), scanned: 0, bytes_max, returns: false, overflow: None }
+        Self {
+            source,
+            buffer: Vec::new(),
+            scanned: 0,
+            bytes_max,
+            splits_at_cr: false,
+            overflow: None,
+        }
     }
 
     /// Creates a reader for terminal output, in which a carriage return also ends a line.
     pub(crate) fn of_terminal(source: R, bytes_max: usize) -> Self {
-        Self { returns: true, ..Self::new(source, bytes_max) }
+        Self { splits_at_cr: true, ..Self::new(source, bytes_max) }
     }
 
     /// Returns the next line without its newline, or `None` at the end of the stream. A final line
@@ -78,34 +85,34 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
     pub(crate) async fn next(&mut self) -> Result<Option<Vec<u8>>, LineError> {
         loop {
             if let Some(at) = self.line_end() {
-                let rest = self.held.split_off(at + 1);
-                let mut line = std::mem::replace(&mut self.held, rest);
-                if line.pop_if(|last| *last == b'\n').is_some() && self.returns {
+                let rest = self.buffer.split_off(at + 1);
+                let mut line = std::mem::replace(&mut self.buffer, rest);
+                if line.pop_if(|last| *last == b'\n').is_some() && self.splits_at_cr {
                     line.pop_if(|last| *last == b'\r');
                 }
                 return self.finish(line).map(Some);
             }
-            if self.overflow.is_some() || self.held.len() > self.bytes_max {
-                self.overflow.get_or_insert_default().add(&std::mem::take(&mut self.held));
+            if self.overflow.is_some() || self.buffer.len() > self.bytes_max {
+                self.overflow.get_or_insert_default().add(&std::mem::take(&mut self.buffer));
                 if let Some(endless) = self.overflow.take_if(|line| line.bytes > SKIP_BYTES_MAX) {
                     self.scanned = 0;
                     return Err(LineError::TooLong(endless));
                 }
             }
-            self.scanned = self.held.len();
-            self.held.reserve(READ_BYTES);
-            let read = self.source.read_buf(&mut self.held).await.map_err(LineError::Io)?;
+            self.scanned = self.buffer.len();
+            self.buffer.reserve(READ_BYTES);
+            let read = self.source.read_buf(&mut self.buffer).await.map_err(LineError::Io)?;
             if read == 0 {
-                let last = std::mem::take(&mut self.held);
+                let last = std::mem::take(&mut self.buffer);
                 return self.finish(last).map(|last| (!last.is_empty()).then_some(last));
             }
         }
     }
 
     fn line_end(&self) -> Option<usize> {
-        let ends = |byte: &u8| *byte == b'\n' || (self.returns && *byte == b'\r');
-        let at = self.scanned + self.held[self.scanned..].iter().position(ends)?;
-        Some(at + usize::from(self.held[at..].starts_with(b"\r\n")))
+        let ends = |byte: &u8| *byte == b'\n' || (self.splits_at_cr && *byte == b'\r');
+        let at = self.scanned + self.buffer[self.scanned..].iter().position(ends)?;
+        Some(at + usize::from(self.buffer[at..].starts_with(b"\r\n")))
     }
 
     fn finish(&mut self, line: Vec<u8>) -> Result<Vec<u8>, LineError> {
@@ -183,9 +190,9 @@ mod tests {
         for (line, id) in cases {
             let text = format!("{line}\nnext\n");
             let mut reader = LineReader::new(text.as_bytes(), 1_000);
-            let Err(LineError::TooLong(overflow)) = reader.next().await else { panic!("passed") };
+            let Err(LineError::TooLong(overflow)) = reader.next().await else { panic!("no error") };
             assert_eq!((overflow.id(), overflow.bytes), (id, line.len()));
-            assert_eq!(reader.next().await.expect("goes on"), Some(b"next".to_vec()));
+            assert_eq!(reader.next().await.expect("reading continues"), Some(b"next".to_vec()));
         }
     }
 
@@ -198,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn printable_text_has_no_control_characters_and_an_end() {
+    fn printable_removes_control_characters_and_truncates() {
         assert_eq!(printable(b"a\x1b[31mb\r\n", 10), "a[31mb");
         assert_eq!(printable("a\u{9b}\u{202e}\u{2028}b".as_bytes(), 10), "ab");
         assert_eq!(printable(b"0.5\t12\n", 10), "0.5 12");

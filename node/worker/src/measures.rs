@@ -109,18 +109,18 @@ impl Means {
 
     /// Like [`Self::add`], but the sample has a weight of at least `1 / window`.
     pub fn add_recent(&mut self, sample: &[Measure], window: u32) {
-        for one in sample.iter().take(METRICS_MAX) {
-            match self.0.iter_mut().find(|(mean, _)| mean.name == one.name) {
-                Some((mean, count)) if mean.is_same_metric(one) => {
+        for metric in sample.iter().take(METRICS_MAX) {
+            match self.0.iter_mut().find(|(mean, _)| mean.name == metric.name) {
+                Some((mean, count)) if mean.is_same_metric(metric) => {
                     *count = count.saturating_add(1).min(window);
-                    mean.value += (one.value - mean.value) / f64::from(*count);
+                    mean.value += (metric.value - mean.value) / f64::from(*count);
                 }
-                Some(redefined) => *redefined = (one.clone(), 1),
-                None => self.0.push((one.clone(), 1)),
+                Some(redefined) => *redefined = (metric.clone(), 1),
+                None => self.0.push((metric.clone(), 1)),
             }
         }
         if self.0.len() > METRICS_MAX {
-            self.0.retain(|(mean, _)| sample.iter().any(|one| one.name == mean.name));
+            self.0.retain(|(mean, _)| sample.iter().any(|metric| metric.name == mean.name));
             self.0.truncate(METRICS_MAX);
         }
     }
@@ -148,7 +148,7 @@ mod tests {
         let mut means = Means::default();
         let answers = of_reply(&to_raw_value(&json!({"metrics": columns})).unwrap(), 3);
         answers.iter().for_each(|answer| means.add(answer));
-        means.get().into_iter().map(|one| (one.name, one.value)).collect()
+        means.get().into_iter().map(|metric| (metric.name, metric.value)).collect()
     }
 
     fn column(name: &str, values: &Value) -> Value {
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn an_invalid_metric_costs_no_other() {
+    fn an_invalid_metric_does_not_affect_the_others() {
         let values = json!([0, 0, 1]);
         let columns = [
             column("short", &json!([1])),

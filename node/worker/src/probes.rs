@@ -59,7 +59,7 @@ impl WorkerHandle {
     /// # Errors
     /// Any [`WorkerError`].
     pub async fn make_probe(&self, seed: [u8; 32], limit: Duration) -> Result<Probe, WorkerError> {
-        self.ask(Request::MakeProbe(MakeProbe { seed: hex::encode(seed) }), limit, Class::Plain)
+        self.ask(Request::MakeProbe(MakeProbe { seed: hex::encode(seed) }), limit, Class::Internal)
             .await
     }
 
@@ -73,7 +73,7 @@ impl WorkerHandle {
         limit: Duration,
     ) -> Result<ProbeVerdict, WorkerError> {
         let verdict: ProbeVerdict =
-            self.ask(Request::ScoreProbe(call), limit, Class::Plain).await?;
+            self.ask(Request::ScoreProbe(call), limit, Class::Internal).await?;
         Ok(ProbeVerdict {
             reason: printable(verdict.reason.as_bytes(), ERROR_CHARS_MAX),
             ..verdict
@@ -90,7 +90,8 @@ impl WorkerHandle {
         call: ScoreProbe,
         limit: Duration,
     ) -> Result<Option<bool>, WorkerError> {
-        let verdict: ProbeVerdict = self.ask(Request::ScoreCall(call), limit, Class::Plain).await?;
+        let verdict: ProbeVerdict =
+            self.ask(Request::ScoreCall(call), limit, Class::Internal).await?;
         Ok(verdict.passed)
     }
 }

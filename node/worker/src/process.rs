@@ -16,7 +16,7 @@ use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::handle::WorkerState;
-use crate::health::Record;
+use crate::health::HealthRecord;
 use crate::isolation::Isolation;
 use crate::launch::{Launch, Program, Standby};
 use crate::protocol::{Features, Role};
@@ -29,8 +29,8 @@ use crate::spec::{Limits, WorkerSpec};
 pub(crate) struct Link {
     pub(crate) spec: WorkerSpec,
     pub(crate) queue: CallQueue,
-    facts: Mutex<Facts>,
-    health: Mutex<Record>,
+    status: Mutex<ProcessStatus>,
+    health: Mutex<HealthRecord>,
     isolation: Mutex<Isolation>,
     standby: Mutex<Option<Standby>>,
 }
@@ -44,12 +44,12 @@ pub(crate) struct Assignment {
 
 /// The status of the latest worker process.
 #[derive(Debug, Default)]
-pub(crate) struct Facts {
+pub(crate) struct ProcessStatus {
     pub(crate) program: Option<Arc<Program>>,
     pub(crate) last_line: Option<String>,
     pub(crate) features: Features,
     /// Number of calls in flight.
-    pub(crate) flights: usize,
+    pub(crate) in_flight: usize,
     /// A description of the mismatch, if the last `hello` reply lacked the subnet's task type.
     pub(crate) task_mismatch: Option<String>,
     /// Why the last start failed; `None` after a successful start.
@@ -59,19 +59,19 @@ pub(crate) struct Facts {
 impl Link {
     pub(crate) fn new(spec: WorkerSpec) -> Self {
         let queue = CallQueue::new(spec.queue_max);
-        let (facts, health, isolation, standby) = Default::default();
-        Self { spec, queue, facts, health, isolation, standby }
+        let (status, health, isolation, standby) = Default::default();
+        Self { spec, queue, status, health, isolation, standby }
     }
 
     pub(crate) fn standby(&self) -> MutexGuard<'_, Option<Standby>> {
         self.standby.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn facts(&self) -> MutexGuard<'_, Facts> {
-        self.facts.lock().unwrap_or_else(PoisonError::into_inner)
+    pub(crate) fn status(&self) -> MutexGuard<'_, ProcessStatus> {
+        self.status.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(crate) fn health(&self) -> MutexGuard<'_, Record> {
+    pub(crate) fn health(&self) -> MutexGuard<'_, HealthRecord> {
         self.health.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -91,7 +91,7 @@ pub(crate) async fn supervise(
     let spec = &link.spec;
     let mut attempt = 0u32;
     loop {
-        link.facts().last_line = None;
+        link.status().last_line = None;
         let wanted = launch.borrow_and_update().clone();
         state.send_replace(match &wanted {
             Launch::Refuse(reason) => WorkerState::BackOff { attempt: 0, reason: reason.clone() },
@@ -104,8 +104,8 @@ pub(crate) async fn supervise(
                 _ = stopped(&mut stop) => break,
             }
         };
-        if link.facts().program.replace(Arc::clone(&program)).as_ref() != Some(&program) {
-            (attempt, link.facts().start_failure) = (0, None);
+        if link.status().program.replace(Arc::clone(&program)).as_ref() != Some(&program) {
+            (attempt, link.status().start_failure) = (0, None);
             link.health().reset();
         }
         let down = match Session::start(&link, &program, assignment.clone()) {
@@ -135,7 +135,7 @@ pub(crate) async fn supervise(
         };
         attempt = if served { 1 } else { attempt.saturating_add(1) };
         let pause = back_off(&spec.limits, attempt);
-        link.facts().start_failure = (!served).then(|| reason.clone());
+        link.status().start_failure = (!served).then(|| reason.clone());
         tracing::warn!(target: "ganglion::worker::process", worker, attempt, ?pause, %reason, "worker is down");
         state.send_replace(WorkerState::BackOff { attempt, reason });
         tokio::select! {

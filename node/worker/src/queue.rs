@@ -29,11 +29,11 @@ pub(crate) struct Chunks {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Class {
     /// A call by the node itself; rejected if the queue is full.
-    Plain,
+    Internal,
     /// A call for a round; never rejected, since the handle limits their number.
     Round,
     /// An external call from any peer; has the lowest priority.
-    Outside,
+    External,
 }
 
 /// One call that waits to be sent.
@@ -87,13 +87,13 @@ pub(crate) struct CallQueue {
 #[derive(Debug, Default)]
 struct Waiting {
     calls: VecDeque<Call>,
-    outside: VecDeque<Call>,
+    external: VecDeque<Call>,
     closed: bool,
 }
 
 impl Waiting {
     fn len(&self) -> usize {
-        self.calls.len() + self.outside.len()
+        self.calls.len() + self.external.len()
     }
 }
 
@@ -120,12 +120,12 @@ impl CallQueue {
         // Drop abandoned calls here to free their payloads: while the worker is loading, nothing
         // pops them.
         waiting.calls.retain(|call| !call.reply.is_closed());
-        waiting.outside.retain(|call| !call.reply.is_closed());
+        waiting.external.retain(|call| !call.reply.is_closed());
         if call.class != Class::Round && waiting.len() >= self.calls_max {
             return Err(WorkerError::Busy { queue_max: self.calls_max });
         }
-        if call.class == Class::Outside {
-            waiting.outside.push_back(call);
+        if call.class == Class::External {
+            waiting.external.push_back(call);
         } else {
             waiting.calls.push_back(call);
         }
@@ -140,13 +140,13 @@ impl CallQueue {
     }
 
     /// Takes the next call that is not abandoned. A suspect call is returned only if the worker is
-    /// `idle`, and an external call only if `outside` is set and no other call waits.
-    pub(crate) fn pop(&self, idle: bool, outside: bool) -> Option<Call> {
+    /// `idle`, and an external call only if `external` is set and no other call waits.
+    pub(crate) fn pop(&self, idle: bool, external: bool) -> Option<Call> {
         let mut waiting = self.waiting();
         skip_abandoned(&mut waiting.calls);
-        skip_abandoned(&mut waiting.outside);
-        if waiting.calls.is_empty() && outside {
-            return waiting.outside.pop_front();
+        skip_abandoned(&mut waiting.external);
+        if waiting.calls.is_empty() && external {
+            return waiting.external.pop_front();
         }
         waiting.calls.pop_front_if(|call| idle || !call.suspect)
     }
@@ -157,12 +157,12 @@ impl CallQueue {
     }
 
     /// Fails the waiting outside calls for which `refusal` gives an error.
-    pub(crate) fn refuse_outside(&self, refusal: impl Fn(&Call) -> Option<WorkerError>) {
+    pub(crate) fn reject_external(&self, refusal: impl Fn(&Call) -> Option<WorkerError>) {
         let mut waiting = self.waiting();
-        for call in std::mem::take(&mut waiting.outside) {
+        for call in std::mem::take(&mut waiting.external) {
             match refusal(&call) {
                 Some(error) => drop(call.reply.send(Err(error))),
-                None => waiting.outside.push_back(call),
+                None => waiting.external.push_back(call),
             }
         }
     }
@@ -182,8 +182,8 @@ impl CallQueue {
         let calls = {
             let mut waiting = self.waiting();
             waiting.closed = true;
-            let outside = std::mem::take(&mut waiting.outside);
-            std::mem::take(&mut waiting.calls).into_iter().chain(outside)
+            let external = std::mem::take(&mut waiting.external);
+            std::mem::take(&mut waiting.calls).into_iter().chain(external)
         };
         for call in calls {
             // Sending fails only if the caller has stopped waiting.
@@ -199,36 +199,36 @@ mod tests {
     fn call() -> (Call, oneshot::Receiver<CallResult>) {
         let (reply, result) = oneshot::channel();
         let (request, deadline) = (Request::Health {}, Instant::now());
-        (Call::new(request, deadline, Class::Plain, reply), result)
+        (Call::new(request, deadline, Class::Internal, reply), result)
     }
 
     #[tokio::test]
-    async fn calls_from_outside_come_last_and_only_where_they_may() {
+    async fn external_calls_come_last_and_only_if_allowed() {
         let queue = CallQueue::new(4);
-        let calls = [true, false, true].map(|outside| {
+        let calls = [true, false, true].map(|external| {
             let (call, result) = call();
-            let class = if outside { Class::Outside } else { Class::Plain };
-            queue.push(Call { class, ..call }).expect("room");
+            let class = if external { Class::External } else { Class::Internal };
+            queue.push(Call { class, ..call }).expect("the queue has capacity");
             result
         });
         let next =
-            |outside: bool| queue.pop(true, outside).map(|call| call.class == Class::Outside);
+            |external: bool| queue.pop(true, external).map(|call| call.class == Class::External);
         assert_eq!([next(true), next(false), next(true)], [Some(false), None, Some(true)]);
         drop(calls);
-        assert_eq!(next(true), None, "nobody waits for it any more");
+        assert_eq!(next(true), None, "the last call was abandoned");
     }
 
     #[tokio::test]
-    async fn a_full_queue_refuses_and_an_abandoned_call_frees_its_place() {
+    async fn a_full_queue_rejects_calls_until_one_is_abandoned() {
         let queue = CallQueue::new(2);
         let (first, first_result) = call();
         let (second, _second_result) = call();
-        queue.push(first).expect("room for one");
-        queue.push(second).expect("room for two");
+        queue.push(first).expect("the first call fits");
+        queue.push(second).expect("the second call fits");
         assert_eq!(queue.push(call().0), Err(WorkerError::Busy { queue_max: 2 }));
         drop(first_result);
         let (third, _third_result) = call();
-        queue.push(third).expect("the abandoned call made room");
+        queue.push(third).expect("the abandoned call freed capacity");
         assert!(queue.pop(true, true).is_some());
         assert!(queue.pop(true, true).is_some());
         assert!(queue.pop(true, true).is_none());
@@ -238,7 +238,7 @@ mod tests {
     async fn closing_fails_waiting_and_later_calls() {
         let queue = CallQueue::new(2);
         let (first, result) = call();
-        queue.push(first).expect("room");
+        queue.push(first).expect("the queue has capacity");
         queue.close();
         assert_eq!(result.await.expect("answered").expect_err("failed"), WorkerError::Stopped);
         assert_eq!(queue.push(call().0), Err(WorkerError::Stopped));

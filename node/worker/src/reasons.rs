@@ -126,7 +126,7 @@ mod tests {
     }
 
     #[test]
-    fn many_distinct_reasons_hide_neither_an_important_one_nor_their_number() {
+    fn overflow_keeps_important_reasons_and_the_total_count() {
         let mut reasons = Reasons::default();
         (0..100).for_each(|number| reasons.add(&format!("off by {}", number.max(9))));
         reasons.add_important("late", 1);

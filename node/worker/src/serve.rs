@@ -84,11 +84,11 @@ pub fn serve(
     mut output: impl Write,
 ) -> std::io::Result<()> {
     // The negotiated line limit; `None` until `hello` has been answered.
-    let mut greeted = None;
+    let mut line_limit = None;
     let mut line = Vec::new();
     loop {
         line.clear();
-        let limit = greeted.unwrap_or(LINE_BYTES_MAX);
+        let limit = line_limit.unwrap_or(LINE_BYTES_MAX);
         // Read two bytes more than the limit: one for the newline, and one to detect an overflow.
         let bytes_max = (limit as u64).saturating_add(2);
         let read = input.by_ref().take(bytes_max).read_until(b'\n', &mut line)?;
@@ -104,7 +104,7 @@ pub fn serve(
         if line.iter().all(u8::is_ascii_whitespace) {
             continue;
         }
-        if let Some(reply) = answer(worker, &line, &mut greeted) {
+        if let Some(reply) = answer(worker, &line, &mut line_limit) {
             serde_json::to_writer(&mut output, &reply)?;
             output.write_all(b"\n")?;
             output.flush()?;
@@ -135,7 +135,11 @@ struct ScoresAndReasons {
 }
 
 /// Handles one line and returns the reply, or `None` for a notification.
-fn answer(worker: &mut dyn Worker, line: &[u8], greeted: &mut Option<usize>) -> Option<ReplyLine> {
+fn answer(
+    worker: &mut dyn Worker,
+    line: &[u8],
+    line_limit: &mut Option<usize>,
+) -> Option<ReplyLine> {
     let failed = |id, error| Some(ReplyLine { jsonrpc: "2.0", id, body: ReplyBody::Error(error) });
     let Ok(call) = serde_json::from_slice::<Line>(line) else {
         return failed(None, RpcError::new(PARSE_ERROR, "the line is not JSON-RPC"));
@@ -143,7 +147,7 @@ fn answer(worker: &mut dyn Worker, line: &[u8], greeted: &mut Option<usize>) -> 
     let Some(method) = call.method else {
         return failed(call.id, RpcError::new(INVALID_REQUEST, "the line names no method"));
     };
-    let result = dispatch(worker, &method, call.params.as_deref(), greeted);
+    let result = dispatch(worker, &method, call.params.as_deref(), line_limit);
     let id = Some(call.id?);
     match result {
         Ok(result) => Some(ReplyLine { jsonrpc: "2.0", id, body: ReplyBody::Result(result) }),
@@ -155,7 +159,7 @@ fn dispatch(
     worker: &mut dyn Worker,
     method: &str,
     params: Option<&RawValue>,
-    greeted: &mut Option<usize>,
+    line_limit: &mut Option<usize>,
 ) -> Result<Box<RawValue>, RpcError> {
     if method == "hello" {
         let hello: Hello = parse(params)?;
@@ -164,10 +168,10 @@ fn dispatch(
             return Err(RpcError::new(INVALID_PARAMS, message));
         }
         let info = worker.hello(&hello)?;
-        *greeted = Some(hello.max_line_bytes.unwrap_or(LINE_BYTES_MAX));
+        *line_limit = Some(hello.max_line_bytes.unwrap_or(LINE_BYTES_MAX));
         return raw(&info);
     }
-    if greeted.is_none() {
+    if line_limit.is_none() {
         return Err(RpcError::new(INVALID_REQUEST, "the first call must be hello"));
     }
     match method {
@@ -180,7 +184,7 @@ fn dispatch(
             let scores = worker.score(&call)?;
             let each = call.responses.iter().zip(&scores);
             let mut reasons: Vec<_> =
-                each.map(|(one, score)| worker.score_reason(one, *score)).collect();
+                each.map(|(response, score)| worker.score_reason(response, *score)).collect();
             if reasons.iter().all(Option::is_none) {
                 reasons.clear();
             }
@@ -221,16 +225,16 @@ mod tests {
 
     const HELLO: &str = r#"{"jsonrpc":"2.0","id":1,"method":"hello","params":{"protocol":1,"role":"miner","subnet":"00","task":"t"}}"#;
 
-    fn talk(input: &str) -> String {
+    fn exchange(input: &str) -> String {
         let mut output = Vec::new();
         serve(&mut Echo, input.as_bytes(), &mut output).expect("serves");
         String::from_utf8(output).expect("UTF-8")
     }
 
     #[test]
-    fn answers_carry_the_id_and_bytes_they_were_asked_with() {
+    fn replies_preserve_the_id_and_payload_bytes() {
         let call = r#"{"jsonrpc":"2.0","id":"x","method":"forward","params":{"task":"t","input":{"a":  1.0},"caller":null,"deadline_ms":1}}"#;
-        let replies = talk(&format!("{HELLO}\n\n{call}\n"));
+        let replies = exchange(&format!("{HELLO}\n\n{call}\n"));
         let last = replies.lines().last().expect("two replies");
         assert_eq!(last, r#"{"jsonrpc":"2.0","id":"x","result":{"output":{"a":  1.0}}}"#);
     }
@@ -246,7 +250,7 @@ mod tests {
             (HELLO.replace("\"protocol\":1", "\"protocol\":2"), INVALID_PARAMS),
         ];
         for (input, code) in cases {
-            let replies = talk(&input);
+            let replies = exchange(&input);
             let last: Line =
                 serde_json::from_str(replies.lines().last().expect("a reply")).expect("JSON");
             assert_eq!(last.error.expect("an error").code, code, "{input}");
@@ -255,7 +259,7 @@ mod tests {
 
     #[test]
     fn notifications_get_no_reply() {
-        assert_eq!(talk(r#"{"jsonrpc":"2.0","method":"whatever"}"#), "");
+        assert_eq!(exchange(r#"{"jsonrpc":"2.0","method":"whatever"}"#), "");
     }
 
     #[test]

@@ -173,7 +173,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_never_needs_more_entries_than_it_can_name() {
+    fn min_weights_is_capped_at_the_number_of_hotkeys() {
         assert_eq!(call(100).min_weights, 3);
     }
 

@@ -5,7 +5,7 @@ pub mod deprecated;
 pub mod page;
 mod table;
 #[cfg(test)]
-mod walk;
+mod tests;
 
 pub use code::Code;
 

@@ -107,7 +107,7 @@ impl Notes {
         if self.problems.len() < PROBLEMS_MAX {
             self.problems.push(Problem { line, field: field.into(), found, rule, cure: hint });
         } else if !self.is_full() {
-            let line = self.problems.iter().map(|one| one.line).fold(line, usize::max);
+            let line = self.problems.iter().map(|problem| problem.line).fold(line, usize::max);
             let rule = "further problems are not shown".into();
             let cure = "Correct the problems above, and try again.".into();
             self.problems.push(Problem { line, field: String::new(), found: None, rule, cure });
@@ -121,15 +121,15 @@ impl Notes {
     /// Records that a field that was already read violates `rule`. If the field has no position, as
     /// when it was omitted, the line of the enclosing table or list is used.
     pub fn broken(&mut self, field: &str, rule: String, hint: String) {
-        let mut around = field;
+        let mut enclosing = field;
         loop {
-            if let Some(span) = self.lines.get(around).cloned() {
+            if let Some(span) = self.lines.get(enclosing).cloned() {
                 let line = self.line(span.start);
-                let found = (around == field).then(|| self.value(span)).flatten();
+                let found = (enclosing == field).then(|| self.value(span)).flatten();
                 return self.problem(line, field, found, rule, hint);
             }
-            match around.rfind(['.', '[']) {
-                Some(end) => around = &around[..end],
+            match enclosing.rfind(['.', '[']) {
+                Some(end) => enclosing = &enclosing[..end],
                 None => return self.problem(1, field, None, rule, hint),
             }
         }
@@ -265,11 +265,13 @@ impl<'d> Section<'d> {
         notes.at(path.clone(), item.span());
         let found: Vec<ListElement<'d>> = match item {
             Item::ArrayOfTables(list) => {
-                list.iter().map(|one| (one.span(), Some(one as &dyn TableLike))).collect()
+                list.iter().map(|entry| (entry.span(), Some(entry as &dyn TableLike))).collect()
             }
             Item::Value(Value::Array(list)) => list
                 .iter()
-                .map(|one| (one.span(), one.as_inline_table().map(|table| table as &dyn TableLike)))
+                .map(|entry| {
+                    (entry.span(), entry.as_inline_table().map(|table| table as &dyn TableLike))
+                })
                 .collect(),
             _ => vec![(item.span(), None)],
         };
@@ -356,9 +358,9 @@ impl<'d> Section<'d> {
             let span = table.get_key_value(key).and_then(|(key, _)| key.span());
             let line = span.map_or(self.line, |span| notes.line(span.start));
             let hint = match nearest(key, self.known.iter().copied()) {
-                Some(meant) => {
-                    self.missing.retain(|field| field.key != meant);
-                    format!("Did you mean {meant}?")
+                Some(suggestion) => {
+                    self.missing.retain(|field| field.key != suggestion);
+                    format!("Did you mean {suggestion}?")
                 }
                 None => format!("Remove it. Valid fields: {}.", self.known.join(", ")),
             };
@@ -387,11 +389,11 @@ impl<'d> Section<'d> {
 /// Returns the known word that `wrong` is most likely a misspelling of, if any is close enough.
 #[must_use]
 pub fn nearest<'k>(wrong: &str, known: impl Iterator<Item = &'k str>) -> Option<&'k str> {
-    let likely = |word: &str| wrong.len().max(word.len()) / 3;
+    let edits_max = |word: &str| wrong.len().max(word.len()) / 3;
     known
         .filter(|word| wrong.len() <= 4 * word.len() + 4)
         .map(|word| (strsim::levenshtein(wrong, word), word))
-        .filter(|(edits, word)| *edits <= likely(word).max(1))
+        .filter(|(edits, word)| *edits <= edits_max(word).max(1))
         .min_by_key(|(edits, _)| *edits)
         .map(|(_, word)| word)
 }
@@ -440,12 +442,13 @@ mod tests {
         table.finish(&mut notes);
         root.finish(&mut notes);
         let problems = notes.into_problems("f.toml");
-        let list = problems.list.iter().map(|one| format!("{one} | {}", one.cure)).collect();
+        let list =
+            problems.list.iter().map(|problem| format!("{problem} | {}", problem.cure)).collect();
         (value, list)
     }
 
     #[test]
-    fn a_good_field_is_read_and_a_missing_one_is_left_to_its_default() {
+    fn reads_a_valid_field_and_allows_a_missing_one() {
         assert_eq!(kappa("[rules]\nkappa = 5"), (Some(5), vec![]));
         assert_eq!(kappa("rules = {kappa = 5}"), (Some(5), vec![]));
         assert_eq!(kappa("[rules]\u{a0}\r\n\u{a0}kappa\u{a0}= 5"), (Some(5), vec![]));
@@ -453,7 +456,7 @@ mod tests {
     }
 
     #[test]
-    fn every_problem_is_named_in_the_order_of_the_file() {
+    fn reports_all_problems_in_line_order() {
         let (value, problems) = kappa("x = 1\n[rules]\n\nkapa = 3\nkappa = 70_000\n");
         assert_eq!(value, None);
         assert_eq!(
@@ -468,7 +471,7 @@ mod tests {
     }
 
     #[test]
-    fn text_that_is_no_toml_is_reported_with_its_line() {
+    fn invalid_toml_is_reported_with_its_line() {
         let problems = Notes::parse("f.toml", "a = 1\nb = = 2\n").unwrap_err();
         assert!(problems.to_string().starts_with("f.toml:2: "), "{problems}");
         let problems = Notes::parse("f.toml", "a = 1\na = 2\n").unwrap_err();
@@ -494,16 +497,16 @@ mod tests {
     }
 
     #[test]
-    fn guesses_are_near_or_not_made() {
+    fn suggests_only_similar_names() {
         let known = ["kappa", "yuma3_enabled", "min_difficulty", "max_difficulty"];
-        for (wrong, meant) in [
+        for (wrong, suggestion) in [
             ("kapa", Some("kappa")),
             ("yuma3", None),
             ("yuma3_enable", Some("yuma3_enabled")),
             ("max_dificulty", Some("max_difficulty")),
             ("tempo", None),
         ] {
-            assert_eq!(nearest(wrong, known.iter().copied()), meant, "{wrong}");
+            assert_eq!(nearest(wrong, known.iter().copied()), suggestion, "{wrong}");
         }
     }
 }

@@ -13,10 +13,10 @@ use toml_parser::lexer::TokenKind;
 use super::{Notes, Problems, Section};
 
 /// Documents up to this size are parsed without splitting.
-const WHOLE_BYTES: usize = 256 << 10;
+const SPLIT_ABOVE_BYTES: usize = 256 << 10;
 /// Maximum size of a table that is parsed separately. A larger one stays in the document and counts
 /// towards its memory limit.
-const PIECE_BYTES: usize = 16 << 10;
+const PIECE_BYTES_MAX: usize = 16 << 10;
 
 /// The tables that were cut out of a document.
 #[derive(Debug, Default)]
@@ -70,7 +70,7 @@ fn split(text: String, lists: &'static [&'static str]) -> (String, Pieces) {
         let breaks = table.matches('\n').count();
         let piece = (0..lists.len()).find_map(|list| {
             let body = start + header_length(table, lists[list])?;
-            (std::mem::replace(&mut seen[list], true) && table.len() <= PIECE_BYTES)
+            (std::mem::replace(&mut seen[list], true) && table.len() <= PIECE_BYTES_MAX)
                 .then_some(())?;
             let [list, lines, body, end] = [list, lines, body, end].map(u32::try_from);
             Some(Piece { list: list.ok()?, lines: lines.ok()?, body: body.ok()?..end.ok()? })
@@ -98,7 +98,7 @@ impl Notes {
         text: &str,
         lists: &'static [&'static str],
     ) -> Result<(Document<String>, Self), Problems> {
-        if text.len() <= WHOLE_BYTES {
+        if text.len() <= SPLIT_ABOVE_BYTES {
             return Self::parse(file, text);
         }
         let (rest, pieces) = split(text.replace("\r\n", "\n"), lists);
@@ -132,9 +132,9 @@ impl Section<'_> {
                 }
                 Err(problems) => problems.list,
             };
-            for one in problems {
-                let line = one.line + piece.lines as usize;
-                notes.problem(line, &one.field, one.found, one.rule, one.cure);
+            for problem in problems {
+                let line = problem.line + piece.lines as usize;
+                notes.problem(line, &problem.field, problem.found, problem.rule, problem.cure);
             }
             if notes.is_full() {
                 break;
@@ -165,11 +165,11 @@ mod tests {
     }
 
     #[test]
-    fn pieces_read_as_the_whole_document_does() {
+    fn split_and_unsplit_parsing_agree() {
         let text = format!(
             "# {}\ns = '''\n[[a]]\nn = 5\n'''\n[[a]]\nn = 1\n[[a]] # two\r\nn = 2\n[b]\nl = [\n[[1]]\n]\n\
              [[a]]\n\nn = 10\n  [[a]]\nm = [\n[3]]\n[[a]]\nn = 3",
-            "x".repeat(WHOLE_BYTES)
+            "x".repeat(SPLIT_ABOVE_BYTES)
         );
         let (numbers, problems) = read(&text, &["a"]);
         assert_eq!(numbers, [1, 2, 3]);
@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_of_problems_is_cut_off() {
+    fn the_number_of_problems_is_bounded() {
         let (_, problems) = read(&"[[a]]\n".repeat(50_000), &["a"]);
         assert_eq!(problems.lines().count(), super::super::PROBLEMS_MAX + 1);
         assert!(problems.ends_with("further problems are not shown"), "{problems}");

@@ -62,8 +62,9 @@ impl Diagnose for Problems {
     }
 
     fn diagnostics(&self) -> Vec<Diagnostic> {
-        let each = |one: &Problem| {
-            Diagnostic::new(self.code(), format!("{}:{one}", self.file)).with_hint(&one.cure)
+        let each = |problem: &Problem| {
+            Diagnostic::new(self.code(), format!("{}:{problem}", self.file))
+                .with_hint(&problem.cure)
         };
         self.list.iter().map(each).collect()
     }

@@ -58,7 +58,7 @@ pub fn text(item: &Found<'_>) -> Result<String, String> {
 pub fn texts(item: &Found<'_>) -> Result<Vec<String>, String> {
     let rule = || "must be a list of quoted strings".to_owned();
     let list = item.as_array().ok_or_else(rule)?;
-    list.iter().map(|one| one.as_str().map(Into::into).ok_or_else(rule)).collect()
+    list.iter().map(|value| value.as_str().map(Into::into).ok_or_else(rule)).collect()
 }
 
 /// Reads a string and parses it as `T`.

@@ -47,7 +47,7 @@ const SKIPPED: [&str; 29] = [
     "coldkeys",
 ];
 /// Metadata that Hugging Face's client stores beside a downloaded model.
-const DOWNLOAD_RECORDS: [&str; 2] =
+const DOWNLOAD_METADATA: [&str; 2] =
     [".cache/huggingface/download", ".cache/huggingface/.gitignore"];
 /// A directory that contains one of these paths is skipped: it is a Python environment, a node's
 /// data or a key store.
@@ -114,14 +114,15 @@ impl Walk<'_> {
     /// Visits `dir` recursively. Symlinks are not followed, so the system's maximum path length
     /// bounds the depth.
     fn enter(&mut self, dir: &Path, prefix: &str) -> Result<(), SelectError> {
-        let unread = |error| SelectError::Io(dir.into(), error);
-        for found in fs::read_dir(dir).map_err(unread)? {
-            let found = found.map_err(unread)?;
-            let (name, is_dir) = (found.file_name(), found.file_type().map_err(unread)?.is_dir());
+        let io_error = |error| SelectError::Io(dir.into(), error);
+        for found in fs::read_dir(dir).map_err(io_error)? {
+            let found = found.map_err(io_error)?;
+            let (name, is_dir) = (found.file_name(), found.file_type().map_err(io_error)?.is_dir());
             let path = format!("{prefix}{}", name.display());
-            let is_skipped = SKIPPED.iter().any(|one| matches_name(one, &name.to_string_lossy()))
-                || DOWNLOAD_RECORDS.iter().any(|one| path.ends_with(one))
-                || (is_dir && MARKERS.iter().any(|marker| found.path().join(marker).exists()));
+            let is_skipped =
+                SKIPPED.iter().any(|pattern| matches_name(pattern, &name.to_string_lossy()))
+                    || DOWNLOAD_METADATA.iter().any(|record| path.ends_with(record))
+                    || (is_dir && MARKERS.iter().any(|marker| found.path().join(marker).exists()));
             let Listing { files, directories, left_out } = &mut self.listing;
             if is_skipped || !(self.is_wanted)(&path, is_dir) {
                 left_out.push(if is_dir { path + "/" } else { path });

@@ -29,7 +29,7 @@ const NAMES: [&str; 18] = [
 const HARMLESS_NAMES: [&str; 2] = [".env.example", ".env.sample"];
 /// Signatures of key files. A file matches if its beginning, without white space, contains all
 /// strings of one entry.
-const TEXTS: [&[&str]; 5] = [
+const KEY_SIGNATURES: [&[&str]; 5] = [
     &["-----BEGIN", "PRIVATEKEY-----"],
     &[r#""secretPhrase":""#],
     &[r#""secretSeed":"0x"#],
@@ -46,7 +46,8 @@ const SNIFFED_BYTES: u64 = 64 * 1024;
 /// If it cannot be read.
 pub fn is_secret(path: &str, source: &Path) -> io::Result<bool> {
     let name = path.rsplit('/').next().unwrap_or_default().to_lowercase();
-    if NAMES.iter().any(|one| matches_name(one, &name)) && !HARMLESS_NAMES.contains(&&*name) {
+    if NAMES.iter().any(|pattern| matches_name(pattern, &name)) && !HARMLESS_NAMES.contains(&&*name)
+    {
         return Ok(true);
     }
     // Symlinks and pipes need no check, because packing rejects them.
@@ -60,7 +61,8 @@ pub fn is_secret(path: &str, source: &Path) -> io::Result<bool> {
     let head = String::from_utf8_lossy(&head);
     let compact: String = head.split_whitespace().collect();
     let mut words = head.split(|c: char| !c.is_ascii_alphanumeric() && c != '_');
-    Ok(TEXTS.iter().any(|all| all.iter().all(|text| compact.contains(text))) || words.any(is_token))
+    Ok(KEY_SIGNATURES.iter().any(|all| all.iter().all(|text| compact.contains(text)))
+        || words.any(is_token))
 }
 
 /// Returns whether `word` looks like an access token. Requiring mixed case and no underscore

@@ -82,7 +82,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn marked_encodings_decode_to_the_same_text() {
+    fn byte_order_marks_select_the_encoding() {
         let (text, marked) = ("é 👩\r\n", "\u{feff}é 👩\r\n");
         for bytes in [
             text.as_bytes().to_vec(),

@@ -103,7 +103,7 @@ pub enum KeyError {
         path: PathBuf,
     },
     /// A password is required, but there is no terminal to prompt on.
-    #[error("a password is required{}, but there is no terminal to prompt on", of(path))]
+    #[error("a password is required{}, but there is no terminal to prompt on", for_path(path))]
     NoPassword {
         /// The key file; `None` for a new key.
         path: Option<PathBuf>,
@@ -128,7 +128,7 @@ pub enum KeyError {
     },
 }
 
-fn of(path: &Option<PathBuf>) -> String {
+fn for_path(path: &Option<PathBuf>) -> String {
     path.as_ref().map(|path| format!(" for {}", path.display())).unwrap_or_default()
 }
 

@@ -111,7 +111,7 @@ impl KeyFile {
                     getrandom::fill(bytes)
                         .map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
                 }
-                let key = stretch(password, &salt, memory_kib, passes)
+                let key = derive_key(password, &salt, memory_kib, passes)
                     .expect("our own costs and salt length are within Argon2's bounds");
                 let ciphertext = XChaCha20Poly1305::new(key.as_slice().into())
                     .encrypt(
@@ -236,7 +236,7 @@ impl KeyFile {
                 let (nonce, aad) = (XNonce::from(nonce_bytes), associated(self.kind, &public));
                 let mut opened = None;
                 for form in password.forms() {
-                    let key = stretch(form, &salt_bytes, *memory_kib, *passes)
+                    let key = derive_key(form, &salt_bytes, *memory_kib, *passes)
                         .ok_or_else(|| format("its key derivation parameters are invalid"))?;
                     let cipher = XChaCha20Poly1305::new(key.as_slice().into());
                     opened = cipher.decrypt(&nonce, Payload { msg: &ciphertext, aad: &aad }).ok();
@@ -286,7 +286,7 @@ impl KeyFile {
 }
 
 /// Derives the encryption key from a password. Returns `None` if the Argon2 parameters are invalid.
-fn stretch(
+fn derive_key(
     password: &[u8],
     salt: &[u8; 16],
     memory_kib: u32,
@@ -325,14 +325,14 @@ mod tests {
         let file = sealed();
         assert_eq!(open(&file, "correct horse").unwrap().public(), pair().public());
         assert!(matches!(open(&file, "correct horsE"), Err(KeyError::WrongPassword { .. })));
-        let unasked = file.open(Path::new("k.json"), &Password::none());
-        assert!(matches!(unasked, Err(KeyError::WrongPassword { .. })));
+        let without_password = file.open(Path::new("k.json"), &Password::none());
+        assert!(matches!(without_password, Err(KeyError::WrongPassword { .. })));
     }
 
     /// Encrypts a key as release 0.1.0 did, without normalising the password.
     fn sealed_verbatim(password: &str) -> KeyFile {
         let (salt, nonce, memory_kib, passes) = ([1; 16], [2; 24], 8, 1);
-        let key = stretch(password.as_bytes(), &salt, memory_kib, passes).unwrap();
+        let key = derive_key(password.as_bytes(), &salt, memory_kib, passes).unwrap();
         let aad = associated(KeyKind::Hotkey, &pair().public());
         let ciphertext = XChaCha20Poly1305::new(key.as_slice().into())
             .encrypt(&XNonce::from(nonce), Payload { msg: pair().seed().as_slice(), aad: &aad });
@@ -375,9 +375,9 @@ mod tests {
         readdressed.address = other.hotkey().to_string();
         assert!(matches!(open(&readdressed, "correct horse"), Err(KeyError::WrongPassword { .. })));
 
-        let mut rekinded = sealed();
-        rekinded.kind = KeyKind::Coldkey;
-        assert!(matches!(open(&rekinded, "correct horse"), Err(KeyError::WrongPassword { .. })));
+        let mut other_kind = sealed();
+        other_kind.kind = KeyKind::Coldkey;
+        assert!(matches!(open(&other_kind, "correct horse"), Err(KeyError::WrongPassword { .. })));
 
         let mut plain = KeyFile::seal(KeyKind::Hotkey, &pair(), &Password::none()).unwrap();
         plain.public = other.hotkey().to_hex();
@@ -402,7 +402,7 @@ mod tests {
     }
 
     #[test]
-    fn files_that_are_none_of_ours_are_refused_with_the_reason() {
+    fn malformed_key_files_are_rejected_with_the_reason() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("k.json");
         let good = serde_json::to_value(sealed()).unwrap();

@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn the_form_that_was_given_is_always_tried() {
+    fn the_verbatim_password_is_always_tried() {
         for given in
             ["a", "\u{feff}", "\u{feff}\u{feff}a", "a\r", " ", "\u{e9}e\u{301} ", "\u{212b}"]
         {
@@ -226,7 +226,7 @@ mod tests {
     }
 
     #[test]
-    fn nobody_is_asked_where_nobody_sits() {
+    fn fails_if_prompting_is_disabled() {
         let refused = PasswordSource::Ask(Prompt::Never).fresh();
         assert!(matches!(refused, Err(KeyError::NoPassword { path: None })));
         let refused = PasswordSource::None.existing(Path::new("k.json"));

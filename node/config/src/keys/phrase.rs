@@ -36,7 +36,7 @@ impl Phrase {
         };
         getrandom::fill(bytes).map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
         let mnemonic = Mnemonic::from_entropy_in(Language::English, bytes)
-            .expect("16 and 32 bytes are lengths that BIP-39 knows");
+            .expect("16 and 32 bytes are valid BIP-39 entropy lengths");
         Ok(Self(mnemonic))
     }
 
@@ -118,20 +118,20 @@ mod tests {
     }
 
     #[test]
-    fn bad_phrases_are_named_without_showing_a_word() {
-        let zoo = "abandon ".repeat(11);
+    fn phrase_errors_quote_no_word() {
+        let prefix = "abandon ".repeat(11);
         for (text, sentence) in [
             ("abandon abandon", "invalid phrase length: 2 words".to_owned()),
             ("", "invalid phrase length: 0 words".to_owned()),
             (
-                &format!("{zoo}secretword"),
+                &format!("{prefix}secretword"),
                 "word 12 of the phrase is not in the English BIP-39 list".to_owned(),
             ),
-            (&format!("{zoo}abandon"), KeyError::PhraseChecksum.to_string()),
+            (&format!("{prefix}abandon"), KeyError::PhraseChecksum.to_string()),
         ] {
             let error = Phrase::parse(text).unwrap_err();
             assert_eq!(error.to_string(), sentence);
         }
-        assert!(Phrase::parse(&format!("\n {} \tABOUT\n", zoo.to_uppercase())).is_ok());
+        assert!(Phrase::parse(&format!("\n {} \tABOUT\n", prefix.to_uppercase())).is_ok());
     }
 }

@@ -196,7 +196,7 @@ mod tests {
     ];
 
     #[test]
-    fn accounts_are_those_of_substrate_tools() {
+    fn derived_accounts_match_substrate_tools() {
         for (uri, public) in ACCOUNTS {
             let pair = SecretUri::parse(uri).unwrap().pair();
             assert_eq!(hex::encode(pair.public()), public, "{uri}");
@@ -207,7 +207,7 @@ mod tests {
     }
 
     #[test]
-    fn steps_may_come_apart_from_the_phrase() {
+    fn derive_appends_steps_to_a_parsed_uri() {
         let whole = SecretUri::parse("//miner//0").unwrap();
         let apart = SecretUri::parse("//miner").unwrap().derive("//0").unwrap();
         assert_eq!(whole.pair().public(), apart.pair().public());
@@ -224,7 +224,7 @@ mod tests {
     }
 
     #[test]
-    fn what_ed25519_cannot_derive_is_refused() {
+    fn rejects_soft_steps_and_malformed_uris() {
         for (uri, sentence) in [
             ("/Alice", "'/Alice' is a soft derivation step, which ed25519 keys do not support"),
             ("//Alice/0", "'/0' is a soft derivation step, which ed25519 keys do not support"),

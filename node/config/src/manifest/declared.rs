@@ -8,9 +8,16 @@ use crate::parameters::{NO_UID, SHARE_PREFIX, show_value};
 
 /// Converts a parameter's declaration to the description of a manifest field.
 #[must_use]
-pub const fn field_of(one: &Declaration) -> Field {
-    let Declaration { key, about, origin, default_toml: default, .. } = *one;
-    Field { key, unit: one.unit.name(), bounds: one.bounds.text, default, about, origin }
+pub const fn field_of(parameter: &Declaration) -> Field {
+    let Declaration { key, about, origin, default_toml: default, .. } = *parameter;
+    Field {
+        key,
+        unit: parameter.unit.name(),
+        bounds: parameter.bounds.text,
+        default,
+        about,
+        origin,
+    }
 }
 
 /// Returns the field of a named parameter, for use in constants.
@@ -35,7 +42,9 @@ pub(super) const fn first<const N: usize>(table: &str) -> [Field; N] {
 /// Returns the parameters that have a key in `table`. The four shares of `[payout]` are excluded,
 /// because the file has them as one list.
 pub fn declared_in(table: &str) -> impl Iterator<Item = &'static Declaration> {
-    DECLARATIONS.iter().filter(move |one| one.table == table && !one.name.starts_with(SHARE_PREFIX))
+    DECLARATIONS.iter().filter(move |parameter| {
+        parameter.table == table && !parameter.name.starts_with(SHARE_PREFIX)
+    })
 }
 
 /// Reads the parameters of the table `name` into `values`, and returns the keys that were present.
@@ -47,36 +56,40 @@ pub(super) fn read(
     values: &mut Parameters,
 ) -> Vec<&'static str> {
     let mut given = Vec::new();
-    for one in declared_in(name) {
-        let take = |item: &Found<'_>| take_into(one, item, values);
-        let found = if one.is_in_optional_table() || one.unit == Unit::Mode {
-            section.read(notes, &field_of(one), take)
+    for parameter in declared_in(name) {
+        let take = |item: &Found<'_>| take_into(parameter, item, values);
+        let found = if parameter.is_in_optional_table() || parameter.unit == Unit::Mode {
+            section.read(notes, &field_of(parameter), take)
         } else {
-            section.require(notes, &field_of(one), take)
+            section.require(notes, &field_of(parameter), take)
         };
-        given.extend(found.map(|()| one.key));
+        given.extend(found.map(|()| parameter.key));
     }
     given
 }
 
-fn take_into(one: &Declaration, item: &Found<'_>, values: &mut Parameters) -> Result<(), String> {
-    let rule = || match one.range {
-        (min, max) if max < u64::MAX && !one.is_in_optional_table() => {
-            format!("must be a whole number from {min} to {max} ({})", one.unit.name())
+fn take_into(
+    parameter: &Declaration,
+    item: &Found<'_>,
+    values: &mut Parameters,
+) -> Result<(), String> {
+    let rule = || match parameter.range {
+        (min, max) if max < u64::MAX && !parameter.is_in_optional_table() => {
+            format!("must be a whole number from {min} to {max} ({})", parameter.unit.name())
         }
-        _ => format!("must be a whole number, {}", one.bounds.text),
+        _ => format!("must be a whole number, {}", parameter.bounds.text),
     };
-    let whole = |max: u64| take::number::<u64>("", 0, max)(item).map_err(|_| rule());
-    let value = match one.unit {
+    let integer = |max: u64| take::number::<u64>("", 0, max)(item).map_err(|_| rule());
+    let value = match parameter.unit {
         Unit::Flag => take::boolean(item)?.into(),
         Unit::Amount => take::amount(item).map(Rao::get)?,
         Unit::Duration => take::duration_ms(item)?,
         Unit::Decimal => take::millionths(item)?.into(),
         Unit::Size => take::size(item)?,
         Unit::Uid if item.as_str() == Some("none") => NO_UID,
-        Unit::Uid => whole(NO_UID - 1)?,
-        Unit::Thousandths => whole(1_000)?,
-        Unit::Epochs | Unit::Number(_) => whole(u64::MAX)?,
+        Unit::Uid => integer(NO_UID - 1)?,
+        Unit::Thousandths => integer(1_000)?,
+        Unit::Epochs | Unit::Number(_) => integer(u64::MAX)?,
         // Assign directly: `set` cannot add the mode, which only a manifest may introduce.
         Unit::Mode => {
             let mode: ConsensusMode = take::parsed(item)?;
@@ -84,30 +97,31 @@ fn take_into(one: &Declaration, item: &Found<'_>, values: &mut Parameters) -> Re
             return Ok(());
         }
     };
-    one.set(values, value).then_some(()).ok_or_else(rule)
+    parameter.set(values, value).then_some(()).ok_or_else(rule)
 }
 
 /// Returns the fields to write in `table`, with their values as TOML.
 #[must_use]
 pub fn table_values(values: &Parameters, table: &str) -> Vec<(Field, String)> {
-    let written = |one: &Declaration| {
-        let value = one.get(values)?;
-        let is_omitted = match one.unit {
+    let written = |parameter: &Declaration| {
+        let value = parameter.get(values)?;
+        let is_omitted = match parameter.unit {
             Unit::Mode => values.hyperparameters.liquid_alpha_consensus_mode.is_none(),
-            _ => one.omits_default && value == one.default_value,
+            _ => parameter.omits_default && value == parameter.default_value,
         };
-        let text = show_value(one.unit, value);
-        let text = if one.unit.is_quoted() { format!("\"{text}\"") } else { text };
-        (!is_omitted).then_some((field_of(one), text))
+        let text = show_value(parameter.unit, value);
+        let text = if parameter.unit.is_quoted() { format!("\"{text}\"") } else { text };
+        (!is_omitted).then_some((field_of(parameter), text))
     };
     declared_in(table).filter_map(written).collect()
 }
 
 /// Returns a parameter's nominal duration, if its value is a positive number of epochs.
 #[must_use]
-pub fn duration_ms(one: &Declaration, values: &Parameters) -> Option<u64> {
+pub fn duration_ms(parameter: &Declaration, values: &Parameters) -> Option<u64> {
     let counts_evaluations =
-        one.name == "payout.hold" && values.hyperparameters.extensions.external_weights;
-    let epochs = one.get(values).filter(|_| one.unit == Unit::Epochs && !counts_evaluations)?;
+        parameter.name == "payout.hold" && values.hyperparameters.extensions.external_weights;
+    let epochs =
+        parameter.get(values).filter(|_| parameter.unit == Unit::Epochs && !counts_evaluations)?;
     epochs.checked_mul(values.timing.epoch_ms).filter(|ms| *ms > 0)
 }

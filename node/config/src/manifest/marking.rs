@@ -72,7 +72,8 @@ mod tests {
     #[test]
     fn fractions_are_read_exactly_from_their_digits() {
         let tolerance = |text: &str| {
-            parse(&format!("[marking]\ntolerance = {text}"), 64).map(|one| one.unwrap().tolerance)
+            parse(&format!("[marking]\ntolerance = {text}"), 64)
+                .map(|marking| marking.unwrap().tolerance)
         };
         for (text, millionths) in [
             ("0.01", 10_000),
@@ -93,7 +94,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_is_never_off_by_accident() {
+    fn rejects_a_batch_too_small_for_the_default_marks() {
         let error = parse("[marking]\nenforce = true", 3).unwrap_err();
         assert_eq!(error, "m.toml:1: marking: needs a task.batch_size of at least 4");
         assert_eq!(parse("[marking]\nmarks = 0", 3), Ok(Some(Marking::OFF)));

@@ -230,7 +230,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn a_rendered_manifest_reads_back_as_itself(manifest in manifests()) {
+        fn a_rendered_manifest_round_trips(manifest in manifests()) {
             prop_assert_eq!(manifest.violations(), []);
             let text = render(&manifest);
             prop_assert!(!text.contains("[marking]"));
@@ -238,7 +238,7 @@ mod tests {
         }
 
         #[test]
-        fn rendered_extension_tables_read_back_as_themselves(
+        fn rendered_extension_tables_round_trip(
             mut manifest in manifests(),
             (burn, margin, hold) in (0..=1_000_000_u32, 10_000..=500_000_u32, 1..=10_000_u16),
             mut shares in prop::array::uniform4(prop_oneof![Just(0), 1..=250_000_u32]),
@@ -262,7 +262,7 @@ mod tests {
         }
 
         #[test]
-        fn a_rendered_marking_table_reads_back_as_itself(
+        fn a_rendered_marking_table_round_trips(
             mut manifest in manifests(),
             (marks, warm_up) in (0..=16_u16, 1..=10_000_u16),
             [tolerance, slack] in prop::array::uniform2(1_000..=500_000_u32),

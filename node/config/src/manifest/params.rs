@@ -315,7 +315,8 @@ pub(super) mod tests {
     fn assigned(assignments: &[&str]) -> Result<String, String> {
         let mut params = TaskParams::default();
         for text in assignments {
-            let applied = text.parse::<Assignment>().and_then(|one| one.apply(&mut params));
+            let applied =
+                text.parse::<Assignment>().and_then(|assignment| assignment.apply(&mut params));
             applied.map_err(|error| error.to_string())?;
         }
         Ok(render(&params))

@@ -64,7 +64,7 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
         registry,
     };
     for violation in manifest.violations() {
-        let field = in_file(&violation.field, &paths);
+        let field = path_in_file(&violation.field, &paths);
         if !notes.has_problem(&field) {
             notes.broken(&field, violation.rule, sentence(&violation.cure));
         }
@@ -177,19 +177,19 @@ fn read_genesis(
     root: &mut Section<'_>,
     is_successor: bool,
 ) -> (Genesis, Vec<CarriedMember>, Vec<String>) {
-    let mut placed = Vec::new();
+    let mut entries = Vec::new();
     for (key, role) in [("validator", Role::Validator), ("miner", Role::Miner)] {
-        for (index, (place, mut table)) in root.tables(notes, key).into_iter().enumerate() {
+        for (index, (position, mut table)) in root.tables(notes, key).into_iter().enumerate() {
             let member = is_successor.then(|| relaunch::read_member(notes, &mut table));
             let participant = read_participant(notes, table, role, is_successor);
-            placed.push((place, member, format!("{key}[{index}]"), participant));
+            entries.push((position, member, format!("{key}[{index}]"), participant));
         }
     }
     // Uids follow the order in the file, even if validators and miners are interleaved.
-    placed.sort_by_key(|(place, ..)| *place);
-    let members = placed.iter().filter_map(|(_, member, ..)| *member).collect();
+    entries.sort_by_key(|(position, ..)| *position);
+    let members = entries.iter().filter_map(|(_, member, ..)| *member).collect();
     let (paths, participants) =
-        placed.into_iter().map(|(.., path, participant)| (path, participant)).unzip();
+        entries.into_iter().map(|(.., path, participant)| (path, participant)).unzip();
 
     let mut accounts: BTreeMap<Coldkey, Rao> = BTreeMap::new();
     root.each_table(notes, "account", |notes, index, mut table| {
@@ -235,7 +235,7 @@ fn read_participant(
 
 /// Maps a manifest field's name to its path in the file, which lists validators and miners
 /// separately.
-fn in_file(field: &str, paths: &[String]) -> String {
+fn path_in_file(field: &str, paths: &[String]) -> String {
     let indexed = field.strip_prefix("participants[").and_then(|rest| rest.split_once(']'));
     let path = indexed.and_then(|(uid, rest)| Some((paths.get(uid.parse::<usize>().ok()?)?, rest)));
     match (path, field) {

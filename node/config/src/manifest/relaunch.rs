@@ -47,8 +47,10 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Successi
     all.age = table.require(notes, &AGE, take::number("epochs", 0, EPOCH_MAX)).unwrap_or_default();
     all.without = table.require(notes, &WITHOUT, hotkeys).unwrap_or_default();
     all.queue = table.require(notes, &QUEUE, uids).unwrap_or_default();
-    table.each_table(notes, "amount", |notes, _, one| all.amounts.extend(read_amount(notes, one)));
-    table.each_table(notes, "row", |notes, _, one| all.rows.extend(read_row(notes, one)));
+    table.each_table(notes, "amount", |notes, _, entry| {
+        all.amounts.extend(read_amount(notes, entry))
+    });
+    table.each_table(notes, "row", |notes, _, entry| all.rows.extend(read_row(notes, entry)));
     table.finish(notes);
     // Sort, so that the order in the file does not affect the subnet id.
     all.without.sort_unstable();
@@ -124,7 +126,8 @@ fn uids(found: &Found<'_>) -> Result<Vec<Uid>, String> {
 
 fn bytes(found: &Found<'_>) -> Result<Vec<u8>, String> {
     let byte = |pair: &[u8]| {
-        let [high, low] = <[u8; 2]>::try_from(pair).ok()?.map(|one| char::from(one).to_digit(16));
+        let [high, low] =
+            <[u8; 2]>::try_from(pair).ok()?.map(|digit| char::from(digit).to_digit(16));
         u8::try_from(high? * 16 + low?).ok()
     };
     let bytes: Option<Vec<u8>> = take::text(found)?.as_bytes().chunks(2).map(byte).collect();

@@ -30,8 +30,8 @@ pub fn render(manifest: &Manifest) -> String {
     registry(&mut text, manifest);
     if let Some(succession) = manifest.succession() {
         relaunch::render(&mut text, succession);
-        for (one, member) in manifest.participants.iter().zip(&succession.members) {
-            participant_table(&mut text, one, "carried over");
+        for (participant, member) in manifest.participants.iter().zip(&succession.members) {
+            participant_table(&mut text, participant, "carried over");
             relaunch::render_member(&mut text, member);
         }
         let accounts = Genesis { participants: Vec::new(), accounts: manifest.accounts.clone() };

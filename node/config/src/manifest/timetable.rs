@@ -21,7 +21,7 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
     let ms = |thousandths: u16| manifest.epoch_ms.saturating_mul(u64::from(thousandths)) / 1_000;
     let moment = |name, at_ms, what: &str| Moment { name, at_ms, what: what.into() };
     let outputs = phases.commit_deadline.saturating_add(phases.margin);
-    let silent = phases.propose.saturating_add(phases.vote);
+    let proposer_timeout = phases.propose.saturating_add(phases.vote);
     let rules = manifest.hyperparameters.extensions;
     let [open, deadline, scoring] = match rules.competition {
         None if rules.external_weights => {
@@ -56,7 +56,7 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
         ),
         moment(
             "second_round",
-            manifest.epoch_ms.saturating_add(ms(phases.grace.saturating_add(silent))),
+            manifest.epoch_ms.saturating_add(ms(phases.grace.saturating_add(proposer_timeout))),
             "the next proposer takes over if the first timed out",
         ),
     ]
@@ -78,8 +78,8 @@ impl Committee {
             return Self::of(&manifest.participants, manifest.hyperparameters.max_validators);
         };
         let staked = Self::of(&manifest.participants, u16::MAX).members.into_iter();
-        let seated = staked.filter_map(|(place, stake)| {
-            let member = succession.members.get(place).filter(|member| member.permit)?;
+        let seated = staked.filter_map(|(position, stake)| {
+            let member = succession.members.get(position).filter(|member| member.permit)?;
             Some((member.uid.index(), stake))
         });
         let members: Vec<(usize, Rao)> = seated.collect();
@@ -93,8 +93,10 @@ impl Committee {
         let mut members: Vec<(usize, Rao)> = participants
             .iter()
             .enumerate()
-            .filter(|(_, one)| one.role == Role::Validator && !one.stake.is_zero())
-            .map(|(uid, one)| (uid, one.stake))
+            .filter(|(_, participant)| {
+                participant.role == Role::Validator && !participant.stake.is_zero()
+            })
+            .map(|(uid, participant)| (uid, participant.stake))
             .collect();
         members.sort_by_key(|(uid, stake)| (std::cmp::Reverse(*stake), *uid));
         members.truncate(usize::from(max_validators));
@@ -123,10 +125,10 @@ impl Committee {
     /// Returns the smallest number of members that together have at least `stake`.
     #[must_use]
     pub fn fewest_holding(&self, stake: Rao) -> usize {
-        let mut held: u128 = 0;
-        let short = self.members.iter().take_while(|(_, stake_of_one)| {
-            let is_short = held < u128::from(stake.get());
-            held += u128::from(stake_of_one.get());
+        let mut stake_sum: u128 = 0;
+        let short = self.members.iter().take_while(|(_, member_stake)| {
+            let is_short = stake_sum < u128::from(stake.get());
+            stake_sum += u128::from(member_stake.get());
             is_short
         });
         short.count()
@@ -165,12 +167,12 @@ mod tests {
     }
 
     #[test]
-    fn what_certifies_and_what_halts_follow_the_strict_quorum() {
+    fn stake_thresholds_follow_the_strict_quorum() {
         for stakes in [&[1][..], &[1, 1], &[1, 1, 1], &[28, 26, 24, 22], &[7, 7, 7, 1], &[5, 0, 4]]
         {
             let committee = committee(stakes, 64);
             let total = u128::from(committee.total().get());
-            let quorum = |held: u128| 3 * held > 2 * total;
+            let quorum = |stake_sum: u128| 3 * stake_sum > 2 * total;
             let certify = u128::from(committee.to_certify().get());
             assert!(quorum(certify) && !quorum(certify - 1), "{stakes:?}");
             let halt = u128::from(committee.to_halt().get());
@@ -179,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn the_default_testnet_survives_one_validator_and_not_two() {
+    fn the_default_testnet_tolerates_exactly_one_offline_validator() {
         let committee = committee(&[28, 26, 24, 22], 64);
         assert_eq!(committee.fewest_holding(committee.to_halt()), 2);
         assert_eq!(committee.fewest_holding(committee.to_certify()), 3);

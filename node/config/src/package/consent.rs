@@ -80,8 +80,8 @@ impl Consents {
 
 fn move_digest(digest: &Digest, from: &mut Vec<String>, to: &mut Vec<String>) {
     let hex = digest.to_hex();
-    from.retain(|one| *one != hex);
-    to.retain(|one| *one != hex);
+    from.retain(|listed| *listed != hex);
+    to.retain(|listed| *listed != hex);
     to.push(hex);
     to.drain(..to.len().saturating_sub(DIGESTS_MAX));
 }
@@ -126,7 +126,7 @@ mod tests {
     fn consent_is_given_and_withdrawn_per_digest_or_for_all() {
         let dir = tempfile::tempdir().unwrap();
         let (dir, [first, second]) = (dir.path(), [1, 2].map(|byte| Digest::new([byte; 32])));
-        let allowed = || [first, second].map(|one| Consents::read(dir).unwrap().allows(&one));
+        let allowed = || [first, second].map(|digest| Consents::read(dir).unwrap().allows(&digest));
         assert_eq!(allowed(), [false, false]);
         allow(dir, Consent::Package(first)).unwrap();
         assert_eq!(allowed(), [true, false]);

@@ -232,7 +232,7 @@ mod tests {
     }
 
     #[test]
-    fn each_mistake_is_named() {
+    fn invalid_fields_are_reported_with_their_rule() {
         for (text, rule) in [
             ("valdator = 'x'", "valdator: is not a known field"),
             ("validator = ''", "must name a program"),

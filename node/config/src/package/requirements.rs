@@ -15,7 +15,7 @@ const OWN_PACKAGES: [&str; 2] = ["ganglion-sdk", "ganglion-node"];
 const OUTSIDE: &str = "it names a path outside the project, which nodes lack. Write NAME==VERSION, or ./PATH in the project";
 
 /// The resource that one line of a requirements file depends on.
-enum Need<'a> {
+enum Dependency<'a> {
     Nothing,
     /// Another requirements file, relative to this one.
     File(&'a str),
@@ -46,36 +46,36 @@ pub fn local_paths(dir: &Path, file: &str) -> Result<Vec<String>, PackageError> 
             Err(FileError::Missing { .. }) => continue,
             text => text?,
         };
-        let beside = Path::new(&file).parent().unwrap_or(Path::new(""));
+        let base_dir = Path::new(&file).parent().unwrap_or(Path::new(""));
         for (line, number) in text.lines().zip(1..) {
             let refuse = |why: &str| PackageError::Content(format!("{file}, line {number}: {why}"));
             let inside = |path: &Path| within_project(path).ok_or_else(|| refuse(OUTSIDE));
-            match need(line).map_err(refuse)? {
-                Need::File(path) => {
-                    let path = inside(&beside.join(path))?;
+            match dependency(line).map_err(refuse)? {
+                Dependency::File(path) => {
+                    let path = inside(&base_dir.join(path))?;
                     unread.extend(Some(path.clone()).filter(|path| !paths.contains(path)));
                     paths.push(path);
                 }
-                Need::Source(path) => {
+                Dependency::Source(path) => {
                     paths.push(inside(path.as_ref())?);
                     let build = BUILD_FILES.map(|name| Path::new(path).join(name));
                     let build = build.iter().filter(|file| dir.join(file).is_file());
                     paths.extend(build.filter_map(|file| within_project(file)));
                 }
-                Need::Index(place) => {
+                Dependency::Index(location) => {
                     has_index = true;
-                    if !place.contains("://") {
-                        let place = inside(&beside.join(place))?;
-                        paths.extend(archives_in(dir, &place));
-                        paths.push(place);
+                    if !location.contains("://") {
+                        let location = inside(&base_dir.join(location))?;
+                        paths.extend(archives_in(dir, &location));
+                        paths.push(location);
                     }
                 }
-                Need::LocalVersion => {
+                Dependency::LocalVersion => {
                     needs_index = Some(refuse(
                         "PyPI has no version with `+`. Name its index with --extra-index-url",
                     ));
                 }
-                Need::Nothing => {}
+                Dependency::Nothing => {}
             }
         }
     }
@@ -90,13 +90,14 @@ pub fn names_own_package(line: &str) -> bool {
     OWN_PACKAGES.iter().any(|name| line.starts_with(name)) || line.ends_with("sdk/python")
 }
 
-fn archives_in(dir: &Path, place: &str) -> Vec<String> {
-    let found = dir.join(place).read_dir().into_iter().flatten().flatten();
-    let paths = found.filter_map(|one| within_project(&Path::new(place).join(one.file_name())));
+fn archives_in(dir: &Path, location: &str) -> Vec<String> {
+    let found = dir.join(location).read_dir().into_iter().flatten().flatten();
+    let paths =
+        found.filter_map(|entry| within_project(&Path::new(location).join(entry.file_name())));
     paths.filter(|path| ARCHIVES.iter().any(|end| path.ends_with(end))).collect()
 }
 
-fn need(line: &str) -> Result<Need<'_>, &'static str> {
+fn dependency(line: &str) -> Result<Dependency<'_>, &'static str> {
     let is_comment = |at: &usize| line[..*at].chars().next_back().is_none_or(char::is_whitespace);
     let end = line.match_indices('#').map(|(at, _)| at).find(is_comment).unwrap_or(line.len());
     let line = line[..end].split(';').next().unwrap_or_default();
@@ -118,11 +119,13 @@ fn need(line: &str) -> Result<Need<'_>, &'static str> {
     }
     let value = rest.trim_start_matches('=').trim_start().trim_matches(['"', '\'']);
     Ok(match name {
-        "-i" | "-f" | "--index-url" | "--extra-index-url" | "--find-links" => Need::Index(value),
-        _ if host.is_some() => Need::Nothing,
-        "-r" | "-c" | "--requirement" | "--constraint" => Need::File(value),
+        "-i" | "-f" | "--index-url" | "--extra-index-url" | "--find-links" => {
+            Dependency::Index(value)
+        }
+        _ if host.is_some() => Dependency::Nothing,
+        "-r" | "-c" | "--requirement" | "--constraint" => Dependency::File(value),
         "-e" | "--editable" => source(value),
-        _ if name.starts_with('-') => Need::Nothing,
+        _ if name.starts_with('-') => Dependency::Nothing,
         _ if rest.starts_with('@') => {
             return Err("pip needs a URL after `@`. For a file in the project, write only ./PATH");
         }
@@ -133,8 +136,8 @@ fn need(line: &str) -> Result<Need<'_>, &'static str> {
         _ if rest.starts_with(char::is_alphanumeric) => {
             return Err("expected NAME==VERSION, as `pip freeze` writes it");
         }
-        _ if rest.contains('+') => Need::LocalVersion,
-        _ => Need::Nothing,
+        _ if rest.contains('+') => Dependency::LocalVersion,
+        _ => Dependency::Nothing,
     })
 }
 
@@ -145,8 +148,8 @@ fn is_path(line: &str) -> bool {
 }
 
 /// Treats `text` as a local source, without any extras such as the `[fast]` in `./lib[fast]`.
-fn source(text: &str) -> Need<'_> {
-    Need::Source(text.split('[').next().unwrap_or_default())
+fn source(text: &str) -> Dependency<'_> {
+    Dependency::Source(text.split('[').next().unwrap_or_default())
 }
 
 /// Resolves `.` and `..` in a relative path. Returns `None` if the path leaves the project.

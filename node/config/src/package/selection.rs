@@ -34,18 +34,19 @@ impl Project {
         let named = self.named_files(dir);
         let is_wanted = |path: &str, is_dir: bool| {
             let name = path.rsplit('/').next().unwrap_or_default();
-            let any = |patterns: &[String]| patterns.iter().any(|one| matches_pattern(one, path));
+            let any =
+                |patterns: &[String]| patterns.iter().any(|pattern| matches_pattern(pattern, path));
             match is_dir {
                 _ if name.starts_with('.') || any(&self.exclude) => false,
                 true => !SKIPPED.contains(&name),
                 false => {
                     any(&self.include)
-                        || named.iter().any(|one| is_within(path, one))
-                        || needed.iter().any(|one| one == path)
+                        || named.iter().any(|file| is_within(path, file))
+                        || needed.iter().any(|file| file == path)
                 }
             }
         };
-        let listing = select_files(dir, usize::MAX, &is_wanted).map_err(refusal)?;
+        let listing = select_files(dir, usize::MAX, &is_wanted).map_err(package_error)?;
         let is_packed = |path: &String| listing.files.iter().any(|file| is_within(file, path));
         for (by, paths) in [(FILE_NAME, &named), ("a requirements file", &needed)] {
             let Some(missing) = paths.iter().find(|path| !is_packed(path)) else { continue };
@@ -61,9 +62,10 @@ impl Project {
     /// Rejects `exclude` patterns in unsupported glob syntax. They would match nothing, and the
     /// files would be published.
     fn check_excludes(&self, dir: &Path) -> Result<(), PackageError> {
-        let is_foreign =
-            |one: &&String| one.contains(['?', '[', '{', '!']) && !dir.join(one).exists();
-        let Some(pattern) = self.exclude.iter().find(is_foreign) else { return Ok(()) };
+        let is_unsupported = |pattern: &&String| {
+            pattern.contains(['?', '[', '{', '!']) && !dir.join(pattern).exists()
+        };
+        let Some(pattern) = self.exclude.iter().find(is_unsupported) else { return Ok(()) };
         Err(PackageError::Content(format!(
             "cannot exclude {pattern}: only `*` and `**` are understood"
         )))
@@ -85,7 +87,7 @@ fn is_within(path: &str, above: &str) -> bool {
     Path::new(path).starts_with(above)
 }
 
-fn refusal(error: SelectError) -> PackageError {
+fn package_error(error: SelectError) -> PackageError {
     PackageError::Content(match error {
         SelectError::Io(path, source) => {
             return FileError::Io { verb: "read", path, source }.into();
@@ -116,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn by_default_only_python_and_named_files_go_in() {
+    fn selects_only_python_and_named_files_by_default() {
         let names = ["v.py", "lib/a.py", "lib/a.csv", "run", "r.txt", "notes.txt", "data/x.bin"];
         let toml = "validator = 'python3 v.py'\nminer = './run'\nrequirements = 'r.txt'";
         let found = select(toml, &names.map(|name| (name, ""))).unwrap();
@@ -125,7 +127,7 @@ mod tests {
     }
 
     #[test]
-    fn clutter_stays_out_even_if_everything_is_included() {
+    fn skips_tool_and_key_directories_even_if_included() {
         let names = [
             "v.py",
             ".env",
@@ -156,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn an_exclusion_that_would_not_work_is_refused() {
+    fn rejects_unsupported_exclude_patterns() {
         let error = select("exclude = ['*.{csv,tsv}']", &[]).unwrap_err().to_string();
         assert!(error.contains("only `*` and `**`"), "{error}");
     }

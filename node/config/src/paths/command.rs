@@ -68,7 +68,8 @@ fn ambiguous_argument<'a>(command: &'a [String], dir: &Path) -> Option<&'a str> 
     let is_local = |name: &&str| {
         let module = name.split('.').next().unwrap_or_default();
         let names = [(*name).to_owned(), module.to_owned(), format!("{module}.py")];
-        !name.starts_with('/') && names.iter().any(|one| !one.is_empty() && dir.join(one).exists())
+        !name.starts_with('/')
+            && names.iter().any(|path| !path.is_empty() && dir.join(path).exists())
     };
     let arguments = command.iter().skip(1).filter(|word| !word.starts_with('/'));
     arguments.flat_map(|word| word.split([' ', '='])).find(is_local)

@@ -85,7 +85,7 @@ pub struct EvmConfig {
 
 impl Resolver<'_> {
     pub(super) fn anchor(&mut self) -> Option<AnchorConfig> {
-        let word = self.one(&ANCHOR, |text| match text {
+        let word = self.single(&ANCHOR, |text| match text {
             "embedded" | "none" => Ok(text.to_owned()),
             "evm" if cfg!(feature = "evm") => Ok(text.to_owned()),
             "substrate" if cfg!(feature = "substrate") => Ok(text.to_owned()),
@@ -97,41 +97,41 @@ impl Resolver<'_> {
         });
         // Check the URL against the requested backend, even if this build does not support it.
         let requested = self.last_value(&ANCHOR);
-        let rpc = self.one(&ANCHOR_RPC, |text| match requested.as_str() {
+        let rpc = self.single(&ANCHOR_RPC, |text| match requested.as_str() {
             "substrate" => socket_url(text),
             _ => url(text, &["https://", "http://"]),
         });
-        let genesis = self.one(&ANCHOR_GENESIS, genesis);
-        let place = self.one(&ANCHOR_PLACE, |text| match text {
+        let genesis = self.single(&ANCHOR_GENESIS, genesis);
+        let place = self.single(&ANCHOR_PLACE, |text| match text {
             "remark" | "commitment" | "both" => Ok(text.to_owned()),
             _ => Err("must be remark, commitment or both".into()),
         });
-        let netuid = self.one(&ANCHOR_NETUID, |text| number(text, 0, u16::MAX.into()));
-        let chain_id = self.one(&ANCHOR_CHAIN_ID, |text| number(text, 1, u32::MAX));
-        let contract = self.one(&ANCHOR_CONTRACT, contract);
-        let key_file = self.one(&ANCHOR_KEY_FILE, |text| Ok(text.to_owned()));
+        let netuid = self.single(&ANCHOR_NETUID, |text| number(text, 0, u16::MAX.into()));
+        let chain_id = self.single(&ANCHOR_CHAIN_ID, |text| number(text, 1, u32::MAX));
+        let contract = self.single(&ANCHOR_CONTRACT, contract);
+        let key_file = self.single(&ANCHOR_KEY_FILE, |text| Ok(text.to_owned()));
         let key_file = self.path(&ANCHOR_KEY_FILE, key_file);
-        let from_block = self.one(&ANCHOR_FROM_BLOCK, |text| number(text, 0, u32::MAX));
-        let fee_cap = self.one(&ANCHOR_FEE_CAP, |text| number(text, 1, 1_000_000));
-        let finality = self.one(&ANCHOR_FINALITY, |text| match text {
+        let from_block = self.single(&ANCHOR_FROM_BLOCK, |text| number(text, 0, u32::MAX));
+        let fee_cap = self.single(&ANCHOR_FEE_CAP, |text| number(text, 1, 1_000_000));
+        let finality = self.single(&ANCHOR_FINALITY, |text| match text {
             "finalized" => Ok(None),
             blocks => number(blocks, 1, 100_000).map(|blocks| Some(blocks.into())),
         });
-        let every = self.one(&ANCHOR_EVERY, |text| number(text, 1, 4_096))?;
-        let takeover = self.one(&ANCHOR_TAKEOVER, |text| number(text, 1, 86_400))?;
+        let every = self.single(&ANCHOR_EVERY, |text| number(text, 1, 4_096))?;
+        let takeover = self.single(&ANCHOR_TAKEOVER, |text| number(text, 1, 86_400))?;
         let backend = match word?.as_str() {
             "none" => AnchorBackend::None,
             "embedded" => AnchorBackend::Embedded,
             "substrate" => {
                 let (rpc, genesis) =
-                    (self.needed(&ANCHOR_RPC, rpc), self.needed(&ANCHOR_GENESIS, genesis));
+                    (self.required(&ANCHOR_RPC, rpc), self.required(&ANCHOR_GENESIS, genesis));
                 let place = self.place(&place?, netuid)?;
                 AnchorBackend::Substrate(SubstrateConfig { rpc: rpc?, genesis: genesis?, place })
             }
             _ => {
-                let rpc = self.needed(&ANCHOR_RPC, rpc);
-                let chain_id = self.needed(&ANCHOR_CHAIN_ID, chain_id);
-                let contract = self.needed(&ANCHOR_CONTRACT, contract);
+                let rpc = self.required(&ANCHOR_RPC, rpc);
+                let chain_id = self.required(&ANCHOR_CHAIN_ID, chain_id);
+                let contract = self.required(&ANCHOR_CONTRACT, contract);
                 AnchorBackend::Evm(EvmConfig {
                     rpc: rpc?,
                     chain_id: chain_id?.into(),
@@ -152,12 +152,12 @@ impl Resolver<'_> {
     pub(super) fn anchor_fees(&mut self) -> AnchorFees {
         let cap = self.last_value(&ANCHOR_FEE_CAP).parse::<u128>();
         let cap = cap.map_or(u128::MAX, |gwei| gwei.saturating_mul(1_000_000_000));
-        let tip_floor = self.one(&ANCHOR_TIP_FLOOR, |text| match text.parse() {
+        let tip_floor = self.single(&ANCHOR_TIP_FLOOR, |text| match text.parse() {
             Ok(wei) if wei <= cap => Ok(wei),
             Ok(_) => Err(format!("must not exceed anchor_fee_cap, which is {cap} wei")),
             Err(_) => Err("must be a whole number of wei".into()),
         });
-        let daily_budget = self.one(&ANCHOR_DAILY_BUDGET, |text| match (text, text.parse()) {
+        let daily_budget = self.single(&ANCHOR_DAILY_BUDGET, |text| match (text, text.parse()) {
             ("none", _) => Ok(None),
             (_, Ok(amount)) => Ok(Some(amount)),
             _ => Err("must be none or a whole number of the chain's smallest unit".into()),
@@ -170,7 +170,7 @@ impl Resolver<'_> {
         if word == "remark" {
             return Some(SubstratePlace::Remark);
         }
-        let netuid = u16::try_from(self.needed(&ANCHOR_NETUID, netuid)?).ok()?;
+        let netuid = u16::try_from(self.required(&ANCHOR_NETUID, netuid)?).ok()?;
         Some(match word {
             "both" => SubstratePlace::Both(netuid),
             _ => SubstratePlace::Commitment(netuid),
@@ -179,7 +179,7 @@ impl Resolver<'_> {
 
     /// Returns `value`, and records a problem if `setting`, which the chosen backend requires, is
     /// unset.
-    fn needed<T>(&mut self, setting: &Setting, value: Option<T>) -> Option<T> {
+    fn required<T>(&mut self, setting: &Setting, value: Option<T>) -> Option<T> {
         if value.is_none() && self.last_value(setting).is_empty() {
             let source = self.source(&ANCHOR);
             let chosen = self.last_value(&ANCHOR);

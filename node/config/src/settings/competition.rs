@@ -104,20 +104,20 @@ pub struct CompetitionArgs {
 impl CompetitionArgs {
     /// Returns the values given on the command line for the setting `key`.
     pub(super) fn given(&self, key: &str) -> Vec<String> {
-        let one = |value: &Option<String>| value.iter().cloned().collect();
+        let single = |value: &Option<String>| value.iter().cloned().collect();
         match key {
-            "package_worker" => one(&self.package_worker),
-            "confine_packages" => one(&self.confine_packages),
+            "package_worker" => single(&self.package_worker),
+            "confine_packages" => single(&self.confine_packages),
             "package_paths" => self.package_paths.clone(),
-            "metrics" => one(&self.metrics),
-            "audit_calls" => one(&self.audit_calls),
-            "require_checkpoint" => one(&self.require_checkpoint),
+            "metrics" => single(&self.metrics),
+            "audit_calls" => single(&self.audit_calls),
+            "require_checkpoint" => single(&self.require_checkpoint),
             "gateway_hosts" => self.gateway_hosts.clone(),
-            "runner_command" => one(&self.runner_command),
+            "runner_command" => single(&self.runner_command),
             "runner_paths" => self.runner_paths.clone(),
-            "sandbox_command" => one(&self.sandbox_command),
-            "host_leader" => one(&self.host_leader),
-            "submission_quota" => one(&self.submission_quota),
+            "sandbox_command" => single(&self.sandbox_command),
+            "host_leader" => single(&self.host_leader),
+            "submission_quota" => single(&self.submission_quota),
             _ => Vec::new(),
         }
     }
@@ -143,8 +143,8 @@ impl Resolver<'_> {
             runner_command: self.command(&RUNNER_COMMAND),
             runner_paths: self.paths(&RUNNER_PATHS, 32),
             sandbox_command: self.command(&SANDBOX_COMMAND),
-            host_leader: self.one(&HOST_LEADER, boolean).unwrap_or_default(),
-            submission_quota: self.one(&SUBMISSION_QUOTA, quota).flatten(),
+            host_leader: self.single(&HOST_LEADER, boolean).unwrap_or_default(),
+            submission_quota: self.single(&SUBMISSION_QUOTA, quota).flatten(),
         }
     }
 }

@@ -53,9 +53,9 @@ impl Resolver<'_> {
     pub(super) fn explorer(&mut self) -> Explorer {
         let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
         Explorer {
-            listen: self.one(&EXPLORER, address),
+            listen: self.single(&EXPLORER, address),
             hosts: self.list(&EXPLORER_HOSTS, 0, 32, host),
-            playground: self.one(&EXPLORER_PLAYGROUND, boolean).unwrap_or_default(),
+            playground: self.single(&EXPLORER_PLAYGROUND, boolean).unwrap_or_default(),
         }
     }
 }

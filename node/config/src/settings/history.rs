@@ -50,7 +50,7 @@ pub fn requires_checkpoint(config: &Config) -> bool {
 impl Resolver<'_> {
     pub(super) fn require_checkpoint(&mut self) -> bool {
         let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
-        self.one(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default()
+        self.single(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default()
     }
 
     pub(super) fn history(&mut self) -> History {
@@ -61,6 +61,6 @@ impl Resolver<'_> {
                 .map(|epochs| History::Epochs(epochs.into()))
                 .map_err(|_| "must be auto, all, or a number from 256".to_owned()),
         };
-        self.one(&HISTORY_EPOCHS, parse).unwrap_or_default()
+        self.single(&HISTORY_EPOCHS, parse).unwrap_or_default()
     }
 }

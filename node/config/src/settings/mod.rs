@@ -289,12 +289,12 @@ impl Diagnose for ConfigError {
     }
 
     fn diagnostics(&self) -> Vec<Diagnostic> {
-        let told = |(sentence, hint): &(String, Option<String>)| {
-            let told = Diagnostic::new(self.code(), sentence.as_str());
-            hint.iter().fold(told, Diagnostic::with_hint)
+        let diagnostic = |(sentence, hint): &(String, Option<String>)| {
+            let diagnostic = Diagnostic::new(self.code(), sentence.as_str());
+            hint.iter().fold(diagnostic, Diagnostic::with_hint)
         };
         match self {
-            Self::Problems(list) => list.iter().map(told).collect(),
+            Self::Problems(list) => list.iter().map(diagnostic).collect(),
             _ => vec![self.diagnostic()],
         }
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_types::Role;
 
-use super::resolve::{Resolver, rank};
+use super::resolve::{Resolver, precedence};
 use super::serving::WORKER_URL;
 use super::table::{Setting, WORKER, WORKER_COMMAND, setting};
 use super::{Config, Worker};
@@ -64,7 +64,7 @@ impl Resolver<'_> {
     pub(super) fn packages(&mut self) -> PackageSettings {
         let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
         PackageSettings {
-            confines_all: self.one(&CONFINE_PACKAGES, boolean).unwrap_or_default(),
+            confines_all: self.single(&CONFINE_PACKAGES, boolean).unwrap_or_default(),
             paths: self.paths(&PACKAGE_PATHS, 32),
         }
     }
@@ -76,7 +76,7 @@ impl Resolver<'_> {
         worker: &mut Option<Worker>,
         url: &mut Option<String>,
     ) -> Option<Role> {
-        let role = self.one(&PACKAGE_WORKER, |text| match text {
+        let role = self.single(&PACKAGE_WORKER, |text| match text {
             "validator" => Ok(Role::Validator),
             "miner" => Ok(Role::Miner),
             _ => Err("must be validator or miner".into()),
@@ -88,11 +88,11 @@ impl Resolver<'_> {
             _ => return Some(role),
         };
         let source = self.source(&PACKAGE_WORKER);
-        if rank(&source) < rank(&other) {
+        if precedence(&source) < precedence(&other) {
             (*worker, *url) = (Some(Worker::Auto), None);
             return Some(role);
         }
-        if rank(&source) == rank(&other) {
+        if precedence(&source) == precedence(&other) {
             self.problem(&PACKAGE_WORKER, &source, role.name(), CONFLICT);
         }
         None

@@ -27,7 +27,7 @@ mod tests {
 
     /// The documented values are all accepted, and include the default.
     #[test]
-    fn the_reference_names_every_word() {
+    fn the_reference_lists_every_accepted_value() {
         for (key, takes) in [
             ("nat", (|text| nat(text).is_ok()) as fn(&str) -> bool),
             ("relay", |text| relay(text).is_ok()),

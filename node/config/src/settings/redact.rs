@@ -35,7 +35,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_quoted_secret_is_hidden_whole() {
+    fn a_quoted_secret_is_fully_redacted() {
         assert_eq!(command(&["m  --api-key 'a S' 'b c'".into()]), ["m --api-key *** 'b c'"]);
         assert_eq!(command(&["m  \"b c\"".into()]), ["m  \"b c\""]);
     }

@@ -60,7 +60,7 @@ impl Config {
         let own = self.data_dir.join(MANIFEST_NAME);
         let is_parent = |path| {
             let manifest = crate::manifest::load(path);
-            manifest.is_ok_and(|one| moved.parents.contains(&one.subnet_id().to_hex()))
+            manifest.is_ok_and(|manifest| moved.parents.contains(&manifest.subnet_id().to_hex()))
         };
         if self.manifest != own && is_parent(&self.manifest) {
             self.manifest = own;

@@ -62,57 +62,58 @@ pub fn resolve_with(
     let password_file = r.file(&PASSWORD_FILE);
     let listen = r.list(&LISTEN, 1, 8, |text| address(text, false));
     let external = r.list(&EXTERNAL, 0, 8, |text| address(text, false));
-    let (nat, relay) = (r.one(&NAT, reach::nat), r.one(&RELAY, reach::relay));
+    let (nat, relay) = (r.single(&NAT, reach::nat), r.single(&RELAY, reach::relay));
     let bootnodes = r.list(&BOOTNODES, 0, 32, |text| address(text, true));
-    let api = r.one(&API, super::serving::address);
-    let (log_level, log_format) = (r.one(&LOG_LEVEL, log_filter), r.one(&LOG_FORMAT, log_format));
+    let api = r.single(&API, super::serving::address);
+    let (log_level, log_format) =
+        (r.single(&LOG_LEVEL, log_filter), r.single(&LOG_FORMAT, log_format));
     let worker = r.worker();
-    let worker_startup_timeout = r.one(&WORKER_STARTUP_TIMEOUT, time);
+    let worker_startup_timeout = r.single(&WORKER_STARTUP_TIMEOUT, time);
     let mut serving = r.serving();
     let mut worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
     let package_worker = r.package_worker(&mut worker, &mut serving.worker_url);
     let (packages, (gateway_hosts, audit_calls)) = (r.packages(), r.gateway());
     let (competition, require_checkpoint) = (r.competition(), r.require_checkpoint());
-    let max_connections = r.one(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
-    let metrics = r.one(&super::metrics::METRICS, super::serving::address);
-    let metrics_uids = r.one(&METRICS_UIDS, |text| number(text, 0, 4_096));
-    let checkpoint =
-        r.one(&CHECKPOINT, |text| ganglion_base::text::trim(text).parse().map_err(str::to_owned));
+    let max_connections = r.single(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
+    let metrics = r.single(&super::metrics::METRICS, super::serving::address);
+    let metrics_uids = r.single(&METRICS_UIDS, |text| number(text, 0, 4_096));
+    let checkpoint = r
+        .single(&CHECKPOINT, |text| ganglion_base::text::trim(text).parse().map_err(str::to_owned));
     let archive =
-        r.one(&ARCHIVE, |text| text.parse().map_err(|_| "must be true or false".to_owned()));
-    let snapshot_every = r.one(&SNAPSHOT_EVERY, |text| number(text, 0, 1_000_000));
-    let registry_rpc = r.one(&REGISTRY_RPC, socket_url);
+        r.single(&ARCHIVE, |text| text.parse().map_err(|_| "must be true or false".to_owned()));
+    let snapshot_every = r.single(&SNAPSHOT_EVERY, |text| number(text, 0, 1_000_000));
+    let registry_rpc = r.single(&REGISTRY_RPC, socket_url);
     let (anchor, anchor_fees) = (r.anchor(), r.anchor_fees());
 
     let Resolver { problems, shown, .. } = resolver;
     if !problems.is_empty() {
         return Err(ConfigError::Problems(problems));
     }
-    let unsaid = "a missing value was reported as a problem";
+    let checked = "a missing value was reported as a problem";
     Ok(Config {
         data_dir,
-        manifest: manifest.expect(unsaid),
-        hotkey: hotkey.expect(unsaid),
+        manifest: manifest.expect(checked),
+        hotkey: hotkey.expect(checked),
         password: password_file
             .map_or(PasswordSource::Ask(Prompt::OnTerminal), PasswordSource::File),
         listen,
         external,
-        nat: nat.expect(unsaid),
-        relay: relay.expect(unsaid),
+        nat: nat.expect(checked),
+        relay: relay.expect(checked),
         bootnodes,
-        api: api.expect(unsaid),
-        log_level: log_level.expect(unsaid),
-        log_format: log_format.expect(unsaid),
-        worker: worker.expect(unsaid),
-        worker_startup_timeout: worker_startup_timeout.expect(unsaid),
+        api: api.expect(checked),
+        log_level: log_level.expect(checked),
+        log_format: log_format.expect(checked),
+        worker: worker.expect(checked),
+        worker_startup_timeout: worker_startup_timeout.expect(checked),
         serving,
-        max_connections: max_connections.expect(unsaid),
-        metrics_uids: metrics_uids.expect(unsaid),
+        max_connections: max_connections.expect(checked),
+        metrics_uids: metrics_uids.expect(checked),
         checkpoint,
-        archive: archive.expect(unsaid),
-        snapshot_every: snapshot_every.expect(unsaid).into(),
+        archive: archive.expect(checked),
+        snapshot_every: snapshot_every.expect(checked).into(),
         registry_rpc,
-        anchor: anchor.expect(unsaid),
+        anchor: anchor.expect(checked),
         anchor_fees,
         competition,
         package_worker,
@@ -206,7 +207,7 @@ impl<'a> Resolver<'a> {
         (values, source)
     }
 
-    pub(super) fn one<T>(
+    pub(super) fn single<T>(
         &mut self,
         setting: &Setting,
         parse: impl FnOnce(&str) -> Result<T, String>,
@@ -219,12 +220,12 @@ impl<'a> Resolver<'a> {
     pub(super) fn list<T>(
         &mut self,
         setting: &Setting,
-        least: usize,
-        most: usize,
+        min: usize,
+        max: usize,
         parse: impl Fn(&str) -> Result<T, String>,
     ) -> Vec<T> {
         let (values, source) = self.texts(setting);
-        if !(least..=most).contains(&values.len()) {
+        if !(min..=max).contains(&values.len()) {
             let rule = format!("must be {}", setting.field.bounds);
             self.problem(setting, &source, &values.join(","), &rule);
         }
@@ -248,8 +249,8 @@ impl<'a> Resolver<'a> {
     }
 
     /// Resolves a list of paths, each like [`Self::path`].
-    pub(super) fn paths(&mut self, setting: &Setting, most: usize) -> Vec<PathBuf> {
-        let texts = self.list(setting, 0, most, |text| match text {
+    pub(super) fn paths(&mut self, setting: &Setting, max: usize) -> Vec<PathBuf> {
+        let texts = self.list(setting, 0, max, |text| match text {
             "" => Err("must not be empty".into()),
             text => Ok(text.to_owned()),
         });
@@ -283,7 +284,7 @@ impl<'a> Resolver<'a> {
     /// as usual.
     fn key(&mut self, setting: &Setting, home: &Home) -> Option<PathBuf> {
         let mut name = String::new();
-        let found = self.one(setting, |text| {
+        let found = self.single(setting, |text| {
             name = text.to_owned();
             home.find_key(KeyKind::Hotkey, text).map_err(|error| error.to_string())
         })?;
@@ -310,7 +311,7 @@ impl<'a> Resolver<'a> {
     /// Chooses between `worker` and `worker_command`. The source with higher precedence wins; a tie
     /// is an error.
     fn worker(&mut self) -> Option<Worker> {
-        let builtin = self.one(&WORKER, |text| {
+        let builtin = self.single(&WORKER, |text| {
             let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
             match (1..=64).contains(&text.len()) && text.chars().all(plain) {
                 true => Ok(text.to_owned()),
@@ -325,10 +326,10 @@ impl<'a> Resolver<'a> {
             "auto" => Worker::Auto,
             name => Worker::Builtin(name.to_owned()),
         };
-        if words.is_empty() || rank(&builtin_source) < rank(&command_source) {
+        if words.is_empty() || precedence(&builtin_source) < precedence(&command_source) {
             return Some(builtin);
         }
-        if rank(&builtin_source) == rank(&command_source) && builtin != Worker::Auto {
+        if precedence(&builtin_source) == precedence(&command_source) && builtin != Worker::Auto {
             self.problem(&WORKER, &builtin_source, &builtin_text, WORKER_CONFLICT);
             return None;
         }
@@ -344,10 +345,10 @@ impl<'a> Resolver<'a> {
             (Worker::Command(_), _) => self.source(&WORKER_COMMAND),
         };
         let source = self.source(&WORKER_URL);
-        if rank(&source) < rank(&other) {
+        if precedence(&source) < precedence(&other) {
             return Worker::Auto;
         }
-        if let Some(text) = url.take().filter(|_| rank(&source) == rank(&other)) {
+        if let Some(text) = url.take().filter(|_| precedence(&source) == precedence(&other)) {
             self.problem(&WORKER_URL, &source, &text, URL_CONFLICT);
         }
         worker
@@ -382,7 +383,7 @@ fn command_words(given: &[String]) -> Result<Vec<String>, String> {
 }
 
 /// Returns a source's precedence; a lower number wins.
-pub(super) const fn rank(source: &Source) -> u8 {
+pub(super) const fn precedence(source: &Source) -> u8 {
     match source {
         Source::Flag(_) => 0,
         Source::Environment(_) => 1,
@@ -395,7 +396,7 @@ fn read_file(path: &Path, text: &str) -> (FileValues, Vec<(String, Option<String
     let name = path.display().to_string();
     let (document, mut notes) = match Notes::parse(&name, text) {
         Ok(parsed) => parsed,
-        Err(problems) => return (Vec::new(), told(&problems)),
+        Err(problems) => return (Vec::new(), messages_and_hints(&problems)),
     };
     let mut root = Section::root(&document);
     let mut values = Vec::new();
@@ -407,11 +408,15 @@ fn read_file(path: &Path, text: &str) -> (FileValues, Vec<(String, Option<String
         }
     }
     root.finish(&mut notes);
-    (values, told(&notes.into_problems(&name)))
+    (values, messages_and_hints(&notes.into_problems(&name)))
 }
 
-fn told(problems: &Problems) -> Vec<(String, Option<String>)> {
-    problems.diagnostics().into_iter().map(|one| (one.sentence, Some(one.cure))).collect()
+fn messages_and_hints(problems: &Problems) -> Vec<(String, Option<String>)> {
+    problems
+        .diagnostics()
+        .into_iter()
+        .map(|problem| (problem.sentence, Some(problem.cure)))
+        .collect()
 }
 
 fn texts_of(item: &Item, many: bool) -> Result<Vec<String>, String> {
@@ -431,7 +436,7 @@ fn texts_of(item: &Item, many: bool) -> Result<Vec<String>, String> {
     match item.as_array().filter(|_| many) {
         Some(list) => list
             .iter()
-            .map(|one| one.as_str().map(Into::into).ok_or_else(|| rule.to_owned()))
+            .map(|value| value.as_str().map(Into::into).ok_or_else(|| rule.to_owned()))
             .collect(),
         None => Err(rule.into()),
     }
@@ -444,9 +449,9 @@ fn default_values(setting: &Setting) -> Vec<String> {
     item.and_then(|item| texts_of(item, true).ok()).unwrap_or_default()
 }
 
-pub(super) fn number(text: &str, least: u32, most: u32) -> Result<u32, String> {
-    let number = text.parse().ok().filter(|number| (least..=most).contains(number));
-    number.ok_or_else(|| format!("must be a whole number from {least} to {most}"))
+pub(super) fn number(text: &str, min: u32, max: u32) -> Result<u32, String> {
+    let number = text.parse().ok().filter(|number| (min..=max).contains(number));
+    number.ok_or_else(|| format!("must be a whole number from {min} to {max}"))
 }
 
 /// Parses a multiaddr for TCP (or QUIC, if built in) over IP or DNS. It must end in a peer id if

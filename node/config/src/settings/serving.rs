@@ -217,28 +217,28 @@ fn origin(text: &str) -> Result<String, String> {
 
 impl Resolver<'_> {
     pub(super) fn file(&mut self, setting: &Setting) -> Option<PathBuf> {
-        let text = self.one(setting, |text| Ok(text.to_owned()));
+        let text = self.single(setting, |text| Ok(text.to_owned()));
         self.path(setting, text)
     }
 
     /// Resolves `gateway_hosts` and `audit_calls`.
     pub(super) fn gateway(&mut self) -> (Vec<String>, bool) {
         let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
-        (self.list(&GATEWAY_HOSTS, 0, 32, host), self.one(&AUDIT_CALLS, boolean).unwrap_or(true))
+        (self.list(&GATEWAY_HOSTS, 0, 32, host), self.single(&AUDIT_CALLS, boolean).unwrap_or(true))
     }
 
     pub(super) fn serving(&mut self) -> Serving {
         let concurrency =
             |text: &str| if text == "auto" { Ok(None) } else { number(text, 1, 1_024).map(Some) };
         let serving = Serving {
-            worker_url: self.one(&WORKER_URL, url),
+            worker_url: self.single(&WORKER_URL, url),
             worker_api_key_file: self.file(&WORKER_API_KEY_FILE),
-            worker_model: self.one(&WORKER_MODEL, |text| Ok(text.to_owned())),
-            worker_concurrency: self.one(&WORKER_CONCURRENCY, concurrency).flatten(),
-            call_time_limit: self.one(&CALL_TIME_LIMIT, time).unwrap_or_default(),
-            gateway: self.one(&GATEWAY, address),
-            gateway_queue_time: self.one(&GATEWAY_QUEUE_TIME, time).unwrap_or_default(),
-            gateway_stall_timeout: self.one(&GATEWAY_STALL_TIMEOUT, time).unwrap_or_default(),
+            worker_model: self.single(&WORKER_MODEL, |text| Ok(text.to_owned())),
+            worker_concurrency: self.single(&WORKER_CONCURRENCY, concurrency).flatten(),
+            call_time_limit: self.single(&CALL_TIME_LIMIT, time).unwrap_or_default(),
+            gateway: self.single(&GATEWAY, address),
+            gateway_queue_time: self.single(&GATEWAY_QUEUE_TIME, time).unwrap_or_default(),
+            gateway_stall_timeout: self.single(&GATEWAY_STALL_TIMEOUT, time).unwrap_or_default(),
             api_hosts: self.list(&API_HOSTS, 0, 32, host),
             cors_origins: self.list(&CORS_ORIGINS, 0, 32, origin),
             audit_gateways: self.list(&AUDIT_GATEWAYS, 0, 8, url),

@@ -38,7 +38,7 @@ pub(super) fn decrypt(
     // Skip forms with a byte-order mark: each attempt takes seconds, and only Ganglion 0.1.0 used
     // them.
     for form in password.forms().filter(|form| !form.starts_with("\u{feff}".as_bytes())) {
-        let key = stretch(form).ok_or_else(|| WalletError::Memory { path: path.into() })?;
+        let key = derive_key(form).ok_or_else(|| WalletError::Memory { path: path.into() })?;
         let cipher = XSalsa20Poly1305::new(Key::from_slice(key.as_slice()));
         let mut json = Zeroizing::new(ciphertext.to_vec());
         if cipher.decrypt_in_place_detached(nonce, &[], json.as_mut_slice(), tag).is_ok() {
@@ -49,7 +49,7 @@ pub(super) fn decrypt(
 }
 
 /// Derives the encryption key from a password. Returns `None` if the memory cannot be allocated.
-fn stretch(password: &[u8]) -> Option<Zeroizing<[u8; 32]>> {
+fn derive_key(password: &[u8]) -> Option<Zeroizing<[u8; 32]>> {
     let params = Params::new(MEMORY_KIB, PASSES, 1, Some(32)).expect("the costs are valid");
     // The key can be computed from the last block, so the blocks are wiped too.
     let mut blocks = Zeroizing::new(Vec::<Block>::new());

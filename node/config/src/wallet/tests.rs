@@ -157,7 +157,7 @@ fn a_created_wallet_has_the_official_layout_and_is_never_overwritten() {
 }
 
 #[test]
-fn a_missing_wallet_or_hotkey_is_refused_with_those_that_exist() {
+fn a_missing_wallet_or_hotkey_error_lists_the_existing_ones() {
     let dir = tempfile::tempdir().unwrap();
     let find = |name, hotkey| open(dir.path(), name, hotkey, NONE);
     assert_refused(find("a", "hot"), Code::NO_SUCH_WALLET, "it has no wallets");

@@ -19,9 +19,9 @@ use utoipa::IntoParams;
 use super::accounts::coldkey_of;
 use super::outcomes::outcome_of;
 use crate::epochs::{
-    cut_time, decode, header, not_kept, result_rows, result_runs, rows_of_coldkey, unbroken_from,
+    contiguous_from, cut_time, decode, header, not_kept, result_rows, result_runs, rows_of_coldkey,
 };
-use crate::submissions::operation_of;
+use crate::submitted_ops::operation_of;
 use crate::{ApiError, Shared};
 
 const DAY_MS: u64 = 86_400_000;
@@ -51,12 +51,12 @@ pub(crate) async fn earnings(
 }
 
 fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings, ApiError> {
-    let own = state.participants().filter(|(_, one)| one.coldkey == coldkey);
-    let mut sources: Vec<_> = own.map(|(uid, one)| (Some(uid), one.registered_at)).collect();
+    let own = state.participants().filter(|(_, member)| member.coldkey == coldkey);
+    let mut sources: Vec<_> = own.map(|(uid, member)| (Some(uid), member.registered_at)).collect();
     sources.extend((state.manifest().owner == Some(coldkey)).then_some((None, Epoch::GENESIS)));
     let last = state.epoch().get();
     let count = (ROWS_MAX / sources.len().max(1) as u64).clamp(1, EARNINGS_EPOCHS_MAX);
-    let first = unbroken_from(reader, state.epoch())?.max(last.saturating_sub(count - 1));
+    let first = contiguous_from(reader, state.epoch())?.max(last.saturating_sub(count - 1));
     let uids = sources.iter().filter_map(|(uid, _)| uid.map(|uid| uid.get())).collect();
     let rows = result_rows(reader, first..=last, &uids)?;
     let mut earnings = Earnings::default();
@@ -69,7 +69,7 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
         let mut paid = 0_u64;
         for epoch in (from..=last).map(Epoch::new) {
             let amount = match uid {
-                Some(uid) => rows.get(&(uid.get(), epoch.get())).map(kept),
+                Some(uid) => rows.get(&(uid.get(), epoch.get())).map(paid_to_owner),
                 None => header(reader, epoch)?.map(|header| header.owner_part.get()),
             };
             let Some(amount) = amount else {
@@ -95,7 +95,7 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
 }
 
 /// Returns the payment less the delegators' part.
-pub(super) const fn kept(row: &ResultRow) -> u64 {
+pub(super) const fn paid_to_owner(row: &ResultRow) -> u64 {
     row.paid.get().saturating_sub(row.delegated.get())
 }
 
@@ -174,8 +174,8 @@ fn payment(
     let result = rows_of_coldkey(reader, epoch, coldkey)?.ok_or_else(|| not_kept(epoch))?;
     let is_owner = state.manifest().owner == Some(coldkey);
     let owner_part = if is_owner { result.header.owner_part.get() } else { 0 };
-    let own = result.rows.iter().filter(|row| kept(row) > 0);
-    let amount = own.clone().map(kept).fold(owner_part, u64::saturating_add);
+    let own = result.rows.iter().filter(|row| paid_to_owner(row) > 0);
+    let amount = own.clone().map(paid_to_owner).fold(owner_part, u64::saturating_add);
     if amount == 0 {
         return Ok(None);
     }

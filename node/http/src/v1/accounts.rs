@@ -13,7 +13,7 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::metagraph;
-use crate::submissions::Sequence;
+use crate::submitted_ops::Sequence;
 use crate::{ApiError, Shared};
 
 const LIMIT_MAX: usize = 1_000;
@@ -61,10 +61,10 @@ pub(crate) async fn get(
         if !now.state.accounts().contains_key(&coldkey) {
             return Err(app.absent(&format!("{coldkey} has no account in this subnet")));
         }
-        let has_uid = now.state.participants().any(|(_, one)| one.coldkey == coldkey);
+        let has_uid = now.state.participants().any(|(_, member)| member.coldkey == coldkey);
         let result = if has_uid { metagraph::last_result(app, &now)? } else { Arc::default() };
         let mut account = account(&now.state, &result, coldkey, page.from, limit);
-        account.next_nonce = app.submissions.free_nonce(&now, Sequence::Account(coldkey));
+        account.next_nonce = app.submitted_ops.free_nonce(&now, Sequence::Account(coldkey));
         Ok(Json(account))
     })
     .await
@@ -82,7 +82,7 @@ fn account(
     from: u64,
     limit: usize,
 ) -> Account {
-    let held = state.account(&coldkey);
+    let account = state.account(&coldkey);
     let (unbonding, unbonding_next) = unbonding(state, &coldkey, from, limit);
     let of_coldkey = |(key, amount): (&(Epoch, ganglion_types::Hotkey, Coldkey), &Rao)| {
         if key.2 == coldkey { amount.get() } else { 0 }
@@ -91,11 +91,11 @@ fn account(
     Account {
         coldkey: coldkey.to_string(),
         epoch: state.epoch().get(),
-        balance_rao: Amount(held.balance.get()),
-        nonce: held.nonce,
-        next_nonce: Some(held.nonce),
+        balance_rao: Amount(account.balance.get()),
+        nonce: account.nonce,
+        next_nonce: Some(account.nonce),
         total_rao: Amount(state.holding(&coldkey).get().saturating_add(unbonding_all)),
-        participants: metagraph::rows(state, result, |one| one.coldkey == coldkey),
+        participants: metagraph::rows(state, result, |member| member.coldkey == coldkey),
         delegations: delegations(state, &coldkey),
         entering: entering(state, &coldkey),
         leaving: leaving(state, &coldkey),
@@ -106,15 +106,15 @@ fn account(
 }
 
 fn delegations(state: &Ledger, coldkey: &Coldkey) -> Vec<Delegation> {
-    let others = state.participants().filter(|(_, one)| one.coldkey != *coldkey);
-    let behind = others.map(|(uid, one)| (uid, one, state.staked_by(uid, coldkey)));
-    behind
+    let others = state.participants().filter(|(_, member)| member.coldkey != *coldkey);
+    let stakes = others.map(|(uid, member)| (uid, member, state.staked_by(uid, coldkey)));
+    stakes
         .filter(|(_, _, amount)| !amount.is_zero())
-        .map(|(uid, one, amount)| Delegation {
+        .map(|(uid, member, amount)| Delegation {
             uid: uid.get(),
-            hotkey: one.hotkey.to_string(),
+            hotkey: member.hotkey.to_string(),
             amount_rao: Amount(amount.get()),
-            take: one.take,
+            take: member.take,
         })
         .collect()
 }
@@ -122,8 +122,8 @@ fn delegations(state: &Ledger, coldkey: &Coldkey) -> Vec<Delegation> {
 fn entering(state: &Ledger, coldkey: &Coldkey) -> Vec<Waiting> {
     let moved_by = moved_by(state, state.entering());
     let own = state.entering().iter().filter(|((_, owner), _)| owner == coldkey);
-    let seated = own.filter_map(|((hotkey, _), amount)| Some((state.uid_of(hotkey)?, amount)));
-    by_uid(state, seated, moved_by)
+    let registered = own.filter_map(|((hotkey, _), amount)| Some((state.uid_of(hotkey)?, amount)));
+    by_uid(state, registered, moved_by)
 }
 
 fn leaving(state: &Ledger, coldkey: &Coldkey) -> Vec<Waiting> {

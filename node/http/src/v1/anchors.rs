@@ -79,7 +79,7 @@ pub(crate) async fn find(
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct From {
+pub(crate) struct EntriesQuery {
     /// Number of the first entry.
     #[serde(default)]
     from: u64,
@@ -103,7 +103,7 @@ pub(crate) async fn witnesses(State(app): Shared) -> Result<Json<Vec<WitnessSeen
 /// Up to 100 entries of a witness log.
 #[utoipa::path(
     get, path = "/anchors/entries", operation_id = "anchor_entries", tag = "anchors",
-    params(From),
+    params(EntriesQuery),
     responses((
         status = 200,
         description = "Entries in ascending order; empty if there are no more.",
@@ -112,22 +112,19 @@ pub(crate) async fn witnesses(State(app): Shared) -> Result<Json<Vec<WitnessSeen
 )]
 pub(crate) async fn entries(
     State(app): Shared,
-    Query(from): Query<From>,
+    Query(from): Query<EntriesQuery>,
 ) -> Result<Json<Vec<AnchorEntry>>, ApiError> {
     let anchors = anchors(&app)?;
     let read = move |_: &App| {
         let entries = match (&from.witness, anchors.witness_logs()) {
             (None, _) => anchors.entries(from.from, PAGE).map(|(_, entries)| entries),
-            (Some(witness), shelf) => {
+            (Some(witness), logs) => {
                 let witness: Hotkey = witness.parse().map_err(|_| {
                     ApiError::bad_request(
                         "invalid witness: expected an SS58 address or 64 hex characters",
                     )
                 })?;
-                shelf.map_or_else(
-                    || Ok(Vec::new()),
-                    |shelf| shelf.entries(&witness, from.from, PAGE),
-                )
+                logs.map_or_else(|| Ok(Vec::new()), |logs| logs.entries(&witness, from.from, PAGE))
             }
         };
         entries.map_err(|error| ApiError::internal(&error))

@@ -19,7 +19,9 @@ use serde::Deserialize;
 use utoipa::IntoParams;
 
 use super::outcomes::outcome_of;
-use crate::epochs::{CountedRow, Decided, bundle, counted_rows, load, load_summary, result_runs};
+use crate::epochs::{
+    Decided, EffectiveWeights, bundle, effective_weights, load, load_summary, result_runs,
+};
 use crate::{ApiError, App, Shared, committees};
 
 const LIMIT_MAX: u64 = 100;
@@ -98,11 +100,11 @@ pub(crate) async fn show(
     let epoch = epoch_of(&path?.0)?;
     app.read(move |app| {
         let now = app.now();
-        let whole = whole(app, &now, epoch)?;
-        let (summary, mut gaps) = summary(app, &now, &whole.decided, whole.result())?;
-        gaps.weights_unknown = whole.weights_unknown().map(|uid| uid.get()).collect();
-        let payout = whole.result().header.extensions.into();
-        let mut report = EpochReport::new(detail(&now, summary, &whole), payout);
+        let complete = load_complete(app, &now, epoch)?;
+        let (summary, mut gaps) = summary(app, &now, &complete.decided, complete.result())?;
+        gaps.weights_unknown = complete.weights_unknown().map(|uid| uid.get()).collect();
+        let payout = complete.result().header.extensions.into();
+        let mut report = EpochReport::new(detail(&now, summary, &complete), payout);
         report.gaps = gaps;
         Ok(Json(report))
     })
@@ -127,7 +129,7 @@ pub(crate) async fn cut(
         (shown.epoch, shown.time) = (epoch.get(), cut.time);
         (shown.cut, shown.prev) = (id.to_hex(), cut.prev.to_hex());
         (shown.result_root, shown.state_root) = (cut.result_root.to_hex(), cut.state_root.to_hex());
-        let signatures = certificate.iter().flat_map(|one| &one.signatures);
+        let signatures = certificate.iter().flat_map(|certificate| &certificate.signatures);
         shown.signed_by = signatures.map(|(signer, _)| signer.to_string()).collect();
         Ok(Json(shown))
     })
@@ -147,7 +149,7 @@ pub(crate) struct CompleteEpoch {
     pub(crate) decided: Decided,
     result: EpochResult,
     pub(crate) items: Vec<Item>,
-    pub(crate) weights: BTreeMap<Uid, CountedRow>,
+    pub(crate) weights: BTreeMap<Uid, EffectiveWeights>,
     /// Whether this node stores the epoch's items. If not, `items` and `weights` are empty.
     pub(crate) items_kept: bool,
 }
@@ -186,7 +188,11 @@ pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<D
 }
 
 /// Loads a decided epoch with its result and, if they are stored, its items and weights.
-pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteEpoch, ApiError> {
+pub(crate) fn load_complete(
+    app: &App,
+    now: &Snapshot,
+    epoch: Epoch,
+) -> Result<CompleteEpoch, ApiError> {
     let reader = &app.reader()?;
     let mut decided = decided(reader, &now.state, epoch)?;
     let result = decided.take_result()?;
@@ -200,7 +206,7 @@ pub(crate) fn whole(app: &App, now: &Snapshot, epoch: Epoch) -> Result<CompleteE
             items_kept,
         });
     };
-    let weights = counted_rows(reader, &now.state, &result, &bundle)?;
+    let weights = effective_weights(reader, &now.state, &result, &bundle)?;
     Ok(CompleteEpoch { decided, result, items: bundle.items, weights, items_kept: true })
 }
 
@@ -212,11 +218,13 @@ fn summary(
 ) -> Result<(EpochSummary, EpochGaps), ApiError> {
     let Decided { cut, id, certificate, .. } = decided;
     let epoch = cut.epoch;
-    let signers: Vec<_> =
-        certificate.iter().flat_map(|one| one.signatures.iter().map(|signed| signed.0)).collect();
+    let signers: Vec<_> = certificate
+        .iter()
+        .flat_map(|certificate| certificate.signatures.iter().map(|signed| signed.0))
+        .collect();
     let stake_of = |hotkey| {
         let uid = now.state.uid_of(hotkey)?;
-        now.state.participant(uid).map(|one| one.stake.get())
+        now.state.participant(uid).map(|member| member.stake.get())
     };
     let mut gaps = EpochGaps::default();
     let signed = match committees::of_epoch(app, &app.reader()?, epoch)? {
@@ -233,7 +241,7 @@ fn summary(
         result_root: cut.result_root.to_hex(),
         state_root: cut.state_root.to_hex(),
         time: cut.time,
-        round: certificate.as_ref().map_or(0, |one| one.round.get()),
+        round: certificate.as_ref().map_or(0, |certificate| certificate.round.get()),
         signers: signers.len(),
         signed_rao: Amount(signed),
         lists: cut.lists.len(),
@@ -246,19 +254,19 @@ fn summary(
     Ok((summary, gaps))
 }
 
-fn detail(now: &Snapshot, summary: EpochSummary, whole: &CompleteEpoch) -> EpochDetail {
-    let decided = &whole.decided;
-    let signatures = decided.certificate.iter().flat_map(|one| &one.signatures);
+fn detail(now: &Snapshot, summary: EpochSummary, complete: &CompleteEpoch) -> EpochDetail {
+    let decided = &complete.decided;
+    let signatures = decided.certificate.iter().flat_map(|certificate| &certificate.signatures);
     let mut item_kinds = BTreeMap::new();
-    for item in &whole.items {
+    for item in &complete.items {
         *item_kinds.entry(item.kind().name().to_owned()).or_insert(0) += 1;
     }
-    let weights = whole.weights.iter().map(|(uid, row)| WeightsRow {
+    let weights = complete.weights.iter().map(|(uid, row)| WeightsRow {
         uid: uid.get(),
-        hotkey: whole.result().row(*uid).map_or_else(String::new, |row| row.hotkey.to_string()),
+        hotkey: complete.result().row(*uid).map_or_else(String::new, |row| row.hotkey.to_string()),
         weights: row.entries.clone(),
     });
-    let operations = whole.items.iter().filter_map(|item| {
+    let operations = complete.items.iter().filter_map(|item| {
         let Body::RegistryOp(op) = item.body() else { return None };
         Some(OperationOutcome {
             id: item.id().to_hex(),
@@ -267,7 +275,7 @@ fn detail(now: &Snapshot, summary: EpochSummary, whole: &CompleteEpoch) -> Epoch
             outcome: outcome_of(now, decided.cut.epoch, item),
         })
     });
-    let evidence = whole.items.iter().filter_map(|item| {
+    let evidence = complete.items.iter().filter_map(|item| {
         let Body::Evidence(evidence) = item.body() else { return None };
         Some(Offence {
             offender: evidence.offender().to_string(),
@@ -278,8 +286,8 @@ fn detail(now: &Snapshot, summary: EpochSummary, whole: &CompleteEpoch) -> Epoch
     EpochDetail {
         summary,
         signed_by: signatures.map(|(signer, _)| signer.to_string()).collect(),
-        rows: whole.result().rows.iter().map(result_row).collect(),
-        items_kept: whole.items_kept,
+        rows: complete.result().rows.iter().map(result_row).collect(),
+        items_kept: complete.items_kept,
         item_kinds,
         weights: weights.collect(),
         operations: operations.collect(),

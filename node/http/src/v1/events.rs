@@ -82,11 +82,12 @@ pub(crate) async fn get(
     let permit = Arc::clone(&app.events.permits[kind]).try_acquire_owned();
     let permit = permit.map_err(|_| ApiError::busy("too many event streams; poll /v1/status"))?;
     let events = subscribe(&app).ok_or_else(|| ApiError::busy("the node is stopping"))?;
-    let held = (permit, guard::connection(&request).map(|connection| connection.slot.begin_call()));
-    let later = futures::stream::unfold((events, held), move |(mut events, held)| async move {
+    let guards =
+        (permit, guard::connection(&request).map(|connection| connection.slot.begin_call()));
+    let later = futures::stream::unfold((events, guards), move |(mut events, guards)| async move {
         events.changed().await.ok()?;
         let event = events.borrow_and_update()[kind].clone();
-        Some((event, (events, held)))
+        Some((event, (events, guards)))
     });
     let stream = futures::stream::iter([render(&app, access)]).chain(later);
     let headers = [

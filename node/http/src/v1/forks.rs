@@ -24,7 +24,7 @@ use crate::{ApiError, BODY_BYTES_MAX, Shared};
     )),
     security(("token" = []))
 )]
-pub(crate) async fn accuse(
+pub(crate) async fn report(
     State(app): Shared,
     headers: HeaderMap,
     body: Body,

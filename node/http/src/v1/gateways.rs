@@ -17,11 +17,11 @@ use crate::Shared;
 pub(crate) async fn get(State(app): Shared) -> Json<Gateways> {
     let (state, me) = (app.context.view.state(), app.context.view.read(|now| now.hotkey));
     let callers = state.callers();
-    let row = |(uid, one): (Uid, &Participant)| {
+    let row = |(uid, member): (Uid, &Participant)| {
         let mut row = GatewayRow::default();
-        (row.uid, row.hotkey) = (uid.get(), one.hotkey.to_string());
-        row.stake_rao = Amount(one.stake.get());
-        row.qualifies = callers.as_ref().is_none_or(|all| all.get(&one.hotkey) == Some(&uid));
+        (row.uid, row.hotkey) = (uid.get(), member.hotkey.to_string());
+        row.stake_rao = Amount(member.stake.get());
+        row.qualifies = callers.as_ref().is_none_or(|all| all.get(&member.hotkey) == Some(&uid));
         row.gateways = state.gateways(uid).iter().map(ToString::to_string).collect();
         row
     };
@@ -29,7 +29,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Gateways> {
     all.epoch = state.epoch().get();
     all.least_stake_millionths = state.hyperparameters().extensions.least_stake;
     all.served = callers.as_ref().is_none_or(|all| all.contains_key(&me));
-    let validators = state.participants().filter(|(_, one)| one.role == Role::Validator);
+    let validators = state.participants().filter(|(_, member)| member.role == Role::Validator);
     all.validators = validators.map(row).collect();
     Json(all)
 }

@@ -146,8 +146,9 @@ impl Series<'_> {
     /// Computes a miner's rank as the metagraph does. Results do not record roles, so current
     /// validators are excluded.
     fn rank(&self, epoch: Epoch, own: &ResultRow) -> Result<u16, ApiError> {
-        let is_validator =
-            |uid| self.state.participant(Uid::new(uid)).is_some_and(|one| one.role != Role::Miner);
+        let is_validator = |uid| {
+            self.state.participant(Uid::new(uid)).is_some_and(|member| member.role != Role::Miner)
+        };
         let is_better = |(uid, bytes): &&(u16, Vec<u8>)| {
             !is_validator(*uid)
                 && Incentive::decode(&**bytes).is_ok_and(|row| row.incentive > own.incentive.into())
@@ -222,7 +223,8 @@ fn recent_rows(
     uids: &[u16],
     epochs: &RangeInclusive<u64>,
 ) -> Result<Vec<RecentRow>, ApiError> {
-    let registered = |uid| state.participant(Uid::new(uid)).map(|one| one.registered_at.get());
+    let registered =
+        |uid| state.participant(Uid::new(uid)).map(|member| member.registered_at.get());
     let occupied = uids.iter().copied().filter(|uid| registered(*uid).is_some()).collect();
     let rows = result_rows(reader, epochs.clone(), &occupied)?;
     let series = |&uid| {

@@ -62,12 +62,14 @@ fn addresses(app: &App) -> Vec<PeerAddress> {
 }
 
 /// Returns a peer's directly dialable addresses, widest scope first.
-fn dialable(places: &[String], hotkey: &Hotkey) -> Vec<PeerAddress> {
+fn dialable(addresses: &[String], hotkey: &Hotkey) -> Vec<PeerAddress> {
     let id = peer_id(hotkey).to_string();
     // Skip link-local addresses, which are unusable without an interface name.
-    let direct =
-        places.iter().filter(|place| !place.contains("/p2p/") && !place.starts_with("/ip6/fe80:"));
-    let mut found: Vec<_> = direct.filter_map(|place| PeerAddress::at(place, &id).ok()).collect();
+    let direct = addresses
+        .iter()
+        .filter(|address| !address.contains("/p2p/") && !address.starts_with("/ip6/fe80:"));
+    let mut found: Vec<_> =
+        direct.filter_map(|address| PeerAddress::at(address, &id).ok()).collect();
     found.sort_by_key(|address| Reverse(address.scope()));
     found
 }
@@ -81,7 +83,7 @@ fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec
     let is_ipv6 = |address: &PeerAddress| address.as_str().starts_with("/ip6/");
     let other = own
         .iter()
-        .find(|one| is_ipv6(one) != is_ipv6(&own[0]) && one.scope() > Scope::Loopback)
+        .find(|address| is_ipv6(address) != is_ipv6(&own[0]) && address.scope() > Scope::Loopback)
         .cloned();
     own.retain(|address| Some(address.scope()) == best);
     if let Some(other) = other {
@@ -122,11 +124,11 @@ mod tests {
     fn chosen(own: &[&str], peers: &[(&str, bool)]) -> Vec<String> {
         let hotkey = KeyPair::from_seed(&[1; 32]).hotkey();
         let at = |hosts: &[&str]| {
-            let places: Vec<_> = hosts
+            let addresses: Vec<_> = hosts
                 .iter()
                 .map(|host| format!("/ip{}/{host}/tcp/1", if host.contains(':') { 6 } else { 4 }))
                 .collect();
-            dialable(&places, &hotkey)
+            dialable(&addresses, &hotkey)
         };
         let peers = peers.iter().map(|(host, is_member)| (at(&[host]).remove(0), *is_member));
         let host = |address: PeerAddress| address.as_str().split('/').nth(2).unwrap().to_owned();
@@ -134,7 +136,7 @@ mod tests {
     }
 
     #[test]
-    fn the_line_names_the_addresses_that_reach_furthest() {
+    fn selects_the_addresses_with_the_widest_scope() {
         let peers = [("10.0.0.2", true), ("203.0.113.2", true), ("203.0.113.3", false)];
         assert_eq!(chosen(&["127.0.0.1", "203.0.113.1"], &peers), ["203.0.113.1", "203.0.113.2"]);
         assert_eq!(chosen(&["127.0.0.1"], &peers), ["203.0.113.2", "203.0.113.3", "10.0.0.2"]);

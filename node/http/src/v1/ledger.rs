@@ -24,7 +24,7 @@ fn show(state: &Ledger) -> Shown {
         Table::ALL.map(|table| (table.name().to_owned(), 0)).into();
     let (mut rows, mut bytes) = (0, 0);
     for ((table, key), value) in state.rows() {
-        let name = Table::ALL.into_iter().find(|one| one.number() == table).map(Table::name);
+        let name = Table::ALL.into_iter().find(|known| known.number() == table).map(Table::name);
         *tables.entry(name.unwrap_or_default().to_owned()).or_default() += 1;
         rows += 1;
         bytes += key.len() as u64 + value.len() as u64;

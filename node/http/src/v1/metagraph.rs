@@ -55,57 +55,57 @@ pub(crate) fn rows(
     result: &EpochResult,
     wanted: impl Fn(&Participant) -> bool,
 ) -> Vec<MetagraphRow> {
-    let figures = |uid: Uid, one: &Participant| {
-        result.row(uid).filter(|row| row.hotkey == one.hotkey).copied()
+    let figures = |uid: Uid, member: &Participant| {
+        result.row(uid).filter(|row| row.hotkey == member.hotkey).copied()
     };
     let mut incentives: Vec<u16> = state
         .participants()
-        .filter(|(_, one)| one.role == Role::Miner)
-        .map(|(uid, one)| figures(uid, one).map_or(0, |row| row.incentive))
+        .filter(|(_, member)| member.role == Role::Miner)
+        .map(|(uid, member)| figures(uid, member).map_or(0, |row| row.incentive))
         .collect();
     incentives.sort_unstable_by(|a, b| b.cmp(a));
-    let place = |incentive: u16| {
+    let rank = |incentive: u16| {
         let better = incentives.partition_point(|other| *other > incentive);
         u16::try_from(better + 1).unwrap_or(u16::MAX)
     };
-    let row = |(uid, one): (Uid, &Participant)| {
-        let figures = figures(uid, one);
+    let row = |(uid, member): (Uid, &Participant)| {
+        let figures = figures(uid, member);
         let incentive = figures.map_or(0, |row| row.incentive);
         MetagraphRow {
             uid: uid.get(),
-            hotkey: one.hotkey.to_string(),
-            coldkey: one.coldkey.to_string(),
-            role: one.role.name().into(),
-            stake_rao: Amount(one.stake.get()),
+            hotkey: member.hotkey.to_string(),
+            coldkey: member.coldkey.to_string(),
+            role: member.role.name().into(),
+            stake_rao: Amount(member.stake.get()),
             delegated_rao: Amount(state.delegated(uid).get()),
-            take: one.take,
-            permit: one.permit,
-            active: is_active(state, one),
+            take: member.take,
+            permit: member.permit,
+            active: is_active(state, member),
             consensus: figures.map_or(0, |row| row.consensus),
             incentive,
             dividends: figures.map_or(0, |row| row.dividends),
             validator_trust: figures.map_or(0, |row| row.validator_trust),
             paid_rao: Amount(figures.map_or(0, |row| row.paid.get())),
             paid_delegators_rao: Amount(figures.map_or(0, |row| row.delegated.get())),
-            rank: (one.role == Role::Miner).then(|| place(incentive)),
-            last_update: one.last_update.get(),
-            registered_at: one.registered_at.get(),
-            immune_until: immune_until(state, one).get(),
-            nonce: one.nonce,
+            rank: (member.role == Role::Miner).then(|| rank(incentive)),
+            last_update: member.last_update.get(),
+            registered_at: member.registered_at.get(),
+            immune_until: immune_until(state, member).get(),
+            nonce: member.nonce,
             marking: figures.and_then(|row| row.marking).map(Into::into),
         }
     };
-    state.participants().filter(|(_, one)| wanted(one)).map(row).collect()
+    state.participants().filter(|(_, member)| wanted(member)).map(row).collect()
 }
 
 /// Returns the first epoch after a participant's immunity period.
-pub(crate) fn immune_until(state: &Ledger, one: &Participant) -> Epoch {
+pub(crate) fn immune_until(state: &Ledger, member: &Participant) -> Epoch {
     let period = state.hyperparameters().immunity_period;
-    Epoch::new(one.registered_at.get().saturating_add(period))
+    Epoch::new(member.registered_at.get().saturating_add(period))
 }
 
 /// Returns whether a participant set weights within Yuma's activity cutoff, as of the last epoch.
-fn is_active(state: &Ledger, one: &Participant) -> bool {
+fn is_active(state: &Ledger, member: &Participant) -> bool {
     let cutoff = state.hyperparameters().activity_cutoff;
-    one.last_update.get().saturating_add(cutoff) >= state.epoch().get()
+    member.last_update.get().saturating_add(cutoff) >= state.epoch().get()
 }

@@ -51,10 +51,10 @@ use super::{App, token};
 type Routes = OpenApiRouter<Arc<App>>;
 
 /// Returns the routes that change node state and require the bearer token.
-fn changing() -> Routes {
+fn write_routes() -> Routes {
     OpenApiRouter::new()
         .routes(routes!(anchors::retry))
-        .routes(routes!(forks::accuse))
+        .routes(routes!(forks::report))
         .routes(routes!(ops::submit))
         .routes(routes!(submissions::fetch))
         .routes(routes!(uploads::begin))
@@ -64,7 +64,7 @@ fn changing() -> Routes {
         .routes(routes!(weights::set))
 }
 
-fn reading() -> Routes {
+fn read_routes() -> Routes {
     OpenApiRouter::new()
         .routes(routes!(status::get))
         .routes(routes!(events::get))
@@ -125,10 +125,10 @@ fn reading() -> Routes {
 
 /// Returns all routes with their annotations, from which [`openapi`] builds its document.
 pub(super) fn documented() -> Routes {
-    changing().merge(reading())
+    write_routes().merge(read_routes())
 }
 
 pub(super) fn router(app: &Arc<App>) -> Router<Arc<App>> {
     let check = axum::middleware::from_fn_with_state(Arc::clone(app), token::check);
-    changing().route_layer(check).merge(reading()).into()
+    write_routes().route_layer(check).merge(read_routes()).into()
 }

@@ -21,7 +21,7 @@ use crate::health;
 const TOKEN: &str = "token";
 /// Version of the interface, not of the program.
 const VERSION: &str = "1";
-const WHAT: &str = "\
+const DESCRIPTION: &str = "\
 Query a node of a Ganglion subnet, and submit operations and tasks. Amounts are in rao: a number up to 2^53, a string \
 above that. Fractions are integers from 0 to 65535, keys SS58 addresses, hashes lower-case hexadecimal, times Unix \
 milliseconds. Fields may be added within version 1; none is removed or changes its meaning. See docs/API.md.";
@@ -49,7 +49,7 @@ pub(crate) fn text(document: &OpenApi) -> String {
 #[must_use]
 pub(crate) fn document() -> OpenApi {
     let mut info = Info::new("Ganglion node", VERSION);
-    info.description = Some(WHAT.into());
+    info.description = Some(DESCRIPTION.into());
     let base = OpenApi::new(info, Paths::new());
     let health = OpenApiRouter::new()
         .routes(routes!(health::live))
@@ -65,7 +65,7 @@ pub(crate) fn document() -> OpenApi {
     for (path, item) in &mut document.paths.paths {
         // The health and metrics routes have their own response formats.
         if path.starts_with("/v1/") {
-            operations(item).for_each(may_refuse);
+            operations(item).for_each(add_error_response);
         }
     }
     document
@@ -76,13 +76,13 @@ fn operations(item: &mut PathItem) -> impl Iterator<Item = &mut Operation> {
 }
 
 /// Adds the default response, which describes the body of every status from 400 up.
-fn may_refuse(operation: &mut Operation) {
+fn add_error_response(operation: &mut Operation) {
     let body = Content::new(Some(Ref::from_schema_name(ErrorBody::name())));
-    let refusal: Response = ResponseBuilder::new()
+    let response: Response = ResponseBuilder::new()
         .description("Error. The body contains a code, a message and a hint.")
         .content("application/json", body)
         .build();
-    operation.responses.responses.insert("default".into(), refusal.into());
+    operation.responses.responses.insert("default".into(), response.into());
 }
 
 #[cfg(test)]
@@ -110,15 +110,15 @@ mod tests {
     }
 
     #[test]
-    fn every_operation_has_a_name_of_its_own_and_says_what_it_does() {
+    fn every_operation_has_a_unique_id_and_a_summary() {
         let mut document = document();
         let mut names = BTreeSet::new();
         for (path, item) in &mut document.paths.paths {
             for operation in operations(item) {
                 let name = operation.operation_id.clone().unwrap_or_default();
-                assert!(names.insert(name.clone()), "{path}: {name:?} is another one's");
+                assert!(names.insert(name.clone()), "{path}: {name:?} is not unique");
                 let summary = operation.summary.clone().unwrap_or_default();
-                assert!(summary.len() > 10, "{path} does not say what it does");
+                assert!(summary.len() > 10, "{path} has no summary");
             }
         }
         assert!(names.len() > 28, "{names:?}");
@@ -136,10 +136,10 @@ mod tests {
         }
         let code = GUIDE.split('`').skip(1).step_by(2);
         let route = |code: &str| code.split('?').next().unwrap_or_default().to_owned();
-        let told: BTreeSet<String> = code
+        let listed: BTreeSet<String> = code
             .filter(|code| code.starts_with("GET /") || code.starts_with("POST /"))
             .map(route)
             .collect();
-        assert_eq!(served, told, "served by a node, and told by docs/API.md");
+        assert_eq!(served, listed, "the served routes differ from those in docs/API.md");
     }
 }

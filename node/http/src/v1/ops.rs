@@ -16,7 +16,7 @@ use ganglion_types::{
 };
 
 use crate::guard::read_json;
-use crate::submissions::{self, Claim};
+use crate::submitted_ops::{self, Claim};
 use crate::{ApiError, BODY_BYTES_MAX, Shared, SubmitError};
 
 const KEY_BYTES_MAX: usize = 128;
@@ -69,7 +69,7 @@ fn operation<'a>(state: &Ledger, item: &'a Item) -> Result<&'a RegistryOp, ApiEr
     Ok(op)
 }
 
-fn unsound() -> ApiError {
+fn invalid_signature() -> ApiError {
     ApiError::refused("invalid signature or hotkey consent in the operation")
 }
 
@@ -99,13 +99,13 @@ pub(crate) async fn submit(
     let now = app.now();
     let op = operation(&now.state, &item)?;
     if !item.verify() {
-        return Err(unsound());
+        return Err(invalid_signature());
     }
     let claim = claim(&headers)?;
     let exclusive = claim.exclusive;
     // Reserve before checking the ledger's rules, so that a sender never mistakes another sender's
     // executed operation for its own.
-    let is_new = app.submissions.reserve(&now, (&item, op), claim).map_err(|holder| {
+    let is_new = app.submitted_ops.reserve(&now, (&item, op), claim).map_err(|holder| {
         ApiError::conflict(match op.operation {
             Operation::Register { .. } => {
                 format!("registration {holder} of this hotkey is pending")
@@ -113,25 +113,25 @@ pub(crate) async fn submit(
             _ => format!("nonce {} is in use by operation {holder} of another sender", op.nonce),
         })
     })?;
-    submissions::keep_offering(&app);
+    submitted_ops::spawn_resubmitter(&app);
     let accepted = match ledger::admissible(&now.state, &item) {
         // This is a retry, and the operation has used its nonce since the first request.
         Err(_) if exclusive && !is_new => Ok(item.id()),
-        Err(rule) => Err(ApiError::against(&rule)),
+        Err(rule) => Err(ApiError::rule_violation(&rule)),
         Ok(()) => app.context.submit.submit(bytes).await.map_err(|error| match error {
             // A new cut may have changed the state since the check above.
             SubmitError::Refused(reason) => match ledger::admissible(&app.now().state, &item) {
-                Err(rule) => ApiError::against(&rule),
+                Err(rule) => ApiError::rule_violation(&rule),
                 Ok(()) => ApiError::refused(reason),
             },
             SubmitError::Busy => ApiError::busy(error.to_string()),
         }),
     };
     if accepted.is_err() && is_new {
-        app.submissions.release(&item.id());
+        app.submitted_ops.release(&item.id());
     }
-    let taken = SubmittedOp { id: accepted?.to_hex(), epoch: now.state.next_epoch().get() };
-    Ok((StatusCode::ACCEPTED, Json(taken)))
+    let response = SubmittedOp { id: accepted?.to_hex(), epoch: now.state.next_epoch().get() };
+    Ok((StatusCode::ACCEPTED, Json(response)))
 }
 
 /// Dry-runs an operation. For an unsigned operation, signature checks are skipped.
@@ -154,14 +154,14 @@ pub(crate) async fn check(
         let state = app.now().state;
         let op = operation(&state, &item)?;
         if item.is_signed() && !item.verify() {
-            return Err(unsound());
+            return Err(invalid_signature());
         }
-        Ok(Json(judged(&state, op)))
+        Ok(Json(dry_run(&state, op)))
     })
     .await
 }
 
-fn judged(state: &Ledger, op: &RegistryOp) -> OpCheck {
+fn dry_run(state: &Ledger, op: &RegistryOp) -> OpCheck {
     let epoch = state.next_epoch().get();
     let refused = |admissible, (rule, code): (&str, Code), message, from: Option<Epoch>| OpCheck {
         epoch,
@@ -228,11 +228,14 @@ fn broken_rules(state: &Ledger, operation: &Operation) -> String {
         let _ = parameters.set(change);
     }
     let violations = parameters.violations(state.manifest());
-    let mut broken: Vec<String> =
-        violations.iter().map(|one| format!("{} {}", one.field, one.rule)).collect();
-    let (seats, held) = (parameters.hyperparameters.max_allowed_uids, state.uid_count());
-    if seats < held {
-        broken.push(format!("max_allowed_uids {seats} is below the {held} registered uids"));
+    let mut broken: Vec<String> = violations
+        .iter()
+        .map(|violation| format!("{} {}", violation.field, violation.rule))
+        .collect();
+    let (max_uids, uid_count) = (parameters.hyperparameters.max_allowed_uids, state.uid_count());
+    if max_uids < uid_count {
+        broken
+            .push(format!("max_allowed_uids {max_uids} is below the {uid_count} registered uids"));
     }
     let version = state.hyperparameters().extensions.rules;
     if parameters.hyperparameters.extensions.rules < version {

@@ -18,7 +18,7 @@ use ganglion_types::{Canonical as _, Cut, Epoch, Hotkey, Item, ItemId, Operation
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use crate::submissions::operation_of;
+use crate::submitted_ops::operation_of;
 use crate::{ApiError, App, Shared};
 
 /// Maximum number of replayed epochs whose outcomes are cached.
@@ -128,7 +128,7 @@ fn find(
     let stored =
         stored.and_then(|(epoch, bytes)| Some((epoch, Item::from_bytes(&bytes, usize::MAX).ok()?)));
     // An item is stored with the first cut that includes it.
-    let (first, item) = match (stored, app.submissions.get(&id)) {
+    let (first, item) = match (stored, app.submitted_ops.get(&id)) {
         (Some((epoch, item)), _) => (Some(epoch), Some(item)),
         (None, Some((epoch, item))) => (search.since.or(Some(epoch)), Some(item)),
         (None, None) => (search.since, None),
@@ -174,7 +174,7 @@ async fn replayed_outcome(app: &Arc<App>, epoch: Epoch, id: ItemId) -> Result<St
         return Ok(outcome);
     }
     let replaying = async {
-        let permit = Arc::clone(&app.auditing).acquire_owned().await;
+        let permit = Arc::clone(&app.audit_permit).acquire_owned().await;
         app.read(move |app| {
             let _permit = permit;
             if app.replayed.get(epoch, &id).is_none() {
@@ -183,7 +183,8 @@ async fn replayed_outcome(app: &Arc<App>, epoch: Epoch, id: ItemId) -> Result<St
                     Err(AuditError::Pruned { .. }) => return Ok(UNKNOWN.to_owned()),
                     receipts => receipts?,
                 };
-                let outcomes = receipts.iter().map(|one| (one.item, one.outcome.to_string()));
+                let outcomes =
+                    receipts.iter().map(|receipt| (receipt.item, receipt.outcome.to_string()));
                 app.replayed.insert(epoch, outcomes.collect());
             }
             Ok(app.replayed.get(epoch, &id).unwrap_or_else(|| UNKNOWN.into()))
@@ -208,7 +209,7 @@ pub(crate) fn outcome_of(now: &Snapshot, epoch: Epoch, item: &Item) -> String {
     };
     let member = now.state.uid_of(&newcomer).and_then(|uid| now.state.participant(uid));
     match member {
-        Some(one) if one.registered_at == epoch => "done".into(),
+        Some(member) if member.registered_at == epoch => "done".into(),
         _ => UNKNOWN.into(),
     }
 }
@@ -221,7 +222,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clients_recognise_outcomes_by_their_first_words() {
+    fn outcome_texts_start_with_the_published_prefixes() {
         assert!(Outcome::Gap { next: 3 }.to_string().starts_with(OUTCOME_GAP));
         let superseded = Outcome::Superseded { by: ItemId::new([1; 32]) };
         assert!(superseded.to_string().starts_with(OUTCOME_SUPERSEDED));

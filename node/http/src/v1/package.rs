@@ -56,7 +56,9 @@ pub(crate) async fn get(
     if access.is_public() {
         // An installer's output may contain paths and the address of a private index.
         let pending = packages.upcoming.iter_mut().chain(&mut packages.proposed);
-        for package in packages.current.iter_mut().chain(pending.map(|one| &mut one.package)) {
+        for package in
+            packages.current.iter_mut().chain(pending.map(|upgrade| &mut upgrade.package))
+        {
             package.problem = package.problem.take().map(|_| "details are not published".into());
         }
     }

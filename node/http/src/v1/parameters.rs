@@ -22,21 +22,23 @@ use crate::Shared;
 pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
     let state = app.now().state;
     let genesis = Parameters::of(state.manifest());
-    let row = |one: &Parameter| {
-        let value = state.parameters().get(one.number).unwrap_or_default();
-        let first = genesis.get(one.number).unwrap_or_default();
+    let row = |parameter: &Parameter| {
+        let value = state.parameters().get(parameter.number).unwrap_or_default();
+        let first = genesis.get(parameter.number).unwrap_or_default();
         ParameterRow {
-            number: one.number,
-            name: one.name.into(),
+            number: parameter.number,
+            name: parameter.name.into(),
             value: Amount(value),
-            text: parameters::show(one, value),
-            unit: parameters::unit(one).into(),
-            genesis: parameters::show(one, first),
-            class: state.deciding_class(one.class).name().into(),
+            text: parameters::show(parameter, value),
+            unit: parameters::unit(parameter).into(),
+            genesis: parameters::show(parameter, first),
+            class: state.deciding_class(parameter.class).name().into(),
         }
     };
-    let exists = |one: &&Parameter| {
-        Declaration::of(one.number).and_then(|one| one.get(state.parameters())).is_some()
+    let exists = |parameter: &&Parameter| {
+        Declaration::of(parameter.number)
+            .and_then(|parameter| parameter.get(state.parameters()))
+            .is_some()
     };
     let in_force = InForce {
         epoch: state.next_epoch().get(),
@@ -52,7 +54,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
     let marking_conflicts = scorer.map(|worker| {
         [WEIGH, LIVE_DATA]
             .into_iter()
-            .filter(|one| worker.has_feature(one))
+            .filter(|feature| worker.has_feature(feature))
             .map(Into::into)
             .collect()
     });
@@ -61,17 +63,20 @@ pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
 }
 
 fn descriptions(now: &Parameters, genesis: &Parameters) -> Vec<ParameterDescription> {
-    let mut all: Vec<_> = DECLARATIONS.iter().filter(|one| one.get(now).is_some()).collect();
-    all.sort_by_key(|one| one.topic);
-    let on = all.iter().filter(|one| one.get(now) != one.off() || one.get(genesis) != one.off());
-    let used_tables: Vec<&str> = on.map(|one| one.table).collect();
-    let describe = |one: &Declaration| ParameterDescription {
-        number: one.number,
-        topic: one.topic.title().into(),
-        meaning: one.about.into(),
-        bounds: one.bounds.text.into(),
-        in_use: !one.is_in_optional_table() || used_tables.contains(&one.table),
-        duration_ms: duration_ms(one, now),
+    let mut all: Vec<_> =
+        DECLARATIONS.iter().filter(|parameter| parameter.get(now).is_some()).collect();
+    all.sort_by_key(|parameter| parameter.topic);
+    let on = all.iter().filter(|parameter| {
+        parameter.get(now) != parameter.off() || parameter.get(genesis) != parameter.off()
+    });
+    let used_tables: Vec<&str> = on.map(|parameter| parameter.table).collect();
+    let describe = |parameter: &Declaration| ParameterDescription {
+        number: parameter.number,
+        topic: parameter.topic.title().into(),
+        meaning: parameter.about.into(),
+        bounds: parameter.bounds.text.into(),
+        in_use: !parameter.is_in_optional_table() || used_tables.contains(&parameter.table),
+        duration_ms: duration_ms(parameter, now),
     };
     all.into_iter().map(describe).collect()
 }

@@ -9,7 +9,7 @@ use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_types::Epoch;
 
-use super::account_history::kept;
+use super::account_history::paid_to_owner;
 use super::epochs::{decided, epoch_of};
 use crate::payments::Payments;
 use crate::{ApiError, Shared};
@@ -38,14 +38,14 @@ fn payouts(epoch: Epoch, result: &EpochResult) -> Payouts {
         Amount(rows.iter().map(part).fold(0, u64::saturating_add))
     };
     let payments = Payments::of_result(result);
-    let for_mining = |row: &ResultRow| payments.for_mining(row).min(kept(row));
+    let for_mining = |row: &ResultRow| payments.for_mining(row).min(paid_to_owner(row));
     Payouts {
         epoch: epoch.get(),
         budget_rao: Amount(header.budget.get()),
         emitted_rao: Amount(header.emitted.get()),
         owner_rao: Amount(header.owner_part.get()),
         miners_rao: sum(&for_mining),
-        validators_rao: sum(&|row| kept(row) - for_mining(row)),
+        validators_rao: sum(&|row| paid_to_owner(row) - for_mining(row)),
         delegators_rao: sum(&|row| row.delegated.get()),
         burned_rao: Amount(header.burned.get()),
         slashed_rao: Amount(header.slashed.get()),

@@ -19,7 +19,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Vec<Peer>> {
     let state = app.now().state;
     let peers = app.context.network.peers().into_iter().map(|peer| {
         let uid = state.uid_of(&peer.hotkey);
-        let role = uid.and_then(|uid| state.participant(uid)).map(|one| one.role.name());
+        let role = uid.and_then(|uid| state.participant(uid)).map(|member| member.role.name());
         Peer {
             hotkey: peer.hotkey.to_string(),
             peer_id: peer.peer_id,

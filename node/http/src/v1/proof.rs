@@ -21,7 +21,7 @@ const PUBLIC_EPOCHS_MAX: u64 = 1_024;
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct From {
+pub(crate) struct ProofQuery {
     /// Epoch of the checkpoint, 0 if not given.
     from: Option<u64>,
 }
@@ -32,7 +32,7 @@ pub(crate) struct From {
     params(
         ("epoch" = u64, Path, description = "An epoch, 0 for genesis."),
         ("hotkey" = String, Path, description = "SS58 address or 64 hexadecimal digits."),
-        From,
+        ProofQuery,
     ),
     responses((
         status = 200,
@@ -44,7 +44,7 @@ pub(crate) async fn get(
     State(app): Shared,
     Extension(access): Extension<Access>,
     path: Result<Path<(String, String)>, PathRejection>,
-    from: Result<Query<From>, QueryRejection>,
+    from: Result<Query<ProofQuery>, QueryRejection>,
 ) -> Result<Json<Value>, ApiError> {
     let Path((epoch, hotkey)) = path?;
     let from = Epoch::new(from?.0.from.unwrap_or(0));
@@ -67,7 +67,7 @@ pub(crate) async fn get(
     .await
 }
 
-impl std::convert::From<BuildError> for ApiError {
+impl From<BuildError> for ApiError {
     fn from(error: BuildError) -> Self {
         match error.fault() {
             _ if error.is_gone() => Self::gone(error.to_string()),

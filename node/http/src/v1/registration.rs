@@ -21,7 +21,7 @@ use crate::Shared;
 pub(crate) async fn get(State(app): Shared) -> Json<Registration> {
     let state = app.now().state;
     let rules = state.hyperparameters();
-    let held = u16::try_from(state.participants().count()).unwrap_or(u16::MAX);
+    let registered = u16::try_from(state.participants().count()).unwrap_or(u16::MAX);
     // A registration in the cut of epoch e may be bound to cuts e-1 down to e-1-RECENT_CUTS.
     let cuts = u64::try_from(RECENT_CUTS).unwrap_or(0) + 1;
     Json(Registration {
@@ -31,7 +31,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Registration> {
         holds_until: state.epoch().get().saturating_add(cuts),
         difficulty: state.chain().difficulty,
         burn_price_rao: Amount(state.chain().burn_price.get()),
-        free: rules.max_allowed_uids.saturating_sub(held),
+        free: rules.max_allowed_uids.saturating_sub(registered),
         replaces: replaced(&state),
         allowed: rules.registration_allowed && rules.max_registrations_per_epoch > 0,
         per_epoch: rules.max_registrations_per_epoch,
@@ -44,7 +44,7 @@ fn replaced(state: &Ledger) -> Option<Replaced> {
         return None;
     }
     let uid = state.prunable()?;
-    let one = state.participant(uid)?;
-    let immune = state.next_epoch() < metagraph::immune_until(state, one);
-    Some(Replaced { uid: uid.get(), hotkey: one.hotkey.to_string(), immune })
+    let member = state.participant(uid)?;
+    let immune = state.next_epoch() < metagraph::immune_until(state, member);
+    Some(Replaced { uid: uid.get(), hotkey: member.hotkey.to_string(), immune })
 }

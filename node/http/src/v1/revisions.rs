@@ -40,12 +40,13 @@ pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
 }
 
 fn members(state: &Ledger) -> impl Iterator<Item = &Participant> {
-    state.participants().map(|(_, one)| one).filter(|one| one.is_member())
+    state.participants().map(|(_, member)| member).filter(|member| member.is_member())
 }
 
 fn hotkey_voters(state: &Ledger) -> Vec<HotkeyVoter> {
     let voter = |member: &Participant| {
-        let approved = state.revisions().iter().filter(|(_, one)| approves(state, member, one));
+        let approved =
+            state.revisions().iter().filter(|(_, revision)| approves(state, member, revision));
         HotkeyVoter {
             hotkey: member.hotkey.to_string(),
             coldkey: member.coldkey.to_string(),
@@ -54,7 +55,7 @@ fn hotkey_voters(state: &Ledger) -> Vec<HotkeyVoter> {
         }
     };
     let mut voters: Vec<_> = members(state).map(voter).collect();
-    voters.sort_by_key(|one| Reverse(one.stake_rao.0));
+    voters.sort_by_key(|voter| Reverse(voter.stake_rao.0));
     voters
 }
 
@@ -62,9 +63,9 @@ fn hotkey_voters(state: &Ledger) -> Vec<HotkeyVoter> {
 /// first.
 fn approvers(state: &Ledger, wanted: impl Fn(&Participant) -> bool) -> Vec<Approver> {
     let mut stakes = BTreeMap::new();
-    for one in members(state).filter(|one| wanted(one)) {
-        let stake: &mut u64 = stakes.entry(one.coldkey).or_default();
-        *stake = stake.saturating_add(one.stake.get());
+    for member in members(state).filter(|member| wanted(member)) {
+        let stake: &mut u64 = stakes.entry(member.coldkey).or_default();
+        *stake = stake.saturating_add(member.stake.get());
     }
     let mut found: Vec<_> = stakes.into_iter().collect();
     found.sort_by_key(|(coldkey, stake)| (Reverse(*stake), *coldkey));
@@ -94,7 +95,9 @@ fn row(state: &Ledger, id: u64, revision: &Revision) -> RevisionRow {
 fn changed(state: &Ledger, change: &Change) -> ChangeRow {
     let now = state.parameters().get(change.parameter).unwrap_or_default();
     let (name, show): (String, Box<dyn Fn(u64) -> String>) = match Parameter::of(change.parameter) {
-        Some(one) => (one.name.into(), Box::new(|value| parameters::show(one, value))),
+        Some(parameter) => {
+            (parameter.name.into(), Box::new(|value| parameters::show(parameter, value)))
+        }
         None => (format!("parameter {}", change.parameter), Box::new(|value| value.to_string())),
     };
     ChangeRow { number: change.parameter, name, to: show(change.value), from: show(now) }

@@ -14,7 +14,7 @@ use crate::{ApiError, Shared, privacy};
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Newest {
+pub(crate) struct RoundsQuery {
     /// Maximum number of rounds; the node keeps 32.
     #[param(minimum = 1)]
     limit: Option<usize>,
@@ -23,27 +23,27 @@ pub(crate) struct Newest {
 /// This node's recent task rounds, their scores, and problems that lowered its score.
 #[utoipa::path(
     get, path = "/rounds", operation_id = "rounds", tag = "node",
-    params(Newest),
+    params(RoundsQuery),
     responses((status = 200, description = "The rounds, newest first.", body = RoundsWithScores))
 )]
 pub(crate) async fn get(
     State(app): Shared,
     headers: HeaderMap,
-    newest: Result<Query<Newest>, QueryRejection>,
+    query: Result<Query<RoundsQuery>, QueryRejection>,
 ) -> Result<Json<RoundsWithScores>, ApiError> {
-    let limit = newest?.limit.unwrap_or(ROUNDS_MAX);
+    let limit = query?.limit.unwrap_or(ROUNDS_MAX);
     if limit == 0 {
         return Err(ApiError::bad_request("`limit` must be at least 1"));
     }
     let view = &app.context.view;
     let peers = app.context.network.peers().iter().filter(|peer| peer.connected).count();
     let problem = current_problem(view, peers).map(|(cause, message)| cause.with(message));
-    let mut answer = RoundsWithScores::default();
-    answer.problem = problem.or_else(|| zero_problem(view));
-    answer.rounds = view.rounds().reports_with_scores(limit);
-    answer.latest_scores = view.rounds().latest_scores();
+    let mut response = RoundsWithScores::default();
+    response.problem = problem.or_else(|| zero_problem(view));
+    response.rounds = view.rounds().reports_with_scores(limit);
+    response.latest_scores = view.rounds().latest_scores();
     if privacy::hides_worker_texts(&app, &headers) {
-        privacy::redact_rounds(&mut answer);
+        privacy::redact_rounds(&mut response);
     }
-    Ok(Json(answer))
+    Ok(Json(response))
 }

@@ -7,8 +7,8 @@ use ganglion_api::types::Score;
 use crate::Shared;
 
 /// Fixed-point scales: the last round's score is in millionths, and the average in billionths.
-const LAST_ONE: f64 = 1e6;
-const AVERAGE_ONE: f64 = 1e9;
+const LAST_SCALE: f64 = 1e6;
+const AVERAGE_SCALE: f64 = 1e9;
 
 /// This validator's miner scores; empty on other nodes.
 #[utoipa::path(
@@ -22,8 +22,9 @@ const AVERAGE_ONE: f64 = 1e9;
 pub(crate) async fn get(State(app): Shared) -> Json<Vec<Score>> {
     let scores = app.now().scores;
     let rows = scores.iter().map(|(hotkey, score)| {
-        #[allow(clippy::cast_precision_loss, reason = "at most 10^9")]
-        let (last, average) = (score.last as f64 / LAST_ONE, score.average as f64 / AVERAGE_ONE);
+        #[allow(clippy::cast_precision_loss, reason = "scores are at most 10^9")]
+        let (last, average) =
+            (score.last as f64 / LAST_SCALE, score.average as f64 / AVERAGE_SCALE);
         Score { hotkey: hotkey.to_string(), tasks: score.tasks, last, average }
     });
     Json(rows.collect())

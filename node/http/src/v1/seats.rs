@@ -21,17 +21,17 @@ pub(crate) async fn get(State(app): Shared) -> Json<Seats> {
     (all.epoch, all.absence_epochs) = (state.epoch().get(), rules.absence_epochs);
     (all.approval, all.entry_limit) = (rules.approval, rules.entry_limit && !state.follows());
     all.committee_rao = Amount(state.committee_stake().get());
-    let validators = state.participants().filter(|(_, one)| one.role == Role::Validator);
-    all.seats = validators.map(|(uid, one)| row(&state, uid, one)).collect();
+    let validators = state.participants().filter(|(_, member)| member.role == Role::Validator);
+    all.seats = validators.map(|(uid, member)| row(&state, uid, member)).collect();
     Json(all)
 }
 
-fn row(state: &Ledger, uid: Uid, one: &Participant) -> SeatRow {
+fn row(state: &Ledger, uid: Uid, member: &Participant) -> SeatRow {
     let seat = state.seat_of(uid).cloned().unwrap_or_default();
     let mut row = SeatRow::default();
-    (row.uid, row.hotkey) = (uid.get(), one.hotkey.to_string());
-    (row.stake_rao, row.seated) = (Amount(one.stake.get()), one.is_member());
-    row.absent = !one.stake.is_zero() && state.is_unseated(uid);
+    (row.uid, row.hotkey) = (uid.get(), member.hotkey.to_string());
+    (row.stake_rao, row.seated) = (Amount(member.stake.get()), member.is_member());
+    row.absent = !member.stake.is_zero() && state.is_unseated(uid);
     row.last_heard = seat.heard.map(Epoch::get);
     row.loses_seat_in_epoch = state.absent_from(uid).filter(|_| row.seated).map(Epoch::get);
     row.admitted = state.is_admitted(uid);

@@ -33,7 +33,7 @@ pub(crate) struct Page {
 }
 
 /// Returns an epoch's cut and stages: from memory for recent epochs, otherwise by re-executing it.
-fn taken_apart(app: &App, epoch: Epoch) -> Result<(Cut, Vec<Stage>), ApiError> {
+fn cut_and_stages(app: &App, epoch: Epoch) -> Result<(Cut, Vec<Stage>), ApiError> {
     let now = app.now();
     let reader = &app.reader()?;
     if let Some((state, result)) = now.recent.get(&epoch)
@@ -61,7 +61,7 @@ pub(crate) async fn list(
 ) -> Result<Json<Stages>, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     app.audit(move |app| {
-        let (cut, stages) = taken_apart(app, epoch)?;
+        let (cut, stages) = cut_and_stages(app, epoch)?;
         let stages = stages.iter().map(|stage| {
             let digest = stage.digest();
             StageDigest {
@@ -105,11 +105,11 @@ pub(crate) async fn rows(
     let after = page.after.map(hex::decode).transpose();
     let after = after.map_err(|_| ApiError::bad_request("`after` must be a key in hexadecimal"))?;
     app.audit(move |app| {
-        let (_, stages) = taken_apart(app, epoch)?;
+        let (_, stages) = cut_and_stages(app, epoch)?;
         let stage = stages.into_iter().find(|stage| stage.number == number);
         let all = stage.map(|stage| stage.rows).unwrap_or_default();
         let mut rest =
-            all.into_iter().filter(|(key, _)| after.as_ref().is_none_or(|one| key > one));
+            all.into_iter().filter(|(key, _)| after.as_ref().is_none_or(|after| key > after));
         let rows = rest.by_ref().take(limit);
         let rows: Vec<StageRow> =
             rows.map(|(key, value)| StageRow { key: hex(&key), value: hex(&value) }).collect();
@@ -134,7 +134,7 @@ pub(crate) async fn dump(
 ) -> Result<Json<Dump>, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     app.audit(move |app| {
-        let (cut, stages) = taken_apart(app, epoch)?;
+        let (cut, stages) = cut_and_stages(app, epoch)?;
         Ok(Json(Dump::new(&cut, &stages)))
     })
     .await

@@ -43,9 +43,9 @@ fn node(app: &App, access: Access, now: &Snapshot, worker: WorkerHealth) -> Stat
     let manifest = now.state.manifest();
     let peer_id = network.peer_id();
     let committee = now.state.committee();
-    let total = committee.iter().fold(0_u64, |sum, one| sum.saturating_add(one.stake.get()));
+    let total = committee.iter().fold(0_u64, |sum, member| sum.saturating_add(member.stake.get()));
     let (epoch, cut) = now.head();
-    let (signing, signing_reason) = if committee.iter().any(|one| one.hotkey == now.hotkey) {
+    let (signing, signing_reason) = if committee.iter().any(|member| member.hotkey == now.hotkey) {
         (now.signing, now.signing_reason)
     } else {
         (false, "not in the committee")

@@ -20,7 +20,7 @@ pub(super) const BINARY: &str = "application/octet-stream";
 type Participant = Result<Path<String>, PathRejection>;
 
 fn no_competition() -> ApiError {
-    ApiError::against(&Inadmissible::Extension(ExtensionRefusal::NoCompetition))
+    ApiError::rule_violation(&Inadmissible::Extension(ExtensionRefusal::NoCompetition))
 }
 
 pub(super) fn terms_of(state: &Ledger) -> Result<SubmissionTerms, ApiError> {

@@ -100,9 +100,9 @@ pub(crate) async fn call(
         return Err(ApiError::forbidden(refusal).with_cause(&Code::GATEWAY_NOT_AUTHORISED));
     }
     // Report a subnet without miners separately, since a longer timeout would not help.
-    let is_miner = |one: &Participant| one.role == Role::Miner;
+    let is_miner = |member: &Participant| member.role == Role::Miner;
     let began = Instant::now();
-    if !state.participants().any(|(_, one)| is_miner(one)) {
+    if !state.participants().any(|(_, member)| is_miner(member)) {
         task_ended(Task::NoMiners, began.elapsed());
         return Err(ApiError::busy(
             "the subnet has no miner to query; register one with `ganglion register`",
@@ -138,25 +138,28 @@ async fn ask_leader(
 }
 
 fn nobody_answered(answers: &TaskAnswers, timeout_ms: u64) -> ApiError {
-    let each: Vec<String> =
-        answers.failures.iter().map(|one| format!("uid {}: {}", one.uid, one.reason)).collect();
+    let reasons: Vec<String> = answers
+        .failures
+        .iter()
+        .map(|failure| format!("uid {}: {}", failure.uid, failure.reason))
+        .collect();
     let refusals = [Failure::Invalid, Failure::ContextLength].map(|failure| failure.to_string());
-    if answers.failures.iter().any(|one| refusals.contains(&one.reason)) {
+    if answers.failures.iter().any(|failure| refusals.contains(&failure.reason)) {
         return ApiError::bad_request(format!(
             "the miners refused the input ({}); GET /v1/tasks/sample returns a valid one",
-            each.join("; ")
+            reasons.join("; ")
         ));
     }
     ApiError::timeout(format!(
         "none of the miners asked answered within {timeout_ms} ms ({})",
-        each.join("; ")
+        reasons.join("; ")
     ))
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Which {
+pub(crate) struct SampleQuery {
     /// Task number, modulo the task count; 0 by default.
     number: Option<u32>,
 }
@@ -164,14 +167,14 @@ pub(crate) struct Which {
 /// A sample task from a validator's latest round.
 #[utoipa::path(
     get, path = "/tasks/sample", operation_id = "sample_task", tag = "tasks",
-    params(Which),
+    params(SampleQuery),
     responses((status = 200, description = "The task, without its secret.", body = TaskSample))
 )]
 pub(crate) async fn sample(
     State(app): Shared,
-    which: Result<Query<Which>, QueryRejection>,
+    query: Result<Query<SampleQuery>, QueryRejection>,
 ) -> Result<Json<TaskSample>, ApiError> {
-    let number = which?.number.unwrap_or(0);
+    let number = query?.number.unwrap_or(0);
     let none = |reason: &str| ApiError::busy(format!("no validator gave a sample: {reason}"));
     let sample = app.context.tasks.sample(number).await.map_err(|reason| none(&reason))?;
     let input = serde_json::from_slice(&sample.input).map_err(|_| none("its task is not JSON"))?;

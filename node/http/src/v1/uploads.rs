@@ -36,7 +36,7 @@ pub(crate) async fn begin(
         .map_err(|error| ApiError::bad_request(format!("invalid index: {error}")))?;
     if index.size() > max {
         let refusal = ExtensionRefusal::SubmissionSize { size: index.size(), max };
-        return Err(ApiError::against(&Inadmissible::Extension(refusal)));
+        return Err(ApiError::rule_violation(&Inadmissible::Extension(refusal)));
     }
     Ok(Json(store(&app)?.begin_upload(index).await?))
 }

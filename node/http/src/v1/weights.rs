@@ -38,19 +38,19 @@ pub(crate) async fn set(
 ) -> Result<Json<OwnWeights>, ApiError> {
     let request: SetWeights = read_json(&headers, body, BODY_BYTES).await.map_err(with_hint)?;
     // Serialize requests, so that each reads its own vector back from the store.
-    let _turn = app.weighing.lock().await;
+    let _guard = app.weights_lock.lock().await;
     let now = app.now();
     let signer = validator(&now)?;
     let (vector, dropped) = vector(&now.state, signer, &request)?;
     app.context.submit.supply(vector.clone()).await;
-    let is_it =
-        |one: &Supplied| one.valid_until == vector.valid_until && one.values == vector.values;
-    let stored = app.read(stored).await?.filter(is_it);
+    let is_same =
+        |found: &Supplied| found.valid_until == vector.valid_until && found.values == vector.values;
+    let stored = app.read(stored).await?.filter(is_same);
     let stored =
         stored.ok_or_else(|| ApiError::busy("the node did not store the vector; try again"))?;
-    let mut answer = show(&now.state, signer, &stored);
-    answer.dropped = dropped;
-    Ok(Json(answer))
+    let mut response = show(&now.state, signer, &stored);
+    response.dropped = dropped;
+    Ok(Json(response))
 }
 
 /// The weight vector that this validator got from its own program or from the worker method
@@ -87,7 +87,8 @@ fn validator(now: &Snapshot) -> Result<Uid, ApiError> {
     if now.behind.is_some() || now.joining.is_some() {
         return Err(ApiError::busy("the node is catching up, so its metagraph is not current"));
     }
-    let is_member = |uid: &Uid| now.state.participant(*uid).is_some_and(|one| one.is_member());
+    let is_member =
+        |uid: &Uid| now.state.participant(*uid).is_some_and(|member| member.is_member());
     now.uid().filter(is_member).ok_or_else(|| {
         let message = format!("this node's key {} is not a validator with a permit", now.hotkey);
         ApiError::conflict(message).with_cause(&Code::WEIGHTS_NO_PERMIT)
@@ -171,11 +172,11 @@ fn vector(
             _ if value == 0.0 => continue,
             _ if *uid == rules.signer => "a validator cannot weigh itself".into(),
             None => "the uid is vacant".into(),
-            Some(one) if one.registered_at > epoch => {
-                format!("the uid changed hands in epoch {}", one.registered_at)
+            Some(member) if member.registered_at > epoch => {
+                format!("the uid changed hands in epoch {}", member.registered_at)
             }
-            Some(one) => {
-                hotkeys.push(one.hotkey);
+            Some(member) => {
+                hotkeys.push(member.hotkey);
                 values.push(value);
                 continue;
             }
@@ -185,8 +186,9 @@ fn vector(
         dropped.push(entry);
     }
     // Miners that registered after `epoch` do not count towards the minimum number of entries.
-    let known =
-        state.participants().filter(|(uid, one)| *uid != signer && one.registered_at <= epoch);
+    let known = state
+        .participants()
+        .filter(|(uid, member)| *uid != signer && member.registered_at <= epoch);
     let least = usize::from(rules.least).min(known.count()).max(1);
     if entries.len() < least {
         let count = entries.len();
@@ -216,10 +218,10 @@ fn show(state: &Ledger, signer: Uid, vector: &Supplied) -> OwnWeights {
     (shown.from_epoch, shown.valid_until) = (vector.since.get(), vector.valid_until.get());
     let linked = state.linked_hotkeys();
     for (uid, value) in vector.row(state, signer).unwrap_or_default() {
-        let Some(one) = state.participant(Uid::new(uid)).filter(|_| value > 0) else { continue };
+        let Some(member) = state.participant(Uid::new(uid)).filter(|_| value > 0) else { continue };
         let mut entry = OwnWeight::default();
         (entry.uid, entry.value) = (uid, value);
-        entry.hotkey = linked.get(&Uid::new(uid)).unwrap_or(&one.hotkey).to_string();
+        entry.hotkey = linked.get(&Uid::new(uid)).unwrap_or(&member.hotkey).to_string();
         shown.entries.push(entry);
     }
     shown

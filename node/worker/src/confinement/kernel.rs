@@ -63,5 +63,6 @@ pub(super) fn restrict(rules: &Confinement) -> Result<(), Box<dyn Error>> {
 fn devices() -> impl Iterator<Item = PathBuf> {
     let is_usable = |name: &str| DEVICES.iter().any(|start| name.starts_with(start));
     let all = std::fs::read_dir("/dev").into_iter().flatten().flatten();
-    all.filter(move |one| is_usable(&one.file_name().to_string_lossy())).map(|one| one.path())
+    all.filter(move |entry| is_usable(&entry.file_name().to_string_lossy()))
+        .map(|entry| entry.path())
 }

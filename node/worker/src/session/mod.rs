@@ -3,7 +3,7 @@
 //! A call that times out returns to its caller at once, but keeps its slot until the worker answers it
 //! or counts as hung, so a worker never has more calls in flight than it asked for.
 
-mod checkup;
+mod health_check;
 mod streams;
 
 use std::collections::BTreeMap;
@@ -13,10 +13,10 @@ use serde_json::value::RawValue;
 use tokio::sync::{oneshot, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 
-use crate::child::{Child, Pipes};
+use crate::child::{Child, PipeEvent};
 use crate::error::WorkerError;
 use crate::handle::WorkerState;
-use crate::health::Checks;
+use crate::health::HealthChecks;
 use crate::launch::{Launch, Program, Standby};
 use crate::lines::{LineError, Overflow, printable};
 use crate::process::{Assignment, Link, stopped};
@@ -40,13 +40,13 @@ pub(crate) enum Blame {
     /// The worker failed. `served` is set if it had worked before, which resets the backoff.
     Worker { served: bool },
     /// An external call crashed or blocked the worker.
-    Outside,
+    External,
     /// The worker must restart with other parameters, in another role, or as another program.
     Nobody,
 }
 
 /// A call that was sent to the worker and awaits its reply.
-struct Flight {
+struct InFlight {
     call: Call,
     sent: Instant,
     /// For an external call, the time from which it would delay a round.
@@ -63,15 +63,15 @@ pub(crate) struct Session {
     assignment: watch::Receiver<Assignment>,
     role: Role,
     task: String,
-    flights: BTreeMap<u64, Flight>,
+    in_flight: BTreeMap<u64, InFlight>,
     next_id: u64,
     concurrency: usize,
     ready_at: Option<Instant>,
     /// When the worker last answered a round call.
     served_at: Option<Instant>,
     reconfiguring: bool,
-    checks: Checks,
-    asked: Option<checkup::Asked>,
+    checks: HealthChecks,
+    pending_check: Option<health_check::PendingCheck>,
 }
 
 impl Session {
@@ -88,14 +88,14 @@ impl Session {
             assignment,
             role: link.spec.role,
             task: link.spec.task.clone(),
-            flights: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
             next_id: 1,
             concurrency: 1,
             ready_at: None,
             served_at: None,
             reconfiguring: false,
-            checks: Checks::new(Instant::now()),
-            asked: None,
+            checks: HealthChecks::new(Instant::now()),
+            pending_check: None,
         })
     }
 
@@ -106,13 +106,13 @@ impl Session {
         stop: &mut watch::Receiver<bool>,
         launch: &mut watch::Receiver<Launch>,
     ) -> Option<Down> {
-        let (program, mut is_blocked) = (self.link.facts().program.clone(), false);
+        let (program, mut is_blocked) = (self.link.status().program.clone(), false);
         let reason = tokio::select! {
             biased;
-            gently = stopped(stop) => {
+            gracefully = stopped(stop) => {
                 // Dropping the calls makes their callers see `WorkerError::Stopped`.
-                self.flights.clear();
-                self.child.end(gently).await;
+                self.in_flight.clear();
+                self.child.end(gracefully).await;
                 return None;
             }
             Ok(()) = launch.changed() => {
@@ -126,41 +126,41 @@ impl Session {
             reason = self.drive(state) => reason,
         };
         let blame = self.blame();
-        let flights = std::mem::take(&mut self.flights);
-        self.link.facts().flights = 0;
+        let in_flight = std::mem::take(&mut self.in_flight);
+        self.link.status().in_flight = 0;
         self.child.end(blame == Blame::Nobody && !is_blocked).await;
-        settle(&self.link, flights, &reason, blame);
+        fail_or_requeue(&self.link, in_flight, &reason, blame);
         Some(Down { reason, blame })
     }
 
-    fn outside(&self) -> impl Iterator<Item = &Flight> {
-        self.flights.values().filter(|flight| flight.call.class == Class::Outside)
+    fn external(&self) -> impl Iterator<Item = &InFlight> {
+        self.in_flight.values().filter(|flight| flight.call.class == Class::External)
     }
 
     fn blame(&self) -> Blame {
-        if self.reconfiguring || self.is_intolerant() {
+        if self.reconfiguring || self.crashed_on_check() {
             return Blame::Nobody;
         }
-        if self.outside().next().is_some() {
-            self.throttle_outside();
-            return Blame::Outside;
+        if self.external().next().is_some() {
+            self.throttle_external();
+            return Blame::External;
         }
-        let calm =
+        let was_stable =
             self.ready_at.is_some_and(|at| at.elapsed() > self.link.spec.limits.back_off_max);
-        Blame::Worker { served: calm || self.served_at.is_some() }
+        Blame::Worker { served: was_stable || self.served_at.is_some() }
     }
 
-    fn throttle_outside(&self) {
+    fn throttle_external(&self) {
         let (now, mut isolation) = (Instant::now(), self.link.isolation());
-        isolation.punish(self.outside().map(|flight| flight.call.caller()), now);
-        self.link.queue.refuse_outside(|call| {
+        isolation.throttle(self.external().map(|flight| flight.call.caller()), now);
+        self.link.queue.reject_external(|call| {
             isolation.throttled(call.caller(), now).map(|wait| WorkerError::Throttled { wait })
         });
     }
 
     /// Serves calls until the process must be restarted, and returns the reason.
     async fn drive(&mut self, state: &watch::Sender<WorkerState>) -> String {
-        match self.greet().await {
+        match self.handshake().await {
             Ok(info) => state.send_replace(WorkerState::Ready(Arc::new(info))),
             Err(reason) => return reason,
         };
@@ -175,12 +175,12 @@ impl Session {
         self.cancel_abandoned();
         // New parameters wait for the calls in flight, unless one is external, and block new calls.
         let reassigned = self.assignment.has_changed().unwrap_or(false);
-        if reassigned && (self.flights.is_empty() || self.outside().next().is_some()) {
+        if reassigned && (self.in_flight.is_empty() || self.external().next().is_some()) {
             return self.configure().await;
         }
         let check_at = if reassigned { None } else { self.check_health()? };
-        let closed_until = if reassigned { None } else { self.load() };
-        self.link.facts().flights = self.flights.len();
+        let closed_until = if reassigned { None } else { self.send_queued() };
+        self.link.status().in_flight = self.in_flight.len();
         let hung_at = self.hung_at();
         tokio::select! {
             pipes = self.child.pump() => self.on_pipes(pipes).await?,
@@ -188,13 +188,13 @@ impl Session {
             () = until(closed_until) => {}
             () = until(check_at) => {}
             Ok(()) = self.assignment.changed(), if !reassigned => self.assignment.mark_changed(),
-            () = until(blocked_at(&self.link, &self.flights, self.served_at)) => self.on_blocked()?,
+            () = until(blocked_at(&self.link, &self.in_flight, self.served_at)) => self.on_blocked()?,
             () = until(hung_at) => return Err(self.hung()),
         }
         Ok(())
     }
 
-    async fn greet(&mut self) -> Result<WorkerInfo, String> {
+    async fn handshake(&mut self) -> Result<WorkerInfo, String> {
         let (link, started) = (Arc::clone(&self.link), Instant::now());
         let spec = &link.spec;
         let Assignment { role, params } = self.assignment.borrow_and_update().clone();
@@ -216,7 +216,7 @@ impl Session {
             max_line_bytes: Some(spec.payloads.line()),
         };
         let result = self.exchange(Request::Hello(hello)).await?;
-        let info = self.introduced(&result)?;
+        let info = self.on_hello(&result)?;
         link.isolation().startup = started.elapsed();
         self.ready_at = Some(Instant::now());
         self.concurrency = info.max_concurrency as usize;
@@ -227,22 +227,22 @@ impl Session {
         Ok(info)
     }
 
-    fn introduced(&mut self, result: &RawValue) -> Result<WorkerInfo, String> {
+    fn on_hello(&mut self, result: &RawValue) -> Result<WorkerInfo, String> {
         let mut info: WorkerInfo = serde_json::from_str(result.get())
             .map_err(|source| format!("its reply to hello is malformed: {source}"))?;
         if self.task.is_empty() {
             self.task = info.tasks.first().cloned().unwrap_or_default();
         }
-        let mut facts = self.link.facts();
-        facts.features = serde_json::from_str(result.get()).unwrap_or_default();
-        facts.task_mismatch = (!info.tasks.contains(&self.task)).then(|| {
+        let mut status = self.link.status();
+        status.features = serde_json::from_str(result.get()).unwrap_or_default();
+        status.task_mismatch = (!info.tasks.contains(&self.task)).then(|| {
             let named = printable(info.tasks.join(", ").as_bytes(), QUOTE_CHARS_MAX);
             format!("it serves [{named}], this subnet's task is {}", self.task)
         });
-        if let Some(mismatch) = &facts.task_mismatch {
+        if let Some(mismatch) = &status.task_mismatch {
             return Err(mismatch.clone());
         }
-        facts.start_failure = None;
+        status.start_failure = None;
         info.name = printable(info.name.as_bytes(), 64);
         info.version = printable(info.version.as_bytes(), 32);
         info.tasks.iter_mut().for_each(|task| *task = printable(task.as_bytes(), QUOTE_CHARS_MAX));
@@ -257,15 +257,15 @@ impl Session {
         if role != self.role {
             return Err("the node's role changed".into());
         }
-        if !self.link.facts().features.has(CONFIGURE) {
+        if !self.link.status().features.has(CONFIGURE) {
             return Err("the task's parameters changed, and it does not offer configure".into());
         }
-        if !self.flights.is_empty() {
+        if !self.in_flight.is_empty() {
             return Err("the task's parameters changed while an external call was running".into());
         }
         // The worker may load another model, so discard any pending health check.
-        self.asked = None;
-        self.checks = Checks::new(Instant::now());
+        self.pending_check = None;
+        self.checks = HealthChecks::new(Instant::now());
         self.exchange(Request::Configure { params }).await?;
         self.reconfiguring = false;
         Ok(())
@@ -275,7 +275,7 @@ impl Session {
     async fn exchange(&mut self, request: Request) -> Result<Box<RawValue>, String> {
         let (method, limit) = (request.method(), self.link.spec.limits.hello);
         let (reply, mut result) = oneshot::channel();
-        self.send(Call::new(request, Instant::now() + limit, Class::Plain, reply), None);
+        self.send(Call::new(request, Instant::now() + limit, Class::Internal, reply), None);
         let answered = async {
             loop {
                 match result.try_recv() {
@@ -296,7 +296,7 @@ impl Session {
 
     /// Sends queued calls while the pipe is free and the worker has capacity. Returns when to retry
     /// external calls that are deferred for a round.
-    fn load(&mut self) -> Option<Instant> {
+    fn send_queued(&mut self) -> Option<Instant> {
         let now = Instant::now();
         let (closed_until, cutoff) = match self.concurrency {
             1 => {
@@ -307,17 +307,17 @@ impl Session {
         };
         let is_checked = self.is_being_checked(now);
         while !self.child.is_writing()
-            && self.flights.len() + usize::from(is_checked) < self.concurrency
-            && !self.flights.values().any(|flight| flight.call.suspect)
+            && self.in_flight.len() + usize::from(is_checked) < self.concurrency
+            && !self.in_flight.values().any(|flight| flight.call.suspect)
         {
-            let outside = self.outside().count();
+            let external = self.external().count();
             let open = closed_until.is_none()
-                && outside < (self.concurrency / 2).max(1)
+                && external < (self.concurrency / 2).max(1)
                 && !(is_checked && self.checks.is_confirming());
-            let Some(call) = self.link.queue.pop(self.flights.len() == outside, open) else {
+            let Some(call) = self.link.queue.pop(self.in_flight.len() == external, open) else {
                 break;
             };
-            let cutoff = cutoff.filter(|_| call.class == Class::Outside);
+            let cutoff = cutoff.filter(|_| call.class == Class::External);
             self.send(call, cutoff);
         }
         closed_until
@@ -337,7 +337,7 @@ impl Session {
             Request::StartEpisode { task, .. } => task.clone_from(&self.task),
             _ => {}
         }
-        let stream = call.chunks.is_some() && self.link.facts().features.has(STREAM);
+        let stream = call.chunks.is_some() && self.link.status().features.has(STREAM);
         let params = RequestParams { request: &call.request, stream, epoch: call.epoch };
         let method = call.request.method();
         let line = RequestLine { jsonrpc: "2.0", id: self.next_id, method, params };
@@ -350,12 +350,12 @@ impl Session {
                     // resent.
                     score.responses = Vec::new();
                 }
-                self.flights.insert(
+                self.in_flight.insert(
                     self.next_id,
-                    Flight { call, sent, cutoff, tolerated: false, cancelled: None },
+                    InFlight { call, sent, cutoff, tolerated: false, cancelled: None },
                 );
                 self.next_id += 1;
-                self.disturb();
+                self.note_overlap();
                 return self.fit_line_limit();
             }
             Ok(line) => WorkerError::TooLarge { what: "the call", bytes: line.len(), bytes_max },
@@ -366,7 +366,7 @@ impl Session {
 
     /// Adjusts the line limit to the `make_task` calls in flight, whose replies contain many tasks.
     fn fit_line_limit(&mut self) {
-        let tasks = self.flights.values().filter_map(|flight| match &flight.call.request {
+        let tasks = self.in_flight.values().filter_map(|flight| match &flight.call.request {
             Request::MakeTask { call, .. } => Some(call.n),
             _ => None,
         });
@@ -376,7 +376,7 @@ impl Session {
     /// Handles an external call that blocks a round: cancels it, or else restarts the worker if
     /// that can still save the round.
     fn on_blocked(&mut self) -> Result<(), String> {
-        if self.cancel_outside() {
+        if self.cancel_external() {
             return Ok(());
         }
         if self.link.isolation().restart_helps(Instant::now()) {
@@ -386,29 +386,29 @@ impl Session {
             target: "ganglion::worker::process", worker = self.link.spec.label(),
             "an external call blocks the worker, and a restart would take too long; its caller is throttled"
         );
-        self.throttle_outside();
-        self.flights.values_mut().for_each(|flight| flight.tolerated = true);
+        self.throttle_external();
+        self.in_flight.values_mut().for_each(|flight| flight.tolerated = true);
         Ok(())
     }
 
     /// Handles a pipe event. An error is the reason to restart the process.
-    async fn on_pipes(&mut self, pipes: Pipes) -> Result<(), String> {
+    async fn on_pipes(&mut self, pipes: PipeEvent) -> Result<(), String> {
         match pipes {
-            Pipes::Wrote => Ok(()),
-            Pipes::Read(Ok(Some(line))) => self.on_line(&line),
-            Pipes::Read(Ok(None)) => Err(self.child.exit_reason("it closed its stdout").await),
-            Pipes::Read(Err(LineError::TooLong(overflow))) => self.on_overflow(&overflow),
-            Pipes::Read(Err(LineError::Io(source))) => {
+            PipeEvent::Wrote => Ok(()),
+            PipeEvent::Read(Ok(Some(line))) => self.on_line(&line),
+            PipeEvent::Read(Ok(None)) => Err(self.child.exit_reason("it closed its stdout").await),
+            PipeEvent::Read(Err(LineError::TooLong(overflow))) => self.on_overflow(&overflow),
+            PipeEvent::Read(Err(LineError::Io(source))) => {
                 Err(format!("reading its stdout failed: {source}"))
             }
-            Pipes::StdinClosed => Err(self.child.exit_reason("it closed its stdin").await),
+            PipeEvent::StdinClosed => Err(self.child.exit_reason("it closed its stdin").await),
         }
     }
 
     /// Fails the call whose reply was too long. If its id cannot be found, the worker is restarted.
     fn on_overflow(&mut self, overflow: &Overflow) -> Result<(), String> {
         let line_max = self.child.stdout.bytes_max;
-        let found = overflow.id().and_then(|id| Some((id, self.flights.get(&id)?)));
+        let found = overflow.id().and_then(|id| Some((id, self.in_flight.get(&id)?)));
         let Some((id, flight)) = found else {
             return Err(format!("it wrote a line of more than {line_max} bytes"));
         };
@@ -443,8 +443,10 @@ impl Session {
             let why = error.map_or(String::new(), |error| format!(": {}", error.message));
             return Err(format!("it answered a call that was never made, id {quote}{why}"));
         };
-        if let Some(asked) = self.asked.take_if(|asked| asked.id == number) {
-            return self.on_health(&asked, parsed.result.as_deref());
+        if let Some(pending_check) =
+            self.pending_check.take_if(|pending_check| pending_check.id == number)
+        {
+            return self.on_health(&pending_check, parsed.result.as_deref());
         }
         let result = match (parsed.result, error) {
             (_, Some(error)) => Err(error),
@@ -461,11 +463,11 @@ impl Session {
 
     /// Completes a call. A duplicate reply is ignored.
     fn reply(&mut self, id: u64, result: impl FnOnce(&'static str) -> CallResult) {
-        let Some(Flight { call, sent, .. }) = self.flights.remove(&id) else { return };
+        let Some(InFlight { call, sent, .. }) = self.in_flight.remove(&id) else { return };
         let method = call.request.method();
         if call.class == Class::Round {
             self.served_at = Some(Instant::now());
-            if self.outside().all(|flight| flight.sent > sent) {
+            if self.external().all(|flight| flight.sent > sent) {
                 self.link.isolation().answered(sent.elapsed());
             }
         }
@@ -473,10 +475,10 @@ impl Session {
             self.fit_line_limit();
         }
         let result = result(method);
-        if call.class == Class::Outside && result.is_err() && self.checks.culprit.is_none() {
+        if call.class == Class::External && result.is_err() && self.checks.culprit.is_none() {
             self.checks.culprit = call.caller().cloned();
         }
-        self.disturb();
+        self.note_overlap();
         if call.reply.send(result).is_err() {
             metrics::counter!("ganglion_worker_calls_total", "method" => method, "result" => "late")
                 .increment(1);
@@ -493,19 +495,21 @@ impl Session {
                 params.and_then(|params| serde_json::from_str::<Log>(params.get()).ok())
         {
             let message = printable(log.message.as_bytes(), QUOTE_CHARS_MAX);
-            self.child.gate.log(&log.level, &message);
-            self.link.facts().last_line = Some(message);
+            self.child.log_limiter.log(&log.level, &message);
+            self.link.status().last_line = Some(message);
         }
     }
 
     /// Returns when the worker counts as hung. External callers choose their own deadline, so their
     /// calls get at least the usual task time, and are ignored while a round call is in flight.
     fn hung_at(&self) -> Option<Instant> {
-        let in_round = self.flights.values().any(|flight| flight.call.class == Class::Round);
-        let patience = self.link.isolation().patience();
-        let due = self.flights.values().filter_map(|flight| match flight.call.class {
-            Class::Outside => (!in_round).then(|| flight.call.deadline.max(flight.sent + patience)),
-            Class::Plain | Class::Round => Some(flight.call.deadline),
+        let in_round = self.in_flight.values().any(|flight| flight.call.class == Class::Round);
+        let min_external_timeout = self.link.isolation().min_external_timeout();
+        let due = self.in_flight.values().filter_map(|flight| match flight.call.class {
+            Class::External => {
+                (!in_round).then(|| flight.call.deadline.max(flight.sent + min_external_timeout))
+            }
+            Class::Internal | Class::Round => Some(flight.call.deadline),
         });
         Some(due.min()? + self.link.spec.limits.hung)
     }
@@ -513,7 +517,7 @@ impl Session {
     /// Describes a hang. One hung call justifies a restart, since it keeps its slot and usually the
     /// CPU or GPU.
     fn hung(&self) -> String {
-        let oldest = self.flights.values().min_by_key(|flight| flight.call.deadline);
+        let oldest = self.in_flight.values().min_by_key(|flight| flight.call.deadline);
         format!(
             "it hung: no answer to {} even {:?} after its deadline",
             oldest.map_or("a call", |flight| flight.call.request.method()),
@@ -534,29 +538,29 @@ async fn until(moment: Option<Instant>) {
 /// then.
 fn blocked_at(
     link: &Link,
-    flights: &BTreeMap<u64, Flight>,
+    in_flight: &BTreeMap<u64, InFlight>,
     served_at: Option<Instant>,
 ) -> Option<Instant> {
-    let oldest = |class| flights.values().find(|flight| flight.call.class == class);
-    let outside = oldest(Class::Outside).filter(|flight| !flight.tolerated)?;
-    let blocked = outside.cutoff.or_else(|| {
-        let round = oldest(Class::Round).filter(|round| round.sent >= outside.sent)?;
+    let oldest = |class| in_flight.values().find(|flight| flight.call.class == class);
+    let external = oldest(Class::External).filter(|flight| !flight.tolerated)?;
+    let blocked = external.cutoff.or_else(|| {
+        let round = oldest(Class::Round).filter(|round| round.sent >= external.sent)?;
         let since = served_at.map_or(round.sent, |at| at.max(round.sent));
         Some(link.isolation().stalled_at(since, round.call.deadline))
     })?;
-    Some(outside.cancelled.map_or(blocked, |at| blocked.max(at + streams::CANCEL_TIME)))
+    Some(external.cancelled.map_or(blocked, |at| blocked.max(at + streams::CANCEL_TIME)))
 }
 
 /// Fails or requeues the calls that were in flight when a process ended. A round task is resent
 /// unless it is known to be the cause. A possible cause is resent alone, so that a second crash
 /// fails no other call.
-fn settle(link: &Link, flights: BTreeMap<u64, Flight>, reason: &str, blame: Blame) {
+fn fail_or_requeue(link: &Link, in_flight: BTreeMap<u64, InFlight>, reason: &str, blame: Blame) {
     let suspect = matches!(blame, Blame::Worker { .. });
-    let guilty = suspect && flights.len() == 1;
-    for Flight { call, .. } in flights.into_values().rev() {
+    let is_sole_suspect = suspect && in_flight.len() == 1;
+    for InFlight { call, .. } in in_flight.into_values().rev() {
         let repeatable = call.class == Class::Round
             && !matches!(call.request, Request::Score(_) | Request::Step { .. });
-        if repeatable && !guilty {
+        if repeatable && !is_sole_suspect {
             link.queue.push_front(Call { suspect, ..call });
         } else {
             // Sending fails only if the caller has stopped waiting.

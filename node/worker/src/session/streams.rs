@@ -18,7 +18,7 @@ impl Session {
     pub(super) fn on_chunk(&mut self, params: Option<&RawValue>) {
         let notice = params.and_then(|params| serde_json::from_str(params.get()).ok());
         let Some(Notice { id, output: Some(output) }) = notice else { return };
-        let Some(call) = self.flights.get_mut(&id).map(|flight| &mut flight.call) else { return };
+        let Some(call) = self.in_flight.get_mut(&id).map(|flight| &mut flight.call) else { return };
         let Some(chunks) = &mut call.chunks else { return };
         chunks.bytes += output.get().len();
         let (bytes, bytes_max) = (chunks.bytes, self.link.spec.payloads.output);
@@ -29,11 +29,11 @@ impl Session {
 
     /// Sends `cancel` for each abandoned call, if the worker supports it.
     pub(super) fn cancel_abandoned(&mut self) {
-        let flights = self.flights.iter_mut();
-        for (id, flight) in
-            flights.filter(|(_, one)| one.cancelled.is_none() && one.call.reply.is_closed())
+        let in_flight = self.in_flight.iter_mut();
+        for (id, flight) in in_flight
+            .filter(|(_, flight)| flight.cancelled.is_none() && flight.call.reply.is_closed())
         {
-            if !self.link.facts().features.has(CANCEL) {
+            if !self.link.status().features.has(CANCEL) {
                 return;
             }
             flight.cancelled = Some(Instant::now());
@@ -44,13 +44,14 @@ impl Session {
 
     /// Cancels the external calls. Returns false if the worker does not support cancellation or has
     /// ignored it.
-    pub(super) fn cancel_outside(&mut self) -> bool {
-        if !self.link.facts().features.has(CANCEL)
-            || self.outside().all(|one| one.cancelled.is_some())
+    pub(super) fn cancel_external(&mut self) -> bool {
+        if !self.link.status().features.has(CANCEL)
+            || self.external().all(|flight| flight.cancelled.is_some())
         {
             return false;
         }
-        for flight in self.flights.values_mut().filter(|flight| flight.call.class == Class::Outside)
+        for flight in
+            self.in_flight.values_mut().filter(|flight| flight.call.class == Class::External)
         {
             flight
                 .call

@@ -2,7 +2,7 @@
 
 use super::*;
 
-const EVERY: Duration = Duration::from_millis(20);
+const CHECK_INTERVAL: Duration = Duration::from_millis(20);
 
 /// A sequential worker. `$1` is the shell code that handles `health`; `$asked` counts those calls.
 const SCRIPT: &str = r#"
@@ -24,40 +24,40 @@ fn watched(on_health: &str) -> WorkerHandle {
     let command = ["/bin/sh", "-c", SCRIPT, "sh", on_health].map(str::to_owned);
     let mut spec = WorkerSpec { command: command.into(), ..spec(1, "") };
     spec.limits.hung = Duration::from_millis(100);
-    spec.limits.hello = PATIENCE * 10;
+    spec.limits.hello = TIMEOUT * 10;
     let worker = WorkerHandle::spawn(spec);
-    worker.watch_health(EVERY);
+    worker.watch_health(CHECK_INTERVAL);
     worker
 }
 
-async fn until(what: &str, holds: impl AsyncFn() -> bool) {
+async fn until(what: &str, condition: impl AsyncFn() -> bool) {
     let waiting = async {
-        while !holds().await {
+        while !condition().await {
             sleep(Duration::from_millis(2)).await;
         }
     };
-    timeout(PATIENCE, waiting).await.expect(what);
+    timeout(TIMEOUT, waiting).await.expect(what);
 }
 
-async fn asked(worker: &WorkerHandle, times: u32) {
+async fn wait_for_checks(worker: &WorkerHandle, times: u32) {
     let count = || worker.last_line()?.strip_prefix("asked ")?.parse::<u32>().ok();
-    until("it is asked", async || count() >= Some(times)).await;
+    until("a health check", async || count() >= Some(times)).await;
 }
 
 #[tokio::test]
-async fn a_spoiled_worker_is_restarted_and_a_caller_that_spoils_it_twice_is_throttled() {
+async fn an_unhealthy_worker_is_restarted_and_a_repeat_offender_is_throttled() {
     let worker = watched(HONEST);
     for _ in 0..2 {
-        asked(&worker, 1).await;
+        wait_for_checks(&worker, 1).await;
         let process = ask(&worker, "pid").await;
-        let failed = outside(worker.clone(), Some(1), "spoil").await;
+        let failed = external_call(worker.clone(), Some(1), "spoil").await;
         assert!(matches!(failed, Err(WorkerError::Refused { .. })), "{failed:?}");
         until("a restart", async || ask(&worker, "pid").await != process).await;
-        until("it is well again", async || worker.fault().is_none()).await;
+        until("recovery", async || worker.fault().is_none()).await;
     }
-    let again = outside(worker.clone(), Some(1), "spoil").await;
+    let again = external_call(worker.clone(), Some(1), "spoil").await;
     assert!(matches!(again, Err(WorkerError::Throttled { .. })), "{again:?}");
-    assert_eq!(outside(worker, Some(2), "fine").await, Ok(()));
+    assert_eq!(external_call(worker, Some(2), "fine").await, Ok(()));
 }
 
 #[tokio::test]
@@ -67,16 +67,16 @@ async fn a_worker_that_is_still_loading_is_reported_and_not_restarted() {
     until("a fault", async || worker.fault().is_some()).await;
     assert_eq!(worker.fault().unwrap(), "its health check fails: no device");
     // Wait past the point at which a previously healthy worker would be restarted.
-    asked(&worker, 18).await;
+    wait_for_checks(&worker, 18).await;
     assert_eq!(ask(&worker, "pid").await, process);
 }
 
 #[tokio::test]
-async fn a_worker_without_the_method_or_in_a_long_call_keeps_running() {
+async fn a_worker_without_health_or_in_a_long_call_keeps_running() {
     let refuses = r#"printf '{"id":%s,"error":{"code":-32601,"message":"no"}}\n' "$id""#;
     let check = async |on_health: &str| {
         let worker = watched(on_health);
-        asked(&worker, 1).await;
+        wait_for_checks(&worker, 1).await;
         let process = ask(&worker, "pid").await;
         assert_eq!(ask(&worker, "slow").await, process, "{on_health}");
         assert_eq!((ask(&worker, "pid").await, worker.fault()), (process, None), "{on_health}");
@@ -85,11 +85,11 @@ async fn a_worker_without_the_method_or_in_a_long_call_keeps_running() {
 }
 
 #[tokio::test]
-async fn a_worker_that_dies_of_the_method_is_not_asked_again() {
+async fn a_worker_that_crashes_on_health_is_not_checked_again() {
     let dir = tempfile::tempdir().unwrap();
     let deaths = dir.path().join("deaths");
     let worker = watched(&format!("echo >> '{}'; exit 1", deaths.display()));
-    until("it is asked", async || deaths.exists()).await;
+    until("a health check", async || deaths.exists()).await;
     let process = ask(&worker, "pid").await;
     assert_eq!(ask(&worker, "slow").await, process);
     assert_eq!(ask(&worker, "pid").await, process);

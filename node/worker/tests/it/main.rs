@@ -14,7 +14,7 @@ use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
 
 /// Timeout for every wait; long enough for a busy machine.
-const PATIENCE: Duration = Duration::from_secs(60);
+const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A worker that handles calls sequentially, whatever concurrency it claims. The input selects its
 /// behaviour.
@@ -24,13 +24,13 @@ while read -r line; do
     id=${line#*\"id\":}; id=${id%%,*}
     case $line in
     *'"method":"hello"'*)
-        told=$line
+        last_config=$line
         reply "{\"name\":\"sh\",\"tasks\":[\"t\"],\"max_concurrency\":$1,\"features\":[$2]}";;
-    *'"method":"configure"'*) told=$line; reply null;;
+    *'"method":"configure"'*) last_config=$line; reply null;;
     *'"method":"cancel"'*) id=${id%%\}*}; echo cancelled >&2; reply null;;
     *'"input":"stream"'*'"stream":true'*)
         for n in 1 2; do printf '{"method":"chunk","params":{"id":%s,"output":%s}}\n' "$id" $n; done;;
-    *'"input":"told"'*) reply "{\"output\":$told}";;
+    *'"input":"last_config"'*) reply "{\"output\":$last_config}";;
     *'"input":"crash"'*) echo 'my secret' >&2; exit 3;;
     *'"input":"hang"'*) echo hanging >&2; sleep 600;;
     *'"input":"slow"'*) sleep 1; reply "{\"output\":$$}";;
@@ -47,7 +47,7 @@ fn spec(concurrency: u32, features: &str) -> WorkerSpec {
 }
 
 async fn round_task(worker: WorkerHandle, input: Value) -> Result<Value, WorkerError> {
-    let output = worker.forward_until(input.to_string().into(), None, Instant::now() + PATIENCE);
+    let output = worker.forward_until(input.to_string().into(), None, Instant::now() + TIMEOUT);
     Ok(serde_json::from_slice(&output.await?).expect("JSON"))
 }
 
@@ -55,18 +55,22 @@ async fn ask(worker: &WorkerHandle, input: &str) -> Value {
     round_task(worker.clone(), input.into()).await.expect("answered")
 }
 
-async fn outside(worker: WorkerHandle, uid: Option<u16>, input: &str) -> Result<(), WorkerError> {
+async fn external_call(
+    worker: WorkerHandle,
+    uid: Option<u16>,
+    input: &str,
+) -> Result<(), WorkerError> {
     let caller = Caller { hotkey: format!("{uid:?}"), uid, stake: 0, permit: false };
-    worker.forward_outside(json!(input).to_string().into(), Some(caller), PATIENCE).await.map(drop)
+    worker.forward_outside(json!(input).to_string().into(), Some(caller), TIMEOUT).await.map(drop)
 }
 
-async fn says(worker: &WorkerHandle, line: &str) {
-    let said = async {
+async fn wait_for_line(worker: &WorkerHandle, line: &str) {
+    let logged = async {
         while worker.last_line().as_deref() != Some(line) {
             sleep(Duration::from_millis(5)).await;
         }
     };
-    timeout(PATIENCE, said).await.expect("it says so");
+    timeout(TIMEOUT, logged).await.expect("the worker logs the line");
 }
 
 #[tokio::test]
@@ -101,24 +105,24 @@ async fn a_task_that_crashes_the_worker_fails_alone() {
 }
 
 #[tokio::test]
-async fn an_outside_crash_throttles_its_caller_and_starts_no_back_off() {
+async fn a_crash_on_an_external_call_throttles_the_caller_without_backoff() {
     let mut spec = spec(1, "");
-    spec.limits.back_off_min = PATIENCE * 10;
-    spec.limits.back_off_max = PATIENCE * 10;
+    spec.limits.back_off_min = TIMEOUT * 10;
+    spec.limits.back_off_max = TIMEOUT * 10;
     let worker = WorkerHandle::spawn(spec);
-    let crashed = outside(worker.clone(), None, "crash").await;
+    let crashed = external_call(worker.clone(), None, "crash").await;
     assert!(matches!(crashed, Err(WorkerError::WentDown { .. })), "{crashed:?}");
-    let again = outside(worker.clone(), None, "fine").await;
+    let again = external_call(worker.clone(), None, "fine").await;
     assert!(matches!(again, Err(WorkerError::Throttled { .. })), "{again:?}");
-    assert_eq!(outside(worker.clone(), Some(1), "fine").await, Ok(()));
+    assert_eq!(external_call(worker.clone(), Some(1), "fine").await, Ok(()));
 }
 
 #[tokio::test]
-async fn a_serial_worker_that_an_outside_call_blocks_is_restarted_for_the_round() {
+async fn a_serial_worker_blocked_by_an_external_call_is_restarted_for_the_round() {
     let worker = WorkerHandle::spawn(spec(4, ""));
     let process = ask(&worker, "pid").await;
-    let hostile = tokio::spawn(outside(worker.clone(), None, "hang"));
-    says(&worker, "hanging").await;
+    let hostile = tokio::spawn(external_call(worker.clone(), None, "hang"));
+    wait_for_line(&worker, "hanging").await;
     let deadline = Instant::now() + Duration::from_secs(12);
     let answer = worker.forward_until(b"1".to_vec(), None, deadline).await.expect("answered");
     assert_ne!(answer, process.to_string().into_bytes());
@@ -126,37 +130,37 @@ async fn a_serial_worker_that_an_outside_call_blocks_is_restarted_for_the_round(
 }
 
 #[tokio::test]
-async fn an_outside_caller_cannot_have_a_healthy_worker_killed_by_a_short_timeout() {
+async fn a_short_external_timeout_does_not_kill_a_healthy_worker() {
     let mut spec = spec(1, "");
     spec.limits.hung = Duration::from_millis(100);
     let worker = WorkerHandle::spawn(spec);
-    worker.ready(PATIENCE).await.expect("starts");
-    let hasty = worker.forward_outside(br#""slow""#.to_vec(), None, Duration::from_millis(100));
-    assert!(matches!(hasty.await, Err(WorkerError::Timeout { .. })));
-    assert_eq!(outside(worker.clone(), None, "fine").await, Ok(()));
+    worker.ready(TIMEOUT).await.expect("starts");
+    let call = worker.forward_outside(br#""slow""#.to_vec(), None, Duration::from_millis(100));
+    assert!(matches!(call.await, Err(WorkerError::Timeout { .. })));
+    assert_eq!(external_call(worker.clone(), None, "fine").await, Ok(()));
     assert_eq!(worker.last_outside_offence(), None);
 }
 
 #[tokio::test]
-async fn new_params_do_not_wait_for_an_outside_call_that_hangs() {
+async fn new_params_do_not_wait_for_a_hung_external_call() {
     let worker = WorkerHandle::spawn(spec(1, r#""configure""#));
-    let _hostile = tokio::spawn(outside(worker.clone(), None, "hang"));
-    says(&worker, "hanging").await;
+    let _hostile = tokio::spawn(external_call(worker.clone(), None, "hang"));
+    wait_for_line(&worker, "hanging").await;
     worker.configure(Some(json!({"model": "b"})));
-    assert_eq!(ask(&worker, "told").await["params"]["params"], json!({"model": "b"}));
+    assert_eq!(ask(&worker, "last_config").await["params"]["params"], json!({"model": "b"}));
 }
 
 #[tokio::test]
-async fn a_worker_with_one_slot_takes_no_outside_call_while_a_round_is_open() {
+async fn a_single_slot_worker_defers_external_calls_during_a_round() {
     let worker = WorkerHandle::spawn(spec(1, ""));
-    let round = |epoch, opens| NextRound { epoch, opens, due: opens + PATIENCE, period: PATIENCE };
+    let round = |epoch, opens| NextRound { epoch, opens, due: opens + TIMEOUT, period: TIMEOUT };
     worker.reserve(round(1, Instant::now()));
-    let waiting = tokio::spawn(outside(worker.clone(), None, "fine"));
+    let waiting = tokio::spawn(external_call(worker.clone(), None, "fine"));
     for _ in 0..5 {
         ask(&worker, "pid").await;
     }
     assert!(!waiting.is_finished());
-    worker.reserve(round(2, Instant::now() + PATIENCE));
+    worker.reserve(round(2, Instant::now() + TIMEOUT));
     assert_eq!(waiting.await.expect("ends"), Ok(()));
 }
 
@@ -165,16 +169,16 @@ async fn new_params_are_sent_or_else_the_worker_restarts_with_them() {
     for (features, method) in [(r#""configure""#, "configure"), ("", "hello")] {
         let (hotkey, params) = (Some("5F".into()), Some(json!({"model": "a"})));
         let worker = WorkerHandle::spawn(WorkerSpec { hotkey, params, ..spec(1, features) });
-        let hello = ask(&worker, "told").await;
+        let hello = ask(&worker, "last_config").await;
         assert_eq!(hello["params"]["hotkey"], "5F");
         assert_eq!(hello["params"]["params"], json!({"model": "a"}));
         let process = ask(&worker, "pid").await;
         worker.configure(Some(json!({"model": "a"})));
         assert_eq!(ask(&worker, "pid").await, process, "nothing changed");
         worker.configure(Some(json!({"model": "b"})));
-        let told = ask(&worker, "told").await;
-        assert_eq!(told["method"], method);
-        assert_eq!(told["params"]["params"], json!({"model": "b"}));
+        let last_config = ask(&worker, "last_config").await;
+        assert_eq!(last_config["method"], method);
+        assert_eq!(last_config["params"]["params"], json!({"model": "b"}));
     }
 }
 
@@ -194,27 +198,27 @@ async fn a_preloaded_program_takes_over_without_a_new_start_and_a_refusal_stops_
             }
         }
     };
-    let loaded = timeout(PATIENCE, loaded).await.expect("it starts");
+    let loaded = timeout(TIMEOUT, loaded).await.expect("the program starts");
     assert_eq!(ask(&worker, "pid").await, old);
     worker.set_launch(Launch::Run(next));
     worker.preload(None);
     assert_eq!(format!("loaded {}", ask(&worker, "pid").await), loaded);
     worker.set_launch(Launch::Refuse("no consent".into()));
-    let refused = worker.ready(PATIENCE).await.expect_err("refused");
+    let refused = worker.ready(TIMEOUT).await.expect_err("refused");
     assert!(refused.to_string().contains("no consent"), "{refused}");
 }
 
 #[tokio::test]
 async fn a_worker_is_restarted_in_its_nodes_new_role() {
     let worker = WorkerHandle::spawn(spec(1, r#""configure""#));
-    assert_eq!(ask(&worker, "told").await["params"]["role"], "miner");
+    assert_eq!(ask(&worker, "last_config").await["params"]["role"], "miner");
     worker.set_role(Role::Validator);
-    assert_eq!(ask(&worker, "told").await["params"]["role"], "validator");
+    assert_eq!(ask(&worker, "last_config").await["params"]["role"], "validator");
 }
 
 #[tokio::test]
 async fn a_loading_worker_shows_its_progress_and_calls_wait_for_it() {
-    let dir = tempfile::tempdir().expect("a folder");
+    let dir = tempfile::tempdir().expect("a temporary directory");
     let loaded = dir.path().join("loaded");
     let mut spec = spec(1, "");
     spec.command[2] = format!(
@@ -223,7 +227,7 @@ async fn a_loading_worker_shows_its_progress_and_calls_wait_for_it() {
     );
     let worker = WorkerHandle::spawn(spec);
     let waiting = tokio::spawn(round_task(worker.clone(), 1.into()));
-    says(&worker, "40%").await;
+    wait_for_line(&worker, "40%").await;
     assert_eq!(*worker.state().borrow(), WorkerState::Starting);
     std::fs::write(loaded, "").expect("writes");
     assert!(waiting.await.expect("ends").is_ok());
@@ -231,15 +235,15 @@ async fn a_loading_worker_shows_its_progress_and_calls_wait_for_it() {
 
 #[tokio::test]
 async fn a_streamed_call_is_cancelled_when_its_caller_leaves_or_does_not_read() {
-    for room in [2, 1] {
+    for capacity in [2, 1] {
         let worker = WorkerHandle::spawn(spec(1, r#""stream","cancel""#));
         let process = ask(&worker, "pid").await;
-        let (sender, mut chunks) = tokio::sync::mpsc::channel(room);
+        let (sender, mut chunks) = tokio::sync::mpsc::channel(capacity);
         let handle = worker.clone();
         let call = tokio::spawn(async move {
-            handle.forward_streamed(br#""stream""#.into(), None, PATIENCE, Some(sender)).await
+            handle.forward_streamed(br#""stream""#.into(), None, TIMEOUT, Some(sender)).await
         });
-        if room == 1 {
+        if capacity == 1 {
             assert!(matches!(call.await, Ok(Err(WorkerError::TooLarge { .. }))));
         } else {
             assert_eq!(
@@ -248,7 +252,7 @@ async fn a_streamed_call_is_cancelled_when_its_caller_leaves_or_does_not_read() 
             );
             call.abort();
         }
-        says(&worker, "cancelled").await;
+        wait_for_line(&worker, "cancelled").await;
         assert_eq!(ask(&worker, "pid").await, process, "its one slot is free without a restart");
     }
 }

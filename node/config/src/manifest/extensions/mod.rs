@@ -46,11 +46,11 @@ pub fn read(notes: &mut Notes, root: &mut Section<'_>) -> Extensions {
 
 fn read_rules(notes: &mut Notes, root: &mut Section<'_>) -> Option<Rules> {
     const RULES: &Declaration = Declaration::known("rules");
-    let whole = |item: &Found<'_>| {
+    let integer = |item: &Found<'_>| {
         take::number("", 0, u64::MAX)(item)
             .map_err(|_| format!("must be a whole number, {}", RULES.bounds.text))
     };
-    let number = root.read(notes, &declared::field_of(RULES), whole)?;
+    let number = root.read(notes, &declared::field_of(RULES), integer)?;
     if let Some(violation) = RULES.violation(number) {
         notes.broken(RULES.name, violation.rule, super::parse::sentence(&violation.cure));
     }
@@ -60,9 +60,9 @@ fn read_rules(notes: &mut Notes, root: &mut Section<'_>) -> Option<Rules> {
 /// Returns the optional tables other than `[marking]`, in the order of the file.
 fn table_names() -> Vec<&'static str> {
     let mut names = fields::TABLES.map(|(name, _)| name).to_vec();
-    for one in DECLARATIONS.iter().filter(|one| one.is_in_optional_table()) {
-        if one.table != "marking" && !names.contains(&one.table) {
-            names.push(one.table);
+    for parameter in DECLARATIONS.iter().filter(|parameter| parameter.is_in_optional_table()) {
+        if parameter.table != "marking" && !names.contains(&parameter.table) {
+            names.push(parameter.table);
         }
     }
     names
@@ -126,8 +126,8 @@ pub fn values(extensions: &Extensions) -> Vec<(&'static str, Vec<(Field, String)
             "weights" => extensions.external_weights.then(|| (fields::EXTERNAL, "true".into())),
             _ => None,
         };
-        let is_present =
-            undeclared.is_some() || declared_in(name).any(|one| one.get(&values) != one.off());
+        let is_present = undeclared.is_some()
+            || declared_in(name).any(|parameter| parameter.get(&values) != parameter.off());
         let fields = table_values(&values, name).into_iter().chain(undeclared);
         is_present.then(|| (name, fields.collect()))
     };
@@ -183,7 +183,7 @@ mod tests {
     }
 
     #[test]
-    fn serving_implies_records_and_is_never_off_by_accident() {
+    fn serving_implies_records_and_requires_least_stake() {
         let rules = parse("[serving]\nleast_stake = 0.02").unwrap();
         assert_eq!((rules.least_stake, rules.records_per_uid), (20_000, 4));
         assert_eq!(parse("[serving]\nleast_stake = 0"), Ok(Extensions::default()));

@@ -28,7 +28,7 @@ impl Case {
     fn problems(&self) -> Vec<String> {
         let dir = format!("{}/", self.dir.path().display());
         let problems = self.resolve().unwrap_err().diagnostics();
-        problems.into_iter().map(|one| one.sentence.replace(&dir, "")).collect()
+        problems.into_iter().map(|problem| problem.sentence.replace(&dir, "")).collect()
     }
 
     fn source(&self, key: &str) -> String {
@@ -40,7 +40,7 @@ impl Case {
 }
 
 #[test]
-fn without_a_word_the_defaults_hold() {
+fn defaults_apply_if_nothing_is_set() {
     let case = Case::new("");
     let config = case.resolve().unwrap();
     assert_eq!(config.manifest, case.dir.path().join("subnet.toml"));
@@ -54,7 +54,7 @@ fn without_a_word_the_defaults_hold() {
 }
 
 #[test]
-fn flag_goes_before_environment_before_file_before_default() {
+fn precedence_is_flag_environment_file_default() {
     let mut case = Case::new("\napi = \"127.0.0.1:1\"\n");
     assert_eq!(case.source("api"), "127.0.0.1:1 from node.toml:2");
     case.env.push(("GANGLION_API", "127.0.0.1:2".into()));
@@ -65,7 +65,7 @@ fn flag_goes_before_environment_before_file_before_default() {
 }
 
 #[test]
-fn of_the_packages_worker_and_another_the_stronger_source_wins() {
+fn package_worker_conflicts_are_decided_by_precedence() {
     let mut case = Case::new("package_worker = \"miner\"\n");
     assert_eq!(case.resolve().unwrap().package_worker(), Some(ganglion_types::Role::Miner));
     case.args.worker_command = Some("mine".into());
@@ -78,7 +78,7 @@ fn of_the_packages_worker_and_another_the_stronger_source_wins() {
 }
 
 #[test]
-fn paths_of_the_file_lie_in_the_data_directory() {
+fn paths_in_the_file_are_relative_to_the_data_directory() {
     let mut case = Case::new("manifest = \"m.toml\"\nhotkey = \"./k.json\"\n");
     let config = case.resolve().unwrap();
     assert_eq!(config.manifest, case.dir.path().join("m.toml"));
@@ -91,7 +91,7 @@ fn paths_of_the_file_lie_in_the_data_directory() {
 }
 
 #[test]
-fn every_wrong_setting_is_named_with_its_source() {
+fn every_invalid_setting_is_reported_with_its_source() {
     let mut case = Case::new("bootnode = []\nmax_connections = 3\nlisten = [1]\n");
     case.args.api = Some("here".into());
     case.env.push(("GANGLION_LOG_FORMAT", "xml".into()));
@@ -155,7 +155,7 @@ fn an_evm_anchor_without_the_feature_names_the_feature() {
 }
 
 #[test]
-fn a_worker_command_replaces_a_weaker_builtin_and_contradicts_an_equal_one() {
+fn worker_conflicts_are_decided_by_precedence_and_a_tie_is_an_error() {
     let mut case = Case::new("worker = \"knn\"\n");
     assert_eq!(case.resolve().unwrap().worker, Worker::Builtin("knn".into()));
     case.args.worker_command = Some("python3 'my miner.py' --x=\"a b\"".into());
@@ -190,7 +190,7 @@ fn a_boolean_setting_needs_no_quotes() {
 
 #[cfg(feature = "evm")]
 #[test]
-fn anchors_on_an_evm_chain_need_a_node_a_number_and_a_contract() {
+fn anchors_on_an_evm_chain_need_an_endpoint_a_chain_id_and_a_contract() {
     use crate::settings::AnchorBackend;
     let case = Case::new("anchor = \"evm\"\nanchor_contract = \"0x12\"\n");
     assert_eq!(
@@ -207,7 +207,7 @@ fn anchors_on_an_evm_chain_need_a_node_a_number_and_a_contract() {
              anchor_contract = \"{contract}\"\nanchor_key_file = \"k\"\nanchor_finality = \"12\"\n"
     ));
     let config = case.resolve().unwrap();
-    let AnchorBackend::Evm(evm) = config.anchor.backend else { panic!("another chain") };
+    let AnchorBackend::Evm(evm) = config.anchor.backend else { panic!("expected EVM") };
     assert_eq!((evm.chain_id, evm.contract, evm.final_after), (5, [0xab; 20], Some(12)));
     assert_eq!(evm.key_file, Some(case.dir.path().join("k")));
     assert_eq!(Case::new("anchor = \"else\"\n").problems().len(), 1);
@@ -215,7 +215,7 @@ fn anchors_on_an_evm_chain_need_a_node_a_number_and_a_contract() {
 
 #[cfg(feature = "substrate")]
 #[test]
-fn anchors_on_a_substrate_chain_need_a_node_a_first_block_and_a_netuid_for_commitments() {
+fn anchors_on_a_substrate_chain_need_an_endpoint_a_genesis_and_a_netuid_for_commitments() {
     use crate::settings::{AnchorBackend, SubstratePlace};
     let case = Case::new("anchor = \"substrate\"\nanchor_rpc = \"http://127.0.0.1:1\"\n");
     assert_eq!(
@@ -225,20 +225,22 @@ fn anchors_on_a_substrate_chain_need_a_node_a_first_block_and_a_netuid_for_commi
             "node.toml:1: anchor_genesis = \"\": is needed for anchor = \"substrate\"",
         ]
     );
-    let whole = format!(
+    let complete = format!(
         "anchor = \"substrate\"\nanchor_rpc = \"ws://127.0.0.1:1\"\nanchor_genesis = \"0x{}\"\n",
         "45".repeat(32)
     );
     let place = |more: &str| {
-        let config = Case::new(&format!("{whole}{more}")).resolve().unwrap();
-        let AnchorBackend::Substrate(chain) = config.anchor.backend else { panic!("another") };
+        let config = Case::new(&format!("{complete}{more}")).resolve().unwrap();
+        let AnchorBackend::Substrate(chain) = config.anchor.backend else {
+            panic!("expected Substrate")
+        };
         assert_eq!(chain.genesis, [0x45; 32]);
         chain.place
     };
     assert_eq!(place(""), SubstratePlace::Remark);
     let both = "anchor_place = \"both\"\nanchor_netuid = 11\n";
     assert_eq!(place(both), SubstratePlace::Both(11));
-    let case = Case::new(&format!("{whole}anchor_place = \"commitment\"\n"));
+    let case = Case::new(&format!("{complete}anchor_place = \"commitment\"\n"));
     assert_eq!(
         case.problems(),
         ["node.toml:1: anchor_netuid = \"\": is needed for anchor = \"substrate\""]
@@ -281,8 +283,9 @@ fn a_rendered_file_reads_back_and_sets_only_what_was_given() {
         .collect::<Vec<_>>()
         .join("\n");
     let spelled = Case::new(&uncommented).resolve().unwrap();
-    let spelled = spelled.shown().iter().filter(|one| one.source != Source::Default).count();
-    let with_default = SETTINGS.iter().filter(|one| !one.field.default.is_empty()).count();
+    let spelled =
+        spelled.shown().iter().filter(|setting| setting.source != Source::Default).count();
+    let with_default = SETTINGS.iter().filter(|setting| !setting.field.default.is_empty()).count();
     assert_eq!(spelled, with_default);
 }
 

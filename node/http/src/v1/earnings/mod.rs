@@ -15,7 +15,7 @@ use ganglion_types::{Coldkey, Epoch};
 use serde::Deserialize;
 use utoipa::IntoParams;
 
-use super::account_history::kept;
+use super::account_history::paid_to_owner;
 use crate::payments::Payments;
 use crate::{ApiError, Shared};
 
@@ -92,7 +92,7 @@ impl Sums {
     fn add(&mut self, result: &EpochResult, prize: u64) {
         let (header, totals) = (&result.header, &mut self.totals);
         let payments = Payments::of_result(result);
-        let for_mining = |row: &ResultRow| payments.for_mining(row).min(kept(row));
+        let for_mining = |row: &ResultRow| payments.for_mining(row).min(paid_to_owner(row));
         let burned = header.extensions.burned_pay.get();
         let miners_part = result.rows.iter().map(for_mining).sum::<u64>() + burned;
         let prize_for = |pay: u64| {
@@ -108,7 +108,7 @@ impl Sums {
         for row in result.rows.iter().filter(|row| !row.paid.is_zero()) {
             let (sum, mining) = (self.rows.entry(row.coldkey).or_default(), for_mining(row));
             sum.mining_rao.0 += mining;
-            sum.validating_rao.0 += kept(row) - mining;
+            sum.validating_rao.0 += paid_to_owner(row) - mining;
             sum.delegators_rao.0 += row.delegated.get();
             sum.pool_rao.0 += prize_for(mining);
             totals.estimated_payments += u64::from(0 < mining && mining < row.paid.get());
@@ -119,13 +119,17 @@ impl Sums {
     /// are ignored, because anyone can register a participant for any coldkey.
     fn into_rows(self, state: &Ledger) -> Vec<StatementRow> {
         let mut oldest = BTreeMap::new();
-        for (uid, one) in state.participants() {
-            let found = oldest.entry(one.coldkey).or_insert((one.registered_at, uid));
-            *found = (one.registered_at, uid).min(*found);
+        for (uid, member) in state.participants() {
+            let found = oldest.entry(member.coldkey).or_insert((member.registered_at, uid));
+            *found = (member.registered_at, uid).min(*found);
         }
         let named = |(coldkey, row): (Coldkey, StatementRow)| {
             let name = oldest.get(&coldkey).and_then(|(_, uid)| DisplayName::of(state, *uid));
-            StatementRow { coldkey: coldkey.to_string(), name: name.map(|one| one.name), ..row }
+            StatementRow {
+                coldkey: coldkey.to_string(),
+                name: name.map(|display| display.name),
+                ..row
+            }
         };
         self.rows.into_iter().map(named).collect()
     }

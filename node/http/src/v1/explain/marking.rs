@@ -33,8 +33,9 @@ impl<'a> Factors<'a> {
         if !self.payments.are_redistributed() {
             return format!("{origin} No factor changed a payment in this epoch.");
         }
-        let is_reduced =
-            |row: &&ResultRow| row.marking.is_some_and(|one| one.applied_factor() < u16::MAX);
+        let is_reduced = |row: &&ResultRow| {
+            row.marking.is_some_and(|marking| marking.applied_factor() < u16::MAX)
+        };
         let reduced: Vec<&ResultRow> = self.result.rows.iter().filter(is_reduced).collect();
         let names = reduced.iter().take(NAMED_MAX).map(|row| format!("uid {}", row.uid));
         format!(
@@ -48,7 +49,7 @@ impl<'a> Factors<'a> {
 
     /// Describes a validator's measures, factor and final share. Each sentence has a leading space.
     pub(super) fn explain(&self, row: &ResultRow) -> String {
-        let mut text = row.marking.map(|one| findings(&one.into())).unwrap_or_default();
+        let mut text = row.marking.map(|marking| findings(&marking.into())).unwrap_or_default();
         if self.validating == 0 {
             return text;
         }

@@ -24,8 +24,8 @@ use utoipa::IntoParams;
 
 use self::marking::Factors;
 use self::payout::Contest;
-use super::epochs::{epoch_of, whole};
-use crate::epochs::{CountedRow, not_kept, result};
+use super::epochs::{epoch_of, load_complete};
+use crate::epochs::{EffectiveWeights, not_kept, result};
 use crate::{ApiError, App, Shared, committees};
 
 /// Maximum number of uids named in one sentence.
@@ -34,7 +34,7 @@ const NAMED_MAX: usize = 3;
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
-pub(crate) struct Form {
+pub(crate) struct ExplainQuery {
     /// `json` or `text`; defaults to the `Accept` header.
     format: Option<String>,
     /// Explain only this uid.
@@ -46,7 +46,7 @@ pub(crate) struct Form {
     get, path = "/epochs/{epoch}/explain", operation_id = "explain_epoch", tag = "epochs",
     params(
         ("epoch" = u64, Path, description = "An epoch, 0 for genesis."),
-        Form,
+        ExplainQuery,
     ),
     responses((
         status = 200,
@@ -57,12 +57,12 @@ pub(crate) struct Form {
 pub(crate) async fn get(
     State(app): Shared,
     path: Result<Path<String>, PathRejection>,
-    form: Result<Query<Form>, QueryRejection>,
+    query: Result<Query<ExplainQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Result<Response, ApiError> {
     let epoch = epoch_of(&path?.0)?;
     let accepted = headers.get(header::ACCEPT).and_then(|value| value.to_str().ok());
-    let Query(Form { format, uid }) = form?;
+    let Query(ExplainQuery { format, uid }) = query?;
     let as_text = match format.as_deref() {
         Some("text") => true,
         Some("json") => false,
@@ -79,21 +79,21 @@ pub(crate) async fn get(
 
 fn explanation(app: &App, epoch: Epoch, only: Option<Uid>) -> Result<Explanation, ApiError> {
     let now = app.now();
-    let whole = whole(app, &now, epoch)?;
-    let cut = whole.decided.id.to_hex();
+    let complete = load_complete(app, &now, epoch)?;
+    let cut = complete.decided.id.to_hex();
     if epoch == Epoch::GENESIS {
         let summary =
             vec!["Epoch 0 is genesis: it follows from the manifest and pays nothing.".into()];
         return Ok(Explanation { epoch: 0, cut, summary, rows: Vec::new() });
     }
-    if !whole.items_kept {
+    if !complete.items_kept {
         let message = format!("the weights of epoch {epoch} are no longer kept by this node");
         return Err(ApiError::gone(message));
     }
-    let permits = permits(app, &now.state, whole.result())?;
-    let facts = Facts::new(&now.state, whole.result(), permits, &whole.weights);
-    let (mut summary, mut rows) = (facts.summary(), facts.rows(only));
-    let unknown: Vec<Uid> = whole.weights_unknown().collect();
+    let permits = permits(app, &now.state, complete.result())?;
+    let explainer = Explainer::new(&now.state, complete.result(), permits, &complete.weights);
+    let (mut summary, mut rows) = (explainer.summary(), explainer.rows(only));
+    let unknown: Vec<Uid> = complete.weights_unknown().collect();
     if !unknown.is_empty() {
         let names = unknown.iter().take(NAMED_MAX).map(|uid| format!("uid {uid}"));
         let caveat = format!(
@@ -132,10 +132,10 @@ fn role_of(state: &Ledger, row: &ResultRow) -> Option<Role> {
 }
 
 /// The data from which an epoch's explanation is generated.
-struct Facts<'a> {
+struct Explainer<'a> {
     rules: &'a Hyperparameters,
     result: &'a EpochResult,
-    weights: &'a BTreeMap<Uid, CountedRow>,
+    weights: &'a BTreeMap<Uid, EffectiveWeights>,
     roles: BTreeMap<Uid, Role>,
     /// The uids that could set weights in this epoch.
     permits: BTreeSet<Uid>,
@@ -145,12 +145,12 @@ struct Facts<'a> {
     contest: Option<Contest<'a>>,
 }
 
-impl<'a> Facts<'a> {
+impl<'a> Explainer<'a> {
     fn new(
         state: &'a Ledger,
         result: &'a EpochResult,
         permits: BTreeSet<Uid>,
-        weights: &'a BTreeMap<Uid, CountedRow>,
+        weights: &'a BTreeMap<Uid, EffectiveWeights>,
     ) -> Self {
         let member = |row: &ResultRow| Some((row.uid, role_of(state, row)?));
         let roles: BTreeMap<Uid, Role> = result.rows.iter().filter_map(member).collect();
@@ -208,7 +208,7 @@ impl<'a> Facts<'a> {
              clipped weights. Dividends are a validator's share of each miner's incentive, in \
              proportion to its bonds in that miner{times}."
         ));
-        text.push(self.who_weighed());
+        text.push(self.describe_weight_setters());
         text
     }
 
@@ -249,7 +249,7 @@ impl<'a> Facts<'a> {
         )
     }
 
-    fn who_weighed(&self) -> String {
+    fn describe_weight_setters(&self) -> String {
         let epoch = self.result.header.epoch;
         let counted =
             |uid: &&Uid| self.weights.get(*uid).is_some_and(|row| !row.entries.is_empty());
@@ -364,9 +364,9 @@ impl<'a> Facts<'a> {
     }
 
     fn validating(&self, row: &ResultRow) -> String {
-        let standing = self.weights.get(&row.uid);
+        let vector = self.weights.get(&row.uid);
         let epoch = self.result.header.epoch;
-        if standing.is_some_and(|standing| standing.equivocated && standing.epoch == epoch) {
+        if vector.is_some_and(|vector| vector.equivocated && vector.epoch == epoch) {
             return "It signed two weight vectors with the same sequence number in this epoch: none \
                     of its weights count, and it is paid nothing for validating."
                 .into();
@@ -389,29 +389,29 @@ impl<'a> Facts<'a> {
                 self.rules.activity_cutoff
             ));
         } else {
-            text.push_str(&self.row_of(row, standing));
+            text.push_str(&self.describe_weights(row, vector));
         }
         text
     }
 
     /// Describes a validator's weight vector: its age, its validator trust and the clipped entries.
-    fn row_of(&self, row: &ResultRow, standing: Option<&CountedRow>) -> String {
-        let Some(standing) = standing.filter(|standing| !standing.entries.is_empty()) else {
+    fn describe_weights(&self, row: &ResultRow, vector: Option<&EffectiveWeights>) -> String {
+        let Some(vector) = vector.filter(|vector| !vector.entries.is_empty()) else {
             return " It has no weights in effect: its dividends come from bonds of earlier epochs."
                 .into();
         };
         let trust = percent(u64::from(row.validator_trust), 65_535);
-        let mut text = match standing.epoch == self.result.header.epoch {
+        let mut text = match vector.epoch == self.result.header.epoch {
             true if self.factors.is_some() => {
                 format!(" Consensus kept {trust} of the weights from its sheets (validator trust)")
             }
             true => format!(" Consensus kept {trust} of its weights (validator trust)"),
             false => format!(
                 " Its weights are those of epoch {}; consensus kept {trust} of them (validator trust)",
-                standing.epoch
+                vector.epoch
             ),
         };
-        let cut: Vec<String> = standing
+        let cut: Vec<String> = vector
             .entries
             .iter()
             .filter_map(|(target, _)| {
@@ -424,10 +424,10 @@ impl<'a> Facts<'a> {
             })
             .collect();
         if !cut.is_empty() {
-            let many = cut.len();
+            let count = cut.len();
             text.push_str(&format!(
                 ": they were clipped for {}",
-                list(cut.into_iter().take(NAMED_MAX), many)
+                list(cut.into_iter().take(NAMED_MAX), count)
             ));
         }
         text + "."
@@ -473,7 +473,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn small_parts_are_not_shown_as_nothing() {
+    fn non_zero_shares_are_not_rounded_to_zero() {
         assert_eq!(percent(0, 65_535), "0.0 %");
         assert_eq!(percent(1, 65_535), "less than 0.1 %");
         assert_eq!(percent(32_767, 65_535), "50.0 %");
@@ -486,8 +486,8 @@ mod tests {
     }
 
     #[test]
-    fn lists_read_like_english() {
-        let names = |many: usize| (0..many.min(3)).map(|n| format!("uid {n}"));
+    fn joins_names_with_commas_and_a_remainder() {
+        let names = |count: usize| (0..count.min(3)).map(|n| format!("uid {n}"));
         assert_eq!(list(names(0), 0), "");
         assert_eq!(list(names(1), 1), "uid 0");
         assert_eq!(list(names(2), 2), "uid 0 and uid 1");

@@ -79,7 +79,7 @@ impl<'a> Contest<'a> {
         let Some(standings) = self.standings else {
             let burned = " [payout] burned a share of every miner's pay.";
             let is_by_uid =
-                self.rules.payout.is_some_and(|one| one.burn == 0 && one.burn_uid.is_some());
+                self.rules.payout.is_some_and(|rules| rules.burn == 0 && rules.burn_uid.is_some());
             return if row.incentive > 0 && !is_by_uid { burned.into() } else { String::new() };
         };
         let uid = row.uid.get();
@@ -96,7 +96,7 @@ impl<'a> Contest<'a> {
                 format!(" It is not the leader: uid {} is{pay}.", leader.uid)
             }
         };
-        if let Some(challenger) = standings.challenger.filter(|one| one.uid == uid) {
+        if let Some(challenger) = standings.challenger.filter(|rival| rival.uid == uid) {
             text += &format!(
                 " As challenger it has {} of the {} counted epochs that it needs",
                 challenger.epochs, standings.hold

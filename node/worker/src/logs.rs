@@ -24,12 +24,12 @@ const STDERR_LINE_BYTES_MAX: usize = 8 * 1024;
 
 /// Rate-limits one child process's log output with a token bucket.
 #[derive(Debug)]
-pub(crate) struct LogGate {
+pub(crate) struct LogLimiter {
     worker: String,
     bucket: Mutex<Bucket>,
 }
 
-impl LogGate {
+impl LogLimiter {
     pub(crate) fn new(worker: &str) -> Self {
         let bucket = Bucket::new(BURST, REFILL, Instant::now());
         Self { worker: worker.to_owned(), bucket: Mutex::new(bucket) }
@@ -68,7 +68,11 @@ pub(crate) struct StderrForward {
 }
 
 impl StderrForward {
-    pub(crate) fn spawn(stderr: ChildStderr, gate: Arc<LogGate>, link: Arc<Link>) -> Self {
+    pub(crate) fn spawn(
+        stderr: ChildStderr,
+        log_limiter: Arc<LogLimiter>,
+        link: Arc<Link>,
+    ) -> Self {
         let task = tokio::spawn(async move {
             let mut lines = LineReader::of_terminal(stderr, STDERR_LINE_BYTES_MAX);
             let mut progress_logged: Option<Instant> = None;
@@ -83,12 +87,12 @@ impl StderrForward {
                     continue;
                 }
                 if !line.ends_with(b"\r") {
-                    gate.log("info", &text);
+                    log_limiter.log("info", &text);
                 } else if progress_logged.is_none_or(|at| at.elapsed() >= PROGRESS_PAUSE) {
                     progress_logged = Some(Instant::now());
-                    gate.log("info", &text);
+                    log_limiter.log("info", &text);
                 }
-                link.facts().last_line = Some(text);
+                link.status().last_line = Some(text);
             }
         });
         Self { task }

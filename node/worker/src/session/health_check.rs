@@ -13,18 +13,18 @@ use crate::lines::printable;
 use crate::protocol::Health;
 
 /// A check that takes longer than this is not run during or just before a round.
-const QUICK: Duration = Duration::from_millis(50);
+const FAST_CHECK: Duration = Duration::from_millis(50);
 /// How long other calls wait for a worker that has never answered `health`.
 const FIRST_WAIT: Duration = Duration::from_millis(100);
 
 /// A health check that awaits its reply.
-pub(super) struct Asked {
+pub(super) struct PendingCheck {
     pub(super) id: u64,
     sent: Instant,
     /// The time until which the check occupies one of the worker's slots.
     holds_until: Instant,
     /// When the worker last received or answered another call during this check.
-    pub(super) disturbed: Option<Instant>,
+    pub(super) overlapped_at: Option<Instant>,
 }
 
 impl Session {
@@ -33,26 +33,27 @@ impl Session {
         let (now, limits) = (Instant::now(), &self.link.spec.limits);
         let record = self.link.health();
         let (took, is_unhealthy) = (record.took, record.fault.is_some());
-        let is_wanted = record.every.is_some() && !record.intolerant;
+        let is_wanted = record.every.is_some() && !record.crashes_on_check;
         drop(record);
-        if let Some(asked) = &self.asked {
+        if let Some(pending_check) = &self.pending_check {
             let limit = (limits.health + limits.hung).max(took.unwrap_or_default() * 4);
             // A missing reply counts as a hang only if the process has answered a check before.
-            let hung_at = asked.disturbed.unwrap_or(asked.sent) + limit;
-            let is_watched = self.checks.has_answered && self.flights.is_empty();
+            let hung_at = pending_check.overlapped_at.unwrap_or(pending_check.sent) + limit;
+            let is_watched = self.checks.has_answered && self.in_flight.is_empty();
             if is_watched && hung_at <= now {
                 return Err(format!(
                     "it hung: no answer to health for {limit:?} while it was idle"
                 ));
             }
-            let held = Some(asked.holds_until).filter(|until| *until > now);
+            let held = Some(pending_check.holds_until).filter(|until| *until > now);
             return Ok(held.or(is_watched.then_some(hung_at)));
         }
-        let is_idle =
-            self.flights.is_empty() && !self.child.is_writing() && !self.link.queue.has_own_calls();
+        let is_idle = self.in_flight.is_empty()
+            && !self.child.is_writing()
+            && !self.link.queue.has_own_calls();
         let Some(due) = self.checks.due.filter(|_| is_wanted && is_idle) else { return Ok(None) };
-        let is_harmless = is_unhealthy || took.is_none_or(|took| took < QUICK);
-        let needed = took.unwrap_or_default() * 2 + QUICK;
+        let is_harmless = is_unhealthy || took.is_none_or(|took| took < FAST_CHECK);
+        let needed = took.unwrap_or_default() * 2 + FAST_CHECK;
         let free = self.link.isolation().busy_until(now, needed).filter(|_| !is_harmless);
         let at = free.map_or(due, |free| free.max(due));
         if at > now {
@@ -63,26 +64,26 @@ impl Session {
         let line = format!(r#"{{"jsonrpc":"2.0","id":{id},"method":"health","params":{{}}}}"#);
         self.child.write(line.into_bytes());
         self.next_id += 1;
-        self.asked = Some(Asked { id, sent: now, holds_until, disturbed: None });
+        self.pending_check = Some(PendingCheck { id, sent: now, holds_until, overlapped_at: None });
         Ok(Some(holds_until))
     }
 
     /// Returns whether a check holds one of the worker's slots.
     pub(super) fn is_being_checked(&self, now: Instant) -> bool {
-        self.asked.as_ref().is_some_and(|asked| now < asked.holds_until)
+        self.pending_check.as_ref().is_some_and(|pending_check| now < pending_check.holds_until)
     }
 
     /// Records that another call overlaps the pending check, and may delay or affect its result.
-    pub(super) fn disturb(&mut self) {
-        if let Some(asked) = &mut self.asked {
-            asked.disturbed = Some(Instant::now());
+    pub(super) fn note_overlap(&mut self) {
+        if let Some(pending_check) = &mut self.pending_check {
+            pending_check.overlapped_at = Some(Instant::now());
         }
     }
 
     /// Handles the reply to a check. An error is the reason to restart the worker.
     pub(super) fn on_health(
         &mut self,
-        asked: &Asked,
+        pending_check: &PendingCheck,
         result: Option<&RawValue>,
     ) -> Result<(), String> {
         let (now, mut record) = (Instant::now(), self.link.health());
@@ -100,28 +101,30 @@ impl Session {
             }
         };
         let message = health.message.map(|text| printable(text.as_bytes(), QUOTE_CHARS_MAX));
-        let answer = (Health { message, ..health }, asked.disturbed.is_some());
-        let (times, startup) = ((now, now - asked.sent), self.link.spec.limits.hello);
-        if !self.checks.answered(&mut record, answer, times, startup) || !self.flights.is_empty() {
+        let answer = (Health { message, ..health }, pending_check.overlapped_at.is_some());
+        let (times, startup) = ((now, now - pending_check.sent), self.link.spec.limits.hello);
+        if !self.checks.answered(&mut record, answer, times, startup) || !self.in_flight.is_empty()
+        {
             return Ok(());
         }
         let culprit = self.checks.culprit.take();
         let (is_repeated, reason) = (record.restarted(culprit.as_ref()), record.fault.clone());
         drop(record);
         if is_repeated {
-            self.link.isolation().punish(std::iter::once(culprit.as_ref()), now);
+            self.link.isolation().throttle(std::iter::once(culprit.as_ref()), now);
         }
         Err(reason.unwrap_or_default())
     }
 
     /// Returns whether the process failed because of its first health check. If that check is still
     /// pending, disables checks for the program.
-    pub(super) fn is_intolerant(&self) -> bool {
+    pub(super) fn crashed_on_check(&self) -> bool {
         let mut record = self.link.health();
-        let Some(asked) = self.asked.as_ref().filter(|_| record.took.is_none()) else {
+        let Some(pending_check) = self.pending_check.as_ref().filter(|_| record.took.is_none())
+        else {
             return false;
         };
-        record.intolerant = true;
-        asked.sent.elapsed() < self.link.spec.limits.health
+        record.crashes_on_check = true;
+        pending_check.sent.elapsed() < self.link.spec.limits.health
     }
 }

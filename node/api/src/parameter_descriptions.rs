@@ -41,6 +41,6 @@ impl ParametersReport {
     /// Returns the nominal duration of the parameter with this number, if it has one.
     #[must_use]
     pub fn duration_ms(&self, number: u32) -> Option<u64> {
-        self.descriptions.iter().find(|one| one.number == number)?.duration_ms
+        self.descriptions.iter().find(|entry| entry.number == number)?.duration_ms
     }
 }

@@ -1,7 +1,7 @@
 //! Tracks the operations submitted to this node, with their nonces and senders.
 //!
 //! The item pool drops an operation once a cut includes it, even if a missing lower nonce kept it
-//! from executing. [`keep_offering`] resubmits such operations once their nonce is next.
+//! from executing. [`spawn_resubmitter`] resubmits such operations once their nonce is next.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, Once, PoisonError};
@@ -63,7 +63,7 @@ pub(crate) struct Claim {
 }
 
 #[derive(Debug)]
-struct Submission {
+struct TrackedOp {
     item: Item,
     sequence: Sequence,
     nonce: u64,
@@ -73,7 +73,7 @@ struct Submission {
     key: Option<String>,
 }
 
-impl Submission {
+impl TrackedOp {
     /// Returns whether no cut has executed the operation and the next one could include it.
     fn is_pending(&self, now: &Snapshot) -> bool {
         let receipt = now.receipts.get(&self.item.id());
@@ -84,20 +84,20 @@ impl Submission {
 
 #[derive(Debug, Default)]
 struct Table {
-    by_id: BTreeMap<ItemId, Submission>,
+    by_id: BTreeMap<ItemId, TrackedOp>,
     order: VecDeque<ItemId>,
     bytes: usize,
 }
 
 impl Table {
     fn holder(&self, now: &Snapshot, sequence: Sequence, nonce: u64) -> Option<ItemId> {
-        let holds = |one: &&Submission| {
-            one.nonce == nonce && one.sequence == sequence && one.is_pending(now)
+        let holds = |entry: &&TrackedOp| {
+            entry.nonce == nonce && entry.sequence == sequence && entry.is_pending(now)
         };
-        self.by_id.values().find(holds).map(|one| one.item.id())
+        self.by_id.values().find(holds).map(|entry| entry.item.id())
     }
 
-    fn insert(&mut self, submission: Submission) {
+    fn insert(&mut self, submission: TrackedOp) {
         let id = submission.item.id();
         self.bytes += submission.bytes;
         self.by_id.insert(id, submission);
@@ -117,18 +117,18 @@ impl Table {
 
 /// The most recently submitted operations.
 #[derive(Debug)]
-pub(crate) struct Submissions {
+pub(crate) struct SubmittedOps {
     table: Mutex<Table>,
-    offering: Once,
+    resubmitter: Once,
 }
 
-impl Default for Submissions {
+impl Default for SubmittedOps {
     fn default() -> Self {
-        Self { table: Mutex::default(), offering: Once::new() }
+        Self { table: Mutex::default(), resubmitter: Once::new() }
     }
 }
 
-impl Submissions {
+impl SubmittedOps {
     fn table(&self) -> MutexGuard<'_, Table> {
         self.table.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -164,7 +164,7 @@ impl Submissions {
         }
         let (bytes, epoch) = (item.to_bytes().len(), now.state.next_epoch());
         let item = item.clone();
-        table.insert(Submission { item, sequence, nonce, bytes, epoch, key: claim.key });
+        table.insert(TrackedOp { item, sequence, nonce, bytes, epoch, key: claim.key });
         Ok(true)
     }
 
@@ -175,7 +175,7 @@ impl Submissions {
 
     /// Returns an operation, with the epoch that was being closed when it arrived.
     pub(crate) fn get(&self, id: &ItemId) -> Option<(u64, Item)> {
-        self.table().by_id.get(id).map(|one| (one.epoch.get(), one.item.clone()))
+        self.table().by_id.get(id).map(|entry| (entry.epoch.get(), entry.item.clone()))
     }
 
     /// Returns the first nonce that no pending operation uses; `None` if the nonce window is full.
@@ -189,18 +189,19 @@ impl Submissions {
     /// nonce.
     fn overdue(&self, now: &Snapshot) -> Vec<Item> {
         let table = self.table();
-        let mut pending: Vec<_> = table.by_id.values().filter(|one| one.is_pending(now)).collect();
-        pending.sort_by_key(|one| (one.sequence, one.nonce));
+        let mut pending: Vec<_> =
+            table.by_id.values().filter(|entry| entry.is_pending(now)).collect();
+        pending.sort_by_key(|entry| (entry.sequence, entry.nonce));
         let mut overdue = Vec::new();
-        for queue in pending.chunk_by(|one, other| one.sequence == other.sequence) {
+        for queue in pending.chunk_by(|entry, other| entry.sequence == other.sequence) {
             let mut due = queue[0].sequence.next(&now.state);
-            for one in queue {
-                if one.nonce > due {
+            for entry in queue {
+                if entry.nonce > due {
                     break;
                 }
-                due = one.nonce.saturating_add(1);
-                if one.epoch <= now.state.epoch() {
-                    overdue.push(one.item.clone());
+                due = entry.nonce.saturating_add(1);
+                if entry.epoch <= now.state.epoch() {
+                    overdue.push(entry.item.clone());
                 }
             }
         }
@@ -209,13 +210,13 @@ impl Submissions {
 }
 
 /// Starts a task that resubmits overdue operations after every epoch. Later calls do nothing.
-pub(crate) fn keep_offering(app: &Arc<App>) {
-    app.submissions.offering.call_once(|| {
+pub(crate) fn spawn_resubmitter(app: &Arc<App>) {
+    app.submitted_ops.resubmitter.call_once(|| {
         let (mut certified, weak) = (app.context.view.certified(), Arc::downgrade(app));
         tokio::spawn(async move {
             while certified.changed().await.is_ok() {
                 let Some(app) = weak.upgrade() else { return };
-                for item in app.submissions.overdue(&app.now()) {
+                for item in app.submitted_ops.overdue(&app.now()) {
                     // If the driver is busy, the operation is retried after the next epoch.
                     let _ = app.context.submit.submit(item.to_bytes()).await;
                 }
@@ -238,12 +239,12 @@ mod tests {
 
     use super::*;
 
-    fn submission(nonce: u64, bytes: usize) -> Submission {
+    fn submission(nonce: u64, bytes: usize) -> TrackedOp {
         let (valid_until, operation) = (Epoch::new(9), Operation::Deregister);
         let op = RegistryOp { signer: [1; 32], nonce, valid_until, operation };
         let sequence = Sequence::of(&op);
         let item = Item::unsigned(SubnetId::new([2; 32]), Body::RegistryOp(op));
-        Submission { item, sequence, nonce, bytes, epoch: Epoch::new(1), key: None }
+        TrackedOp { item, sequence, nonce, bytes, epoch: Epoch::new(1), key: None }
     }
 
     #[test]

@@ -25,20 +25,23 @@ fn names_are_unique_and_well_formed() {
     for code in Code::all() {
         let name = code.name();
         assert!(seen.insert(name), "{name} is defined twice");
-        let whole =
+        let is_word =
             |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase());
-        assert!(name.len() <= 40 && name.split('-').all(whole), "{name}");
+        assert!(name.len() <= 40 && name.split('-').all(is_word), "{name}");
         assert_eq!(Code::named(&name.replace('-', "_")), Some(code));
     }
-    assert!(seen.len() > 250, "{} codes: is the table still walked?", seen.len());
+    assert!(seen.len() > 250, "{} codes: part of the table is missing", seen.len());
 }
 
 #[test]
-fn every_code_says_what_it_means_and_what_to_do() {
+fn every_code_has_a_meaning_and_an_imperative_hint() {
     for code in Code::all() {
         let (name, meaning, hint) = (code.name(), code.meaning(), code.hint());
-        let begins = meaning.starts_with(|first: char| first.is_ascii_uppercase());
-        assert!(begins && meaning.ends_with('.') && meaning.len() > 15, "{name}: {meaning}");
+        let is_capitalized = meaning.starts_with(|first: char| first.is_ascii_uppercase());
+        assert!(
+            is_capitalized && meaning.ends_with('.') && meaning.len() > 15,
+            "{name}: {meaning}"
+        );
         assert!(!meaning.contains(". "), "{name}: not one sentence: {meaning}");
         assert!(hint.ends_with('.') || hint.starts_with("Run: "), "{name}: {hint}");
         assert!(is_imperative(hint), "{name}: {hint}");
@@ -50,15 +53,15 @@ fn every_code_says_what_it_means_and_what_to_do() {
 
 /// An unused code would document an error that cannot occur.
 #[test]
-fn every_code_is_one_of_some_error() {
+fn every_code_is_used() {
     let mut sources = String::new();
     let node = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
-    read(&node.join("src"), &mut sources);
+    append_sources(&node.join("src"), &mut sources);
     for name in [
         "base", "config", "api", "gateway", "services", "http", "runtime", "testnet", "packs",
         "worker", "sandbox",
     ] {
-        read(&node.join(name).join("src"), &mut sources);
+        append_sources(&node.join(name).join("src"), &mut sources);
     }
     for code in Code::all() {
         let constant = format!("Code::{}", code.name().to_uppercase().replace('-', "_"));
@@ -71,13 +74,13 @@ fn every_code_is_one_of_some_error() {
 }
 
 /// Appends the text of every source file under `dir`, except the code table and this file.
-fn read(dir: &Path, into: &mut String) {
+fn append_sources(dir: &Path, into: &mut String) {
     for entry in fs::read_dir(dir).unwrap() {
         let path = entry.unwrap().path();
         if path.is_dir() && !path.ends_with("diagnostics/table") {
-            read(&path, into);
+            append_sources(&path, into);
         } else if path.extension().is_some_and(|end| end == "rs")
-            && !path.ends_with("diagnostics/walk.rs")
+            && !path.ends_with("diagnostics/tests.rs")
         {
             into.push_str(&fs::read_to_string(&path).unwrap());
         }
