@@ -51,13 +51,7 @@ impl From<ResultExtensions> for PayoutOutcome {
 }
 
 impl Leaderboard {
-    /// Builds the leaderboard from a state and the result of its last epoch.
-    #[must_use]
-    pub fn new(state: &State, result: &EpochResult) -> Self {
-        Self::with_reports(state, result, &Reported::new())
-    }
-
-    /// Like [`Self::new`], but includes the figures that validators report.
+    /// Builds the leaderboard from a state, its last epoch's result and the validators' reports.
     #[doc(hidden)]
     #[must_use]
     pub fn with_reports(state: &State, result: &EpochResult, reported: &Reported) -> Self {

@@ -9,6 +9,8 @@ mod accounts;
 mod amount;
 mod anchors;
 mod client;
+#[cfg(feature = "consensus")]
+mod compat;
 pub mod competition;
 pub mod condition;
 #[cfg(feature = "consensus")]

@@ -5,6 +5,8 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::io::{self, Read as _, Write as _};
 use std::path::{Path, PathBuf};
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::write_whole;
 use crate::diagnostics::{Code, Diagnose, Fault};
 use crate::text;
 
@@ -271,17 +273,6 @@ pub fn write_atomic(
     })?;
     // Sync the directory, so that the new name also survives a power loss.
     fs::File::open(parent).and_then(|dir| dir.sync_all()).map_err(io)
-}
-
-/// Former name of [`write_atomic`].
-#[deprecated(note = "renamed to `write_atomic`")]
-pub fn write_whole(
-    path: &Path,
-    bytes: &[u8],
-    access: Access,
-    replace: bool,
-) -> Result<(), FileError> {
-    write_atomic(path, bytes, access, replace)
 }
 
 fn write_temporary(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> {

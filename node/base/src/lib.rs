@@ -2,6 +2,7 @@
 //! TOML files, handling of untrusted text, and a rate limiter for logs.
 
 pub mod bucket;
+mod compat;
 pub mod diagnostics;
 pub mod document;
 mod exhaustion;

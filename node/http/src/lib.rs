@@ -13,6 +13,7 @@
 
 mod access;
 mod committees;
+mod compat;
 mod drain;
 mod epochs;
 mod error;
@@ -40,6 +41,7 @@ use axum::extract::State;
 use axum::http::{StatusCode, header};
 use axum::response::IntoResponse;
 use axum::routing::get;
+pub use compat::{serve, serve_with};
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
@@ -52,7 +54,7 @@ pub use health::stranded_text;
 pub use listen::bind;
 use metrics_exporter_prometheus::PrometheusHandle;
 pub use package_store::PackageStore;
-pub use server::{Server, router, serve, serve_with};
+pub use server::{Server, router};
 pub use submission_store::{SubmissionStore, UploadError};
 
 use self::rendering::SharedRenderer;

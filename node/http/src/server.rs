@@ -151,31 +151,6 @@ impl Server {
     }
 }
 
-/// Serves the API with default options; see [`Server::serve`].
-///
-/// # Errors
-/// If the listener fails.
-pub async fn serve(
-    listener: TcpListener,
-    context: Context,
-    shutdown: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
-    Server::new(context).serve(listener, shutdown).await
-}
-
-/// Like [`serve`], with [`extra` routes](Server::with_routes).
-///
-/// # Errors
-/// If the listener fails.
-pub async fn serve_with(
-    listener: TcpListener,
-    context: Context,
-    extra: Router,
-    shutdown: impl Future<Output = ()> + Send + 'static,
-) -> io::Result<()> {
-    Server::new(context).with_routes(extra).serve(listener, shutdown).await
-}
-
 /// Returns the server's routes behind its request guard, without a listener.
 pub fn router(context: Context) -> Router {
     let hosts = Hosts::new(&context.hosts, &Explorer::default());

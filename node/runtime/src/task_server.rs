@@ -210,7 +210,7 @@ impl Server {
             return Err(Failure::Declined);
         }
         worker
-            .forward_outside(input, Some(self.caller(from)), limit)
+            .forward_streamed(input, Some(self.caller(from)), limit, None)
             .await
             .map_err(|error| failure(from, &error, &error.detail()))
     }

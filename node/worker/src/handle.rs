@@ -345,23 +345,12 @@ impl WorkerHandle {
     /// Like [`Self::forward`], for an external task. Such calls have the lowest priority, use at
     /// most half of the worker's slots, and yield to a round announced with [`Self::reserve`].
     ///
+    /// A worker that can stream also sends its output to `chunks`, if given. The call fails if that
+    /// channel is full.
+    ///
     /// # Errors
     /// Any [`WorkerError`]; `Throttled` if an earlier call from this caller crashed or blocked the
     /// worker.
-    pub async fn forward_outside(
-        &self,
-        input: Vec<u8>,
-        caller: Option<Caller>,
-        limit: Duration,
-    ) -> Result<Vec<u8>, WorkerError> {
-        self.forward_streamed(input, caller, limit, None).await
-    }
-
-    /// Like [`Self::forward_outside`]. A worker that can stream also sends its output to `chunks`
-    /// as it goes; the call fails if that channel is full.
-    ///
-    /// # Errors
-    /// As [`Self::forward_outside`].
     pub async fn forward_streamed(
         &self,
         input: Vec<u8>,
@@ -461,34 +450,6 @@ impl WorkerHandle {
         Ok(self.score_as(None, MadeTask { input, secret }, answers).await?.0.scores)
     }
 
-    /// Like [`Self::score`], with a deadline and the hotkey of each answer's miner.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`] but `Busy`.
-    pub async fn score_until(
-        &self,
-        task: MadeTask,
-        answers: Vec<(String, Answer)>,
-        deadline: Instant,
-    ) -> Result<Scored, WorkerError> {
-        Ok(self.score_with_reasons(task, answers, deadline).await?.0)
-    }
-
-    /// Like [`Self::score_until`], but also returns a reason for each miner: why its answer did not
-    /// reach the scorer, or else the scorer's own reason.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`] but `Busy`.
-    pub async fn score_with_reasons(
-        &self,
-        task: MadeTask,
-        answers: Vec<(String, Answer)>,
-        deadline: Instant,
-    ) -> Result<(Scored, Vec<Option<String>>), WorkerError> {
-        let (scored, reasons, _) = self.assess(task, answers, deadline).await?;
-        Ok((scored, reasons))
-    }
-
     /// Scores the answers to one task of a round by `deadline`; each answer comes with its miner's
     /// hotkey. Returns the scores, and each answer's reason and metrics.
     ///
@@ -573,14 +534,6 @@ impl WorkerHandle {
         let scores = reply.scores.iter().map(|score| millionths(score.get())).collect();
         let metrics = measures::of_reply(&result, expected);
         Ok((Scored { scores, findings }, reasons::of_reply(&result, expected), metrics))
-    }
-
-    /// Like [`Self::feedback_with_scores`], without scores.
-    ///
-    /// # Errors
-    /// Any [`WorkerError`].
-    pub async fn feedback(&self, feedback: Feedback) -> Result<(), WorkerError> {
-        self.feedback_with_scores(feedback, None).await
     }
 
     /// Sends the worker an epoch's results, and optionally the validators' latest scores. Succeeds

@@ -1,13 +1,18 @@
 //! Diagnostics for user-facing errors: each has a stable code, a fault category and a hint.
 
 pub mod code;
-pub mod deprecated;
 pub mod page;
 mod table;
 #[cfg(test)]
 mod tests;
 
 pub use code::Code;
+
+/// Deprecated aliases that keep the names of release 0.1.0 available.
+pub mod deprecated {
+    #[allow(deprecated, reason = "released names")]
+    pub use crate::compat::{Curable, Told};
+}
 
 /// The category of an error's cause, which determines the process exit code; see [`crate::exit`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

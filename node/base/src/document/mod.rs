@@ -298,13 +298,6 @@ impl<'d> Section<'d> {
         item.is_some_and(|item| item.as_table_like().is_some())
     }
 
-    /// Former name of [`Self::is_table`].
-    #[deprecated(note = "renamed to `is_table`")]
-    #[must_use]
-    pub fn holds_table(&self, key: &str) -> bool {
-        self.is_table(key)
-    }
-
     /// Returns whether the document omits this table.
     #[must_use]
     pub const fn is_absent(&self) -> bool {

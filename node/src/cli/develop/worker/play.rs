@@ -283,15 +283,15 @@ impl WorkerPair {
             let missing =
                 Answer { uid: 1, output: None, latency_ms, error: Some("no answer".into()) };
             let responses = vec![(miner.clone(), given), (absent.clone(), missing)];
-            Some(validator.score_with_reasons(task, responses, deadline))
+            Some(validator.assess(task, responses, deadline))
         });
         let concurrency = usize::try_from(outcome.validator.info.max_concurrency).unwrap_or(1);
         let mut calls = futures::stream::iter(calls).buffer_unordered(concurrency.max(1));
         while let Some(scores) = calls.next().await {
-            if let Ok((scored, reasons)) = &scores {
+            if let Ok((scored, reasons, _)) = &scores {
                 add_reason(&mut outcome.reasons, scored, reasons);
             }
-            match scores.as_ref().map(|(scored, _)| &scored.scores[..]) {
+            match scores.as_ref().map(|(scored, ..)| &scored.scores[..]) {
                 Ok([Some(millionths), ..]) => outcome.scores.push(*millionths),
                 Ok(_) => match &mut outcome.weighing {
                     Some(weighing) => weighing.pending += 1,

@@ -1,8 +1,12 @@
 //! Deprecated aliases that keep the names of release 0.1.0 available.
 #![allow(deprecated, reason = "this file defines the deprecated names")]
 
-use super::{Code, Diagnose, Diagnostic, Fault};
+use std::path::Path;
+
+use crate::diagnostics::{Code, Diagnose, Diagnostic, Fault};
+use crate::document::Section;
 use crate::exit::Failure;
+use crate::files::{Access, FileError, write_atomic};
 
 /// Former name of [`Diagnostic`].
 #[deprecated(note = "renamed to `Diagnostic`")]
@@ -89,6 +93,26 @@ impl Failure {
     pub fn cured(self, hint: impl Into<String>) -> Self {
         self.with_hint(hint)
     }
+}
+
+impl Section<'_> {
+    /// Former name of [`Self::is_table`].
+    #[deprecated(note = "renamed to `is_table`")]
+    #[must_use]
+    pub fn holds_table(&self, key: &str) -> bool {
+        self.is_table(key)
+    }
+}
+
+/// Former name of [`write_atomic`].
+#[deprecated(note = "renamed to `write_atomic`")]
+pub fn write_whole(
+    path: &Path,
+    bytes: &[u8],
+    access: Access,
+    replace: bool,
+) -> Result<(), FileError> {
+    write_atomic(path, bytes, access, replace)
 }
 
 #[cfg(test)]
