@@ -4,9 +4,9 @@ use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 use crate::error::WorkerError;
-use crate::handle::Answer;
 use crate::lines::printable;
 use crate::protocol::{METHOD_NOT_FOUND, Response};
+use crate::scoring::Answer;
 
 /// A miner's error is truncated to this many characters before it is passed to the scorer.
 pub(crate) const ERROR_CHARS_MAX: usize = 200;

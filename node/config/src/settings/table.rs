@@ -1,10 +1,10 @@
-//! Defines every setting with its key, flag and environment variable, and renders `node.toml`.
+//! Defines the general settings and their flags, lists all settings, and renders `node.toml`.
 
 use std::path::PathBuf;
 
 use ganglion_base::document::{Field, comment};
 
-use super::{competition, explorer, history, metrics, package, serving};
+use super::{anchor, competition, explorer, history, metrics, package, serving};
 use crate::home::Home;
 
 /// The definition of one setting.
@@ -247,154 +247,6 @@ pub(super) const REGISTRY_RPC: Setting = setting!(
      other members' reports."
 );
 
-pub(super) const ANCHOR: Setting = setting!(
-    "anchor",
-    "GANGLION_ANCHOR",
-    false,
-    "word",
-    "embedded, evm, substrate or none",
-    "\"embedded\"",
-    "Where certified epochs are anchored: in this node's signed log, in an EVM contract, or on \
-     a Substrate chain. See docs/ANCHORS.md. Anchoring never delays an epoch."
-);
-pub(super) const ANCHOR_RPC: Setting = setting!(
-    "anchor_rpc",
-    "GANGLION_ANCHOR_RPC",
-    false,
-    "URL",
-    "https://HOST or http://HOST:PORT of an EVM chain, wss://HOST or ws://HOST:PORT of a \
-     Substrate chain",
-    "",
-    "RPC endpoint of the anchor chain. Use http:// and ws:// only for an endpoint on this \
-     machine: unencrypted traffic to other hosts can be read and altered, and the node logs a \
-     warning."
-);
-pub(super) const ANCHOR_GENESIS: Setting = setting!(
-    "anchor_genesis",
-    "GANGLION_ANCHOR_GENESIS",
-    false,
-    "hash",
-    "0x and 64 hexadecimal digits",
-    "",
-    "Genesis hash of the Substrate chain. An endpoint of a different chain is rejected."
-);
-pub(super) const ANCHOR_PLACE: Setting = setting!(
-    "anchor_place",
-    "GANGLION_ANCHOR_PLACE",
-    false,
-    "word",
-    "remark, commitment or both",
-    "\"remark\"",
-    "How anchors are stored on a Substrate chain: in a remark, for a fee; in the hotkey's \
-     commitment on a subtensor subnet, free if the hotkey is registered there; or in both."
-);
-pub(super) const ANCHOR_NETUID: Setting = setting!(
-    "anchor_netuid",
-    "GANGLION_ANCHOR_NETUID",
-    false,
-    "number",
-    "0 to 65535",
-    "",
-    "Netuid of the subtensor subnet that receives the commitments."
-);
-pub(super) const ANCHOR_CHAIN_ID: Setting = setting!(
-    "anchor_chain_id",
-    "GANGLION_ANCHOR_CHAIN_ID",
-    false,
-    "number",
-    "1 to 4294967295",
-    "",
-    "EVM chain id. An endpoint of a different chain is rejected before any fee is paid."
-);
-pub(super) const ANCHOR_CONTRACT: Setting = setting!(
-    "anchor_contract",
-    "GANGLION_ANCHOR_CONTRACT",
-    false,
-    "address",
-    "0x and 40 hexadecimal digits",
-    "",
-    "Address of the GanglionAnchor contract. One deployment serves all subnets and publishers."
-);
-pub(super) const ANCHOR_KEY_FILE: Setting = setting!(
-    "anchor_key_file",
-    "GANGLION_ANCHOR_KEY_FILE",
-    false,
-    "path",
-    "a file with mode 0600",
-    "",
-    "File with the secp256k1 key that pays the fees, as 64 hexadecimal digits. If unset, the \
-     node reads anchors but does not publish any. Fund the account only with what anchoring \
-     needs."
-);
-pub(super) const ANCHOR_FROM_BLOCK: Setting = setting!(
-    "anchor_from_block",
-    "GANGLION_ANCHOR_FROM_BLOCK",
-    false,
-    "height",
-    "0 to 4294967295",
-    "0",
-    "Block in which the contract was deployed. No search for anchors goes below it."
-);
-pub(super) const ANCHOR_FEE_CAP: Setting = setting!(
-    "anchor_fee_cap",
-    "GANGLION_ANCHOR_FEE_CAP",
-    false,
-    "gwei",
-    "1 to 1000000",
-    "100",
-    "Maximum fee per unit of gas. While fees are higher, epochs are queued and later anchored \
-     as one range."
-);
-pub(super) const ANCHOR_FINALITY: Setting = setting!(
-    "anchor_finality",
-    "GANGLION_ANCHOR_FINALITY",
-    false,
-    "word or blocks",
-    "finalized, or 1 to 100000",
-    "\"finalized\"",
-    "When an anchor is final: when the chain reports its block as finalized, or after this many \
-     blocks."
-);
-pub(super) const ANCHOR_EVERY: Setting = setting!(
-    "anchor_every",
-    "GANGLION_ANCHOR_EVERY",
-    false,
-    "epochs",
-    "1 to 4096",
-    "1",
-    "Number of pending epochs that triggers an anchor. One anchor covers all pending epochs."
-);
-pub(super) const ANCHOR_TAKEOVER: Setting = setting!(
-    "anchor_takeover",
-    "GANGLION_ANCHOR_TAKEOVER",
-    false,
-    "seconds",
-    "1 to 86400",
-    "60",
-    "How long this node waits, per validator with more stake, before it publishes the anchor \
-     itself."
-);
-pub(super) const ANCHOR_TIP_FLOOR: Setting = setting!(
-    "anchor_tip_floor",
-    "GANGLION_ANCHOR_TIP_FLOOR",
-    false,
-    "wei",
-    "0 up to anchor_fee_cap; a gwei is 1000000000 wei",
-    "0",
-    "Lowest tip per unit of gas on an EVM chain. The node tips what the RPC endpoint suggests, or \
-     this if it is more."
-);
-pub(super) const ANCHOR_DAILY_BUDGET: Setting = setting!(
-    "anchor_daily_budget",
-    "GANGLION_ANCHOR_DAILY_BUDGET",
-    false,
-    "word or amount",
-    "none, or a whole number of the chain's smallest unit, such as wei or rao",
-    "\"none\"",
-    "Maximum that anchors may cost in any 24 hours. Once it is reached, epochs are queued and \
-     later anchored as one range."
-);
-
 /// Every setting, in the order of `node.toml`.
 pub const SETTINGS: [Setting; 63] = [
     MANIFEST,
@@ -445,21 +297,21 @@ pub const SETTINGS: [Setting; 63] = [
     history::HISTORY_EPOCHS,
     SNAPSHOT_EVERY,
     REGISTRY_RPC,
-    ANCHOR,
-    ANCHOR_RPC,
-    ANCHOR_GENESIS,
-    ANCHOR_PLACE,
-    ANCHOR_NETUID,
-    ANCHOR_CHAIN_ID,
-    ANCHOR_CONTRACT,
-    ANCHOR_KEY_FILE,
-    ANCHOR_FROM_BLOCK,
-    ANCHOR_FEE_CAP,
-    ANCHOR_FINALITY,
-    ANCHOR_EVERY,
-    ANCHOR_TAKEOVER,
-    ANCHOR_TIP_FLOOR,
-    ANCHOR_DAILY_BUDGET,
+    anchor::ANCHOR,
+    anchor::ANCHOR_RPC,
+    anchor::ANCHOR_GENESIS,
+    anchor::ANCHOR_PLACE,
+    anchor::ANCHOR_NETUID,
+    anchor::ANCHOR_CHAIN_ID,
+    anchor::ANCHOR_CONTRACT,
+    anchor::ANCHOR_KEY_FILE,
+    anchor::ANCHOR_FROM_BLOCK,
+    anchor::ANCHOR_FEE_CAP,
+    anchor::ANCHOR_FINALITY,
+    anchor::ANCHOR_EVERY,
+    anchor::ANCHOR_TAKEOVER,
+    anchor::ANCHOR_TIP_FLOOR,
+    anchor::ANCHOR_DAILY_BUDGET,
 ];
 
 /// Settings from flags. `None` and empty lists were not given.
