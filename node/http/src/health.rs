@@ -27,7 +27,6 @@ const NOT_READY_AFTER: Duration = Duration::from_secs(15);
 /// reopening the store.
 const NOT_LIVE_AFTER: Duration = Duration::from_secs(600);
 
-const WORKER_FAILING: &str = "the worker is failing";
 const NO_PEERS: &str = "no peer is connected. Check that the configured bootnodes are running and \
                         reachable, and that `listen` is not on loopback if they are on other machines";
 
@@ -43,8 +42,8 @@ pub(super) async fn live(State(app): Shared) -> (StatusCode, &'static str) {
     liveness(app.context.view.still())
 }
 
-fn liveness(still: Duration) -> (StatusCode, &'static str) {
-    if still < NOT_LIVE_AFTER {
+fn liveness(stalled_for: Duration) -> (StatusCode, &'static str) {
+    if stalled_for < NOT_LIVE_AFTER {
         (StatusCode::OK, "ok\n")
     } else {
         (StatusCode::SERVICE_UNAVAILABLE, "the node is stalled: restart it\n")
@@ -100,23 +99,37 @@ pub(super) fn readiness(app: &App, access: Access) -> Ready {
     }
     let notices =
         if access.is_public() { view.notices().list_public() } else { view.notices().list() };
-    let mut ready = judge(&now, view.still(), connected, &worker);
-    add_condition(&mut ready, &now, &view.condition(), &notices);
+    let reasons = reasons_not_ready(&now, view.still(), connected, &worker, &notices);
+    let mut warnings = warnings(&now, &view.condition(), &notices);
     if let Some((epoch, problems)) = view.rounds().last_problems().filter(|_| !access.is_public()) {
         let warning = |problem: RoundProblem| format!("round {epoch}: {}", problem.message);
-        ready.warnings.extend(problems.into_iter().map(warning));
+        warnings.extend(problems.into_iter().map(warning));
     }
-    ready
+    Ready { ready: reasons.is_empty(), reasons, warnings }
 }
 
-/// Computes readiness.
-fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealth) -> Ready {
-    let mut reasons = Vec::new();
-    if still >= NOT_READY_AFTER {
+/// Returns the text of the notice with `code`, if its level is `Problem`.
+fn problem(notices: &[Notice], code: &str) -> Option<String> {
+    let is_match = |notice: &&Notice| notice.code == code && notice.level == NoticeLevel::Problem;
+    notices.iter().find(is_match).map(|notice| notice.text.clone())
+}
+
+/// Returns the reasons why the node is not ready. A notice that names the cause of missing peers or
+/// of a failing worker replaces the general reason.
+fn reasons_not_ready(
+    now: &Snapshot,
+    stalled_for: Duration,
+    connected: usize,
+    worker: &WorkerHealth,
+    notices: &[Notice],
+) -> Vec<String> {
+    let mismatch = problem(notices, "other_subnet").or_else(|| problem(notices, "wrong_peer_id"));
+    let mut reasons = Vec::from_iter(mismatch.clone());
+    if stalled_for >= NOT_READY_AFTER {
         reasons.push(format!(
             "the node has been stalled for {} s, so the rest of this report is stale. Check \
              that its disk responds; if it does, restart the node",
-            still.as_secs()
+            stalled_for.as_secs()
         ));
     }
     if let Some(reason) = &now.halted {
@@ -149,15 +162,16 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
     }
     // The only participant of a subnet needs no peers.
     let alone = now.state.participants().count() == 1 && now.uid().is_some();
-    if connected == 0 && !alone {
+    if connected == 0 && !alone && mismatch.is_none() {
         reasons.push(NO_PEERS.into());
     }
     if now.uid().is_some() && !now.signing && now.halted.is_none() && now.storage.is_none() {
         reasons.push(not_signing(now));
     }
+    let unhealthy = problem(notices, "worker_unhealthy");
     match worker {
-        WorkerHealth::Failing { reason } => reasons.push(format!(
-            "{WORKER_FAILING}: {reason}. It is restarted with backoff; run its command \
+        WorkerHealth::Failing { reason } if unhealthy.is_none() => reasons.push(format!(
+            "the worker is failing: {reason}. It is restarted with backoff; run its command \
              by hand to see its output, and check the log",
             reason = reason.trim_end().trim_end_matches('.')
         )),
@@ -170,41 +184,29 @@ fn judge(now: &Snapshot, still: Duration, connected: usize, worker: &WorkerHealt
         )),
         _ => {}
     }
-    let warnings = ledger_warnings(now).into_iter().chain(missed_warning(now)).collect();
-    Ready { ready: reasons.is_empty(), reasons, warnings }
+    reasons.extend(unhealthy);
+    reasons
 }
 
-/// Names the real cause of having no peers or a failing worker, and warns of missing stake.
+/// Returns the warnings about the subnet.
 ///
-/// A halt leaves a node ready: a load balancer must not drop the nodes that can report it.
-fn add_condition(ready: &mut Ready, now: &Snapshot, condition: &Condition, notices: &[Notice]) {
-    let problem = |code: &str| {
-        notices.iter().find(|notice| notice.code == code && notice.level == NoticeLevel::Problem)
+/// A halt is only a warning: a load balancer must not drop the nodes that can report it.
+fn warnings(now: &Snapshot, condition: &Condition, notices: &[Notice]) -> Vec<String> {
+    let halt = problem(notices, "halted");
+    let low_stake = low_stake_warning(now, condition).filter(|_| halt.is_none());
+    let others = ledger_warnings(now).into_iter().chain(missed_warning(now));
+    halt.into_iter().chain(others).chain(low_stake).collect()
+}
+
+fn low_stake_warning(now: &Snapshot, condition: &Condition) -> Option<String> {
+    let presence = condition.presence.as_ref().filter(|presence| presence.percent() < 80)?;
+    let risk = if presence.can_certify() {
+        "certification needs more than two thirds".into()
+    } else {
+        format!("epoch {} cannot be certified without more", now.state.next_epoch())
     };
-    if let Some(cause) = problem("other_subnet").or_else(|| problem("wrong_peer_id")) {
-        ready.reasons.retain(|reason| reason != NO_PEERS);
-        ready.reasons.insert(0, cause.text.clone());
-        ready.ready = false;
-    }
-    if let Some(cause) = problem("worker_unhealthy") {
-        ready.reasons.retain(|reason| !reason.starts_with(WORKER_FAILING));
-        ready.reasons.push(cause.text.clone());
-        ready.ready = false;
-    }
-    let low = condition.presence.as_ref().filter(|presence| presence.percent() < 80);
-    if let Some(halt) = problem("halted") {
-        ready.warnings.insert(0, halt.text.clone());
-    } else if let Some(presence) = low {
-        let risk = if presence.can_certify() {
-            "certification needs more than two thirds".into()
-        } else {
-            format!("epoch {} cannot be certified without more", now.state.next_epoch())
-        };
-        let (percent, missing) = (presence.percent(), missing_text(presence));
-        ready.warnings.push(format!(
-            "only {percent} % of the stake is online: {risk}. Missing are {missing}"
-        ));
-    }
+    let (percent, missing) = (presence.percent(), missing_text(presence));
+    Some(format!("only {percent} % of the stake is online: {risk}. Missing are {missing}"))
 }
 
 fn missed_warning(now: &Snapshot) -> Option<String> {
@@ -249,6 +251,7 @@ pub fn stranded_text(stranded: &Stranded) -> String {
 
 fn not_signing(now: &Snapshot) -> String {
     let reason = now.signing_reason;
+    // The released `Report::Voting` carries the reason only as text.
     let hint = if reason.starts_with("mute") || reason.starts_with("listening") {
         "This prevents double signing; it ends by itself once epochs are certified without this node"
     } else {
@@ -313,25 +316,25 @@ mod tests {
     #[test]
     fn a_wrong_subnet_replaces_the_no_peers_reason_and_a_halt_is_a_warning() {
         let view = View::new(hotkey(9), genesis(true));
-        let ready = |connected| {
-            let mut ready = judge(&view.now(), Duration::ZERO, connected, &WorkerHealth::None);
-            add_condition(&mut ready, &view.now(), &view.condition(), &view.notices().list());
-            ready
+        let reasons = |connected| {
+            let notices = view.notices().list();
+            reasons_not_ready(&view.now(), Duration::ZERO, connected, &WorkerHealth::None, &notices)
         };
-        assert_eq!(ready(0).reasons, [NO_PEERS]);
+        assert_eq!(reasons(0), [NO_PEERS]);
         view.notices().set("halted", NoticeLevel::Problem, "Halted.".into());
-        assert!(ready(1).ready && ready(1).warnings[0] == "Halted.");
+        assert!(reasons(1).is_empty());
+        assert_eq!(warnings(&view.now(), &view.condition(), &view.notices().list())[0], "Halted.");
         view.notices().set("other_subnet", NoticeLevel::Problem, "Another subnet.".into());
-        assert_eq!(ready(0).reasons, ["Another subnet."]);
+        assert_eq!(reasons(0), ["Another subnet."]);
     }
 
     #[test]
     fn a_stalled_driver_fails_readiness_first_and_liveness_later() {
         let view = View::new(hotkey(1), genesis(true));
         view.update(|view| view.signing = true);
-        let judge = |still| judge(&view.now(), still, 1, &WorkerHealth::Ready).reasons;
-        assert_eq!(judge(Duration::from_secs(14)), [""; 0]);
-        let [reason] = &judge(Duration::from_secs(16))[..] else { panic!("one reason") };
+        let reasons = |stall| reasons_not_ready(&view.now(), stall, 1, &WorkerHealth::Ready, &[]);
+        assert_eq!(reasons(Duration::from_secs(14)), [""; 0]);
+        let [reason] = &reasons(Duration::from_secs(16))[..] else { panic!("one reason") };
         assert!(reason.starts_with("the node has been stalled for 16 s"), "{reason}");
         assert_eq!(liveness(Duration::from_secs(301)).0, StatusCode::OK);
         assert_eq!(liveness(Duration::from_secs(601)).0, StatusCode::SERVICE_UNAVAILABLE);

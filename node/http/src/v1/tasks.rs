@@ -143,6 +143,7 @@ fn nobody_answered(answers: &TaskAnswers, timeout_ms: u64) -> ApiError {
         .iter()
         .map(|failure| format!("uid {}: {}", failure.uid, failure.reason))
         .collect();
+    // The released `TaskFailure` carries the cause only as text.
     let refusals = [Failure::Invalid, Failure::ContextLength].map(|failure| failure.to_string());
     if answers.failures.iter().any(|failure| refusals.contains(&failure.reason)) {
         return ApiError::bad_request(format!(
