@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-use super::resolve::{NO_FEATURE, Resolver, number};
+use super::resolve::{Resolver, Violation, number};
 use super::table::{Setting, setting};
 
 pub(super) const ANCHOR: Setting = setting!(
@@ -233,16 +233,7 @@ pub struct EvmConfig {
 
 impl Resolver<'_> {
     pub(super) fn anchor(&mut self) -> Option<AnchorConfig> {
-        let word = self.single(&ANCHOR, |text| match text {
-            "embedded" | "none" => Ok(text.to_owned()),
-            "evm" if cfg!(feature = "evm") => Ok(text.to_owned()),
-            "substrate" if cfg!(feature = "substrate") => Ok(text.to_owned()),
-            "evm" | "substrate" => Err(format!(
-                "{NO_FEATURE} {text} support: rebuild with --features chains, or use the embedded \
-                 anchor"
-            )),
-            _ => Err("must be embedded, evm, substrate or none".into()),
-        });
+        let word = self.backend_name();
         // Check the URL against the requested backend, even if this build does not support it.
         let requested = self.last_value(&ANCHOR);
         let rpc = self.single(&ANCHOR_RPC, |text| match requested.as_str() {
@@ -295,6 +286,21 @@ impl Resolver<'_> {
         Some(AnchorConfig { backend, every: every.into(), takeover })
     }
 
+    /// Reads the setting `anchor`, and checks that this build supports that backend.
+    fn backend_name(&mut self) -> Option<String> {
+        let (name, is_built) = self.single(&ANCHOR, |text| match text {
+            "embedded" | "none" => Ok((text.to_owned(), true)),
+            "evm" => Ok((text.to_owned(), cfg!(feature = "evm"))),
+            "substrate" => Ok((text.to_owned(), cfg!(feature = "substrate"))),
+            _ => Err("must be embedded, evm, substrate or none".into()),
+        })?;
+        if !is_built {
+            let violation = Violation::missing_feature(&name, "chains", "the embedded anchor");
+            self.problem(&ANCHOR, &self.source(&ANCHOR), &name, violation);
+        }
+        is_built.then_some(name)
+    }
+
     /// Resolves the fee limits. Must be called after [`Self::anchor`], which reads the fee cap.
     /// Invalid values are recorded as problems.
     pub(super) fn anchor_fees(&mut self) -> AnchorFees {
@@ -331,7 +337,7 @@ impl Resolver<'_> {
         if value.is_none() && self.last_value(setting).is_empty() {
             let source = self.source(&ANCHOR);
             let chosen = self.last_value(&ANCHOR);
-            self.problem(setting, &source, "", &format!("is needed for anchor = {chosen:?}"));
+            self.problem(setting, &source, "", format!("is needed for anchor = {chosen:?}"));
         }
         value
     }

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use ganglion_types::Role;
 
-use super::resolve::{Resolver, precedence};
+use super::resolve::{CONFLICT_HINT, Resolver, Violation, precedence};
 use super::serving::WORKER_URL;
 use super::table::{Setting, WORKER, WORKER_COMMAND, setting};
 use super::{Config, Worker};
@@ -57,9 +57,6 @@ pub const fn package_settings(config: &Config) -> &PackageSettings {
     &config.packages
 }
 
-/// The message for `package_worker` conflicting with another worker setting.
-pub(super) const CONFLICT: &str = "cannot be combined with worker, worker_command or worker_url";
-
 impl Resolver<'_> {
     pub(super) fn packages(&mut self) -> PackageSettings {
         let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
@@ -93,7 +90,9 @@ impl Resolver<'_> {
             return Some(role);
         }
         if precedence(&source) == precedence(&other) {
-            self.problem(&PACKAGE_WORKER, &source, role.name(), CONFLICT);
+            let rule = "cannot be combined with worker, worker_command or worker_url";
+            let conflict = Violation::with_hint(rule, CONFLICT_HINT);
+            self.problem(&PACKAGE_WORKER, &source, role.name(), conflict);
         }
         None
     }

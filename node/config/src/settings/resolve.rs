@@ -12,7 +12,7 @@ use toml_edit::Item;
 
 use super::anchor::socket_url;
 use super::competition::CompetitionArgs;
-use super::serving::{NEEDS_TOKEN, WORKER_URL};
+use super::serving::WORKER_URL;
 use super::table::*;
 use super::{Address, Config, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach};
 use crate::home::Home;
@@ -22,12 +22,35 @@ use crate::paths;
 /// Size limit of `node.toml`; far more than all settings need.
 const BYTES_MAX: u64 = 256 * 1024;
 
-/// Start of every error about a value that needs a Cargo feature missing from this build.
-pub(super) const NO_FEATURE: &str = "this build has no";
 const NO_FEATURE_HINT: &str = "Change the setting, or install a build with all optional features: \
                                `cargo install --locked --path node --features chains,quic`.";
-const URL_CONFLICT: &str = "cannot be combined with worker or worker_command";
-const WORKER_CONFLICT: &str = "cannot be combined with worker_command";
+pub(super) const CONFLICT_HINT: &str = "Remove all but one of them.";
+
+/// The rule that a setting's value violates.
+#[derive(Debug)]
+pub(super) struct Violation {
+    rule: String,
+    /// Replaces the default hint, which gives the setting's bounds.
+    hint: Option<&'static str>,
+}
+
+impl Violation {
+    pub(super) fn with_hint(rule: impl Into<String>, hint: &'static str) -> Self {
+        Self { rule: rule.into(), hint: Some(hint) }
+    }
+
+    /// Reports a value that needs a Cargo feature which this build lacks.
+    pub(super) fn missing_feature(name: &str, feature: &str, alternative: &str) -> Self {
+        let remedy = format!("rebuild with --features {feature}, or use {alternative}");
+        Self::with_hint(format!("this build has no {name} support: {remedy}"), NO_FEATURE_HINT)
+    }
+}
+
+impl From<String> for Violation {
+    fn from(rule: String) -> Self {
+        Self { rule, hint: None }
+    }
+}
 
 /// Resolves and validates all settings. `env` reads one environment variable.
 ///
@@ -214,26 +237,26 @@ impl<'a> Resolver<'a> {
     ) -> Option<T> {
         let (values, source) = self.texts(setting);
         let text = values.first()?;
-        parse(text).map_err(|rule| self.problem(setting, &source, text, &rule)).ok()
+        parse(text).map_err(|rule| self.problem(setting, &source, text, rule)).ok()
     }
 
-    pub(super) fn list<T>(
+    pub(super) fn list<T, E: Into<Violation>>(
         &mut self,
         setting: &Setting,
         min: usize,
         max: usize,
-        parse: impl Fn(&str) -> Result<T, String>,
+        parse: impl Fn(&str) -> Result<T, E>,
     ) -> Vec<T> {
         let (values, source) = self.texts(setting);
         if !(min..=max).contains(&values.len()) {
             let rule = format!("must be {}", setting.field.bounds);
-            self.problem(setting, &source, &values.join(","), &rule);
+            self.problem(setting, &source, &values.join(","), rule);
         }
         let mut parsed = Vec::new();
         for text in &values {
             match parse(text) {
                 Ok(value) => parsed.push(value),
-                Err(rule) => self.problem(setting, &source, text, &rule),
+                Err(rule) => self.problem(setting, &source, text, rule),
             }
         }
         parsed
@@ -251,7 +274,7 @@ impl<'a> Resolver<'a> {
     /// Resolves a list of paths, each like [`Self::path`].
     pub(super) fn paths(&mut self, setting: &Setting, max: usize) -> Vec<PathBuf> {
         let texts = self.list(setting, 0, max, |text| match text {
-            "" => Err("must not be empty".into()),
+            "" => Err("must not be empty".to_owned()),
             text => Ok(text.to_owned()),
         });
         texts.iter().filter_map(|text| self.locate(setting, text)).collect()
@@ -260,7 +283,7 @@ impl<'a> Resolver<'a> {
     fn locate(&mut self, setting: &Setting, text: &str) -> Option<PathBuf> {
         let source = self.source(setting);
         let path = paths::expand_home(Path::new(text))
-            .map_err(|error| self.problem(setting, &source, text, &error.to_string()))
+            .map_err(|error| self.problem(setting, &source, text, error.to_string()))
             .ok()?;
         Some(match source {
             Source::File { .. } | Source::Default => self.data_dir.join(path),
@@ -272,7 +295,7 @@ impl<'a> Resolver<'a> {
     pub(super) fn command(&mut self, setting: &Setting) -> Vec<String> {
         let (given, source) = self.texts(setting);
         let words = command_words(&given)
-            .map_err(|rule| self.problem(setting, &source, &given.join(" "), &rule))
+            .map_err(|rule| self.problem(setting, &source, &given.join(" "), rule))
             .unwrap_or_default();
         match source {
             Source::File { .. } => paths::command::fall_back_to(&words, self.data_dir),
@@ -330,7 +353,11 @@ impl<'a> Resolver<'a> {
             return Some(builtin);
         }
         if precedence(&builtin_source) == precedence(&command_source) && builtin != Worker::Auto {
-            self.problem(&WORKER, &builtin_source, &builtin_text, WORKER_CONFLICT);
+            let conflict = Violation::with_hint(
+                "cannot be combined with worker_command",
+                "Remove either worker or worker_command.",
+            );
+            self.problem(&WORKER, &builtin_source, &builtin_text, conflict);
             return None;
         }
         Some(Worker::Command(words))
@@ -349,24 +376,25 @@ impl<'a> Resolver<'a> {
             return Worker::Auto;
         }
         if let Some(text) = url.take().filter(|_| precedence(&source) == precedence(&other)) {
-            self.problem(&WORKER_URL, &source, &text, URL_CONFLICT);
+            let rule = "cannot be combined with worker or worker_command";
+            self.problem(&WORKER_URL, &source, &text, Violation::with_hint(rule, CONFLICT_HINT));
         }
         worker
     }
 
-    pub(super) fn problem(&mut self, setting: &Setting, source: &Source, text: &str, rule: &str) {
-        let field = &setting.field;
-        let hint = match field.default {
-            _ if rule.starts_with(NO_FEATURE) => NO_FEATURE_HINT.to_owned(),
-            _ if rule == WORKER_CONFLICT => "Remove either worker or worker_command.".to_owned(),
-            _ if rule == URL_CONFLICT || rule == super::package::CONFLICT => {
-                "Remove all but one of them.".to_owned()
-            }
-            _ if rule == NEEDS_TOKEN => {
-                "Set it to the same secret here and on those gateways.".to_owned()
-            }
-            "" => format!("Expected {} ({}).", field.bounds, field.unit),
-            default => format!("Expected {} ({}). Default: {default}.", field.bounds, field.unit),
+    pub(super) fn problem(
+        &mut self,
+        setting: &Setting,
+        source: &Source,
+        text: &str,
+        violation: impl Into<Violation>,
+    ) {
+        let (field, Violation { rule, hint }) = (&setting.field, violation.into());
+        let expected = format!("Expected {} ({}).", field.bounds, field.unit);
+        let hint = match (hint, field.default) {
+            (Some(hint), _) => hint.to_owned(),
+            (None, "") => expected,
+            (None, default) => format!("{expected} Default: {default}."),
         };
         let text = setting.redact(&[text.to_owned()]).concat();
         self.problems.push((format!("{source}: {} = {text:?}: {rule}", field.key), Some(hint)));
@@ -456,7 +484,7 @@ pub(super) fn number(text: &str, min: u32, max: u32) -> Result<u32, String> {
 
 /// Parses a multiaddr for TCP (or QUIC, if built in) over IP or DNS. It must end in a peer id if
 /// and only if `with_peer` is set.
-pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, String> {
+pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, Violation> {
     let rule = match with_peer {
         true => "must look like /ip4/203.0.113.7/tcp/7800/p2p/12D3Koo...",
         false => "must look like /ip4/203.0.113.7/tcp/7800 or /dns/node.example.org/tcp/7800",
@@ -473,13 +501,11 @@ pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, String> {
             is_host(host) && (!with_peer || *port != 0)
         }
         [_, Protocol::Udp(_), Protocol::QuicV1] => {
-            return Err(format!(
-                "{NO_FEATURE} QUIC support: rebuild with --features quic, or use a TCP address"
-            ));
+            return Err(Violation::missing_feature("QUIC", "quic", "a TCP address"));
         }
         _ => false,
     } && has_peer == with_peer;
-    if fits { Ok(Address(address.to_string())) } else { Err(rule.into()) }
+    if fits { Ok(Address(address.to_string())) } else { Err(rule.to_owned().into()) }
 }
 
 const fn is_host(part: &Protocol<'_>) -> bool {

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::explorer::Explorer;
 use super::history::History;
-use super::resolve::{Resolver, number, time};
+use super::resolve::{Resolver, Violation, number, time};
 use super::table::{Setting, setting};
 
 pub(super) const WORKER_URL: Setting = setting!(
@@ -248,10 +248,10 @@ impl Resolver<'_> {
             conduct: Conduct::Honest,
         };
         if let (Some(first), None) = (serving.audit_gateways.first(), &serving.audit_token_file) {
-            self.problem(&AUDIT_GATEWAYS, &self.source(&AUDIT_GATEWAYS), first, NEEDS_TOKEN);
+            let hint = "Set it to the same secret here and on those gateways.";
+            let violation = Violation::with_hint("needs audit_token_file", hint);
+            self.problem(&AUDIT_GATEWAYS, &self.source(&AUDIT_GATEWAYS), first, violation);
         }
         serving
     }
 }
-
-pub(super) const NEEDS_TOKEN: &str = "needs audit_token_file";

@@ -134,8 +134,8 @@ fn a_quic_address_without_the_feature_names_the_feature() {
         "this build has no QUIC support: rebuild with --features quic, or use a TCP address";
     let quic = "/ip4/127.0.0.1/udp/7800/quic-v1";
     let peer = "12D3KooWHdiAxVd8uMQR1hGWXccidmfCwLqcMpGwR6QcTP6QRMuD";
-    assert_eq!(address(quic, false).unwrap_err(), expected);
-    assert_eq!(address(&format!("{quic}/p2p/{peer}"), true).unwrap_err(), expected);
+    assert_eq!(address(quic, false).unwrap_err().rule, expected);
+    assert_eq!(address(&format!("{quic}/p2p/{peer}"), true).unwrap_err().rule, expected);
 
     let case = Case::new(&format!("listen = [\"{quic}\"]\n"));
     assert_eq!(case.problems(), [format!("node.toml:1: listen = \"{quic}\": {expected}")]);
