@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Source files that only tests use.
-const TEST_ONLY: [&str; 5] = ["tests.rs", "/tests/", "/walk.rs", "/golden.rs", "/page.rs"];
+const TEST_ONLY: [&str; 4] = ["tests.rs", "/tests/", "/golden.rs", "/page.rs"];
 
 fn sources(dir: &Path, into: &mut Vec<PathBuf>) {
     for path in std::fs::read_dir(dir).into_iter().flatten().map(|entry| entry.unwrap().path()) {
