@@ -54,7 +54,7 @@ pub struct SubnetInfo {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct SubnetReport {
-    /// The fields that every subnet has.
+    /// The fields common to all subnets.
     #[serde(flatten)]
     pub info: SubnetInfo,
     /// Whether validators' own programs set the weights, so that there are no rounds; omitted if not.

@@ -339,7 +339,7 @@ macro_rules! with_payout {
         #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
         #[non_exhaustive]
         pub struct $name {
-            /// The fields that every subnet has.
+            /// The fields common to all subnets.
             #[serde(flatten)]
             pub $field: $inner,
             /// The fields of `[payout]`.
@@ -366,7 +366,7 @@ macro_rules! with_payout {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct MetagraphReport {
-    /// The fields that every subnet has.
+    /// The fields common to all subnets.
     #[serde(flatten)]
     pub metagraph: Metagraph,
     /// The fields of `[payout]`.

@@ -88,7 +88,7 @@ pub struct HotkeyVoter {
     pub approves: Vec<u64>,
 }
 
-/// A coldkey with members on the committee.
+/// A coldkey that owns validators on the committee.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Approver {
     /// Coldkey, SS58.

@@ -37,7 +37,8 @@ pub struct EntryScores {
     /// The subnet's own metrics, which are never certified. For the leader they cover its recent
     /// rounds.
     pub metrics: Vec<MetricValue>,
-    /// The share of the committee's stake that reported on the submission, if over a third; else 0.
+    /// The share of the committee's stake that reported on the submission; 0 unless it exceeds a
+    /// third.
     pub reporting_stake_ppm: u32,
 }
 

@@ -29,7 +29,8 @@ pub struct Shares {
     /// `payout.burn` still apply.
     #[serde(default)]
     pub incentives: Vec<MinerShare>,
-    /// The burned share that goes with `incentives`. They add up to 10^9, unless no uid has incentive.
+    /// The burned share under `incentives`, in billionths. Together they add up to 10^9, unless no
+    /// uid has incentive.
     #[serde(default)]
     pub incentives_burned_ppb: u64,
 }

@@ -111,7 +111,7 @@ pub fn read_stdin(limit: u64) -> Result<String, FileError> {
     decode(name, read_limited(name, io::stdin().lock(), limit)?)
 }
 
-/// Reads the text of a JSON file, in which no-break spaces between tokens become ordinary ones.
+/// Reads a JSON file as text, replacing no-break spaces between tokens with ordinary spaces.
 ///
 /// # Errors
 /// As [`read_text`].

@@ -147,7 +147,7 @@ pub struct Invitation {
     pub subnet: SubnetId,
     /// The peers to contact first, 1 to [`ADDRESSES_MAX`].
     pub addresses: Vec<PeerAddress>,
-    /// A cut that the inviter vouches for.
+    /// A checkpoint from which the new node can sync, if it trusts the inviter.
     pub checkpoint: Option<Checkpoint>,
 }
 

@@ -47,7 +47,7 @@ pub enum ChangeError {
         /// The parameter's bounds.
         bounds: &'static str,
     },
-    /// Two values for one parameter.
+    /// A parameter was given more than once.
     #[error("{name} is given twice")]
     Twice {
         /// The parameter.

@@ -79,7 +79,7 @@ pub enum WorkerHealth {
     Ready,
     /// The worker failed, and will be restarted after a backoff.
     Failing {
-        /// The last failure.
+        /// The reason for the last failure.
         reason: String,
     },
 }

@@ -51,7 +51,7 @@ pub struct Server {
 }
 
 impl Server {
-    /// Creates a server of the API and the explorer.
+    /// Creates a server for the API and the explorer.
     #[must_use]
     pub fn new(context: Context) -> Self {
         Self {

@@ -185,8 +185,8 @@ impl SubmittedOps {
         window.find(|nonce| table.holder(now, sequence, *nonce).is_none())
     }
 
-    /// Returns the pending operations that missed a cut and no longer wait for a lower nonce, by
-    /// nonce.
+    /// Returns the pending operations that a past cut did not execute and whose lower nonces are
+    /// all available, in nonce order.
     fn overdue(&self, now: &Snapshot) -> Vec<Item> {
         let table = self.table();
         let mut pending: Vec<_> =

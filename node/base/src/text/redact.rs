@@ -6,11 +6,11 @@ use std::borrow::Cow;
 
 const HIDDEN: &str = "***";
 
-/// Path segments that are shown, because they name a route of a model server or a node.
+/// Path segments that are not redacted, because they name a route of a model server or a node.
 const ROUTES: &str = "api apply-template chat completion completions detokenize embeddings health \
     metrics models openai props responses tokenize v1 v2 v3";
 
-/// Sites whose paths are shown, because libraries link to them in their messages.
+/// Hosts whose paths are not redacted, because libraries link to them in their messages.
 const PUBLIC_HOSTS: &str = "github.com huggingface.co hf.co pypi.org pytorch.org numpy.org \
     scikit-learn.org docs.python.org docs.nvidia.com docs.vllm.ai docs.rs www.tensorflow.org";
 

@@ -59,7 +59,7 @@ pub enum KeyError {
     /// No key file of that name.
     #[error("there is no key named '{name}' in {}", keys.display())]
     NoSuchKey {
-        /// The name asked for.
+        /// The requested name.
         name: String,
         /// The directory that was searched.
         keys: PathBuf,

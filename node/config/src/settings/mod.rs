@@ -83,7 +83,7 @@ pub struct Shown {
     pub key: &'static str,
     /// The setting's values; at most one unless it is a list or a command.
     pub values: Vec<String>,
-    /// Whether the setting takes many values.
+    /// Whether the setting is a list.
     pub many: bool,
     /// The resolved path, if the value is a key name or a path.
     pub path: Option<PathBuf>,

@@ -30,7 +30,7 @@ pub enum WalletError {
     /// There is no wallet of that name.
     #[error("there is no wallet named {name:?} in {}; {}", dir.display(), listed("wallets", found))]
     NoWallet {
-        /// The name asked for.
+        /// The requested name.
         name: String,
         /// The directory of all wallets.
         dir: PathBuf,
@@ -40,7 +40,7 @@ pub enum WalletError {
     /// The wallet has no hotkey of that name.
     #[error("there is no hotkey named {name:?} in {}; {}", dir.display(), listed("hotkeys", found))]
     NoHotkey {
-        /// The name asked for.
+        /// The requested name.
         name: String,
         /// The wallet's directory of hotkeys.
         dir: PathBuf,

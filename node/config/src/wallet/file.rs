@@ -34,7 +34,8 @@ struct Fields {
     secret_seed: Option<Secret>,
     #[serde(skip_serializing_if = "Option::is_none")]
     private_key: Option<Secret>,
-    /// Absent means sr25519. Never written, because the 2025 wallet accepts only strings as values.
+    /// The signature scheme; sr25519 if absent. Never written, because `bittensor-wallet` 3 accepts
+    /// only strings as values.
     #[serde(skip_serializing)]
     crypto_type: Option<u8>,
 }

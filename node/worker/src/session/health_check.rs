@@ -14,7 +14,7 @@ use crate::protocol::Health;
 
 /// A check that takes longer than this is not run during or just before a round.
 const FAST_CHECK: Duration = Duration::from_millis(50);
-/// How long other calls wait for a worker that has never answered `health`.
+/// How long a worker's first health check may delay other calls.
 const FIRST_WAIT: Duration = Duration::from_millis(100);
 
 /// A health check that awaits its reply.

@@ -10,7 +10,7 @@ use ganglion_types::{Extensions, Rao};
 
 use crate::payments::Payments;
 
-/// An epoch in which `[payout]` had an effect.
+/// The data for explaining an epoch in which `[payout]` had an effect.
 pub(super) struct Contest<'a> {
     result: &'a EpochResult,
     payments: Payments,
