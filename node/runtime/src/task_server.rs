@@ -22,6 +22,7 @@ use ganglion_types::{
     Body, Canonical as _, Digest, Hotkey, Item, Receipt, SubnetId, limits, proto, sign,
 };
 use ganglion_worker::WorkerError;
+use ganglion_worker::internal::INPUT_LABEL;
 use ganglion_worker::protocol::{Caller as WorkerCaller, DECLINED, INVALID_PARAMS};
 use tokio::time::{sleep, timeout};
 
@@ -264,7 +265,7 @@ pub(crate) fn failure(caller: Hotkey, error: &WorkerError, logged: &str) -> Fail
         WorkerError::Busy { .. } => return Failure::Busy,
         WorkerError::Timeout { .. } => Failure::Timeout,
         WorkerError::Throttled { .. } => Failure::Throttled,
-        WorkerError::TooLarge { what: "the input", .. } | WorkerError::NotJson { .. } => {
+        WorkerError::TooLarge { what: INPUT_LABEL, .. } | WorkerError::NotJson { .. } => {
             Failure::Invalid
         }
         WorkerError::TooLarge { .. } => Failure::TooLarge,

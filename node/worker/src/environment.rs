@@ -4,6 +4,7 @@ use serde::Deserialize;
 use serde_json::value::RawValue;
 use tokio::time::Instant;
 
+use crate::internal::INPUT_LABEL;
 use crate::measures::{self, Measure};
 use crate::protocol::{Request, present};
 use crate::queue::{CallResult, Class};
@@ -65,7 +66,7 @@ impl Environment {
     /// Any [`WorkerError`]. Its details may quote the task's secret.
     pub async fn start(&self, task: MadeTask, due: Instant) -> Result<Transition, WorkerError> {
         let limits = self.0.payloads();
-        let input = payload("the input", task.input, limits.input)?;
+        let input = payload(INPUT_LABEL, task.input, limits.input)?;
         let secret = payload("the secret", task.secret, limits.secret())?;
         let request = Request::StartEpisode { task: String::new(), input, secret };
         read_transition("start_episode", &self.call(request, due).await?, limits.input)

@@ -11,6 +11,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
 use crate::error::WorkerError;
+use crate::internal::INPUT_LABEL;
 use crate::isolation::NextRound;
 use crate::launch::{Launch, Program, Standby};
 use crate::process::{self, Assignment, Link};
@@ -341,7 +342,7 @@ impl WorkerHandle {
         caller: Option<Caller>,
         limit: Duration,
     ) -> Result<Vec<u8>, WorkerError> {
-        let input = payload("the input", input, self.payloads().input)?;
+        let input = payload(INPUT_LABEL, input, self.payloads().input)?;
         let call = Forward { task: String::new(), input, caller, deadline_ms: 0 };
         let reply = self.call(Request::Forward(call), limit, class, chunks).await?;
         let reply: ForwardReply = read("forward", &reply)?;

@@ -10,5 +10,8 @@ pub use crate::python::{
 /// The feature with which a scorer asks for fixed codes in place of a submission's own error text.
 pub const ERROR_CODES: &str = "error_codes";
 
+/// The field `what` of a [`WorkerError`](crate::WorkerError) about a task's input.
+pub const INPUT_LABEL: &str = "the input";
+
 /// The scores of some answers, with each answer's reason and metrics.
 pub type Assessed = (crate::Scored, Vec<Option<String>>, Vec<Vec<Measure>>);

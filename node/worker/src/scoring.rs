@@ -4,7 +4,7 @@ use tokio::time::Instant;
 
 use crate::error::WorkerError;
 use crate::handle::{MadeTask, WorkerHandle, time_left};
-use crate::internal::Assessed;
+use crate::internal::{Assessed, INPUT_LABEL};
 use crate::lines::printable;
 use crate::protocol::{Findings, PROBES, Request, SAMPLING, Score, ScoreReply};
 use crate::queue::Class;
@@ -80,7 +80,7 @@ impl WorkerHandle {
         answers: Vec<(Option<String>, Answer)>,
     ) -> Result<Assessed, WorkerError> {
         let limits = self.payloads();
-        let input = payload("the input", task.input, limits.input)?;
+        let input = payload(INPUT_LABEL, task.input, limits.input)?;
         let secret = payload("the secret", task.secret, limits.secret())?;
         // Reserve 4 KiB for the JSON-RPC envelope; the remainder always fits at least one answer.
         let capacity = limits.line() - 4_096 - input.get().len() - secret.get().len();

@@ -9,6 +9,7 @@ use ganglion_base::units::{show_bytes, show_seconds};
 use ganglion_services::rounds::{Cause, Outcome};
 use ganglion_subnet::Caller;
 use ganglion_types::{Payload, limits};
+use ganglion_worker::internal::INPUT_LABEL;
 use ganglion_worker::protocol::Caller as WorkerCaller;
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::sync::OwnedRwLockReadGuard;
@@ -179,7 +180,7 @@ impl JobContext {
             permit: caller.permit,
         };
         worker.forward_until(input, Some(caller), deadline).await.map_err(|error| match error {
-            WorkerError::NotJson { .. } | WorkerError::TooLarge { what: "the input", .. } => {
+            WorkerError::NotJson { .. } | WorkerError::TooLarge { what: INPUT_LABEL, .. } => {
                 batch.input_failure(&error)
             }
             WorkerError::WentDown { reason } => {
