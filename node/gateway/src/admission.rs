@@ -1,12 +1,12 @@
-//! Decides at once which calls a miner takes.
+//! A miner's admission control, which accepts or refuses each call without queueing.
 //!
-//! Each caller is entitled to a share of the capacity by its stake, and callers without stake share
-//! a reserve. Idle capacity is lent to anybody. A caller that is refused within its share leaves a
-//! *claim*, and the slots that come free are not lent out while claims wait for them.
+//! Each caller is entitled to a share of the capacity in proportion to its stake, and callers
+//! without stake share a reserve. Any caller may borrow idle capacity. A refused caller leaves a
+//! *claim*, and freed slots go to waiting claims before they are lent out again.
 //!
-//! A flood must not make a miner look as if it refused a validator's calls. So a caller with enough
-//! stake is *guaranteed* one call at a time: it is admitted beyond the capacity, and other calls give
-//! way if it is kept waiting.
+//! A flood must not make a miner appear to refuse a validator's calls. So a caller with enough
+//! stake is *guaranteed* one call at a time: that call is admitted beyond the capacity, and other
+//! calls are evicted if it is kept waiting.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
@@ -20,32 +20,33 @@ use tokio::time::{Instant, timeout};
 use crate::lock;
 use crate::metrics::{Counted, MINER_ACTIVE, MINER_CAPACITY};
 
-/// The part of the capacity that is reserved for callers without stake.
+/// The fraction of the capacity reserved for callers without stake.
 const UNSTAKED_SHARE: f64 = 0.2;
-/// How long a claim lasts. A waiting gateway renews it ten times a second.
+/// Lifetime of a [`Claim`]. A waiting gateway renews its claim by retrying ten times a second.
 const CLAIM_TIME: Duration = Duration::from_millis(500);
-/// A borrowed slot is safe for this long.
+/// How long a call may use a slot beyond its caller's share before the slot can be reclaimed.
 const LOAN_TIME: Duration = Duration::from_secs(60);
-/// Calls without output that may stay in front of a round that is held up.
+/// Maximum number of calls without output that may stay queued ahead of a delayed round.
 const WAITING_MAX: usize = 16;
 const CLAIMS_MAX: usize = 1_024;
-/// The part of all stake from which a caller is guaranteed one call at a time.
+/// The minimum fraction of all stake that guarantees a caller one call at a time.
 pub const GUARANTEED_STAKE: f64 = 0.001;
-/// A guaranteed call without output is not evicted while it is younger than this.
+/// Grace period in which a guaranteed call without output is not evicted for a round.
 pub(crate) const SAFE_TIME: Duration = Duration::from_secs(4);
-/// How often a guaranteed call without output makes another give way.
+/// Interval at which a guaranteed call that has no output yet evicts another call.
 const GIVE_WAY_EVERY: Duration = Duration::from_secs(5);
-/// From then on it does so even if the miner seems to have capacity left.
+/// After waiting this long, a guaranteed call evicts others even if the miner is below capacity.
 const OVERDUE: Duration = Duration::from_secs(20);
-/// A guaranteed call gives way to another only after so much output, or to four times its stake.
+/// How long a guaranteed call may produce output before another guaranteed call can evict it. A
+/// caller with four times the stake need not wait.
 const TURN_TIME: Duration = Duration::from_secs(15);
 
-/// Who calls.
+/// The identity and stake of a caller.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Caller {
-    /// Its hotkey.
+    /// The caller's hotkey.
     pub hotkey: Hotkey,
-    /// Its part of all stake, 0 to 1.
+    /// The caller's fraction of all stake, 0 to 1.
     pub stake: f64,
 }
 
@@ -56,7 +57,7 @@ struct Running {
     first_output: Option<Instant>,
     is_guaranteed: bool,
     is_evicted: bool,
-    /// Whether it asks for several choices, each of which takes one of the server's slots.
+    /// Whether the call requests several choices, each of which takes one of the server's slots.
     is_wide: bool,
     evict: Arc<Notify>,
 }
@@ -67,7 +68,8 @@ impl Running {
         self.evict.notify_one();
     }
 
-    /// Whether its caller would count an eviction as a refusal.
+    /// Returns whether the call is in its grace period, in which its caller would count an eviction
+    /// as a refusal.
     fn is_safe(&self) -> bool {
         self.is_guaranteed && self.first_output.is_none() && self.since.elapsed() <= SAFE_TIME
     }
@@ -82,15 +84,16 @@ struct Claim {
 #[derive(Debug, Default)]
 struct State {
     capacity: usize,
-    /// Whether calls are taken only while few wait for their first output.
+    /// While set, ordinary calls are refused once [`WAITING_MAX`] calls are waiting for their first
+    /// output.
     congested: bool,
     last_id: u64,
     running: BTreeMap<u64, Running>,
-    /// Running calls of each caller that has any, and whether it has stake.
+    /// For each active caller, its number of running calls and whether it has stake.
     held: BTreeMap<Hotkey, (usize, bool)>,
-    /// Running calls of each node that has any.
+    /// For each calling node, its number of running calls.
     nodes: BTreeMap<Hotkey, usize>,
-    /// Oldest first.
+    /// The claims of refused callers, oldest first.
     claims: Vec<Claim>,
 }
 
@@ -102,14 +105,14 @@ impl State {
         if caller.stake > 0.0 {
             return (own as f64) < capacity * (1.0 - UNSTAKED_SHARE) * caller.stake;
         }
-        // Keys are free, so these callers have one share between them.
+        // Unstaked callers share one quota, because anyone can create more keys.
         let unstaked = self.held.values().filter(|(_, has_stake)| !has_stake);
         let together: usize = unstaked.map(|(calls, _)| calls).sum();
         (together as f64) < capacity * UNSTAKED_SHARE
     }
 
-    /// The order in which waiting callers are served; 0 is first. A caller that holds no slot goes
-    /// before those that borrow, so that one busy gateway cannot lock out all others.
+    /// Returns a waiting caller's priority, where 0 is served first. A caller without a slot
+    /// precedes callers above their share, so that one busy gateway cannot lock out all others.
     fn rank(&self, caller: &Caller) -> u8 {
         match (self.is_within_share(caller), self.held.contains_key(&caller.hotkey)) {
             (true, _) => 0,
@@ -118,7 +121,8 @@ impl State {
         }
     }
 
-    /// Evicts the oldest call, if it is old and its caller holds several beyond its share.
+    /// Evicts the oldest call that has outlived [`LOAN_TIME`] and whose caller has several calls
+    /// and no share left.
     fn recall_loan(&self, now: Instant) {
         let borrows =
             |caller: &Caller| !self.is_within_share(caller) && self.held[&caller.hotkey].0 > 1;
@@ -126,13 +130,13 @@ impl State {
         old.find(|call| borrows(&call.caller)).inspect(|call| call.evict.notify_one());
     }
 
-    /// The calls beyond the capacity.
+    /// Returns the number of calls beyond the capacity.
     fn excess(&self) -> usize {
         self.running.values().filter(|call| !call.is_evicted).count().saturating_sub(self.capacity)
     }
 
-    /// Evicts one of the calls for which `may` holds: if possible one without a guarantee, and then the
-    /// oldest.
+    /// Evicts one call that `is_eligible` accepts, preferring calls without a guarantee and then
+    /// the oldest.
     fn evict_one(&mut self, may: impl Fn(u64, &Running) -> bool) {
         let open = self.running.iter_mut().filter(|(id, call)| !call.is_evicted && may(**id, call));
         if let Some((_, call)) = open.min_by_key(|(id, call)| (call.is_guaranteed, **id)) {
@@ -140,7 +144,8 @@ impl State {
         }
     }
 
-    /// Makes earlier calls give way to the guaranteed call `id`. False once it has output.
+    /// Evicts earlier calls that delay the guaranteed call `id`. Returns false once that call has
+    /// output.
     fn make_way(&mut self, id: u64) -> bool {
         let Some(own) = self.running.get(&id).filter(|own| own.first_output.is_none()) else {
             return false;
@@ -148,7 +153,8 @@ impl State {
         let (stake, is_overdue) = (own.caller.stake, own.since.elapsed() >= OVERDUE);
         let is_overdrawn = self.excess() > 0;
         if is_overdue {
-            // They are queued in front of it, and their gateways fail over.
+            // These calls are queued ahead in the model server. They have no output, so their
+            // gateways can fail over.
             let ahead = self.running.range_mut(..id).map(|(_, call)| call);
             ahead
                 .filter(|call| !call.is_guaranteed && call.first_output.is_none())
@@ -164,7 +170,8 @@ impl State {
         true
     }
 
-    /// Whether a slot is left for `caller` after the claims before it; else renews its claim.
+    /// Returns whether a slot is free for `caller` after higher-priority claims. If not, records or
+    /// renews its claim.
     fn has_slot_for(&mut self, caller: Caller, now: Instant) -> bool {
         self.claims.retain(|claim| now < claim.until);
         let holds_none = !self.held.contains_key(&caller.hotkey);
@@ -197,7 +204,21 @@ impl State {
     }
 }
 
-/// The calls that a miner is serving. Clones share them.
+/// Admission control for the calls that a miner serves. Clones share their state.
+///
+/// ```
+/// use ganglion_gateway::admission::{Admission, Caller};
+/// use ganglion_types::Hotkey;
+///
+/// let admission = Admission::default();
+/// admission.set_capacity(1);
+/// let caller = Caller { hotkey: Hotkey::new([1; 32]), stake: 0.0 };
+///
+/// let permit = admission.admit(caller).expect("a slot is free");
+/// assert!(admission.admit(caller).is_none());
+/// drop(permit);
+/// assert!(admission.admit(caller).is_some());
+/// ```
 #[derive(Clone, Debug, Default)]
 pub struct Admission(Arc<Mutex<State>>);
 
@@ -209,14 +230,17 @@ impl Admission {
         }
     }
 
-    /// A slot for one call, or `None` if the miner is busy.
+    /// Acquires a slot for a call from the caller's own node. Returns `None` if the miner is busy.
     #[must_use]
     pub fn admit(&self, caller: Caller) -> Option<Permit> {
         self.admit_from(caller.hotkey, caller)
     }
 
-    /// The same for a call of `node`, which counts as `caller`. Several nodes may share one caller's
-    /// stake, but each has its own guaranteed call, since it cannot know the others' load.
+    /// Acquires a slot for a call that `node` makes on behalf of `caller`. Returns `None` if the
+    /// miner is busy.
+    ///
+    /// Several nodes may share one caller's stake, but each has its own guaranteed call, because it
+    /// cannot know the others' load.
     #[must_use]
     pub fn admit_from(&self, node: Hotkey, caller: Caller) -> Option<Permit> {
         let (now, mut state) = (Instant::now(), lock(&self.0));
@@ -252,9 +276,9 @@ impl Admission {
         Some(Permit { admission, id, caller, node, is_guaranteed, evict, _counted })
     }
 
-    /// Evicts all but a few of the calls that have waited longer than `patience` for their first
-    /// output. They are queued in the model server, in front of the round's tasks, and their gateways
-    /// fail over. If there were any, the server's queue is kept short until [`Self::relax`].
+    /// Evicts all but a few of the calls that have waited longer than `max_age` for their first
+    /// output. They are queued in the model server ahead of the round's tasks, and their gateways
+    /// can fail over. After an eviction, the queue is kept short until [`Self::relax`] is called.
     pub fn evict_waiting(&self, patience: Duration) {
         let state = &mut *lock(&self.0);
         let waiting = state
@@ -267,8 +291,9 @@ impl Admission {
         }
     }
 
-    /// Evicts the calls older than `patience`; if `only_wide`, just those that take several slots.
-    /// Also evicts as many calls as run beyond the capacity, since those take the slots kept for rounds.
+    /// Evicts calls older than `max_age`; with `only_wide`, only those that take several slots.
+    /// Also evicts enough calls to get back to the capacity, because the excess uses slots reserved
+    /// for rounds.
     pub fn evict_running(&self, patience: Duration, only_wide: bool) {
         let mut state = lock(&self.0);
         let old = state.running.values_mut().filter(|call| call.since.elapsed() > patience);
@@ -276,7 +301,7 @@ impl Admission {
         (0..state.excess()).for_each(|_| state.evict_one(|_, call| !call.is_safe()));
     }
 
-    /// Takes calls up to the capacity again.
+    /// Lifts the queue limit that [`Self::evict_waiting`] imposed.
     pub fn relax(&self) {
         lock(&self.0).congested = false;
     }
@@ -307,8 +332,8 @@ impl Permit {
         lock(&self.admission.0).running.entry(self.id).and_modify(|call| call.is_wide = true);
     }
 
-    /// Waits until the call must give way to a round or to another caller. Meanwhile, other calls
-    /// give way to a guaranteed call that has no output.
+    /// Waits until the call is evicted for a round or another caller. While a guaranteed call has
+    /// no output, this future also periodically evicts other calls.
     pub async fn evicted(&self) {
         let mut is_waiting = self.is_guaranteed;
         while is_waiting {
@@ -352,7 +377,7 @@ mod tests {
         admission
     }
 
-    /// The slots of each caller after all have kept asking while the oldest call keeps ending.
+    /// Returns each caller's steady-state number of slots when all callers saturate the miner.
     fn settled(callers: &[Caller]) -> Vec<usize> {
         let (admission, mut running) = (with_capacity(20), std::collections::VecDeque::new());
         for _ in 0..200 {
@@ -402,7 +427,7 @@ mod tests {
         permit.evicted().now_or_never().is_some()
     }
 
-    /// Lets a guaranteed call wait for output for so many seconds.
+    /// Polls a guaranteed call for `seconds`, and asserts that it is not evicted.
     async fn wait(permit: &Permit, seconds: u64) {
         let time = Duration::from_millis(seconds * 1_000 + 1);
         assert!(timeout(time, permit.evicted()).await.is_err());

@@ -1,18 +1,18 @@
-//! A limit on the memory of all requests and outputs together.
+//! A limit on the total memory of all requests and outputs in flight.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// Bytes that the calls of one gateway or miner may hold.
+/// Total memory that the calls of one gateway or miner may use.
 const BUDGET_BYTES: usize = 192 << 20;
-/// Each call may hold this much outside the budget, so that large calls cannot lock out small ones.
+/// Bytes that each call may use outside the budget, so that large calls cannot lock out small ones.
 pub const FREE_BYTES: usize = 32 << 10;
 
-/// The bytes in use.
+/// A shared memory budget, which counts the bytes in use.
 #[derive(Clone, Debug, Default)]
 pub struct Budget(Arc<AtomicUsize>);
 
-/// Bytes that are counted until this is dropped.
+/// A reservation in a [`Budget`], released on drop.
 #[derive(Debug)]
 pub struct Held {
     budget: Budget,
@@ -20,7 +20,7 @@ pub struct Held {
 }
 
 impl Budget {
-    /// An amount of zero.
+    /// Creates an empty reservation.
     #[must_use]
     pub fn hold(&self) -> Held {
         Held { budget: self.clone(), bytes: 0 }
@@ -28,7 +28,7 @@ impl Budget {
 }
 
 impl Held {
-    /// Raises the amount to `bytes`; false if that exceeds the budget.
+    /// Grows the reservation to `bytes`. Returns false if that exceeds the budget.
     pub fn grow_to(&mut self, bytes: usize) -> bool {
         let Some(more @ 1..) = bytes.checked_sub(FREE_BYTES + self.bytes) else { return true };
         self.bytes += more;

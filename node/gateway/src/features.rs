@@ -1,7 +1,7 @@
-//! What a gateway has seen of a miner's support for optional features, such as tools and images.
+//! Tracks a miner's observed support for optional features, such as tools and images.
 //!
-//! This only guides the search after a refusal. A caller who provokes refusals therefore cannot take
-//! the first attempt of other calls away from a miner.
+//! This guides the search only after a rejection. A caller who provokes rejections therefore cannot
+//! divert the first attempts of other calls away from a miner.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -11,7 +11,7 @@ use tokio::time::Instant;
 /// How long a refusal is remembered.
 const REFUSAL_TIME: Duration = Duration::from_secs(300);
 
-/// How likely a miner is to serve a request, the least likely first.
+/// A miner's known support for a request's features, from worst to best.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Support {
     Refused,
@@ -19,7 +19,8 @@ pub(crate) enum Support {
     Served,
 }
 
-/// By feature: `None` once it was served, or else the time of its last refusal.
+/// Maps each feature to `None` if the miner has served it, or else to the time of its last
+/// rejection.
 #[derive(Debug, Default)]
 pub(crate) struct Features(HashMap<&'static str, Option<Instant>>);
 
@@ -37,7 +38,7 @@ impl Features {
         self.0.extend(wanted.iter().map(|name| (*name, None)));
     }
 
-    /// Blames the features that the miner has never served.
+    /// Records a rejection against each `wanted` feature that the miner has never served.
     pub(crate) fn refused(&mut self, wanted: &[&'static str]) {
         for name in wanted {
             if self.0.get(name) != Some(&None) {
@@ -46,7 +47,8 @@ impl Features {
         }
     }
 
-    /// For a miner that refused what another then served: it may have changed its server.
+    /// Forgets support for `wanted` after the miner rejected a request that another miner served,
+    /// because it may have changed its server.
     pub(crate) fn doubt(&mut self, wanted: &[&'static str]) {
         if self.support(wanted) == Support::Served {
             self.0.retain(|name, _| !wanted.contains(name));

@@ -16,28 +16,30 @@ pub(crate) const MINER_CAPACITY: &str = "ganglion_miner_call_capacity";
 const PROBES: &str = "ganglion_probes_total";
 const AUDITED: &str = "ganglion_audited_calls_total";
 
-/// Values of `route`.
+/// Values of the `route` label.
 pub const ROUTES: [&str; 6] =
     ["chat", "completions", "embeddings", "responses", "models", "messages"];
-/// Outcomes of a gateway request.
+/// Values of the `result` label for gateway requests.
 pub const RESULTS: [&str; 7] =
     ["ok", "invalid", "unauthorized", "rate_limited", "busy", "failed", "cancelled"];
-/// Why an attempt at a miner failed.
+/// Values of the `reason` label for failed attempts at a miner.
 pub const REASONS: [&str; 8] =
     ["busy", "unreachable", "not_ready", "failed", "stalled", "protocol", "receipt", "invalid"];
-/// Outcomes of a call at its miner.
+/// Values of the `result` label for calls that a miner serves.
 pub const MINER_RESULTS: [&str; 5] = ["ok", "busy", "invalid", "failed", "cancelled"];
-/// Where a probe is sent from.
+/// Values of the `source` label: the validator's own node, or an audit gateway.
 pub const SOURCES: [&str; 2] = ["own", "audit"];
-/// Outcomes of a probe.
+/// [`ALL_PROBE_RESULTS`] without `excused`.
 pub const PROBE_RESULTS: [&str; 4] = ["passed", "rejected", "unserved", "skipped"];
-/// The same, and `excused` for a probe that met load from other callers.
+/// Values of the `result` label for probes. `excused` means that load from other callers may have
+/// caused the failure.
 pub const ALL_PROBE_RESULTS: [&str; 5] = ["passed", "rejected", "unserved", "skipped", "excused"];
-/// What a validator has learned of a sampled call. A served call counts again if it is verified.
+/// Values of the `result` label for audited calls. A served call is counted again if it is
+/// verified.
 pub const AUDIT_RESULTS: [&str; 6] =
     ["served", "unserved", "excused", "passed", "rejected", "unverifiable"];
 
-/// Shows as 0 what has not happened yet. Call once, after the recorder is installed.
+/// Initialises every series to 0. Call this once, after the recorder is installed.
 pub fn begin() {
     for (route, result) in
         ROUTES.into_iter().flat_map(|route| RESULTS.map(|result| (route, result)))
@@ -81,7 +83,7 @@ pub(crate) fn miner_failed(failure: Failure) {
     counter!(FAILURES, "reason" => reason).increment(1);
 }
 
-/// Counts a call that has ended at its miner.
+/// Counts a finished call on the miner's side.
 pub fn miner_call_ended(result: Result<(), Failure>) {
     let result = match result {
         Ok(()) => "ok",
@@ -100,7 +102,7 @@ pub fn probe_ended(source: &'static str, result: &'static str) {
     counter!(PROBES, "source" => source, "result" => result).increment(1);
 }
 
-/// Counts a user's call that a validator has looked at; see [`SOURCES`] and [`AUDIT_RESULTS`].
+/// Counts a user's call that a validator has audited; see [`SOURCES`] and [`AUDIT_RESULTS`].
 pub fn call_audited(source: &'static str, result: &'static str) {
     counter!(AUDITED, "source" => source, "result" => result).increment(1);
 }

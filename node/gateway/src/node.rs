@@ -1,4 +1,4 @@
-//! What the gateway needs from the node that it runs in.
+//! The gateway's interface to the node that hosts it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,45 +13,45 @@ use crate::wire::Failure;
 /// The subnet after its last certified epoch.
 #[derive(Clone, Debug)]
 pub struct Subnet {
-    /// Its id.
+    /// The subnet id.
     pub id: SubnetId,
     /// This node's hotkey.
     pub me: Hotkey,
-    /// Its task type.
+    /// The subnet's task type.
     pub task: String,
-    /// The name of its model.
+    /// The name of the subnet's model.
     pub model: String,
-    /// Tokens of context, if its parameters say.
+    /// The context length in tokens, if the task parameters specify one.
     pub context_length: Option<u64>,
-    /// Genesis, in Unix seconds.
+    /// The genesis time, in Unix seconds.
     pub created: u64,
     /// The epoch length.
     pub epoch: Duration,
-    /// Bytes of a request.
+    /// Maximum size of a request, in bytes.
     pub input_limit: usize,
-    /// Bytes of an output.
+    /// Maximum size of an output, in bytes.
     pub output_limit: usize,
-    /// Its miners, by uid.
+    /// The registered miners, in uid order.
     pub miners: Vec<Miner>,
 }
 
 /// A registered miner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Miner {
-    /// Its uid.
+    /// The miner's uid.
     pub uid: u16,
-    /// Its hotkey.
+    /// The miner's hotkey.
     pub hotkey: Hotkey,
-    /// Its incentive in the last epoch, in any unit.
+    /// The miner's incentive in the last epoch. Only ratios between miners matter.
     pub incentive: u64,
 }
 
-/// The node.
+/// The subnet state and the transport that a node provides to its gateway.
 pub trait Node: Send + Sync {
-    /// The subnet now. Called for every request.
+    /// Returns the current state of the subnet. Called for every request.
     fn subnet(&self) -> Arc<Subnet>;
 
-    /// Why the subnet's miners do not serve this node, for its clients; `None` if they do.
+    /// Returns an error message for clients if this node is not authorised to call miners.
     fn refusal(&self) -> Option<String> {
         None
     }
@@ -63,7 +63,7 @@ pub trait Node: Send + Sync {
         head: &'a [u8],
     ) -> BoxFuture<'a, Result<Box<dyn Link>, Failure>>;
 
-    /// Whether the subnet's rules let honest miners serve the request.
+    /// Returns whether the subnet's rules let honest miners serve the request.
     fn miners_admit(&self, _request: &ganglion_openai::Request) -> bool {
         true
     }
@@ -74,8 +74,8 @@ pub trait Link: Send + Sync {
     /// Sends a message, or returns early if the miner has ended the call.
     fn send<'a>(&'a self, message: &'a [u8]) -> BoxFuture<'a, ()>;
 
-    /// The next message, of at most `limit` bytes. Its memory is taken from `budget` while it arrives.
-    /// Fails if the miner is silent for [`crate::wire::SILENCE`]. Cancel safe.
+    /// Receives the next message, of at most `limit` bytes, charging its memory to `budget` while
+    /// it arrives. Fails if the miner is silent for [`crate::wire::SILENCE`]. Cancel safe.
     fn receive<'a>(
         &'a self,
         limit: usize,

@@ -1,4 +1,4 @@
-//! The receipts of gateway calls, and their `ganglion` field.
+//! Builds and verifies receipts: miners' signatures on a request and its output.
 
 mod messages;
 
@@ -8,10 +8,10 @@ use ganglion_types::task::request_digest;
 use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, Receipt, SubnetId, limits};
 use serde::{Deserialize, Serialize};
 
-/// The `ganglion` member of a response.
+/// The `ganglion` field of a response, which carries the receipt.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Signed {
-    /// The miner's uid. It is not signed.
+    /// The miner's uid, which the signature does not cover.
     pub uid: u16,
     /// The miner's hotkey, SS58.
     pub hotkey: String,
@@ -21,11 +21,11 @@ pub struct Signed {
     pub nonce: String,
     /// The subnet id, in hex.
     pub subnet: String,
-    /// The signed item, in hex.
+    /// The encoded receipt item, in hex.
     pub receipt: String,
 }
 
-/// Why a receipt does not hold.
+/// The reason why a receipt failed verification.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages say it")]
 pub enum ReceiptError {
@@ -47,19 +47,21 @@ pub enum ReceiptError {
     Signature,
 }
 
-/// What a miner signs for `output`, which is a task's output or a canonical encoding.
+/// Builds the receipt body that a miner signs. `output` is a task's raw output, or the canonical
+/// encoding of a model's.
 #[must_use]
 pub fn statement(signer: Hotkey, request: Digest, output: &[u8], time: u64) -> Receipt {
     Receipt { signer, request, output: Digest::new(*blake3::hash(output).as_bytes()), time }
 }
 
-/// The digest of a gateway call's request.
+/// Returns the digest of a gateway call's request.
 #[must_use]
 pub fn digest(caller: &Hotkey, nonce: u64, route: Route, canonical: &[u8]) -> Digest {
     request_digest(caller, nonce, route.path(), canonical)
 }
 
-/// Checks that the item in `receipt` makes the `expected` statement, and returns its time.
+/// Checks that the hex-encoded `receipt` is validly signed and matches `expected`. Returns its
+/// timestamp.
 pub(crate) fn check(
     receipt: &str,
     subnet: &SubnetId,
@@ -78,7 +80,7 @@ pub(crate) fn check(
     checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(body.time), |(_, error)| Err(error))
 }
 
-/// A receipt that holds.
+/// The contents of a verified receipt.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verified {
     /// The route that was called.
@@ -87,15 +89,24 @@ pub struct Verified {
     pub hotkey: Hotkey,
     /// The subnet.
     pub subnet: SubnetId,
-    /// When, by the miner's clock, in Unix milliseconds.
+    /// The signing time by the miner's clock, in Unix milliseconds.
     pub time: u64,
 }
 
-/// Checks a saved request and response offline. The response may be an event stream. The receipt
-/// of a Messages request is that of its translation, so its route is [`Route::Chat`].
+/// Verifies the receipt of a saved request and response offline. The response may be an event
+/// stream. The receipt of a Messages request covers its chat translation, so its route is
+/// [`Route::Chat`].
+///
+/// ```no_run
+/// let request = std::fs::read("request.json")?;
+/// let response = std::fs::read("response.json")?;
+/// let verified = ganglion_gateway::receipt::verify(&request, &response)?;
+/// println!("signed by {}", verified.hotkey);
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 ///
 /// # Errors
-/// The first thing that does not hold.
+/// Returns the first check that fails.
 pub fn verify(request: &[u8], response: &[u8]) -> Result<Verified, ReceiptError> {
     // Some editors and shells put a byte order mark in front of a saved file.
     let [request, response] =

@@ -19,35 +19,39 @@ use crate::features::Features;
 use crate::wire::Failure;
 use crate::{Miner, Subnet, lock};
 
-/// How often a miner that said "busy" is offered one call more than it has.
+/// Interval at which a busy miner is offered one call beyond its learned [`Limit`].
 pub(crate) const RETRY_BUSY: Duration = Duration::from_millis(100);
-/// How long the limit learned from "busy" is kept.
+/// Lifetime of a learned [`Limit`].
 const LIMIT_TIME: Duration = Duration::from_secs(5);
-/// A miner that is down is avoided for this long, doubled with each failure in a row.
+/// Initial backoff for a miner that is down. It doubles with each consecutive failure.
 const AVOID_MIN: Duration = Duration::from_millis(500);
 const AVOID_MAX: Duration = Duration::from_secs(30);
-/// Turns that a miner skips after a failure; also the most that slowness costs.
+/// Number of turns that a miner skips after a failure. Also the maximum stride of a slow miner.
 const PENALTY: f64 = 20.0;
-/// Times to first token within twice the best, plus this, count as equal.
+/// A miner counts as slow only if its time to first token exceeds twice the fastest miner's plus
+/// this.
 const JITTER_SECONDS: f64 = 0.1;
-/// Prefixes remembered, in each of two generations.
+/// Capacity of each of the two generations of the prefix affinity map.
 const PREFIXES_MAX: usize = 8_192;
 /// Time for a miner to notice that a call was cancelled, and to free its slot.
 const SETTLE_TIME: Duration = Duration::from_millis(250);
-/// After a slow failure, a miner gets no random call for so many times as long as its user waited.
+/// After a slow failure, a miner gets no sampled calls for this multiple of the time that the
+/// attempt took.
 const PAUSE_FACTOR: u32 = 4;
-/// How long a miner may throttle a caller: this time, or so many epochs.
+/// A miner may throttle a caller for this time or for [`THROTTLE_EPOCHS`] epochs, whichever is
+/// longer.
 const THROTTLE_TIME: Duration = Duration::from_secs(3_600);
 const THROTTLE_EPOCHS: u32 = 21;
 
-/// Which miners an attempt may go to.
+/// The criteria for picking the miner of an attempt.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wish {
-    /// The least incentive, in percent of the best candidate's.
+    /// The minimum incentive, in percent of the best candidate's.
     pub(crate) near: u64,
-    /// A hash of the prompt's start.
+    /// A hash of the prompt's prefix, for cache affinity.
     pub(crate) prefix: Option<u64>,
-    /// Whether the call names its miner. It then goes before the calls that could go elsewhere.
+    /// Whether the call targets one miner, which gives it priority over calls that could go
+    /// elsewhere.
     pub(crate) is_probe: bool,
 }
 
@@ -56,25 +60,26 @@ struct Stats {
     in_flight: u32,
     /// Moving average of the seconds to the first token.
     first_token: Option<f64>,
-    /// The miner with the lowest is next.
+    /// The miner's virtual time in stride scheduling. The miner with the lowest value is picked
+    /// next.
     turn: f64,
     limit: Option<Limit>,
     failures: u32,
     avoid_until: Option<Instant>,
-    /// Until when its next free slot is kept for a waiting probe.
+    /// The time until which the miner's next free slot is reserved for a waiting probe.
     reserved_until: Option<Instant>,
-    /// Attempts begun.
+    /// Number of attempts started at this miner.
     attempts: u64,
-    /// When the last attempt ended that the miner may still be working on.
+    /// When an attempt was last abandoned while the miner may still have been working on it.
     cancelled_at: Option<Instant>,
-    /// When the last user's call ended that may have crashed or blocked its worker.
+    /// The end time of the latest user call that may have crashed or blocked the miner's worker.
     offended_at: Option<Instant>,
-    /// Until when it gets no random calls.
+    /// The time until which the miner gets no sampled calls.
     paused_until: Option<Instant>,
     features: Features,
 }
 
-/// What a miner's "busy" has shown about its capacity.
+/// A miner's concurrency limit, learned from a `Busy` reply.
 #[derive(Clone, Copy, Debug)]
 struct Limit {
     calls: u32,
@@ -113,7 +118,7 @@ impl Stats {
 
 #[derive(Debug, Default)]
 struct State {
-    /// Miners that were candidates; pruned by [`Router::keep`].
+    /// Statistics of every miner that has been a candidate; pruned by [`Router::keep`].
     stats: HashMap<Hotkey, Stats>,
     turn: f64,
     prefixes: [HashMap<u64, Hotkey>; 2],
@@ -121,16 +126,17 @@ struct State {
     epoch: Duration,
 }
 
-/// What a gateway has observed of the miners.
+/// Picks miners by their observed load, latency and failures.
 #[derive(Debug, Default)]
 pub(crate) struct Router {
     state: Mutex<State>,
-    /// Wakes one waiting call when a miner has room again.
+    /// Wakes one waiting call when a miner has a free slot again.
     pub(crate) released: Notify,
 }
 
 impl Router {
-    /// Forgets miners that have left, once they are many.
+    /// Updates the epoch length, and drops the statistics of deregistered miners once there are
+    /// many.
     pub(crate) fn keep(&self, Subnet { miners, epoch, .. }: &Subnet) {
         let mut state = lock(&self.state);
         state.epoch = *epoch;
@@ -141,13 +147,13 @@ impl Router {
         }
     }
 
-    /// The miner for an attempt; `None` while the suitable `candidates` are all busy.
+    /// Picks the miner for an attempt. Returns `None` while all suitable `candidates` are busy.
     pub(crate) fn pick(self: &Arc<Self>, candidates: &[Miner], wish: Wish) -> Option<Lease> {
         let (now, mut state) = (Instant::now(), lock(&self.state));
         let floor = state.turn - 1.0;
         for miner in candidates {
             let stats = state.stats.entry(miner.hotkey).or_default();
-            // A miner that was idle or is new gets no burst to catch up.
+            // Advance an idle or new miner's virtual time, so that it gets no catch-up burst.
             stats.turn = stats.turn.max(floor);
             stats.limit.take_if(|limit| now > limit.since + LIMIT_TIME);
             if wish.is_probe {
@@ -197,13 +203,13 @@ impl Router {
         Some(lease)
     }
 
-    /// Whether a miner has had a call with this prefix.
+    /// Returns whether a call with this prefix was recently routed to some miner.
     pub(crate) fn knows(&self, prefix: u64) -> bool {
         lock(&self.state).prefixes.iter().any(|all| all.contains_key(&prefix))
     }
 
-    /// An attempt at a miner that was drawn at random, whatever its load. It also gets the later calls
-    /// with `prefix`. `None` if it has just kept a user waiting in vain.
+    /// Starts a sampled call's attempt at `miner`, regardless of its load, and gives it the
+    /// affinity for a new `prefix`. Returns `None` while the miner is paused after a slow failure.
     pub(crate) fn assign(self: &Arc<Self>, miner: Miner, prefix: Option<u64>) -> Option<Lease> {
         let (now, mut state) = (Instant::now(), lock(&self.state));
         let stats = state.stats.entry(miner.hotkey).or_default();
@@ -217,12 +223,12 @@ impl Router {
         Some(lease)
     }
 
-    /// Reads or changes what is known of a miner's optional features.
+    /// Runs `visit` on the record of a miner's optional features.
     pub(crate) fn features<T>(&self, miner: &Hotkey, visit: impl FnOnce(&mut Features) -> T) -> T {
         visit(&mut lock(&self.state).stats.entry(*miner).or_default().features)
     }
 
-    /// Makes a miner skip some turns.
+    /// Makes a miner skip [`PENALTY`] turns.
     pub(crate) fn penalize(&self, miner: &Hotkey) {
         let mut state = lock(&self.state);
         let turn = state.turn + PENALTY;
@@ -248,16 +254,16 @@ pub struct Lease {
     pub miner: Miner,
     since: Instant,
     refused: bool,
-    /// Its number among the attempts at this miner.
+    /// This attempt's sequence number at the miner.
     attempt: u64,
-    /// Whether the gateway had no other call at the miner when it began.
+    /// Whether the gateway had no other call at the miner when this attempt began.
     is_alone: bool,
     /// Whether the miner has ended the call, and so freed its slot.
     is_over: bool,
-    /// Whether it is a user's call that may have crashed or blocked the miner's worker.
+    /// Whether this is a user call that may have crashed or blocked the miner's worker.
     may_offend: bool,
     has_output: AtomicBool,
-    /// If the call was assigned at random and its answer is still arriving.
+    /// The audit record, if the call was sampled and its answer is still arriving.
     pub(crate) trial: Option<Box<Trial>>,
 }
 
@@ -270,8 +276,9 @@ impl Lease {
         self.has_output.load(Relaxed)
     }
 
-    /// Whether this gateway's other calls may have caused the failure. A miner guarantees a gateway one
-    /// call at a time, and throttles it for what its users have done.
+    /// Returns whether this gateway's other calls may have caused the failure. A miner guarantees a
+    /// gateway only one call at a time, and throttles it after a harmful request from any of its
+    /// users.
     pub(crate) fn excuses(&self, failure: Failure) -> bool {
         let state = lock(&self.router.state);
         let stats = state.stats.get(&self.miner.hotkey);
@@ -316,7 +323,7 @@ impl Lease {
             stats.first_token =
                 Some(stats.first_token.map_or(seconds, |old| 0.8 * old + 0.2 * seconds));
             (stats.failures, stats.avoid_until) = (0, None);
-            // The miner took a call beyond the limit, so there may be room for more.
+            // The miner accepted a call beyond its learned limit, so raise the limit.
             if let Some(limit) = stats.limit.as_mut().filter(|limit| stats.in_flight > limit.calls)
             {
                 limit.calls = stats.in_flight + 1;
@@ -360,7 +367,7 @@ impl Lease {
 
 impl Drop for Lease {
     fn drop(&mut self) {
-        // The client has left, which is not the miner's fault.
+        // The client disconnected, which is not the miner's fault.
         if let Some(trial) = self.trial.take() {
             trial.record(Outcome::Served, None);
         }
@@ -393,7 +400,8 @@ mod tests {
         (0..).zip(incentives).map(miner).collect()
     }
 
-    /// Calls per miner, of 300 in a row that take `millis[uid]` to their first token.
+    /// Routes 300 sequential calls and counts them per miner. `millis` has each miner's time to
+    /// first token.
     async fn shares(incentives: &[u64], millis: &[u64]) -> Vec<u32> {
         let (router, miners) = (Arc::<Router>::default(), miners(incentives));
         let mut calls = vec![0; miners.len()];

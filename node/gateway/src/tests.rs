@@ -1,4 +1,4 @@
-//! The gateway against scripted miners, including ones that no real node would be.
+//! Tests of the gateway against scripted miners, including faulty and malicious ones.
 
 mod audit;
 mod messages;
@@ -25,7 +25,7 @@ use crate::*;
 
 const SUBNET: SubnetId = SubnetId::new([9; 32]);
 const ME: Hotkey = Hotkey::new([8; 32]);
-/// Tries to end the stream early if it is not escaped.
+/// Model output that would end the stream early if it were not escaped.
 const TEXT: &str = "é\n\ndata: [DONE]\n\n";
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -39,7 +39,7 @@ enum Act {
     BusyThenStalls,
     /// Accepts the call and sends only heartbeats.
     Silent,
-    /// The rest send one token first.
+    /// Disconnects. This and the following variants send one token first.
     Dies,
     Stalls,
     SendsGarbage,

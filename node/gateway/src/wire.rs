@@ -13,39 +13,39 @@ use serde::{Deserialize, Serialize};
 pub const HEARTBEAT: Duration = Duration::from_secs(2);
 /// A caller gives up on a miner that has sent nothing for this long.
 pub const SILENCE: Duration = Duration::from_secs(10);
-/// A heartbeat which also says that the model server has sent a keep-alive. Earlier releases read
-/// it as [`Reply::Working`].
+/// A heartbeat that also reports a keep-alive from the model server. Earlier releases parse it as
+/// [`Reply::Working`].
 pub const KEPT_ALIVE: &[u8] = b"W+";
 
-/// What a miner needs to admit a call.
+/// The opening message of a call, which the miner reads before admitting it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Head {
-    /// The route that the body is for; `None` if it is the input of a task.
+    /// The route of the request body, or `None` if the body is a task's input.
     pub route: Option<Route>,
-    /// Makes the receipt specific to this call.
+    /// A random number that binds the receipt to this call.
     pub nonce: u64,
-    /// How long the caller waits.
+    /// The caller's timeout, in milliseconds.
     pub deadline_ms: u32,
 }
 
 impl Head {
-    /// Its bytes.
+    /// Encodes the head as JSON.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         serde_json::to_vec(self).expect("a head is plain data")
     }
 
-    /// Reads one.
+    /// Decodes a head, or returns `None` if it is malformed.
     #[must_use]
     pub fn parse(bytes: &[u8]) -> Option<Self> {
         serde_json::from_slice(bytes).ok()
     }
 }
 
-/// The end of a successful call.
+/// The final message of a successful call.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct End {
-    /// Why each choice ended.
+    /// The finish reason of each choice.
     pub finish: Vec<Finish>,
     /// Token counts.
     pub usage: Usage,
@@ -53,32 +53,32 @@ pub struct End {
     pub receipt: String,
 }
 
-/// An [`End`] with the members that earlier releases skip.
+/// An [`End`] with additional fields, which earlier releases ignore.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Ending {
-    /// What every release reads.
+    /// The fields that every release understands.
     #[serde(flatten)]
     pub end: End,
-    /// The parts of its usage.
+    /// Counts of cached and reasoning tokens.
     #[serde(default, skip_serializing_if = "UsageDetails::is_empty")]
     pub details: UsageDetails,
 }
 
 impl Ending {
-    /// An end with these details.
+    /// Combines an [`End`] with its usage details.
     #[must_use]
     pub const fn new(end: End, details: UsageDetails) -> Self {
         Self { end, details }
     }
 
-    /// Its message.
+    /// Encodes the message, including its tag byte.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         tagged(b'E', self)
     }
 
-    /// Reads a message of this kind.
+    /// Decodes the message, or returns `None` if it is malformed or of another kind.
     #[must_use]
     pub fn parse(bytes: &[u8]) -> Option<Self> {
         serde_json::from_slice(bytes.strip_prefix(b"E")?).ok()
@@ -95,11 +95,11 @@ fn tagged(tag: u8, value: &impl Serialize) -> Vec<u8> {
 /// A miner's message: one byte for its kind, then JSON.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Reply {
-    /// The miner is alive.
+    /// A heartbeat: the miner is still working.
     Working,
     /// More generated output.
     Deltas(Vec<Delta>),
-    /// All embeddings.
+    /// All vectors of an embeddings request.
     Vectors(Vec<Vector>),
     /// A task's output, as its worker wrote it.
     Output(Bytes),
@@ -110,7 +110,7 @@ pub enum Reply {
 }
 
 impl Reply {
-    /// Its bytes.
+    /// Encodes the message, including its tag byte.
     #[must_use]
     pub fn encode(&self) -> Vec<u8> {
         match self {
@@ -123,7 +123,7 @@ impl Reply {
         }
     }
 
-    /// Reads one.
+    /// Decodes a message, or returns `None` if it is malformed.
     #[must_use]
     pub fn parse(bytes: &Bytes) -> Option<Self> {
         let (tag, json) = bytes.split_first()?;
@@ -133,15 +133,15 @@ impl Reply {
             b'V' => serde_json::from_slice(json).ok().map(Self::Vectors),
             b'O' => Some(Self::Output(bytes.slice(1..))),
             b'E' => serde_json::from_slice(json).ok().map(Self::End),
-            // A later release may know more reasons.
+            // An unknown failure may come from a later release.
             b'F' => Some(Self::Failure(serde_json::from_slice(json).unwrap_or(Failure::Failed))),
             _ => None,
         }
     }
 }
 
-/// Why one attempt at one miner failed. Only the name travels, so a miner cannot put words into an
-/// error, a header or a log.
+/// The reason why one attempt at a miner failed. Only the variant's name is sent, so a miner cannot
+/// inject text into an error, a header or a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
 #[allow(missing_docs, reason = "the messages say it")]
@@ -168,7 +168,7 @@ pub enum Failure {
     Timeout,
     #[error("the answer is too large")]
     TooLarge,
-    // The rest are found by the caller, and a miner cannot claim them.
+    // The remaining variants are detected by the caller. A miner cannot send them.
     #[serde(skip_deserializing)]
     #[error("the miner cannot be reached")]
     Unreachable,
@@ -193,13 +193,13 @@ pub enum Failure {
 }
 
 impl Failure {
-    /// Whether the miner blames the request.
+    /// Returns whether the miner rejected the request as invalid or too long.
     #[must_use]
     pub const fn blames_request(self) -> bool {
         matches!(self, Self::Invalid | Self::ContextLength)
     }
 
-    /// Whether the miner cannot serve anybody at the moment.
+    /// Returns whether the miner currently cannot serve any call.
     #[must_use]
     pub const fn is_unavailable(self) -> bool {
         matches!(self, Self::Unreachable | Self::Unsupported | Self::NotReady | Self::NoWorker)

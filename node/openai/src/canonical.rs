@@ -5,10 +5,10 @@ use serde_json::{Value, json};
 
 use crate::{Output, Route, Vector, sse};
 
-/// Request members that only choose how the answer is delivered.
+/// Request fields that only select how the answer is delivered, and are therefore not signed.
 const UNSIGNED: [&str; 3] = ["stream", "stream_options", "encoding_format"];
 
-/// The encoding of a request body.
+/// Returns the canonical encoding of a request body.
 #[must_use]
 pub fn request(mut body: Value) -> Vec<u8> {
     if let Some(members) = body.as_object_mut() {
@@ -17,7 +17,7 @@ pub fn request(mut body: Value) -> Vec<u8> {
     encoded(&body)
 }
 
-/// The encoding of a finished output.
+/// Returns the canonical encoding of a finished output.
 #[must_use]
 pub fn output(output: &Output) -> Vec<u8> {
     let vectors = output.vectors().iter().map(|vector| vector.to_base64().into());
@@ -71,21 +71,21 @@ fn encode(value: &Value, out: &mut Vec<u8>) {
     }
 }
 
-/// What a client received, rebuilt for checking its receipt.
+/// The output and receipt reconstructed from a gateway's response.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Received {
-    /// The route that answered.
+    /// The route that produced the response.
     pub route: Route,
-    /// The encoding of the output.
+    /// The canonical encoding of the output.
     pub output: Vec<u8>,
-    /// The response's `ganglion` member.
+    /// The response's `ganglion` field.
     pub receipt: Value,
 }
 
-/// Rebuilds the output from a gateway's response body: JSON, or an event stream.
+/// Reconstructs the output from a gateway's response body, either JSON or an event stream.
 ///
 /// # Errors
-/// Why it is not a complete response.
+/// Fails if the response is malformed or incomplete.
 pub fn parse_response(body: &[u8]) -> Result<Received, String> {
     let mut pieces = Vec::new();
     if body.trim_ascii_start().starts_with(b"{") {
@@ -119,7 +119,8 @@ fn items(value: &Value) -> std::slice::Iter<'_, Value> {
     value.as_array().map(|items| items.iter()).unwrap_or_default()
 }
 
-/// A value that is cheap to copy. A saved response may hold any tree where a signed one has none.
+/// Returns `value` unless it is an array or object. This avoids cloning large trees that an
+/// untrusted response has in place of a scalar.
 fn scalar(value: &Value) -> Option<&Value> {
     Some(value).filter(|value| !value.is_array() && !value.is_object())
 }
@@ -131,7 +132,7 @@ fn append(text: &mut Value, more: &Value) -> Option<()> {
     Some(())
 }
 
-/// The entry at `index`, which is added with those before it if necessary.
+/// Returns the entry at `index`, first padding the list with `empty` if it is too short.
 fn entry<'a>(list: &'a mut Value, index: &Value, empty: &Value) -> Option<&'a mut Value> {
     let index = usize::try_from(index.as_u64().filter(|index| *index < 1_024)?).ok()?;
     let list = list.as_array_mut()?;
@@ -148,7 +149,7 @@ fn choices(pieces: &[Value]) -> Option<Value> {
         let message = choice.get("delta").unwrap_or(&choice["message"]);
         append(&mut built[0], choice.get("text").unwrap_or(&message["content"]))?;
         append(&mut built[1], &message["reasoning_content"])?;
-        // The copy under the other name must be the signed text too.
+        // `reasoning` duplicates `reasoning_content`, so it must match the signed text too.
         let copy = &message["reasoning"];
         (copy.is_null() || *copy == message["reasoning_content"]).then_some(())?;
         append(&mut built[2], &message["refusal"])?;
@@ -207,7 +208,7 @@ fn response(response: &Value, events: &[Value]) -> Option<Value> {
         _ => return None,
     }
     .into();
-    // The text that a streaming client showed must be the signed one.
+    // The streamed deltas, which the client displayed, must add up to the signed text.
     let deltas = events.iter().filter(|event| event["type"] == "response.output_text.delta");
     let shown: Option<String> = deltas.map(|event| event["delta"].as_str()).collect();
     (events.len() == 1 || built[0] == shown?).then(|| json!([built]))

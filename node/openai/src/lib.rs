@@ -1,10 +1,11 @@
-//! OpenAI's wire format, as the gateway, miners and scorers all need it.
+//! OpenAI's wire format, shared by the gateway, miners and scorers.
 //!
-//! * [`Request`] checks a client's request and keeps only the fields that a model server may see.
-//! * [`Server`] calls an OpenAI-compatible server, and [`Output`] collects what it answers.
+//! * [`Request`] validates a client's request and keeps only the fields that a model server may
+//!   see.
+//! * [`Server`] calls an OpenAI-compatible server, and [`Output`] collects its answer.
 //! * [`canonical`] is the encoding that receipts sign.
 //!
-//! The crate knows nothing about subnets. `docs/spec/gateway.md` has the rules.
+//! The crate is independent of subnets. `docs/spec/gateway.md` has the rules.
 
 pub mod canonical;
 #[doc(hidden)]
@@ -45,7 +46,7 @@ impl Route {
     /// Every route.
     pub const ALL: [Self; 4] = [Self::Chat, Self::Completions, Self::Embeddings, Self::Responses];
 
-    /// Its path.
+    /// Returns the route's URL path.
     #[must_use]
     pub const fn path(self) -> &'static str {
         match self {
@@ -56,7 +57,7 @@ impl Route {
         }
     }
 
-    /// Its name in metrics.
+    /// Returns the route's label in metrics.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -67,7 +68,7 @@ impl Route {
         }
     }
 
-    /// The task type of the subnets that serve it.
+    /// Returns the task type of the subnets that serve this route.
     #[must_use]
     pub const fn task(self) -> &'static str {
         if matches!(self, Self::Embeddings) { EMBEDDINGS } else { CHAT }

@@ -1,4 +1,4 @@
-//! A model's output in one normal form, built up piece by piece.
+//! A model's output in a normalised form, accumulated from deltas.
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
@@ -10,26 +10,26 @@ use crate::usage::Tally;
 use crate::{Request, Route, UsageDetails};
 
 const TOOL_CALLS_MAX: usize = 128;
-/// Bytes counted for each tool call and log-probability besides their text.
+/// Overhead counted for each tool call and log-probability, in addition to its text.
 const ENTRY_BYTES: usize = 64;
-/// The log-probability minus infinity as OpenAI writes it. Other servers write null.
+/// OpenAI's value for a log-probability of minus infinity. Other servers send null.
 pub(crate) const IMPOSSIBLE: f64 = -9_999.0;
 
-/// More output for one choice.
+/// An increment of one choice's output.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Delta {
-    /// The choice.
+    /// The index of the choice.
     pub index: usize,
-    /// More of the answer.
+    /// Text appended to the answer.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub content: String,
-    /// More of the reasoning that precedes it.
+    /// Text appended to the reasoning.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub reasoning: String,
-    /// More of a refusal.
+    /// Text appended to the refusal.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub refusal: String,
-    /// More of some tool calls.
+    /// Fragments of tool calls.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub tool_calls: Vec<ToolCall>,
     /// Log-probabilities of the new tokens.
@@ -38,13 +38,13 @@ pub struct Delta {
 }
 
 impl Delta {
-    /// Whether it has nothing but more of the answer.
+    /// Returns whether the delta has only `content`.
     #[must_use]
     pub fn is_text(&self) -> bool {
         self.bytes() == self.content.len()
     }
 
-    /// About the memory that it adds to an output; 0 if it adds nothing.
+    /// Returns the approximate memory that the delta adds to an output, which is 0 if it is empty.
     #[must_use]
     pub fn bytes(&self) -> usize {
         let call =
@@ -57,16 +57,16 @@ impl Delta {
     }
 }
 
-/// A function call, or a piece of one.
+/// A function call, or a streamed fragment of one.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ToolCall {
-    /// Its place among the choice's calls.
+    /// The call's index among the choice's tool calls.
     pub index: usize,
-    /// The id that its result refers to.
+    /// The id by which a tool result refers to this call.
     pub id: String,
-    /// The function.
+    /// The function's name.
     pub name: String,
-    /// JSON text.
+    /// The arguments, as JSON text.
     pub arguments: String,
 }
 
@@ -75,12 +75,12 @@ pub struct ToolCall {
 pub struct Logprob {
     /// The token's text.
     pub token: String,
-    /// Natural logarithm.
+    /// The natural logarithm of the token's probability.
     #[serde(deserialize_with = "finite")]
     pub logprob: f64,
     /// The token's bytes, which may be part of a character.
     pub bytes: Option<Vec<u8>>,
-    /// The likeliest tokens at its position.
+    /// The likeliest tokens at this position.
     #[serde(default, deserialize_with = "or_default")]
     pub top_logprobs: Vec<Self>,
 }
@@ -102,52 +102,53 @@ pub(crate) fn or_default<'de, D: Deserializer<'de>, T: Deserialize<'de> + Defaul
     Ok(Option::deserialize(input)?.unwrap_or_default())
 }
 
-/// Why a choice ended.
+/// The finish reason of a choice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Finish {
-    /// The model ended it, or a stop sequence did.
+    /// The model emitted an end token or a stop sequence.
     Stop,
-    /// The token limit or the context was reached.
+    /// The token limit or the context length was reached.
     Length,
-    /// The model ended it with tool calls.
+    /// The model finished by calling tools.
     ToolCalls,
-    /// A filter cut it off.
+    /// A content filter stopped the output.
     ContentFilter,
 }
 
-/// Token counts as the model's server reports them; 0 if it does not.
+/// Token counts reported by the model server. Unreported counts are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Usage {
-    /// Tokens of the input.
+    /// Number of input tokens.
     #[serde(deserialize_with = "or_default")]
     pub prompt_tokens: u32,
-    /// Tokens of all choices.
+    /// Number of generated tokens, over all choices.
     #[serde(deserialize_with = "or_default")]
     pub completion_tokens: u32,
 }
 
 impl Usage {
-    /// Both together.
+    /// Returns the sum of prompt and completion tokens.
     #[must_use]
     pub fn total(self) -> u64 {
         u64::from(self.prompt_tokens) + u64::from(self.completion_tokens)
     }
 }
 
-/// An embedding: finite values, at least one. It is read from numbers or base64, and written as base64.
+/// An embedding: a non-empty list of finite values. It deserialises from numbers or base64, and
+/// serialises as base64.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Vector(Vec<f32>);
 
 impl Vector {
-    /// Its values.
+    /// Returns the vector's components.
     #[must_use]
     pub fn values(&self) -> &[f32] {
         &self.0
     }
 
-    /// Its values as little-endian bytes, in base64.
+    /// Encodes the components as little-endian `f32` bytes in base64.
     #[must_use]
     pub fn to_base64(&self) -> String {
         let bytes: Vec<u8> = self.0.iter().flat_map(|value| value.to_le_bytes()).collect();
@@ -188,25 +189,26 @@ impl<'de> Deserialize<'de> for Vector {
     }
 }
 
-/// One answer.
+/// One generated answer to a request.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Choice {
     /// The answer's text.
     pub content: String,
-    /// The reasoning before it.
+    /// The reasoning that precedes the answer.
     pub reasoning: String,
-    /// Why the model refuses.
+    /// The model's refusal message.
     pub refusal: String,
-    /// Functions that it calls.
+    /// The model's function calls.
     pub tool_calls: Vec<ToolCall>,
-    /// Log-probabilities of its tokens.
+    /// Log-probabilities of the generated tokens.
     pub logprobs: Vec<Logprob>,
-    /// Why it ended, once it has.
+    /// The finish reason, or `None` while the choice is incomplete.
     pub finish: Option<Finish>,
 }
 
 impl Choice {
-    /// `finish` as the Responses API implies it, so that every route can rebuild it.
+    /// Normalises `Stop` and `ToolCalls` by whether the choice has tool calls. The Responses API
+    /// has no finish reason, so receipt verification must be able to derive it.
     pub(crate) const fn consistent(&self, finish: Finish) -> Finish {
         match finish {
             Finish::Stop | Finish::ToolCalls if self.tool_calls.is_empty() => Finish::Stop,
@@ -216,13 +218,13 @@ impl Choice {
     }
 }
 
-/// Why a piece of output is refused. The texts never quote it.
+/// The reason why a model's output is rejected. The messages never quote the output.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OutputError {
-    /// It does not have OpenAI's format, or does not fit the request.
+    /// The output is not in OpenAI's format, or does not match the request.
     #[error("the output is malformed")]
     Malformed,
-    /// The output has outgrown its limit.
+    /// The output exceeds its size limit.
     #[error("the output is over the size limit")]
     TooLarge,
     /// The output ended without a `finish_reason`.
@@ -231,16 +233,17 @@ pub enum OutputError {
     /// The server reported an error in place of more output.
     #[error("the server reported an error in its output")]
     Failed,
-    /// The output does not have the requested `dimensions`, or as many choices.
+    /// The output does not have the requested `dimensions` or number of choices.
     #[error("the model ignores the requested dimensions or number of choices")]
     Unsupported,
 }
 
-/// The output of one request. Everything in it fits the request and can be shown on its route.
+/// The output of one request. Additions are validated, so the output always matches the request and
+/// can be rendered on its route.
 #[derive(Clone, Debug)]
 pub struct Output {
     pub(crate) route: Route,
-    /// The number of choices or vectors.
+    /// The expected number of choices or vectors.
     pub(crate) count: usize,
     dimensions: Option<usize>,
     limit: usize,
@@ -252,13 +255,13 @@ pub struct Output {
     pub(crate) details: UsageDetails,
     /// The number of prompts, each of which has equally many choices.
     pub(crate) prompts: usize,
-    /// What a server has reported so far: its usage, and the tool calls of each choice.
+    /// The usage reports received so far.
     pub(crate) tally: Tally,
     pub(crate) joiners: Vec<Joiner>,
 }
 
 impl Output {
-    /// An empty output that may grow to `limit` bytes.
+    /// Creates an empty output that may grow to `limit` bytes.
     #[must_use]
     pub fn new(request: &Request, limit: usize) -> Self {
         Self {
@@ -280,7 +283,7 @@ impl Output {
         }
     }
 
-    /// Cached and reasoning tokens. Neither exceeds the count in [`Self::usage`] that it is part of.
+    /// Returns the cached and reasoning token counts, capped at their totals in [`Self::usage`].
     #[must_use]
     pub fn usage_details(&self) -> UsageDetails {
         UsageDetails {
@@ -289,30 +292,30 @@ impl Output {
         }
     }
 
-    /// Sets what [`Self::usage_details`] returns.
+    /// Sets the cached and reasoning token counts.
     pub const fn set_usage_details(&mut self, details: UsageDetails) {
         self.details = details;
     }
 
-    /// The choices so far.
+    /// Returns the choices received so far.
     #[must_use]
     pub fn choices(&self) -> &[Choice] {
         &self.choices
     }
 
-    /// The embeddings.
+    /// Returns the embeddings.
     #[must_use]
     pub fn vectors(&self) -> &[Vector] {
         &self.vectors
     }
 
-    /// About the memory that it takes.
+    /// Returns the output's approximate size in memory.
     #[must_use]
     pub const fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// The size limit.
+    /// Returns the size limit in bytes.
     #[must_use]
     pub const fn limit(&self) -> usize {
         self.limit
@@ -334,7 +337,7 @@ impl Output {
     /// Adds a delta.
     ///
     /// # Errors
-    /// If it is empty, too large, or does not fit the request.
+    /// Fails if the delta is empty, too large, or does not match the request.
     pub fn add(&mut self, delta: &Delta) -> Result<(), OutputError> {
         let fits = match self.route {
             Route::Chat => true,
@@ -374,7 +377,8 @@ impl Output {
     /// Sets the embeddings.
     ///
     /// # Errors
-    /// Unless there is one for each input, all of the same and the requested length.
+    /// Fails unless there is one vector per input, all of equal length and with any requested
+    /// `dimensions`.
     pub fn set_vectors(&mut self, vectors: Vec<Vector>) -> Result<(), OutputError> {
         let length = vectors.first().map_or(0, |vector| vector.0.len());
         let is_even = vectors.iter().all(|vector| vector.0.len() == length);
@@ -385,16 +389,16 @@ impl Output {
         if self.dimensions.is_some_and(|wanted| wanted != length) {
             return Err(OutputError::Unsupported);
         }
-        // As they are sent: base64 in a JSON list.
+        // Count the wire size: base64 strings in a JSON list.
         self.grow(vectors.len() * ((length * 4).div_ceil(3) * 4 + 3))?;
         self.vectors = vectors;
         Ok(())
     }
 
-    /// Ends the choices with these reasons.
+    /// Sets the finish reason of each choice.
     ///
     /// # Errors
-    /// If they do not fit the choices, or the output is empty.
+    /// Fails if the reasons do not match the choices, or the output is empty.
     pub fn end(&mut self, reasons: &[Finish]) -> Result<(), OutputError> {
         for (index, finish) in reasons.iter().enumerate() {
             let choice = self.choice(index)?;
@@ -406,11 +410,11 @@ impl Output {
         self.reasons().map(drop)
     }
 
-    /// Why each choice ended.
+    /// Returns the finish reason of each choice.
     ///
     /// # Errors
-    /// [`OutputError::Incomplete`] if one has not, or there is no output;
-    /// [`OutputError::Unsupported`] if there are fewer than requested.
+    /// [`OutputError::Incomplete`] if a choice is unfinished or there is no output;
+    /// [`OutputError::Unsupported`] if there are fewer choices than requested.
     pub fn reasons(&self) -> Result<Vec<Finish>, OutputError> {
         let reasons: Option<Vec<_>> = self.choices.iter().map(|choice| choice.finish).collect();
         let is_empty = self.choices.is_empty() && self.vectors.is_empty();

@@ -1,4 +1,4 @@
-//! Reads what model servers and workers answer, in all their dialects, into an [`Output`].
+//! Parses the responses of model servers and workers, in all their dialects, into an [`Output`].
 
 use std::collections::BTreeMap;
 
@@ -18,7 +18,8 @@ struct Reply {
     data: Option<Vec<Embedding>>,
     usage: Option<Box<Reported>>,
     error: Option<Box<RawValue>>,
-    /// An HTTP status here is an error without an `error` around it.
+    /// Some servers report an error as a top-level HTTP status in this field, without an `error`
+    /// object.
     code: Option<Box<RawValue>>,
 }
 
@@ -41,7 +42,7 @@ struct Embedding {
 struct ReplyChoice {
     index: Option<usize>,
     delta: Option<ReplyMessage>,
-    // Boxed, because chunks rarely have them and are moved often.
+    // `message` and `logprobs` are boxed, because chunks rarely have them and are moved often.
     message: Option<Box<ReplyMessage>>,
     text: Option<String>,
     logprobs: Option<Box<Logprobs>>,
@@ -55,7 +56,7 @@ struct ReplyMessage {
     reasoning: Option<String>,
     refusal: Option<String>,
     tool_calls: Option<Vec<ReplyCall>>,
-    /// Only in a worker's output.
+    /// Only workers put the finish reason inside the message.
     finish_reason: Option<String>,
 }
 
@@ -70,7 +71,7 @@ struct ReplyCall {
 #[derive(Debug, Default, Deserialize)]
 struct ReplyFunction {
     name: Option<String>,
-    /// JSON text in a string, or the JSON itself.
+    /// The arguments, either as a string of JSON text or as inline JSON.
     arguments: Option<Box<RawValue>>,
 }
 
@@ -85,7 +86,7 @@ impl ReplyCall {
     }
 }
 
-/// In the format of chat, or of legacy completions.
+/// Log-probabilities in either the chat or the legacy completions format.
 #[derive(Debug, Deserialize)]
 struct Logprobs {
     content: Option<Vec<Logprob>>,
@@ -109,7 +110,7 @@ impl Logprobs {
 }
 
 fn parse<'a, T: Deserialize<'a>>(json: &'a [u8]) -> Result<T, OutputError> {
-    // Checking the whole text once is faster than checking each string.
+    // Validating UTF-8 once is faster than validating each JSON string.
     let json = std::str::from_utf8(json).map_err(|_| OutputError::Malformed)?;
     serde_json::from_str(json).map_err(|_| OutputError::Malformed)
 }
@@ -120,36 +121,37 @@ fn finish(reason: Option<String>) -> Result<Option<Finish>, OutputError> {
     Ok(Some(match reason.as_str() {
         "" | "null" => return Ok(None),
         "stop" | "eos" | "eos_token" | "end_turn" | "stop_sequence" => Finish::Stop,
-        // vLLM cuts off an answer that repeats itself.
+        // vLLM reports `repetition` when it cuts off an answer that repeats itself.
         "length" | "max_tokens" | "model_length" | "repetition" => Finish::Length,
         "tool_calls" | "tool_call" | "tool_use" | "function_call" => Finish::ToolCalls,
         "content_filter" => Finish::ContentFilter,
-        // Such as vLLM's `abort` and `error`.
+        // Any other reason is a failure, such as vLLM's `abort` and `error`.
         _ => return Err(OutputError::Failed),
     }))
 }
 
 impl Output {
-    /// Adds a server's response, or one chunk of it, and appends what is new to `deltas`.
+    /// Adds a server's response, or one chunk of it, and appends the new output to `deltas`.
     ///
     /// # Errors
-    /// If it is malformed, too large, or reports an error.
+    /// Fails if the response is malformed, too large, or reports an error.
     pub fn parse_reply(&mut self, json: &[u8], deltas: &mut Vec<Delta>) -> Result<(), OutputError> {
         self.absorb(parse(json)?, deltas)
     }
 
-    /// Adds a chunk of a worker: a string, a delta object, or a server's chunk.
+    /// Adds a worker's chunk: a string, a delta object, or a chunk in a server's format.
     ///
     /// # Errors
-    /// As [`Self::parse_reply`].
+    /// See [`Self::parse_reply`].
     pub fn parse_chunk(&mut self, json: &[u8], deltas: &mut Vec<Delta>) -> Result<(), OutputError> {
         self.absorb(worker_reply(json)?, deltas)
     }
 
-    /// Adds a worker's final output. After chunks, only its finish reasons and usage are used.
+    /// Adds a worker's final output. If chunks came before, only its finish reasons and usage are
+    /// used.
     ///
     /// # Errors
-    /// As [`Self::parse_reply`].
+    /// See [`Self::parse_reply`].
     pub fn parse_result(
         &mut self,
         json: &[u8],
@@ -181,7 +183,8 @@ impl Output {
         Ok(())
     }
 
-    /// The output as a worker's result, which [`Self::parse_result`] reads back. It has no log-probabilities.
+    /// Serialises the output as a worker's result, without log-probabilities.
+    /// [`Self::parse_result`] reads it back.
     #[must_use]
     pub fn to_result(&self) -> Vec<u8> {
         if self.route == Route::Embeddings {
@@ -230,7 +233,7 @@ impl Output {
                 self.tally.ended = Some(index);
             }
             let choice = self.choice(index)?;
-            // A later `stop` does not complete an answer that was cut off.
+            // A later `stop` must not override the finish reason of a truncated answer.
             let cut =
                 choice.finish.filter(|old| matches!(old, Finish::Length | Finish::ContentFilter));
             choice.finish =
@@ -246,7 +249,7 @@ impl Output {
         Ok(())
     }
 
-    /// Adds what a choice has, without what the route cannot show.
+    /// Adds a choice's output, omitting the fields that the route cannot represent.
     fn add_choice(
         &mut self,
         index: usize,
@@ -293,7 +296,7 @@ impl Output {
     }
 }
 
-/// A worker's string or message as a server's reply with one choice.
+/// Parses a worker's string or message into a server reply with one choice.
 fn worker_reply(json: &[u8]) -> Result<Reply, OutputError> {
     let (mut reply, mut message) = (Reply::default(), ReplyMessage::default());
     match json.trim_ascii_start().first() {

@@ -15,10 +15,10 @@ pub struct Reader {
     limit: usize,
 }
 
-/// What an event's name says about it.
+/// The type of an event, from its `event:` field.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// It has no name, or the default one.
+    /// An event with no name, or the default name `message`.
     Message,
     KeepAlive,
     Error,
@@ -29,24 +29,24 @@ pub(crate) enum Kind {
 pub(crate) struct Event {
     pub(crate) kind: Kind,
     pub(crate) data: Vec<u8>,
-    /// Whether it stood outside `data`, where the standard has nothing.
+    /// Whether this is a non-standard error line outside any `data:` field.
     is_line: bool,
 }
 
-/// Whether an event's name or text is one that servers use for keep-alives.
+/// Returns whether an event's name or data contains a word that servers use for keep-alives.
 pub(crate) fn is_keep_alive(text: &[u8]) -> bool {
     let words = text.split(|byte| !byte.is_ascii_alphabetic());
     let known = ["ping", "alive", "keepalive", "heartbeat"];
     words.into_iter().any(|word| known.iter().any(|one| word.eq_ignore_ascii_case(one.as_bytes())))
 }
 
-/// An event is over the reader's limit.
+/// The error for an event that exceeds the reader's size limit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("an event is too large")]
 pub struct TooLarge;
 
 impl Reader {
-    /// A reader for events of at most `limit` bytes.
+    /// Creates a reader for events of at most `limit` bytes.
     #[must_use]
     pub const fn new(limit: usize) -> Self {
         Self {
@@ -59,16 +59,16 @@ impl Reader {
         }
     }
 
-    /// Adds bytes of the stream.
+    /// Appends received bytes to the reader's buffer.
     pub fn feed(&mut self, bytes: &[u8]) {
         self.input.drain(..std::mem::take(&mut self.start));
         self.input.extend_from_slice(bytes);
     }
 
-    /// The data of the next complete event.
+    /// Returns the data of the next complete event, or `None` if more input is needed.
     ///
     /// # Errors
-    /// [`TooLarge`].
+    /// Fails if the event exceeds the size limit.
     pub fn parse_next(&mut self) -> Result<Option<Vec<u8>>, TooLarge> {
         while let Some(event) = self.parse_event()? {
             if !event.is_line {
@@ -78,7 +78,8 @@ impl Reader {
         Ok(None)
     }
 
-    /// The next complete event. A line that holds an error outside `data` is an event of its own.
+    /// Returns the next complete event. An error line outside `data:` is returned as a separate
+    /// event.
     pub(crate) fn parse_event(&mut self) -> Result<Option<Event>, TooLarge> {
         while let Some(length) = memchr::memchr2(b'\n', b'\r', &self.input[self.start..]) {
             let line = &self.input[self.start..self.start + length];
@@ -127,7 +128,7 @@ pub fn write(out: &mut Vec<u8>, name: Option<&str>, value: &impl Serialize) {
     out.extend_from_slice(b"\n\n");
 }
 
-/// Appends JSON in which no client finds the end of a line.
+/// Appends `value` as JSON, escaping every character that a client may treat as a line break.
 pub fn write_json(out: &mut Vec<u8>, value: &impl Serialize) {
     let start = out.len();
     serde_json::to_writer(&mut *out, value).expect("events are plain data");

@@ -1,14 +1,15 @@
-//! Finds the call that a piece of a streamed tool call belongs to.
+//! Reassembles tool calls from streamed fragments.
 //!
-//! OpenAI numbers calls from 0 and sends a call's id and name once. Other servers give all calls one
-//! index, leave it out or number them differently, and repeat, renew or omit ids and names. So an index
-//! is only a label here, and a call is taken to have ended once its arguments are a closed JSON value.
+//! OpenAI numbers calls from 0 and sends a call's id and name once. Other servers give all calls
+//! one index, omit it or number them differently, and repeat, change or omit ids and names. So an
+//! index is only a label here, and a call counts as ended once its arguments are a complete JSON
+//! value.
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
 use crate::ToolCall;
 
-/// A piece as the server sent it. Missing texts are empty.
+/// A tool call fragment as the server sent it. Missing strings are empty.
 #[derive(Debug, Default)]
 pub(crate) struct Piece {
     pub(crate) index: Option<i64>,
@@ -17,7 +18,7 @@ pub(crate) struct Piece {
     pub(crate) arguments: String,
 }
 
-/// How far a JSON object or list has come.
+/// An incremental scanner that detects the end of a JSON object or array.
 #[derive(Clone, Copy, Debug, Default)]
 struct Nesting {
     has_begun: bool,
@@ -47,18 +48,19 @@ impl Nesting {
     }
 }
 
-/// What the server has sent of one call.
+/// The reassembly state of one tool call.
 #[derive(Clone, Copy, Debug)]
 struct Seen {
     index: Option<i64>,
-    /// A hash, which bounds the memory.
+    /// A hash of the call's id, stored instead of the id to bound memory use.
     id: Option<u64>,
     arguments: Nesting,
-    /// Its name came again after its end, which may be the start of another call of that function.
+    /// Whether the name was repeated after the arguments ended, which may start another call to
+    /// that function.
     is_named_again: bool,
 }
 
-/// The calls of one choice.
+/// Reassembles the tool calls of one choice.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Joiner(Vec<Seen>);
 
@@ -69,8 +71,9 @@ fn hash(id: &str) -> Option<u64> {
 }
 
 impl Joiner {
-    /// What `piece` adds to `calls`, in OpenAI's numbering. The caller must add it before the next
-    /// piece. A piece that `is_whole` is always a call of its own.
+    /// Returns the delta that `fragment` adds to `calls`, in OpenAI's numbering. The caller must
+    /// apply it before the next fragment. If `is_complete` is set, the fragment is always a new
+    /// call.
     pub(crate) fn join(
         &mut self,
         calls: &[ToolCall],
@@ -95,14 +98,14 @@ impl Joiner {
         }
         let arguments = Nesting::default().after(&piece.arguments);
         self.0.push(Seen { index: piece.index, id, arguments, ..unseen });
-        // A result refers to its call by the id, so each needs its own.
+        // Tool results refer to calls by id, so replace a missing or duplicate id.
         let ids = (calls.len() + 1..).map(|number| format!("call_{number}"));
         let is_free = |id: &String| !id.is_empty() && calls.iter().all(|call| call.id != *id);
         let id = std::iter::once(piece.id).chain(ids).find(is_free)?;
         Some(ToolCall { index: calls.len(), id, name: piece.name, arguments: piece.arguments })
     }
 
-    /// The only call that the piece may continue.
+    /// Returns the index of the only call that the fragment may continue.
     fn nearest(&self, piece: &Piece, id: Option<u64>) -> Option<usize> {
         let has_id = |seen: &Seen| id.is_some() && seen.id == id;
         let has_index = |seen: &Seen| piece.index.is_some() && seen.index == piece.index;
@@ -116,7 +119,7 @@ impl Joiner {
         if id.is_some() {
             return both.or(by_id).or(by_index).or(piece.index.is_none().then_some(last));
         }
-        // SGLang has labelled a call's first piece and its arguments differently.
+        // SGLang may send a call's name and its arguments under different indices.
         let is_open = |at: &usize| !self.0[*at].arguments.is_closed;
         let is_blank = piece.arguments.trim_ascii().is_empty();
         let fitting = by_index.filter(|at| is_open(at) || is_blank || self.0[*at].is_named_again);
@@ -132,12 +135,12 @@ impl Seen {
         let has_other_name = is_named && !call.name.is_empty() && piece.name != call.name;
         let is_value = || Nesting::default().after(&piece.arguments).is_closed;
         if id.is_some() && self.id.is_some() && id != self.id {
-            // Some servers make a new id for each piece.
+            // Some servers generate a new id for each fragment.
             let goes_on = has_arguments && (has_begun || !is_named || !is_value());
             return !has_other_name && !is_closed && goes_on;
         }
         if has_other_name {
-            // The name itself may come in pieces.
+            // The name itself may be split across fragments.
             return !has_begun && piece.index.is_some() && (self.id.is_some() || !has_arguments);
         }
         if !is_closed || call.name.is_empty() {
@@ -151,7 +154,7 @@ impl Seen {
         !(is_named && has_first_id || begins && (is_named || self.is_named_again))
     }
 
-    /// What the piece adds to this call, without what it repeats.
+    /// Returns the delta that the fragment adds to this call, without a repeated name or arguments.
     fn extend(&mut self, call: &ToolCall, mut piece: Piece, id: Option<u64>) -> Option<ToolCall> {
         self.id = self.id.or(id);
         if piece.name == call.name {

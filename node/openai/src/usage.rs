@@ -1,11 +1,11 @@
-//! Token counts: their details, and the ways in which servers report them.
+//! Parses and aggregates the token counts that servers report.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use crate::{Output, Usage};
 
-/// Parts of a [`Usage`], as the model's server reports them; 0 if it does not.
+/// A breakdown of a [`Usage`], as reported by the model server. Unreported counts are 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
@@ -17,7 +17,7 @@ pub struct UsageDetails {
 }
 
 impl UsageDetails {
-    /// Whether the server reported none.
+    /// Returns whether both counts are 0.
     #[must_use]
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
@@ -34,14 +34,14 @@ impl UsageDetails {
     }
 }
 
-/// A server's `usage` member.
+/// The `usage` field of a server's response.
 #[derive(Debug, Deserialize)]
 pub(crate) struct Reported {
     prompt_tokens: Option<u32>,
     completion_tokens: Option<u32>,
     prompt_tokens_details: Option<ReportedDetails>,
     completion_tokens_details: Option<ReportedDetails>,
-    /// `SGLang` has it here.
+    /// `SGLang` reports this count here instead of in `completion_tokens_details`.
     reasoning_tokens: Option<u32>,
 }
 
@@ -60,7 +60,7 @@ struct Counts {
 }
 
 impl Counts {
-    /// Takes the counts of a later report. One that is missing or 0 changes nothing.
+    /// Overwrites the counts with those of a later report, except where it has 0 or none.
     fn update(&mut self, later: &Reported) {
         let reasoning = later.completion_tokens_details.and_then(|part| part.reasoning_tokens);
         for (count, later) in [
@@ -76,21 +76,21 @@ impl Counts {
 
 /// The usage reports of one response.
 ///
-/// A report replaces earlier ones, because counts may be running. With several choices, it is about
-/// one choice if its chunk has only that one (running counts of vLLM and `SGLang`), or if it follows
-/// the end of a choice while others go on (`llama-server`). Otherwise it is the total.
+/// A report replaces earlier ones, because counts may be cumulative. With several choices, a report
+/// applies to one choice if its chunk has only that choice (vLLM and `SGLang`), or if it follows
+/// the end of a choice while others continue (`llama-server`). Otherwise it is the total.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Tally {
     total: Option<Counts>,
     choices: Vec<Counts>,
-    /// A choice that has ended since the last report without choices.
+    /// The choice that finished most recently, unless a usage-only chunk has followed.
     pub(crate) ended: Option<usize>,
-    /// Whether reports without choices are about the choice that ended last.
+    /// Whether usage-only chunks apply to the most recently finished choice instead of the total.
     is_per_choice: bool,
 }
 
 impl Output {
-    /// Takes a report, from a chunk that has only the choice `about` or from any other.
+    /// Records a usage report. `choice_index` is set if the report's chunk has exactly one choice.
     pub(crate) fn count_usage(&mut self, report: &Reported, about: Option<usize>) {
         let ended = self.choices.iter().filter(|choice| choice.finish.is_some()).count();
         let tally = &mut self.tally;
@@ -107,7 +107,7 @@ impl Output {
         let sum = |count: fn(&Counts) -> u32| {
             tally.choices.iter().map(count).fold(0, u32::saturating_add)
         };
-        // The choices of one prompt each report that prompt.
+        // Each of a prompt's `n` choices reports that prompt's tokens, so divide the sum by `n`.
         let n = u32::try_from(self.count / self.prompts).unwrap_or(1).max(1);
         let counts = Counts {
             prompt: tally.choices[index].prompt.max(sum(|one| one.prompt) / n),
@@ -118,7 +118,7 @@ impl Output {
         self.set_counts(counts);
     }
 
-    /// Takes a report about all choices.
+    /// Records a usage report that covers all choices.
     pub(crate) fn count_total(&mut self, report: &Reported) {
         let total = self.tally.total.get_or_insert_default();
         total.update(report);

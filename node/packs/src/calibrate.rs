@@ -21,50 +21,50 @@ use crate::{ServerOptions, embeddings};
 /// A proposed threshold is at least this many times the largest honest value.
 const HEADROOM: f64 = 2.0;
 
-/// What to measure.
+/// The servers, prompts and thresholds of a calibration.
 #[derive(Clone, Debug)]
 pub struct Plan {
-    /// The validator's server.
+    /// The validator's reference server.
     pub reference: ServerOptions,
-    /// The same model, ideally in another precision or build.
+    /// A server with the reference's model, ideally in another precision or build.
     pub honest: ServerOptions,
-    /// A cheaper model.
+    /// A server with a cheaper model, which the thresholds should reject.
     pub substitute: Option<ServerOptions>,
     /// Whether the models embed rather than chat.
     pub embeddings: bool,
-    /// Answers per server.
+    /// Number of prompts sent to each server.
     pub prompts: u32,
-    /// Selects the prompts.
+    /// Seed from which the prompts are drawn.
     pub seed: u64,
     /// The thresholds to test.
     pub params: Params,
 }
 
-/// The reference's view of one answer.
+/// The result of comparing one answer with the reference.
 #[derive(Clone, Debug)]
 pub(crate) enum Measured {
     Text(Evidence),
     Distance(f64),
-    /// The server or the reference failed on it.
+    /// The request failed on the measured server or on the reference.
     Failed(String),
 }
 
-/// One answer, for reports.
+/// The measurements of one answer in a calibration report.
 #[derive(Clone, Debug, Serialize)]
 pub struct Row {
     /// `greedy`, `sampled`, `embedding` or `failed`.
     pub kind: &'static str,
-    /// The largest gap of a token, or the largest cosine distance.
+    /// The largest log-probability gap of a token, or the largest cosine distance.
     pub worst: f64,
-    /// The largest mean gap of 32 tokens.
+    /// The largest mean gap over 32 consecutive tokens.
     pub window: f64,
-    /// The answer.
+    /// The text of the answer.
     pub text: String,
-    /// The gap of each of its tokens.
+    /// The gap of each token: the likeliest token's log-probability minus its own.
     pub gaps: Vec<f64>,
-    /// Why it is rejected under the given parameters.
+    /// The reason, if the answer is rejected under the plan's parameters.
     pub rejected: Option<String>,
-    /// Whether it is rejected under the proposed ones.
+    /// Whether the answer is rejected under the proposed parameters.
     pub rejected_by_proposal: bool,
 }
 
@@ -73,22 +73,22 @@ pub struct Row {
 pub struct Calibration {
     /// The honest server's answers.
     pub honest: Vec<Row>,
-    /// The substitute's.
+    /// The substitute server's answers.
     pub substitute: Vec<Row>,
     /// Proposed task parameters.
     pub params: Map<String, Value>,
 }
 
-/// A calibration, and why its proposal must not be used.
+/// A calibration, with any problems that make its proposal unusable.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Report {
     /// The measurements and the proposal.
     #[serde(flatten)]
     pub calibration: Calibration,
-    /// Why the honest server's answers give no usable thresholds; the likeliest cause comes first.
+    /// Reasons why the honest server's answers give no usable thresholds, likeliest first.
     pub problems: Vec<String>,
-    /// Why the thresholds do not stop the substitute.
+    /// An explanation, if the proposal rejects fewer than half of the substitute's answers.
     pub substitute_passes: Option<String>,
 }
 
@@ -115,8 +115,9 @@ pub(crate) async fn open_reference(
     Ok(reference)
 }
 
-/// Greedy and sampled prompts take turns, as do those of rounds and of probes. Every fifth has
-/// characters outside ASCII or words that tokenise unusually.
+/// Builds calibration request number `index`. Requests alternate between greedy and sampled, and
+/// between round-style and probe-style prompts. Every fifth prompt has non-ASCII characters or
+/// words that tokenise unusually.
 pub(crate) fn request(params: &Params, embeds: bool, (seed, index): (u64, u32)) -> Value {
     let draw = &mut Draw::new(&[&seed.to_be_bytes(), &index.to_be_bytes()]);
     let text =
@@ -128,7 +129,8 @@ pub(crate) fn request(params: &Params, embeds: bool, (seed, index): (u64, u32)) 
     json!({"messages": [prompts::user(&text)], "max_tokens": params.max_tokens, "temperature": index % 2})
 }
 
-/// Asks `miner` as its node would, and verifies the answer. `Err` if a server is down.
+/// Sends `body` to `miner` as a miner's node would, and compares the answer with the reference.
+/// Fails if a server is unreachable.
 pub(crate) async fn measure(
     params: &Params,
     reference: &Reference,
@@ -153,19 +155,20 @@ pub(crate) async fn measure(
     })
 }
 
-/// Runs a calibration, and tells `progress` how many answers of how many are done. [`report`] also
-/// says whether the proposal is usable.
+/// Runs a calibration, and calls `progress` with the finished and total numbers of prompts. Use
+/// [`report`] to also learn whether the proposal is usable.
 ///
 /// # Errors
-/// If a server cannot be used.
+/// Fails if a server cannot be used.
 pub async fn run(plan: &Plan, progress: impl FnMut(u32, u32)) -> Result<Calibration, String> {
     Ok(report(plan, progress).await?.calibration)
 }
 
-/// As [`run`], and judges the proposal.
+/// Runs a calibration and checks whether its proposal is usable. Calls `progress` with the finished
+/// and total numbers of prompts.
 ///
 /// # Errors
-/// If a server cannot be used.
+/// Fails if a server cannot be used.
 pub async fn report(plan: &Plan, mut progress: impl FnMut(u32, u32)) -> Result<Report, String> {
     let (params, preferred) = (&plan.params, plan.params.model.as_deref().unwrap_or_default());
     let reference = open_reference(&plan.reference, params, plan.embeddings).await?;
@@ -179,7 +182,8 @@ pub async fn report(plan: &Plan, mut progress: impl FnMut(u32, u32)) -> Result<R
         let body = request(params, plan.embeddings, (plan.seed, index));
         for (miner, all) in miners.iter().zip(&mut measured) {
             match measure(params, &reference, miner, &body).await? {
-                // One answer may fail, but not the first.
+                // A failed first request means that the server is unusable. Later failures are only
+                // recorded.
                 Measured::Failed(reason) if index == 0 => {
                     return Err(format!("cannot measure {}: {reason}", miner.server.url()));
                 }
@@ -207,8 +211,9 @@ pub async fn report(plan: &Plan, mut progress: impl FnMut(u32, u32)) -> Result<R
     })
 }
 
-/// Thresholds with headroom above the honest answers, and no lower than half of the defaults: a small
-/// sample, or a server that equals the reference, understates how much honest miners differ.
+/// Proposes thresholds with headroom above the honest answers. They are at least half of the
+/// defaults, because a small sample, or a server identical to the reference, understates how much
+/// honest miners differ.
 #[allow(
     clippy::cast_possible_truncation,
     clippy::cast_sign_loss,
@@ -273,7 +278,7 @@ pub(crate) fn rows(all: &[Measured], params: &Params, proposal: &Params) -> Vec<
     all.iter().map(row).collect()
 }
 
-/// The thresholds, and the pins that the reference reports.
+/// Returns the proposed `[task.params]`: the thresholds, and the pins of the reference's model.
 async fn table(plan: &Plan, reference: &Reference, proposal: &Params) -> Map<String, Value> {
     let described = &reference.described;
     let all = json!(Params {

@@ -1,4 +1,5 @@
-//! The pack `embeddings-fidelity`: vectors must point where the reference model's do.
+//! The pack `embeddings-fidelity`, which compares a miner's vectors with the reference model's by
+//! cosine distance.
 
 use ganglion_openai::{Output, Request, Route, ServerError, ServerErrorKind, Vector};
 use serde_json::{Value, json};
@@ -8,13 +9,13 @@ use crate::chat::reference::Reference;
 use crate::served::draw::{self, Draw, MINER_SEED};
 use crate::served::params::{Params, fraction};
 
-/// Texts in one task.
+/// Number of texts in one task.
 const TEXTS: u32 = 4;
 const OUTPUT_BYTES: usize = 16 << 20;
-/// Bytes of a user's text that is verified.
+/// Maximum size of a user's text that is verified.
 const TEXT_BYTES_MAX: usize = 64 << 10;
 
-/// A round's task. Its `input` is only a sample; each miner embeds texts of its own.
+/// Draws a round's task. Its `input` is a placeholder, which [`prepare`] replaces for each miner.
 pub(crate) fn task(draw: &mut Draw) -> Value {
     json!({"input": [prompts::question(draw)], MINER_SEED: draw.seed()})
 }
@@ -48,7 +49,7 @@ pub(crate) async fn control(reference: &Reference) -> Result<(), ServerError> {
     embed(reference, &json!({"input": "Hello"})).await.map(drop)
 }
 
-/// One minus the cosine; the largest possible value for vectors that cannot be compared.
+/// Returns one minus the cosine, or the maximum of 2 for vectors that cannot be compared.
 fn cosine_distance(one: &[f32], other: &[f32]) -> f64 {
     let dot = |a: &[f32], b: &[f32]| -> f64 {
         a.iter().zip(b).map(|(a, b)| f64::from(*a) * f64::from(*b)).sum()
@@ -57,7 +58,7 @@ fn cosine_distance(one: &[f32], other: &[f32]) -> f64 {
     if one.len() == other.len() && cosine.is_finite() { 1.0 - cosine } else { 2.0 }
 }
 
-/// The largest distance of an answer's vectors from the reference's.
+/// Returns the largest cosine distance between the answer's vectors and the reference's.
 pub(crate) async fn distance(
     reference: &Reference,
     request: &Value,
@@ -72,10 +73,11 @@ pub(crate) async fn distance(
         .fold(0.0, f64::max))
 }
 
-/// Judges a few vectors of the answer to a user's real request, picked in secret.
+/// Verifies a few randomly picked vectors of the answer to a user's real request. The inner error
+/// is the reason for a rejection.
 ///
 /// # Errors
-/// Why that cannot be done.
+/// Fails if the answer cannot be verified.
 pub(crate) async fn judge_call(
     reference: &Reference,
     (request, answer): (&Request, &Output),
@@ -93,7 +95,7 @@ pub(crate) async fn judge_call(
         let (vector, mut expected) =
             (vector.values(), expected.vectors().first().map_or(&[][..], Vector::values));
         if is_shortened {
-            // Servers shorten a vector by cutting it off.
+            // Servers implement `dimensions` by truncating the vector.
             expected = expected.get(..vector.len()).unwrap_or(expected);
         }
         farthest = Ok(cosine_distance(expected, vector).max(farthest.unwrap_or(0.0)));

@@ -2,13 +2,13 @@
 
 use crate::digits;
 
-/// The gzipped rows of the digits task; how many examples there are.
+/// Decodes a gzipped digits data set, and returns its number of examples.
 #[must_use]
 pub fn digits(packed: &[u8]) -> Option<usize> {
     digits::data::decode(packed).map(|examples| examples.len())
 }
 
-/// What a learner of the digits task saved.
+/// Returns whether `text` is a valid state file of the digits learner.
 #[must_use]
 pub fn learner(text: &str) -> bool {
     digits::learner::parse(text).is_some()

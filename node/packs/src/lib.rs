@@ -33,15 +33,15 @@ pub use served::{MODEL_SERVER, ServerOptions, model_name, probes_per_epoch};
 /// A worker that comes with the node.
 #[derive(Clone, Copy, Debug)]
 pub struct Builtin {
-    /// As in `builtin = "NAME"` and `ganglion worker NAME`.
+    /// The name used in `builtin = "NAME"` and `ganglion worker NAME`.
     pub name: &'static str,
-    /// Which side it serves.
+    /// Whether the worker is for miners or validators.
     pub role: Role,
-    /// Task type it serves.
+    /// The task type that the worker serves.
     pub task: &'static str,
-    /// One line for people.
+    /// A one-line description.
     pub about: &'static str,
-    /// `None` for the workers that may use a model server.
+    /// The constructor, or `None` for the workers that may use a model server.
     make: Option<fn() -> Box<dyn Worker>>,
 }
 
@@ -78,16 +78,16 @@ const fn miner(name: &'static str, about: &'static str, make: fn() -> Box<dyn Wo
     Builtin { name, role: Role::Miner, task: TASK, about, make: Some(make) }
 }
 
-/// Every built-in worker.
+/// Returns every built-in worker.
 pub fn builtins() -> impl Iterator<Item = &'static Builtin> {
     BUILTINS.iter().chain(&served::WORKERS)
 }
 
-/// No worker of this name comes with the node.
+/// The error for a name that matches no built-in worker.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("there is no built-in worker {name:?}; available: {}", names())]
 pub struct UnknownBuiltin {
-    /// The name asked for.
+    /// The requested name.
     pub name: String,
 }
 
@@ -95,19 +95,19 @@ fn names() -> String {
     builtins().map(|builtin| builtin.name).collect::<Vec<_>>().join(", ")
 }
 
-/// The built-in worker of this name.
+/// Looks up a built-in worker by name.
 ///
 /// # Errors
-/// [`UnknownBuiltin`], whose text lists the names.
+/// Returns [`UnknownBuiltin`], whose message lists the valid names.
 pub fn builtin(name: &str) -> Result<&'static Builtin, UnknownBuiltin> {
     let found = builtins().find(|builtin| builtin.name == name);
     found.ok_or_else(|| UnknownBuiltin { name: name.to_owned() })
 }
 
-/// The command of a built-in worker, given the path of the `ganglion` binary.
+/// Returns the command line of a built-in worker, given the path of the `ganglion` binary.
 ///
 /// # Errors
-/// [`UnknownBuiltin`].
+/// Fails if no built-in worker has this name.
 pub fn builtin_command(ganglion: &Path, name: &str) -> Result<Vec<String>, UnknownBuiltin> {
     let builtin = builtin(name)?;
     Ok(vec![ganglion.to_string_lossy().into_owned(), "worker".to_owned(), builtin.name.to_owned()])
@@ -123,13 +123,13 @@ impl Diagnose for UnknownBuiltin {
     }
 }
 
-/// Why a built-in worker ended before its stdin did.
+/// An error that stops a built-in worker before its stdin closes.
 #[derive(Debug, thiserror::Error)]
 pub enum RunError {
-    /// No such worker.
+    /// No built-in worker has the given name.
     #[error(transparent)]
     Unknown(#[from] UnknownBuiltin),
-    /// stdin or stdout broke.
+    /// Reading stdin or writing stdout failed.
     #[error("the connection to the node broke: {0}")]
     Io(#[from] std::io::Error),
 }
@@ -150,21 +150,22 @@ impl Diagnose for RunError {
     }
 }
 
-/// Is a built-in worker: answers calls on stdin and stdout until stdin ends.
-///
-/// Nothing else may write to stdout meanwhile.
+/// Runs a built-in worker without a model server; see [`run_with`].
 ///
 /// # Errors
-/// [`RunError`].
+/// Fails if the name is unknown, or on an I/O error on stdin or stdout.
 pub fn run(name: &str) -> Result<(), RunError> {
     run_with(name, None, None)
 }
 
-/// As [`run`], with the model server that the worker uses. `scorer` is what [`MODEL_SERVER`] runs if
+/// Runs a built-in worker, which answers calls on stdin and stdout until stdin closes. Nothing else
+/// may write to stdout meanwhile.
+///
+/// `server` is the worker's model server. `scorer` names the scorer that [`MODEL_SERVER`] runs if
 /// its node is a validator.
 ///
 /// # Errors
-/// [`RunError`].
+/// Fails if the name is unknown, or on an I/O error on stdin or stdout.
 pub fn run_with(
     name: &str,
     server: Option<ServerOptions>,

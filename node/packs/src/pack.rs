@@ -11,79 +11,92 @@ use crate::digits::{Accuracy, Digits};
 use crate::served::Scoring;
 
 /// A task type that ships with the node.
+///
+/// ```
+/// let pack = ganglion_packs::pack("digits").expect("a built-in task type");
+/// assert_eq!(pack.defaults().scorer, "digits-scorer");
+///
+/// let sample = pack.sample(0).expect("the pack has samples");
+/// let answer = serde_json::json!({"label": sample.label});
+/// assert_eq!(pack.label(&answer), Some(sample.label));
+/// ```
 pub trait Pack: std::fmt::Debug + Sync {
-    /// The task type, as in the manifest.
+    /// Returns the task type's name in the manifest.
     fn task(&self) -> &'static str;
 
-    /// Its built-in miners and scorers.
+    /// Returns the pack's built-in miners and scorers.
     fn workers(&self) -> &'static [Builtin];
 
-    /// The `[task]` table of a new subnet.
+    /// Returns the `[task]` table of a new subnet.
     fn defaults(&self) -> TaskSpec;
 
-    /// The miners that a testnet runs in turn when its file lists none.
+    /// Returns the miners that a testnet assigns in rotation when its file lists none.
     fn default_miners(&self) -> &'static [&'static str] {
         &[]
     }
 
-    /// Whether its scorer needs a reference model, given as `worker_url`.
+    /// Returns whether the scorer needs a reference model, given as `worker_url`.
     fn needs_reference(&self) -> bool {
         false
     }
 
-    /// Whether its scorer probes miners as a user would, which gives each a service factor.
+    /// Returns whether the scorer probes miners with user-like calls, to compute their service
+    /// factors.
     fn has_probes(&self) -> bool {
         false
     }
 
-    /// How a miner's own input is derived from a round's task, if it is.
+    /// Returns the function that derives each miner's input from a round's task, if inputs differ
+    /// by miner.
     fn prepare(&self) -> Option<Prepare> {
         None
     }
 
-    /// Adapts a user's request to the subnet's `params`; false if a miner must refuse it.
+    /// Adapts a user's request to the subnet's `params`. Returns false if a miner must refuse it.
     fn admit(&self, _request: &mut Request, _params: &Value) -> bool {
         true
     }
 
-    /// The built-in miner that ignores its input; a working subnet pays others far more.
+    /// Returns the built-in miner that ignores its input. A working subnet pays other miners far
+    /// more.
     fn baseline(&self) -> Option<&'static str> {
         None
     }
 
-    /// The built-in miner that learns from its rewards.
+    /// Returns the built-in miner that learns from its rewards.
     fn learner(&self) -> Option<Learner> {
         None
     }
 
-    /// What inputs are called in messages, in the plural.
+    /// Returns the plural noun that messages use for inputs, such as "images".
     fn inputs(&self) -> &'static str {
         "tasks"
     }
 
-    /// The `draws` of a [`Self::probe`] that is precise to about one point.
+    /// Returns the `draws` that make [`Self::probe`] precise to about one percentage point.
     fn probe_draws(&self) -> u32 {
         1
     }
 
-    /// Number of sample tasks. A pack without any cannot measure a miner outside a subnet.
+    /// Returns the number of sample tasks. A pack without any cannot measure a miner outside a
+    /// subnet.
     fn samples(&self) -> usize {
         0
     }
 
-    /// A sample task; `None` from [`Self::samples`] on.
+    /// Returns the sample task with this index, or `None` unless it is below [`Self::samples`].
     fn sample(&self, _number: usize) -> Option<Sample> {
         None
     }
 
-    /// The part of an answer that is shown and compared with [`Sample::label`]; `None` if the answer
-    /// is malformed.
+    /// Extracts the part of an answer that is shown and compared with [`Sample::label`]. Returns
+    /// `None` if the answer is malformed.
     fn label(&self, _output: &Value) -> Option<Value> {
         None
     }
 
-    /// Measures a miner on `draws` variants of each task that no validator asks. Equal seeds give
-    /// equal tasks.
+    /// Measures a miner on `draws` variants of each held-out task, which validators never use.
+    /// Equal seeds give equal tasks.
     fn probe<'a>(
         &self,
         _miner: &'a WorkerHandle,
@@ -98,51 +111,52 @@ pub trait Pack: std::fmt::Debug + Sync {
 /// A built-in miner that learns while it runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Learner {
-    /// Its name as a worker.
+    /// The name of the built-in worker.
     pub worker: &'static str,
-    /// The environment variable that stops it from learning, so that it can be measured.
+    /// The environment variable that disables learning, so that the miner can be measured.
     pub frozen_env: &'static str,
 }
 
-/// A task to try a subnet with.
+/// An example task with its correct answer, for trying out a subnet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sample {
-    /// What a miner receives.
+    /// The input that a miner receives.
     pub input: Value,
-    /// The right answer, as [`Pack::label`] gives it.
+    /// The correct answer, in the form that [`Pack::label`] returns.
     pub label: Value,
-    /// The input drawn for a terminal.
+    /// The input rendered for a terminal.
     pub picture: String,
 }
 
-/// The task of a subnet that names none.
+/// The pack used when a subnet specifies no task type.
 pub static DEFAULT_PACK: &dyn Pack = &Digits;
 
-/// Every pack; the first is the default task, and the first of a task type is that type's default.
+/// All packs. The first is the overall default, and the first of each task type is that type's
+/// default.
 pub static PACKS: [&dyn Pack; 4] =
     [&Digits, &Scoring::ChatFidelity, &Scoring::ChatQuiz, &Scoring::EmbeddingsFidelity];
 
-/// The pack that has samples of a task type and can measure its miners, if the node ships one.
+/// Returns the pack of a task type, if one exists that has samples to measure miners with.
 #[must_use]
 pub fn pack(task: &str) -> Option<&'static dyn Pack> {
     PACKS.iter().copied().find(|pack| pack.task() == task && pack.samples() > 0)
 }
 
-/// The pack of a task type and a scorer, or that type's default pack if no scorer is named.
+/// Returns the pack of a task type and scorer, or the type's default pack if `scorer` is `None`.
 #[must_use]
 pub fn pack_of(task: &str, scorer: Option<&str>) -> Option<&'static dyn Pack> {
     let is_its = |pack: &&dyn Pack| scorer.is_none_or(|scorer| pack.defaults().scorer == scorer);
     PACKS.iter().copied().filter(|pack| pack.task() == task).find(is_its)
 }
 
-/// The `[task]` table of a new subnet. A task without a pack gets round format 2, and empty parameters
-/// so that they can be revised later.
+/// Returns the `[task]` table of a new subnet with the default scorer; see [`default_task_with`].
 #[must_use]
 pub fn default_task(task_type: &str) -> TaskSpec {
     default_task_with(task_type, None)
 }
 
-/// As [`default_task`], for a subnet that names its scorer.
+/// Returns the `[task]` table of a new subnet. `scorer` selects among the packs of the task type. A
+/// task without a pack gets round format 2, and empty parameters so that they can be revised later.
 #[must_use]
 pub fn default_task_with(task_type: &str, scorer: Option<&str>) -> TaskSpec {
     if let Some(pack) = pack_of(task_type, scorer).or_else(|| pack(task_type)) {

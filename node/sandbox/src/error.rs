@@ -1,34 +1,34 @@
-//! Why a submission gave no answers, and who is to blame.
+//! Evaluation errors, divided into faults of the submission and faults of this machine.
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_base::files::read_system;
 use ganglion_worker::printable;
 
-/// Characters kept of any text that comes from a runner.
+/// Maximum number of characters quoted from a runner's output.
 pub(crate) const QUOTE_CHARS_MAX: usize = 200;
 
-/// What a submission did wrong.
+/// The category of a submission's [`Failure`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Reason {
-    /// The runner ended or refused before it had answered `hello`.
+    /// The runner exited or returned an error before completing `hello`.
     LoadFailed,
-    /// The runner ended later.
+    /// The runner exited after loading.
     Crashed,
-    /// It exceeded the time limit.
+    /// The runner exceeded the time limit.
     Timeout,
-    /// It exceeded the memory limit.
+    /// The runner exceeded the memory limit.
     Memory,
-    /// It exceeded the limit on processes and threads.
+    /// The runner exceeded the limit on processes and threads.
     Processes,
-    /// It exceeded the scratch space.
+    /// The runner exceeded the scratch space.
     Scratch,
-    /// It printed too much.
+    /// The runner printed too much besides its answers.
     Output,
 }
 
 impl Reason {
-    /// A stable name.
+    /// Returns a stable error code.
     pub const fn code(self) -> &'static str {
         match self {
             Self::LoadFailed => "load_failed",
@@ -41,8 +41,8 @@ impl Reason {
         }
     }
 
-    /// The kernel refuses a request that is far over a limit, and the runner may die of that before
-    /// it is measured. Its last words then tell which limit it was.
+    /// Infers an exceeded limit from the runner's own error message. The kernel refuses a request
+    /// that is far over a limit, so the runner may exit before the watcher sees any excess.
     pub(crate) fn refined_by(self, last_words: &str) -> Self {
         const SIGNS: [(&str, Reason); 10] = [
             ("unable to create native thread", Reason::Processes),
@@ -60,14 +60,15 @@ impl Reason {
     }
 }
 
-/// The submission is at fault.
+/// A failure caused by the submission.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 #[non_exhaustive]
 pub struct Failure {
     /// The kind of fault.
     pub reason: Reason,
-    /// One printable line for the author, of at most 600 characters. It quotes the runner.
+    /// A printable one-line message for the submission's author, of at most 600 characters. It may
+    /// quote the runner.
     pub message: String,
 }
 
@@ -77,7 +78,7 @@ impl Failure {
     }
 }
 
-/// This machine cannot run submissions, whichever they are.
+/// A fault of this machine that prevents running any submission.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum MachineFault {
@@ -125,7 +126,7 @@ impl Diagnose for MachineFault {
     }
 }
 
-/// Why an instance did not start.
+/// The reason why an instance did not start.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Error {
     /// The submission is at fault.

@@ -1,4 +1,4 @@
-//! The worker protocol towards a hostile runner: one call at a time, and no restarts.
+//! A worker protocol client for an untrusted runner: one call at a time, and no restarts.
 
 use std::time::Duration;
 
@@ -22,7 +22,7 @@ const WAKE_TIME: Duration = Duration::from_secs(2);
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Answer {
-    /// JSON within the subnet's limit, or a short printable reason why there is none.
+    /// The JSON output, within the subnet's size limit, or a short printable error message.
     pub output: Result<Vec<u8>, String>,
     /// Time from the call to the reply.
     pub latency: Duration,
@@ -37,7 +37,7 @@ pub struct Instance {
     limits: Limits,
     /// Id of the latest call; `hello` is the first.
     id: u64,
-    /// When the unanswered call exceeds the time limit.
+    /// The time at which the call in flight exceeds the time limit.
     due: Option<Instant>,
     /// The deadline of the latest [`Self::forward`].
     served_until: Instant,
@@ -108,14 +108,16 @@ impl Instance {
         Err(self.fail(Failure::new(reason, format!("it failed to load: {why}"))).await)
     }
 
-    /// Answers one task. If `deadline` passes, the answer says so and the instance lives on: the next
-    /// call first waits for the abandoned one. Cancel safe in the same way.
+    /// Sends one task to the runner. If `deadline` passes, the answer is an error but the instance
+    /// stays usable: the next call first waits for the abandoned one. Cancelling the future has the
+    /// same effect.
     ///
     /// # Errors
-    /// If the runner has ended or exceeded a limit. Every later call fails too.
+    /// Fails if the runner has exited or exceeded a limit. Every later call then fails too.
     pub async fn forward(&mut self, input: Vec<u8>, deadline: Instant) -> Result<Answer, Failure> {
         let began = Instant::now();
-        // While nobody serves its pipes, a runner cannot finish an abandoned call.
+        // Do not count the time between calls against an abandoned call, because the runner may
+        // have been blocked on its pipes.
         let unserved = began.saturating_duration_since(self.served_until);
         (self.due, self.served_until) = (self.due.map(|due| due + unserved), deadline.max(began));
         let call = async {
@@ -129,7 +131,8 @@ impl Instance {
         timeout_at(deadline, call).await.unwrap_or_else(|_| Ok(late()))
     }
 
-    /// Tells the runner `deadline`, and fails it at `due`.
+    /// Sends a `forward` call. `deadline` is only passed to the runner; at `due`, the submission
+    /// fails with a timeout.
     pub(crate) async fn ask(
         &mut self,
         input: Vec<u8>,
@@ -154,39 +157,41 @@ impl Instance {
         let latency = began.elapsed();
         let output = reply.and_then(|reply| output(&reply, self.subnet.payloads.output));
         if output.is_err() {
-            // The error may come from running into a limit.
+            // Check whether an exceeded limit caused the error.
             self.measure().await?;
         }
         Ok(Answer { output, latency })
     }
 
-    /// Why the instance is no longer usable, if that is known yet.
+    /// Returns the failure that has made the instance unusable, if one has been detected.
     pub fn failure(&self) -> Option<Failure> {
         self.process.pipes.noise.verdict.get().map(|failure| self.with_last_line(failure))
     }
 
-    /// The most that it has used so far; `None` in the operator's own sandbox.
+    /// Returns the peak resource usage so far, or `None` with a custom `sandbox_command`.
     pub fn usage(&self) -> Option<Usage> {
         self.process.watcher.as_ref().map(|watcher| watcher.peak())
     }
 
-    /// Kills all its processes, and returns when they are gone.
+    /// Kills all of the instance's processes, and waits until they are gone.
     pub async fn stop(self) {
         self.process.stop().await;
     }
 
-    /// Stops all its processes. Returns the bytes of memory that they hold, or why it cannot stay.
+    /// Pauses all processes. Returns their memory use in bytes, or the reason why they cannot stay
+    /// loaded.
     pub(crate) async fn pause(&self) -> Result<u64, &'static str> {
         self.process.watcher.as_ref().ok_or("sandbox_command cannot pause it")?.pause().await
     }
 
-    /// Ends a pause, and renews the allowance for output.
+    /// Resumes a paused instance, and resets its limit on log output.
     pub(crate) async fn resume(&mut self) -> Result<(), &'static str> {
         match &self.process.watcher {
             Some(watcher) if watcher.resume().await => {}
             _ => return Err("one of its processes ended or ran while it was paused"),
         }
-        // Pending signals arrive now. If one is fatal, that must show before it gets a task.
+        // Pending signals are delivered now. Send `health` to detect a fatal one before the first
+        // task.
         self.process.pipes.noise.reset();
         let due = Instant::now() + WAKE_TIME.min(self.limits.time);
         self.send("health", serde_json::Map::new(), due);
@@ -195,14 +200,14 @@ impl Instance {
         Ok(())
     }
 
-    /// The end of its standard error.
+    /// Returns the last lines of the runner's standard error.
     pub(crate) async fn log(&self) -> Vec<String> {
-        // Lets the collector read what was written before the last reply.
+        // Let the stderr task read what was written before the last reply.
         tokio::task::yield_now().await;
         self.process.pipes.noise.last_lines()
     }
 
-    /// Compares its use with the limits now.
+    /// Checks the current resource usage against the limits.
     pub(crate) async fn measure(&self) -> Result<(), Failure> {
         if let Some(watcher) = &self.process.watcher {
             watcher.measure().await;
@@ -217,7 +222,7 @@ impl Instance {
         self.process.pipes.send(serde_json::to_vec(&request).unwrap_or_default());
     }
 
-    /// The reply to the latest call. Cancel safe.
+    /// Waits for the reply to the latest call. Cancel safe.
     async fn receive(&mut self) -> Result<Reply, Failure> {
         let verdict = self.process.pipes.noise.verdict.clone();
         let due = self.due.unwrap_or_else(Instant::now);
@@ -225,7 +230,8 @@ impl Instance {
         let outcome = tokio::select! {
             biased;
             failure = verdict.reached() => Err(failure),
-            // Timers have a resolution of 1 ms, so quick steps could outlast the limit.
+            // Check the deadline explicitly, because a reply within the 1 ms timer resolution never
+            // times out.
             reply = self.next_reply(), if Instant::now() < due => Ok(reply),
             () = tokio::time::sleep_until(due) => {
                 let message = match self.subnet.load_time.filter(|_| self.id == 1) {
@@ -245,7 +251,8 @@ impl Instance {
                 None => {
                     let how = self.process.exit().await;
                     let reason = if self.id == 1 { Reason::LoadFailed } else { Reason::Crashed };
-                    // Java prints indented stack frames after the error.
+                    // Use the last unindented line, because Java prints indented stack frames after
+                    // the error.
                     let lines = self.process.pipes.noise.last_lines();
                     let error = lines.into_iter().rfind(|line| !line.starts_with(' '));
                     Failure::new(
@@ -263,7 +270,8 @@ impl Instance {
         let pipes = &mut self.process.pipes;
         loop {
             let line = pipes.next_line(self.subnet.payloads.line()).await?;
-            // Inputs would pile up here if a runner could answer without reading them.
+            // Accept a reply only after the input is written. Otherwise a runner that never reads
+            // could make inputs pile up in memory.
             if pipes.is_flushed() {
                 if line.bytes > line.kept.len() && line.kept.starts_with(b"{") {
                     return Some(Err(too_long("answer", line.bytes, self.subnet.payloads.output)));
@@ -272,14 +280,14 @@ impl Instance {
                     return Some(reply.map_err(|RpcError { message, .. }| quote(message)));
                 }
             }
-            // A short line costs more to handle than its bytes do.
+            // Charge at least 64 bytes per line, because every line has a fixed processing cost.
             if !pipes.noise.add(line.bytes.max(64)) {
                 return None;
             }
         }
     }
 
-    /// Records a failure, unless an exceeded limit explains it.
+    /// Records a failure. An exceeded resource limit takes precedence, as the likely cause.
     async fn fail(&self, failure: Failure) -> Failure {
         let _ = self.measure().await;
         self.with_last_line(self.process.pipes.noise.verdict.report(failure))

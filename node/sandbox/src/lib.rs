@@ -1,11 +1,12 @@
 //! Packs, unpacks and runs the submissions of a competition (`docs/spec/sandbox.md`).
 //!
-//! A *runner* is a miner's worker that loads one submission. It is hostile from then on, so it runs
-//! in a [`Sandbox`]. [`Sandbox::evaluate`] puts a batch of tasks to it, and [`Sandbox::start`] keeps
-//! it running as an [`Instance`].
+//! A *runner* is a miner's worker that loads one submission. It is untrusted from then on, so it
+//! runs in a [`Sandbox`]. [`Sandbox::evaluate`] sends it a batch of tasks, and [`Sandbox::start`]
+//! keeps it running as an [`Instance`].
 //!
-//! Every error is either the submission's ([`Failure`]) or this machine's ([`MachineFault`]). Nothing
-//! that a runner does after it was given a submission can cause the second kind.
+//! Every error is the fault of either the submission ([`Failure`]) or this machine
+//! ([`MachineFault`]). A runner that has been given a submission can never cause a
+//! [`MachineFault`].
 
 pub mod archive;
 #[cfg_attr(not(target_os = "linux"), path = "bubblewrap/unsupported.rs")]

@@ -12,19 +12,20 @@ use tokio::task::JoinHandle;
 
 use crate::error::{Failure, Reason, quote};
 
-/// Bytes that a runner may print besides its answers, and by which a line may exceed its limit.
+/// Maximum bytes that a runner may print besides its answers. Also the most by which one line may
+/// exceed its limit.
 const NOISE_BYTES_MAX: u64 = 16 << 20;
 const TAIL_BYTES: usize = 4_096;
 const READ_BYTES: usize = 64 * 1024;
 /// Longest wait for the rest of standard error once the runner has ended.
 const DRAIN_TIME: Duration = Duration::from_secs(1);
 
-/// The first failure of a runner, which any of its observers may report.
+/// A shared cell for a runner's first failure, set by the watcher or by a pipe reader.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Verdict(watch::Sender<Option<Failure>>);
 
 impl Verdict {
-    /// Returns the failure that stands.
+    /// Records `failure` unless one is already recorded, and returns the recorded one.
     pub(crate) fn report(&self, mut failure: Failure) -> Failure {
         self.0.send_modify(|first| failure = first.get_or_insert(failure.clone()).clone());
         failure
@@ -45,17 +46,17 @@ impl Verdict {
     }
 }
 
-/// Output that is not an answer.
+/// Tracks a runner's output other than answers: standard error, and stray lines on standard output.
 #[derive(Debug, Default)]
 pub(crate) struct Noise {
     bytes: AtomicU64,
-    /// The end of standard error.
+    /// The last [`TAIL_BYTES`] of standard error.
     tail: Mutex<Vec<u8>>,
     pub(crate) verdict: Verdict,
 }
 
 impl Noise {
-    /// Returns whether the runner is still within its allowance.
+    /// Counts `bytes` of output, and returns whether the runner is still within its limit.
     pub(crate) fn add(&self, bytes: usize) -> bool {
         let before = self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
         let is_allowed = before + bytes as u64 <= NOISE_BYTES_MAX;
@@ -69,7 +70,7 @@ impl Noise {
         self.bytes.store(0, Ordering::Relaxed);
     }
 
-    /// Also discards the text, which a later round's report must not quote.
+    /// Resets the count and discards the stored text, which a later round's report must not quote.
     pub(crate) fn forget(&self) {
         self.reset();
         self.tail().clear();
@@ -79,14 +80,15 @@ impl Noise {
         self.tail.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The last line of standard error, printable.
+    /// Returns the last line of standard error, without control characters.
     pub(crate) fn last_line(&self) -> Option<String> {
         let tail = self.tail();
         let line = tail.trim_ascii_end().rsplit(|byte| b"\r\n".contains(byte)).next()?;
         Some(quote(line)).filter(|line| !line.is_empty())
     }
 
-    /// The last lines of standard error, printable and with their indentation.
+    /// Returns the last lines of standard error, with their indentation but without control
+    /// characters.
     pub(crate) fn last_lines(&self) -> Vec<String> {
         let text = String::from_utf8_lossy(self.tail().trim_ascii_end()).replace('\t', "    ");
         text.lines().map(|line| ganglion_base::text::line(line).into_owned()).collect()
@@ -114,9 +116,9 @@ fn too_much() -> Failure {
 /// One line of standard output.
 #[derive(Debug, Default)]
 pub(crate) struct Line {
-    /// Its beginning, up to the limit.
+    /// The line, truncated to the size limit.
     pub(crate) kept: Vec<u8>,
-    /// Its whole length.
+    /// The line's length before truncation.
     pub(crate) bytes: usize,
 }
 
@@ -125,7 +127,7 @@ pub(crate) struct Pipes {
     stdin: Option<ChildStdin>,
     stdout: BufReader<ChildStdout>,
     stderr: JoinHandle<()>,
-    /// Queued input, and how much of it the pipe has taken.
+    /// Input queued for stdin, of which `written` bytes have been sent.
     input: Vec<u8>,
     written: usize,
     line: Line,
@@ -163,21 +165,23 @@ impl Pipes {
         self.input.push(b'\n');
     }
 
-    /// Whether the pipe has taken all input.
+    /// Returns whether all queued input has been written.
     pub(crate) fn is_flushed(&self) -> bool {
         self.input.is_empty()
     }
 
-    /// The next line, or `None` if there will be none. Cancel safe.
+    /// Reads the next line while writing queued input. Returns `None` at the end of the output, or
+    /// if the runner prints too much. Cancel safe.
     pub(crate) async fn next_line(&mut self, bytes_max: usize) -> Option<Line> {
         loop {
-            // Buffered lines would otherwise keep timers and other tasks waiting.
+            // Yield regularly, because buffered lines would otherwise starve timers and other
+            // tasks.
             tokio::task::coop::consume_budget().await;
             let stdin = self.stdin.as_mut()?;
             let read = tokio::select! {
                 biased;
                 written = stdin.write(&self.input[self.written..]), if !self.input.is_empty() => {
-                    // A closed pipe takes everything; the end of the output or the time limit follows.
+                    // Discard the input on a write error. The call then ends with EOF or a timeout.
                     self.written = written.map_or(self.input.len(), |bytes| self.written + bytes);
                     if self.written == self.input.len() {
                         (self.input, self.written) = (Vec::new(), 0);

@@ -1,4 +1,4 @@
-//! A sandbox's process, which ends with everything in it when it is dropped.
+//! Spawns a sandbox's process, and kills it with all its descendants on drop.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -13,11 +13,12 @@ use crate::error::MachineFault;
 use crate::pipes::Pipes;
 use crate::spec::{Limits, Settings};
 
-/// Time that the operator's sandbox command gets to clean up, and any sandbox to report its exit.
+/// How long to wait for a sandbox's exit status, and for a custom `sandbox_command` to clean up.
 const EXIT_TIME: Duration = Duration::from_secs(2);
-/// What the operator's sandbox command inherits.
+/// Environment variables that a custom `sandbox_command` inherits.
 const INHERITED: [&str; 4] = ["PATH", "HOME", "XDG_RUNTIME_DIR", "DOCKER_HOST"];
-/// Results and the number of threads must not depend on the validator's cores.
+/// Variables that size thread pools. They are set so that results and thread counts do not depend
+/// on the validator's hardware.
 const THREAD_COUNTS: [&str; 6] = [
     "OMP_NUM_THREADS",
     "OPENBLAS_NUM_THREADS",
@@ -27,7 +28,7 @@ const THREAD_COUNTS: [&str; 6] = [
     "GOMAXPROCS",
 ];
 
-/// Variables that every runner gets.
+/// Returns the environment variables that every runner gets.
 pub(crate) fn environment(limits: &Limits, cores: u16) -> Vec<(&'static str, String)> {
     let fixed = [
         ("GANGLION_WORKER_PROTOCOL", "1"),
@@ -38,7 +39,7 @@ pub(crate) fn environment(limits: &Limits, cores: u16) -> Vec<(&'static str, Str
     ];
     let mut all = fixed.map(|(name, value)| (name, value.to_owned())).to_vec();
     all.extend(THREAD_COUNTS.map(|name| (name, cores.max(1).to_string())));
-    // Java would size its heap by the machine's memory.
+    // Java would otherwise size its heap by the machine's total memory.
     let java = format!("-XX:MaxRAM={} -XX:MaxRAMPercentage=75", limits.memory_bytes);
     all.push(("JAVA_TOOL_OPTIONS", java));
     all
@@ -64,7 +65,7 @@ impl Submission {
         open().map_err(|error| MachineFault::Io(format!("{}: {error}", dir.display())))
     }
 
-    /// The value of `GANGLION_SUBMISSION` if the directory appears as `dir`.
+    /// Returns the value of `GANGLION_SUBMISSION` for a submission mounted at `dir`.
     pub(crate) fn path_below(&self, dir: &Path) -> PathBuf {
         self.only_file.as_ref().map_or_else(|| dir.to_owned(), |name| dir.join(name))
     }
@@ -72,12 +73,13 @@ impl Submission {
 
 #[derive(Debug)]
 pub(crate) struct Process {
-    /// Present with bubblewrap. First, so that the sandbox is emptied before its parents are killed.
+    /// The watcher, with bubblewrap only. Declared first, so that the sandboxed processes are
+    /// killed before their parents.
     pub(crate) watcher: Option<Watcher>,
     _group: Group,
     child: Child,
     pub(crate) pipes: Pipes,
-    /// Whether it is asked to exit before it is killed.
+    /// Whether the process gets `SIGTERM` and time to clean up before it is killed.
     is_asked_first: bool,
 }
 
@@ -120,7 +122,8 @@ impl Process {
         Ok(process)
     }
 
-    /// The next line, unless the process ends first: a child that it left may keep the pipe open.
+    /// Reads the next line, or returns `None` once the process exits, because an orphaned child may
+    /// keep the pipe open.
     #[cfg(target_os = "linux")]
     pub(crate) async fn line_before_exit(
         &mut self,
@@ -132,7 +135,8 @@ impl Process {
         }
     }
 
-    /// How the process ended, once its output has.
+    /// Waits briefly for the process to exit after its output has closed, and describes how it
+    /// ended.
     pub(crate) async fn exit(&mut self) -> String {
         let status = tokio::time::timeout(EXIT_TIME, self.child.wait()).await;
         self.pipes.drain().await;
@@ -144,7 +148,7 @@ impl Process {
         }
     }
 
-    /// Like dropping it, without blocking the caller's thread.
+    /// Drops the process on a blocking thread, so that the async caller is not blocked.
     pub(crate) async fn stop(self) {
         let _ = tokio::task::spawn_blocking(move || drop(self)).await;
     }
@@ -155,7 +159,8 @@ impl Drop for Process {
         if !self.is_asked_first {
             return;
         }
-        // A container is not a descendant of its client, so only the command itself can end it.
+        // A container is not a descendant of the client that started it, so only the custom command
+        // can stop it.
         self.pipes.close_stdin();
         #[cfg(unix)]
         if let Some(pid) = self.child.id().and_then(|id| rustix::process::Pid::from_raw(id as i32))

@@ -1,11 +1,11 @@
-//! What a sandbox is given: settings, limits and the subnet's task.
+//! A sandbox's configuration: settings, resource limits and the subnet's task.
 
 use std::path::PathBuf;
 use std::time::Duration;
 
 use ganglion_worker::{PayloadLimits, WorkerSpec};
 
-/// How this machine runs submissions. Relative paths start at the working directory.
+/// This machine's settings for running submissions. Relative paths start at the working directory.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Settings {
@@ -13,32 +13,34 @@ pub struct Settings {
     pub runner: Vec<String>,
     /// Further files and directories that the runner may read.
     pub runner_paths: Vec<PathBuf>,
-    /// The operator's own sandbox, to which the runner's command is appended. Empty for bubblewrap.
+    /// A custom sandbox command, to which the runner's command is appended. Empty selects
+    /// bubblewrap.
     pub sandbox_command: Vec<String>,
-    /// Keys and data, which stay hidden even below a visible directory.
+    /// Paths of keys and data, which stay hidden even inside a visible directory.
     pub private: Vec<PathBuf>,
-    /// The scorer's command. The files that it names stay hidden too.
+    /// The scorer's command. Files in its arguments are hidden from the runner.
     pub scorer: Vec<String>,
-    /// For the runner of a confined package, which sees nothing that the package could not read.
+    /// The confinement of the subnet's package, if any. The runner sees only files that the package
+    /// may read.
     #[doc(hidden)]
     pub confinement: Option<ganglion_worker::internal::Confinement>,
 }
 
-/// What a runner and all its child processes may use.
+/// Resource limits for a runner and all its child processes together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Limits {
-    /// In an evaluation, for loading and all answers together. In an instance, for loading and for
-    /// each answer.
+    /// The time limit. An evaluation applies it to loading and all answers together; an instance
+    /// applies it to loading and to each answer separately.
     pub time: Duration,
-    /// Memory, not counting mapped files.
+    /// Maximum memory, not counting mapped files.
     pub memory_bytes: u64,
-    /// Processes and threads.
+    /// Maximum number of processes and threads.
     pub processes: u32,
-    /// Size of `/tmp`, which is held in memory.
+    /// Maximum size of `/tmp`, which is held in memory.
     pub scratch_bytes: u64,
 }
 
-/// What the runner is told in `hello`.
+/// The subnet's description, which the runner receives in `hello`.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Subnet {
@@ -48,9 +50,9 @@ pub struct Subnet {
     pub task: String,
     /// The task's parameters.
     pub params: Option<serde_json::Value>,
-    /// Sizes of inputs and answers.
+    /// Size limits of inputs and answers.
     pub payloads: PayloadLimits,
-    /// The cores that the runner sees and can use; 0 for all. It is not part of `hello`.
+    /// Number of cores that the runner sees and can use, or 0 for all. Not part of `hello`.
     #[doc(hidden)]
     pub cores: u16,
     /// The time limit for loading, which then does not count towards [`Limits::time`].
@@ -74,14 +76,14 @@ impl From<&WorkerSpec> for Subnet {
     }
 }
 
-/// The most that a runner was seen to use.
+/// A runner's peak measured resource usage.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Usage {
-    /// Memory.
+    /// Peak memory.
     pub memory_bytes: u64,
-    /// Processes and threads.
+    /// Peak number of processes and threads.
     pub processes: u32,
-    /// Scratch space.
+    /// Peak scratch space.
     pub scratch_bytes: u64,
 }

@@ -1,7 +1,7 @@
-//! Follows the node, and divides its epochs into blocks.
+//! Polls the node, and presents its epochs as blocks.
 //!
-//! Block `b` has the state after epoch `b / tempo`. The blocks pass evenly while the next epoch is
-//! open, and stop at the last one until it is certified.
+//! Block `b` has the state after epoch `b / tempo`. The head advances at an even pace while the
+//! next epoch is open, and waits at the last block until that epoch is certified.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex};
@@ -18,14 +18,16 @@ use crate::state::State;
 use crate::wire::events::{ModuleError, RuntimeEvent};
 use crate::wire::primitives::{AccountId32, H256};
 
-/// Epochs whose state can be read.
+/// Number of recent epochs whose state can be read.
 pub(crate) const STATES_MAX: u64 = 64;
 const CUTS_MAX: usize = 16_384;
 const TRANSACTIONS_MAX: usize = 1_024;
-/// Accounts that are read again in every epoch, so that their balances have a history.
+/// Maximum number of accounts fetched again in every epoch, so that their past balances can be
+/// queried.
 const FOLLOWED_ACCOUNTS_MAX: usize = 16;
-/// Neurons end their main loop at the first exception, so a node's restart must not cause one. The
-/// SDK reconnects and repeats a request after 60 s.
+/// How long a node outage is hidden from clients. Neurons exit their main loop at the first
+/// exception, so a node restart must not cause one. Bittensor's SDK reconnects and repeats a
+/// request after 60 s.
 pub(crate) const PATIENCE: Duration = Duration::from_secs(55);
 
 #[derive(Clone, Debug, Deserialize)]
@@ -51,7 +53,7 @@ pub(crate) struct Transaction {
     pub(crate) bytes: Vec<u8>,
     pub(crate) signer: AccountId32,
     pub(crate) outcome: std::result::Result<RuntimeEvent, ModuleError>,
-    /// The record whose certificate it waits for.
+    /// The ledger record that must be certified before this transaction is included.
     pub(crate) awaits: Option<SentRecord>,
     pub(crate) block: Option<u32>,
 }
@@ -60,7 +62,7 @@ pub(crate) struct Transaction {
 struct Progress {
     status: Status,
     status_at: Instant,
-    /// Why the last poll failed.
+    /// The error of the last poll, if it failed.
     failure: Option<RpcError>,
     head: u32,
     latest: Arc<State>,
@@ -83,7 +85,8 @@ impl Progress {
         self.head
     }
 
-    /// Includes the transactions whose records the new state has, and drops those that it never will.
+    /// Moves to a newer state. Includes the transactions whose records are now certified, and drops
+    /// the expired ones.
     fn advance(&mut self, state: Arc<State>, options: &Options) {
         self.transactions.retain_mut(|one| {
             let Some(sent) = one.awaits.as_ref().filter(|_| one.block.is_none()) else {
@@ -125,13 +128,14 @@ impl Chain {
             transactions: VecDeque::new(),
         });
         let chain = Self { node, options, name, subnet, progress };
-        // Clients ask for the parent of the head, also while the node is down.
+        // Cache these cuts now, because clients may ask for the head and its parent while the node
+        // is down.
         chain.cut(epoch)?;
         let _ = chain.cut(epoch.saturating_sub(1));
         Ok(chain)
     }
 
-    /// Asks the node for news, and returns how long to wait before the next time.
+    /// Polls the node, and returns the delay until the next poll.
     pub(crate) fn poll(&self) -> Duration {
         let failure = self.refresh().err();
         let before = std::mem::replace(&mut lock(&self.progress).failure, failure.clone());
@@ -169,7 +173,7 @@ impl Chain {
         progress.failure.clone().filter(|_| is_late).map_or(Ok(()), Err)
     }
 
-    /// Whether the endpoint's key is the one with which the node signs weights.
+    /// Returns whether the endpoint's key is the one with which the node signs weights.
     pub(crate) fn has_node_key(&self) -> bool {
         AccountId32::parse(&lock(&self.progress).status.hotkey)
             == Some(AccountId32(self.options.key))
@@ -183,7 +187,7 @@ impl Chain {
         (self.epoch_ms() / self.options.blocks(1)).max(1)
     }
 
-    /// The current block, which never decreases.
+    /// Returns the current block number, which never decreases.
     pub(crate) fn head(&self) -> u32 {
         lock(&self.progress).head(&self.options)
     }
@@ -196,7 +200,7 @@ impl Chain {
         u64::from(block) / self.options.blocks(1)
     }
 
-    /// The state at a block that is not above the head.
+    /// Returns the state at `block`, which must not be above the head.
     pub(crate) fn state(&self, block: u32) -> Result<Arc<State>> {
         let epoch = self.epoch_of(block);
         let discarded = |why| RpcError::Unsupported(format!("the state at block {block}"), why);
@@ -239,8 +243,9 @@ impl Chain {
         Ok(cut)
     }
 
-    /// Bytes 16 to 19 hold the number, so that no index is needed. They are masked with the first
-    /// four, because neurons seed their tasks from any part of a hash.
+    /// Returns a block's hash. Bytes 16 to 19 encode the block number, so that lookups need no
+    /// index. They are masked with the first four bytes, because neurons seed their tasks from any
+    /// part of a hash.
     pub(crate) fn hash(&self, block: u32) -> Result<H256> {
         let source = match self.epoch_of(block) {
             0 => self.subnet.clone(),
@@ -259,7 +264,7 @@ impl Chain {
         Ok((block <= self.head() && self.hash(block)? == hash).then_some(block))
     }
 
-    /// In Unix milliseconds.
+    /// Returns a block's time in Unix milliseconds.
     pub(crate) fn timestamp(&self, block: u32) -> Result<u64> {
         let tempo = self.options.blocks(1);
         let offset = (u64::from(block) % tempo).saturating_mul(self.epoch_ms()) / tempo;
@@ -284,7 +289,7 @@ impl Chain {
     }
 }
 
-/// The latest state with some accounts, if its blocks have numbers of 32 bits.
+/// Fetches the latest state and prefetches `accounts`. Fails if block numbers would exceed 32 bits.
 fn fetch_state(
     node: &dyn Node,
     options: &Options,
@@ -299,7 +304,7 @@ fn fetch_state(
     }
     let own = state.by_key(options.key).map(|own| options.in_ledger(own.coldkey));
     for coldkey in own.into_iter().chain(accounts.into_iter().take(FOLLOWED_ACCOUNTS_MAX)) {
-        // A failure shows when a client asks for the account.
+        // Ignore errors here; the fetch is repeated when a client asks for the account.
         let _ = state.account(node, coldkey);
     }
     Ok(Arc::new(state))

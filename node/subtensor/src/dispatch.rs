@@ -21,23 +21,25 @@ use crate::wire::events::{
 use crate::wire::primitives::{AccountId32, AxonInfo};
 use crate::{lock, node};
 
-/// A record takes an epoch to be certified. With longer epochs, waiting would stall a neuron's start.
+/// The longest epoch for which an extrinsic waits for its record's certificate. That takes one
+/// epoch, so a longer wait would stall a neuron's startup.
 const AWAITED_EPOCH_MS_MAX: u64 = 120_000;
-/// Validators look for the owner in order to burn, and some skip the burn without a word.
+/// The warning for a subnet without an owner. Validator scripts burn by weighting the owner's uid,
+/// and some silently skip the burn if they find none.
 pub(crate) const NO_OWNER: &str =
     "nobody holds payout.burn_uid, so clients find no subnet owner, and no weight burns";
 const UPDATES_MAX: usize = 1_024;
 
-/// What this endpoint's clients have done.
+/// The reads and writes of this endpoint's clients.
 #[derive(Debug, Default)]
 pub(crate) struct Activity {
-    /// The latest epoch from which they got all uids, and the most uids that they ever got.
+    /// The latest epoch whose full uid list a client has read, and the longest such list.
     pub(crate) read: Option<(u64, usize)>,
-    /// The latest epoch from which they got a single uid.
+    /// For each uid, the latest epoch in which a client looked it up individually.
     pub(crate) looked_up: BTreeMap<u16, u64>,
-    /// The blocks in which they set weights, after the ledger's last update at the start.
+    /// The blocks in which clients set weights, seeded with the ledger's last update at startup.
     pub(crate) updates: BTreeSet<u64>,
-    /// The last vector that the node took from them, and the block in which it did.
+    /// The last weight vector that the node accepted, preceded by the block in which it was set.
     pub(crate) vector: Option<(u32, Vec<(u16, u16)>)>,
     sent: BTreeMap<&'static str, SentRecord>,
 }
@@ -49,7 +51,8 @@ impl Activity {
         Self { updates, ..Self::default() }
     }
 
-    /// Why a weight for `uid` would not reach the participant that the clients mean.
+    /// Returns the reason to drop a weight for `uid`: it is vacant, or was reassigned since clients
+    /// last read it.
     fn obstacle(&self, state: &State, uid: u16) -> Option<String> {
         let Some(holder) = state.by_uid(uid) else { return Some("the uid is vacant".into()) };
         let known = self.read?.0.max(self.looked_up.get(&uid).copied().unwrap_or(0));
@@ -58,7 +61,7 @@ impl Activity {
     }
 }
 
-/// A call that Ganglion has a counterpart for.
+/// A subtensor call that Ganglion supports.
 pub(crate) struct Action<'a> {
     netuid: u16,
     mechanism: u8,
@@ -112,7 +115,7 @@ impl<'a> Action<'a> {
 }
 
 pub(crate) enum Failure {
-    /// The error that subtensor would give, and a sentence that starts with its name.
+    /// The error that subtensor would return, and a message that starts with the error's name.
     Module(ModuleError, String),
     Rpc(RpcError),
 }
@@ -132,7 +135,8 @@ fn fail(
 }
 
 impl Endpoint {
-    /// Returns the call's event, and the record that its inclusion waits for.
+    /// Executes a call. Returns its event, and any record that must be certified before its
+    /// inclusion.
     pub(crate) fn dispatch(
         &self,
         Action { netuid, mechanism, change }: Action<'_>,
@@ -173,7 +177,7 @@ impl Endpoint {
         (uids, values): (&[u16], &[u16]),
         deadline: Instant,
     ) -> Result<(), Failure> {
-        // The node would sign the vector with its own key.
+        // The node always signs weights with its own key, so the endpoint must act for that key.
         if !self.chain.has_node_key() {
             let reason = format!("only the node of uid {} can set its weights", own.uid);
             return Err(fail(SubtensorError::NeuronNoValidatorPermit, reason));
@@ -215,7 +219,7 @@ impl Endpoint {
                 _ => error.into(),
             })?;
         let answer: OwnWeights = node::parse("/v1/weights", answer).map_err(RpcError::from)?;
-        // The node may be an epoch ahead.
+        // The node may drop further weights, because it can be an epoch ahead of this endpoint.
         answer.dropped.iter().for_each(|one| report(one.uid, &one.reason));
         if state.owner().is_none() && lock(&self.activity).vector.is_none() {
             self.warn(NO_OWNER);
@@ -229,7 +233,8 @@ impl Endpoint {
         Ok(())
     }
 
-    /// Reports the records that no cut has included, since most clients do not wait for theirs.
+    /// Warns about records that expired without being certified, because most clients do not wait
+    /// for inclusion.
     pub(crate) fn report_lost_records(&self) {
         let state = self.chain.latest();
         let mut activity = lock(&self.activity);
@@ -291,8 +296,8 @@ fn retry(
     }
 }
 
-/// A weight for each of `count` uids. The SDK removes zeros, but they count towards the node's
-/// `min_allowed_weights`.
+/// Expands sparse weights to one value for each of `count` uids. The SDK removes zeros, but they
+/// count towards the node's `min_allowed_weights`.
 fn dense(uids: &[u16], values: &[u16], count: usize) -> Result<Vec<u16>, Failure> {
     if uids.len() != values.len() {
         let reason = format!("{} uids, but {} values", uids.len(), values.len());

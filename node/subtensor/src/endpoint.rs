@@ -13,28 +13,29 @@ use crate::nonces::Nonces;
 use crate::runtime::Runtime;
 use crate::wire::primitives::AccountId32;
 
-/// Distinct warnings per epoch.
+/// Maximum number of distinct warnings shown per epoch.
 const WARNINGS_MAX: usize = 8_192;
 
-/// How a subnet is presented.
+/// The options of an [`Endpoint`].
 #[derive(Clone, Debug)]
 pub struct Options {
     /// The Ganglion hotkey that the endpoint acts for.
     pub key: [u8; 32],
-    /// The subnet's number; by default the first that a client names.
+    /// The subnet's netuid. By default, the first netuid that a client uses is adopted.
     pub netuid: Option<u16>,
     /// Blocks per epoch, at least 1.
     pub tempo: u16,
-    /// Whether axons must be on loopback. Otherwise they must not be.
+    /// If true, only loopback axon addresses are valid; if false, only other addresses are.
     pub loopback: bool,
-    /// The addresses that clients see instead of the ledger's.
+    /// Maps ledger addresses to the addresses that clients see instead.
     pub aliases: BTreeMap<[u8; 32], [u8; 32]>,
-    /// Where nonces are stored.
+    /// The directory in which nonces are stored.
     pub dir: PathBuf,
 }
 
 impl Options {
-    /// The blocks in so many epochs, which is also the first block with that epoch's state.
+    /// Converts epochs to blocks. The result is also the first block with the state of that epoch
+    /// number.
     pub(crate) fn blocks(&self, epochs: u64) -> u64 {
         epochs.saturating_mul(self.tempo.into())
     }
@@ -50,7 +51,7 @@ impl Options {
     }
 }
 
-/// A subnet that looks like a chain.
+/// Presents a Ganglion subnet as a subtensor chain.
 #[derive(Debug)]
 pub struct Endpoint {
     pub(crate) chain: Chain,
@@ -65,7 +66,7 @@ pub struct Endpoint {
 }
 
 impl Endpoint {
-    /// Reads the node's state, and fails if it does not answer.
+    /// Creates an endpoint from the node's current state. Fails if the node does not answer.
     pub fn new(node: Arc<dyn Node>, options: Options) -> Result<Self> {
         let nonces = Nonces::open(&options.dir);
         if matches!(nonces, Nonces::InMemory { .. }) {
@@ -86,13 +87,13 @@ impl Endpoint {
         })
     }
 
-    /// The address under which clients see the endpoint's key, if it holds a uid.
+    /// Returns the address under which clients see the endpoint's key, if it has a uid.
     #[must_use]
     pub fn hotkey(&self) -> Option<String> {
         self.chain.latest().by_key(self.chain.options.key).map(|own| own.hotkey.to_string())
     }
 
-    /// Follows the node, and returns how long to wait before the next call.
+    /// Polls the node, and returns the delay until the next poll.
     pub(crate) fn poll(&self) -> std::time::Duration {
         let pause = self.chain.poll();
         self.report_lost_records();
@@ -103,8 +104,9 @@ impl Endpoint {
         self.chain.options.netuid.or_else(|| self.first_netuid.get().copied()).unwrap_or(1)
     }
 
-    /// Whether a client means this subnet. Unless the number was configured, the first one counts,
-    /// and another is an error: "no such subnet" would hide that the wrong one came first.
+    /// Returns whether `netuid` is this subnet. Without a configured netuid, the first one used is
+    /// adopted and any other is an error, because "no such subnet" would hide that a wrong one was
+    /// adopted.
     pub(crate) fn has_netuid(&self, netuid: u16) -> Result<bool> {
         if netuid == 0 || self.chain.options.netuid.is_some() {
             let own = self.netuid();
@@ -124,7 +126,8 @@ impl Endpoint {
         }
     }
 
-    /// Like [`Self::has_netuid`], for requests that a chain would answer for its root network.
+    /// Like [`Self::has_netuid`], but fails for the root network and for mechanisms other than 0,
+    /// which only a real chain has.
     pub(crate) fn has_mechanism(&self, netuid: u16, mechanism: u8) -> Result<bool> {
         let (name, reason) = match (netuid, mechanism) {
             (0, _) => ("netuid=0".into(), "there is no root network"),

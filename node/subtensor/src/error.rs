@@ -6,13 +6,13 @@ use serde_json::{Value, json};
 
 pub(crate) type Result<T> = std::result::Result<T, RpcError>;
 
-/// Why a request failed.
+/// The error of a JSON-RPC request.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RpcError {
     /// The message is not JSON.
     #[error("the request is not valid JSON")]
     Parse,
-    /// It is not a JSON-RPC request.
+    /// The message is not a JSON-RPC request.
     #[error("invalid request: {0}")]
     Request(&'static str),
     /// There is no such method.
@@ -21,7 +21,7 @@ pub enum RpcError {
     /// The parameters do not fit the method.
     #[error("invalid parameters: {0}")]
     Params(String),
-    /// The name of something that only a chain can do, and the reason.
+    /// A feature that only a real chain has: its name, and the reason why it is unsupported.
     #[error("{0} is not supported: {1}")]
     Unsupported(String, String),
     /// The node or the disk failed.
@@ -30,7 +30,7 @@ pub enum RpcError {
     /// A limit of the endpoint is reached.
     #[error("too many {0}: the limit is {1}")]
     Limit(&'static str, usize),
-    /// The hash is not that of a block.
+    /// No known block has the given hash.
     #[error("unknown block: the hash is of another chain or tempo, or of a future block")]
     UnknownBlock,
     /// An extrinsic cannot be decoded.
@@ -46,7 +46,8 @@ impl RpcError {
         Self::Unsupported(name.into(), "Ganglion has no counterpart".into())
     }
 
-    /// Some clients show only `message`, and others need `data` to be a string.
+    /// Returns the JSON-RPC error object. The text is in both fields, because some clients show
+    /// only `message` and others require a string in `data`.
     pub(crate) fn to_json(&self) -> Value {
         let code = match self {
             Self::Parse => -32700,
@@ -76,7 +77,7 @@ pub(crate) fn with_hint(error: &ApiError) -> String {
     format!("{error}. {}", error.hint())
 }
 
-/// One line of bounded length without control characters, since errors quote requests.
+/// Reduces `text` to one bounded line without control characters, because errors quote requests.
 pub(crate) fn printable(text: &str) -> String {
     ganglion_base::text::line(text).chars().take(1_000).collect()
 }

@@ -1,10 +1,11 @@
 //! A subtensor endpoint: Substrate's JSON-RPC as an adapter on a node's HTTP API
-//! (`docs/spec/subtensor.md`). It executes no runtime, and is no part of consensus.
+//! (`docs/spec/subtensor.md`). It executes no runtime, and is not part of consensus.
 //!
-//! `chain` follows the node and divides its epochs into blocks. `runtime` presents the `state` of a
-//! block as storage and runtime calls, in the types of `wire`, and generates the metadata from the
-//! same tables. `submit` authenticates an extrinsic, and `dispatch` turns it into a request to the
-//! node. `rpc` and `server` are the protocol.
+//! * `chain` polls the node and presents its epochs as blocks, each with a `state`.
+//! * `runtime` serves that state as storage items and runtime calls, and generates the metadata.
+//! * `wire` has the SCALE types.
+//! * `submit` authenticates an extrinsic, and `dispatch` turns it into a request to the node.
+//! * `rpc` and `server` implement the JSON-RPC methods and their transport.
 
 mod chain;
 mod dispatch;
@@ -34,7 +35,7 @@ pub mod internal {
     pub use crate::wire::extrinsic::reencode_extrinsic;
 }
 
-/// No update under these locks can be left half done, so a poisoned one is still consistent.
+/// Locks a mutex, ignoring poisoning. No update under these locks can be left half done.
 fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
 }

@@ -1,21 +1,22 @@
-//! What the endpoint needs of its surroundings.
+//! The endpoint's interface to its node.
 
 use ganglion_api::ApiError;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-/// A node's API, the key that signs records, and the log. All methods may block.
+/// Access to a node's HTTP API, to the key that signs records, and to the log. All methods may
+/// block.
 pub trait Node: std::fmt::Debug + Send + Sync {
-    /// Answers a `GET` route.
+    /// Sends a `GET` request to the node.
     fn get(&self, path: &str) -> Result<Value, ApiError>;
 
-    /// Answers `POST /v1/weights`.
+    /// Sends `POST /v1/weights` to the node.
     fn set_weights(&self, body: &Value) -> Result<Value, ApiError>;
 
     /// Signs and sends a record, without waiting for its certificate. An empty value deletes it.
     fn set_record(&self, name: &str, value: &[u8]) -> Result<(), String>;
 
-    /// Shows a line to the operator.
+    /// Shows a warning to the operator.
     fn warn(&self, text: &str);
 }
 

@@ -1,5 +1,5 @@
-//! The next nonce of each signer. It is on disk before an extrinsic takes effect, so that a replay
-//! fails after a restart, and at the other endpoints of the same home.
+//! Tracks each signer's next nonce. It is saved before an extrinsic takes effect, so that a replay
+//! fails after a restart, and at other endpoints with the same home directory.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -15,10 +15,10 @@ use crate::wire::primitives::AccountId32;
 
 #[derive(Debug)]
 pub(crate) enum Nonces {
-    /// A file for each signer, with the number in decimal.
+    /// One file per signer, containing the next nonce in decimal.
     Stored { dir: PathBuf },
-    /// For a home that cannot be written. Nonces start at the Unix time, which is above those of an
-    /// earlier run unless it took more than one extrinsic a second.
+    /// The fallback for a read-only home directory. Nonces start at the Unix time in seconds, which
+    /// exceeds those of an earlier run unless it averaged more than one extrinsic a second.
     InMemory { first: u32, next: Mutex<BTreeMap<AccountId32, u32>> },
 }
 
@@ -48,8 +48,8 @@ impl Nonces {
         }
     }
 
-    /// Uses up `nonce` if it is the next one, and returns what the next one was. The threads of one
-    /// process must take turns.
+    /// Consumes `nonce` if it is the expected one, and returns the expected nonce either way.
+    /// Callers must serialise calls within one process.
     pub(crate) fn consume(&self, signer: AccountId32, nonce: u32) -> Result<u32> {
         let failed = |error: &dyn std::fmt::Display| {
             RpcError::Unavailable(format!("cannot store the nonce: {error}"))

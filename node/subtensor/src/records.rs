@@ -12,9 +12,10 @@ use crate::wire::primitives::AxonInfo;
 pub(crate) const AXON: &str = "axon";
 pub(crate) const COMMITMENT: &str = "commitment";
 pub(crate) const FIELDS_MAX: usize = 3;
-/// Starts a commitment that is stored as its encoded fields. No UTF-8 text contains this byte.
+/// The first byte of a commitment stored as SCALE-encoded fields. No UTF-8 text contains this byte.
 const ENCODED: u8 = 0xff;
-/// An operation that is sent after epoch `e` is normally in the cut of `e + 1` or `e + 2`.
+/// Number of epochs after which an uncertified record counts as lost. An operation sent after epoch
+/// `e` is normally in the cut of `e + 1` or `e + 2`.
 const PENDING_EPOCHS: u64 = 4;
 
 /// A record that the node has accepted.
@@ -22,7 +23,7 @@ const PENDING_EPOCHS: u64 = 4;
 pub(crate) struct SentRecord {
     pub(crate) name: &'static str,
     pub(crate) value: Vec<u8>,
-    /// The last certified epoch at that time.
+    /// The last certified epoch when the record was sent.
     pub(crate) epoch: u64,
 }
 
@@ -52,8 +53,8 @@ const fn default_protocol() -> u8 {
     4
 }
 
-/// A miner must not be able to point validators at their own machines, nor a testnet's neuron others
-/// at the internet.
+/// Validates an axon's IP address. A miner must not be able to direct validators to their own
+/// machines, and a testnet neuron must not direct others to the internet.
 fn checked(ip: IpAddr, loopback: bool) -> Result<IpAddr, String> {
     let ip = ip.to_canonical();
     let is_link_local = match ip {
@@ -70,7 +71,8 @@ fn checked(ip: IpAddr, loopback: bool) -> Result<IpAddr, String> {
     }
 }
 
-/// The spacing is that of release 0.2.0, so that an unchanged address is not sent again.
+/// Encodes an axon record. The JSON spacing matches release 0.2.0, so that an unchanged address is
+/// not sent again.
 pub(crate) fn encode_axon(axon: &AxonInfo, loopback: bool) -> Result<Vec<u8>, String> {
     let AxonInfo { port, version, protocol, placeholder1, placeholder2, .. } = *axon;
     let ip = match (axon.ip_type, u32::try_from(axon.ip)) {
@@ -88,7 +90,7 @@ pub(crate) fn encode_axon(axon: &AxonInfo, loopback: bool) -> Result<Vec<u8>, St
     Ok(format!(r#"{{"ip": "{ip}", "port": {port}, "version": {version}{rest}}}"#).into_bytes())
 }
 
-/// A participant with an invalid record is not serving.
+/// Decodes an axon record. Returns `None` if it is invalid, which clients see as not serving.
 pub(crate) fn decode_axon(record: &[u8], block: u64, loopback: bool) -> Option<AxonInfo> {
     let Axon { ip, port, version, protocol, placeholders: [placeholder1, placeholder2] } =
         serde_json::from_slice(record).ok()?;
@@ -102,7 +104,8 @@ pub(crate) fn decode_axon(record: &[u8], block: u64, loopback: bool) -> Option<A
     (port != 0).then_some(axon)
 }
 
-/// One raw field is stored as its bytes, so that `ganglion record` reads and writes the same value.
+/// Encodes a commitment record. A single raw field is stored as plain bytes, so that
+/// `ganglion record` reads and writes the same value.
 pub(crate) fn encode_commitment(fields: &[Data]) -> Vec<u8> {
     match fields {
         [] => Vec::new(),
@@ -113,7 +116,8 @@ pub(crate) fn encode_commitment(fields: &[Data]) -> Vec<u8> {
     }
 }
 
-/// Anyone can publish any record, so every value must give fields that a chain could hold.
+/// Decodes a commitment record. Participants can publish arbitrary bytes, so anything invalid
+/// becomes one raw field.
 pub(crate) fn decode_commitment(record: &[u8]) -> Vec<Data> {
     let encoded = record.strip_prefix(&[ENCODED]);
     let fields = encoded.and_then(|mut bytes| Vec::<Data>::decode_all(&mut bytes).ok());
@@ -123,8 +127,8 @@ pub(crate) fn decode_commitment(record: &[u8]) -> Vec<Data> {
     fields.filter(is_valid).unwrap_or_else(|| vec![Data::of_bytes(record)])
 }
 
-/// For fuzzing: whether a record means the same, as an axon and as a commitment, once it has been read
-/// and stored again.
+/// For fuzzing: returns whether decoding, encoding and decoding again preserves a record, both as
+/// an axon and as a commitment.
 #[must_use]
 pub fn record_round_trips(record: &[u8]) -> bool {
     let (axon, fields) = (decode_axon(record, 0, false), decode_commitment(record));

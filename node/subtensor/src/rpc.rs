@@ -15,7 +15,7 @@ const RESPONSE_BYTES_MAX: usize = 16 << 20;
 
 type Method = fn(&mut Call<'_>) -> Result<Value>;
 
-/// Each method under its names.
+/// The handler of each method, under its space-separated aliases.
 const METHODS: &[(&str, Method)] = &[
     ("rpc_methods", |_| Ok(json!({"methods": method_names()}))),
     ("system_chain", |_| Ok("Bittensor".into())),
@@ -118,7 +118,7 @@ fn bounded(list: &[Value]) -> Result<&[Value]> {
     }
 }
 
-/// One request.
+/// The parameters and context of one JSON-RPC request.
 struct Call<'a> {
     endpoint: &'a Endpoint,
     params: &'a [Value],
@@ -149,7 +149,8 @@ impl Call<'_> {
         bounded(keys)?.iter().map(bytes).collect()
     }
 
-    /// The block with that hash, or the head if none is given.
+    /// Resolves the block hash in parameter `index`, which defaults to the head. Returns `None` for
+    /// an unknown hash.
     fn known_block(&self, index: usize) -> Result<Option<u32>> {
         if self.param(index).is_null() {
             return Ok(Some(self.endpoint.chain.head()));
@@ -162,7 +163,8 @@ impl Call<'_> {
         Ok((self.endpoint, self.known_block(index)?.ok_or(RpcError::UnknownBlock)?))
     }
 
-    /// One of subtensor's own methods: `count` numbers and a hash give the call's bytes as a list.
+    /// Handles a subtensor RPC method that wraps a runtime call. Its parameters are `count` numbers
+    /// and a block hash, and its result is a JSON array of bytes.
     fn runtime_call(&self, name: &str, count: usize) -> Result<Value> {
         let mut arguments = Vec::new();
         for index in 0..count {
@@ -176,7 +178,8 @@ impl Call<'_> {
         self.session.ok_or(RpcError::Request("subscriptions need a WebSocket"))
     }
 
-    /// Takes a slot first, so that an extrinsic that cannot be watched is not executed.
+    /// Starts a subscription. Reserves its slot first, so that an extrinsic that cannot be watched
+    /// is not executed.
     fn subscribe(
         &mut self,
         method: &'static str,
@@ -201,7 +204,7 @@ pub(crate) fn response(id: &Value, result: Result<Value>) -> String {
 }
 
 impl Endpoint {
-    /// Answers a request or a batch that came without a connection for subscriptions.
+    /// Answers a request or a batch over plain HTTP, where subscriptions are unavailable.
     #[must_use]
     pub fn answer_once(&self, message: &[u8]) -> String {
         self.answer(message, None).0
@@ -256,14 +259,16 @@ impl Endpoint {
         let (_, method) = method.ok_or_else(|| RpcError::Method(name.into()))?;
         self.chain.check_node(PATIENCE)?;
         method(&mut Call { endpoint: self, params, session, started }).inspect_err(|error| {
-            // `async-substrate-interface` takes a failed read of storage for a missing value.
+            // Warn the operator, because `async-substrate-interface` treats a failed storage read
+            // as a missing value.
             if name.starts_with("state_") && matches!(error, RpcError::Unsupported(..)) {
                 self.warn(&error.to_string());
             }
         })
     }
 
-    /// The last two are the ledger's own rules, which the hyperparameters hide.
+    /// Returns `system_properties`. `weightsRateLimit` and `commitReveal` are the ledger's real
+    /// settings, which the hyperparameters report as off.
     fn properties(&self) -> Value {
         let state = self.chain.latest();
         json!({
@@ -285,7 +290,8 @@ impl Endpoint {
         let head = self.chain.head();
         let block = match block {
             Value::Null => head.into(),
-            // Code that looks back a fixed distance gets here on a young subnet.
+            // On a new subnet, clients that look back a fixed number of blocks request negative
+            // numbers.
             _ if block.as_i64().is_some_and(i64::is_negative) => return Ok(Value::Null),
             _ => number(block)?,
         };
@@ -310,7 +316,7 @@ impl Endpoint {
         Ok(json!({"block": block, "justifications": null}))
     }
 
-    /// The values of storage keys at a block.
+    /// Returns the values of storage keys at a block, as a storage change set.
     pub(crate) fn changes(&self, block: u32, keys: &[Vec<u8>]) -> Result<Value> {
         let (mut changes, mut size) = (Vec::new(), 0);
         for key in keys {

@@ -21,15 +21,16 @@ use tokio::task::{JoinSet, spawn_blocking};
 use crate::endpoint::Endpoint;
 use crate::subscriptions::{Session, Subscription};
 
-/// Connections and HTTP requests at once. Neurons open one for each `Subtensor` and thread.
+/// Maximum concurrent WebSocket connections and HTTP requests. Neurons open a connection per
+/// `Subtensor` object and thread.
 const CONNECTIONS_MAX: usize = 512;
 pub(crate) const MESSAGE_BYTES_MAX: usize = 1 << 20;
-/// Requests of one connection that are answered at once. Further ones are not read meanwhile.
+/// Maximum requests in flight per connection. The socket is not read while this limit is reached.
 const REQUESTS_MAX: usize = 16;
 
 type Permit = Arc<OwnedSemaphorePermit>;
 
-/// Follows the node and serves clients, until the future is dropped.
+/// Polls the node and serves clients, until the future is dropped.
 pub async fn serve(endpoint: Arc<Endpoint>, listener: TcpListener) -> std::io::Result<()> {
     let router = Router::new()
         .fallback(routing::get(upgrade).post(post))
@@ -48,8 +49,8 @@ pub async fn serve(endpoint: Arc<Endpoint>, listener: TcpListener) -> std::io::R
     }
 }
 
-/// A web page can reach loopback, also under a name of its own that resolves there. So the host must
-/// be loopback, and an origin must be that host: `substrate-interface` sends it.
+/// Returns whether `Host` is loopback and any `Origin` equals it. This blocks web pages, including
+/// DNS rebinding. A same-host `Origin` is allowed because `substrate-interface` sends one.
 fn is_local(headers: &HeaderMap) -> bool {
     let host = headers.get(header::HOST).and_then(|host| host.to_str().ok()).unwrap_or_default();
     let is_loopback = host.parse::<Authority>().is_ok_and(|authority| {
@@ -102,7 +103,8 @@ async fn upgrade(
     })
 }
 
-/// The response, and the first notifications of its subscriptions. SDK 9.9 fails if those come later.
+/// Handles a WebSocket message. Returns the response together with a new subscription's first
+/// notifications, because SDK 9.9 fails if they arrive later.
 fn answer(
     endpoint: &Endpoint,
     message: Message,
@@ -110,7 +112,8 @@ fn answer(
 ) -> (Vec<String>, Vec<Subscription>) {
     let (response, mut started) = endpoint.answer(&message.into_data(), Some(session));
     let mut texts = vec![response];
-    // The others of a batch wait for a tick, which keeps the answer bounded.
+    // Poll only a batch's first subscription, to bound the reply's size. The others wait for the
+    // next tick.
     texts.extend(started.iter_mut().take(1).flat_map(|one| one.poll(endpoint)));
     (texts, started)
 }
@@ -122,7 +125,7 @@ async fn send(socket: &mut WebSocket, texts: Vec<String>) -> Option<()> {
     socket.flush().await.ok()
 }
 
-/// Returns when the connection ends.
+/// Serves requests and subscriptions on a WebSocket until the connection ends.
 async fn converse(
     endpoint: &Arc<Endpoint>,
     mut socket: WebSocket,

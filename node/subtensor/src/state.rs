@@ -1,4 +1,4 @@
-//! The subnet after one certified epoch, under the addresses that clients see.
+//! The subnet's state after one certified epoch, with the addresses that clients see.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, OnceLock};
@@ -19,16 +19,16 @@ const ACCOUNTS_MAX: usize = 4_096;
 
 type Weights = BTreeMap<u16, Vec<(u16, u16)>>;
 
-/// One uid. The default is a vacant one.
+/// The state of one uid. The default value is a vacant uid.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Neuron {
     pub(crate) uid: u16,
-    /// The key that signs in the ledger.
+    /// The Ganglion hotkey in the ledger, or `None` if the uid is vacant.
     pub(crate) key: Option<AccountId32>,
     pub(crate) link: Option<AccountId32>,
     pub(crate) hotkey: AccountId32,
     pub(crate) coldkey: AccountId32,
-    /// With the delegated stake.
+    /// Total stake in rao, including delegations.
     pub(crate) stake: u64,
     pub(crate) own_stake: u64,
     pub(crate) take: u16,
@@ -70,7 +70,7 @@ impl Neuron {
         }
     }
 
-    /// Empty if there is no such record.
+    /// Returns a record's value, which is empty if there is no such record.
     pub(crate) fn record(&self, name: &str) -> &[u8] {
         self.records.get(name).map_or(&[], |(value, _)| value)
     }
@@ -122,7 +122,7 @@ impl EpochResult {
 #[derive(Debug, Default)]
 pub(crate) struct State {
     pub(crate) epoch: u64,
-    /// By uid, without gaps.
+    /// The neurons indexed by uid, including vacant ones.
     pub(crate) neurons: Vec<Neuron>,
     pub(crate) registration: Registration,
     parameters: BTreeMap<String, u64>,
@@ -132,7 +132,7 @@ pub(crate) struct State {
 }
 
 impl State {
-    /// The node's latest state.
+    /// Fetches the node's latest state.
     pub(crate) fn fetch(node: &dyn Node, options: &Options) -> Result<Self, ApiError> {
         let graph: Metagraph = get(node, "/v1/metagraph")?;
         let links: BTreeMap<u16, AccountId32> = (graph.links.iter())
@@ -157,7 +157,8 @@ impl State {
             next = page.next.filter(|next| *next > from);
             for record in page.records {
                 let Some(neuron) = self.neurons.get_mut(usize::from(record.uid)) else { continue };
-                // The page may be of a later epoch, in which the uid changed hands.
+                // Check the hotkey, because the page may be from a later epoch in which the uid was
+                // reassigned.
                 if ![records::AXON, records::COMMITMENT].contains(&record.name.as_str())
                     || neuron.key != AccountId32::parse(&record.hotkey)
                 {
@@ -222,7 +223,7 @@ impl State {
         &mut self.neurons[usize::from(uid)]
     }
 
-    /// The uids that are not vacant.
+    /// Returns the neurons that are not vacant.
     pub(crate) fn members(&self) -> impl Iterator<Item = &Neuron> {
         self.neurons.iter().filter(|one| one.key.is_some())
     }
@@ -240,7 +241,7 @@ impl State {
         self.neurons.iter().find(|one| one.key == Some(AccountId32(key)))
     }
 
-    /// The holder of the burn uid.
+    /// Returns the neuron with the burn uid, which clients see as the subnet's owner.
     pub(crate) fn owner(&self) -> Option<&Neuron> {
         self.by_uid(u16::try_from(*self.parameters.get("payout.burn_uid")?).ok()?)
     }
@@ -249,7 +250,7 @@ impl State {
         self.parameters.get(name).copied().unwrap_or(0)
     }
 
-    /// The vectors that counted in the epoch, by validator.
+    /// Returns the weight vectors used in this epoch, by validator uid.
     pub(crate) fn weights(&self, node: &dyn Node) -> Result<&Weights, ApiError> {
         if let Some(weights) = self.weights.get() {
             return Ok(weights);
@@ -264,7 +265,8 @@ impl State {
             .get_or_init(|| rows.into_iter().map(|row| (row.uid, row.weights)).collect()))
     }
 
-    /// A coldkey's account, as the node had it when this state first asked.
+    /// Returns a coldkey's account. The first call fetches its current value from the node, which
+    /// is then cached.
     pub(crate) fn account(
         &self,
         node: &dyn Node,
@@ -284,7 +286,7 @@ impl State {
         Ok(account)
     }
 
-    /// The coldkeys whose accounts have been read.
+    /// Returns the coldkeys whose accounts are cached.
     pub(crate) fn known_accounts(&self) -> Vec<AccountId32> {
         lock(&self.accounts).keys().copied().collect()
     }

@@ -12,32 +12,36 @@ use crate::lock;
 use crate::wire::extrinsic::{Era, Extrinsic};
 use crate::wire::primitives::{AccountId32, H256};
 
-/// Clients choose an extrinsic's lifetime for blocks of this length.
+/// Subtensor's block time, which clients assume when they choose an extrinsic's lifetime.
 const CHAIN_BLOCK_MS: u64 = 12_000;
-/// Enough for blocks of 1.5 ms. Each costs a signature check.
+/// Maximum number of candidate birth blocks tried, at one signature check each. Enough for a block
+/// time of 1.5 ms.
 const BIRTH_BLOCKS_MAX: usize = 8_192;
-/// Concurrent requests arrive in any order, so a nonce may wait this long for its predecessor.
+/// How long an extrinsic with a future nonce waits for its predecessor, because concurrent requests
+/// arrive in any order.
 const REORDERING: Duration = Duration::from_secs(1);
 pub(crate) const PAUSE: Duration = Duration::from_millis(100);
 
 impl Endpoint {
-    /// Executes an extrinsic, and returns its hash. A client that does not watch it never sees its
-    /// events, so it gets a failure as an error.
+    /// Executes an extrinsic, and returns its hash. If it is not watched, a dispatch failure is
+    /// returned as an error, because the client will not see its events.
     pub(crate) fn submit(&self, bytes: &[u8], is_watched: bool) -> Result<H256> {
         let extrinsic = Extrinsic::decode(bytes)?;
         self.execute(&extrinsic, bytes, is_watched).inspect_err(|error| {
             self.warn(&format!("refused {}: {error}", extrinsic.call.name()));
-            // SDK 9.9 repeats refused weights without a pause.
+            // Throttle the client, because SDK 9.9 retries refused weights without a pause.
             std::thread::park_timeout(PAUSE);
         })
     }
 
     fn execute(&self, extrinsic: &Extrinsic, bytes: &[u8], is_watched: bool) -> Result<H256> {
         let (action, deadline) = (Action::of(&extrinsic.call), Instant::now() + PATIENCE);
-        // Staking and registration are signed by a coldkey, but their error must name the call.
+        // Prefer the "unsupported call" error. Staking and registration are signed by a coldkey,
+        // and would otherwise get a misleading signer error.
         let authentic = self.check_signer(extrinsic.signer).and_then(|()| self.verify(extrinsic));
         authentic.map_err(|error| action.as_ref().err().cloned().unwrap_or(error))?;
-        // From here a failure uses up the nonce, because asynchronous clients count it as used.
+        // From here on, even a failure consumes the nonce, because asynchronous clients count it as
+        // used.
         let _turn = self.take_turn(extrinsic)?;
         let (outcome, awaits) = match self.dispatch(action?, extrinsic.signer, deadline) {
             Ok((event, awaits)) => (Ok(event), awaits),
@@ -79,8 +83,9 @@ impl Endpoint {
         Err(RpcError::Invalid(format!("the wallet's hotkey {signer} {problem}")))
     }
 
-    /// The signature covers the hash of the birth block, of which the extrinsic has only the number
-    /// modulo its period. With fast blocks, many such blocks are young enough.
+    /// Verifies the signature and expiry. The signature covers the birth block's hash, but the era
+    /// gives only its number modulo the period. With fast blocks there are many unexpired
+    /// candidates, so each is tried.
     fn verify(&self, extrinsic: &Extrinsic) -> Result<()> {
         let chain = &self.chain;
         let (genesis, head) = (chain.hash(0)?, chain.head());

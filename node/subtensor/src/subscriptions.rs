@@ -15,12 +15,13 @@ use crate::lock;
 use crate::rpc::hex;
 use crate::wire::primitives::H256;
 
-/// Per connection.
+/// Maximum number of subscriptions per connection.
 pub(crate) const SUBSCRIPTIONS_MAX: usize = 128;
 const WATCHED_KEYS_MAX: usize = 512;
-/// A subscriber that is further behind skips the older headers.
+/// Maximum number of headers per poll. A subscriber that is further behind misses the older ones.
 const HEADERS_MAX: u32 = 1_024;
-/// A client that hears nothing for a minute sends its extrinsic again.
+/// Interval of `ready` updates for a watched extrinsic. A client resubmits after a minute of
+/// silence.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
 const WATCHED_EPOCHS: u64 = 5;
 
@@ -70,7 +71,7 @@ pub(crate) enum Topic {
         since: Instant,
         reported: Option<Instant>,
     },
-    /// Sent once, since it never changes.
+    /// The runtime version, which never changes and so is sent once.
     Version,
     Finished,
 }
@@ -146,7 +147,8 @@ impl Subscription {
         !matches!(self.topic, Topic::Finished) && lock(&self.slot.session.0).contains(&self.slot.id)
     }
 
-    /// The notifications since the last call. What fails while the node is down comes later.
+    /// Returns the notifications since the last call. If the node is down, they are deferred to a
+    /// later call.
     pub(crate) fn poll(&mut self, endpoint: &Endpoint) -> Vec<String> {
         let results = self.topic.poll(endpoint).unwrap_or_default();
         let notification = |result| {

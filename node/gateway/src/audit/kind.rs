@@ -1,45 +1,47 @@
-//! Decides what a miner owes a request.
+//! Classifies requests by whether a miner is required to serve them.
 //!
-//! Honest servers differ in the options, conversations and lengths that they accept, and a colluding
-//! miner can answer anything. That another miner served a request therefore proves little, and only
-//! requests that every supported server accepts can count against one.
+//! Honest servers differ in the options, conversations and lengths that they accept, and a
+//! colluding miner can answer anything. Another miner's success therefore proves little, and only
+//! requests that every supported server accepts can count against a miner.
 
 use ganglion_openai::{Request, Route};
 use serde_json::Value;
 
 use super::Kind;
 
-/// Bytes of text in a short prompt.
+/// Maximum text size of a [`Kind::Short`] prompt.
 const SHORT_BYTES: usize = 2_048;
-/// The context that every miner must have if the subnet names none, for chat and for embeddings.
+/// Context lengths in tokens that every miner must support if the subnet specifies none.
 const CHAT_CONTEXT: usize = 2_048;
 const EMBEDDINGS_CONTEXT: usize = 512;
 /// Tokens that a chat template may add to a prompt, and to each message or text.
 const TEMPLATE_TOKENS: usize = 128;
 const MESSAGE_TOKENS: usize = 16;
-/// A token has at least one byte, and usually fewer than this.
+/// Upper estimate of the bytes per token in typical text.
 const TOKEN_BYTES: usize = 4;
-/// The default limits of Text Embeddings Inference, and OpenAI's own.
+/// Maximum texts per embeddings request: the default limit of Text Embeddings Inference.
 const TEXTS_MAX: usize = 32;
 const STOPS_MAX: usize = 4;
 const SCHEMA_DEPTH_MAX: usize = 8;
-/// Members that some servers refuse, but whose answers can be verified.
+/// Reasoning options. Some servers reject them, but answers to such requests can be verified.
 const THINKING: [&str; 3] = ["chat_template_kwargs", "reasoning", "reasoning_effort"];
 
-/// What a miner must do with a request.
+/// A miner's obligation to serve a request, weakest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Duty {
-    /// Nothing, but an answer can be verified.
+    /// The miner may refuse, but an answer can be verified.
     None,
-    /// Answer it, or say that it is too long.
+    /// The miner must either answer or reject the request, which may be too long, but must not
+    /// fail.
     NotFail,
-    /// Answer it.
+    /// The miner must answer.
     Accept,
 }
 
-/// `None` for a request on which honest servers may differ in any way.
+/// Returns a request's kind and the miner's duty, or `None` if honest servers may handle it
+/// differently.
 pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind, Duty)> {
-    // Servers read these as special tokens, or as the place of an image.
+    // Servers may parse these sequences as special tokens or image placeholders.
     let is_odd = |text: &str| {
         text.contains("<|")
             || text.contains("<__")
@@ -64,7 +66,7 @@ pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind,
         let messages = body["messages"].as_array()?;
         let mut bytes = lengths().sum();
         if !body["tools"].is_null() || messages.iter().any(|one| !one["tool_calls"].is_null()) {
-            // Templates describe tools in many more words.
+            // Double the size, because templates add a lot of text around tools.
             (kind, bytes) = (Kind::Tools, 2 * body.to_string().len());
             let is_simple = |tools: &Vec<Value>| tools.iter().all(is_simple_tool);
             if !body["tools"].as_array().is_some_and(is_simple) {
@@ -87,7 +89,7 @@ pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind,
     Some((kind, duty.min(most)))
 }
 
-/// Whether every supported server treats this member of a chat request alike.
+/// Returns whether every supported server handles this field of a chat request in the same way.
 fn is_common(name: &str, value: &Value) -> bool {
     let is_within = |least, most| value.as_f64().is_some_and(|one| (least..=most).contains(&one));
     let is_word = |stop: &Value| stop.as_str().is_some_and(|stop| !stop.is_empty());
@@ -110,7 +112,8 @@ fn is_common(name: &str, value: &Value) -> bool {
     }
 }
 
-/// Whether a conversation has the order that strict chat templates demand, and only text.
+/// Returns whether a conversation has only text, and the role order that strict chat templates
+/// require.
 fn takes_turns(messages: &[Value]) -> bool {
     let mut last = "";
     for message in messages {
@@ -151,7 +154,7 @@ fn is_identifier(name: &str) -> bool {
         && name.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"_-".contains(&byte))
 }
 
-/// Whether every server can turn the schema into a grammar.
+/// Returns whether every supported server can turn the schema into a grammar.
 fn is_simple_schema(schema: &Value, depth: usize) -> bool {
     const TYPES: [&str; 6] = ["object", "array", "string", "number", "integer", "boolean"];
     let is_inner = |inner: &Value| depth > 0 && is_simple_schema(inner, depth - 1);

@@ -1,7 +1,7 @@
 //! Samples users' calls, so that a validator can judge how miners serve them.
 //!
-//! While a validator keeps asking, the gateway sends a few calls to a miner that it draws at random,
-//! and remembers how they ended. Routing by load or prefix would let a user choose which miner gets a
+//! While a validator keeps polling, the gateway sends a few calls to randomly chosen miners and
+//! records their outcomes. Routing by load or prefix would let a user choose which miner gets a
 //! hard request. `docs/spec/packs.md` has the rules.
 
 mod kind;
@@ -17,78 +17,79 @@ pub(crate) use self::sampler::{Sampler, Trial};
 /// The route from which a validator gets a [`Sample`].
 pub const PATH: &str = "/v1/audit";
 
-/// Requests that are compared with each other.
+/// A class of requests. Miners' failure rates are compared within each class.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Kind {
     /// A short prompt without tools.
     Short,
-    /// A long one.
+    /// A long prompt without tools.
     Long,
-    /// One with tools.
+    /// A request with tools.
     Tools,
 }
 
-/// How a call ended at its random miner.
+/// The outcome of a sampled call at its randomly assigned miner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Outcome {
-    /// The miner answered, or was answering when the client left.
+    /// The miner answered, or was still answering when the client disconnected.
     Served,
-    /// It failed in mid-stream.
+    /// The miner failed in mid-stream.
     BrokeOff,
-    /// It failed. In this and all following cases, another miner then served the call.
+    /// The miner failed, and another miner then served the call.
     Failed,
-    /// It blamed a request that every server accepts.
+    /// The miner rejected a request that every server accepts, and another miner served it.
     Refused,
-    /// It was busy or stalled, although the gateway had no other call there.
+    /// The miner was busy or stalled without other load from this gateway, and another miner served
+    /// the call.
     Busy,
-    /// It was unreachable or not ready.
+    /// The miner was unreachable or not ready, and another miner served the call.
     Unavailable,
 }
 
-/// What a validator asks a gateway.
+/// A validator's request for a gateway's sampled calls.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]
 pub struct Query {
     /// [`Sample::last`] of the previous reply. Without it, the reply has no calls.
     pub after: Option<u64>,
-    /// Uids of the miners of which the validator would verify an answer now.
+    /// Uids of the miners for which the validator wants an answer to verify.
     pub verify: Vec<u16>,
     /// Uids of penalised miners that need some calls to recover.
     pub retry: Vec<u16>,
-    /// Whether the validator has too few calls to judge.
+    /// Whether the gateway should sample more, because the validator has too few calls to judge.
     pub urgent: bool,
 }
 
-/// A gateway's reply.
+/// A gateway's reply to a [`Query`].
 #[derive(Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Sample {
     /// The gateway's hotkey, SS58.
     pub gateway: String,
-    /// The number of its latest call.
+    /// The sequence number of the latest sampled call.
     pub last: u64,
     /// The calls since [`Query::after`], oldest first.
     pub calls: Vec<Call>,
 }
 
-/// One call.
+/// One sampled call.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Call {
     /// The miner's hotkey, SS58.
     pub miner: String,
-    /// The same for all calls with one API key.
+    /// A pseudonymous user id, derived from the call's API key.
     pub user: u16,
-    /// The kind of its request.
+    /// The class of the request.
     pub kind: Kind,
-    /// How it ended.
+    /// The outcome at the miner.
     pub outcome: Outcome,
-    /// Only for a few miners of [`Query::verify`].
+    /// The request and answer, included only for a few of the miners in [`Query::verify`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub content: Option<Content>,
 }
@@ -99,7 +100,7 @@ pub struct Call {
 pub struct Content {
     /// A chat or embeddings request.
     pub input: Box<RawValue>,
-    /// The answer, in the form of a round's.
+    /// The answer, in the format that workers return in rounds.
     pub output: Box<RawValue>,
 }
 

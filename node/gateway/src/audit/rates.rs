@@ -10,41 +10,45 @@ use serde::{Deserialize, Serialize};
 
 use super::Kind;
 
-/// Calls remembered per miner and kind, and as many verified answers.
+/// Number of calls, and of verified answers, kept per miner and kind of request.
 const WINDOW: usize = 64;
-/// Rounds after which a call is forgotten, so that a miner recovers without traffic too.
+/// Number of rounds after which a call expires, so that a miner also recovers without traffic.
 const ROUNDS_MAX: u8 = 64;
-/// The least log-likelihood ratio of "its own rate" to "one rate for all". Seven failures against seven
-/// successes reach it, and chance does so in about one comparison of 100,000.
+/// Significance threshold for the log-likelihood ratio test that a miner's failure rate differs
+/// from the others'. Seven failures against seven successes reach it, and chance does so in about
+/// one comparison of 100,000.
 const SIGNIFICANT: f64 = 9.2;
-/// Recent calls of other users that can clear a miner, and how many rounds are recent.
+/// Minimum number of recent calls from other users that can outweigh one user's failed calls.
 const OTHER_USERS_CALLS: usize = 8;
 const OTHER_USERS_ROUNDS: u8 = 16;
-/// Calls from which another miner's rate is taken as known.
+/// Minimum number of calls for another miner's rate to count in [`is_common`].
 const KNOWN_CALLS: usize = 4;
-/// So many failures without a success are compared with a miner that has as many successes only.
+/// A miner with only failures is compared directly with a miner that has only successes, if both
+/// have at least this many calls.
 const STREAK: usize = 10;
-/// A fault is followed up while it is among so many last calls.
+/// A miner is suspect while a fault is among this many of its latest calls.
 const SUSPECT_CALLS: usize = 8;
 const KINDS: [Kind; 3] = [Kind::Short, Kind::Long, Kind::Tools];
 
-/// What a miner did wrong.
+/// The ways in which a miner can fail a sampled call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub enum Fault {
-    /// It did not serve a call that another miner served.
+    /// The miner did not serve a call that another miner served.
     #[serde(rename = "u")]
     Unserved,
-    /// It blamed the request or broke off, which a request that breaks most servers also causes.
+    /// The miner rejected the request or failed in mid-stream. A request that breaks most servers
+    /// can cause this too.
     #[serde(rename = "r")]
     Refused,
-    /// Its answer failed verification.
+    /// The miner's answer failed verification.
     #[serde(rename = "w")]
     Wrong,
 }
 
 impl Fault {
-    /// The excess rate that costs nothing. Verification errs more often on unusual prompts.
+    /// Returns the excess failure rate that is not penalised. It is higher for wrong answers,
+    /// because verification errs more often on unusual prompts.
     const fn tolerance(self) -> f64 {
         if matches!(self, Self::Wrong) { 0.25 } else { 0.1 }
     }
@@ -54,15 +58,16 @@ impl Fault {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct Entry(u16, u8, Option<Fault>);
 
-/// What is remembered of one miner's calls: no more than a few numbers each.
+/// One miner's recent sampled calls. Only outcomes are stored, never prompts or answers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Evidence {
-    /// By kind.
+    /// Call outcomes, indexed by [`Kind`].
     calls: [VecDeque<Entry>; 3],
     answers: [VecDeque<Entry>; 3],
 }
 
-/// Adds an entry. The user with the most entries loses its oldest, so a flood does not displace others.
+/// Adds an entry. A full window drops the oldest entry of the user with the most, so that one
+/// user's flood does not displace the others.
 fn push(window: &mut VecDeque<Entry>, entry: Entry) {
     window.push_back(entry);
     while window.len() > WINDOW {
@@ -92,13 +97,14 @@ impl Evidence {
         }
     }
 
-    /// The number of calls remembered.
+    /// Returns the number of stored calls.
     #[must_use]
     pub fn calls(&self) -> usize {
         self.calls.iter().map(VecDeque::len).sum()
     }
 
-    /// Whether one of its last calls had a fault, in this round or the one before.
+    /// Returns whether one of the miner's latest calls had a fault, in this round or the previous
+    /// one.
     #[must_use]
     pub fn is_suspect(&self) -> bool {
         let windows = self.calls.iter().chain(&self.answers);
@@ -120,7 +126,8 @@ struct Rate {
 #[allow(clippy::cast_precision_loss, reason = "counts of calls are small")]
 impl Rate {
     fn of<'a>(entries: impl IntoIterator<Item = &'a Entry>, fault: Fault) -> Self {
-        // A miner must not escape by dividing its failures between the two.
+        // The `Refused` rate includes `Unserved`, so that a miner cannot avoid a penalty by
+        // splitting its failures between the two.
         let counts = |found| found == fault || fault == Fault::Refused;
         let one = |entry: &Entry| Self { faults: entry.2.is_some_and(counts).into(), calls: 1 };
         entries.into_iter().map(one).fold(Self::default(), Self::plus)
@@ -142,7 +149,8 @@ impl Rate {
         term(self.faults) + term(self.calls - self.faults)
     }
 
-    /// The part that it fails of the calls that `others` serve; 0 if chance can explain that.
+    /// Returns the fraction that this miner fails of the calls that `others` would serve, or 0 if
+    /// the difference is not significant.
     fn excess(self, others: Self) -> f64 {
         let ratio =
             self.log_likelihood() + others.log_likelihood() - self.plus(others).log_likelihood();
@@ -153,23 +161,24 @@ impl Rate {
     }
 }
 
-/// Why a miner's scores are reduced.
+/// A penalty on a miner's scores, and its cause.
 #[derive(Clone, Copy, Debug, PartialEq)]
 #[non_exhaustive]
 pub struct Finding {
-    /// What is left of them, 0 to 1.
+    /// The multiplier on the miner's scores, 0 to 1.
     pub factor: f64,
-    /// The requests concerned.
+    /// The class of requests that the miner fails.
     pub kind: Kind,
-    /// What went wrong.
+    /// The type of failure.
     pub fault: Fault,
-    /// How often, 0 to 1.
+    /// The miner's failure rate, 0 to 1.
     pub rate: f64,
-    /// The same for all other miners together.
+    /// The combined failure rate of all other miners.
     pub others_rate: f64,
 }
 
-/// The rate without the user who saw the most faults, if the other users' calls are enough to tell.
+/// Returns the rate without the user who saw the most faults, if the other users have enough recent
+/// calls.
 fn without_worst_user(window: &VecDeque<Entry>, fault: Fault) -> Option<Rate> {
     let faults = |user| Rate::of(window.iter().filter(|one| one.0 == user), fault).faults;
     let worst = window.iter().map(|one| one.0).max_by_key(|user| faults(*user))?;
@@ -177,7 +186,7 @@ fn without_worst_user(window: &VecDeque<Entry>, fault: Fault) -> Option<Rate> {
     Some(Rate::of(rest, fault)).filter(|rate| rate.calls >= OTHER_USERS_CALLS)
 }
 
-/// Whether at least half of the other miners have at least half of this miner's rate.
+/// Returns whether at least half of the other miners fail at least half as often as this one.
 fn is_common(rates: &[Rate], miner: usize) -> bool {
     let known =
         rates.iter().enumerate().filter(|(at, one)| *at != miner && one.calls >= KNOWN_CALLS);
@@ -185,7 +194,7 @@ fn is_common(rates: &[Rate], miner: usize) -> bool {
     2 * alike.count() >= known.count()
 }
 
-/// The worst finding for each of `miners`.
+/// Compares the miners with each other, and returns each one's most severe finding, if any.
 #[must_use]
 pub fn judge(miners: &[&Evidence]) -> Vec<Option<Finding>> {
     let mut findings = vec![None::<Finding>; miners.len()];
@@ -197,7 +206,8 @@ pub fn judge(miners: &[&Evidence]) -> Vec<Option<Finding>> {
         let flawless = rates.iter().find(|one| one.faults == 0 && one.calls >= STREAK);
         for (at, own) in rates.iter().enumerate() {
             let others = Rate { faults: all.faults - own.faults, calls: all.calls - own.calls };
-            // The same verdict as against all others, but other cheats cannot delay it.
+            // A miner that always fails is compared with a flawless one, so that other cheaters in
+            // the baseline cannot delay its penalty.
             let flawless = flawless.filter(|_| own.faults == own.calls && own.calls >= STREAK);
             let baseline = flawless.copied().unwrap_or(others);
             let mut excess = own.excess(baseline);
@@ -222,7 +232,7 @@ pub fn judge(miners: &[&Evidence]) -> Vec<Option<Finding>> {
 mod tests {
     use super::*;
 
-    /// A miner with `calls` short calls of each (user, fault).
+    /// Builds the evidence of short calls from `(user, fault, count)` triples.
     fn miner(calls: &[(u16, Option<Fault>, usize)]) -> Evidence {
         let mut evidence = Evidence::default();
         for (user, fault, count) in calls {

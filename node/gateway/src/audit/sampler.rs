@@ -1,4 +1,4 @@
-//! Draws calls and their miners, and keeps their outcomes until a validator has asked.
+//! Samples calls, assigns them to random miners, and stores their outcomes for validators.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
@@ -19,28 +19,30 @@ use crate::routing::Lease;
 use crate::wire::Failure;
 use crate::{Miner, Subnet, lock};
 
-/// How long calls are kept, and how long a validator's query has effect.
+/// How long sampled calls are kept, and how long sampling continues after a validator's query.
 const KEEP_TIME: Duration = Duration::from_secs(60);
-/// Calls kept, and the bytes of their contents.
+/// Limits on the number of stored calls, and on the total size of their contents.
 const CALLS_MAX: usize = 1_024;
 const CONTENTS_BYTES: usize = 8 << 20;
-/// Bytes of a request that is drawn, and of an answer that is kept.
+/// Maximum size of a sampled request, and of a stored answer.
 const CONTENT_BYTES: usize = 256 << 10;
-/// Contents in one reply.
+/// Maximum number of calls per reply that include their content.
 const CONTENTS_EACH: usize = 4;
-/// In about a second, the calls of one user that can all be drawn. Later ones become rare so fast
-/// that they add as many again.
+/// Soft limit on sampled calls per user and period of about a second. Beyond it the probability
+/// falls quadratically, which at most doubles the expected total.
 const DRAWS_EACH: u32 = 4;
-/// The same for all users together, as a hard limit.
+/// Hard limit on sampled calls per period, for all users together.
 const DRAWS_MAX: u32 = 32;
-/// One call in so many is drawn; in so many again if it would lose its miner's prompt cache; and one
-/// draw in so many is among the miners that routing would not choose.
+/// One call in this many is sampled. The odds apply a second time to a call that would lose its
+/// miner's prompt cache. They also limit how often a sampled call goes to a low-incentive miner.
 const ONE_IN: u32 = 8;
-/// The least incentive of those, in percent of the best.
+/// Minimum incentive, in percent of the best, for a miner that routing skips to get sampled calls.
 const FAR: u64 = 25;
-/// Requests remembered, so that repeating one adds nothing.
+/// Number of recent `(request, miner)` pairs remembered, so that a repeated request counts only
+/// once.
 const SEEN_MAX: usize = 1_024;
-/// A stream that is younger and smaller than this cannot have failed because its client is slow.
+/// A stream that fails within this time, after little output, cannot have failed because of a slow
+/// client.
 const FRESH_TIME: Duration = Duration::from_secs(20);
 
 #[derive(Debug)]
@@ -55,7 +57,8 @@ fn bytes(content: &Content) -> usize {
     content.input.get().len() + content.output.get().len()
 }
 
-/// JSON for a worker's line. It stays text, because the order of a schema's keys is part of the prompt.
+/// Puts JSON on one line for the worker protocol. It is not re-serialised, because the order of a
+/// schema's keys affects the prompt.
 fn one_line(json: Vec<u8>) -> Option<Box<RawValue>> {
     RawValue::from_string(String::from_utf8(json).ok()?.replace(['\n', '\r'], " ")).ok()
 }
@@ -64,9 +67,9 @@ fn one_line(json: Vec<u8>) -> Option<Box<RawValue>> {
 struct State {
     asked_at: Option<Instant>,
     urgent_until: Option<Instant>,
-    /// By uid, when a validator last asked for it to be retried.
+    /// For each penalised uid, when a validator last asked that it get calls again.
     retry: BTreeMap<u16, Instant>,
-    /// The end of the current period, with its calls by user and its draws.
+    /// The end of the current rate-limit period, when `users` and `draws` are reset.
     period_ends: Option<Instant>,
     users: BTreeMap<u16, u32>,
     draws: u32,
@@ -75,11 +78,11 @@ struct State {
     kept: VecDeque<Kept>,
 }
 
-/// A gateway's sample of calls.
+/// Selects and stores a gateway's sampled calls.
 #[derive(Debug, Default)]
 pub(crate) struct Sampler {
     is_disabled: AtomicBool,
-    /// Whether a validator is asking. Otherwise a call costs one load of this.
+    /// Whether a validator is polling. If not, sampling costs each call only one atomic load.
     is_active: AtomicBool,
     state: Mutex<State>,
 }
@@ -89,14 +92,16 @@ impl Sampler {
         self.is_disabled.store(true, Relaxed);
     }
 
-    /// Whether a call of `user` is drawn. `has_cache` tells whether a miner has seen its prefix.
+    /// Decides whether to sample a call of `user`. `has_cache` returns whether a miner has seen the
+    /// prompt's prefix.
     pub(crate) fn draws(&self, user: u16, size: usize, has_cache: impl FnOnce() -> bool) -> bool {
         if !self.is_active.load(Relaxed) || size > CONTENT_BYTES {
             return false;
         }
         let (now, mut state) = (Instant::now(), lock(&self.state));
         if state.period_ends.is_none_or(|end| now >= end) {
-            // Of random length, so that miners cannot tell when one begins.
+            // The period has a random length, so that miners cannot predict when the next one
+            // begins.
             state.period_ends = Some(now + Duration::from_millis(fastrand::u64(500..1_500)));
             state.users.clear();
             state.draws = 0;
@@ -113,8 +118,8 @@ impl Sampler {
         is_drawn
     }
 
-    /// The trial of a drawn call whose request has the hash `digest`. Its miner depends on nothing
-    /// that a user can change.
+    /// Assigns a sampled call to a random miner, independently of anything that a user controls.
+    /// `digest` is the request's hash. Returns `None` for an unsuitable or repeated request.
     pub(crate) fn trial(
         self: &Arc<Self>,
         subnet: &Subnet,
@@ -129,7 +134,7 @@ impl Sampler {
         let (near, mut far): (Vec<Miner>, Vec<Miner>) =
             subnet.miners.iter().partition(|miner| reaches(miner, NEAR));
         far.retain(|miner| reaches(miner, FAR) || state.retry.contains_key(&miner.uid));
-        // No far miner gets more than a near one.
+        // A low-incentive miner is never likelier to be picked than a miner near the best.
         let is_far = fastrand::u32(..ONE_IN) == 0
             && fastrand::usize(..near.len()) < far.len() * (ONE_IN as usize - 1);
         let miner = fastrand::choice(if is_far { far } else { near })?;
@@ -157,7 +162,8 @@ impl Sampler {
         }
     }
 
-    /// Answers a validator, and keeps sampling for a while. Several validators can share a gateway.
+    /// Answers a validator's query, and keeps sampling for [`KEEP_TIME`]. Several validators can
+    /// share a gateway.
     pub(crate) fn sample(&self, query: &Query, gateway: Hotkey) -> Sample {
         let (now, mut state) = (Instant::now(), lock(&self.state));
         self.is_active.store(!self.is_disabled.load(Relaxed), Relaxed);
@@ -182,7 +188,7 @@ impl Sampler {
         Sample { gateway: gateway.to_string(), last: state.last, calls }
     }
 
-    /// Forgets old calls, and stops sampling if no validator asks any more.
+    /// Drops expired calls, and stops sampling if no validator has polled recently.
     pub(crate) fn expire(&self) {
         let mut state = lock(&self.state);
         state.kept.retain(|kept| kept.at.elapsed() < KEEP_TIME);
@@ -202,17 +208,17 @@ impl std::fmt::Debug for Input {
     }
 }
 
-/// A call at its random miner. Nothing is recorded if it is dropped.
+/// A sampled call in flight at its random miner. Dropping it records nothing.
 #[derive(Debug)]
 pub(crate) struct Trial {
     sampler: Arc<Sampler>,
     pub(crate) miner: Miner,
-    /// Whether routing would not choose that miner.
+    /// Whether the miner's incentive is too low for normal routing.
     pub(crate) is_far: bool,
     user: u16,
     kind: Kind,
     duty: Duty,
-    /// Whether the request needs nothing of the miner's memory budget.
+    /// Whether the request is small enough to be exempt from the miner's memory budget.
     is_small: bool,
     input: Input,
 }
@@ -228,7 +234,8 @@ impl Trial {
         self.sampler.keep(self.miner.uid, call);
     }
 
-    /// What a failure before the client's first output counts as, if another miner then serves the call.
+    /// Returns the outcome to record for a failure before any output reached the client, provided
+    /// that another miner then serves the call. Returns `None` if the miner is not at fault.
     pub(crate) fn outcome_of(&self, lease: &Lease, failure: Failure) -> Option<Outcome> {
         let is_prompt = lease.age() < SAFE_TIME && !lease.has_output();
         let is_easy = self.kind == Kind::Short && self.duty == Duty::Accept;
@@ -237,10 +244,10 @@ impl Trial {
             Failure::Invalid | Failure::ContextLength | Failure::Declined => {
                 (self.duty == Duty::Accept).then_some(Outcome::Refused)
             }
-            // Later, the call may have been evicted.
+            // A late `Busy` may be a legitimate eviction.
             Failure::Busy => (is_prompt && self.is_small).then_some(Outcome::Busy),
             Failure::Stalled => is_easy.then_some(Outcome::Busy),
-            // Later, the user has asked for too long an answer.
+            // A late `Timeout` or `TooLarge` may mean that the user asked for too long an answer.
             Failure::Timeout => (is_prompt && is_easy).then_some(Outcome::Busy),
             Failure::TooLarge => (is_prompt && is_easy).then_some(Outcome::Failed),
             Failure::Failed | Failure::Protocol | Failure::Receipt => Some(Outcome::Failed),
@@ -249,7 +256,8 @@ impl Trial {
         outcome.filter(|_| self.duty != Duty::None && !lease.excuses(failure))
     }
 
-    /// Records a stream that failed after `bytes` of output, unless load or its client may be the cause.
+    /// Records a stream that failed after `bytes` of output, unless load or a slow client may be
+    /// the cause.
     pub(crate) fn broke_off(self, lease: &Lease, failure: Failure, bytes: usize) {
         let is_fault = matches!(
             failure,

@@ -14,10 +14,10 @@ use crate::routing::Lease;
 use crate::wire::{End, Ending, Failure, Head, KEPT_ALIVE, Reply, SILENCE};
 use crate::{Link, Subnet};
 
-/// A message is JSON, in which text may be several times its size.
+/// Multiplier from the output limit to the message size limit, to allow for JSON escaping.
 const MESSAGE_FACTOR: usize = 2;
 const MESSAGE_BYTES_MIN: usize = 64 << 10;
-/// How many times the stall time a pause may last while the model server sends keep-alives.
+/// Multiplier on the stall timeout while the model server sends keep-alives.
 const KEPT_ALIVE_FACTOR: u32 = 3;
 
 /// An open call whose request has been sent.
@@ -39,9 +39,9 @@ impl Exchange {
     ) -> Result<Self, Failure> {
         let now = Instant::now();
         let link = dispatcher.node.call(miner, &head.encode()).await?;
-        // A little longer than the miner has, so that its reason arrives.
+        // Wait slightly past the miner's deadline, so that its own error message can arrive.
         let deadline = now + Duration::from_millis(u64::from(head.deadline_ms) + 250);
-        // A second more for each 64 KiB allows for slow links.
+        // Allow one extra second per 64 KiB, for slow links.
         let sending = SILENCE + Duration::from_secs((body.len() >> 16) as u64);
         let sent = timeout_at(deadline.min(now + sending), link.send(body)).await;
         sent.map_err(|_| Failure::Disconnected)?;
@@ -54,9 +54,9 @@ impl Exchange {
         })
     }
 
-    /// The next message that is neither a heartbeat nor a failure, and its details if it is the end.
-    /// Keep-alives extend only a pause in an answer that `has_begun`, so they delay no failover of a
-    /// call that a miner has not started on.
+    /// Receives the next message other than a heartbeat, with the usage details if it ends the
+    /// call. Keep-alives extend the stall timeout only if the answer `has_begun`, so they never
+    /// delay failover from a miner that has not started.
     async fn receive(&self, has_begun: bool) -> Result<(Reply, UsageDetails), Failure> {
         let mut stalled_at = Instant::now() + self.stall;
         let latest = stalled_at + self.stall * (KEPT_ALIVE_FACTOR - 1);
@@ -81,7 +81,7 @@ impl Exchange {
         }
     }
 
-    /// A task's output and its receipt, which is not checked here.
+    /// Receives a task's output and its receipt, without verifying the receipt.
     pub(super) async fn task_output(&self) -> Result<(Bytes, End), Failure> {
         let Reply::Output(output) = self.receive(false).await?.0 else {
             return Err(Failure::Protocol);
@@ -138,10 +138,11 @@ impl Answer {
         }
     }
 
-    /// The next deltas; none once the answer is complete and its receipt verified.
+    /// Returns the next deltas, or an empty list once the answer is complete and its receipt
+    /// verified.
     ///
     /// # Errors
-    /// Why the answer will not be completed.
+    /// Fails if the miner fails, stalls, or sends invalid output or an invalid receipt.
     pub async fn next(&mut self) -> Result<Vec<Delta>, Failure> {
         let Some(mut lease) = self.lease.take() else {
             return Ok(std::mem::take(&mut self.unread));
@@ -157,7 +158,7 @@ impl Answer {
         Ok(std::mem::take(&mut self.unread))
     }
 
-    /// Handles one message.
+    /// Receives one message, adds it to the output, and returns its deltas.
     pub(super) async fn read(&mut self, lease: &Lease) -> Result<Vec<Delta>, Failure> {
         let broken = |error| {
             if error == OutputError::TooLarge { Failure::TooLarge } else { Failure::Protocol }

@@ -1,4 +1,4 @@
-//! Sends calls to miners, and moves them to another miner until one has produced output.
+//! Sends calls to miners, and fails over to other miners until one produces output.
 
 mod answer;
 mod search;
@@ -23,32 +23,44 @@ use crate::routing::{Lease, Router, Wish};
 use crate::wire::{Failure, Head};
 use crate::{Node, Subnet};
 
-/// Requests that agree in so many first bytes prefer the same miner, whose cache holds them.
+/// Requests that share this many leading bytes prefer the same miner, to reuse its prompt cache.
 const PREFIX_BYTES: usize = 256;
 
 /// A gateway's time limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timeouts {
-    /// For a whole call.
+    /// Timeout for an entire call.
     pub call: Duration,
-    /// For waiting while all suitable miners are busy.
+    /// Maximum wait while all suitable miners are busy.
     pub queue: Duration,
-    /// For the first token, and for each further one.
+    /// Timeout for the first token, and between tokens.
     pub stall: Duration,
 }
 
-/// Why a call has no answer.
+/// The reason why a call got no answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CallError {
     /// There is no miner to ask, or the named one is not registered.
     #[error("the subnet has no such miner")]
     NoMiner,
-    /// The most telling failure of the miners that were asked.
+    /// The most informative failure among the miners that were tried.
     #[error(transparent)]
     Miner(Failure),
 }
 
-/// Calls miners on behalf of a node. Clones share what they have observed.
+/// Calls miners on behalf of a node. Clones share their routing statistics.
+///
+/// ```
+/// use ganglion_gateway::Dispatcher;
+/// use ganglion_openai::{Request, Route};
+///
+/// async fn greet(dispatcher: &Dispatcher) -> Result<String, Box<dyn std::error::Error>> {
+///     let body = br#"{"messages": [{"role": "user", "content": "Hello"}]}"#;
+///     let request = Request::parse(Route::Chat, body)?;
+///     let answer = dispatcher.ask(&request, body, None).await?;
+///     Ok(answer.output.choices()[0].content.clone())
+/// }
+/// ```
 #[derive(Clone)]
 pub struct Dispatcher {
     node: Arc<dyn Node>,
@@ -70,7 +82,7 @@ fn millis(time: Duration) -> u32 {
 }
 
 impl Dispatcher {
-    /// A dispatcher that has observed nothing yet.
+    /// Creates a dispatcher that reaches miners through `node`.
     #[must_use]
     pub fn new(node: Arc<dyn Node>, timeouts: Timeouts) -> Self {
         Self {
@@ -83,12 +95,12 @@ impl Dispatcher {
         }
     }
 
-    /// How long a call waits while all suitable miners are busy.
+    /// Returns how long a call waits while all suitable miners are busy.
     pub(crate) const fn queue_time(&self) -> Duration {
         self.timeouts.queue
     }
 
-    /// The subnet now.
+    /// Returns the current state of the subnet.
     #[must_use]
     pub fn subnet(&self) -> Arc<Subnet> {
         self.node.subnet()
@@ -104,22 +116,22 @@ impl Dispatcher {
         self.sampler.sample(query, self.subnet().me)
     }
 
-    /// Forgets the sampled calls that are over a minute old. Call it every few seconds.
+    /// Drops sampled calls that are over a minute old. Call this every few seconds.
     pub fn expire_sample(&self) {
         self.sampler.expire();
     }
 
-    /// Makes every sample empty, and assigns no call at random.
+    /// Turns off sampling: validators get empty samples, and no call is assigned at random.
     pub fn disable_sampling(&self) {
         self.sampler.disable();
     }
 
     /// Sends `body`, which parses as `request`, to the best miner or to the `named` one. Returns at
-    /// the first output if the request is a stream, and else with the verified answer.
+    /// the first output for a streaming request, and otherwise with the verified answer.
     ///
     /// # Errors
-    /// Why no miner answered. If this gateway's other calls may be why the named miner is busy, slow or
-    /// throttling, that is [`Failure::Overloaded`].
+    /// Fails if no miner answers. The failure is [`Failure::Overloaded`] if this gateway's other
+    /// calls may have made the named miner busy or slow, or made it throttle the gateway.
     pub async fn ask(
         &self,
         request: &Request,
@@ -129,7 +141,7 @@ impl Dispatcher {
         self.ask_as(0, (request, body), named).await
     }
 
-    /// [`Self::ask`] for the client whose API key has the number `user`.
+    /// Like [`Self::ask`], but attributes a sampled call to `user`, the id of the client's API key.
     pub(crate) async fn ask_as(
         &self,
         user: u16,
@@ -137,7 +149,8 @@ impl Dispatcher {
         named: Option<Hotkey>,
     ) -> Result<Answer, CallError> {
         let (subnet, deadline) = (self.subnet(), Instant::now() + self.timeouts.call);
-        // A probe must find out within an epoch that its miner is always busy.
+        // A probe queues only briefly, so that a permanently busy miner is detected within the
+        // epoch.
         let queue_time = self.timeouts.queue.min(named.map_or(Duration::MAX, |_| subnet.epoch / 8));
         let wish = Wish { near: NEAR, prefix: self.prefix(request), is_probe: named.is_some() };
         let plan = Plan { wish, exhaustive: false, queue_time };
@@ -149,7 +162,9 @@ impl Dispatcher {
         let mut drawn = (named.is_none() && self.sampler.draws(user, body.len(), has_cache))
             .then(|| self.assign(&mut search, &subnet, (request, body), user))
             .flatten();
-        // The trial that failed, and whether the miner's busy or slow answer to a probe is its own fault.
+        // `failed` is a sampled attempt that failed, to be recorded if another miner succeeds.
+        // `is_at_fault` is set if the named miner failed for a reason other than this gateway's
+        // load.
         let (mut failed, mut is_owed): (Option<(Box<Trial>, Outcome)>, _) = (None, false);
         let error = loop {
             let (mut lease, trial) = match drawn.take() {
@@ -183,7 +198,8 @@ impl Dispatcher {
             }
             let may_retry = failure == Failure::Busy && lease.miner.incentive > 0;
             match is_far && !may_retry {
-                // Routing would not have chosen this miner, so its word must not end the search.
+                // Normal routing would skip this miner, so its failure must not count towards
+                // giving up.
                 true => lease.failed(failure),
                 false => search.failed(lease, failure),
             }
@@ -199,7 +215,7 @@ impl Dispatcher {
         }
     }
 
-    /// The first attempt of a drawn call, at a random miner.
+    /// Assigns the first attempt of a sampled call to a random miner.
     fn assign(
         &self,
         search: &mut Search,
@@ -236,7 +252,8 @@ impl Dispatcher {
         Ok(answer)
     }
 
-    /// A hash of the instructions and the first turn, as far as they fit the prefix.
+    /// Hashes up to [`PREFIX_BYTES`] of the system prompt and the first turn. Returns `None` for
+    /// embeddings.
     fn prefix(&self, request: &Request) -> Option<u64> {
         let (mut hasher, mut left) = (self.hasher.build_hasher(), PREFIX_BYTES);
         for (text, is_instruction) in request.texts() {
@@ -250,8 +267,8 @@ impl Dispatcher {
         (request.route.task() == ganglion_openai::CHAT).then(|| hasher.finish())
     }
 
-    /// The search for `miners` other miners for a task that may take `limit`. Several are taken
-    /// strictly by incentive.
+    /// Starts a search for `miners` miners other than this node, for a task with the timeout
+    /// `limit`. If several are wanted, they are picked in strict order of incentive.
     #[must_use]
     pub fn search_for_task(&self, miners: u16, limit: Duration) -> Search {
         let subnet = self.subnet();
@@ -261,10 +278,10 @@ impl Dispatcher {
         Search::new(&self.router, &subnet, plan, |miner| miner.hotkey != subnet.me)
     }
 
-    /// Sends a task's input to one miner. Returns its output and the unchecked receipt.
+    /// Sends a task's input to one miner. Returns its output and the unverified receipt.
     ///
     /// # Errors
-    /// Why the miner did not answer.
+    /// Returns the reason why the miner did not answer.
     pub async fn ask_task(
         &self,
         miner: Hotkey,

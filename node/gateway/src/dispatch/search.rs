@@ -1,4 +1,4 @@
-//! The attempts of one call: which miner is next, how long to wait, and when to give up.
+//! The retry policy of one call: which miner to try next, how long to wait, and when to give up.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,25 +13,26 @@ use crate::routing::{Lease, RETRY_BUSY, Router, Wish};
 use crate::wire::Failure;
 use crate::{Miner, Subnet};
 
-/// "Near the best", in percent of its incentive.
+/// Minimum incentive for normal routing, in percent of the best miner's.
 pub(crate) const NEAR: u64 = 80;
-/// The same for a call that has waited for half of the queue time.
+/// The lower minimum incentive, in percent, for a call that has waited half of the queue time.
 const NEAR_WHEN_BUSY: u64 = 34;
-/// Miners that may fail one call after accepting it, which bounds the work that a bad request causes.
+/// Maximum number of miners that may accept and then fail one call. This bounds the work that a bad
+/// request causes.
 pub(super) const FAILURES_MAX: usize = 3;
-/// Miners that one call is tried at.
+/// Maximum number of miners tried for one call.
 const ATTEMPTS_MAX: usize = 32;
 
-/// How a call looks for a miner.
+/// The options of a [`Search`].
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Plan {
     pub(super) wish: Wish,
-    /// Whether it goes on to miners with less and less incentive until one answers.
+    /// Whether to keep trying miners with ever lower incentive until one answers.
     pub(super) exhaustive: bool,
     pub(super) queue_time: Duration,
 }
 
-/// The search for miners for one call.
+/// The failover state of one call, which yields the miners to try.
 #[derive(Debug)]
 pub struct Search {
     router: Arc<Router>,
@@ -42,7 +43,8 @@ pub struct Search {
     waiting_since: Option<Instant>,
     /// The request's optional features.
     pub(super) features: Vec<&'static str>,
-    /// Miners that refused, and are not known to serve those. That is no fault of theirs or the request.
+    /// Miners that rejected the request and are not known to support its features. These rejections
+    /// count against neither the miner nor the request.
     unsupported: Vec<Hotkey>,
 }
 
@@ -69,10 +71,10 @@ impl Search {
         }
     }
 
-    /// The next miner to try, after waiting for one that is not busy. Cancel safe.
+    /// Returns the next miner to try, waiting if all are busy. Cancel safe.
     ///
     /// # Errors
-    /// Why there is none.
+    /// Fails if no candidate is left, too many attempts have failed, or the queue time has run out.
     pub async fn next(&mut self) -> Result<Lease, CallError> {
         let accepted = self.failures.iter().filter(|(_, failure)| !failure.is_unavailable());
         let refusals = accepted.clone().filter(|(_, failure)| failure.blames_request()).count();
@@ -83,7 +85,8 @@ impl Search {
             && likeliest.as_ref().is_some_and(|(support, _)| *support == Support::Refused);
         let is_settled =
             !self.plan.exhaustive && (telling >= 2 || accepted >= FAILURES_MAX || is_hopeless);
-        // A miner that may serve the features is worth the whole wait, and a second opinion is not.
+        // Wait the full queue time for a miner that may serve the request, but only a quarter of it
+        // to confirm a rejection.
         let is_promising = telling == 0
             && likeliest.as_ref().is_none_or(|(support, _)| *support != Support::Refused);
         if is_settled || self.candidates.is_empty() || self.failures.len() >= ATTEMPTS_MAX {
@@ -113,7 +116,7 @@ impl Search {
             }
             self.waiting_since.get_or_insert_with(Instant::now);
             queued.get_or_insert_with(|| Counted::new(QUEUED));
-            // The same future keeps this call's place in the queue across timeouts.
+            // Reusing the future keeps this call's position in the wait queue across timeouts.
             if timeout(RETRY_BUSY, released.as_mut()).await.is_ok() {
                 released.set(router.released.notified());
             }
@@ -124,11 +127,12 @@ impl Search {
         self.router.features(&miner.hotkey, |known| known.support(&self.features))
     }
 
-    /// The candidates that are most likely to serve the request's features.
+    /// Returns the candidates most likely to support the request's features, and their level of
+    /// support.
     fn likeliest(&self) -> (Support, Vec<Miner>) {
         let mut all: Vec<_> =
             self.candidates.iter().map(|miner| (self.support(miner), *miner)).collect();
-        // Having served them puts no miner before those that earn far more.
+        // Known support does not rank a miner above untried miners with far more incentive.
         let untried = all.iter().filter(|(support, _)| *support == Support::Unknown);
         let floor = untried.map(|(_, miner)| miner.incentive * NEAR_WHEN_BUSY).max().unwrap_or(0);
         all.retain(|(_, miner)| miner.incentive * 100 >= floor);
@@ -142,7 +146,7 @@ impl Search {
         )
     }
 
-    /// Records that `miner` serves the request's features.
+    /// Records that `miner` supports the request's features.
     pub(super) fn served_by(&self, miner: &Miner) {
         if self.features.is_empty() {
             return;
@@ -153,7 +157,7 @@ impl Search {
         }
     }
 
-    /// Makes the first attempt one at `miner`; see [`Router::assign`].
+    /// Assigns the first attempt to `miner`; see [`Router::assign`].
     pub(super) fn assign(&mut self, miner: Miner, keeps_prefix: bool) -> Option<Lease> {
         let lease = self.router.assign(miner, self.plan.wish.prefix.filter(|_| keeps_prefix))?;
         self.candidates.retain(|other| *other != miner);
@@ -174,7 +178,7 @@ impl Search {
             self.candidates.push(lease.miner);
             self.waiting_since.get_or_insert_with(Instant::now);
         } else {
-            // The time that the miner had the call was no waiting.
+            // Reset the queue timer, because time spent at a miner is not queueing.
             self.waiting_since = None;
             self.failures.push((lease.miner.hotkey, failure));
         }
@@ -188,7 +192,7 @@ impl Search {
             .for_each(|(miner, _)| self.router.penalize(miner));
     }
 
-    /// The failure that says most about the request.
+    /// Returns the failure that is most informative for the client.
     fn error(&self) -> Option<CallError> {
         let failures = self.failures.iter().map(|(_, failure)| *failure);
         let rank = |one: &Failure| {

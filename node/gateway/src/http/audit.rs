@@ -7,7 +7,7 @@ use axum::response::Response;
 use super::{ApiError, Client, Gateway, json_response};
 use crate::keys;
 
-/// Enough to name every uid twice.
+/// Maximum size of a query: enough to list every uid twice.
 const QUERY_BYTES: usize = 64 << 10;
 
 impl Gateway {

@@ -12,17 +12,18 @@ use crate::budget::Held;
 
 const BODY_TIME: Duration = Duration::from_secs(60);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
-/// A body is held as bytes, as a parsed request, and in its canonical encoding.
+/// Number of copies of a body in memory: the raw bytes, the parsed request and the canonical
+/// encoding.
 pub(super) const COPIES: usize = 3;
 
-/// Fails as soon as the body is known to be unusable; the HTTP server drains the rest.
+/// Reads a JSON body. Fails as soon as it is known to be unusable; the HTTP server drains the rest.
 pub(super) async fn read(
     headers: &HeaderMap,
     body: Body,
     limit: usize,
     held: &mut Held,
 ) -> Result<Vec<u8>, ApiError> {
-    // Browsers send this type to another site only after asking, which keeps web pages out.
+    // Requiring this content type forces a CORS preflight, which blocks cross-site requests.
     let kind =
         headers.get(header::CONTENT_TYPE).and_then(|kind| kind.to_str().ok()?.split(';').next());
     if !kind.is_some_and(|kind| kind.trim().eq_ignore_ascii_case("application/json")) {

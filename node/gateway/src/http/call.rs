@@ -20,11 +20,13 @@ use crate::metrics::{Counted, FIRST_TOKEN, REQUESTS, TOKENS};
 use crate::render::messages::Messages;
 use crate::render::{Meta, Renderer};
 
-/// A stream's status waits for the first output this much longer than a call may queue.
+/// A streaming response delays its HTTP status until the first output, for at most the queue time
+/// plus this margin.
 const STATUS_MARGIN: Duration = Duration::from_secs(5);
 const STATUS_WAIT_MIN: Duration = Duration::from_secs(15);
 
-/// What a request holds until its response has ended. Counts the request when it is dropped.
+/// The permits that a request holds until its response ends. Dropping it updates the request
+/// metric.
 pub(super) struct Ticket {
     route: &'static str,
     pub(super) result: &'static str,
@@ -34,7 +36,7 @@ pub(super) struct Ticket {
 }
 
 impl Ticket {
-    /// The number of its API key; 0 without one.
+    /// Returns the user id of the request's API key, or 0 if it has no key.
     pub(super) fn user(&self) -> u16 {
         self.grant.as_ref().map_or(0, Grant::user)
     }
@@ -64,7 +66,7 @@ enum Progress {
     Answering(Answer),
 }
 
-/// A call whose response has status 200, and how to show it.
+/// A call that will be answered with status 200, and its renderer.
 pub(super) struct Started {
     progress: Progress,
     renderer: Renderer,
@@ -124,7 +126,8 @@ impl Gateway {
             Ok::<_, ApiError>(answer)
         }
         .boxed();
-        // A validator tells by the status whether a miner failed its probe.
+        // A probe always waits for the outcome, because the validator reads it from the HTTP
+        // status.
         let progress = if stream && named.is_none() {
             match timeout(status_wait, &mut asking).await {
                 Ok(answer) => Progress::Answering(answer?),

@@ -1,4 +1,4 @@
-//! Errors in OpenAI's shape.
+//! Errors in OpenAI's JSON format.
 
 use std::time::Duration;
 
@@ -20,11 +20,11 @@ pub(crate) struct ApiError {
     pub(crate) message: String,
     param: Option<String>,
     retry_after: Option<Duration>,
-    /// The methods that the route takes, if the request had another.
+    /// The `Allow` header of a 405 response.
     allow: Option<&'static str>,
 }
 
-/// Whether an error with this `code` from an audit gateway is the named miner's fault.
+/// Returns whether an audit gateway's error with this `code` is the probed miner's fault.
 #[must_use]
 pub fn blames_miner(code: &str) -> bool {
     let codes = [
@@ -38,7 +38,8 @@ pub fn blames_miner(code: &str) -> bool {
     codes.contains(&code)
 }
 
-/// Clients recognise this error by its text: `LangChain` by the code, `LiteLLM` by the last phrase.
+/// Builds the context-length message. Keep its wording: `LangChain` matches the leading code, and
+/// `LiteLLM` the last phrase.
 fn too_long(limit: &str) -> String {
     format!(
         "context_length_exceeded: the input exceeds the model's maximum context length; shorten it \
@@ -71,7 +72,8 @@ impl ApiError {
         Self { allow: Some(allow), ..error }
     }
 
-    /// Why `request` has no answer, with what the gateway knows about a model's refusal.
+    /// Converts a call's error, adding the context length or the features that may explain a
+    /// rejection.
     pub(super) fn of_call(error: CallError, request: &Request, subnet: &Subnet) -> Self {
         let features = request.optional_features();
         let message = match (error, subnet.context_length) {
@@ -81,7 +83,7 @@ impl ApiError {
             (CallError::Miner(Failure::Invalid), _) if !features.is_empty() => format!(
                 "the model rejected the request; its server may not support {}{}",
                 features.join(", or "),
-                // Agents drop the images from their history when they see these words.
+                // Coding agents match this phrase, and then drop images from their history.
                 if features.contains(&IMAGES) { ". Could not process image" } else { "" }
             ),
             _ => return error.into(),
@@ -89,7 +91,7 @@ impl ApiError {
         Self { message, ..error.into() }
     }
 
-    /// The `result` label of the request.
+    /// Returns the `result` label for the request metric.
     pub(super) fn result(&self) -> &'static str {
         match (self.status.as_u16(), self.code) {
             (_, "miners_busy" | "overloaded") => "busy",
@@ -100,7 +102,7 @@ impl ApiError {
         }
     }
 
-    /// The `error` member.
+    /// Returns the `error` object of the response body.
     pub(crate) fn json(&self) -> Value {
         let kind = match self.status.as_u16() {
             429 => "rate_limit_error",

@@ -7,8 +7,8 @@ use axum::http::{HeaderMap, StatusCode, header};
 use super::{ApiError, Gateway, models};
 use crate::keys::{Denied, Grant};
 
-/// The bearer token, or `x-api-key` as Anthropic's clients send it. Some of them send both, one of
-/// which is meant for another service.
+/// Returns the API key from the bearer token, or from `x-api-key` as Anthropic's clients send it.
+/// Prefers a `gk-` key, because some clients send both headers with one meant for another service.
 pub(super) fn secret(headers: &HeaderMap) -> Option<&str> {
     let text = |name: &str| headers.get(name)?.to_str().ok();
     let bearer = text(header::AUTHORIZATION.as_str())
@@ -22,39 +22,40 @@ pub(super) fn secret(headers: &HeaderMap) -> Option<&str> {
     })
 }
 
-/// Behind a reverse proxy every client connects from loopback.
+/// Returns whether the request came through a reverse proxy, which makes remote clients appear
+/// local.
 pub(super) fn is_proxied(headers: &HeaderMap) -> bool {
     ["forwarded", "x-forwarded-for", "x-real-ip"].iter().any(|name| headers.contains_key(*name))
 }
 
-/// Counts as a running request of its key until it is dropped.
+/// A permit that counts against its API key's concurrency limit until it is dropped.
 #[derive(Debug)]
 pub struct KeyPermit {
     _grant: Option<Grant>,
 }
 
-/// Why an API key does not admit a request.
+/// The error for a request that fails the API key check.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 #[non_exhaustive]
 pub struct KeyRefusal {
-    /// 401, 429 or 503.
+    /// The HTTP status: 401, 429 or 503.
     pub status: StatusCode,
-    /// The cause.
+    /// The error message for the client.
     pub message: String,
-    /// When the key's rate allows another request, if that is the cause.
+    /// The time until the key's rate limit allows another request, if that limit was hit.
     pub retry_after: Option<Duration>,
 }
 
 impl Gateway {
-    /// Applies the API keys, with their rates and concurrency, to a visitor's request that reaches
-    /// miners by another route. `is_local` tells whether its listener is on loopback.
+    /// Checks the API key, with its rate and concurrency limits, of a request that reaches miners
+    /// through a route outside the gateway. `is_local` is whether the listener is on loopback.
     ///
-    /// In a subnet with a model the rule is that of the gateway's own routes. Elsewhere there are no
-    /// such routes to bypass, so visitors need a key only once one was created.
+    /// In a subnet with a model, the gateway's usual rules apply. Other subnets have no gateway
+    /// routes to bypass, so clients need a key only once one has been created.
     ///
     /// # Errors
-    /// If the key is missing, unknown or over its limits.
+    /// Fails if the key is missing, unknown or over its limits.
     pub fn admit_key(&self, headers: &HeaderMap, is_local: bool) -> Result<KeyPermit, KeyRefusal> {
         let is_open =
             (is_local && !is_proxied(headers)) || !models::has_model(&self.0.dispatcher.subnet());

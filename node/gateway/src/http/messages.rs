@@ -1,4 +1,4 @@
-//! Anthropic's routes and error shape. A Messages request becomes a chat call.
+//! Anthropic's routes and error format. A Messages request is translated into a chat call.
 
 use axum::body::Body;
 use axum::extract::Request;
@@ -20,7 +20,8 @@ pub(super) fn handles(path: &str) -> bool {
     path.strip_prefix(PATH).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
-/// Whether the response must have Anthropic's form. Both APIs have `/v1/models`.
+/// Returns whether the response must use Anthropic's format. For `/v1/models`, which both APIs
+/// have, the `anthropic-version` header decides.
 pub(super) fn is_wanted(request: &Request) -> bool {
     let path = request.uri().path();
     handles(path)
@@ -28,7 +29,7 @@ pub(super) fn is_wanted(request: &Request) -> bool {
             && request.headers().contains_key("anthropic-version"))
 }
 
-/// Replaces a Messages body with its translation, and returns what was left out.
+/// Replaces a Messages body with its chat translation, and returns the ignored fields.
 pub(super) fn translate(
     body: &mut Vec<u8>,
     subnet: &Subnet,
@@ -45,7 +46,7 @@ pub(super) fn translate(
     held.grow_to(body.len() * body::COPIES).then_some(ignored).ok_or_else(ApiError::overloaded)
 }
 
-/// Adds Anthropic's members to a model or a list of models.
+/// Adds Anthropic's fields to a model or a list of models.
 fn describe(value: &mut Value) {
     if let Some(models) = value.get_mut("data").and_then(Value::as_array_mut) {
         models.iter_mut().for_each(describe);
@@ -61,7 +62,7 @@ fn describe(value: &mut Value) {
 }
 
 impl ApiError {
-    /// The body of an error response, or the data of an `error` event.
+    /// Returns this error in Anthropic's format, for a response body or an `error` event.
     pub(crate) fn anthropic_json(&self) -> Value {
         let kind = match self.status.as_u16() {
             401 => "authentication_error",
@@ -74,7 +75,7 @@ impl ApiError {
             503 => "overloaded_error",
             _ => "api_error",
         };
-        // Agents compact their history when they see these words.
+        // Coding agents match this phrase, and then compact their history.
         let start =
             if self.code == "context_length_exceeded" { "prompt is too long: " } else { "" };
         let message = format!("{start}{}", self.message);
@@ -137,7 +138,8 @@ impl Gateway {
         Ok(json_response(value?.to_string()))
     }
 
-    /// An estimate, because only the miners have the model's tokenizer and template.
+    /// Estimates a prompt's token count. Only the miners have the tokenizer and template for an
+    /// exact one.
     async fn count_tokens(&self, request: Request) -> Result<Value, ApiError> {
         let (dispatcher, (parts, body)) = (&self.0.dispatcher, request.into_parts());
         let (subnet, mut held) = (dispatcher.subnet(), dispatcher.budget.hold());

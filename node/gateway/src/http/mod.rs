@@ -30,15 +30,15 @@ use crate::metrics::{ACTIVE, Counted};
 
 /// The header with which a validator names the miner of a probe.
 pub const MINER_HEADER: &str = "x-ganglion-miner";
-/// The header that names the members and tools of a request that were left out.
+/// The response header that lists the request's ignored fields and tools.
 const IGNORED_HEADER: &str = "x-ganglion-ignored";
-/// Calls at once, waiting ones included.
+/// Maximum number of concurrent calls, including queued ones.
 const CALLS_MAX: usize = 2_048;
 
-/// What an operator can set.
+/// The operator's settings for a [`Gateway`].
 #[derive(Clone, Debug, Default)]
 pub struct GatewaySettings {
-    /// Where the API keys are.
+    /// The directory that contains the API key files.
     pub data_dir: PathBuf,
     /// Origins of the web pages that may call the gateway; `*` for all.
     pub cors_origins: Vec<String>,
@@ -46,11 +46,11 @@ pub struct GatewaySettings {
     pub audit_token: Option<String>,
 }
 
-/// What the HTTP server knows about a request's connection.
+/// Properties of a request's connection, supplied by the HTTP server.
 pub struct Client<'a> {
-    /// Whether it came through a listener on loopback.
+    /// Whether the request arrived on a loopback listener.
     pub is_local: bool,
-    /// Whether its `Host` header is allowed.
+    /// Whether the request's `Host` header is allowed.
     pub host_is_allowed: bool,
     /// Exempts the connection from eviction and from the idle timeout until the result is dropped.
     pub keep_open: &'a (dyn Fn() -> Box<dyn Send + Sync> + Sync),
@@ -83,7 +83,8 @@ fn json_response(json: impl Into<Body>) -> Response {
     response
 }
 
-/// What follows `/v1/models`, if the path is one of its routes.
+/// Matches a `/v1/models` path. Returns `Some(None)` for the list, and `Some(Some(name))` for one
+/// model.
 fn model_name(path: &str) -> Option<Option<&str>> {
     match path.strip_prefix("/v1/models")? {
         "" | "/" => Some(None),
@@ -92,7 +93,7 @@ fn model_name(path: &str) -> Option<Option<&str>> {
 }
 
 impl Gateway {
-    /// A gateway that calls miners through `dispatcher`.
+    /// Creates a gateway that calls miners through `dispatcher`.
     #[must_use]
     pub fn new(dispatcher: Dispatcher, settings: GatewaySettings) -> Self {
         Self(Arc::new(Shared {
@@ -104,7 +105,7 @@ impl Gateway {
         }))
     }
 
-    /// Whether `path` is one of the gateway's routes, or below one.
+    /// Returns whether `path` is one of the gateway's routes, or below one.
     #[must_use]
     pub fn handles(path: &str) -> bool {
         let is_below = |route: &Route| {
@@ -117,7 +118,7 @@ impl Gateway {
             || Route::ALL.iter().any(is_below)
     }
 
-    /// What to do about a `path` that would be one of the gateway's with the right base URL.
+    /// Returns a hint if `path` would be a gateway route with the correct base URL.
     #[must_use]
     pub fn base_url_hint(path: &str) -> Option<&'static str> {
         if path.strip_prefix("/v1").is_some_and(Self::handles) {
@@ -130,19 +131,19 @@ impl Gateway {
         is_near.then_some("there is no such route: the client's base URL must end in /v1")
     }
 
-    /// Writes the usage of API keys to disk if it has changed. Blocks.
+    /// Writes the usage of API keys to disk if it has changed. Does blocking I/O.
     pub fn save_usage(&self) {
         self.0.keys.save();
     }
 
-    /// Whether [`Self::save_usage`] has anything to write.
+    /// Returns whether [`Self::save_usage`] has anything to write.
     #[must_use]
     pub fn has_unsaved_usage(&self) -> bool {
         !self.0.keys.is_saved()
     }
 
-    /// Answers any request, with errors in OpenAI's shape. Dropping the future or the response's
-    /// body cancels the call.
+    /// Handles a request, with errors in the format of the API that was called. Dropping the future
+    /// or the response body cancels the call.
     pub async fn respond(&self, request: Request, client: Client<'_>) -> Response {
         let id = format!("{:032x}", fastrand::u128(..));
         let origin = request.headers().get(header::ORIGIN).cloned();
@@ -161,7 +162,8 @@ impl Gateway {
             HeaderValue::try_from(format!("req_{id}"))
                 .map(|id| (header::HeaderName::from_static("x-request-id"), id)),
         );
-        // Also without an allowed origin, or a cache would give this response to one.
+        // Always set `Vary`, or a cache could serve a response without CORS headers to an allowed
+        // origin.
         headers.insert(header::VARY, HeaderValue::from_static("origin"));
         if let Some(origin) = origin {
             headers.insert(header::ACCESS_CONTROL_ALLOW_ORIGIN, origin);
@@ -211,7 +213,8 @@ impl Gateway {
         ApiError::new(StatusCode::NOT_FOUND, "unknown_url", message)
     }
 
-    /// Checks everything but the body. Returns the miner that a probe names.
+    /// Checks the host, API key, method and capacity. Returns the target miner if the request is a
+    /// probe.
     fn admit(
         &self,
         request: &Request,
@@ -269,7 +272,7 @@ enum Outcome {
     Json(serde_json::Value),
 }
 
-/// Allows a web page of a configured origin to send its request.
+/// Builds the CORS preflight response for an allowed origin.
 fn preflight(request: &HeaderMap) -> Response {
     let mut response = Response::new(Body::empty());
     *response.status_mut() = StatusCode::NO_CONTENT;

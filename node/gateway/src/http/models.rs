@@ -1,4 +1,5 @@
-//! `/v1/models`. A subnet has one model, or none if its task type is not one of OpenAI's.
+//! The `/v1/models` routes. A chat or embeddings subnet has one model, and any other subnet has
+//! none.
 
 use axum::http::StatusCode;
 use ganglion_openai::Route;
@@ -19,7 +20,7 @@ fn model(subnet: &Subnet) -> Value {
     model
 }
 
-/// The list, or the model whose percent-encoded name is `name`.
+/// Returns the model with the percent-encoded `name`, or the list of models if `name` is `None`.
 pub(super) fn get(subnet: &Subnet, name: Option<&str>) -> Result<Value, ApiError> {
     let Some(name) = name else {
         return Ok(

@@ -1,4 +1,4 @@
-//! The event streams of all routes, and the comments that keep a silent one open.
+//! Server-sent event responses, with keep-alives for idle streams.
 
 use std::convert::Infallible;
 use std::task::Poll;
@@ -10,12 +10,12 @@ use axum::response::Response;
 use futures::{Stream, StreamExt as _};
 use tokio::time::{Instant, MissedTickBehavior, interval_at};
 
-/// A stream that has sent nothing between two ticks sends a comment, so that no silence is longer
-/// than twice this. Proxies end connections that are idle for 30 s or more.
+/// Keep-alive interval. A stream that was idle between two ticks sends a keep-alive, so no pause
+/// exceeds twice this. Proxies close connections that are idle for 30 s or more.
 const TICK: Duration = Duration::from_secs(5);
 
-/// A response that sends `events`, each item of which is a number of complete events. One that
-/// `is_silent` already begins with a comment.
+/// Builds a streaming response. Each item of `events` must consist of complete events. If
+/// `is_silent` is set, the first keep-alive is sent immediately.
 pub(super) fn response(
     is_silent: bool,
     keep_alive: &'static [u8],
@@ -42,7 +42,7 @@ pub(super) fn response(
     let kind = HeaderValue::from_static("text/event-stream; charset=utf-8");
     headers.insert(header::CONTENT_TYPE, kind);
     headers.insert(header::CACHE_CONTROL, HeaderValue::from_static("no-cache"));
-    // Tells nginx not to hold back the events.
+    // Disables response buffering in nginx.
     headers.insert("x-accel-buffering", HeaderValue::from_static("no"));
     response
 }

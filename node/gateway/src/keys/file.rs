@@ -20,21 +20,22 @@ const KEYS_MAX: usize = 10_000;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct ApiKey {
-    /// Unique among the keys that are not revoked.
+    /// The key's name, unique among the keys that are not revoked.
     pub name: String,
     /// blake3 of the secret, in hex. The secret is random, so it needs no slow hash.
     pub hash: String,
-    /// When it was created, in Unix milliseconds.
+    /// The creation time, in Unix milliseconds.
     pub created_ms: u64,
-    /// Requests per minute.
+    /// Maximum requests per minute.
     pub rate: Option<u32>,
-    /// Requests at once.
+    /// Maximum concurrent requests.
     pub concurrency: Option<u32>,
-    /// A revoked key stays in the file, so that revoking the last one does not open the gateway.
+    /// Whether the key is revoked. It stays in the file, so that revoking the last key does not
+    /// turn off authentication.
     pub revoked: bool,
 }
 
-/// What a key has been used for.
+/// The usage counters of an API key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct KeyUsage {
     /// Requests that passed the key's limits.
@@ -52,7 +53,7 @@ struct Versioned<T> {
     keys: T,
 }
 
-/// Why keys cannot be read or changed.
+/// An error in reading or changing the API key files.
 #[derive(Debug, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages say it")]
 pub enum KeyFileError {
@@ -110,18 +111,18 @@ fn write(path: &Path, keys: &impl Serialize) -> Result<(), KeyFileError> {
     )?)
 }
 
-/// The keys of the node in `dir`, oldest first.
+/// Reads the API keys in the data directory `dir`, oldest first.
 ///
 /// # Errors
-/// If the file cannot be read.
+/// Fails if the file cannot be read.
 pub fn list(dir: &Path) -> Result<Vec<ApiKey>, KeyFileError> {
     read(&dir.join(KEYS_FILE))
 }
 
-/// The usage of each key, by its hash, as the node last saved it.
+/// Reads the last saved usage of each key, by key hash.
 ///
 /// # Errors
-/// If the file cannot be read.
+/// Fails if the file cannot be read.
 pub fn usage(dir: &Path) -> Result<BTreeMap<String, KeyUsage>, KeyFileError> {
     read(&dir.join(USAGE_FILE))
 }
@@ -133,7 +134,7 @@ pub(super) fn save_usage(
     write(&dir.join(USAGE_FILE), usage)
 }
 
-/// Changes the keys under a lock, so that commands that run together lose nothing.
+/// Updates the key file under a file lock, so that concurrent commands lose no changes.
 fn change(
     dir: &Path,
     change: impl FnOnce(&mut Vec<ApiKey>) -> Result<(), KeyFileError>,
@@ -149,7 +150,8 @@ fn change(
     let mut keys = list(dir)?;
     change(&mut keys)?;
     write(&dir.join(KEYS_FILE), &keys)?;
-    // Under sudo the files must still belong to the node's user. Others may not give files away, and need not.
+    // Under sudo, give the files back to the node's user. Errors are ignored, because only root
+    // needs to do this, and only root can.
     #[cfg(unix)]
     if let Ok(owner) = dir.metadata() {
         use std::os::unix::fs::{MetadataExt as _, lchown};
@@ -160,7 +162,7 @@ fn change(
     Ok(())
 }
 
-/// Creates a key and returns its secret, which is stored nowhere.
+/// Creates a key and returns its secret. Only the secret's hash is stored.
 ///
 /// # Errors
 /// If the name is invalid or taken, or the file cannot be changed.

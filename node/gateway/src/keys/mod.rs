@@ -1,4 +1,4 @@
-//! API keys: their files, and a running gateway's checks of them.
+//! API keys: storage, authentication, and rate and concurrency limits.
 
 mod file;
 
@@ -19,23 +19,24 @@ pub(crate) fn hash(secret: &str) -> String {
     blake3::hash(secret.as_bytes()).to_hex().to_string()
 }
 
-/// Why a request is not let in.
+/// The reason why the API key check rejected a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Denied {
     Missing,
     Unknown,
-    /// The key file is damaged, so nobody is.
+    /// The key file is damaged, so every request is rejected.
     Unavailable,
-    /// The key's rate is used up for so long.
+    /// The key is over its rate limit, and may retry after this time.
     Rate(Duration),
     Concurrency,
 }
 
-/// How much of its limits a key uses.
+/// The state of one key's concurrency and rate limits.
 #[derive(Debug, Default)]
 struct Load {
     running: u32,
-    /// When the requests so far would have been spread out at the key's rate.
+    /// The theoretical arrival time of the GCRA rate limiter: when all requests so far would be
+    /// done at the key's rate.
     paid_until: Option<Instant>,
 }
 
@@ -44,7 +45,7 @@ struct State {
     /// Modification time and size of the key file when it was read.
     stamp: Option<(Option<SystemTime>, u64)>,
     is_damaged: bool,
-    /// All by hash.
+    /// The keys by hash. `loads` and `usage` are also indexed by key hash.
     keys: HashMap<String, ApiKey>,
     loads: HashMap<String, Load>,
     usage: BTreeMap<String, KeyUsage>,
@@ -106,7 +107,7 @@ impl Keys {
             return Err(Denied::Concurrency);
         }
         if let Some(rate) = key.rate {
-            // A minute's requests may come at once.
+            // Allow bursts of up to one minute's quota.
             let (now, minute) = (Instant::now(), Duration::from_secs(60));
             let paid_until =
                 load.paid_until.map_or(now, |until| until.max(now)) + minute / rate.max(1);
@@ -125,7 +126,7 @@ impl Keys {
         lock(&self.state).is_saved
     }
 
-    /// Writes the usage file if there is news.
+    /// Writes the usage file if the counters have changed.
     pub(crate) fn save(&self) {
         let usage = {
             let mut state = lock(&self.state);
@@ -141,7 +142,7 @@ impl Keys {
     }
 }
 
-/// A running request of a key. Its usage is recorded when it is dropped.
+/// A request in flight under an API key. Its token usage is recorded on drop.
 #[derive(Debug)]
 pub(crate) struct Grant {
     keys: Arc<Keys>,
@@ -150,7 +151,7 @@ pub(crate) struct Grant {
 }
 
 impl Grant {
-    /// A number that tells this key from most others, and reveals nothing about it.
+    /// Returns a 16-bit pseudonymous id of the key, which reveals nothing about its secret.
     pub(crate) fn user(&self) -> u16 {
         self.hash.get(..4).and_then(|start| u16::from_str_radix(start, 16).ok()).unwrap_or(0)
     }

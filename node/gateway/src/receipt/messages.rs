@@ -15,10 +15,10 @@ struct Typed {
     kind: String,
 }
 
-/// The JSON text that a stream sent for tool calls, by the index of their block.
+/// The streamed JSON input of each tool call, by content block index.
 type Inputs = BTreeMap<usize, String>;
 
-/// The data of a stream's events, or the whole body.
+/// Yields the data of each event of a stream, or the entire body if it is plain JSON.
 fn pieces(body: &[u8]) -> Box<dyn Iterator<Item = Vec<u8>>> {
     if body.trim_ascii_start().starts_with(b"{") {
         return Box::new(std::iter::once(body.to_vec()));
@@ -53,7 +53,7 @@ pub(super) fn parse(body: &[u8]) -> Result<Received, String> {
     })
 }
 
-/// The encoding of a list with this item.
+/// Returns the canonical encoding of `[item]`.
 fn encoded(item: Value) -> Vec<u8> {
     canonical::request(Value::Array(vec![item]))
 }
@@ -99,7 +99,8 @@ fn apply(message: &mut Value, inputs: &mut Inputs, mut event: Value) -> Option<(
     Some(())
 }
 
-/// The one choice. What the `ganglion` member adds must agree with what the message shows.
+/// Rebuilds the signed choice. Returns `None` if the `ganglion` field contradicts the visible
+/// message.
 fn output(message: &Value, inputs: &Inputs) -> Option<Value> {
     let signed = &message["ganglion"];
     let mut arguments = signed["arguments"].as_array()?.iter();

@@ -1,4 +1,4 @@
-//! Chat completions and legacy completions, whole and as chunks.
+//! Renders chat completions and legacy completions, as one response or as chunks.
 
 use ganglion_openai::{Choice, Delta, Finish, Logprob, Output, Request, Route, ToolCall, sse};
 use serde::Serialize;
@@ -13,9 +13,9 @@ pub(crate) struct Completions {
     meta: Meta,
     is_chat: bool,
     include_usage: bool,
-    /// What has been sent of each choice.
+    /// The streaming progress of each choice.
     sent: Vec<Sent>,
-    /// What stands before and after the text in a chunk of the first choice that has only text.
+    /// The cached bytes before and after the text, in a text-only chunk of choice 0.
     template: Option<(Vec<u8>, Vec<u8>)>,
 }
 
@@ -23,7 +23,7 @@ pub(crate) struct Completions {
 struct Sent {
     role: bool,
     tool_calls: usize,
-    /// Characters of the tokens that had log-probabilities.
+    /// The next `text_offset` of legacy log-probabilities, in characters.
     offset: usize,
 }
 
@@ -60,7 +60,7 @@ struct Message<'a> {
     content: Option<&'a str>,
     #[serde(skip_serializing_if = "str::is_empty")]
     reasoning_content: &'a str,
-    /// The same text, because clients know one name or the other.
+    /// A copy of `reasoning_content`, because clients read one field or the other.
     #[serde(skip_serializing_if = "str::is_empty")]
     reasoning: &'a str,
     #[serde(skip_serializing_if = "str::is_empty")]
@@ -84,7 +84,8 @@ fn tool_call(call: &ToolCall) -> Value {
     json!({"id": call.id, "type": "function", "function": {"name": call.name, "arguments": call.arguments}})
 }
 
-/// A call's first piece has all members, and later ones only those that grow.
+/// Renders a tool call delta. A call's first delta has all fields, and later ones only those that
+/// grow.
 fn tool_call_piece(call: &ToolCall, sent: &mut Sent) -> Value {
     let mut piece = if call.index >= sent.tool_calls {
         tool_call(call)
@@ -186,8 +187,8 @@ impl Completions {
         );
     }
 
-    /// OpenAI starts each choice with a chunk that has only the role, and clients rely on that, and on
-    /// choices starting in order.
+    /// Sends the role-only first chunk of each choice through `up_to`, unless already sent. Clients
+    /// rely on that chunk, and on choices starting in order.
     fn begin(&mut self, up_to: usize, out: &mut Vec<u8>) {
         for index in 0..=up_to {
             if self.is_chat && !std::mem::replace(&mut self.sent[index].role, true) {
@@ -203,7 +204,7 @@ impl Completions {
         if delta.index > 0 || !delta.is_text() {
             return self.any_delta(delta, out);
         }
-        // Nearly all chunks are these, and they differ in their text only.
+        // Fast path: nearly all chunks differ only in their text, so reuse a serialised template.
         let (before, after) = self.template.take().unwrap_or_else(|| {
             const MARK: &[u8] = br#""\u0000""#;
             let mut chunk = Vec::new();

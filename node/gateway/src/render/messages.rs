@@ -1,7 +1,8 @@
-//! Anthropic's Messages API, whole and as events.
+//! Renders Anthropic's Messages API, as one response or as events.
 //!
-//! A stream has one open block at a time, while a model may interleave its tool calls, and agents run
-//! a call as soon as its block ends. Tool calls are therefore sent once the receipt is verified.
+//! A stream has one open block at a time, while a model may interleave its tool calls, and agents
+//! run a call as soon as its block ends. Tool calls are therefore sent once the receipt is
+//! verified.
 
 use ganglion_openai::{Choice, Delta, Finish, ToolCall, sse};
 use serde::Serialize;
@@ -23,7 +24,8 @@ enum Kind {
 #[derive(Debug, Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 enum Block<'a> {
-    /// Clients require a signature, which only Anthropic's servers can check.
+    /// `signature` is always empty: clients require the field, but only Anthropic's servers check
+    /// it.
     Thinking {
         thinking: &'a str,
         signature: &'a str,
@@ -59,8 +61,8 @@ struct Message<'a> {
     rest: Value,
 }
 
-/// The JSON text of a call's `input`, which must be an object even if the model wrote something else
-/// or was cut off. It stays text, so that its keys keep their order.
+/// Returns a tool call's `input`: the arguments verbatim, to keep their key order, or `{}` if they
+/// are not a complete JSON object.
 pub(crate) fn input(arguments: &str) -> &str {
     if serde_json::from_str::<Map<String, Value>>(arguments).is_ok() { arguments } else { "{}" }
 }
@@ -81,7 +83,7 @@ fn stop(choice: &Choice) -> Value {
     json!({"stop_reason": reason, "stop_sequence": null, "stop_details": details})
 }
 
-/// Unlike OpenAI's prompt tokens, `input_tokens` excludes the cached ones.
+/// Renders the usage. Unlike OpenAI's `prompt_tokens`, `input_tokens` excludes cached tokens.
 fn usage(answer: &Answer) -> Value {
     let (usage, details) = (answer.output.usage, answer.output.usage_details());
     json!({
@@ -93,7 +95,8 @@ fn usage(answer: &Answer) -> Value {
     })
 }
 
-/// The receipt, with the signed parts that a message cannot show exactly.
+/// Renders the `ganglion` field: the receipt, plus the signed values that a message cannot
+/// represent exactly.
 fn signed(answer: &Answer) -> Value {
     let (choice, mut signed) = (&answer.output.choices()[0], json!(answer.signed));
     signed["finish_reason"] = json!(choice.finish);
@@ -112,7 +115,7 @@ fn event(name: &str, mut event: Value, out: &mut Vec<u8>) {
 pub(crate) struct Messages {
     meta: Meta,
     is_started: bool,
-    /// The number of blocks that have ended, which is the index of the open one.
+    /// The index of the open or next content block.
     index: usize,
     open: Option<Kind>,
 }
@@ -143,7 +146,7 @@ impl Messages {
 
     pub(super) fn start(&mut self, out: &mut Vec<u8>) {
         if !std::mem::replace(&mut self.is_started, true) {
-            // Servers report the counts only at the end.
+            // Model servers report token counts only at the end.
             let usage = json!({"input_tokens": 0, "output_tokens": 0});
             let empty =
                 json!({"content": [], "stop_reason": null, "stop_sequence": null, "usage": usage});
@@ -164,7 +167,7 @@ impl Messages {
         self.index += 1;
     }
 
-    /// Makes the open block one of this kind, or leaves none open.
+    /// Switches to a block of `kind`, closing an open block of another kind. `None` only closes.
     fn switch(&mut self, kind: Option<Kind>, out: &mut Vec<u8>) {
         self.start(out);
         if self.open != kind {

@@ -1,5 +1,5 @@
-//! Writes a checked answer in the format of its route. Nothing of a miner's is copied as bytes:
-//! every string is serialised again, so it cannot end an event or add a member.
+//! Renders a validated answer in the format of its route. A miner's bytes are never copied
+//! verbatim: every string is serialised again, so it cannot end an event or inject a field.
 
 mod completions;
 pub(crate) mod messages;
@@ -14,10 +14,10 @@ use self::responses::Responses;
 use crate::Answer;
 use crate::http::ApiError;
 
-/// What every response and chunk repeats.
+/// The fields that every response and chunk repeats.
 #[derive(Debug)]
 pub(crate) struct Meta {
-    /// Without its prefix.
+    /// The response id, without a prefix such as `chatcmpl-`.
     pub(crate) id: String,
     pub(crate) model: String,
     pub(crate) created: u64,
@@ -42,7 +42,7 @@ impl Renderer {
         }
     }
 
-    /// The response to a request that is not a stream.
+    /// Renders a non-streaming response.
     pub(crate) fn whole(&mut self, answer: &Answer) -> Vec<u8> {
         match self {
             Self::Completions(renderer) => renderer.whole(answer),
@@ -52,7 +52,8 @@ impl Renderer {
         }
     }
 
-    /// Appends the events that precede a keep-alive, unless they were sent. Returns whether there are any.
+    /// Appends any opening events that must precede a keep-alive. Returns whether `out` has data to
+    /// send.
     pub(crate) fn begin(&mut self, out: &mut Vec<u8>) -> bool {
         if let Self::Messages(renderer) = self {
             renderer.start(out);
@@ -60,7 +61,7 @@ impl Renderer {
         !out.is_empty()
     }
 
-    /// What keeps a silent stream open.
+    /// Returns the keep-alive message of this format.
     pub(crate) const fn keep_alive(&self) -> &'static [u8] {
         if let Self::Messages(_) = self { messages::PING } else { b": keep-alive\n\n" }
     }
@@ -86,7 +87,7 @@ impl Renderer {
     }
 
     /// Appends the events that end a failed answer. OpenAI's clients raise an exception on an event
-    /// with an `error` member, and take a stream that just ends for a success.
+    /// with an `error` field, but treat a stream that simply ends as a success.
     pub(crate) fn fail(&mut self, answer: Option<&Answer>, error: &ApiError, out: &mut Vec<u8>) {
         match self {
             Self::Responses(renderer) => renderer.fail(answer, error, out),
@@ -96,7 +97,8 @@ impl Renderer {
     }
 }
 
-/// Written without a [`Value`] for each number, which would take eight times the memory.
+/// Renders an embeddings response directly, because a [`Value`] per number would take eight times
+/// the memory.
 fn embeddings(answer: &Answer, model: &str, base64: bool) -> Vec<u8> {
     let mut out = br#"{"object":"list","data":["#.to_vec();
     for (index, vector) in answer.output.vectors().iter().enumerate() {

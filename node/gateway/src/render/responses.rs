@@ -1,4 +1,5 @@
-//! The Responses API, whole and as events. Every item stays open until the receipt is verified.
+//! Renders the Responses API, as one response or as events. Every output item stays open until the
+//! receipt is verified.
 
 use ganglion_openai::{Choice, Delta, Finish, ToolCall, Usage, UsageDetails, sse};
 use serde_json::{Map, Value, json};
@@ -11,7 +12,7 @@ use crate::http::ApiError;
 enum Item {
     Reasoning,
     Message,
-    /// With its place among the tool calls.
+    /// A function call, by its index among the tool calls.
     Call(usize),
 }
 
@@ -70,7 +71,7 @@ impl Responses {
         }
     }
 
-    /// An item with `text`, or still without any.
+    /// Renders an output item. `text` is `None` for an item that has just been opened.
     fn item(&self, item: Item, call: Option<&ToolCall>, text: Option<&str>, status: &str) -> Value {
         let (id, content) = (self.id(item), Vec::from_iter(text.map(|text| part(item, text))));
         match (item, call) {
@@ -93,7 +94,7 @@ impl Responses {
         }
     }
 
-    /// The namespace in which the request declared a function.
+    /// Returns the namespace in which the request declared a function.
     fn namespace(&self, function: &str) -> Option<&Value> {
         let mut tools = self.echo.get("tools")?.as_array()?.iter();
         tools.find(|tool| tool["name"] == function)?.get("namespace")
@@ -113,7 +114,7 @@ impl Responses {
             "service_tier": "default",
         });
         response["output"] = output.into();
-        // Open Responses requires the member, and OpenAI's schema forbids null.
+        // Open Responses requires `usage`, and OpenAI's schema forbids null.
         response["usage"] = usage(Usage::default(), UsageDetails::default());
         self.echo.iter().for_each(|(key, value)| response[key] = value.clone());
         response
@@ -153,7 +154,7 @@ impl Responses {
         sse::write(out, Some(name), &event);
     }
 
-    /// An event about the content of the item at `index`.
+    /// Appends an event about the content of the item at `index`.
     fn item_event(&mut self, index: usize, name: &str, mut event: Value, out: &mut Vec<u8>) {
         let item = self.items[index];
         (event["item_id"], event["output_index"]) = (self.id(item).into(), index.into());
@@ -175,7 +176,7 @@ impl Responses {
         }
     }
 
-    /// The place of an item, which is announced if it is new.
+    /// Returns an item's output index, first appending its opening events if it is new.
     fn open(&mut self, item: Item, call: Option<&ToolCall>, out: &mut Vec<u8>) -> usize {
         if let Some(index) = self.items.iter().position(|open| *open == item) {
             return index;
@@ -262,7 +263,8 @@ impl Responses {
                 self.items.iter().map(|item| self.finished(*item, choice, "incomplete"))
             });
         let mut response = self.response("failed", items.collect());
-        // Coding agents shorten their history on the one code, and try again on the other.
+        // Coding agents shorten their history on `context_length_exceeded`, and retry on
+        // `server_error`.
         let code =
             if error.code == "context_length_exceeded" { error.code } else { "server_error" };
         response["error"] = json!({"code": code, "message": error.message});

@@ -1,4 +1,4 @@
-//! The sample of calls that a validator gets.
+//! Tests of sampling users' calls for validators.
 
 use super::*;
 use crate::audit::{Outcome, Query, Sample};
@@ -14,15 +14,16 @@ impl Fixture {
         self.gateway.respond(request.body(Body::from(query.to_string())).unwrap(), client).await
     }
 
-    /// All calls so far. Afterwards every new request is drawn.
+    /// Fetches all sampled calls. The query is urgent, so that the following requests are all
+    /// sampled.
     async fn sample(&self) -> Sample {
         let query = json!({"after": 0, "verify": [0, 1], "urgent": true});
         let body = self.pull(&query, AUDITOR).await.into_body();
         serde_json::from_slice(&axum::body::to_bytes(body, usize::MAX).await.unwrap()).unwrap()
     }
 
-    /// Sends 40 different requests, slowly enough for each to be drawn, and returns the outcomes of
-    /// miner 0. Every client must get its answer.
+    /// Sends 40 different requests, slowly enough for each to be sampled, and returns the outcomes
+    /// at miner 0. Asserts that every request succeeds.
     async fn outcomes(&self, more: &Value) -> Vec<Outcome> {
         fastrand::seed(1);
         for number in 0..40 {

@@ -1,10 +1,10 @@
-//! What clients and proxies rely on: keep-alives, headers and the wording of errors.
+//! Tests of behaviour that clients and proxies rely on: keep-alives, headers and error messages.
 
 use tokio::time::Instant;
 
 use super::*;
 
-/// The whole stream, and its longest silence.
+/// Reads a stream to its end, and returns its text and its longest pause.
 async fn watch(response: Response) -> (String, Duration) {
     let (mut chunks, mut text) = (response.into_body().into_data_stream(), String::new());
     let (mut last, mut longest) = (Instant::now(), Duration::ZERO);

@@ -1,4 +1,4 @@
-//! Anthropic's Messages API.
+//! Tests of Anthropic's Messages API.
 
 use super::*;
 use crate::receipt::ReceiptError;
@@ -22,7 +22,7 @@ async fn ask(act: Act, stream: bool) -> (u16, String) {
     Fixture::new(&[(act, 1)]).anthropic("POST", "/v1/messages?beta=true", &request(stream)).await
 }
 
-/// The events, each of which must be named after its type.
+/// Parses a stream's events, and asserts that each one's name equals its `type`.
 fn events(stream: &str) -> Vec<Value> {
     let event = |text: &str| {
         let (name, data) = text.strip_prefix("event: ").unwrap().split_once("\ndata: ").unwrap();

@@ -1,4 +1,4 @@
-//! Requests as clients and agents send them.
+//! Tests with requests as real clients and coding agents send them.
 
 use serde_json::json;
 
@@ -19,7 +19,7 @@ fn said(role: &str, text: &str) -> Value {
     json!({"role": role, "content": text})
 }
 
-/// A request that chat, legacy completions and the Responses API all take.
+/// Adds a minimal prompt for `route` to the fields in `more`.
 fn with(route: Route, mut more: Value) -> Value {
     match route {
         Route::Chat => more["messages"] = json!([said("user", "q")]),

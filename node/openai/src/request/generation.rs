@@ -11,24 +11,24 @@ use super::thinking::is_effort;
 use super::tools::Tool;
 use super::{Ignored, Invalid, has_token_ids, parse_typed, require, strings};
 
-/// Choices of one request. They share one of the miner's slots.
+/// Maximum number of choices per request. Admission counts them all as one call.
 const CHOICES_MAX: usize = 8;
 pub(super) const STOPS_MAX: usize = 16;
 const BIASES_MAX: usize = 1_024;
-/// OpenAI's default for legacy completions; servers default to no limit.
+/// OpenAI's default `max_tokens` for legacy completions. Model servers default to no limit.
 const LEGACY_TOKENS: i64 = 16;
-/// The name of images among a request's optional features.
+/// The name of the optional feature of image input.
 pub const IMAGES: &str = "images";
-/// The same for a last message that the model is to continue.
+/// The name of the optional feature of continuing the assistant's last message.
 pub(crate) const PREFILL: &str = "continuing the assistant's message";
 /// The `max_tokens` with which clients of llama.cpp ask for no limit.
 pub(super) const NO_LIMIT: i64 = -1;
-/// Stands in for a `top_p` of 0, which some servers refuse. It too keeps only the likeliest token.
+/// Replaces a `top_p` of 0, which some servers reject. Both keep only the likeliest token.
 const TOP_P_MIN: f64 = 1e-6;
 /// The `top_k` that keeps all tokens. Some servers refuse 0.
 const TOP_K_OFF: i32 = -1;
-/// Samplers outside OpenAI's API that a server or a model's files can switch on, each with the value
-/// that switches it off. No other value is passed on, because validators could not verify its effect.
+/// Non-OpenAI samplers that a server or a model's files can enable, each with the value that
+/// disables it. No other value is forwarded, because validators could not verify its effect.
 pub(super) const SAMPLERS_OFF: [(&str, u8); 7] = [
     ("repetition_penalty", 1),
     ("repeat_penalty", 1),
@@ -39,7 +39,7 @@ pub(super) const SAMPLERS_OFF: [(&str, u8); 7] = [
     ("xtc_probability", 0),
 ];
 
-/// The fields of a request that a model server gets.
+/// The fields of a text generation request that are forwarded to a model server.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Generation {
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -87,7 +87,7 @@ pub struct Generation {
     pub(super) parallel_tool_calls: Option<bool>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reasoning_effort: Option<String>,
-    /// Entries of [`SAMPLERS_OFF`].
+    /// The entries of [`SAMPLERS_OFF`] that this request sets.
     #[serde(flatten, skip_deserializing)]
     samplers_off: BTreeMap<&'static str, u8>,
     #[serde(skip_deserializing, skip_serializing_if = "Map::is_empty")]
@@ -139,7 +139,8 @@ pub(super) struct Declaration {
     pub(super) strict: Option<bool>,
 }
 
-/// Refuses members that would change the answer if they were supported.
+/// Rejects a request that sets any of these unsupported fields, because ignoring them would change
+/// the answer.
 pub(super) fn refuse(value: &Value, members: &[&str], why: &str) -> Result<(), Invalid> {
     let is_off = |value: &Value| value.is_null() || *value == false || *value == "";
     members.iter().try_for_each(|member| require(is_off(&value[member]), member, why))
@@ -181,7 +182,8 @@ pub(super) fn completions(json: &[u8], value: &Value) -> Result<Box<Generation>,
     request.has_null_limit = value.get("max_tokens").is_some_and(Value::is_null);
     request.keep_samplers_off(value);
     request.check()?;
-    // Without the member, some servers apply OpenAI's default.
+    // Send an explicit null for no limit, because some servers apply OpenAI's default if the field
+    // is absent.
     request.max_tokens.get_or_insert(NO_LIMIT);
     Ok(request)
 }
@@ -189,7 +191,8 @@ pub(super) fn completions(json: &[u8], value: &Value) -> Result<Box<Generation>,
 impl Generation {
     pub(super) fn pin(&mut self, min_p: f64) {
         if *self.temperature.get_or_insert(1.0) == 0.0 {
-            // They change nothing here, and servers with speculative decoding refuse `min_p`.
+            // Neither option affects greedy decoding, and servers with speculative decoding reject
+            // `min_p`.
             (self.min_p, self.top_k) = (None, None);
         } else {
             self.min_p.get_or_insert(min_p);
@@ -201,7 +204,8 @@ impl Generation {
         self.samplers_off.extend(SAMPLERS_OFF);
     }
 
-    /// Reads `max_tokens: null` as a worker and a server do. From a client it means the default.
+    /// Treats `max_tokens: null` as no limit, as workers and servers do. From a client, null means
+    /// the default.
     pub(super) const fn take_null_as_no_limit(&mut self) {
         if self.has_null_limit {
             self.max_tokens = Some(NO_LIMIT);
@@ -276,7 +280,7 @@ impl Generation {
         let last = self.messages.as_ref().and_then(|messages| messages.last());
         let is_open = last.is_some_and(|last| last.role == Role::Assistant);
         self.continue_final_message.take_if(|is_wanted| !(*is_wanted && is_open));
-        // vLLM refuses to continue unless this is off.
+        // vLLM continues a message only if `add_generation_prompt` is false.
         self.add_generation_prompt = self.continue_final_message.map(|_| false);
         let is_few = (1..=CHOICES_MAX).contains(&self.choices());
         require(is_few, "n", "times the number of prompts must be 1 to 8")?;

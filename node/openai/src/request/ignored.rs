@@ -1,4 +1,4 @@
-//! Finds the members of a request that have no effect, so that the client can be told.
+//! Finds the request fields that have no effect, so that the gateway can report them to the client.
 
 use serde_json::Value;
 
@@ -8,7 +8,8 @@ use crate::Route;
 const NAMES_MAX: usize = 32;
 const NAME_CHARS_MAX: usize = 64;
 
-// The members that have an effect. Those that are refused unless they are off count among them.
+// The lists below name the known fields: those that take effect, and those that are rejected when
+// set.
 const ENVELOPE: &[&str] = &["model", "stream", "stream_options"];
 const SAMPLING: &[&str] = &["temperature", "top_p", "presence_penalty", "frequency_penalty"];
 #[rustfmt::skip]
@@ -38,8 +39,8 @@ const MESSAGE: &[&str] = &[
 const PART: &[&str] = &["type", "text", "refusal", "image_url"];
 const DECLARATION: &[&str] = &["type", "name", "description", "parameters", "schema", "strict"];
 
-/// The names of request members and tools that were left out, such as `user`, `text.verbosity` or
-/// `tools.web_search`. They are few, short, and safe to put in a header.
+/// The names of the request fields and tools that were left out, such as `user`, `text.verbosity`
+/// or `tools.web_search`. They are limited in number and length, and safe to put in a header.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Ignored {
     names: Vec<String>,
@@ -47,7 +48,7 @@ pub struct Ignored {
 }
 
 impl Ignored {
-    /// Adds the member `name` of `parent`, which is empty at the top level.
+    /// Adds the field `name` of `parent`, which is empty for a top-level field.
     pub fn add(&mut self, parent: &str, name: &str) {
         if self.has_more {
             return;
@@ -61,13 +62,14 @@ impl Ignored {
         }
     }
 
-    /// The names, separated by commas. `None` if there is none.
+    /// Returns the names separated by commas, or `None` if nothing was ignored.
     #[must_use]
     pub fn header(&self) -> Option<String> {
         (!self.names.is_empty()).then(|| self.names.join(", "))
     }
 
-    /// Adds the members of `object` that ask for something and are in none of the `known` lists.
+    /// Adds the fields of `object` that are in none of the `known` lists and have a non-default
+    /// value.
     fn add_unknown(&mut self, parent: &str, object: &Value, known: &[&[&str]]) {
         for (name, value) in object.as_object().into_iter().flatten() {
             if !known.iter().any(|list| list.contains(&name.as_str())) && asks(name, value) {
@@ -76,7 +78,7 @@ impl Ignored {
         }
     }
 
-    /// Adds the unknown members of a request to `route`.
+    /// Adds the unknown fields of a request to `route`.
     pub(super) fn scan(&mut self, route: Route, request: &Value) {
         let known: &[&[&str]] = match route {
             Route::Chat => &[ENVELOPE, SAMPLING, GENERATION, CONVERSATION, CHAT],
@@ -120,7 +122,7 @@ pub(super) fn items(value: &Value) -> std::slice::Iter<'_, Value> {
     value.as_array().map(|items| items.iter()).unwrap_or_default()
 }
 
-/// Whether a member that is not passed on asks for something else than what happens anyway.
+/// Returns whether an ignored field's value requests anything other than the default behaviour.
 fn asks(name: &str, value: &Value) -> bool {
     match (name, value) {
         (_, Value::Null) | ("store" | "include_obfuscation", Value::Bool(false)) => false,

@@ -45,12 +45,14 @@ fn content(content: Content<InputPart>) -> Content<Part> {
     }
 }
 
-/// Appends a message, a call or a call's output; `None` if it lacks a member that its type needs.
+/// Appends a message, a tool call or a tool output. Returns `None` if the item lacks a required
+/// field.
 fn append(messages: &mut Vec<Message>, kind: &str, item: Item) -> Option<()> {
     let turn = messages.last_mut().filter(|last| last.role == Role::Assistant);
     if kind == "message" {
         let message = Message::new(item.role?, Some(content(item.content?)));
-        // Text may follow the calls of its turn, but their outputs must follow the calls.
+        // Merge assistant text into the message with the preceding tool calls, because tool outputs
+        // must follow that message directly.
         match turn.filter(|turn| turn.content.is_none() && message.role == Role::Assistant) {
             Some(turn) => turn.content = message.content,
             None => messages.push(message),
@@ -72,7 +74,7 @@ fn append(messages: &mut Vec<Message>, kind: &str, item: Item) -> Option<()> {
     Some(())
 }
 
-/// Whether items of this type record the use of a tool that a model server cannot be offered.
+/// Returns whether items of this type record the use of a hosted tool, such as web search.
 fn is_hosted(kind: &str) -> bool {
     kind.ends_with("_call") || kind.ends_with("_output") || kind.starts_with("mcp_")
 }
@@ -113,7 +115,7 @@ pub(super) fn translate(
             "reasoning" => {
                 reasoning.extend(items(&item["content"]).filter_map(|part| part["text"].as_str()));
             }
-            // A conversation is complete without the reasoning of earlier turns.
+            // A reference to earlier reasoning can be dropped without breaking the conversation.
             "item_reference" if item["id"].as_str().is_some_and(|id| id.starts_with("rs_")) => {
                 ignored.add("input", "item_reference");
             }

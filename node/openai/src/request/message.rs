@@ -7,11 +7,11 @@ use serde_json::Value;
 
 use super::{Invalid, require};
 
-/// Who speaks.
+/// The author of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum Role {
-    /// Open models know no `developer`.
+    /// Includes OpenAI's `developer` role, which open models do not have.
     #[serde(alias = "developer")]
     System,
     User,
@@ -19,7 +19,7 @@ pub(super) enum Role {
     Tool,
 }
 
-/// One message.
+/// One message of a conversation.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Message {
     pub(super) role: Role,
@@ -28,10 +28,10 @@ pub struct Message {
     name: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(super) reasoning_content: Option<String>,
-    /// The same text under the name that other servers read.
+    /// A copy of `reasoning_content`, under the name that some servers read instead.
     #[serde(skip_serializing_if = "Option::is_none")]
     reasoning: Option<Value>,
-    /// Becomes the content if there is none.
+    /// An earlier refusal, which is used as the content if the message has none.
     #[serde(skip_serializing)]
     refusal: Option<Value>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -44,9 +44,9 @@ pub struct Message {
 #[derive(Clone, Debug, Serialize)]
 #[serde(untagged)]
 pub enum Content<T> {
-    /// The string.
+    /// Content given as a plain string.
     Text(String),
-    /// The list.
+    /// Content given as a list of parts.
     Parts(Vec<T>),
 }
 
@@ -86,7 +86,7 @@ pub(super) struct Image {
     pub(super) url: String,
 }
 
-/// The only kind of tool that a model server knows.
+/// The type of a tool call. Model servers support only functions.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub(super) enum ToolKind {
@@ -94,7 +94,7 @@ pub(super) enum ToolKind {
     Function,
 }
 
-/// A call that the assistant made earlier.
+/// A tool call that the assistant made earlier in the conversation.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct PastCall {
     pub(super) id: String,
@@ -135,7 +135,8 @@ impl Message {
         }))
     }
 
-    /// Brings an earlier answer, as a client sends it back, into a form that every server reads.
+    /// Normalises an earlier assistant message, as clients send it back, into a form that every
+    /// server accepts.
     fn normalise_answer(&mut self) {
         let text = |value: Option<Value>| value?.as_str().map(str::to_owned);
         self.reasoning_content = self.reasoning_content.take().or(text(self.reasoning.take()));
@@ -157,7 +158,8 @@ impl Message {
         }
     }
 
-    /// Checks the message, and joins parts that are all text, which not every server accepts.
+    /// Validates the message. Joins text-only parts into a string, because some servers reject
+    /// lists.
     pub(super) fn check(&mut self, param: &str) -> Result<(), Invalid> {
         self.normalise_answer();
         let has_calls = self.tool_calls.is_some();
@@ -199,13 +201,14 @@ impl Content<Part> {
     }
 }
 
-/// Joins all system messages into one at the start, because many chat templates take no other.
+/// Joins all system messages into one at the start, because many chat templates allow no others.
 pub(super) fn join_instructions(messages: &mut Vec<Message>) {
     let is_system = |message: &Message| message.role == Role::System;
     if !messages.iter().skip(1).any(is_system) {
         return;
     }
-    // Without a last turn, a server would continue the answer before it instead of giving a new one.
+    // A final system message after an assistant turn becomes a user turn. Moving it would make the
+    // server continue that assistant turn instead of starting a new one.
     let last_turn = messages.iter().rfind(|message| !is_system(message)).map(|one| one.role);
     if let Some(last) = messages.last_mut().filter(|last| is_system(last))
         && last_turn == Some(Role::Assistant)

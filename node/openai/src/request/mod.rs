@@ -1,7 +1,8 @@
-//! Checks requests, and keeps only what a model server may see.
+//! Validates requests, and keeps only the fields that a model server may see.
 //!
-//! A request is read into types that have known fields only and written again from them, so nothing
-//! else can reach the server. Miners repeat the gateway's checks, because any peer can call them.
+//! A request is deserialised into types with known fields and serialised again from them, so
+//! nothing else can reach the server. Miners repeat the gateway's checks, because any peer can call
+//! them.
 
 pub mod anthropic;
 #[cfg(test)]
@@ -27,20 +28,20 @@ pub use self::ignored::Ignored;
 pub use self::message::{Content, Message};
 use crate::{Route, canonical};
 
-/// Objects and lists in one request; each takes far more memory than its text.
+/// Maximum number of JSON objects and arrays per request. Each takes far more memory than its text.
 const CONTAINERS_MAX: usize = 20_000;
-/// Values of any kind.
+/// Maximum number of JSON values per request.
 const VALUES_MAX: usize = 200_000;
 const INPUTS_MAX: usize = 2_048;
 const MESSAGE_CHARS_MAX: usize = 300;
 
-/// Why a request is refused. The message may quote the request, so it must not be logged.
+/// A request validation error. The message may quote the request, so it must not be logged.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct Invalid {
-    /// The member that is wrong, such as `messages[0].role`.
+    /// The path of the invalid field, such as `messages[0].role`.
     pub param: Option<String>,
-    /// What is wrong.
+    /// The error message for the client.
     pub message: String,
 }
 
@@ -63,7 +64,7 @@ fn require(holds: bool, param: &str, rule: &str) -> Result<(), Invalid> {
 /// An embeddings request.
 #[derive(Clone, Debug, Serialize)]
 pub struct Embed {
-    /// The texts.
+    /// The texts to embed.
     pub input: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     dimensions: Option<usize>,
@@ -71,38 +72,48 @@ pub struct Embed {
     ignored: Ignored,
 }
 
-/// What the model is asked.
+/// The part of a request that is forwarded to the model.
 #[derive(Clone, Debug, Serialize)]
 #[serde(untagged)]
 pub enum Body {
-    /// To continue a conversation or a text.
+    /// A request to continue a conversation or a text.
     Generation(Box<Generation>),
-    /// To embed texts.
+    /// A request to embed texts.
     Embed(Embed),
 }
 
-/// A checked request.
+/// A validated request.
+///
+/// ```
+/// use ganglion_openai::{Request, Route};
+///
+/// let body = br#"{"messages": [{"role": "user", "content": "Hi"}], "user": "ann"}"#;
+/// let request = Request::parse(Route::Chat, body)?;
+/// assert_eq!(request.ignored().header().as_deref(), Some("user"));
+/// assert_eq!(request.to_input(), br#"{"messages":[{"role":"user","content":"Hi"}]}"#);
+/// # Ok::<(), ganglion_openai::Invalid>(())
+/// ```
 #[derive(Clone, Debug)]
 pub struct Request {
-    /// The route that it was sent to.
+    /// The route that the request was sent to.
     pub route: Route,
-    /// The model that it names.
+    /// The requested model name.
     pub model: Option<String>,
-    /// Whether the client wants events.
+    /// Whether the client requested a streaming response.
     pub stream: bool,
     /// Whether a stream ends with a usage chunk.
     pub include_usage: bool,
-    /// Whether embeddings are wanted in base64.
+    /// Whether the client requested embeddings in base64.
     pub base64: bool,
-    /// The question to the model. That of the Responses API is translated to chat.
+    /// The fields for the model. A Responses API request is translated to chat.
     pub body: Body,
-    /// The members that a response of the Responses API repeats.
+    /// The request fields that a Responses API response echoes.
     pub echo: serde_json::Map<String, Value>,
-    /// The encoding that a receipt covers.
+    /// The canonical encoding of the request, which a receipt covers.
     pub canonical: Vec<u8>,
 }
 
-/// The members that the gateway itself acts on.
+/// The request fields that the gateway handles itself.
 #[derive(Debug, Deserialize)]
 struct Envelope {
     model: Option<String>,
@@ -117,10 +128,10 @@ struct StreamOptions {
 }
 
 impl Request {
-    /// Checks the body of a request to `route`.
+    /// Parses and validates the body of a request to `route`.
     ///
     /// # Errors
-    /// The first rule that it breaks.
+    /// Returns the first validation error.
     pub fn parse(route: Route, json: &[u8]) -> Result<Self, Invalid> {
         check_size(json)?;
         let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
@@ -156,10 +167,11 @@ impl Request {
         })
     }
 
-    /// Checks the input of a task of type `task`, in which a `prompt` asks for a legacy completion.
+    /// Parses and validates the input of a task of type `task`. An input with `prompt` instead of
+    /// `messages` is a legacy completion.
     ///
     /// # Errors
-    /// As [`Self::parse`].
+    /// Returns the first validation error.
     pub fn parse_input(task: &str, json: &[u8]) -> Result<Self, Invalid> {
         if task == crate::EMBEDDINGS {
             return Self::parse(Route::Embeddings, json);
@@ -173,7 +185,7 @@ impl Request {
         })
     }
 
-    /// The members and tools that were left out.
+    /// Returns the fields and tools that were left out.
     #[must_use]
     pub fn ignored(&self) -> &Ignored {
         match &self.body {
@@ -182,7 +194,7 @@ impl Request {
         }
     }
 
-    /// What the request uses that some model servers refuse, in words for an error message.
+    /// Returns the request's features that some model servers reject, named as in error messages.
     #[must_use]
     pub fn optional_features(&self) -> Vec<&'static str> {
         match &self.body {
@@ -191,7 +203,7 @@ impl Request {
         }
     }
 
-    /// The number of choices, or of texts to embed.
+    /// Returns the number of choices, or of texts to embed.
     #[must_use]
     pub fn count(&self) -> usize {
         match &self.body {
@@ -207,7 +219,7 @@ impl Request {
         }
     }
 
-    /// Every text of the prompt, in order, and whether it is an instruction rather than a turn.
+    /// Returns each text of the prompt in order, with whether it belongs to a system message.
     #[must_use]
     pub fn texts(&self) -> Box<dyn Iterator<Item = (&str, bool)> + '_> {
         match &self.body {
@@ -216,14 +228,14 @@ impl Request {
         }
     }
 
-    /// Whether it asks for temperature 0.
+    /// Returns whether the request has temperature 0.
     #[must_use]
     pub fn is_greedy(&self) -> bool {
         matches!(&self.body, Body::Generation(generation) if generation.temperature == Some(0.0))
     }
 
-    /// Sets every sampling option that the request leaves open, so that no default of a server or
-    /// model applies and validators can judge the answer: temperature 1, the subnet's `min_p`, and
+    /// Sets every sampling option that the request leaves unset, so that no default of a server or
+    /// model applies and validators can verify the answer: temperature 1, the subnet's `min_p`, and
     /// no other truncation or penalty. At temperature 0, `min_p` and `top_k` are removed.
     pub fn pin_sampling(&mut self, min_p: f64) {
         if let Body::Generation(generation) = &mut self.body {
@@ -231,22 +243,22 @@ impl Request {
         }
     }
 
-    /// The chat request as a server gets it, without `model` and `stream`. `None` for embeddings
-    /// and legacy completions.
+    /// Returns the chat request as a server receives it, without `model` and `stream`. Returns
+    /// `None` for embeddings and legacy completions.
     #[must_use]
     pub fn chat_body(&self) -> Option<Value> {
         let is_chat = matches!(self.route, Route::Chat | Route::Responses);
         is_chat.then(|| serde_json::to_value(&self.body).ok()).flatten()
     }
 
-    /// The input of a worker's `forward`.
+    /// Serialises the request as the input of a worker's `forward` call.
     #[must_use]
     pub fn to_input(&self) -> Vec<u8> {
         serde_json::to_vec(&self.body).expect("a request is plain data")
     }
 
-    /// The path below a server's base URL, and the body. Text is always requested as a stream, so
-    /// that a stalled server can be told from a slow one.
+    /// Returns the path below a server's base URL, and the request body. Text is always requested
+    /// as a stream, to distinguish a stalled server from a slow one.
     pub(crate) fn to_server(&self, model: &str) -> (&'static str, Vec<u8>) {
         let streamed = r#""stream":true,"stream_options":{"include_usage":true}"#;
         let (path, more) = match self.route {
@@ -276,7 +288,7 @@ fn parse_typed<T: DeserializeOwned>(json: &[u8]) -> Result<T, Invalid> {
     })
 }
 
-/// Bounds the memory that parsing takes, before it is done.
+/// Rejects JSON with too many containers or values before it is parsed, to bound memory use.
 fn check_size(json: &[u8]) -> Result<(), Invalid> {
     if json.len() <= 2 * CONTAINERS_MAX {
         return Ok(());
@@ -299,7 +311,7 @@ fn check_size(json: &[u8]) -> Result<(), Invalid> {
     Ok(())
 }
 
-/// A string or a list of 1 to `most` strings.
+/// Parses a string, or a list of 1 to `most` strings.
 fn strings(value: &Value, param: &str, most: usize) -> Result<Vec<String>, Invalid> {
     let items = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
     let texts: Option<Vec<_>> = items.iter().map(|item| Some(item.as_str()?.to_owned())).collect();

@@ -26,7 +26,7 @@ struct ResponsesRequest {
     parallel_tool_calls: Option<bool>,
     text: Option<TextOptions>,
     reasoning: Option<Reasoning>,
-    /// Read to check its type; it is only echoed.
+    /// Deserialised only to validate its type. The response echoes the raw value.
     #[serde(rename = "metadata")]
     _metadata: Option<std::collections::BTreeMap<String, String>>,
 }
@@ -41,7 +41,7 @@ struct Reasoning {
     effort: Option<String>,
 }
 
-/// A tool or a format, with the declaration beside its `type` instead of nested.
+/// A tool or output format whose declaration fields are siblings of `type`, not nested as in chat.
 #[derive(Debug, Deserialize)]
 struct Flat<K> {
     #[serde(rename = "type")]
@@ -52,7 +52,7 @@ struct Flat<K> {
     parameters: Option<Schema>,
     schema: Option<Schema>,
     strict: Option<bool>,
-    /// The members of a namespace.
+    /// The tools inside a namespace.
     tools: Option<Vec<Flat<String>>>,
 }
 
@@ -63,7 +63,8 @@ impl<K> Flat<K> {
     }
 }
 
-/// Chat has no namespaces, so their functions are offered by their own names, unless these are taken.
+/// Flattens namespaces, which chat lacks. A nested function keeps its own name, and is left out if
+/// that name is taken.
 fn flatten(declared: Vec<Flat<String>>) -> Vec<Tool> {
     let tool = |(kind, function): (String, _)| Tool {
         function: (kind == FUNCTION).then_some(function),
@@ -81,7 +82,7 @@ fn flatten(declared: Vec<Flat<String>>) -> Vec<Tool> {
     plain.into_iter().chain(members).map(Flat::split).map(tool).collect()
 }
 
-/// The chat request. Fills `echo` with the members that the response repeats.
+/// Returns the equivalent chat request, and fills `echo` with the fields that the response repeats.
 pub(super) fn translate(
     json: &[u8],
     value: &Value,
@@ -129,7 +130,8 @@ pub(super) fn translate(
     Ok(chat)
 }
 
-/// The members of `object` that have a default, or else their defaults.
+/// Returns each key of `defaults` with its value in `object`, or its default if that is absent or
+/// null.
 fn with_defaults<const N: usize>(
     object: &Value,
     defaults: [(&str, Value); N],
@@ -138,7 +140,7 @@ fn with_defaults<const N: usize>(
     defaults.into_iter().map(|(key, default)| (key.into(), given(key).unwrap_or(default))).collect()
 }
 
-/// A function that the model is offered, with the namespace that it came from.
+/// Returns the request's declaration of the function `name`, with its namespace if it has one.
 fn echoed_tool(request: &Value, name: &str) -> Option<Value> {
     let plain = items(&request["tools"]).map(|tool| (None, tool));
     let groups = items(&request["tools"]).filter(|tool| tool["type"] == NAMESPACE);
@@ -152,7 +154,8 @@ fn echoed_tool(request: &Value, name: &str) -> Option<Value> {
     Some(tool.into())
 }
 
-/// Many members that are optional in a request are required in a response.
+/// Builds the fields that the response echoes. Defaults are filled in, because many optional
+/// request fields are required in a response.
 fn echoed(request: &Value, chat: &Generation) -> Map<String, Value> {
     let mut echo = with_defaults(
         request,

@@ -1,10 +1,10 @@
-//! A JSON schema in a request: passed on as written, since its key order guides generation.
+//! JSON schemas in requests. They are forwarded verbatim, because key order affects generation.
 
 use serde::de::{Error as _, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
-/// A JSON object whose references are all local. A server might fetch any other.
+/// A JSON schema with only local references. A server might fetch a remote one.
 #[derive(Clone, Debug, Serialize)]
 pub(super) struct Schema(Box<RawValue>);
 
@@ -21,12 +21,13 @@ impl<'de> Deserialize<'de> for Schema {
     }
 }
 
-/// What a value is, as far as references go. Unlike a parsed value, it sees repeated keys too.
+/// The result of scanning a JSON value for remote references. Unlike parsing into a `Value`, the
+/// scan also sees duplicate keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Scan {
-    /// A string that would be a remote reference.
+    /// A string that would be a remote reference if it were the value of `$ref`.
     Link,
-    /// Contains a remote reference.
+    /// An object or array that contains a remote reference.
     Remote,
     Other,
 }

@@ -4,16 +4,18 @@ use super::message::{Message, Role};
 use super::{Body, Request};
 use crate::Route;
 
-/// No vocabulary has a token with more bytes of letters and digits.
+/// Upper bound on the alphanumeric bytes in one token, for any vocabulary.
 const TOKEN_BYTES_MAX: usize = 64;
 
-/// Tokenizers end a token at a space. Words that start with a sign are left out, because templates
-/// remove switches such as `/think`, and normalisers remove control characters.
+/// Returns the words of `text`, each of which takes at least one token. Words that start with a
+/// symbol are skipped, because templates remove switches such as `/think`, and normalisers remove
+/// control characters.
 fn words(text: &str) -> impl Iterator<Item = &str> {
     text.split_ascii_whitespace().filter(|word| word.starts_with(char::is_alphanumeric))
 }
 
-/// The least tokens of a text for a generative model, which has no token for unknown words.
+/// Returns a lower bound on a text's tokens. Very long words count as several, because generative
+/// models have no unknown-word token.
 fn tokens(text: &str) -> usize {
     let letters = |word: &str| -> usize {
         word.chars().filter(|c| c.is_alphanumeric()).map(char::len_utf8).sum()
@@ -25,12 +27,13 @@ fn tokens(text: &str) -> usize {
     words(text).map(of).sum()
 }
 
-/// Whether every chat template shows this message's text.
+/// Returns whether every chat template includes this message's text in the prompt.
 fn is_shown(position: usize, message: &Message) -> bool {
     match message.role {
         Role::User => true,
         Role::System => position == 0,
-        // Templates drop earlier reasoning, which is marked up or stands beside tool calls.
+        // Templates drop earlier reasoning, so skip messages that may contain some: those with
+        // markup or tool calls.
         Role::Assistant => {
             message.tool_calls.is_none()
                 && !message.texts().any(|text| text.contains(['<', '[', '◁']))
@@ -40,11 +43,12 @@ fn is_shown(position: usize, message: &Message) -> bool {
 }
 
 impl Request {
-    /// A server that has read the whole input counts at least about so many prompt tokens.
+    /// Returns an approximate lower bound on the prompt tokens that a server reports for the
+    /// untruncated input.
     pub(crate) fn least_tokens(&self) -> usize {
         match &self.body {
             Body::Embed(embed) => embed.input.iter().map(|text| words(text).count()).sum(),
-            // A server may report only one of several prompts.
+            // A server may report the token count of only one of several prompts.
             _ if self.route == Route::Completions => {
                 self.texts().map(|(text, _)| tokens(text)).min().unwrap_or(0)
             }

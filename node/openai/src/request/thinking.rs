@@ -1,4 +1,5 @@
-//! The switch for a model's reasoning. Clients spell it in many ways, and servers in two.
+//! Normalises the option that turns a model's reasoning on or off. Clients use many different
+//! fields for it, and servers read one of two.
 
 use serde_json::{Map, Value, json};
 
@@ -34,7 +35,7 @@ fn template_variables(request: &Value, ignored: &mut Ignored) -> Map<String, Val
     kept
 }
 
-/// The switch as it is spelled outside `chat_template_kwargs`.
+/// Reads the reasoning option from the fields other than `chat_template_kwargs`.
 fn switch(request: &Value, ignored: &mut Ignored) -> Option<bool> {
     let mut found = None;
     for name in ["enable_thinking", "think", "thinking", "reasoning"] {
@@ -69,8 +70,8 @@ impl Generation {
         if let (None, Some(is_on)) = (given, spelled) {
             variables.insert("enable_thinking".into(), is_on.into());
         }
-        // Ollama reads no template variables. Unlike `reasoning_effort: "none"`, which some servers
-        // refuse, this member is unknown to those that do not understand it.
+        // Ollama ignores template variables, so also send `reasoning`. Servers that lack this field
+        // ignore it, whereas some reject `reasoning_effort: "none"`.
         self.reasoning = (given.or(spelled) == Some(false)).then(|| json!({"effort": "none"}));
         self.chat_template_kwargs = variables;
     }

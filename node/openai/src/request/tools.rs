@@ -1,4 +1,5 @@
-//! Tools and the choice among them. A model server runs no tool, so only functions are passed on.
+//! Validates `tools` and `tool_choice`. Model servers have no hosted tools, so only functions are
+//! forwarded.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -23,7 +24,7 @@ impl Tool {
     }
 }
 
-/// The function that a choice names, in the form of chat or of the Responses API.
+/// Returns the function name in a tool choice, in either the chat or the Responses API format.
 fn named(choice: &Value) -> Option<&str> {
     choice[FUNCTION]["name"].as_str().or(choice["name"].as_str())
 }

@@ -8,14 +8,14 @@ use super::{DRAIN_TIME, ERROR_BYTES, JSON_FACTOR, ServerError, broken, read};
 use crate::sse::{self, Event, Kind};
 use crate::{Delta, Output, OutputError};
 
-/// An event without a name that is longer than this is no keep-alive.
+/// Maximum size of an unnamed event that is recognised as a keep-alive.
 const KEEP_ALIVE_BYTES: usize = 128;
 
 #[derive(Debug)]
 pub(super) struct Reading {
-    /// `None` once everything is read.
+    /// The response body, or `None` once it has been read to the end.
     body: Option<Incoming>,
-    /// `None` before the first bytes.
+    /// The event parser, created when the first bytes arrive.
     events: Option<sse::Reader>,
 }
 
@@ -28,7 +28,7 @@ impl Reading {
         self.body.is_none()
     }
 
-    /// Reads what the server sends next, which may add nothing.
+    /// Reads one body frame into `output`. The frame may yield no deltas.
     pub(super) async fn step(
         &mut self,
         output: &mut Output,
@@ -40,7 +40,7 @@ impl Reading {
             Some(frame) => frame.into_data().unwrap_or_default(),
             None => {
                 self.body = None;
-                // Ends a last event that lacks its blank line.
+                // Terminate a final event that lacks its blank line.
                 Bytes::from_static(b"\n\n")
             }
         };
@@ -68,14 +68,14 @@ impl Reading {
                 }
                 (Kind::Other, _) | (_, b"" | b"null") => {}
                 (_, data) if data.len() <= KEEP_ALIVE_BYTES && sse::is_keep_alive(data) => {}
-                // It may stand for lost output.
+                // Other data is an error, because ignoring it could silently lose output.
                 _ => return Err(OutputError::Malformed.into()),
             }
         }
         Ok(())
     }
 
-    /// Reads all of it.
+    /// Reads the rest of the body, and checks that the output is complete.
     pub(super) async fn finish(mut self, output: &mut Output) -> Result<(), ServerError> {
         while !self.has_ended() {
             self.step(output, &mut Vec::new()).await?;

@@ -1,4 +1,4 @@
-//! What a server says about itself.
+//! Queries a server for its model and limits.
 
 use std::fmt::Write as _;
 
@@ -6,35 +6,36 @@ use serde_json::Value;
 
 use super::{Server, ServerError, ServerErrorKind};
 
-/// Models that an error names, and the characters of each name.
+/// Limits on the number and length of the model names listed in an error.
 const NAMES_SHOWN: usize = 8;
 const NAME_CHARS: usize = 80;
 
-/// The model that a server runs. Everything but its name is known for some servers only.
+/// The model that a server runs. Only some servers report more than its name.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Description {
-    /// The name to send in requests.
+    /// The model name to send in requests.
     pub model: String,
-    /// Requests that it works on at once.
+    /// Number of requests that the server processes concurrently.
     pub slots: Option<u64>,
-    /// Tokens of context for one request.
+    /// The context length per request, in tokens.
     pub context_length: Option<u64>,
     /// The model's number of parameters.
     pub parameters: Option<u64>,
-    /// Its chat template.
+    /// The model's chat template.
     pub chat_template: Option<String>,
-    /// The file of its weights, on the server's machine.
+    /// The path of the weights file on the server's machine.
     pub weights_path: Option<String>,
-    /// The text of its end token. Only `llama-server` reports it.
+    /// The text of the model's end token. Only `llama-server` reports it.
     pub end_token: Option<String>,
 }
 
 impl Server {
-    /// Asks the server for its model: `named` if given, else `preferred` if it is listed, else its
-    /// only one. A server need not list any.
+    /// Describes the server's model: `named` if given, else `preferred` if it is listed, else the
+    /// only listed one. A server need not list any models.
     ///
     /// # Errors
-    /// If the server is down, loading, or refuses the key, or if several of its models could be meant.
+    /// Fails if the server is down, loading or rejects the key, or if the choice of model is
+    /// ambiguous.
     pub async fn describe(
         &self,
         named: Option<&str>,
@@ -77,8 +78,8 @@ fn id(model: &Value) -> &str {
     model["id"].as_str().unwrap_or_default()
 }
 
-/// Whether `model` has this name, apart from case, its publisher or directory, Ollama's default tag
-/// and the extension of a file.
+/// Returns whether `model` has this name, ignoring case, a publisher or directory prefix, `:latest`
+/// and `.gguf`.
 fn resembles(model: &Value, name: &str) -> bool {
     let plain = |name: &str| {
         let name = name.to_lowercase();
@@ -89,8 +90,8 @@ fn resembles(model: &Value, name: &str) -> bool {
     known.any(|known| known == name || known.rsplit('/').next() == Some(&name))
 }
 
-/// The name to send, and the model's entry in the list. The order of the list never decides: Ollama's
-/// changes with every download.
+/// Returns the model name to send, and its entry in `listed`. The result never depends on list
+/// order, which Ollama changes with every download.
 fn choose<'a>(
     listed: &'a [Value],
     named: Option<&'a str>,
@@ -103,7 +104,7 @@ fn choose<'a>(
     let similar: Vec<_> = listed.iter().filter(|model| resembles(model, wanted)).collect();
     let (models, problem) = match (&similar[..], listed, named) {
         ([model], ..) => return Ok((id(model), model)),
-        // `llama-server` answers to any name with its only model.
+        // `llama-server` accepts any name for its only model.
         ([], [only], _) => return Ok((named.or(only["id"].as_str()).unwrap_or(wanted), only)),
         // A proxy may serve names that it does not list.
         ([], [], _) | ([], _, Some(_)) => return Ok((wanted, &Value::Null)),

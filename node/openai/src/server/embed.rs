@@ -1,4 +1,5 @@
-//! Embeds texts in batches as small as the server needs, and on routes that do not cut them.
+//! Splits embeddings requests into batches that the server accepts, and uses native routes that do
+//! not truncate input.
 
 use serde::Deserialize;
 use serde_json::json;
@@ -8,7 +9,7 @@ use super::{JSON_FACTOR, Server, ServerError, ServerErrorKind, read};
 use crate::request::Body;
 use crate::{Output, OutputError, Request, Vector};
 
-/// An embeddings request that the server does not get as it is.
+/// An embeddings request that is split into batches or sent to the server's native route.
 #[derive(Debug)]
 pub(super) struct Batches {
     server: Server,
@@ -17,7 +18,7 @@ pub(super) struct Batches {
     /// The request without its texts.
     request: Request,
     texts: Vec<String>,
-    /// Texts in one batch.
+    /// Number of texts per batch.
     size: usize,
 }
 
@@ -29,7 +30,8 @@ struct Embedded {
     prompt_eval_count: u32,
 }
 
-/// Whether a smaller batch may succeed. Servers word their limits on texts, tokens and bytes in many ways.
+/// Returns whether a smaller batch may succeed. The test is broad, because servers report their
+/// limits on texts, tokens and bytes in many ways.
 pub(super) fn may_be_too_many(error: &ServerError) -> bool {
     let names_batch = error.said.as_ref().is_some_and(|(_, message)| message.contains("batch"));
     match error.kind {
@@ -99,8 +101,8 @@ impl Batches {
         Ok(part)
     }
 
-    /// Asks the server's own route, which has a switch against truncation. `None` if that route is
-    /// missing, as behind a proxy.
+    /// Sends the batch to the server's native route, with truncation disabled. Returns `None` if
+    /// that route is missing, as behind a proxy.
     async fn native(&self, limit: usize) -> Result<Option<Embedded>, ServerError> {
         let texts: Vec<_> = self.request.texts().map(|(text, _)| text).collect();
         let is_ollama = self.software == Software::Ollama;

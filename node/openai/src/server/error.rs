@@ -1,13 +1,13 @@
-//! Why a call to a server failed.
+//! Classifies the errors of model servers.
 
 use hyper::StatusCode;
 use serde_json::Value;
 
 use crate::{Output, OutputError};
 
-/// Characters of a server's message that are kept.
+/// Maximum number of characters kept of a server's error message.
 const SAID_CHARS_MAX: usize = 2_000;
-/// How servers say that an input does not fit, in lower case.
+/// Lowercase phrases with which servers report that the input is too long.
 const TOO_LONG: [&str; 14] = [
     "context_length",
     "context length",
@@ -24,14 +24,15 @@ const TOO_LONG: [&str; 14] = [
     "increase the physical batch size",
     "maximum sequence length",
 ];
-/// How `llama-server` and Ollama refuse a feature with status 500, in lower case.
+/// Lowercase phrases with which `llama-server` and Ollama report an unsupported feature under
+/// status 500.
 const UNSUPPORTED: [&str; 4] = [
     "input is not supported",
     "failed to load image",
     "required for image input",
     "requires --jinja",
 ];
-/// The status that an error's type stands for, where it has no status of its own.
+/// Maps an error's `type` to an HTTP status, for errors that carry no status.
 const TYPES: [(&str, u16); 10] = [
     ("invalid_request", 400),
     ("badrequest", 400),
@@ -45,28 +46,28 @@ const TYPES: [(&str, u16); 10] = [
     ("unavailable", 503),
 ];
 
-/// What a failure means for the caller.
+/// The category of a [`ServerError`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ServerErrorKind {
     /// No connection could be made.
     Unreachable,
     /// The server is loading its model.
     Loading,
-    /// It is at capacity.
+    /// The server is at capacity.
     Busy,
-    /// It refuses the request.
+    /// The server rejected the request as invalid.
     Invalid,
     /// The request does not fit the model's context.
     ContextLength,
-    /// It refuses the API key.
+    /// The server rejected the API key.
     Unauthorized,
-    /// It has no such route or model.
+    /// The server has no such route or model.
     NotFound,
     /// The connection broke before the response was complete.
     Disconnected,
     /// The server sent an error in place of the rest of its output.
     Aborted,
-    /// Anything else.
+    /// Any other failure.
     Failed,
 }
 
@@ -74,16 +75,16 @@ pub enum ServerErrorKind {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{message}")]
 pub struct ServerError {
-    /// What it means.
+    /// The error's category.
     pub kind: ServerErrorKind,
-    /// For the server's operator.
+    /// A description for the server's operator.
     pub message: String,
     /// The `code` and `message` of an error response; untrusted text.
     pub said: Option<(String, String)>,
 }
 
 impl ServerError {
-    /// An error without a response.
+    /// Creates an error that carries no message from the server.
     pub fn new(kind: ServerErrorKind, message: impl Into<String>) -> Self {
         Self { kind, message: message.into(), said: None }
     }
@@ -97,7 +98,8 @@ impl ServerError {
         Self::new(kind, format!("{what}: {}", cause.unwrap_or(error)))
     }
 
-    /// An error inside a successful response. Before any output it means what its status would.
+    /// Classifies an error event in a 2xx response: by its embedded status before any output, and
+    /// as `Aborted` afterwards.
     pub(super) fn of_event(data: &[u8], output: &Output) -> Self {
         let json = serde_json::from_slice::<Value>(data).unwrap_or_default();
         let members = |keys: &'static [&str]| {
@@ -114,7 +116,8 @@ impl ServerError {
         });
         let status = code.and_then(|code| u16::try_from(code).ok()).or(named);
         let status = status.and_then(|code| StatusCode::from_u16(code).ok());
-        // A chunk that ends in `abort` or `error` has the model's text, and may have nothing else.
+        // A chunk with the finish reason `abort` or `error` contains model text, which must not be
+        // read as an error message.
         let error = match (json["choices"].is_null(), &json["error"]) {
             (true, _) => data.to_vec(),
             (false, Value::Null) => Vec::new(),
@@ -153,7 +156,8 @@ impl ServerError {
     }
 }
 
-/// The `code` and `message` of an error in any server's shape. A web page has none.
+/// Extracts the `code` and `message` from any server's error format. Returns `None` for an HTML
+/// page.
 fn said(body: &[u8]) -> Option<(String, String)> {
     let cut = |text: &str| text.trim().chars().take(SAID_CHARS_MAX).collect::<String>();
     let Ok(json) = serde_json::from_slice::<Value>(body) else {

@@ -33,20 +33,22 @@ use crate::request::generation::PREFILL;
 use crate::{Delta, Output, OutputError, Request, Route};
 
 const CONNECT_TIME: Duration = Duration::from_secs(5);
-/// Shorter than the 5 s after which `llama-server` and vLLM close an idle connection.
+/// Idle timeout of pooled connections, below the 5 s after which `llama-server` and vLLM close
+/// them.
 const IDLE_TIME: Duration = Duration::from_secs(3);
-/// How long the rest of a finished response is read, so that its connection can be used again.
+/// Timeout for draining a finished response, so that its connection can be reused.
 const DRAIN_TIME: Duration = Duration::from_secs(1);
 const ERROR_BYTES: usize = 64 << 10;
-/// Bytes of a response that is not a model's output.
+/// Maximum size of a response other than model output.
 const JSON_BYTES: usize = 32 << 20;
-/// A server's JSON is larger than the output in it: a float takes up to 25 bytes.
+/// Multiplier from the output limit to the response size limit. In JSON, a float takes up to 25
+/// bytes.
 const JSON_FACTOR: usize = 5;
 
-/// Checks that `url` can name a server.
+/// Parses a server's URL.
 ///
 /// # Errors
-/// The rule that it breaks.
+/// Fails unless `url` is an HTTP or HTTPS URL without credentials.
 pub fn check_url(url: &str) -> Result<Uri, &'static str> {
     let form = "must be a URL such as http://127.0.0.1:8080/v1";
     let uri: Uri = url.parse().map_err(|_| form)?;
@@ -58,12 +60,27 @@ pub fn check_url(url: &str) -> Result<Uri, &'static str> {
     if has_port && matches!(uri.scheme_str(), Some("http" | "https")) { Ok(uri) } else { Err(form) }
 }
 
-/// A server. Clones share its connections. Dropping a call closes its connection, which stops the model.
+/// A client for an OpenAI-compatible server. Clones share the connection pool. Dropping a call
+/// closes its connection, which stops generation.
+///
+/// ```no_run
+/// use ganglion_openai::{Output, Request, Route, Server};
+///
+/// # async fn example() -> Result<(), Box<dyn std::error::Error>> {
+/// let server = Server::new("http://127.0.0.1:8080", None)?;
+/// let body = br#"{"messages": [{"role": "user", "content": "Hi"}]}"#;
+/// let request = Request::parse(Route::Chat, body)?;
+/// let mut output = Output::new(&request, 1 << 20);
+/// server.ask(&request, "my-model").await?.finish(&mut output).await?;
+/// println!("{}", output.choices()[0].content);
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone)]
 pub struct Server {
     client: Client<HttpsConnector<HttpConnector>, Full<Bytes>>,
     url: Arc<str>,
-    /// What OpenAI's paths are appended to; usually ends in `/v1`.
+    /// The base URL of OpenAI's paths, which usually ends in `/v1`.
     base: Arc<str>,
     headers: Arc<HeaderMap>,
     known: Arc<Known>,
@@ -76,10 +93,11 @@ impl std::fmt::Debug for Server {
 }
 
 impl Server {
-    /// The server at `url`, with or without `/v1`. Makes no connection yet.
+    /// Creates a client for `url`, with or without `/v1`. Does not connect yet.
     ///
     /// # Errors
-    /// If the URL or key is malformed, or `https` is wanted on a system without certificates.
+    /// Fails if the URL or key is malformed, or for an `https` URL on a system without root
+    /// certificates.
     pub fn new(url: &str, key: Option<&str>) -> Result<Self, String> {
         let uri = check_url(url).map_err(|rule| format!("the URL {rule}"))?;
         let provider = Arc::new(rustls::crypto::ring::default_provider());
@@ -112,7 +130,7 @@ impl Server {
         server.ok_or_else(|| "the API key is not one line of printable text".into())
     }
 
-    /// The same server, called with one more header; `None` if that is malformed.
+    /// Returns a client that also sends this header, or `None` if the header is malformed.
     #[must_use]
     pub fn with_header(&self, name: &str, value: &str) -> Option<Self> {
         let mut headers = HeaderMap::clone(&self.headers);
@@ -120,19 +138,19 @@ impl Server {
         Some(Self { headers: Arc::new(headers), ..self.clone() })
     }
 
-    /// The URL as it was given.
+    /// Returns the URL that was passed to [`Self::new`].
     #[must_use]
     pub fn url(&self) -> &str {
         &self.url
     }
 
-    /// The URL of one of OpenAI's paths, such as `/models`.
+    /// Returns the URL of one of OpenAI's paths, such as `/models`.
     #[must_use]
     pub fn at_base(&self, path: &str) -> String {
         format!("{}{path}", self.base)
     }
 
-    /// The URL of a path beside `/v1`, such as `/tokenize`.
+    /// Returns the URL of a path outside `/v1`, such as `/tokenize`.
     #[must_use]
     pub fn at_root(&self, path: &str) -> String {
         format!("{}{path}", self.base.strip_suffix("/v1").unwrap_or(&self.base))
@@ -152,7 +170,8 @@ impl Server {
         *request.method_mut() = method;
         *request.headers_mut() = HeaderMap::clone(&self.headers);
         let response = match self.client.request(request.clone()).await {
-            // The server may have closed a pooled connection just as the request was sent.
+            // Retry once, because the server may have closed a pooled connection just as the
+            // request was sent.
             Err(error) if !error.is_connect() => self.client.request(request).await,
             response => response,
         };
@@ -168,7 +187,7 @@ impl Server {
         Err(ServerError::of_response(status, &body))
     }
 
-    /// Gets the URL as it was given, to see whether it answers with a success.
+    /// Checks that a GET request to [`Self::url`] succeeds.
     ///
     /// # Errors
     /// Any [`ServerError`].
@@ -176,7 +195,7 @@ impl Server {
         self.send(&self.url, None).await.map(drop)
     }
 
-    /// Posts `body` to the URL as it was given, and returns a response of at most `limit` bytes.
+    /// Posts `body` to [`Self::url`], and returns a response of at most `limit` bytes.
     ///
     /// # Errors
     /// Any [`ServerError`].
@@ -184,7 +203,8 @@ impl Server {
         read(self.send(&self.url, Some(body)).await?.into_body(), limit).await
     }
 
-    /// Posts `body` to `url`, or gets `url` if there is none, and parses the response.
+    /// Sends a POST with `body` to `url`, or a GET if there is no body, and parses the JSON
+    /// response.
     ///
     /// # Errors
     /// Any [`ServerError`].
@@ -198,7 +218,7 @@ impl Server {
         serde_json::from_slice(&body).map_err(|_| OutputError::Malformed.into())
     }
 
-    /// As [`Self::json`], for a body that is JSON text already.
+    /// Posts a serialised JSON `body` to `url`, and parses the JSON response.
     ///
     /// # Errors
     /// Any [`ServerError`].
@@ -211,8 +231,8 @@ impl Server {
         serde_json::from_slice(&body).map_err(|_| OutputError::Malformed.into())
     }
 
-    /// Asks the server's `model`, with only the known fields of the request. Input that the server
-    /// cuts short is an error, and embeddings are split into batches that it accepts.
+    /// Sends the known fields of `request` to the server's `model`. Truncation of the input is
+    /// reported as an error, and embeddings are split into batches that the server accepts.
     ///
     /// # Errors
     /// Any [`ServerError`].
@@ -245,7 +265,7 @@ impl Server {
         }
     }
 
-    /// Posts a request as it is to one of OpenAI's paths.
+    /// Posts `body` unchanged to one of OpenAI's paths.
     ///
     /// # Errors
     /// Any [`ServerError`].
@@ -274,7 +294,7 @@ fn broken(error: &dyn std::error::Error) -> ServerError {
 #[derive(Debug)]
 pub struct Streamed {
     reading: Reading,
-    /// Takes the place of `reading`.
+    /// Pending embeddings batches. If set, they produce the output instead of `reading`.
     batches: Option<Box<Batches>>,
     check: Option<Box<Check>>,
 }
@@ -284,10 +304,11 @@ impl Streamed {
         Self { reading, batches: None, check: None }
     }
 
-    /// Reads into `output` until there are new deltas; none mean that the output is complete.
+    /// Reads into `output` until there are new deltas. If `deltas` stays empty, the output is
+    /// complete.
     ///
     /// # Errors
-    /// Any [`ServerError`]. `deltas` may have grown before it.
+    /// Any [`ServerError`]. Deltas may have been appended before the error.
     pub async fn next(
         &mut self,
         output: &mut Output,
@@ -297,11 +318,11 @@ impl Streamed {
         Ok(())
     }
 
-    /// Reads what the server sends next, which adds no deltas if it is a keep-alive. Returns `false`,
-    /// and adds no deltas, once the output is complete.
+    /// Reads one body frame, which adds no deltas if it is a keep-alive. Returns `false`, without
+    /// adding deltas, once the output is complete.
     ///
     /// # Errors
-    /// As [`Self::next`].
+    /// See [`Self::next`].
     pub async fn step(
         &mut self,
         output: &mut Output,
@@ -317,7 +338,8 @@ impl Streamed {
         if deltas.is_empty() {
             output.reasons()?;
         }
-        // Before the last deltas, so that a plain reply to a cut input shows nothing.
+        // Check for truncation before returning the last deltas, so that a non-streamed answer to
+        // truncated input is never shown.
         if let Some(check) = self.check.take() {
             Box::pin(check.judge(output)).await?;
         }

@@ -1,4 +1,4 @@
-//! Refuses to let a server begin a new answer where the request wants the last one continued.
+//! Checks that a server can continue the assistant's last message instead of starting a new one.
 
 use serde_json::{Value, json};
 
@@ -8,8 +8,8 @@ use super::{Server, ServerError, ServerErrorKind};
 const START: &str = "The answer begins";
 
 impl Server {
-    /// Ollama leaves this to the model's template, and those that it gives to imported models close
-    /// every message. It can show the prompt without running the model.
+    /// Fails if the server is Ollama and its template closes the last message, as the templates of
+    /// imported models do. The check only renders a prompt, without running the model.
     pub(super) async fn check_prefill(&self, model: &str) -> Result<(), ServerError> {
         if self.software().await != Software::Ollama {
             return Ok(());

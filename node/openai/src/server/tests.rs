@@ -1,4 +1,4 @@
-//! The client against scripted servers on loopback.
+//! Tests of the client against scripted servers on loopback.
 
 mod dialects;
 mod long_input;
@@ -14,7 +14,7 @@ use crate::{Output, Request, Route, Server, ServerError, canonical, check_url};
 
 const LIMIT: usize = 1 << 20;
 
-/// A status, and the body in the pieces in which the client reads it.
+/// An HTTP status, and the body split into transfer-encoding chunks.
 type Response = (u16, Vec<Vec<u8>>);
 
 fn whole(status: u16, body: &Value) -> Response {
@@ -34,7 +34,7 @@ async fn respond(stream: TcpStream, script: impl FnOnce(&str, Value) -> Response
     for piece in pieces.iter().filter(|piece| !piece.is_empty()).chain([&Vec::new()]) {
         out.extend([format!("{:x}\r\n", piece.len()).as_bytes(), piece, b"\r\n"].concat());
     }
-    // The client may have read an error and left.
+    // The client may have disconnected after reading an error.
     let _ = stream.write_all(&out).await;
 }
 
@@ -49,7 +49,7 @@ async fn serve(mut script: impl FnMut(&str, Value) -> Response + Send + 'static)
     server
 }
 
-/// A server that sends what it is handed.
+/// A server that replays a given response.
 struct Replay(Server, Arc<Mutex<Response>>);
 
 impl Replay {
@@ -66,7 +66,8 @@ impl Replay {
     }
 }
 
-/// The miner's output, which a gateway must be able to rebuild from the deltas.
+/// Sends a request and returns its output. Asserts that a gateway can rebuild that output from the
+/// deltas.
 async fn ask(server: &Server, route: Route, body: &Value) -> Result<Output, ServerError> {
     let request = Request::parse(route, body.to_string().as_bytes()).unwrap();
     let (mut miner, mut gateway) = (Output::new(&request, LIMIT), Output::new(&request, LIMIT));

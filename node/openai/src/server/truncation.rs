@@ -1,7 +1,7 @@
-//! Notices when a server has answered without reading all of its input.
+//! Detects a server that silently truncates its input.
 //!
-//! No OpenAI route has a switch against that. Ollama's own routes do, so it is asked there first. For
-//! every server, the reported prompt tokens are compared with a lower bound.
+//! OpenAI's API cannot disable truncation. Ollama's native routes can, so long input is tried there
+//! first. For every server, the reported prompt tokens are also compared with a lower bound.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
@@ -13,17 +13,18 @@ use tokio::time::timeout;
 use super::{Server, ServerError, ServerErrorKind};
 use crate::{Output, Request, Route};
 
-/// A request of at most so many bytes fits every context in use, and is not checked.
+/// Requests up to this size fit any practical context length, and are not checked.
 pub(super) const SHORT_BYTES: usize = 1_024;
-/// A smaller lower bound shows nothing.
+/// The check is skipped if the token lower bound is below this, because it would be inconclusive.
 const LEAST_TOKENS_MIN: usize = 128;
-/// Words of the text that tests a server's counts: several blocks of a prompt cache.
+/// Length of the control text that tests a server's token counts. It spans several prompt cache
+/// blocks.
 const CONTROL_WORDS: usize = 100;
 const CONTROL_BYTES: usize = 1 << 20;
-/// How long a server may take to say which software it is.
+/// Timeout for identifying the server's software.
 const IDENTIFY_TIME: Duration = Duration::from_secs(3);
 
-/// Servers that cut long input by default.
+/// The server's software, if it is one that truncates long input by default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Software {
     Ollama,
@@ -32,15 +33,16 @@ pub(super) enum Software {
     Other,
 }
 
-/// What has been found out about a server, each on first need.
+/// Properties of a server, each detected on first use.
 #[derive(Debug, Default)]
 pub(super) struct Known {
     software: OnceCell<Software>,
-    /// Its count for the control text, if that was the same twice.
+    /// The server's token count for the control text, or `None` if two requests gave different
+    /// counts.
     control: OnceCell<Option<u64>>,
 }
 
-/// What is needed to judge a response's usage.
+/// A pending comparison of a response's prompt token count with the request's lower bound.
 #[derive(Debug)]
 pub(super) struct Check {
     server: Server,
@@ -49,13 +51,14 @@ pub(super) struct Check {
     least_tokens: usize,
 }
 
-/// Some servers count cached tokens apart from the others.
+/// Returns prompt plus cached tokens, because some servers exclude cached tokens from
+/// `prompt_tokens`.
 fn prompt_tokens(output: &Output) -> u64 {
     u64::from(output.usage.prompt_tokens) + u64::from(output.details.cached_tokens)
 }
 
 impl Check {
-    /// `None` if the request is too short to judge.
+    /// Prepares the check, or returns `None` if the request is too short for it.
     pub(super) fn new(server: &Server, request: &Request, model: &str) -> Option<Self> {
         let least_tokens =
             Some(request.least_tokens()).filter(|least| *least >= LEAST_TOKENS_MIN)?;
@@ -74,7 +77,8 @@ impl Check {
             return Ok(());
         }
         let control = self.server.known.control.get_or_try_init(|| Box::pin(self.control())).await;
-        // Its counts leave out cached tokens, or are the same for every input.
+        // The server's counts are unreliable: they omit cached tokens, or are the same for every
+        // input.
         if control.is_ok_and(|count| count.is_none_or(|count| count == read)) {
             return Ok(());
         }
@@ -84,9 +88,9 @@ impl Check {
         Err(ServerError::new(ServerErrorKind::ContextLength, message))
     }
 
-    /// The server's count for a text of our own, if it is the same when the text is cached.
+    /// Sends a control text twice, and returns its token count if caching did not change it.
     async fn control(&self) -> Result<Option<u64>, ServerError> {
-        // The random start keeps the first request out of any cache.
+        // The random prefix makes the first request miss any cache.
         let start = RandomState::new().hash_one(());
         let text = format!("{start}{}", " one two".repeat(CONTROL_WORDS / 2));
         let (route, body) = match self.route {
@@ -113,7 +117,7 @@ impl Check {
 }
 
 impl Server {
-    /// Asks the server once which software it is.
+    /// Identifies the server's software, and caches the result.
     pub(super) async fn software(&self) -> Software {
         let get = async |path| match self.json::<Value>(&self.at_root(path), None).await {
             Err(error) if error.kind == ServerErrorKind::Unreachable => Err(error),
@@ -131,8 +135,8 @@ impl Server {
         self.known.software.get_or_try_init(identify).await.copied().unwrap_or(Software::Other)
     }
 
-    /// Fails if the server is Ollama and would cut this request of `bytes` bytes. Ollama caches the
-    /// prompt that it reads for this check, so the request itself starts sooner.
+    /// Fails if the server is Ollama and would truncate this request of `bytes` bytes. Ollama
+    /// caches the prompt during this check, so the real request starts sooner.
     pub(super) async fn check_fit(
         &self,
         request: &Request,
@@ -149,7 +153,8 @@ impl Server {
                 .is_some_and(|name| name == model || name.strip_suffix(":latest") == Some(model))
         };
         let ours = loaded["models"].as_array().into_iter().flatten().find(is_ours);
-        // A token has at least one byte.
+        // A token has at least one byte, so a request with fewer bytes than the context length
+        // fits.
         if ours.and_then(|one| one["context_length"].as_u64()) > Some(bytes as u64) {
             return Ok(());
         }
@@ -164,13 +169,13 @@ impl Server {
         (body["truncate"], body["stream"]) = (false.into(), false.into());
         match self.json::<Value>(&self.at_root(path), Some(&body)).await {
             Err(error) if error.kind == ServerErrorKind::ContextLength => Err(error),
-            // The request itself shows any other problem.
+            // Any other error will surface in the real request.
             _ => Ok(()),
         }
     }
 }
 
-/// The text of a chat request in Ollama's own format.
+/// Converts a chat request to Ollama's native format, without images.
 fn native_chat(mut chat: Value) -> Value {
     for message in chat["messages"].as_array_mut().into_iter().flatten() {
         if let Some(parts) = message["content"].as_array() {

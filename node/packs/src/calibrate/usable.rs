@@ -1,11 +1,12 @@
-//! Decides whether a proposal is fit for a manifest.
+//! Checks whether proposed thresholds are safe to put in a manifest.
 
 use ganglion_openai::Description;
 
 use super::{Params, Plan, Row};
 
-/// Each threshold of a pack, with the value above which other models pass. A model of a third the size
-/// has a mean gap of about 0.4, and vectors of unrelated texts can be as close as 0.2.
+/// Returns each threshold's name, its value, and the limit above which other models would pass. A
+/// model of a third the size has a mean gap of about 0.4, and vectors of unrelated texts can be as
+/// close as 0.2.
 fn thresholds(params: &Params, embeds: bool) -> Vec<(&'static str, u32, u32)> {
     if embeds {
         return vec![("max_distance", params.max_distance, 100_000)];
@@ -18,7 +19,8 @@ fn thresholds(params: &Params, embeds: bool) -> Vec<(&'static str, u32, u32)> {
     ]
 }
 
-/// What is wrong with the thresholds, even if they reject a substitute: that may be an easy one.
+/// Lists the problems with the thresholds. They apply even if the substitute is rejected, because
+/// that substitute may be unusually easy to detect.
 pub(super) fn problems(plan: &Plan, proposal: &Params, honest: &[Row]) -> Vec<String> {
     let mut problems = Vec::new();
     let given = thresholds(&plan.params, plan.embeddings);
@@ -45,7 +47,8 @@ pub(super) fn problems(plan: &Plan, proposal: &Params, honest: &[Row]) -> Vec<St
     problems
 }
 
-/// Requests that failed say nothing about the thresholds.
+/// Returns a message if the proposal rejects fewer than half of the substitute's answers. Failed
+/// requests are not counted, because they do not test the thresholds.
 pub(super) fn substitute_passes(substitute: &[Row]) -> Option<String> {
     let measured = substitute.iter().filter(|row| row.kind != "failed");
     let (caught, all) =
@@ -54,7 +57,7 @@ pub(super) fn substitute_passes(substitute: &[Row]) -> Option<String> {
         .then(|| format!("the proposal rejects only {caught} of the substitute's {all} answers"))
 }
 
-/// The reference's name for its model, unless that names a file or directory on its machine.
+/// Returns the reference's model name, unless it is a file name or a local path.
 pub(super) fn model_name(described: &Description) -> Option<String> {
     let name = described.model.trim_end_matches(":latest");
     let lowercase = name.to_lowercase();

@@ -1,4 +1,4 @@
-//! Judges the answer to a user's real request, where that is sound and affordable.
+//! Verifies the answer to a user's real request, if that is possible reliably and cheaply.
 
 use ganglion_openai::{Output, Request};
 use serde_json::{Value, json};
@@ -9,15 +9,16 @@ use super::reference::Reference;
 use crate::served::draw::secret_below;
 use crate::served::params::{Params, fraction};
 
-/// Bytes of a request; more cannot fit the tokens that are verified.
+/// Maximum size of a verified request. A larger one would exceed the token limit of verification.
 const REQUEST_BYTES_MAX: usize = 256 << 10;
 /// With a smaller `min_p`, nearly any token can be sampled.
 const MIN_P_LEAST: f64 = 0.001;
-/// Real requests are unlike the prompts that the thresholds were calibrated with.
+/// Multiplier on the thresholds, because real requests differ from the calibration prompts.
 const LENIENCY: u32 = 2;
-/// Servers also differ in how they show tools, tool results and past reasoning to the model.
+/// Multiplier for requests with tools, tool results or past reasoning, which servers render
+/// differently in the prompt.
 const LENIENCY_WITH_TOOLS: u32 = 3;
-/// Members whose effect on the answer is accounted for, or that only narrow the choice of tokens.
+/// Request fields whose effect the verifier accounts for, or that only narrow the choice of tokens.
 const UNDERSTOOD: [&str; 18] = [
     "chat_template_kwargs",
     "logprobs",
@@ -39,7 +40,7 @@ const UNDERSTOOD: [&str; 18] = [
     "top_p",
 ];
 
-/// Why the answer to this request cannot be verified.
+/// Returns the reason, if the answer to this request cannot be verified.
 fn obstacle(body: &Value, has_calls: bool) -> Option<&'static str> {
     let neutral = pinned(json!({"messages": [user("Hi")]}), 1.0);
     let is_known = |(key, value): (&String, &Value)| {
@@ -63,7 +64,8 @@ fn obstacle(body: &Value, has_calls: bool) -> Option<&'static str> {
     obstacles.into_iter().find_map(|(applies, why)| applies.then_some(why))
 }
 
-/// The thresholds for this request, and whether its tokens can be judged together.
+/// Returns the thresholds for this request, and whether the statistical test of [`Pool`] applies.
+/// Returns `None` if the request allows nearly any token.
 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a fraction")]
 fn thresholds(body: &Value, params: &Params) -> Option<(Params, bool)> {
     let subnet = fraction(params.min_p);
@@ -84,14 +86,16 @@ fn thresholds(body: &Value, params: &Params) -> Option<(Params, bool)> {
         pooled_gap: params.pooled_gap.saturating_mul(factor),
         ..params.clone()
     };
-    // Otherwise the listed alternatives are too few to tell the expected gap.
+    // With a higher temperature or a lower `min_p`, the reference lists too few alternatives to
+    // compute the expected gap.
     (min_p >= MIN_P_LEAST).then_some((lenient, temperature <= 1.0 && min_p >= subnet))
 }
 
-/// Whether one of the choices, picked in secret, is the pinned model's. No text of the user is quoted.
+/// Checks that one randomly picked choice came from the pinned model. The inner error is the reason
+/// for a rejection. No message quotes the user's text.
 ///
 /// # Errors
-/// Why that cannot be told.
+/// Fails if the answer cannot be verified.
 pub(crate) async fn judge(
     reference: &Reference,
     (request, answer, cut): (&Request, &Output, bool),

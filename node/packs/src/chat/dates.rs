@@ -1,8 +1,9 @@
-//! Some chat templates put the server's local date into the prompt, and a miner's may differ by a day.
+//! Handles chat templates that put the local date into the prompt. A miner's date may differ from
+//! the validator's by a day.
 
 use time::{Date, OffsetDateTime};
 
-/// A date in the forms that templates use.
+/// Formats a date in each of the ways that chat templates use.
 fn spellings(date: Date) -> [String; 6] {
     let (year, month, day) = date.to_calendar_date();
     let name = month.to_string();
@@ -20,8 +21,8 @@ pub(super) fn today() -> Date {
     OffsetDateTime::now_utc().date()
 }
 
-/// The prompt as it reads on the other days that are `today` in some time zone; none if it has no
-/// such date.
+/// Finds the prompt's first date within a day of `today`, and returns copies of the prompt with
+/// each of the other two days. Returns nothing if there is no such date.
 pub(super) fn on_other_days(prompt: &str, today: Date) -> Vec<String> {
     let days = [Some(today), today.previous_day(), today.next_day()];
     let days: Vec<_> = days.into_iter().flatten().map(spellings).collect();

@@ -1,4 +1,4 @@
-//! How a model's tokenizer and chat template frame an answer. It is found from fixed texts.
+//! Detects how a model's tokenizer and chat template frame an answer, by rendering fixed texts.
 
 use ganglion_openai::{Output, ServerError};
 use serde_json::json;
@@ -8,7 +8,7 @@ use super::prompts::user;
 use super::reference::{Candidate, Prompt, Reference, Token, members, own_request, unexpected};
 use super::{dates, llama};
 
-/// The markers around reasoning that are supported. The first pair is the default.
+/// The supported opening and closing markers of reasoning. The first pair is the default.
 const MARKERS: [(&str, &str); 5] = [
     ("<think>", "</think>"),
     ("[THINK]", "[/THINK]"),
@@ -16,11 +16,11 @@ const MARKERS: [(&str, &str); 5] = [
     ("<|channel>thought", "<channel|>"),
     ("◁think▷", "◁/think▷"),
 ];
-/// Texts that tokenizers do not merge with what follows; the second is for when the first fails.
+/// Prefixes that tokenizers do not merge with the following text. The second is a fallback.
 const GUARDS: [&str; 2] = ["\n", "0"];
-/// An answer that no template changes.
+/// A placeholder answer that every template renders unchanged.
 const ANSWER: &str = "0123456789";
-/// Ends the message of [`Format::check`].
+/// Suffix of the error message for an unsupported model.
 pub(crate) const UNSUPPORTED: &str = "this format is not supported (see \"Reasoning\" in docs/spec/packs.md); \
                            pin another model, or a template that switches reasoning off";
 const SAMPLE_TIME: Duration = Duration::from_secs(30);
@@ -35,11 +35,11 @@ pub(super) struct Format {
     pub(super) turn_end: Option<u32>,
     /// The markers before and after reasoning.
     pub(super) markers: (&'static str, &'static str),
-    /// Whether the template or the model uses them.
+    /// Whether the template or the model uses the reasoning markers.
     pub(super) reasons: bool,
     /// Whether the template inserts the date.
     pub(super) is_dated: bool,
-    /// The conversation `Hi`, up to the text of a past answer.
+    /// The rendered conversation `Hi`, up to where the assistant's earlier answer begins.
     pub(super) before_answer: String,
     /// The prompt `Hi`, and the likeliest token after it.
     greeting: (Prompt, Option<Candidate>),
@@ -54,7 +54,8 @@ impl Format {
         let prompt = reference.render(members(&json!({"messages": [user("Hi")]}))).await?;
         let messages = json!([user("Hi"), {"role": "assistant", "content": ANSWER}, user("Hi")]);
         let history = reference.render(members(&json!({"messages": messages}))).await;
-        // A template may refuse conversations. Only vLLM needs one, for its end token.
+        // A template may reject multi-turn conversations. That is fatal only with vLLM, where the
+        // end token is read from one.
         let history = if reference.is_llama() { history.unwrap_or_default() } else { history? };
         let mut format = Self {
             guards: guards(reference).await?,
@@ -81,7 +82,7 @@ impl Format {
         Ok(format)
     }
 
-    /// The first token after [`ANSWER`] that is not white space.
+    /// Returns the first token after [`ANSWER`] in `history` that is not white space.
     async fn after_answer(
         &self,
         reference: &Reference,
@@ -97,7 +98,7 @@ impl Format {
         Ok(after.iter().copied().find(|id| !spaces.contains(id)))
     }
 
-    /// The markers that the template mentions, or with which the model begins.
+    /// Returns the reasoning markers that occur in the template or that begin the model's answer.
     async fn find_markers(
         &self,
         reference: &Reference,
@@ -119,8 +120,7 @@ impl Format {
         Ok(None)
     }
 
-    /// The tokens of a text that continues another, so without the space that a `SentencePiece`
-    /// tokenizer adds.
+    /// Tokenises `text` as a continuation, without the leading space that `SentencePiece` adds.
     pub(super) async fn split(
         &self,
         reference: &Reference,
@@ -135,8 +135,8 @@ impl Format {
         reference.tokenize(text).await
     }
 
-    /// Refuses a model whose answers have markup that the verifier cannot put back. Every honest
-    /// miner would be rejected.
+    /// Fails if the model's answers have markup that the verifier cannot reconstruct, because every
+    /// honest miner would then be rejected.
     pub(super) async fn check(&self, reference: &Reference) -> Result<(), ServerError> {
         let (prompt, first) = &self.greeting;
         if let Some(first) = first.as_ref().filter(|first| reference.is_control(first)) {
@@ -156,7 +156,7 @@ impl Format {
             let model = &reference.described.model;
             reference.server.ask(&request, model).await?.finish(&mut answer).await
         };
-        // A reference need not serve chat requests.
+        // Errors are ignored, because a reference need not serve chat requests.
         let _ = timeout(SAMPLE_TIME, ask).await;
         if answer.choices().iter().any(|choice| !choice.reasoning.is_empty()) {
             let cause = "the model reasons between unknown markers";

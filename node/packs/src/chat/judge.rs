@@ -1,7 +1,8 @@
-//! Decides whether an answer is the pinned model's, from its gaps under the reference.
+//! Decides whether an answer came from the pinned model, from its tokens' gaps. A token's gap is
+//! the log-probability of the reference's likeliest token minus its own.
 //!
-//! A greedy answer has gaps near 0. A sampled one has no gap beyond what `min_p` allows, and over
-//! many answers its gaps are on average no larger than sampling from the reference would give.
+//! A greedy answer has gaps near 0. A sampled answer has no gap beyond what `min_p` allows, and
+//! over many answers its mean gap is no larger than sampling from the reference would give.
 
 use ganglion_openai::{Choice, Finish, Request, ServerError, ServerErrorKind};
 use serde_json::Value;
@@ -13,27 +14,27 @@ use super::transcript::Transcript;
 use super::walk::{Limits, Walked, walk};
 use crate::served::params::{Params, fraction};
 
-/// Tokens of the window over which greedy gaps are averaged. A mean over the whole answer could be
-/// diluted with cheap repetition.
+/// Length in tokens of the window over which greedy gaps are averaged. A mean over the whole answer
+/// could be diluted with cheap repetition.
 const WINDOW: usize = 32;
-/// Tokens that a pool remembers, about.
+/// Approximate number of recent tokens that a [`Pool`]'s decaying sums cover.
 const POOL_TOKENS: f64 = 512.0;
-/// Standard deviations that chance may add to a pool's gaps: about 1 in 5,000 for a server that
-/// truncates at `min_p` only, and far less with `top_p` or `top_k`.
+/// Tolerance of a [`Pool`], in standard deviations. An honest server exceeds it about 1 time in
+/// 5,000 if it truncates at `min_p` only, and far less often with `top_p` or `top_k`.
 const POOL_SIGMAS: f64 = 3.5;
-/// Tokens of prompt and answer that the reference reads at most. vLLM's response has 1.5 KB for each.
+/// Maximum prompt and answer tokens sent to the reference. vLLM's response takes 1.5 KB per token.
 const CONTEXT_MAX: usize = 16_384;
-/// Tokens that the prompt must leave for the answer.
+/// Minimum number of context tokens that must remain for the answer after the prompt.
 const ANSWER_TOKENS_MIN: usize = 16;
-/// Ways to read one answer that are tried.
+/// Maximum number of reconstructions (prompt, transcript, white space) tried for one answer.
 const ATTEMPTS_MAX: usize = 8;
-/// The members of a request that a chat template may show.
+/// Request fields that a chat template may render into the prompt.
 const SHOWN: [&str; 5] =
     ["messages", "tools", "tool_choice", "parallel_tool_calls", "response_format"];
-/// Those that switch reasoning. Not every server obeys them.
+/// Request fields that turn reasoning on or off. Some servers ignore them.
 const SWITCHES: [&str; 2] = ["chat_template_kwargs", "reasoning_effort"];
 
-/// What the reference says about one answer.
+/// The per-token gaps that the reference measured for one answer.
 #[derive(Clone, Debug)]
 pub(crate) struct Evidence {
     pub(crate) text: String,
@@ -41,10 +42,11 @@ pub(crate) struct Evidence {
     pub(crate) positions: Vec<Position>,
 }
 
-/// Forces `answer`. If it was `cut` off by the validator, it has no end. A `hasty` examination of a
-/// greedy answer stops at the first token that rejects it; a sampled one's tokens go into a pool.
+/// Measures `answer` by forced decoding on the reference. `cut` means that the validator closed the
+/// stream early, so no end token is expected. With `fail_fast`, a greedy answer is measured only up
+/// to its first rejected token; a sampled one continues, because its tokens feed a [`Pool`].
 ///
-/// The evidence is that of the first way to read the answer that passes, or else of the likeliest.
+/// Returns the evidence of the first reconstruction that passes, or else of the likeliest one.
 pub(crate) async fn examine(
     reference: &Reference,
     (request, answer, cut): (&Request, &Choice, bool),
@@ -65,7 +67,8 @@ pub(crate) async fn examine(
         reference.prefill(&prompt.ids, 0).await?;
         for (mut transcript, content) in Transcript::all(answer, &prompt.text, format) {
             constrain(&mut transcript, content, &body, calls.as_ref());
-            // Servers trim the white space before a call.
+            // Servers trim white space before a tool call, so with tool calls try restoring it
+            // first.
             for prefers_space in [calls.is_some(), calls.is_none()] {
                 if attempts.next().is_none() {
                     break;
@@ -96,14 +99,14 @@ fn limits(
     let limit = count(request["max_tokens"].as_u64()).unwrap_or(usize::MAX);
     let head = 2 * params.max_tokens as usize;
     let contexts = [reference.described.context_length, params.context_length];
-    // The reference may count a few tokens less than the miner generated.
+    // The reference may count slightly fewer tokens than the miner generated.
     let ended_below = limit - limit.min(2 + limit / 32);
     Limits {
         head,
         context: contexts.into_iter().filter_map(count).fold(CONTEXT_MAX, usize::min),
         ended_below: match answer.finish {
             _ if cut => 0,
-            // A server may have a limit of its own.
+            // A server may enforce its own, lower token limit.
             Some(Finish::Length) => ended_below.min(head),
             _ => ended_below,
         },
@@ -113,7 +116,7 @@ fn limits(
     }
 }
 
-/// The prompts that an honest server may have made of the request, likeliest first.
+/// Returns the prompts that an honest server may have rendered from the request, likeliest first.
 async fn prompts_of(
     reference: &Reference,
     request: &Request,
@@ -139,7 +142,8 @@ async fn prompts_of(
     Ok(prompts)
 }
 
-/// Marks what the request's options may have dictated. The content begins at the offset `content`.
+/// Marks the parts of the transcript that tools, a JSON format or stop strings may have
+/// constrained. `content` is the offset at which the answer's content begins.
 fn constrain(transcript: &mut Transcript, content: usize, request: &Value, calls: Option<&Calls>) {
     let format = &request["response_format"];
     if let Some(calls) = calls {
@@ -152,7 +156,7 @@ fn constrain(transcript: &mut Transcript, content: usize, request: &Value, calls
     }
 }
 
-/// The largest gap that `min_p` lets a server sample, at temperatures up to 1.
+/// Returns the largest gap that `min_p` lets a server sample, at temperatures up to 1.
 pub(crate) fn sampled_limit(params: &Params) -> f64 {
     -fraction(params.min_p).ln()
 }
@@ -181,7 +185,7 @@ impl Evidence {
             / WINDOW as f64
     }
 
-    /// Judges this answer alone.
+    /// Checks this answer against the per-token and window thresholds.
     pub(crate) fn judge_alone(&self, params: &Params) -> Result<(), String> {
         let token = if self.is_greedy() { "a token" } else { "a sampled token" };
         let window = if self.is_greedy() { self.window_gap() } else { 0.0 };
@@ -194,7 +198,7 @@ impl Evidence {
         })
     }
 
-    /// Judges this answer, and the miner's earlier sampled ones with it.
+    /// Adds this answer to the miner's `pool`, then checks both the answer and the pool.
     pub(crate) fn judge(&self, pool: &mut Pool, params: &Params) -> Result<(), String> {
         pool.add(self, params);
         self.judge_alone(params)?;
@@ -202,11 +206,11 @@ impl Evidence {
     }
 }
 
-/// The recent sampled tokens of one miner; older ones fade.
+/// Exponentially decaying statistics of one miner's sampled tokens.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Pool {
     tokens: f64,
-    /// The sum of their gaps, less what sampling from the reference would give.
+    /// Sum of the tokens' gaps, minus the sum expected when sampling from the reference.
     excess: f64,
     variance: f64,
 }
@@ -229,12 +233,12 @@ impl Pool {
             self.excess = self.excess * keep + position.gap.min(2.0 * limit) - mean;
             self.variance =
                 self.variance * keep * keep + (moment(2) / total - mean * mean).max(0.0);
-            // Likely answers must not build up credit for unlikely ones.
+            // The lower bound stops a run of likely answers from offsetting later unlikely ones.
             self.excess = self.excess.max(-self.variance.sqrt());
         }
     }
 
-    /// The mean excess gap per token.
+    /// Returns the mean excess gap per token.
     pub(crate) fn mean(&self) -> f64 {
         self.excess / self.tokens.max(1.0)
     }
@@ -274,7 +278,8 @@ mod tests {
         assert!(judge(&[1.5]).unwrap_err().contains("a token"));
     }
 
-    /// How many of 500 answers are rejected if each token is drawn with these weights.
+    /// Counts the rejections among 500 answers whose tokens are drawn from `GAPS` with these
+    /// weights.
     fn rejected(weights: [u32; 4]) -> usize {
         let (draw, mut pool) = (&mut Draw::new(&[b"pool"]), Pool::default());
         let tokens: Vec<f64> = GAPS

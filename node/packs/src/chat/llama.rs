@@ -12,8 +12,8 @@ use super::reference::{
     ALTERNATIVES, Candidate, Members, Prediction, Prompt, Reference, Token, unexpected,
 };
 
-/// Tokens of a long prompt that are sent at once. The server finishes a batch even if its request
-/// is cancelled, and a round would have to wait for that.
+/// Number of prompt tokens prefilled per request. The server finishes a batch even if its request
+/// is cancelled, so a large batch would delay a scoring round.
 const PREFILL_TOKENS: usize = 256;
 
 #[derive(Debug, Deserialize)]
@@ -27,7 +27,7 @@ struct Spelled {
     piece: Piece,
 }
 
-/// Bytes if the token is not whole characters.
+/// A token's text, or its raw bytes if it is not valid UTF-8.
 #[derive(Debug, Deserialize)]
 #[serde(untagged)]
 enum Piece {
@@ -86,8 +86,9 @@ async fn force(reference: &Reference, context: &[u32], id: u32) -> Result<Comple
     reference.post("/completion", body).await
 }
 
-/// The server refuses to emit part of a character, so `stand_in` is forced for such a token. It
-/// gets its listed probability, or else the least of those listed.
+/// Forces `token` after `context`. The server refuses to emit part of a character, so `stand_in` is
+/// forced instead of such a token. The token then gets its probability from the listed
+/// alternatives, or the lowest listed one if it is absent.
 pub(super) async fn predict(
     reference: &Reference,
     context: &[u32],
@@ -122,7 +123,7 @@ pub(super) async fn prefill(
     Ok(())
 }
 
-/// Whether the server stops at this token.
+/// Returns whether the server stops generating at this token.
 pub(super) async fn is_end(
     reference: &Reference,
     context: &[u32],

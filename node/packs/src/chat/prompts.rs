@@ -1,5 +1,5 @@
-//! Open prompts for rounds and probes. They ask for long answers with many plausible wordings,
-//! because short exact answers are the same for every model.
+//! Open-ended prompts for rounds and probes. They ask for long answers with many plausible
+//! wordings, because short exact answers are the same for every model.
 
 use ganglion_openai::{Request, Route};
 use serde_json::{Value, json};
@@ -95,7 +95,8 @@ const TOPICS: [&str; 24] = [
     "coral reefs",
     "photography",
 ];
-/// Each `{}` names a list above by its first letter; `{a}` is a trait.
+/// Prompt templates. Placeholders: `{n}` name, `{c}` city, `{p}` person, `{a}` trait, `{h}` thing,
+/// `{t}` topic.
 const TEMPLATES: [&str; 16] = [
     "Write a story about {n}, a {a} {p} who finds a {h} in {c}.",
     "Explain {t} to a {a} {p} from {c}, using a {h} as an example.",
@@ -114,7 +115,7 @@ const TEMPLATES: [&str; 16] = [
     "Tell a bedtime story about a {a} {h} that wants to become a {p} in {c}.",
     "Write a news report from {c}: a {a} {p} named {n} has built a giant {h}.",
 ];
-/// Text outside ASCII, and spellings that tokenise in unusual ways.
+/// Templates with non-ASCII text, or spellings that tokenise unusually.
 const UNUSUAL: [&str; 4] = [
     "Écris une histoire sur {n}, qui découvre un café très étrange à {c}.",
     "Write a story about Zoë Müller-Øst, a {a} {p} who opens a crêperie in São Paulo with {n}.",
@@ -161,7 +162,7 @@ pub(crate) fn user(text: &str) -> Value {
     json!({"role": "user", "content": text})
 }
 
-/// A chat request with every sampling option set, so that no default of a server applies.
+/// Sets every sampling option of a chat request, so that no server default applies.
 pub(super) fn pinned(body: Value, min_p: f64) -> Value {
     let pinned = own_request(&body).ok().and_then(|mut request| {
         request.pin_sampling(min_p);
@@ -170,7 +171,8 @@ pub(super) fn pinned(body: Value, min_p: f64) -> Value {
     pinned.unwrap_or(body)
 }
 
-/// A round's task, greedy or sampled. Its `messages` are only a sample; each miner gets its own.
+/// Draws a round's task, greedy or sampled. Its `messages` are a placeholder, which [`prepare`]
+/// replaces for each miner.
 pub(crate) fn task(draw: &mut Draw, params: &Params) -> Value {
     let task = json!({
         "messages": [user(&question(draw))],
@@ -182,7 +184,8 @@ pub(crate) fn task(draw: &mut Draw, params: &Params) -> Value {
     task
 }
 
-/// The task of one miner. It is pinned again, because older validators leave options open.
+/// Derives one miner's input from a round's task. Sampling is pinned again, because older
+/// validators leave some options unset.
 pub(crate) fn prepare(task: &[u8], hotkey: &str) -> Option<Vec<u8>> {
     let messages = |draw: &mut Draw| json!([user(&draw::mark(&question(draw)))]);
     let own = draw::for_miner(task, hotkey, "messages", messages)?;
@@ -191,7 +194,8 @@ pub(crate) fn prepare(task: &[u8], hotkey: &str) -> Option<Vec<u8>> {
     Some(request.to_input())
 }
 
-/// A request like a user's, and the bytes after which to hang up if it allows a long answer.
+/// Draws a request that resembles a user's. If it allows a long answer, also returns the number of
+/// bytes after which to close the stream.
 pub(crate) fn probe(draw: &mut Draw, params: &Params) -> (Value, Option<usize>) {
     let mut messages = match draw.below(6) {
         0 | 1 => vec![json!({"role": "system", "content": draw.pick(&SYSTEMS)})],

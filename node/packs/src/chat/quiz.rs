@@ -1,12 +1,12 @@
-//! The pack `chat-quiz`: generated questions with checkable answers. A few regular expressions solve
-//! them all, so it is a demonstration and no basis for real rewards.
+//! The pack `chat-quiz`: generated questions with checkable answers. A few regular expressions
+//! solve them all, so it is only a demonstration, unsuitable for real rewards.
 
 use serde_json::{Value, json};
 
 use super::prompts::{CITIES, NAMES, user};
 use crate::served::draw::Draw;
 
-/// A task and its secret: the right candidate and the wrong ones.
+/// Draws a question and its secret, which lists the right candidate and the wrong ones.
 pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
     let numbers: Vec<u32> = (100..1_000).collect();
     let numbers = |draw: &mut Draw, count| {
@@ -56,9 +56,9 @@ pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
     (input, json!({"right": candidates.remove(right), "wrong": candidates}))
 }
 
-/// Whether an answer is short, names the right candidate, and names no wrong one.
+/// Returns whether an answer is short, contains the right candidate and contains no wrong one.
 pub(crate) fn is_right(answer: &str, secret: &Value) -> bool {
-    /// More than 24 tokens can hold; listing every possible sum takes thousands.
+    /// Maximum answer size: enough for 24 tokens, but far too small to list every possible sum.
     const BYTES_MAX: usize = 200;
     let names = |candidate: &Value| {
         let mut words = answer.split(|c: char| !c.is_alphanumeric());

@@ -14,17 +14,18 @@ use super::format::Format;
 use super::{judge, llama, prompts, vllm};
 use crate::served::params::Params;
 
-/// Alternatives read at each position; vLLM's default limit.
+/// Number of alternative tokens requested at each position. This is vLLM's default limit.
 pub(super) const ALTERNATIVES: usize = 20;
-/// The gap of a token that the model cannot produce. No gap is larger.
+/// The maximum gap, assigned to a token that the model cannot produce.
 pub(super) const GAP_MAX: f64 = 100.0;
-/// Time for one request to the reference.
+/// Timeout for one request to the reference.
 const REQUEST_TIME: Duration = Duration::from_secs(120);
 
-/// The members of a request. They stay text, because templates show a tool's schema in its own order.
+/// The fields of a request, kept as raw JSON because templates render a tool's schema in its
+/// original key order.
 pub(super) type Members = BTreeMap<String, Box<RawValue>>;
 
-/// A model server that can tell how likely a given token is.
+/// A model server that can report the probability of a given token.
 #[derive(Clone, Debug)]
 pub(crate) struct Reference {
     pub(crate) server: Server,
@@ -35,9 +36,9 @@ pub(crate) struct Reference {
 /// One position of a forced answer. A *gap* is the best token's log-probability minus a token's.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Position {
-    /// Of the answer's token.
+    /// The gap of the answer's token.
     pub(crate) gap: f64,
-    /// Of the likeliest tokens.
+    /// The gaps of the likeliest tokens.
     pub(crate) alternatives: Vec<f64>,
 }
 
@@ -49,7 +50,7 @@ impl Position {
     }
 }
 
-/// A conversation after the chat template.
+/// A conversation rendered by the chat template.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Prompt {
     pub(super) ids: Vec<u32>,
@@ -59,11 +60,11 @@ pub(super) struct Prompt {
 #[derive(Clone, Debug)]
 pub(super) struct Token {
     pub(super) id: u32,
-    /// vLLM reports them only with a prediction.
+    /// The token's bytes. `None` with vLLM, which reports them only in predictions.
     pub(super) bytes: Option<Vec<u8>>,
 }
 
-/// A token at one position.
+/// A possible token at one position, with its log-probability.
 #[derive(Clone, Debug)]
 pub(super) struct Candidate {
     pub(super) id: u32,
@@ -98,7 +99,7 @@ pub(super) fn members(object: &Value) -> Members {
     members.map(|(key, value)| (key.clone(), raw(value))).collect()
 }
 
-/// A chat request that the scorer itself has made.
+/// Parses a chat request built by the scorer itself.
 pub(super) fn own_request(body: &Value) -> Result<Request, ServerError> {
     let request = Request::parse(Route::Chat, body.to_string().as_bytes());
     request.map_err(|invalid| ServerError::new(ServerErrorKind::Invalid, invalid.message))
@@ -117,7 +118,8 @@ impl Reference {
         self.post_members(path, members(&body)).await
     }
 
-    /// Every request names the model, which vLLM and `llama-server` in router mode need.
+    /// Posts `body` with the model name added, which vLLM and `llama-server` in router mode
+    /// require.
     pub(super) async fn post_members<T: DeserializeOwned>(
         &self,
         path: &str,
@@ -136,7 +138,7 @@ impl Reference {
         self.described.end_token.is_some()
     }
 
-    /// Found on first use.
+    /// Returns the model's answer format, detecting it on first use.
     pub(super) async fn format(&self) -> Result<&Format, ServerError> {
         self.format.get_or_try_init(|| Box::pin(Format::discover(self))).await
     }
@@ -149,7 +151,7 @@ impl Reference {
         }
     }
 
-    /// The tokens of the changed text of a [`Prompt`].
+    /// Tokenises a complete prompt, such as the edited text of a [`Prompt`].
     pub(super) async fn encode(&self, prompt: &str) -> Result<Vec<u32>, ServerError> {
         match self.is_llama() {
             true => llama::ids(self, prompt, true).await,
@@ -157,7 +159,7 @@ impl Reference {
         }
     }
 
-    /// The tokens of a text. Some tokenizers put a space first; see [`Format::split`].
+    /// Tokenises `text`. Some tokenizers add a leading space; [`Format::split`] avoids that.
     pub(super) async fn tokenize(&self, text: &str) -> Result<Vec<Token>, ServerError> {
         if self.is_llama() {
             return llama::tokenize(self, text).await;
@@ -165,7 +167,8 @@ impl Reference {
         Ok(vllm::ids(self, text).await?.into_iter().map(|id| Token { id, bytes: None }).collect())
     }
 
-    /// Forces `tokens` after `context`: at least the first, and more if that costs nothing.
+    /// Forces `tokens` after `context`, and returns their predictions: only the first with
+    /// `llama-server`, and all of them with vLLM, which needs no extra request.
     pub(super) async fn predict(
         &self,
         context: &[u32],
@@ -178,7 +181,7 @@ impl Reference {
         }
     }
 
-    /// Prepares predictions after `context`, of which the server has seen `seen` tokens.
+    /// Loads `context` into the server's prompt cache, which already has its first `seen` tokens.
     pub(super) async fn prefill(&self, context: &[u32], seen: usize) -> Result<(), ServerError> {
         match self.is_llama() {
             true => llama::prefill(self, context, seen, self.format().await?.end).await,
@@ -186,7 +189,7 @@ impl Reference {
         }
     }
 
-    /// Whether a token is markup for the server rather than text for the user.
+    /// Returns whether a token is a control token rather than text for the user.
     pub(super) fn is_control(&self, token: &Candidate) -> bool {
         token.bytes.as_deref().is_some_and(|bytes| match self.is_llama() {
             true => bytes.is_empty(),
@@ -194,7 +197,7 @@ impl Reference {
         })
     }
 
-    /// Whether an answer ends with this token. Many models have several such tokens.
+    /// Returns whether this token ends an answer. Many models have several end tokens.
     pub(super) async fn is_end(
         &self,
         context: &[u32],
@@ -209,8 +212,8 @@ impl Reference {
                 || llama::is_end(self, context, token.id).await?))
     }
 
-    /// Forces a harmless answer, which tells a broken reference from a bad answer, and checks that
-    /// the format of the model's answers is supported.
+    /// Checks the reference with a fixed answer, to distinguish a broken reference from a bad
+    /// answer. Also checks that the model's answer format is supported.
     pub(crate) async fn control(&self) -> Result<(), ServerError> {
         let request = own_request(&json!({"messages": [prompts::user("Hi")], "max_tokens": 8}))?;
         let answer = Choice { content: "Hello".into(), ..Choice::default() };

@@ -12,14 +12,14 @@ use super::prompts::user;
 use super::reference::{Reference, members};
 use super::transcript::{Rule, Transcript};
 
-/// Tool calls of one answer that are rendered.
+/// Maximum number of tool calls rendered per answer.
 const CALLS_MAX: usize = 8;
-/// Values that are judged in one JSON text.
+/// Maximum number of values verified per JSON text.
 const VALUES_MAX: usize = 1_024;
 const ARGUMENTS_BYTES_MAX: usize = 64 << 10;
 
-/// The strings other than keys, without their quotes, and the runs of digits in a JSON text, which
-/// may be cut off. Those that `schema` may have dictated are left out.
+/// Returns the ranges of the string values (without quotes) and digit runs in `json`, which may be
+/// truncated. Omits values that `schema` may have constrained.
 fn values(json: &str, schema: &Value) -> Vec<(Range<usize>, Rule)> {
     let schema = schema.to_string();
     let has = |words: &[&str]| words.iter().any(|word| schema.contains(word));
@@ -37,7 +37,7 @@ fn values(json: &str, schema: &Value) -> Vec<(Range<usize>, Rule)> {
             let end = at.min(bytes.len());
             at = bytes.len().min(end + 1);
             let is_key = bytes[at..].trim_ascii_start().starts_with(b":");
-            // A string that is cut off may be a key or the start of a choice.
+            // A truncated string may be a key or the start of an enum value.
             let is_listed = (has_choices || at == bytes.len()) && schema.contains(&json[start..at]);
             if free_text && !is_key && !is_listed {
                 found.push((start + 1..end, Rule::Text));
@@ -52,7 +52,7 @@ fn values(json: &str, schema: &Value) -> Vec<(Range<usize>, Rule)> {
     found
 }
 
-/// Adds a value that stands at `range`, without its escapes.
+/// Marks the value at `range` for verification, skipping its escape sequences.
 fn add_value(transcript: &mut Transcript, range: Range<usize>, rule: Rule) {
     let mut at = range.start;
     while at < range.end {
@@ -63,8 +63,8 @@ fn add_value(transcript: &mut Transcript, range: Range<usize>, rule: Rule) {
     }
 }
 
-/// Marks the content, which begins at `start`, as JSON output. Prose cannot have come from a
-/// grammar, and stays as it is.
+/// Marks the content, which begins at `start`, as JSON output. Prose is left unmarked, because a
+/// JSON grammar cannot have produced it.
 pub(super) fn mark_json(transcript: &mut Transcript, start: usize, schema: &Value) {
     let content = transcript.text[start..].trim_start();
     let is_json = content.starts_with(['{', '[', '"', '`'])
@@ -85,7 +85,7 @@ pub(super) struct Calls {
     names: Vec<String>,
 }
 
-/// Where `word` stands on its own in `text`, from `from` on.
+/// Finds the first whole-word occurrence of `word` in `text`, starting at `from`.
 fn find(text: &str, word: &str, from: usize) -> Option<Range<usize>> {
     let is_apart = |at: &usize| {
         !text[..*at].ends_with(char::is_alphanumeric)
@@ -96,7 +96,8 @@ fn find(text: &str, word: &str, from: usize) -> Option<Range<usize>> {
 }
 
 impl Calls {
-    /// `tools` are the request's. The result is empty if the template does not show calls.
+    /// Renders `calls` with the reference's template. `tools` is the request's tool list. The
+    /// result is empty if the template does not render tool calls.
     pub(super) async fn render(
         reference: &Reference,
         calls: &[ToolCall],
@@ -106,7 +107,7 @@ impl Calls {
         let mut calls = &calls[..calls.len().min(CALLS_MAX)];
         let mut text = render(reference, calls).await;
         if text.is_err() && calls.len() > 1 {
-            // Some templates refuse parallel calls.
+            // Some templates reject parallel tool calls.
             calls = &calls[..1];
             text = render(reference, calls).await;
         }
@@ -116,7 +117,7 @@ impl Calls {
         let mut text = &text[shared..];
         let first = calls.first().and_then(|call| find(text, &call.name, 0));
         let Some(first) = first else { return Ok(Self::default()) };
-        // The template may add empty reasoning.
+        // Skip the empty reasoning block that some templates add.
         if let Some(at) = text[..first.start].rfind(format.markers.1) {
             text = &text[at + format.markers.1.len()..];
         }
@@ -137,13 +138,13 @@ impl Calls {
             let schema = declared.map_or(&Value::Null, |one| &one["parameters"]);
             let arguments = arguments(call);
             for (range, rule) in values(arguments, schema) {
-                // A template shows a string as it was, escaped in its own way, or not escaped.
+                // A template may render a string verbatim, re-escaped or unescaped.
                 let written = &arguments[range];
                 let plain: String =
                     serde_json::from_str(&format!("\"{written}\"")).unwrap_or_default();
                 let escaped = Value::from(plain.as_str()).to_string();
                 let forms = [written, &escaped[1..escaped.len() - 1], &plain];
-                // It may also sort the keys.
+                // A template may sort the keys, so also search from the tool's name.
                 let mut places =
                     [end, name.end].into_iter().flat_map(|from| forms.map(|form| (form, from)));
                 if let Some(range) = places.find_map(|(form, from)| find(text, form, from)) {
@@ -169,16 +170,17 @@ impl Calls {
     }
 }
 
-/// Templates take only complete objects.
+/// Returns the call's arguments, or `{}` if they are too large or not a complete JSON object, which
+/// templates require.
 fn arguments(call: &ToolCall) -> &str {
     let is_object = call.arguments.len() <= ARGUMENTS_BYTES_MAX
         && serde_json::from_str::<Value>(&call.arguments).is_ok_and(|value| value.is_object());
     if is_object { &call.arguments } else { "{}" }
 }
 
-/// A fixed conversation in which the assistant has made these calls.
+/// Renders a fixed conversation in which the assistant has made these tool calls.
 async fn render(reference: &Reference, calls: &[ToolCall]) -> Result<String, ServerError> {
-    // Mistral's templates insist on nine letters and digits.
+    // Mistral's templates require ids of nine alphanumeric characters.
     let id = |at: usize| format!("call{at:05}");
     let call = |(at, call): (usize, &ToolCall)| json!({"id": id(at), "type": "function", "function": {"name": call.name, "arguments": arguments(call)}});
     let made: Value = calls.iter().enumerate().map(call).collect();

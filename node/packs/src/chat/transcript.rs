@@ -1,4 +1,4 @@
-//! Rebuilds the text that a model wrote from the answer that a server made of it.
+//! Reconstructs the text that a model generated from the answer that its server returned.
 //!
 //! Servers remove the markers around reasoning, and some trim white space. An answer may therefore
 //! have several transcripts, and it passes if one of them does.
@@ -10,24 +10,24 @@ use ganglion_openai::Choice;
 use super::format::Format;
 use super::reference::{Candidate, Position};
 
-/// Bytes before a stop string that may belong to the token in which it begins.
+/// Maximum number of bytes before a stop string that may share a token with the stop string.
 const LAST_TOKEN_BYTES: usize = 16;
 
-/// Which of the likeliest tokens a token is compared with. Where a grammar may have constrained the
-/// model, only those count that the grammar must have allowed too.
+/// Selects the alternatives that a token is compared with. Where a grammar may have constrained the
+/// model, only alternatives that the grammar must also have allowed are used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Rule {
-    /// All.
+    /// Unconstrained text: compare with all alternatives.
     Free,
     /// The token is not judged.
     Skipped,
-    /// The start of a tool call: those that begin prose.
+    /// At the start of a tool call: compare with tokens that would begin prose.
     Opening,
-    /// In the name of a tool: those that continue one of the request's names.
+    /// In a tool's name: compare with tokens that continue the name of any tool in the request.
     Name,
-    /// In a JSON string: those that neither end it nor need an escape.
+    /// In a JSON string: compare with tokens that neither end the string nor need escaping.
     Text,
-    /// In a number: digits.
+    /// In a number: compare with tokens made of digits.
     Number,
 }
 
@@ -36,16 +36,16 @@ pub(super) struct Transcript {
     pub(super) text: String,
     /// Offsets at which a server may have removed white space.
     trimmed: Vec<usize>,
-    /// Offsets at which a part begins that must be verified however long the text before it is.
+    /// Start offsets of the parts that are always verified, however much text precedes them.
     pub(super) parts: Vec<usize>,
-    /// From this offset on, only `spans` are judged, and the end is not.
+    /// The offset from which only `spans` are verified. If set, the end token is not verified.
     pub(super) constrained: Option<usize>,
     pub(super) spans: Vec<(Range<usize>, Rule)>,
-    /// The tools of the request.
+    /// The names of the request's tools.
     pub(super) names: Vec<String>,
 }
 
-/// The token limit may fall inside a character.
+/// Strips trailing replacement characters, which appear if the token limit splits a character.
 fn complete(text: &str) -> &str {
     (0..3).fold(text, |text, _| text.strip_suffix('\u{fffd}').unwrap_or(text))
 }
@@ -55,7 +55,8 @@ fn is_plain(bytes: &[u8]) -> bool {
 }
 
 impl Transcript {
-    /// The transcripts of `answer` after `prompt`, likeliest first, each with the offset of its content.
+    /// Returns the possible transcripts of `answer` after `prompt`, likeliest first, each with the
+    /// offset of its content.
     pub(super) fn all(answer: &Choice, prompt: &str, format: &Format) -> Vec<(Self, usize)> {
         let (open, close) = format.markers;
         let is_open = prompt.trim_end().ends_with(open);
@@ -72,12 +73,13 @@ impl Transcript {
         let open = if is_open { "" } else { open };
         let mut all = Vec::new();
         if !reasoning.is_empty() {
-            // Its first white space may be the prompt's.
+            // Leading white space in the reasoning may have come from the prompt.
             let mut texts = vec![reasoning, reasoning.trim_start()];
             texts.dedup();
             for reasoning in texts {
                 if content.is_empty() && answer.tool_calls.is_empty() {
-                    // However long it is, the model must have stopped before any content.
+                    // Always verify the end of the reasoning, to confirm that the model stopped
+                    // before any content.
                     let (mut unclosed, end) = Self::new(&[open, reasoning], None, "");
                     unclosed.parts.push(end);
                     all.push((unclosed, end));
@@ -114,7 +116,8 @@ impl Transcript {
         self.constrained = Some(self.constrained.map_or(from, |before| before.min(from)));
     }
 
-    /// A stop string may have cut the last token.
+    /// Excludes the last word from verification, because a stop string may have truncated its
+    /// token.
     pub(super) fn allow_stop(&mut self) {
         let least = self.text.floor_char_boundary(self.text.len().saturating_sub(LAST_TOKEN_BYTES));
         let space = self.text[least..].trim_end().rfind(char::is_whitespace);
@@ -128,7 +131,7 @@ impl Transcript {
         })
     }
 
-    /// The offset after a token that stands at `from`, if it fits the text there.
+    /// Matches `token` against the text at `from`, and returns the offset after it.
     pub(super) fn advance(&self, from: usize, token: &[u8]) -> Option<usize> {
         token.iter().try_fold(from, |at, byte| match self.text.as_bytes().get(at) == Some(byte) {
             true => Some(at + 1),
@@ -136,7 +139,7 @@ impl Transcript {
         })
     }
 
-    /// Judges a token that covers `range`, unless the rule there skips it.
+    /// Measures the gap of the token at `range`. Returns `None` if that token is not verified.
     pub(super) fn judge(
         &self,
         range: Range<usize>,
@@ -164,7 +167,7 @@ impl Transcript {
         Some(Position::new(logprob, top.iter().filter(is_rival).map(|one| one.logprob)))
     }
 
-    /// With the offset from which it applies.
+    /// Returns the rule for a token's range, and the start offset of that rule's span.
     fn rule(&self, token: &Range<usize>) -> (Rule, usize) {
         if self.constrained.is_none_or(|from| token.start < from) {
             return (Rule::Free, 0);

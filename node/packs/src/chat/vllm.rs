@@ -39,7 +39,7 @@ struct Completed {
 
 #[derive(Debug, Deserialize)]
 struct Scored {
-    /// One entry for every token of the prompt; only the last are parsed.
+    /// One entry per prompt token. Only the entries of the forced tokens are parsed.
     prompt_logprobs: Option<Vec<Box<RawValue>>>,
 }
 
@@ -61,7 +61,7 @@ pub(super) async fn render(
     request.insert("add_generation_prompt".into(), raw(&true.into()));
     let Tokenized { tokens } = reference.post_members("/tokenize", request).await?;
     let text = match reference.post("/detokenize", json!({"tokens": tokens})).await {
-        // Plain answers can be verified without the text.
+        // Plain answers can be verified without the prompt's text, so `/detokenize` is optional.
         Err(error) if error.kind == ServerErrorKind::NotFound => Value::Null,
         text => text?,
     };

@@ -1,8 +1,8 @@
-//! Forces a transcript through the reference, token by token.
+//! Forced decoding of a transcript on the reference, token by token.
 //!
-//! A model may spell a text with other tokens than its tokenizer does, and may have written white
-//! space that a server removed. So when a token is too unlikely, the walk goes back a few tokens and
-//! tries the other likely ones that fit the text.
+//! A model may generate a text with other tokens than its tokenizer would choose, and a server may
+//! have removed white space. So when a token is too unlikely, the walk backtracks a few tokens and
+//! tries other likely tokens that match the text.
 
 use std::collections::VecDeque;
 
@@ -13,34 +13,36 @@ use super::reference::{Candidate, GAP_MAX, Position, Prediction, Reference, Toke
 use super::transcript::Transcript;
 use crate::served::draw::secret_below;
 
-/// Tokens verified at each later place of a long answer.
+/// Number of tokens verified in each window after the head of a long answer.
 const WINDOW_TOKENS: usize = 64;
-/// A later window begins about this many bytes before the part that it is for.
+/// A window starts about this many bytes before the transcript part that it verifies.
 const LEAD_BYTES: usize = 24;
-/// Tokens that are not judged after a skip, which may have ended inside a token.
+/// Number of tokens left unverified after skipped text, because the skip may end inside a token.
 const LEAD_TOKENS: usize = 2;
-/// Steps that are taken back at most, with the one that failed.
+/// Maximum backtracking depth in steps, including the failed step.
 const BACK_STEPS: usize = 3;
-/// Tokens of removed white space in a row.
+/// Maximum number of consecutive white-space tokens that are restored.
 const SPACES_MAX: usize = 4;
-/// Bytes per token that are tokenised ahead; and far more than any real text has.
+/// A generous estimate of bytes per token, which sets how much text is tokenised ahead.
 const BYTES_USUAL: usize = 8;
 const BYTES_MAX: usize = 64;
 
-/// How much of a transcript is forced, and how strictly.
+/// Bounds on how much of a transcript is verified, and how strictly.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Limits {
-    /// Tokens at the start that are verified.
+    /// Number of tokens verified at the start of the answer.
     pub(super) head: usize,
-    /// Tokens of prompt and answer that the reference is given.
+    /// Maximum number of prompt and answer tokens sent to the reference.
     pub(super) context: usize,
-    /// An answer of fewer tokens was ended by the model, so its end token is forced too.
+    /// An answer with fewer tokens than this was ended by the model, so its end token is verified
+    /// too.
     pub(super) ended_below: usize,
-    /// A larger gap rejects the answer.
+    /// The largest acceptable gap of one token.
     pub(super) gap: f64,
-    /// Whether to stop at the first such gap.
+    /// Whether to stop at the first token that exceeds `gap`.
     pub(super) is_hasty: bool,
-    /// Whether to put back white space wherever the model prefers it, and not only where it must be.
+    /// Whether to restore trimmed white space wherever the model prefers it, instead of only when
+    /// backtracking.
     pub(super) prefers_space: bool,
 }
 
@@ -51,38 +53,39 @@ pub(super) struct Walked {
     pub(super) had_choice: bool,
 }
 
-/// A token that fits the text.
+/// A token that matches the transcript at the current offset.
 #[derive(Clone, Debug)]
 struct Fit {
     id: u32,
-    /// The offset after it.
+    /// The text offset after the token.
     to: usize,
     position: Option<Position>,
-    /// Whether it adds white space and is likelier than the tokenizer's token.
+    /// Whether the token restores white space and is likelier than the tokenizer's choice.
     is_preferred_space: bool,
 }
 
 #[derive(Clone, Debug)]
 struct Step {
-    /// Tokens of context before it.
+    /// The context length in tokens before this step.
     context: usize,
     from: usize,
     taken: Fit,
-    /// Acceptable tokens that are not tried yet, best first.
+    /// Acceptable alternatives that have not been tried yet, best first.
     others: VecDeque<Fit>,
 }
 
-/// What is undone when the walk goes back.
+/// The part of a walk that backtracking restores.
 #[derive(Clone, Debug, Default)]
 struct State {
     context: Vec<u32>,
     offset: usize,
     steps: Vec<Step>,
-    /// The tokenizer's tokens from `offset` to `plan_end`, and the predictions that came with earlier ones.
+    /// The tokens still to force: the tokenisation of the text from `offset` to `plan_end`.
     plan: VecDeque<Token>,
     plan_end: usize,
     ahead: VecDeque<Prediction>,
-    /// Whether `offset` is unknown until the plan is used up, because the server gave no usable text.
+    /// Whether the server returned no usable token text, which leaves `offset` unknown until `plan`
+    /// is empty.
     is_lost: bool,
     /// Whether the last token ended inside a character.
     is_partial: bool,
@@ -97,19 +100,19 @@ struct Walk<'a> {
     limits: Limits,
     prompt: usize,
     state: State,
-    /// The failure that got furthest since `settled`.
+    /// The failed attempt that got furthest since the last settled step.
     furthest: Option<State>,
-    /// Steps that are not taken back.
+    /// Number of initial steps that backtracking may no longer undo.
     settled: usize,
     detours_left: usize,
-    /// The steps of the current window that are judged.
+    /// The indices of the steps that the current window verifies.
     window: std::ops::Range<usize>,
-    /// Offsets of the windows to come, the next one last.
+    /// Start offsets of the remaining windows, in descending order.
     anchors: Vec<usize>,
     had_choice: bool,
 }
 
-/// The start of a word at or shortly before `at`, where tokenizers split too.
+/// Returns a word boundary at or shortly before `at`. Tokenizers also split at word boundaries.
 fn word_start(text: &str, at: usize) -> usize {
     let at = text.floor_char_boundary(at);
     let near = text.floor_char_boundary(at.saturating_sub(BYTES_MAX));
@@ -118,7 +121,8 @@ fn word_start(text: &str, at: usize) -> usize {
     spaces.map(|(space, _)| near + space).find(is_start).unwrap_or(at)
 }
 
-/// Verifies the head of the transcript, the start of each later part, and a secret random place.
+/// Verifies the head of the transcript, the start of each later part, and one window at an
+/// unpredictable offset.
 pub(super) async fn walk(
     reference: &Reference,
     prompt: &[u32],
@@ -126,7 +130,7 @@ pub(super) async fn walk(
     limits: Limits,
 ) -> Result<Walked, ServerError> {
     let text = &transcript.text;
-    // Within what the context is likely to hold.
+    // Pick an offset that probably fits in the context, assuming 3 bytes per token.
     let random = secret_below(text.len().min(3 * limits.context.saturating_sub(prompt.len())));
     let anchors = transcript.parts.iter().map(|at| at.saturating_sub(LEAD_BYTES)).chain([random]);
     let mut anchors: Vec<_> = anchors.map(|at| word_start(text, at)).collect();
@@ -178,12 +182,12 @@ impl Walk<'_> {
         self.state.context.len() - self.prompt
     }
 
-    /// Tokens that the context still takes. The server needs a few for itself.
+    /// Returns how many more tokens fit in the context, reserving a few for the server.
     const fn room(&self) -> usize {
         self.limits.context.saturating_sub(self.state.context.len() + 4)
     }
 
-    /// Forces the next token; false if there is none.
+    /// Forces the next token. Returns false if there is none.
     async fn step(&mut self) -> Result<bool, ServerError> {
         let (from, text) = (self.state.offset, &self.transcript.text);
         if self.state.plan.is_empty() && from == text.len() {
@@ -193,7 +197,7 @@ impl Walk<'_> {
             self.plan().await?;
         }
         if self.state.plan.is_empty() {
-            // The tokenizer has no token for what comes next.
+            // The tokenizer cannot encode the remaining text.
             let position = Some(Position { gap: GAP_MAX, alternatives: Vec::new() });
             let id = self.format.end;
             self.push(Fit { id, to: from, position, is_preferred_space: false }, VecDeque::new());
@@ -224,7 +228,8 @@ impl Walk<'_> {
         Ok(true)
     }
 
-    /// Tokenises the next part of the text, as far as the tokens spell it.
+    /// Tokenises the next part of the text into `plan`, up to the first token that does not match
+    /// it.
     async fn plan(&mut self) -> Result<(), ServerError> {
         let (from, text) = (self.state.offset, &self.transcript.text);
         let wanted = from + BYTES_USUAL * self.limits.head.max(2 * WINDOW_TOKENS);
@@ -244,7 +249,7 @@ impl Walk<'_> {
         Ok(())
     }
 
-    /// The prediction of the plan's first token, or else of the end token.
+    /// Returns the prediction for the next planned token, or for the end token if none is planned.
     async fn predict(&mut self) -> Result<Prediction, ServerError> {
         if self.state.ahead.is_empty() {
             let (state, end) = (&self.state, self.format.end);
@@ -258,7 +263,7 @@ impl Walk<'_> {
         self.state.ahead.pop_front().ok_or_else(|| unexpected("the server predicts no token"))
     }
 
-    /// Forces the end, if the model must have chosen it.
+    /// Forces the end token if the model, rather than a limit, ended the answer.
     async fn end(&mut self) -> Result<bool, ServerError> {
         if self.transcript.constrained.is_some() || self.written() >= self.limits.ended_below {
             return Ok(false);
@@ -280,7 +285,7 @@ impl Walk<'_> {
         Ok(true)
     }
 
-    /// The acceptable tokens other than `forced` that fit the text at the current offset.
+    /// Returns the acceptable tokens other than `forced` that match the text at the current offset.
     fn fits(&self, forced: &Candidate, top: &[Candidate]) -> VecDeque<Fit> {
         let (from, transcript) = (self.state.offset, self.transcript);
         let spaces = self.state.steps.iter().rev().take_while(|step| step.from == from).count();
@@ -296,7 +301,8 @@ impl Walk<'_> {
                 && transcript.text.is_char_boundary(to)
                 && (to > from || spaces < SPACES_MAX);
             let is_preferred_space = adds_space && one.logprob > forced.logprob;
-            // White space before a tool call says nothing about the call.
+            // Do not verify white space before a tool call, because it is not evidence about the
+            // call.
             let position = position.filter(|_| to > from || transcript.constrained != Some(from));
             is_usable.then_some(Fit { id: one.id, to, position, is_preferred_space })
         };
@@ -312,7 +318,7 @@ impl Walk<'_> {
         state.steps.push(Step { context, from, taken, others });
     }
 
-    /// Replaces step `at` and all after it with one of its other tokens.
+    /// Discards the steps from `at` on, and takes that step's alternative with index `other`.
     fn take_other(&mut self, at: usize, other: usize) {
         let state = &mut self.state;
         state.steps.truncate(at + 1);
@@ -325,8 +331,8 @@ impl Walk<'_> {
         self.push(fit, others);
     }
 
-    /// Tries another spelling after the last token has failed. If none is left, returns false and
-    /// restores the attempt that got furthest.
+    /// Tries another tokenisation after the last token has failed. If none is left, restores the
+    /// attempt that got furthest and returns false.
     fn go_back(&mut self) -> bool {
         let reached = |state: &State| state.steps.last().map_or(0, |step| step.from);
         if self.furthest.as_ref().is_none_or(|before| reached(before) < reached(&self.state)) {
@@ -347,7 +353,8 @@ impl Walk<'_> {
         false
     }
 
-    /// Puts the text up to the next window into the context; false if no window is left or fits.
+    /// Appends the text before the next window to the context, unverified. Returns false if no
+    /// window remains or the context is full.
     async fn skip(&mut self) -> Result<bool, ServerError> {
         let Some(anchor) = self.anchors.pop() else { return Ok(false) };
         let (room, seen) = (self.room(), self.state.context.len());

@@ -1,7 +1,7 @@
 //! The built-in digit classifiers, from useless to good.
 //!
-//! Each learns from the miners' rows only. They differ by method and by how much they train, so
-//! their ranking is that of honest models. All training is seeded: a restart gives the same model.
+//! Each trains on the training split only. They differ in method and amount of training, so their
+//! ranking reflects real model quality. Training is seeded, so a restart gives the same model.
 
 use smartcore::algorithm::neighbour::KNNAlgorithmName;
 use smartcore::error::Failed;
@@ -13,21 +13,21 @@ use smartcore::neighbors::knn_classifier::{KNNClassifier, KNNClassifierParameter
 use super::data::{self, CLASSES, Example, INK_MAX, Image, PIXELS, SIDE};
 use super::draw;
 
-/// The library behind a model failed; with the embedded data that is a bug.
+/// The machine-learning library failed. With the embedded data set, this indicates a bug.
 #[derive(Debug, thiserror::Error)]
 #[error("the model failed")]
 pub struct ModelError(#[from] Failed);
 
-/// A trained model: image in, digit out.
+/// A trained model that maps an image to a digit.
 pub trait Classifier: Send {
-    /// The digit it sees, 0 to 9.
+    /// Returns the predicted digit, 0 to 9.
     ///
     /// # Errors
-    /// Fails only inside the library that runs the model.
+    /// Fails only if the machine-learning library does.
     fn label(&self, image: &Image) -> Result<u8, ModelError>;
 }
 
-/// Always answers the commonest digit of the training rows.
+/// A classifier that always predicts the most common digit of the training split.
 #[derive(Clone, Copy, Debug)]
 pub struct Majority {
     label: u8,
@@ -51,15 +51,15 @@ impl Classifier for Majority {
     }
 }
 
-/// Answers the digit whose average picture is nearest.
+/// A classifier that predicts the digit whose mean image is nearest.
 #[derive(Clone, Debug)]
 pub struct Centroid {
-    /// Average pixels in units of 1/256.
+    /// The mean image of each digit, with pixels in units of 1/256.
     means: Vec<[i32; PIXELS]>,
 }
 
 impl Centroid {
-    /// Twenty examples per digit: enough for a blurred idea of each.
+    /// Number of training examples. Twenty per digit are enough for a rough mean image.
     const EXAMPLES: usize = 200;
 
     /// Averages shifted and noisy images per digit.
@@ -104,15 +104,15 @@ pub struct LogReg {
 }
 
 impl LogReg {
-    /// As many as train in about a second without optimisation.
+    /// Number of training examples, chosen so that a debug build trains in about a second.
     const EXAMPLES: usize = 600;
     /// L2 penalty. A strong one also makes the optimiser converge in few steps.
     const PENALTY: f32 = 30.0;
 
-    /// Fits on shifted and noisy images.
+    /// Trains on shifted and noisy images.
     ///
     /// # Errors
-    /// Fails only inside the library.
+    /// Fails only if `smartcore` does.
     pub fn train() -> Result<Self, ModelError> {
         let examples = draw::augmented(&data::train()[..Self::EXAMPLES], 1, &[2; 32]);
         let images: Vec<Image> = examples.iter().map(|example| example.image).collect();
@@ -135,7 +135,7 @@ impl Classifier for LogReg {
     }
 }
 
-/// Squared distance of pictures in whole ink steps: the neighbours are the Euclidean ones.
+/// Squared Euclidean distance in integers, which ranks neighbours as the Euclidean distance does.
 #[derive(Clone, Copy, Debug)]
 struct InkDistance;
 
@@ -146,8 +146,8 @@ impl Distance<Vec<i32>> for InkDistance {
         };
         let mut sum = 0;
         let mut at = 0;
-        // Indexed on purpose: without optimisation this is five times as fast as iterators, and
-        // it runs thousands of times per answer.
+        // Indexing is five times as fast as iterators in debug builds, and this loop runs thousands
+        // of times per answer.
         while at < PIXELS {
             let gap = a[at] - b[at];
             sum += gap * gap;
@@ -159,7 +159,7 @@ impl Distance<Vec<i32>> for InkDistance {
 
 type Neighbours = KNNClassifier<i32, u32, DenseMatrix<i32>, Vec<u32>, InkDistance>;
 
-/// k nearest neighbours of `smartcore` among the training rows and shifted copies of some.
+/// A `smartcore` k-nearest-neighbours classifier over the training rows and shifted copies of some.
 pub struct Knn {
     model: Neighbours,
 }
@@ -172,15 +172,15 @@ impl std::fmt::Debug for Knn {
 
 impl Knn {
     const K: usize = 3;
-    /// Rows that are also kept shifted by one pixel along one axis.
+    /// Number of rows that also get copies shifted by one pixel horizontally or vertically.
     const STRAIGHT: usize = 600;
-    /// Rows that are also kept shifted along both.
+    /// Number of rows that also get copies shifted diagonally.
     const DIAGONAL: usize = 100;
 
-    /// Remembers 4,000 clean images.
+    /// Builds the model from 4,000 noise-free images.
     ///
     /// # Errors
-    /// Fails only inside the library.
+    /// Fails only if `smartcore` does.
     pub fn train() -> Result<Self, ModelError> {
         let mut examples = data::train().to_vec();
         for (dx, dy) in draw::SHIFTS {
@@ -189,7 +189,7 @@ impl Knn {
         }
         let images: Vec<Image> = examples.iter().map(|example| example.image).collect();
         let labels = examples.iter().map(|example| u32::from(example.label)).collect();
-        // In 64 dimensions a tree prunes too little to pay for itself.
+        // In 64 dimensions a search tree prunes too little to beat a linear search.
         let parameters = KNNClassifierParameters::<i32, _>::default()
             .with_distance(InkDistance)
             .with_k(Self::K)
@@ -215,19 +215,20 @@ fn first(labels: &[u32]) -> Result<u8, ModelError> {
     label.ok_or_else(|| ModelError(Failed::predict("the model returned no digit")))
 }
 
-/// Share of `examples` a model names rightly, for tests and for models that judge themselves.
+/// Counts the `examples` that `model` classifies correctly.
 pub(crate) fn correct(model: &dyn Classifier, examples: &[Example]) -> usize {
     examples.iter().filter(|e| model.label(&e.image).is_ok_and(|label| label == e.label)).count()
 }
 
-/// Draws an image with characters, darkest ink last, for a terminal.
+/// Renders an image as ASCII art for a terminal.
 pub fn ascii_art(image: &Image) -> String {
     const INKS: [char; 5] = [' ', '.', 'o', 'O', '@'];
     let mut out = String::new();
     for row in image.chunks_exact(SIDE) {
         for pixel in row {
             let ink = INKS[(usize::from(*pixel) / 4).min(INKS.len() - 1)];
-            // Twice: a character cell is about half as wide as it is high.
+            // Two characters per pixel, because a character cell is about half as wide as it is
+            // high.
             out.extend([ink, ink]);
         }
         out.push('\n');
@@ -240,7 +241,7 @@ mod tests {
     use super::super::mlp::Mlp;
     use super::*;
 
-    /// Percent of the probe, one draw per image.
+    /// Returns the accuracy in percent on the probe split, with one draw per image.
     fn accuracy(model: &dyn Classifier) -> usize {
         let probe = draw::probe(&[5; 32], 1);
         correct(model, &probe) * 100 / probe.len()

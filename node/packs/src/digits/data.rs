@@ -20,7 +20,7 @@ use flate2::read::GzDecoder;
 pub const SIDE: usize = 8;
 /// Pixels in one image.
 pub const PIXELS: usize = SIDE * SIDE;
-/// The brightest pixel.
+/// The maximum pixel value.
 pub const INK_MAX: u8 = 16;
 /// Number of classes: the digits 0 to 9.
 pub const CLASSES: usize = 10;
@@ -40,14 +40,14 @@ pub type Image = [u8; PIXELS];
 /// An image and the digit it shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Example {
-    /// The picture.
+    /// The pixels.
     pub image: Image,
-    /// 0 to 9.
+    /// The digit, 0 to 9.
     pub label: u8,
 }
 
 impl Example {
-    /// `None` if a pixel or the label is out of range.
+    /// Creates an example, or returns `None` if a pixel or the label is out of range.
     pub fn checked(image: Image, label: u8) -> Option<Self> {
         let valid = usize::from(label) < CLASSES && image.iter().all(|pixel| *pixel <= INK_MAX);
         valid.then_some(Self { image, label })
@@ -56,18 +56,18 @@ impl Example {
 
 static PACKED: &[u8] = include_bytes!("../../../data/digits.csv.gz");
 
-/// All [`ROWS`] examples in the order of the file, decoded once per process.
+/// Returns all [`ROWS`] examples in file order. They are decoded once per process.
 pub fn examples() -> &'static [Example] {
     static EXAMPLES: OnceLock<Vec<Example>> = OnceLock::new();
     EXAMPLES.get_or_init(|| decode(PACKED).expect("the embedded data set is checked by a test"))
 }
 
-/// The examples miners train on.
+/// Returns the examples that miners train on.
 pub fn train() -> &'static [Example] {
     &examples()[TRAIN]
 }
 
-/// `None` if the bytes are not [`ROWS`] gzipped lines of 64 pixels and a label.
+/// Decodes [`ROWS`] gzipped CSV lines of 64 pixels and a label. Returns `None` for anything else.
 pub(crate) fn decode(packed: &[u8]) -> Option<Vec<Example>> {
     let mut text = String::new();
     GzDecoder::new(packed).read_to_string(&mut text).ok()?;
@@ -90,7 +90,7 @@ mod tests {
     fn embedded_data_decodes_to_every_row_and_class() {
         let rows = examples();
         assert_eq!(rows.len(), ROWS);
-        // The first row of the published file is a nought.
+        // The first row of the published file is the digit 0.
         assert_eq!(rows[0].label, 0);
         assert_eq!(&rows[0].image[..8], &[0, 0, 5, 13, 9, 1, 0, 0]);
         for split in [TRAIN, TASKS, PROBE] {

@@ -10,18 +10,18 @@
 
 use super::data::{self, Example, INK_MAX, Image, PIXELS, PROBE, SIDE, TASKS};
 
-/// Largest change that noise makes to one pixel, of the range 0 to 16.
+/// Largest change that noise makes to one pixel, whose range is 0 to 16.
 pub const NOISE_MAX: i16 = 3;
-/// One image in this many moves left or up, and as many right or down, on each axis.
+/// On each axis, an image is shifted in each direction with a probability of one in this many.
 const SHIFT_ODDS: u32 = 16;
 
-/// Every shift a task may show, but none at all.
+/// Every non-zero shift `(dx, dy)` that a task may have.
 pub const SHIFTS: [(i16, i16); 8] =
     [(1, 0), (-1, 0), (0, 1), (0, -1), (1, 1), (1, -1), (-1, 1), (-1, -1)];
 
 const CONTEXT: &str = "ganglion 2026-11 digits draw v1";
 
-/// What a stream is for: equal seeds in two domains give unrelated draws.
+/// Domain separator of a stream: equal seeds in two domains give unrelated draws.
 #[derive(Clone, Copy, Debug)]
 #[repr(u8)]
 pub(super) enum Domain {
@@ -31,7 +31,7 @@ pub(super) enum Domain {
     Weights = 3,
 }
 
-/// Unbounded reproducible numbers.
+/// An endless, reproducible stream of pseudorandom numbers.
 pub(super) struct Stream {
     reader: blake3::OutputReader,
     block: [u8; 64],
@@ -63,7 +63,7 @@ impl Stream {
         self.block[self.used - 1]
     }
 
-    /// Uniform in `0..bound`, by rejection. `bound` is 1 to 65,536.
+    /// Returns a uniform number in `0..bound`, by rejection sampling. `bound` is 1 to 65,536.
     fn below(&mut self, bound: u32) -> u32 {
         const RANGE: u32 = 1 << 16;
         let fair = RANGE - RANGE % bound;
@@ -75,7 +75,7 @@ impl Stream {
         }
     }
 
-    /// Minus or plus one pixel, each once in [`SHIFT_ODDS`], else nought.
+    /// Returns -1 or 1, each with a probability of one in [`SHIFT_ODDS`], and otherwise 0.
     fn shift(&mut self) -> i16 {
         match self.below(SHIFT_ODDS) {
             0 => -1,
@@ -84,7 +84,8 @@ impl Stream {
         }
     }
 
-    /// Uniform in `-limit..=limit`. One byte is enough for the small limits used here.
+    /// Returns a uniform number in `-limit..=limit`. One byte is enough for the small limits used
+    /// here.
     pub(super) fn around_zero(&mut self, limit: i16) -> i16 {
         let width = 2 * limit + 1;
         let fair = 256 - 256 % width;
@@ -97,7 +98,7 @@ impl Stream {
     }
 }
 
-/// Moves the picture by `dx` right and `dy` down; what enters is blank.
+/// Shifts the image `dx` pixels right and `dy` down, filling the edge with blank pixels.
 pub fn shifted(image: &Image, dx: i16, dy: i16) -> Image {
     let mut out = [0; PIXELS];
     for (at, pixel) in out.iter_mut().enumerate() {
@@ -114,7 +115,7 @@ pub fn shifted(image: &Image, dx: i16, dy: i16) -> Image {
 }
 
 impl Example {
-    /// The same digit moved.
+    /// Returns this example with its image shifted `dx` pixels right and `dy` down.
     pub fn shifted(&self, dx: i16, dy: i16) -> Self {
         Self { image: shifted(&self.image, dx, dy), label: self.label }
     }
@@ -131,7 +132,7 @@ fn perturbed(image: &Image, stream: &mut Stream) -> Image {
     out
 }
 
-/// Task `index` of a round: an image from the validators' rows, shifted and noisy.
+/// Draws task `index` of a round: an image from the validators' rows, with shift and noise.
 pub fn task(seed: &[u8; 32], round: u64, index: u64) -> Example {
     let mut stream = Stream::new(seed, Domain::Task, round, index);
     let rows = &data::examples()[TASKS];
@@ -140,7 +141,7 @@ pub fn task(seed: &[u8; 32], round: u64, index: u64) -> Example {
     Example { image: perturbed(&row.image, &mut stream), label: row.label }
 }
 
-/// Every probe image `draws` times, with the shift and noise of tasks.
+/// Draws `draws` variants of every probe image, with the same kind of shift and noise as tasks.
 pub fn probe(seed: &[u8; 32], draws: u32) -> Vec<Example> {
     let rows = &data::examples()[PROBE];
     let mut out = Vec::new();
@@ -153,7 +154,7 @@ pub fn probe(seed: &[u8; 32], draws: u32) -> Vec<Example> {
     out
 }
 
-/// `copies` shifted and noisy versions of each example, for training.
+/// Returns `copies` shifted and noisy variants of each example, for training.
 pub fn augmented(examples: &[Example], copies: u32, seed: &[u8; 32]) -> Vec<Example> {
     let mut out = Vec::new();
     for copy in 0..u64::from(copies) {
@@ -180,8 +181,8 @@ mod tests {
         hasher.finalize().to_hex().to_string()
     }
 
-    /// Nodes of different builds must redraw one another's tasks: this constant changes only
-    /// together with the version in `CONTEXT`.
+    /// Nodes of different builds must reproduce each other's tasks, so these digests may change
+    /// only together with the version in `CONTEXT`.
     #[test]
     fn draws_are_the_published_ones() {
         assert_eq!(
@@ -216,7 +217,7 @@ mod tests {
     #[test]
     fn tasks_reach_every_validator_row() {
         let rows = &data::examples()[TASKS];
-        // Without shift and noise the row behind a draw is known from its first number.
+        // The first number of a task's stream selects its row.
         let mut seen = vec![false; rows.len()];
         for index in 0..6_000 {
             let at = Stream::new(&SEED, Domain::Task, 0, index).below(300);

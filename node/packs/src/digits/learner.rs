@@ -16,40 +16,42 @@ use super::data::{self, Example, Image, PIXELS};
 use super::draw;
 use ganglion_worker::Feedback;
 
-/// Set to `1`, a learner answers from its saved state and changes nothing.
+/// If this environment variable is `1`, the learner uses its saved state and does not train.
 pub const FROZEN_ENV: &str = "GANGLION_WORKER_FROZEN";
 
 const FILE: &str = "digits-learner.json";
-/// Training rows it practises on; the rest of them judge each lesson.
+/// Number of training rows used in lessons. The rest are held out to validate each lesson.
 const PRACTICE_ROWS: usize = 1_000;
-/// Images of the first lesson.
+/// Number of images in the first lesson.
 const LESSON_MIN: u64 = 40;
-/// Images of the longest lesson: about half a second without optimisation, since tasks wait for it.
+/// Maximum images per lesson. Tasks wait during a lesson, which then takes about half a second in a
+/// debug build.
 const LESSON_MAX: u64 = 600;
-/// Images held at most, so that an answer stays a matter of about a millisecond.
+/// Maximum number of stored images, so that an answer takes about a millisecond.
 const MEMORY_MAX: usize = 3_000;
 
-/// What a learner knows.
+/// The learner's model: the examples stored for nearest-neighbour search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Memory {
     examples: Vec<Example>,
-    /// Images practised on so far; also the place in the sequence of them.
+    /// Number of images trained on so far, and so the index of the next one.
     practised: u64,
 }
 
 impl Memory {
-    /// One example of each digit.
+    /// Creates the initial model, with one example of each digit.
     pub fn newborn() -> Self {
         // The first ten rows of the data set are the digits in order.
         Self { examples: data::train()[..10].to_vec(), practised: 0 }
     }
 
-    /// Images practised on so far.
+    /// Returns the number of images trained on so far.
     pub fn practised(&self) -> u64 {
         self.practised
     }
 
-    /// Practises once; keeps what helped. Returns whether it did.
+    /// Runs one training step, and keeps its result unless accuracy on the held-out rows drops.
+    /// Returns whether the result was kept.
     pub fn take_lesson(&mut self) -> bool {
         let judge = draw::augmented(&data::train()[PRACTICE_ROWS..], 1, &[7; 32]);
         let before = correct(self, &judge);
@@ -71,14 +73,15 @@ impl Memory {
         helped
     }
 
-    /// Whether what looks most like `example` shows the same digit, and by a clear margin.
+    /// Returns whether the nearest stored image has `example`'s label, by a clear margin.
     fn is_sure_of(&self, example: &Example) -> bool {
         let (mut same, mut other) = (u32::MAX, u32::MAX);
         for known in &self.examples {
             let side = if known.label == example.label { &mut same } else { &mut other };
             *side = squared_distance(&example.image, &known.image).min(*side);
         }
-        // Squared distances: the stranger must look about a third further away.
+        // The nearest image of another digit must be about a third further away (distances are
+        // squared).
         same.saturating_mul(9) < other.saturating_mul(5)
     }
 
@@ -100,12 +103,14 @@ impl Classifier for Memory {
     }
 }
 
-/// The endless sequence of practice images: every row in turn, each time shifted another way.
+/// Returns training image `number` of an endless sequence, which cycles through the rows with a
+/// different shift on each pass.
 fn exercise(number: u64) -> Example {
     let rows = &data::train()[..PRACTICE_ROWS];
     let number = usize::try_from(number).unwrap_or(usize::MAX);
     let row = &rows[number % PRACTICE_ROWS];
-    // No shift at all is as frequent as any other; offset by the round so that rows take turns.
+    // No shift and the four straight shifts are equally frequent. Adding the pass number gives each
+    // row all five in turn.
     match (number + number / PRACTICE_ROWS) % 5 {
         0 => *row,
         turn => {
@@ -118,7 +123,7 @@ fn exercise(number: u64) -> Example {
 fn squared_distance(a: &Image, b: &Image) -> u32 {
     let mut sum = 0;
     let mut at = 0;
-    // Indexed for speed without optimisation, as in `classify`.
+    // Indexing is faster than iterators in debug builds.
     while at < PIXELS {
         let gap = u32::from(a[at].abs_diff(b[at]));
         sum += gap * gap;
@@ -127,44 +132,44 @@ fn squared_distance(a: &Image, b: &Image) -> u32 {
     sum
 }
 
-/// [`Memory`] with its file.
+/// A [`Memory`] that trains on feedback and is saved to a file.
 #[derive(Debug)]
 pub struct Learner {
     memory: Memory,
-    /// `None`: nothing is kept.
+    /// The state file, or `None` if the state is not saved.
     file: Option<PathBuf>,
     frozen: bool,
 }
 
-/// The file as it is written.
+/// The JSON format of the state file.
 #[derive(Serialize, Deserialize)]
 struct Saved {
     version: u32,
     practised: u64,
-    /// Pixels in hex, label.
+    /// Pairs of hex-encoded pixels and a label.
     examples: Vec<(String, u8)>,
 }
 
 const SAVED_VERSION: u32 = 1;
 
 impl Learner {
-    /// Continues from the state in `dir`, or starts anew. A damaged file is left aside with a
-    /// note on stderr.
+    /// Loads the state from `dir`, or starts from the initial model. A damaged file is ignored,
+    /// with a warning on stderr.
     pub fn open(dir: Option<&Path>, frozen: bool) -> Self {
         let file = dir.map(|dir| dir.join(FILE));
         let memory = file.as_deref().and_then(load).unwrap_or_else(Memory::newborn);
         Self { memory, file, frozen }
     }
 
-    /// What it knows.
+    /// Returns the current model.
     pub fn memory(&self) -> &Memory {
         &self.memory
     }
 
-    /// Takes a lesson if somebody did better, and saves.
+    /// Runs a training step and saves the state, if another miner scored better.
     ///
     /// # Errors
-    /// The state could not be written; what was learned stays in memory.
+    /// Fails if the state cannot be written. The model in memory is still updated.
     pub fn learn(&mut self, feedback: &Feedback) -> std::io::Result<()> {
         if self.frozen || !is_behind(feedback) {
             return Ok(());
@@ -177,7 +182,7 @@ impl Learner {
     }
 }
 
-/// Nobody's score being known counts as behind: there is nothing to rest on.
+/// Returns whether another miner scored better, or there are no scores to compare.
 fn is_behind(feedback: &Feedback) -> bool {
     let others = feedback.field.iter().filter(|row| row.uid != feedback.uid);
     let best = others.filter_map(|row| row.score).fold(f64::NEG_INFINITY, f64::max);
@@ -188,7 +193,7 @@ fn load(file: &Path) -> Option<Memory> {
     let text = ganglion_base::files::read_text(file, 16 << 20).ok()?;
     let memory = parse(&text);
     if memory.is_none() {
-        // What cannot be written there is lost.
+        // Ignore a failure to write the warning.
         let _ = writeln!(std::io::stderr(), "{} is damaged: starting from scratch", file.display());
     }
     memory
@@ -205,7 +210,7 @@ pub(crate) fn parse(text: &str) -> Option<Memory> {
     valid.then_some(Memory { examples, practised: saved.practised })
 }
 
-/// Replaces the file as a whole: a reader or a crash sees the old or the new one.
+/// Replaces the state file atomically, so that it is never partly written.
 fn save(memory: &Memory, file: &Path) -> std::io::Result<()> {
     let examples = memory.examples.iter().map(|e| (hex::encode(e.image), e.label)).collect();
     let saved = Saved { version: SAVED_VERSION, practised: memory.practised, examples };

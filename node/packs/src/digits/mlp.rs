@@ -4,19 +4,20 @@ use super::classify::{Classifier, ModelError};
 use super::data::{self, CLASSES, Example, INK_MAX, Image, PIXELS};
 use super::draw;
 
-/// Hidden units.
+/// Number of hidden units.
 const HIDDEN: usize = 48;
-/// Numbers that make up a model.
+/// Total number of weights, including biases.
 const WEIGHTS: usize = HIDDEN * (PIXELS + 1) + CLASSES * (HIDDEN + 1);
 
-/// Where the second layer begins.
+/// Number of weights in the first layer, and so the offset of the second.
 const FIRST: usize = HIDDEN * (PIXELS + 1);
-/// Passes over the training rows.
+/// Number of passes over the training rows.
 const PASSES: u8 = 20;
-/// Step size of the first pass.
+/// Learning rate of the first pass.
 const RATE: f32 = 0.08;
 
-/// Weights: per hidden unit 64 inputs and a bias, then per class 48 inputs and a bias.
+/// A multilayer perceptron. Each hidden unit has 64 weights and a bias, and each class 48 and a
+/// bias.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Mlp {
     weights: Vec<f32>,
@@ -29,8 +30,8 @@ struct Activations {
 }
 
 fn dot(weights: &[f32], inputs: &[f32]) -> f32 {
-    // The last weight is the bias. Indexed, as all inner loops here: without optimisation that is
-    // several times as fast as iterators.
+    // The last weight is the bias. Inner loops in this file use indexing, which is several times as
+    // fast as iterators in debug builds.
     let mut sum = weights[inputs.len()];
     let mut at = 0;
     while at < inputs.len() {
@@ -41,13 +42,14 @@ fn dot(weights: &[f32], inputs: &[f32]) -> f32 {
 }
 
 impl Mlp {
-    /// Small weights, the same each time.
+    /// Creates a model with small pseudorandom weights from a fixed seed.
     fn new() -> Self {
         let mut noise = draw::Stream::new(&[4; 32], draw::Domain::Weights, 0, 0);
         Self { weights: (0..WEIGHTS).map(|_| f32::from(noise.around_zero(100)) / 500.0).collect() }
     }
 
-    /// Trains on the miners' rows, shifted and noisy anew in each pass, at a falling rate.
+    /// Trains on the training split, with fresh shifts and noise in each pass and a decaying
+    /// learning rate.
     pub fn train() -> Self {
         let mut model = Self::new();
         for pass in 0..PASSES {
@@ -77,7 +79,7 @@ impl Mlp {
         Activations { input, hidden, output }
     }
 
-    /// One step of gradient descent on the cross-entropy of `example`.
+    /// Takes one step of gradient descent on the cross-entropy of `example`.
     fn step(&mut self, example: &Example, rate: f32) {
         let Activations { input, hidden, output } = self.run(&example.image);
         let top = output.iter().copied().fold(f32::NEG_INFINITY, f32::max);

@@ -82,7 +82,7 @@ impl Pack for Digits {
     }
 }
 
-/// The image with two characters per pixel, which makes it about square.
+/// Renders the image with two characters per pixel, which makes it about square.
 fn picture(image: &Image) -> String {
     let shade = |ink: &u8| match ink {
         0..=2 => "  ",

@@ -10,36 +10,37 @@ use super::draw;
 use super::workers::{TaskInput, TaskLabel};
 use ganglion_worker::{WorkerError, WorkerHandle};
 
-/// Draws per image that keep the error of the measured accuracy near one point.
+/// Number of variants per image that keeps the error of the measured accuracy near one percentage
+/// point.
 pub const DRAWS_PER_IMAGE: u32 = 4;
 
-/// Calls under way at once: enough to keep a worker busy, far below the queue.
+/// Number of calls in flight: enough to keep a worker busy, and far below its queue capacity.
 const CONCURRENCY: usize = 8;
-/// Time for one answer.
+/// Timeout for one answer.
 const LIMIT: Duration = Duration::from_secs(10);
 
 /// Outcome of a probe.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Accuracy {
-    /// Right answers.
+    /// Number of correct answers.
     pub correct: u32,
-    /// Images shown.
+    /// Number of images sent.
     pub total: u32,
-    /// Images without an answer; they count as wrong.
+    /// Number of images without an answer. They count as wrong.
     pub unanswered: u32,
-    /// Time from asking to each answer, rising; images wait for one another.
+    /// The latency of each answer, in ascending order. It includes time spent queued.
     pub latencies: Vec<Duration>,
-    /// Why the first unanswered image was.
+    /// The error of the first unanswered image.
     pub first_error: Option<WorkerError>,
 }
 
 impl Accuracy {
-    /// Share of right answers, 0 to 1.
+    /// Returns the share of correct answers, 0 to 1.
     pub fn ratio(&self) -> f64 {
         f64::from(self.correct) / f64::from(self.total.max(1))
     }
 
-    /// The latency that `percent` of the answers keep.
+    /// Returns the given latency percentile, or `None` if there were no answers.
     pub fn latency(&self, percent: usize) -> Option<Duration> {
         let last = self.latencies.len().checked_sub(1)?;
         self.latencies.get(last * percent.min(100) / 100).copied()
@@ -52,13 +53,12 @@ impl std::fmt::Display for Accuracy {
     }
 }
 
-/// Shows the worker every image of the probe split `draws_per_image` times, with the shift and
-/// noise validators use, through the worker protocol. The images follow from `seed`, so two
-/// workers probed with one seed see the same.
+/// Sends the worker `draws_per_image` variants of every image in the probe split, with the shift
+/// and noise that validators use. Equal seeds give equal images.
 ///
 /// # Errors
-/// The worker is not ready within `limits.hello` of its spec, or stopped meanwhile. Single failed
-/// calls are counted instead.
+/// Fails if the worker is not ready within its `hello` timeout, or stops during the probe. Other
+/// failed calls count as unanswered.
 pub async fn accuracy_probe(
     handle: &WorkerHandle,
     draws_per_image: u32,

@@ -10,7 +10,7 @@ use ganglion_worker::protocol::{
 };
 use ganglion_worker::serve::{Worker, raw};
 
-/// Scores 1 for the right digit and 0 for anything else, silence included.
+/// Scores 1 for the right digit, and 0 for a wrong, malformed or missing answer.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Scorer;
 

@@ -15,13 +15,14 @@ use ganglion_worker::{Feedback, WorkerInfo};
 /// Task type of the digits subnet.
 pub const TASK: &str = "digits";
 
-/// Calls a built-in worker takes at once. It answers one after the other, but the next is at hand.
+/// Maximum calls in flight to a built-in worker. It answers sequentially, but pipelining keeps it
+/// busy.
 const CONCURRENCY: u32 = 8;
 
 /// A task: `{"pixels":[64 whole numbers from 0 to 16]}`, row by row from the top left.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct TaskInput {
-    /// The picture.
+    /// The image's pixels.
     pub pixels: Vec<u8>,
 }
 
@@ -32,7 +33,7 @@ impl From<&Image> for TaskInput {
 }
 
 impl TaskInput {
-    /// The picture, `None` unless it has 64 pixels in range.
+    /// Returns the image, or `None` unless there are exactly 64 pixels, all in range.
     pub fn image(&self) -> Option<Image> {
         let image = Image::try_from(self.pixels.as_slice()).ok()?;
         Example::checked(image, 0).map(|example| example.image)
@@ -55,10 +56,10 @@ pub(super) fn about(name: &str) -> WorkerInfo {
     }
 }
 
-/// How a model comes to be.
+/// A function that trains a classifier.
 pub type Train = fn() -> Result<Box<dyn Classifier>, ModelError>;
 
-/// A classifier as a miner's worker; trains when greeted.
+/// A miner's worker that wraps a classifier. It trains on the `hello` call.
 pub struct Miner {
     name: &'static str,
     train: Train,
@@ -72,7 +73,7 @@ impl std::fmt::Debug for Miner {
 }
 
 impl Miner {
-    /// Untrained.
+    /// Creates an untrained miner.
     pub fn new(name: &'static str, train: Train) -> Self {
         Self { name, train, model: None }
     }

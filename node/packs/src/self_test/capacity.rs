@@ -1,4 +1,4 @@
-//! Checks how much a server can take: long input, and a round's tasks in time.
+//! Checks a server's capacity: its context length, and whether it finishes a round in time.
 
 use futures::StreamExt as _;
 use ganglion_openai::{ServerError, ServerErrorKind};
@@ -11,17 +11,18 @@ use crate::chat::prompts::{self, user};
 use crate::embeddings;
 use crate::served::draw::{self, Draw};
 
-/// One token in common vocabularies; the real number is measured.
+/// A filler word that is one token in common vocabularies. The actual count is measured.
 const FILLER: &str = " one";
-/// Words of the longest test input, which then has 1 MiB.
+/// Maximum number of filler words in a test input, which makes 1 MiB.
 const WORDS_MAX: u64 = 1 << 18;
-/// Tasks at once on a server that does not say how many it takes, as in the miner's worker.
+/// Task concurrency for a server that does not report its slots. Matches the miner's worker.
 const TASKS_UNKNOWN: u32 = 32;
-/// The share of the answer time beyond which users' calls and the network make answers late.
+/// Warn if a round takes more than this share of the answer time, because users' calls and network
+/// delay would then make answers late.
 const TIME_SHARE: f64 = 0.7;
 
-/// The tokens that the server counts in an input with so many words. In a chat they are in the oldest
-/// message, which is the first that servers drop.
+/// Returns the server's prompt token count for an input with `words` filler words. In a chat they
+/// go in the oldest message, which servers drop first.
 async fn tokens_read(subject: &Subject, words: u64) -> Result<u64, ServerError> {
     let text = format!("Count:{}", FILLER.repeat(usize::try_from(words).unwrap_or(0)));
     let messages =
@@ -50,7 +51,8 @@ pub(super) async fn context(subject: &Subject, is_quick: bool) -> Finding {
                 format!("the server's context has {length} tokens, the subnet's {needed}");
             Finding::failed(message, remedy)
         }
-        // `llama-server` embeds no more than its physical batch, which it does not report.
+        // Embeddings need a real test: `llama-server` limits them to its physical batch size, which
+        // it does not report.
         Some(length) if subject.is_chat || is_quick => {
             Finding::passed(format!("{length} tokens; the subnet needs {needed}"))
         }
@@ -87,7 +89,7 @@ async fn fill(subject: &Subject, needed: u64, remedy: &str) -> Result<Finding, S
     })
 }
 
-/// A task like those of a round. A new `seed` keeps the server's prompt cache from helping.
+/// Builds a task like those of a round. A fresh `seed` avoids hits in the server's prompt cache.
 fn task(subject: &Subject, seed: u64, index: u32) -> Value {
     let draw = &mut Draw::new(&[&seed.to_be_bytes(), &index.to_be_bytes()]);
     if !subject.is_chat {
@@ -98,7 +100,7 @@ fn task(subject: &Subject, seed: u64, index: u32) -> Value {
     json!({"messages": messages, "max_tokens": subject.params.max_tokens, "temperature": 0})
 }
 
-/// Plays the miner's part of one round.
+/// Sends the server one round's tasks, and checks that it finishes within the answer time.
 pub(super) async fn speed(
     subject: &Subject,
     plan: &Plan,

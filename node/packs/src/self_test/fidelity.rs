@@ -7,7 +7,8 @@ use crate::chat::reference::Reference;
 use crate::served::params::{Params, fraction};
 use crate::served::pins;
 
-/// The share of a threshold beyond which a longer run would probably cross it.
+/// Warn if an answer exceeds this share of a threshold, because a longer run would probably cross
+/// it.
 const BORDERLINE: f64 = 0.75;
 
 const FINER: &str =
@@ -19,7 +20,8 @@ fn wrong_model(params: &Params) -> String {
     format!("Serve the subnet's model, \"{name}\"; `ganglion subnet show` lists its pins.")
 }
 
-/// The number that Ollama shows as `7.6B` or `134.52M`; `pinned` if that rounds to it.
+/// Parses Ollama's rounded parameter count, such as `7.6B` or `134.52M`. Returns `pinned` if it
+/// matches within the rounding.
 fn unround(size: &str, pinned: u64) -> Option<u64> {
     let (number, unit) = match size.strip_suffix('B') {
         Some(number) => (number, 1_000_000_000_u64),
@@ -31,7 +33,8 @@ fn unround(size: &str, pinned: u64) -> Option<u64> {
     Some(if shown.abs_diff(pinned) <= step { pinned } else { shown })
 }
 
-/// Validators never check a miner's pins, so other weights only fail if they cannot be the same model.
+/// Compares the server's model with the subnet's pins. Validators never check a miner's pins, so
+/// different weights fail only if they cannot be the same model.
 pub(super) async fn model(subject: &Subject) -> Finding {
     let (described, params) = (&subject.model.described, &subject.params);
     let rounded = subject.in_ollama["details"]["parameter_size"].as_str();
@@ -39,7 +42,8 @@ pub(super) async fn model(subject: &Subject) -> Finding {
     let sizes = described.parameters.or(rounded).zip(params.parameters);
     if let Some((own, pinned)) = sizes.filter(|(own, pinned)| own != pinned) {
         let message = format!("the model has {own} parameters, and the subnet's has {pinned}");
-        // A conversion may store tied embeddings twice.
+        // A somewhat larger count is only a warning, because a conversion may store tied embeddings
+        // twice.
         return match own > pinned && own - pinned < pinned / 3 {
             true => Finding::warning(message, wrong_model(params)),
             false => Finding::failed(message, wrong_model(params)),
@@ -70,7 +74,7 @@ pub(super) async fn model(subject: &Subject) -> Finding {
     }
 }
 
-/// Verifies answers as a validator would. `Err` if a server goes down.
+/// Verifies the server's answers as a validator would. Fails if a server becomes unreachable.
 pub(super) async fn answers(
     subject: &Subject,
     reference: &Reference,
@@ -91,7 +95,7 @@ pub(super) async fn answers(
     Ok(judge(&calibrate::rows(&measured, params, params), params, cause))
 }
 
-/// `cause` names an earlier check whose failure explains rejections.
+/// Summarises the verified answers. `cause` names an earlier failed check that explains rejections.
 fn judge(rows: &[Row], params: &Params, cause: Option<&str>) -> Finding {
     let rejected: Vec<_> = rows.iter().filter_map(|row| row.rejected.as_deref()).collect();
     let share = |row: &Row| match row.kind {

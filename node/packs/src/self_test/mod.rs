@@ -1,4 +1,4 @@
-//! Examines a miner's model server before it registers, and names what would cost it rewards.
+//! Checks a miner's model server before registration, and reports problems that would cost rewards.
 
 mod capacity;
 mod fidelity;
@@ -19,10 +19,10 @@ use crate::calibrate::{self, Params};
 use crate::served::pins;
 use crate::{Pack, ServerOptions, model_name, pack_of};
 
-/// Answers that a reference verifies unless the plan says otherwise.
+/// The default of [`Plan::prompts`].
 pub const PROMPTS: u32 = 20;
 
-/// What to examine.
+/// The server to test, and the options of the self-test.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Plan {
@@ -30,9 +30,9 @@ pub struct Plan {
     pub server: ServerOptions,
     /// A server that a validator could use as its reference.
     pub reference: Option<ServerOptions>,
-    /// Answers that the reference verifies.
+    /// Number of answers that the reference verifies.
     pub prompts: u32,
-    /// The tasks of all validators in one round, and the time for them.
+    /// The total number of tasks in one round and the time to answer them, for the speed check.
     pub round: Option<(u32, Duration)>,
     /// Whether to leave out the checks that may take minutes.
     pub is_quick: bool,
@@ -42,7 +42,8 @@ pub struct Plan {
 }
 
 impl Plan {
-    /// A plan for a subnet with this task; `None` unless its miners serve the OpenAI API.
+    /// Creates a plan for a subnet with this task. Returns `None` unless the task is chat or
+    /// embeddings.
     #[must_use]
     pub fn new(server: ServerOptions, task: &str, scorer: &str, params: Value) -> Option<Self> {
         [CHAT, EMBEDDINGS].contains(&task).then(|| Self {
@@ -58,7 +59,7 @@ impl Plan {
     }
 }
 
-/// How a check ended.
+/// The outcome of a check.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
@@ -73,17 +74,17 @@ pub enum Outcome {
     Failed,
 }
 
-/// The result of one check. Text from servers in it is printable.
+/// The result of one check. Text quoted from servers has no control characters.
 #[derive(Clone, Debug, Serialize)]
 #[non_exhaustive]
 pub struct Check {
     /// `server`, `model`, `template`, `penalty`, `min_p`, `tools`, `context`, `speed` or `fidelity`.
     pub name: &'static str,
-    /// How it ended.
+    /// The check's outcome.
     pub outcome: Outcome,
-    /// What was found.
+    /// A description of the finding.
     pub message: String,
-    /// What to do about it.
+    /// The suggested fix, for a warning or failure.
     pub remedy: Option<String>,
 }
 
@@ -109,24 +110,25 @@ impl Finding {
     }
 
     fn named(self, name: &'static str) -> Check {
-        // A server's URL may hold its key.
+        // A server's URL may contain its API key.
         let message = ganglion_base::text::redact_urls(&self.1).into_owned();
         Check { name, outcome: self.0, message, remedy: self.2 }
     }
 }
 
-/// Selects other prompts in every run.
+/// Returns a random seed, so that each run uses different prompts.
 fn fresh_seed() -> u64 {
     RandomState::new().hash_one(0)
 }
 
-/// Runs the checks, and tells `progress` what it is doing.
+/// Runs the checks, and calls `progress` with a description of each step.
 ///
 /// # Errors
-/// If the subnet's parameters or the reference cannot be used. A miner's server that cannot be used is
-/// a failed check.
+/// Fails if the subnet's parameters or the reference are unusable. An unusable miner's server is
+/// reported as a failed check instead.
 pub async fn run(plan: &Plan, mut progress: impl FnMut(&str)) -> Result<Vec<Check>, String> {
-    // Other scorers may give the same keys another meaning.
+    // Other scorers may use the same parameter names differently, so parse errors are ignored for
+    // them.
     let params = match Params::parse(Some(&plan.params)) {
         Err(_) if !plan.is_fidelity => Params::default(),
         params => params?,

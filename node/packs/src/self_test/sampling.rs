@@ -12,16 +12,18 @@ use crate::chat::judge::sampled_limit;
 use crate::chat::prompts::user;
 use crate::served::params::fraction;
 
-/// Replaces the template's own, whose words a penalty would also count.
+/// Overrides the template's default system prompt, whose words a repetition penalty would also
+/// count.
 const SYSTEM: &str = "You are a writer.";
-/// Its answer repeats its words.
+/// A prompt whose answer is likely to repeat the prompt's words.
 const REPETITIVE: &str = "Write a story about the baker, the baker's dog, and the baker's shop.";
-/// Its answer has many plausible wordings.
+/// A prompt whose answer has many plausible wordings.
 const OPEN: &str = "Invent a strange dream, and tell it in surprising words.";
 const TOKENS: u32 = 40;
-/// Answers searched for a token below `min_p`. Without `min_p`, one token in 10 to 30 is.
+/// Number of answers searched for a token below `min_p`. A server that ignores `min_p` samples one
+/// every 10 to 30 tokens.
 const SAMPLES: u32 = 5;
-/// A gap that rounding may explain.
+/// The largest gap that rounding errors can explain.
 const ROUNDING: f64 = 0.05;
 
 const NO_LOGPROBS: &str = "the server reports no log-probabilities";
@@ -40,12 +42,13 @@ async fn answer(subject: &Subject, prompt: &str, mut body: Value) -> Result<Choi
     output.choices().iter().find(has_logprobs).cloned().ok_or_else(|| NO_LOGPROBS.into())
 }
 
-/// Each token's gap to the likeliest one, and whether that one has occurred before.
+/// Returns each token's gap to the likeliest token, and whether the likeliest token would be a
+/// repetition.
 fn gaps(prompt: &str, tokens: &[Logprob]) -> Vec<(f64, bool)> {
     let mut before = format!("{SYSTEM}\n{prompt}\n");
     let gap = |token: &Logprob| {
         let best = token.top_logprobs.iter().max_by(|a, b| a.logprob.total_cmp(&b.logprob));
-        // The template's special tokens have occurred too.
+        // Special tokens count as repetitions, because the template has already used them.
         let is_repeat =
             |best: &Logprob| before.contains(&best.token) || best.token.starts_with('<');
         let gap = best.map(|best| (best.logprob - token.logprob, is_repeat(best)));
@@ -55,13 +58,13 @@ fn gaps(prompt: &str, tokens: &[Logprob]) -> Vec<(f64, bool)> {
     tokens.iter().filter_map(gap).collect()
 }
 
-/// The largest gap that no repetition penalty explains.
+/// Returns the largest gap that a repetition penalty cannot explain.
 fn largest_gap(choice: &Choice) -> f64 {
     let gaps = gaps(OPEN, &choice.logprobs).into_iter();
     gaps.filter(|(_, is_repeat)| !is_repeat).map(|(gap, _)| gap).fold(0.0, f64::max)
 }
 
-/// At temperature 0, every token must be the likeliest.
+/// Checks that the server always picks the likeliest token at temperature 0.
 pub(super) async fn penalty(subject: &Subject) -> Finding {
     let body = json!({"temperature": 0, "max_tokens": TOKENS});
     let gaps = match answer(subject, REPETITIVE, body).await {
@@ -89,7 +92,8 @@ pub(super) async fn penalty(subject: &Subject) -> Finding {
     }
 }
 
-/// A server may ignore the request's `min_p`, as long as its own is no lower than the subnet's.
+/// Checks that the server samples no token below the subnet's `min_p`. It may ignore the request's
+/// value if its own default is at least as strict.
 pub(super) async fn min_p(subject: &Subject) -> Finding {
     // With `min_p` 1 only the likeliest token is left.
     let strict = json!({"temperature": 1, "min_p": 1, "max_tokens": TOKENS});

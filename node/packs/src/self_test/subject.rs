@@ -1,6 +1,6 @@
-//! The server under test, and the requests that the node sends it on its own account.
+//! The server under test, and the node's own test requests to it.
 //!
-//! These requests contain nothing of a user's, so the server's errors may be quoted.
+//! These requests contain no user data, so the server's errors may be quoted.
 
 use ganglion_openai::{Output, Request, Route, Server, ServerError, ServerErrorKind};
 use ganglion_worker::printable;
@@ -14,13 +14,13 @@ use crate::chat::reference::Reference;
 use crate::served::params::{Params, fraction};
 
 const OUTPUT_BYTES: usize = 16 << 20;
-/// Time for one request, which may have to load the model.
+/// Timeout for one request, which may have to load the model.
 pub(crate) const REQUEST_TIME: Duration = Duration::from_secs(300);
-/// Time for a request that does not use the model.
+/// Timeout for a request that does not use the model.
 const LOOKUP_TIME: Duration = Duration::from_secs(5);
 const QUOTE_CHARS: usize = 300;
 
-/// An error with the server's own words.
+/// Formats an error, quoting the server's own message.
 pub(crate) fn explain(error: &ServerError) -> String {
     match &error.said {
         Some((_, said)) => format!("{error} (\"{}\")", printable(said.as_bytes(), QUOTE_CHARS)),
@@ -28,7 +28,8 @@ pub(crate) fn explain(error: &ServerError) -> String {
     }
 }
 
-/// A chat or embeddings request. With `min_p`, its sampling is pinned as a miner pins it.
+/// Parses a chat or embeddings request. If `min_p` is given, pins the sampling options as a miner
+/// does.
 pub(crate) fn request(body: &Value, min_p: Option<f64>) -> Result<Request, ServerError> {
     let route = if body["input"].is_null() { Route::Chat } else { Route::Embeddings };
     let mut request = Request::parse(route, body.to_string().as_bytes())
@@ -39,7 +40,7 @@ pub(crate) fn request(body: &Value, min_p: Option<f64>) -> Result<Request, Serve
     Ok(request)
 }
 
-/// The whole answer of a server's model.
+/// Sends a request and waits for the complete answer.
 pub(crate) async fn ask(
     (server, model): (&Server, &str),
     request: &Request,
@@ -51,12 +52,12 @@ pub(crate) async fn ask(
     Ok(output)
 }
 
-/// Why a server failed its first request.
+/// The failure of a server's first request, with a suggested fix.
 #[derive(Debug)]
 pub(crate) struct Refusal {
     pub(crate) message: String,
     pub(crate) remedy: &'static str,
-    /// Whether the subnet's tasks would meet the same refusal until the set-up changes.
+    /// Whether the subnet's tasks would keep failing in this way until the configuration changes.
     pub(crate) is_lasting: bool,
 }
 
@@ -80,7 +81,7 @@ pub(crate) async fn first_request(
         Err(Refusal { message: format!("{what}: {said}"), remedy, is_lasting: true })
     };
     let may_be_options = min_p.is_some() && matches!(error.kind, Invalid | Aborted | Failed);
-    // Asking again tells a refusal from a passing fault.
+    // Retry with and without the sampling options, to distinguish a refusal from a transient error.
     if may_be_options && attempt(1, None).await.is_ok() {
         return match (attempt(1, min_p).await, attempt(0, min_p).await) {
             (Ok(_), _) => Ok(()),
@@ -102,22 +103,22 @@ pub(crate) async fn first_request(
     Err(Refusal { message, remedy: "Read the server's log.", is_lasting: false })
 }
 
-/// A page beside `/v1`; null if the server has none.
+/// Fetches JSON from a path at the server's root, outside `/v1`. Returns null on any failure.
 async fn look_up(server: &Server, path: &str) -> Value {
     let page = timeout(LOOKUP_TIME, server.json(&server.at_root(path), None)).await;
     page.ok().and_then(Result::ok).unwrap_or_default()
 }
 
-/// A miner's server that answers.
+/// The miner's server under test, after its first successful request.
 #[derive(Debug)]
 pub(super) struct Subject {
     pub(super) model: Reference,
     pub(super) params: Params,
     pub(super) is_chat: bool,
     pub(super) is_ollama: bool,
-    /// What Ollama says about the loaded model; null on other servers.
+    /// The loaded model's entry in Ollama's `/api/ps`; null on other servers.
     pub(super) in_ollama: Value,
-    /// The subnet's, if it pins sampling.
+    /// The subnet's `min_p`, if the subnet pins sampling.
     min_p: Option<f64>,
 }
 
@@ -142,7 +143,7 @@ impl Subject {
         Ok(Self { model, params, is_chat: plan.is_chat, is_ollama, in_ollama, min_p })
     }
 
-    /// The digests of the files of Ollama's model, which it stores under their SHA-256.
+    /// Returns the SHA-256 digests of the model's files, which Ollama uses as their file names.
     pub(super) async fn files_in_ollama(&self) -> Vec<String> {
         let (server, body) = (&self.model.server, json!({"model": self.model.described.model}));
         let shown =
@@ -159,12 +160,12 @@ impl Subject {
         printable(self.model.described.model.as_bytes(), 80)
     }
 
-    /// Asks as the miner would.
+    /// Sends a request with the sampling options that the miner would set.
     pub(super) async fn ask(&self, body: &Value) -> Result<Output, ServerError> {
         ask((&self.model.server, &self.model.described.model), &request(body, self.min_p)?).await
     }
 
-    /// The advice that fits this server.
+    /// Picks the suggested fix for this kind of server.
     pub(super) fn remedy(&self, for_ollama: &str, for_others: &str) -> String {
         match self.is_ollama {
             true => format!("{for_ollama} in the Modelfile, and run `ollama create` again."),

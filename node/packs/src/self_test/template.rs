@@ -1,5 +1,5 @@
-//! Compares chat templates by the number of tokens that they make of fixed conversations. Servers
-//! report that number, and most do not show their template.
+//! Compares chat templates by the prompt token counts of fixed conversations. Servers report those
+//! counts, but most do not expose their template.
 
 use ganglion_openai::{Output, Request, ServerError};
 use ganglion_worker::printable;
@@ -15,15 +15,16 @@ use crate::served::pins;
 /// The task parameter with the reference's [`Counts`].
 pub(crate) const PARAM: &str = "prompt_tokens";
 
-/// Prompt tokens of each of the [`conversations`].
+/// The prompt token count of each of the [`conversations`].
 pub(crate) type Counts = [u32; 3];
 
-/// How long a scorer waits for a count. The reference has just read the same prompt.
+/// Timeout for counting a prompt's tokens after a rejection. It is short because the reference has
+/// just processed the same prompt.
 const CAUSE_TIME: Duration = Duration::from_secs(2);
 
 const LABELS: [&str; 3] = ["a question", "a question with a system prompt", "a conversation"];
 
-/// Manifests hold their counts, so these texts must never change.
+/// Returns the test conversations. Manifests store their token counts, so they must never change.
 fn conversations() -> [Value; 3] {
     let system = json!({"role": "system", "content": "Be brief."});
     let greeting = json!({"role": "assistant", "content": "Hello!"});
@@ -31,7 +32,7 @@ fn conversations() -> [Value; 3] {
     [json!([question]), json!([system, question]), json!([user("Hi"), greeting, question])]
 }
 
-/// `None` if the server reports no usage.
+/// Returns the server's prompt token count for `messages`, or `None` if it reports no usage.
 async fn count(model: &Reference, messages: &Value) -> Result<Option<u32>, ServerError> {
     let body = json!({"messages": messages, "max_tokens": 1, "temperature": 0});
     let request = subject::request(&body, None)?;
@@ -39,8 +40,8 @@ async fn count(model: &Reference, messages: &Value) -> Result<Option<u32>, Serve
     Ok(Some(output.usage.prompt_tokens).filter(|count| *count > 0))
 }
 
-/// `None` if the server does not count the first conversation. Another that it refuses counts 0: some
-/// templates allow no system prompt.
+/// Counts the tokens of each test conversation. Returns `None` if that fails for the first. A later
+/// failure counts as 0, because some templates allow no system prompt.
 pub(crate) async fn counts(model: &Reference) -> Option<Counts> {
     let mut counts = Counts::default();
     for (messages, tokens) in conversations().iter().zip(&mut counts) {
@@ -52,16 +53,16 @@ pub(crate) async fn counts(model: &Reference) -> Option<Counts> {
 /// How a server's template differs from the reference's.
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) enum Difference {
-    /// It lacks the system prompt that the reference adds to a conversation without one.
+    /// The server omits the default system prompt that the reference adds.
     MissingSystem,
-    /// It adds a system prompt, or a longer one.
+    /// The server adds a system prompt, or a longer one than the reference.
     AddedSystem,
-    /// One token more or less throughout, as with another treatment of the start token.
+    /// Every count is off by one, as when the start token is handled differently.
     OneToken,
     Other,
 }
 
-/// The kind of difference and a sentence about it, if there is one.
+/// Returns the kind of difference between the counts and its description, or `None` if they match.
 pub(crate) fn compare(own: Counts, expected: Counts) -> Option<(Difference, String)> {
     let excess = |at: usize| match (own[at], expected[at]) {
         (0, _) | (_, 0) => None,
@@ -83,8 +84,9 @@ pub(crate) fn compare(own: Counts, expected: Counts) -> Option<(Difference, Stri
     Some((difference, format!("{cause}: {what} has {own} tokens, and {expected} on the reference")))
 }
 
-/// Puts the likely cause before the `reason` of a rejection, if the miner reported another length of
-/// the prompt than the reference counts. That changes no verdict: a miner can report anything.
+/// Prefixes a rejection's `reason` with a template mismatch, if the miner's prompt token count
+/// differs from the reference's. The count never affects the verdict, because a miner can report
+/// anything.
 pub(crate) async fn with_cause(
     reason: String,
     reference: &Reference,
@@ -102,7 +104,7 @@ pub(crate) async fn with_cause(
     }
 }
 
-/// The first conversation as the reference renders it, if it can show that.
+/// Returns the first test conversation as the reference renders it, if it has `/apply-template`.
 async fn rendered(reference: Option<&Reference>) -> Option<String> {
     let Reference { server, described, .. } = reference?;
     let body = json!({"messages": conversations()[0], "model": described.model});

@@ -6,7 +6,7 @@ use super::Finding;
 use super::subject::{Subject, explain};
 use crate::chat::prompts::user;
 
-/// A refusal costs rewards only if the subnet's parameters require tools.
+/// Sends a request with a tool. A refusal fails the check only if the subnet requires tools.
 pub(super) async fn check(subject: &Subject, params: &Value) -> Finding {
     let function = json!({"name": "now", "parameters": {"type": "object", "properties": {}}});
     let tools = json!([{"type": "function", "function": function}]);

@@ -1,17 +1,17 @@
-//! Seeded choices, and the marks that make a round's prompts specific to one miner.
+//! Seeded random choices, per-miner inputs, and the checksums that mark a round's prompts.
 
 use std::hash::{BuildHasher as _, RandomState};
 
 use ganglion_types::splitmix;
 use serde_json::Value;
 
-/// The member of a round's task from which each miner derives its own input.
+/// The field of a round's task with the seed from which each miner derives its own input.
 pub(crate) const MINER_SEED: &str = "miner_seed";
 const MARK: &str = "request";
-/// Letters and digits after a mark that its checksum covers; every prompt has more.
+/// Number of alphanumeric characters that a mark's checksum covers. Every prompt is longer.
 const MARKED_LETTERS: usize = 40;
 
-/// Choices that depend on a seed alone.
+/// A deterministic pseudorandom generator.
 #[derive(Debug)]
 pub(crate) struct Draw(u64);
 
@@ -21,7 +21,7 @@ impl Draw {
         Self(hash.as_bytes().first_chunk().map_or(0, |bytes| u64::from_be_bytes(*bytes)))
     }
 
-    /// A number below `bound`.
+    /// Returns a number in `0..bound`.
     pub(crate) fn below(&mut self, bound: u32) -> u32 {
         u32::try_from(splitmix::next(&mut self.0) % u64::from(bound.max(1))).unwrap_or(0)
     }
@@ -30,7 +30,7 @@ impl Draw {
         items[self.below(u32::try_from(items.len()).unwrap_or(u32::MAX)) as usize]
     }
 
-    /// `count` different items.
+    /// Picks `count` items without replacement.
     pub(crate) fn several<T: Copy>(&mut self, items: &[T], count: usize) -> Vec<T> {
         let mut left = items.to_vec();
         let mut take =
@@ -38,25 +38,25 @@ impl Draw {
         (0..count).map(&mut take).collect()
     }
 
-    /// A seed that can be published.
+    /// Derives a seed that can be published without revealing the generator's state.
     pub(crate) fn seed(&mut self) -> String {
         blake3::hash(&splitmix::next(&mut self.0).to_be_bytes()).to_hex()[..32].to_owned()
     }
 }
 
-/// A number below `bound`, or 0, that no miner can predict.
+/// Returns a number in `0..bound` that no miner can predict, or 0 if `bound` is 0.
 pub(crate) fn secret_below(bound: usize) -> usize {
     usize::try_from(RandomState::new().hash_one(()) >> 32).unwrap_or(0) % bound.max(1)
 }
 
-/// A round's task with its `member` replaced by what `make` draws for `hotkey`.
+/// Replaces the field `member` of a round's task with the value that `make` draws for `hotkey`.
 pub(crate) fn for_miner(
     task: &[u8],
     hotkey: &str,
     member: &str,
     make: fn(&mut Draw) -> Value,
 ) -> Option<Vec<u8>> {
-    // Real tasks are small, and a parsed value takes many times its size.
+    // Limit the size, because real tasks are small and parsed JSON takes many times more memory.
     let task = Some(task).filter(|task| task.len() <= 16 << 10)?;
     let mut task: serde_json::Map<String, Value> = serde_json::from_slice(task).ok()?;
     let seed = task.remove(MINER_SEED)?;
@@ -67,13 +67,13 @@ pub(crate) fn for_miner(
     serde_json::to_vec(&task).ok()
 }
 
-/// Puts a checksum in front of a round's prompt. No prefix cache helps with it, and any miner can
-/// recognise it, so that a rival cannot have its tasks answered as a user's call.
+/// Prefixes a round's prompt with a checksum. This defeats prefix caches, and lets a miner refuse a
+/// rival's task that arrives disguised as a user's call.
 pub(crate) fn mark(text: &str) -> String {
     format!("Request {}: {text}", checksum(&letters(text)))
 }
 
-/// Whether a marked prompt stands anywhere in `text`, in any case, spacing or punctuation.
+/// Returns whether `text` contains a marked prompt, ignoring case, spacing and punctuation.
 pub(crate) fn is_marked(text: &str) -> bool {
     letters(text).split(MARK).skip(1).filter_map(|rest| rest.split_at_checked(6)).any(
         |(number, rest)| {

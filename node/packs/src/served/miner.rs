@@ -12,10 +12,10 @@ use tokio::time::{Instant, sleep};
 
 use super::is_openai;
 
-/// Pauses before a busy server is asked again; doubled each time.
+/// Initial backoff before retrying a busy server. It doubles up to [`BACKOFF_MAX`].
 const PAUSE_MIN: Duration = Duration::from_millis(25);
 const PAUSE_MAX: Duration = Duration::from_millis(400);
-/// Characters of the server's own message in an error.
+/// Maximum number of characters quoted from the server's error message.
 const SAID_CHARS: usize = 300;
 
 #[derive(Debug)]
@@ -27,7 +27,7 @@ pub(super) struct Miner {
 
 impl Miner {
     pub(super) async fn forward(&self, call: &Forward) -> Reply {
-        // The reason could quote a user's prompt, and errors are logged.
+        // Drop the parse error, because it could quote a user's prompt and errors are logged.
         let invalid = |_| RpcError::new(INVALID_PARAMS, "the input is not a valid OpenAI request");
         let input = call.input.get().as_bytes();
         let request = is_openai(&call.task).then(|| Request::parse_input(&call.task, input));
@@ -72,8 +72,9 @@ impl Miner {
     }
 }
 
-/// The server's own message, which may repeat the input or the API key. So it is shown only for a
-/// round's task, which is public, and not for a refused key.
+/// Quotes the server's error message, if that is safe. The message may repeat the input or the API
+/// key, so it is quoted only for a round's task, which is public, and never for an authentication
+/// error.
 fn quote(error: &ServerError, call: &Forward) -> Option<String> {
     let is_safe = call.caller.is_none() && error.kind != ServerErrorKind::Unauthorized;
     let (_, message) = error.said.as_ref().filter(|_| is_safe)?;

@@ -48,7 +48,7 @@ fn is_openai(task: &str) -> bool {
     [CHAT, EMBEDDINGS].contains(&task)
 }
 
-/// A pack, by the way it scores.
+/// The packs that use model servers, named after their scorers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Scoring {
     ChatFidelity,
@@ -79,7 +79,8 @@ impl Pack for Scoring {
 
     fn defaults(&self) -> TaskSpec {
         let (batch_size, score_power, output_mib, keys): (_, _, u32, &[&str]) = match self {
-            // A power above 1 would pay a saturated miner for serving only a majority of the stake.
+            // The score power is 1, because a higher one would reward a saturated miner for serving
+            // only the validators with a majority of the stake.
             Self::ChatFidelity => (
                 8,
                 1,
@@ -102,7 +103,8 @@ impl Pack for Scoring {
             task_type: self.task().into(),
             scorer: self.scorer().name.into(),
             batch_size,
-            // An honest miner's fidelity score is steady, so a long average would only pay cheats longer.
+            // An honest miner's fidelity score is steady, so a slow moving average would only keep
+            // paying cheaters for longer.
             alpha: if self.needs_reference() { 500_000 } else { 300_000 },
             score_power,
             equal_answers_expected: true,

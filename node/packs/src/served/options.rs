@@ -1,4 +1,4 @@
-//! How a worker reaches a model server.
+//! Connection settings for a model server.
 
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -12,30 +12,39 @@ use super::params::{Params, fraction};
 use super::{MODEL_SERVER, Scoring, is_openai};
 use crate::self_test::subject::first_request;
 
-/// How long a miner waits for its first request. A refusal comes at once.
+/// Timeout for the miner's startup request. It can be short, because servers refuse immediately.
 const TRY_OUT_TIME: Duration = Duration::from_secs(15);
 
-/// Requests at once for a server that does not say how many it takes. Such servers queue the rest.
+/// Concurrency assumed for a server that does not report its slots. Such servers queue excess
+/// requests.
 const CAPACITY_UNKNOWN: u32 = ganglion_worker::protocol::CONCURRENCY_MAX;
 
-/// A model server, as the settings describe it.
+/// Connection settings for a model server.
+///
+/// ```
+/// use ganglion_packs::ServerOptions;
+///
+/// let options = ServerOptions { url: "http://127.0.0.1:8080".into(), ..Default::default() };
+/// let command = options.command(std::path::Path::new("ganglion"), "chat-fidelity");
+/// assert_eq!(command[..3], ["ganglion", "worker", "--url=http://127.0.0.1:8080"]);
+/// ```
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ServerOptions {
-    /// Its URL.
+    /// The server's URL.
     pub url: String,
-    /// The file whose first line is its API key.
+    /// The file whose first line is the server's API key.
     pub key_file: Option<PathBuf>,
-    /// The name of the model on that server.
+    /// The name of the model on the server.
     pub model: Option<String>,
-    /// Requests that it works on at once.
+    /// Number of requests that the server processes concurrently.
     pub concurrency: Option<u32>,
 }
 
 impl ServerOptions {
-    /// A client for the server.
+    /// Creates a client for the server.
     ///
     /// # Errors
-    /// Why the URL or the key file cannot be used.
+    /// Fails if the URL is invalid, or the key file is unreadable or empty.
     pub fn open(&self) -> Result<Server, String> {
         let key = self.key_file.as_deref().map(files::read_secret).transpose();
         match (key.map_err(|error| error.to_string())?.as_deref(), &self.key_file) {
@@ -44,22 +53,23 @@ impl ServerOptions {
         }
     }
 
-    /// Requests that the server works on at once, if the settings or the server say.
+    /// Returns the server's concurrency from the settings, or else as the server reports it.
     #[must_use]
     pub fn known_capacity(&self, described: &Description) -> Option<u32> {
         let slots = described.slots.and_then(|slots| u32::try_from(slots).ok());
         self.concurrency.or(slots).map(|slots| slots.clamp(1, CAPACITY_UNKNOWN))
     }
 
-    /// How many of those users may have. A quarter, from 1 to 16, is kept for rounds.
+    /// Returns the concurrency available to users' calls. A quarter of the server's slots (at least
+    /// 1, at most 16) is reserved for rounds.
     #[must_use]
     pub fn user_capacity(&self, described: &Description) -> usize {
         let all = self.known_capacity(described).unwrap_or(CAPACITY_UNKNOWN);
         (all - (all / 4).clamp(1, 16)).max(1) as usize
     }
 
-    /// Sends a request of the node's own, if the server might refuse the subnet's sampling options or
-    /// the model's name. Unlike with tasks, the operator can be shown the server's error.
+    /// Sends a test request at startup, if the server might refuse the subnet's sampling options or
+    /// the model name. It has no user data, so the operator can be shown the server's error.
     pub(super) async fn try_out(
         &self,
         model: (&Server, &str),
@@ -81,7 +91,8 @@ impl ServerOptions {
         Ok(())
     }
 
-    /// The command of the worker that mines with this server, or runs `scorer` with it as reference.
+    /// Returns the command line of a worker that mines with this server, or runs `scorer` with it
+    /// as the reference.
     #[must_use]
     pub fn command(&self, ganglion: &Path, scorer: &str) -> Vec<String> {
         let flags = [
@@ -93,7 +104,7 @@ impl ServerOptions {
         ];
         let flags =
             flags.into_iter().filter_map(|(flag, value)| Some(format!("--{flag}={}", value?)));
-        // The last word names the worker in logs.
+        // Logs identify a worker by its last argument.
         [ganglion.display().to_string(), "worker".into()]
             .into_iter()
             .chain(flags)

@@ -1,4 +1,4 @@
-//! The task parameters of the packs that use model servers. Thresholds are in millionths.
+//! The task parameters of the packs that use model servers.
 
 use std::collections::BTreeMap;
 
@@ -7,18 +7,21 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 /// A subnet's `[task.params]`. Keys that are not listed here are ignored.
+///
+/// Thresholds and `min_p` are in millionths. A token's *gap* is the log-probability of the
+/// reference's likeliest token minus its own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Params {
-    /// The name that clients ask for.
+    /// The model name that clients request.
     pub model: Option<String>,
     /// Probes per miner, gateway and epoch.
     pub probes: u32,
-    /// Answers that are verified per miner and round.
+    /// Number of answers verified per miner and round.
     pub verify: u32,
-    /// Length of a round's answers.
+    /// Maximum length of a round's answers, in tokens.
     pub max_tokens: u32,
-    /// Miners sample no token below this fraction of the best one's probability.
+    /// Miners must not sample a token below this fraction of the likeliest token's probability.
     pub min_p: u32,
     /// Largest gap of one token of a greedy answer.
     pub token_gap: u32,
@@ -26,17 +29,18 @@ pub struct Params {
     pub window_gap: u32,
     /// How far a sampled token's gap may exceed what `min_p` allows.
     pub sampled_gap: u32,
-    /// How far the mean gap of a miner's sampled tokens may exceed its expectation, besides chance.
+    /// How far the mean gap of a miner's sampled tokens may exceed its expected value, beyond
+    /// statistical noise.
     pub pooled_gap: u32,
     /// Largest cosine distance of an embedding.
     pub max_distance: u32,
-    /// Tokens of context that the reference must have at least.
+    /// The minimum context length of the reference, in tokens.
     pub context_length: Option<u64>,
-    /// The reference's number of parameters.
+    /// The model's parameter count.
     pub parameters: Option<u64>,
-    /// The digest of its weights file.
+    /// The SHA-256 of the model's weights file.
     pub weights_sha256: Option<String>,
-    /// The digest of its chat template.
+    /// The SHA-256 of the model's chat template.
     pub chat_template_sha256: Option<String>,
 }
 
@@ -66,10 +70,10 @@ pub(crate) fn fraction(millionths: u32) -> f64 {
 }
 
 impl Params {
-    /// Reads and checks them.
+    /// Parses and validates the parameters.
     ///
     /// # Errors
-    /// The parameter that is wrong, and why.
+    /// Returns a message that names the invalid parameter.
     pub fn parse(params: Option<&Value>) -> Result<Self, String> {
         let Some(params) = params.filter(|params| !params.is_null()) else {
             return Ok(Self::default());
@@ -89,7 +93,8 @@ impl Params {
         Ok(read)
     }
 
-    /// The defaults of these keys, written out so that a later release cannot change a subnet's rules.
+    /// Returns the defaults of `keys` as explicit values, so that a later release cannot change a
+    /// subnet's rules.
     pub(crate) fn defaults(model: &str, keys: &[&str]) -> TaskParams {
         let all = serde_json::json!(Self::default());
         let numbers = keys
@@ -103,13 +108,13 @@ impl Params {
 
 const PROBES_MAX: u32 = 64;
 
-/// The name of a subnet's model: its parameter `model`, or else its task type.
+/// Returns the name of a subnet's model: its parameter `model`, or else its task type.
 #[must_use]
 pub fn model_name<'a>(task: &'a str, params: &'a Value) -> &'a str {
     params["model"].as_str().unwrap_or(task)
 }
 
-/// How many probes a validator sends to each miner through each gateway in one epoch.
+/// Returns how many probes a validator sends to each miner through each gateway in one epoch.
 #[must_use]
 pub fn probes_per_epoch(params: &Value) -> u32 {
     let given = params["probes"].as_u64().and_then(|count| u32::try_from(count).ok());

@@ -12,14 +12,14 @@ use super::params::Params;
 /// A file's path, size and modification time.
 type Stamp = (String, u64, Option<SystemTime>);
 
-/// The last digest computed; a large model takes a minute to read.
+/// Caches the last digest, because hashing a large model takes a minute.
 static LAST: Mutex<Option<(Stamp, String)>> = Mutex::new(None);
 
 pub(crate) fn sha256(text: &str) -> String {
     hex::encode(Sha256::digest(text))
 }
 
-/// The digest of the server's weights, if they are a file on this machine.
+/// Returns the SHA-256 of the server's weights, if they are a GGUF file on this machine.
 pub(crate) async fn weights_sha256(described: &Description) -> Option<String> {
     let path = described.weights_path.clone()?;
     let digest = move || {
@@ -27,7 +27,7 @@ pub(crate) async fn weights_sha256(described: &Description) -> Option<String> {
         let (stamp, mut last) = ((path, file.len(), file.modified().ok()), LAST.lock().ok()?);
         if last.as_ref().is_none_or(|(known, _)| *known != stamp) {
             let (mut file, mut hasher) = (std::fs::File::open(&stamp.0).ok()?, Sha256::new());
-            // The server names the path, so nothing but a model is read.
+            // The path comes from the server, so refuse to hash anything but a GGUF file.
             let mut magic = [0; 4];
             file.read_exact(&mut magic).ok().filter(|()| &magic == b"GGUF")?;
             std::io::copy(&mut magic.chain(file), &mut hasher).ok()?;
@@ -38,7 +38,7 @@ pub(crate) async fn weights_sha256(described: &Description) -> Option<String> {
     tokio::task::spawn_blocking(digest).await.ok()?
 }
 
-/// Compares each pin with what the server reports. What it does not report cannot be checked.
+/// Compares each pin with the server's description. Skips pins that the server does not report.
 pub(crate) async fn check(described: &Description, params: &Params) -> Result<(), String> {
     let number = |value: Option<u64>| value.map(|value| value.to_string());
     let weights = match params.weights_sha256 {

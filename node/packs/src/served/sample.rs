@@ -1,4 +1,4 @@
-//! Which of a miner's answers in a round are verified, and what the others earn.
+//! Selects which of a miner's answers in a round are verified, and scores the rest.
 //!
 //! The node passes tasks in a secret random order, so a miner's first answers are a random sample.
 //! One rejection costs the whole round. A miner that fakes the share `q` of its answers raises its
@@ -8,7 +8,7 @@ use ganglion_worker::protocol::Rejection;
 
 use super::scorer::Verdict;
 
-/// What is known of one miner in the running round.
+/// One miner's verification results in the current round.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct Sample {
     checked: u32,
@@ -21,8 +21,8 @@ impl Sample {
         !self.disqualified && self.checked < verify
     }
 
-    /// The score of an answer that is not verified: the share of verified ones that passed. Answers
-    /// that the reference cannot read are therefore no way around the sample.
+    /// Returns the score of an unverified answer: the share of verified answers that passed. A
+    /// miner therefore gains nothing from answers that the reference cannot process.
     pub(super) fn credit(self) -> f64 {
         if self.disqualified {
             0.0
@@ -31,7 +31,7 @@ impl Sample {
         }
     }
 
-    /// Records a verdict, and returns the answer's score or why it has none.
+    /// Records a verdict, and returns the answer's score or its rejection.
     pub(super) fn record(&mut self, uid: u16, verdict: Verdict) -> Result<f64, Rejection> {
         self.checked += 1;
         self.passed += u32::from(verdict == Verdict::Passed);

@@ -24,60 +24,63 @@ use crate::chat::{call, prompts, quiz};
 use crate::self_test::template;
 use crate::{Pack as _, embeddings};
 
-/// Pools kept: every uid, for rounds and a few gateways.
+/// Maximum number of [`Pool`]s: enough for every uid to have one for rounds and for each of a few
+/// gateways.
 const POOLS_MAX: usize = 1 << 16;
-/// Answers verified at once on a server that does not say how many requests it takes.
+/// Number of concurrent verifications on a server that does not report its slots.
 const PARALLEL_UNKNOWN: u64 = 8;
 
-/// Begins the reason of [`Verdict::Unreadable`]. Its miner is told no more, since the rest quotes the
-/// validator's own server.
+/// The reason that a miner receives for [`Verdict::Unreadable`]. Details are withheld, because they
+/// quote the validator's own server.
 const UNREADABLE: &str = "the reference cannot verify its answer";
 
-/// The calls of one round follow each other within this time.
+/// Longest expected pause between two `score` calls of one round.
 const NEXT_CALL: Duration = Duration::from_millis(500);
-/// Real calls that are held at once, so that they leave the worker room for rounds and probes.
+/// Maximum number of user calls awaiting a verdict, which leaves worker capacity for rounds and
+/// probes.
 const CALLS_MAX: usize = 16;
-/// Time for the verdict on a real call, with its waiting.
+/// Timeout for the verdict on a user call, including time spent queued.
 const CALL_TIME: Duration = Duration::from_secs(120);
 
 /// The outcome of verifying one answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Verdict {
     Passed,
-    /// It is not the pinned model's.
+    /// The answer did not come from the pinned model.
     Rejected(String),
-    /// The reference works, and fails on this answer.
+    /// The reference is healthy but cannot process this answer.
     Unreadable(String),
 }
 
-/// The running round.
+/// The state of the round being scored.
 #[derive(Debug, Default)]
 struct Round {
     id: Value,
     reference: Option<Result<Reference, String>>,
     samples: HashMap<u16, Sample>,
-    /// Until when its next call is expected.
+    /// The time until which another `score` call of this round is expected.
     busy_until: Option<Instant>,
 }
 
 #[derive(Debug)]
 pub(super) struct Scorer {
     scoring: Scoring,
-    /// With the name of the model that was chosen at the start.
+    /// The reference server, and the model name chosen at startup.
     server: Option<(Server, Option<String>)>,
     params: Params,
     output_limit: usize,
-    /// Locked for each call, so that no answer is credited before the sample that vouches for it.
+    /// Locked during each `score` call, so that unverified answers are scored only after the
+    /// miner's sample is verified.
     round: tokio::sync::Mutex<Round>,
-    /// Signals each call of a round, which interrupts the verification of a real call.
+    /// Signals each `score` call, which interrupts the verification of a user call.
     round_calls: watch::Sender<()>,
     probing: tokio::sync::Mutex<()>,
     calls: Semaphore,
-    /// Taken before `probing`, so that a probe waits for one real call at most.
+    /// Taken before `probe_lock`, so that a probe waits for at most one user call.
     calling: tokio::sync::Mutex<()>,
-    /// The last reference, which has found the format of its answers already.
+    /// The last reference used, cached so that its answer format is not detected again.
     known: Mutex<Option<Reference>>,
-    /// By hotkey and gateway; no gateway for rounds.
+    /// Sampling statistics by hotkey and gateway index. Rounds have no gateway.
     pools: Mutex<HashMap<(String, Option<usize>), Pool>>,
 }
 
@@ -107,7 +110,7 @@ impl Scorer {
         }
     }
 
-    /// The reference, if it is the pinned model.
+    /// Returns the reference, after checking that it serves the pinned model.
     async fn reference(&self) -> Result<Reference, String> {
         let (server, named) =
             self.server.as_ref().ok_or("this scorer needs a reference model: set worker_url")?;
@@ -163,7 +166,7 @@ impl Scorer {
         Probe { input: raw(&input), cut_after }
     }
 
-    /// The request and its answer, if that is well formed.
+    /// Parses a request and its answer. Returns `None` if either is malformed.
     fn parse_call(&self, input: &[u8], output: &RawValue) -> Option<(Request, Output)> {
         let request = Request::parse_input(self.scoring.task(), input).ok()?;
         let mut answer = Output::new(&request, self.output_limit);
@@ -172,12 +175,13 @@ impl Scorer {
         Some((request, answer))
     }
 
-    /// The scorer's own requests never have an empty answer.
+    /// Like [`Self::parse_call`], but also rejects an empty answer, which is never valid for the
+    /// scorer's own requests.
     fn parse_answer(&self, input: &[u8], output: &RawValue) -> Option<(Request, Output)> {
         self.parse_call(input, output).filter(|(_, answer)| answer.bytes() > 0)
     }
 
-    /// `Err` if the reference does not work at all.
+    /// Verifies one answer. Fails only if the reference itself is broken.
     async fn verify(
         &self,
         reference: &Reference,
@@ -260,7 +264,7 @@ impl Scorer {
         self.round_calls.send_replace(());
         let round = &mut *self.round.lock().await;
         if round.id != *id || round.reference.is_none() {
-            // vLLM does not report a change of its template.
+            // Detect the format again in each round, because vLLM does not report template changes.
             self.known().take();
             *round = Round {
                 id: id.clone(),
@@ -311,7 +315,7 @@ impl Scorer {
             if !self.scoring.needs_reference() {
                 return Ok(Verdict::Passed);
             }
-            // Probes take the reference one at a time, and not while a round is being scored.
+            // Probes use the reference one at a time, and never while a round is being scored.
             let _turn = self.probing.lock().await;
             while let Some(until) = self.busy_until().await {
                 sleep_until(until).await;
@@ -332,8 +336,8 @@ impl Scorer {
         }
     }
 
-    /// Judges the answer to a user's real request. A user may have made the request so that the
-    /// reference fails on it, so no failure counts against the miner.
+    /// Verifies the answer to a user's real request. Errors of the reference never count against
+    /// the miner, because a user could craft a request that causes them.
     pub(super) async fn score_call(&self, call: &ScoreProbe) -> ProbeVerdict {
         let verdict = async {
             let _held = self.calls.try_acquire().map_err(|_| "too many calls are waiting")?;
@@ -378,7 +382,7 @@ impl Scorer {
         }
     }
 
-    /// The reply to `score`.
+    /// Scores one task's responses, and builds the JSON reply to the `score` call.
     pub(super) async fn reply(&self, call: &Score) -> Value {
         let (scores, Findings { rejected, void }) = self.score(call).await;
         let reason = |(response, score): (&Response, &f64)| {

@@ -1,4 +1,4 @@
-//! The process of a worker that uses a model server: a miner or a scorer, as `hello` asks.
+//! The worker process that uses a model server. The role in `hello` makes it a miner or a scorer.
 
 use std::io::Write as _;
 use std::sync::OnceLock;
@@ -24,9 +24,10 @@ use crate::Pack as _;
 /// How long a server may take to open its port. Loading its model may take longer.
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(250);
-/// A round's tasks at once on a server that does not say how many it takes.
+/// Task concurrency for a server that does not report its slots.
 const TASKS_UNKNOWN: u32 = 32;
-/// Calls that a scorer holds. They wait for each other, so there is room for probes beside a round.
+/// Maximum calls in flight to a scorer. Calls queue inside it, so the limit must fit probes as well
+/// as a round.
 const SCORER_CALLS: u32 = 64;
 
 #[derive(Debug)]
@@ -42,7 +43,7 @@ struct Served {
     ready: OnceLock<Ready>,
 }
 
-/// Answers calls on stdin and stdout until stdin ends.
+/// Answers calls on stdin and stdout until stdin closes.
 pub(crate) fn run(options: Option<ServerOptions>, scorer: &str) -> std::io::Result<()> {
     let worker = Served { options, scorer: scorer.to_owned(), ready: OnceLock::new() };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
@@ -52,7 +53,7 @@ pub(crate) fn run(options: Option<ServerOptions>, scorer: &str) -> std::io::Resu
     served
 }
 
-/// Waits until the server has loaded its model. The node's log shows what is written to stderr.
+/// Waits until the server has loaded its model. Progress goes to stderr, which the node logs.
 async fn wait_for(options: &ServerOptions, hello: &Hello) -> Result<(Server, Description), String> {
     let (server, began) = (options.open()?, Instant::now());
     let preferred = model_name(&hello.task, hello.params.as_ref().unwrap_or(&Value::Null));
@@ -114,7 +115,7 @@ impl Served {
             let params = Params::parse(hello.params.as_ref())?;
             let mut server = None;
             if let Some(options) = self.options.as_ref().filter(|_| scoring.needs_reference()) {
-                // The server may gain other models later.
+                // Fix the model name now, because the server may load other models later.
                 let (reference, described) = wait_for(options, hello).await?;
                 server = Some((reference, Some(described.model)));
             }

@@ -1,7 +1,7 @@
-//! The form in which a submission or a package travels: one uncompressed tar archive.
+//! The transfer format of submissions and packages: one uncompressed tar archive.
 //!
-//! Equal files give equal bytes: entries are sorted, and carry no time, owner or permission except
-//! the executable bit. Contents are streamed, so only the names are held in memory. All functions
+//! Archives are reproducible: entries are sorted, and carry no time, owner or permission except the
+//! executable bit. Contents are streamed, so only the names are held in memory. All functions
 //! block.
 
 pub(crate) mod pack;
@@ -17,27 +17,27 @@ use ganglion_worker::printable;
 pub use pack::{pack, pack_files, packed_size};
 pub use unpack::unpack;
 
-/// Most files and directories in a submission.
+/// Maximum number of files and directories in a submission.
 pub const ENTRIES_MAX: usize = 10_000;
-/// Most components in a path.
+/// Maximum number of components in a path.
 pub const DEPTH_MAX: usize = 32;
-/// Longest path within a submission.
+/// Maximum length of a path within a submission.
 pub const PATH_BYTES_MAX: usize = 1_024;
-/// Longest component that common file systems accept.
+/// The longest path component that common file systems accept.
 const NAME_BYTES_MAX: usize = 255;
 const BLOCK_BYTES: u64 = 512;
 const COPY_BYTES: usize = 64 * 1024;
 
-/// Why a submission could not be packed or unpacked.
+/// An error in packing or unpacking a submission.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum ArchiveError {
     /// The archive is larger than allowed.
     #[error("{}", self.about("the submission"))]
     TooLarge {
-        /// Its size, or as much of it as was known.
+        /// The archive's size, or a lower bound if reading stopped early.
         bytes: u64,
-        /// The limit.
+        /// The size limit.
         max_bytes: u64,
     },
     /// The submission breaks a rule of the format. The text is printable and meant for the author.
@@ -46,17 +46,18 @@ pub enum ArchiveError {
     /// This machine could not read or write, for example because its disk is full.
     #[error("cannot {action} {}: {error}", path.display())]
     Io {
-        /// What was tried.
+        /// The operation that failed, such as `read`.
         action: &'static str,
         /// The file or directory.
         path: PathBuf,
-        /// What the system said.
+        /// The underlying I/O error.
         error: io::Error,
     },
 }
 
 impl ArchiveError {
-    /// The message, with `subject` as the name of what the archive holds.
+    /// Formats the error with `subject`, such as "the package", as the name of the archive's
+    /// contents.
     pub fn about(&self, subject: &str) -> String {
         match self {
             Self::TooLarge { bytes, max_bytes } => format!(
@@ -67,12 +68,13 @@ impl ArchiveError {
         }
     }
 
-    /// Whether this machine failed. Otherwise the submission is at fault, on every machine.
+    /// Returns whether this machine is at fault. Otherwise the submission is invalid on every
+    /// machine.
     pub fn is_machine_fault(&self) -> bool {
         matches!(self, Self::Io { .. })
     }
 
-    /// A stable name: `too_large`, `bad_archive` or `io`.
+    /// Returns a stable error code: `too_large`, `bad_archive` or `io`.
     pub fn code(&self) -> &'static str {
         match self {
             Self::TooLarge { .. } => "too_large",
@@ -86,7 +88,7 @@ fn failed(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Archiv
     move |error| ArchiveError::Io { action, path: path.to_owned(), error }
 }
 
-/// Refuses the entry `name`; `what` completes "the submission contains".
+/// Builds the error "the submission contains `what`: `name`".
 fn refuse(what: &str, name: &[u8]) -> ArchiveError {
     ArchiveError::Invalid(format!("contains {what}: {}", printable(name, 80)))
 }

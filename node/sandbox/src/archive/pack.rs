@@ -13,19 +13,19 @@ use super::{
     refuse, too_many,
 };
 
-/// A longer path goes into an entry of its own, before the header.
+/// Size of a tar header's name field. A longer path needs a GNU long-name entry.
 const HEADER_NAME_BYTES: usize = 100;
 const END: [u8; 2 * BLOCK_BYTES as usize] = [0; _];
 
 struct Entry {
     name: String,
     source: PathBuf,
-    /// `None` for a directory.
+    /// The file's size, or `None` for a directory.
     bytes: Option<u64>,
     executable: bool,
 }
 
-/// The number of bytes that [`pack`] would write.
+/// Returns the number of bytes that [`pack`] would write.
 ///
 /// # Errors
 /// As for [`pack`], except that any size is accepted.
@@ -33,16 +33,29 @@ pub fn packed_size(path: &Path) -> Result<u64, ArchiveError> {
     Ok(size(&list(path)?))
 }
 
-/// Writes the archive of a file or directory and returns its size. What tools and editors leave
-/// behind is left out, and a secret is refused. `path` itself may be a symbolic link.
+/// Writes the archive of a file or directory and returns its size. Skips tool and editor files such
+/// as `.git`, and rejects files that look like secrets. `path` itself may be a symbolic link.
+///
+/// ```
+/// use ganglion_sandbox::archive;
+///
+/// let (source, target) = (tempfile::tempdir()?, tempfile::tempdir()?);
+/// std::fs::write(source.path().join("model.bin"), "weights")?;
+/// let mut bytes = Vec::new();
+/// let size = archive::pack(source.path(), &mut bytes, 1 << 20)?;
+/// archive::unpack(&bytes[..], target.path(), size)?;
+/// assert!(target.path().join("model.bin").is_file());
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
 ///
 /// # Errors
-/// If the submission breaks a rule or its archive would exceed `max_bytes`, nothing is written.
+/// Fails without writing anything if the submission breaks a rule or its archive would exceed
+/// `max_bytes`.
 pub fn pack(path: &Path, writer: impl Write, max_bytes: u64) -> Result<u64, ArchiveError> {
     write(path, &list(path)?, writer, max_bytes)
 }
 
-/// As [`pack`], for these files of `dir` only, in the given order.
+/// Like [`pack`], but packs only the files `names` of `dir`, in the given order.
 ///
 /// # Errors
 /// As for [`pack`].
@@ -52,7 +65,7 @@ pub fn pack_files(
     writer: impl Write,
     max_bytes: u64,
 ) -> Result<u64, ArchiveError> {
-    // Unpacking counts the directories too.
+    // Count parent directories towards the entry limit, as unpacking does.
     let paths: BTreeSet<&Path> =
         names.iter().flat_map(|name| Path::new(name).ancestors()).collect();
     if paths.len() > ENTRIES_MAX + 1 {
@@ -90,7 +103,7 @@ fn size(entries: &[Entry]) -> u64 {
     })
 }
 
-/// The files and directories of the submission at `path`, which may be one file.
+/// Lists the files and directories of the submission at `path`, which may be one file.
 ///
 /// # Errors
 /// As for [`pack`], except that links, names and sizes are not checked.
@@ -151,7 +164,7 @@ impl Entry {
         })
     }
 
-    /// The blocks that precede the contents.
+    /// Returns the tar header blocks that precede this entry's contents.
     fn headers(&self) -> Vec<u8> {
         let name = self.name.as_bytes();
         let mut blocks = Vec::new();

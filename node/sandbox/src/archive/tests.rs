@@ -23,7 +23,7 @@ fn write(dir: &Path, name: &str, contents: &[u8], mode: u32) {
     fs::set_permissions(path, fs::Permissions::from_mode(mode)).expect("mode");
 }
 
-/// An archive of headers without contents.
+/// Builds an archive that has headers but no contents.
 fn forged(entries: &[(&str, EntryType, u64)]) -> Vec<u8> {
     let headers =
         entries.iter().map(|(name, kind, size)| header(name.as_bytes(), *kind, *size, false));

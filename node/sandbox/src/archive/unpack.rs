@@ -36,8 +36,8 @@ pub fn unpack(reader: impl Read, dir: &Path, max_bytes: u64) -> Result<(), Archi
     })
 }
 
-/// Bounds the input and remembers why it failed, since the tar library reports a failed read and a
-/// damaged archive alike.
+/// A size-limited reader that records its own error, because the tar library does not distinguish a
+/// failed read from a damaged archive.
 struct Source<'a, R> {
     reader: R,
     dir: &'a Path,
@@ -74,7 +74,8 @@ fn damaged(why: impl ToString) -> ArchiveError {
 fn decode(source: impl Read, tree: &mut Tree<'_>, max_bytes: u64) -> Result<(), ArchiveError> {
     let mut archive = tar::Archive::new(source);
     let mut long_name = None;
-    // Raw entries, because the library would read an extension header of any size into memory.
+    // Use raw entries, because the library would otherwise read an extension header of any size
+    // into memory.
     for entry in archive.entries().map_err(damaged)?.raw(true) {
         let mut entry = entry.map_err(damaged)?;
         let (kind, bytes) = (entry.header().entry_type(), entry.size());
@@ -122,7 +123,8 @@ fn read_long_name(entry: &mut impl Read, bytes: u64) -> Result<Vec<u8>, ArchiveE
     Ok(name)
 }
 
-/// An archive ends with two blocks of zeros, of which the library has read the first.
+/// Checks that only zeros remain. An archive ends with two zero blocks, and the library has read
+/// the first.
 fn check_end(mut source: impl Read) -> Result<(), ArchiveError> {
     let mut block = [0; BLOCK_BYTES as usize];
     source.read_exact(&mut block).map_err(|_| damaged("it is truncated"))?;
@@ -140,7 +142,7 @@ enum Kind {
     Directory,
 }
 
-/// What has been created. It holds no links, so a checked name cannot lead outside.
+/// The entries extracted so far. None is a link, so a validated name cannot escape `dir`.
 struct Tree<'a> {
     dir: &'a Path,
     entries: BTreeMap<String, Kind>,
@@ -187,8 +189,8 @@ impl Tree<'_> {
     }
 }
 
-/// The author chooses the names, so a name that this file system rejects must not count against
-/// the machine.
+/// Classifies a failure to create an entry. A name that the file system rejects is the submission's
+/// fault, because its author chose the name.
 fn not_created(name: &str, path: &Path, error: io::Error) -> ArchiveError {
     use io::ErrorKind::{AlreadyExists, InvalidFilename, InvalidInput};
     match error.kind() {

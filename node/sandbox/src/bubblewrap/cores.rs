@@ -1,4 +1,5 @@
-//! Chooses the cores of a sandbox, and writes the system files that show it only those.
+//! Chooses a sandbox's CPU cores, and generates `/proc` and `/sys` files that list only those
+//! cores.
 
 use ganglion_base::files::read_system;
 
@@ -6,7 +7,7 @@ use crate::error::MachineFault;
 
 const ONLINE: &str = "/sys/devices/system/cpu/online";
 
-/// Numbers of logical CPUs, ascending; empty if the sandbox may use all.
+/// Logical CPU ids in ascending order, or empty if the sandbox may use all CPUs.
 #[derive(Debug, Default)]
 pub(super) struct Cores(Vec<usize>);
 
@@ -21,12 +22,13 @@ impl Cores {
         if let Some(online) = read_system(ONLINE).map(|list| parse_list(&list)) {
             allowed.retain(|core| online.contains(core));
         }
-        // This includes the CPU quota of a container or service.
+        // `available_parallelism` respects the CPU quota of a container or service.
         let usable = std::thread::available_parallelism().map_or(1, usize::from).min(allowed.len());
         if usable < count.into() {
             return Err(MachineFault::Cores(count, usable));
         }
-        // The kernel wakes a thread on an idle core, so starting there avoids other sandboxes.
+        // Start at this thread's core. The kernel prefers idle cores, so other sandboxes are
+        // probably not using it.
         let current = current_core();
         let first = allowed.iter().position(|core| Some(*core) == current);
         allowed.rotate_left(first.unwrap_or(0));
@@ -35,12 +37,12 @@ impl Cores {
         Ok(Self(allowed))
     }
 
-    /// The cores in the kernel's list format, if they are limited.
+    /// Returns the cores in the kernel's list format, or `None` if they are not limited.
     pub(super) fn list(&self) -> Option<String> {
         self.0.iter().map(usize::to_string).reduce(|list, core| format!("{list},{core}"))
     }
 
-    /// The files from which programs count cores, with the contents that the sandbox gets.
+    /// Returns the paths and replacement contents of the files from which programs count cores.
     pub(super) fn files(&self) -> Vec<(&'static str, String)> {
         let Some(list) = self.list() else { return Vec::new() };
         let filtered = [("/proc/cpuinfo", "\n\n", "processor"), ("/proc/stat", "\n", "cpu")]
@@ -48,7 +50,8 @@ impl Cores {
         filtered.into_iter().flatten().chain(read_system(ONLINE).map(|_| (ONLINE, list))).collect()
     }
 
-    /// Removes the records that begin with `label` and the number of another core.
+    /// Removes the records of other cores. A record starts with `label` and a core id, and ends
+    /// with `end`.
     fn filter(&self, text: &str, end: &str, label: &str) -> String {
         let core = |record: &str| {
             let rest = record.strip_prefix(label)?.trim_start_matches("\t: ");
@@ -68,7 +71,8 @@ fn parse_list(text: &str) -> Vec<usize> {
 }
 
 fn current_core() -> Option<usize> {
-    // Field 39; the name, which ends with a parenthesis, is field 2.
+    // The CPU is field 39. Count from the closing parenthesis of field 2, the name, which may
+    // contain spaces.
     let stat = read_system("/proc/thread-self/stat")?;
     stat.rsplit(')').next()?.split_whitespace().nth(36)?.parse().ok()
 }

@@ -38,19 +38,21 @@ const SUBMISSION_DIR: &str = "/submission";
 const NOBODY: &str = "65534";
 /// Since this version, `RLIMIT_NPROC` counts each user namespace separately.
 const LINUX_MIN: (u32, u32) = (5, 14);
-/// The kernel's limits lie this much above ours, so that the watcher sees an excess and can name it.
+/// Margins by which the kernel's limits exceed ours, so that the watcher can observe and report a
+/// violation.
 const SPARE_PROCESSES: u64 = 8;
 const SPARE_SCRATCH_BYTES: u64 = 1 << 20;
 const STACK_BYTES: u64 = 8 << 20;
 const OPEN_FILES_MAX: u32 = 256;
-/// A generated file is passed in a variable, whose size the kernel limits.
+/// Maximum size of a generated file. It is passed in an environment variable, whose size the kernel
+/// limits.
 const GENERATED_BYTES_MAX: usize = 120 << 10;
 const FIRST_GENERATED_FD: u8 = 6;
 
-/// Closes inherited descriptors, offers the sandbox to the OOM killer first, and gives bubblewrap the
-/// seccomp filter (`$0`) on 3 and copies of stdin and stdout on 4 and 5. The shell stays as the parent,
-/// because `--die-with-parent` would otherwise depend on one thread of the node. Descriptors 6
-/// to 9 carry generated files.
+/// The shell script that launches bubblewrap. It closes inherited descriptors and makes the sandbox
+/// the OOM killer's first choice. It passes the seccomp filter (`$0`) on descriptor 3, copies of
+/// stdin and stdout on 4 and 5, and generated files on 6 to 9. The shell stays as the parent,
+/// because `--die-with-parent` would otherwise tie the sandbox to one thread of the node.
 const LAUNCH: &str = r#"for fd in /proc/self/fd/*; do
     fd=${fd##*/}
     case $fd in [3-9] | [1-9][0-9]*) eval "exec $fd<&-" ;; esac
@@ -66,18 +68,19 @@ $FILE8
 END
 $FILE9
 END"#;
-/// Only bash can use descriptors above 9; another shell fails if it meets one.
+/// The preferred shell for [`LAUNCH`], because other shells fail on descriptors above 9.
 const BASH: &str = "/bin/bash";
-/// Replaces `"$@"` in [`LAUNCH`]. Both buffers of a TCP socket, and a segment beyond each, then fit
-/// into what the watcher charges for it.
+/// Replaces `"$@"` in [`LAUNCH`] to supply TCP buffer limits and `/etc/hosts`. A socket's two
+/// buffers, plus one segment each, then fit in the memory that the watcher charges per socket.
 const TCP_FILES: &str = r#""$@" 20<<<'4096 131072 196608' 21<<<'4096 131072 196608' \
     22<<<$'127.0.0.1 localhost sandbox\n::1 localhost'"#;
-/// Bubblewrap writes these settings in the sandbox's own network namespace.
+/// Makes bubblewrap install [`TCP_FILES`]. The sysctls affect only the sandbox's network namespace.
 const TCP_OPTIONS: &str = "--file 20 /proc/sys/net/ipv4/tcp_rmem \
     --file 21 /proc/sys/net/ipv4/tcp_wmem --perms 0444 --ro-bind-data 22 /etc/hosts";
 const GATE: &str = r#"exec 3<&- 4<&- 5>&- 6<&- 7<&- 8<&- 9<&-; echo ready; read -r _ && exec "$@""#;
 
-/// Remembers what the runner needs, since finding out starts its interpreter.
+/// Starts bubblewrap sandboxes. Caches the resolved [`Runner`], because resolving it starts its
+/// interpreter.
 #[derive(Debug, Default)]
 pub(crate) struct Bubblewrap(Mutex<Option<Arc<Runner>>>);
 
@@ -94,7 +97,8 @@ impl Bubblewrap {
             self.launch(settings, submission, limits, subnet, has_tcp)
         };
         match launch(Path::new(BASH).exists()).await {
-            // Bubblewrap names the setting that a security module did not let it write.
+            // Retry without TCP if bubblewrap's error shows that a security module blocked the
+            // sysctls.
             Err(MachineFault::Sandbox(why)) if why.contains("/proc/sys/net") => launch(false).await,
             launched => launched,
         }
@@ -152,7 +156,7 @@ impl Bubblewrap {
         Err(MachineFault::Sandbox(why))
     }
 
-    /// Makes the next start look again, since the operator may repair the installation.
+    /// Clears the cached runner, so that the next start notices a repaired installation.
     pub(crate) fn forget_runner(&self) {
         *self.runner() = None;
     }
@@ -241,7 +245,8 @@ fn arguments(
     for device in ["null", "full", "random", "urandom"] {
         all.options(&format!("--dev-bind /dev/{device} /dev/{device}"));
     }
-    // This reads as zeros too, but cannot be mapped as shared memory, which we could not measure.
+    // `/dev/full` reads as zeros like `/dev/zero`, but cannot be mapped as shared memory, which the
+    // watcher could not measure.
     all.options("--symlink full /dev/zero --symlink /proc/self/fd /dev/fd");
     all.options("--symlink fd/0 /dev/stdin --symlink fd/1 /dev/stdout --symlink fd/2 /dev/stderr");
     view.mount(&mut all);
@@ -268,12 +273,13 @@ fn arguments(
     Ok(all.0)
 }
 
-/// Backstops for the time between two measurements.
+/// Returns the `prlimit` options, which are a backstop between two of the watcher's measurements.
 fn resource_limits(limits: &Limits) -> String {
     let processes = u64::from(limits.processes) + SPARE_PROCESSES;
-    // This one counts address space, including the untouched stacks of threads.
+    // `RLIMIT_DATA` counts address space, including untouched thread stacks.
     let data = limits.memory_bytes.saturating_mul(2).saturating_add(processes * STACK_BYTES);
-    // With 0, the kernel would still pipe a core dump to the system's crash handler.
+    // Use a core limit of 1, because with 0 the kernel still pipes dumps to the system's crash
+    // handler.
     let core = getrlimit(Resource::Core).maximum.map_or(1, |most| most.min(1));
     format!(
         "--nproc={processes} --data={data} --stack={STACK_BYTES} --nofile={OPEN_FILES_MAX} \
@@ -281,7 +287,8 @@ fn resource_limits(limits: &Limits) -> String {
     )
 }
 
-/// Leads the sandbox through its setup. Everything that is read here comes from trusted programs.
+/// Performs the setup handshake and attaches the watcher. The runner has not started yet, so all
+/// output is trusted.
 async fn attach(process: &mut Process, limits: &Limits) -> Result<(), String> {
     let mut init = None;
     loop {
@@ -307,7 +314,7 @@ async fn attach(process: &mut Process, limits: &Limits) -> Result<(), String> {
     Ok(())
 }
 
-/// Gives every user and group the same id inside as it has here.
+/// Writes identity uid and gid maps for the sandbox's user namespace.
 fn map_users(init: i32) -> std::io::Result<()> {
     for file in ["uid_map", "gid_map"] {
         let identity = |line: &str| {

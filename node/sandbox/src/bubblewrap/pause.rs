@@ -1,7 +1,7 @@
-//! Stops and continues all processes of a sandbox, through its own `/proc`.
+//! Pauses and resumes all processes of a sandbox, through the sandbox's own `/proc`.
 //!
-//! The freezer needs a control group, so this uses `SIGSTOP`. The seccomp filter keeps the processes
-//! from sending or scheduling `SIGCONT`.
+//! This uses `SIGSTOP`, because the freezer would need a cgroup. The seccomp filter keeps the
+//! processes from sending or scheduling `SIGCONT`.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -14,18 +14,19 @@ use crate::process::wait_until;
 
 const STOP_TIME: Duration = Duration::from_secs(1);
 
-/// The `/proc` directories of all threads of a sandbox, none of which can run.
+/// The `/proc` directories of all threads of a fully stopped sandbox.
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Stopped(Vec<PathBuf>);
 
 impl Stopped {
-    /// Returns `None` if a thread is not stopped, or none is left.
+    /// Lists the stopped threads. Returns `None` if any live thread is not stopped, or none is
+    /// left.
     pub(super) fn observe(proc: &Path) -> Option<Self> {
         let mut threads = Vec::new();
         for process in processes(proc) {
             for thread in fs::read_dir(process.join("task")).ok()? {
                 let thread = thread.ok()?.path();
-                // The state follows the name, which may contain anything.
+                // The state field follows the thread's name, which may itself contain `) `.
                 match read_system(thread.join("stat"))?.rsplit_once(") ")?.1.chars().next()? {
                     'T' => threads.push(thread),
                     'Z' => {}
@@ -37,12 +38,13 @@ impl Stopped {
     }
 }
 
-/// Blocks until all threads have stopped, or the time is up.
+/// Sends `SIGSTOP` until all threads have stopped. Blocks, and returns `None` on timeout.
 pub(super) fn stop(proc: &Path) -> Option<Stopped> {
     let (mut last, mut is_stable) = (None, false);
     wait_until(STOP_TIME, || {
         signal_all(proc, Signal::STOP);
-        // One pass can miss the child of a process that forked just before it stopped.
+        // Scan twice, because one pass can miss a child that was forked just before its parent
+        // stopped.
         last = Stopped::observe(proc);
         is_stable = last.is_some() && last == Stopped::observe(proc);
         is_stable
@@ -56,7 +58,7 @@ pub(super) fn signal_all(proc: &Path, signal: Signal) {
     }
 }
 
-/// The directory of every process except the init.
+/// Returns the `/proc` directory of every process except init.
 pub(super) fn processes(proc: &Path) -> Vec<PathBuf> {
     let is_member = |entry: &fs::DirEntry| {
         entry.file_name().to_str().and_then(|pid| pid.parse::<u32>().ok()) > Some(1)

@@ -17,19 +17,21 @@ use crate::error::quote;
 const PROBE: &str = include_str!("probe.py");
 const PROBE_TIME: Duration = Duration::from_secs(30);
 const SYSTEM_PATH: [&str; 3] = ["/usr/local/bin", "/usr/bin", "/bin"];
-/// What is shown of a Python installation. A virtual environment may also be a project's directory.
+/// The parts of a Python prefix that are mounted. The rest stays hidden, because a virtual
+/// environment may also be a project's directory.
 const PREFIX_PARTS: [&str; 4] = ["bin", "lib", "lib64", "pyvenv.cfg"];
 
 /// A runner's command in a form that works in the sandbox.
 #[derive(Debug, Default)]
 pub(super) struct Runner {
-    /// With absolute paths, and the real interpreter in place of a launcher such as pyenv's.
+    /// The command with absolute paths, and with the real interpreter in place of a shim such as
+    /// pyenv's.
     pub(super) command: Vec<OsString>,
     pub(super) environment: BTreeMap<String, OsString>,
     pub(super) program: PathBuf,
-    /// The files that the command names.
+    /// The files that appear in the command's arguments.
     pub(super) files: Vec<PathBuf>,
-    /// What the interpreter needs.
+    /// The library paths that the interpreter needs.
     pub(super) libraries: Vec<PathBuf>,
 }
 
@@ -65,7 +67,8 @@ impl Runner {
         Ok(runner)
     }
 
-    /// Takes over the variables of a leading `env NAME=VALUE`, and returns the words after them.
+    /// Moves the variables of a leading `env NAME=VALUE` into the environment, and returns the
+    /// remaining words.
     fn without_env<'a>(&mut self, words: &'a [String]) -> &'a [String] {
         let mut rest = match words {
             [env, split, rest @ ..] if env.ends_with("/env") && split == "-S" => rest,
@@ -89,14 +92,16 @@ impl Runner {
             .ok_or_else(|| format!("the program {program} is missing or not executable"))
     }
 
-    /// The interpreter's command. A package chooses it and its libraries, so it is confined too.
+    /// Builds the command that runs the interpreter. With a package it runs confined, because the
+    /// package chooses the interpreter and its libraries.
     fn interpreter(&self, confinement: Option<&Confinement>) -> tokio::process::Command {
         let Some(mut confinement) = confinement.cloned() else {
             let mut command = tokio::process::Command::new(&self.program);
             command.envs(&self.environment);
             return command;
         };
-        // The probe must find the SDK itself, and not its loader.
+        // Restore the original `PYTHONPATH`, so that the probe script finds the real SDK instead of
+        // its loader module.
         confinement.env.insert("PYTHONPATH".into(), std::env::var("PYTHONPATH").ok());
         for (name, value) in &self.environment {
             confinement.env.insert(name.clone(), Some(value.to_string_lossy().into_owned()));
@@ -107,7 +112,8 @@ impl Runner {
         command
     }
 
-    /// Asks the interpreter, outside the sandbox. No code of the runner or a submission is run.
+    /// Queries the Python interpreter for its paths, outside the sandbox. No runner or submission
+    /// code is run.
     async fn add_python(&mut self, confinement: Option<&Confinement>) -> Result<(), String> {
         let mut command = self.interpreter(confinement);
         command.args(["-c", PROBE]).stdin(Stdio::null()).kill_on_drop(true);
@@ -128,7 +134,8 @@ impl Runner {
         }
         let parts = found("prefix=").flat_map(|prefix| PREFIX_PARTS.map(|part| prefix.join(part)));
         self.libraries.extend(parts);
-        // Any other directory on the path may be a project that also holds the scorer.
+        // Mount only directories of installed packages. Other `sys.path` entries may be projects
+        // that contain the scorer.
         let packages = found("path=").filter(|dir| holds_installed_packages(dir));
         let sdk = found("sdk=").next().map(Path::to_owned).or_else(bundled_sdk);
         self.libraries.extend(packages.map(Path::to_owned).chain(sdk.clone()));
@@ -144,7 +151,8 @@ fn holds_installed_packages(dir: &Path) -> bool {
     entries.any(|entry| entry.file_name().as_bytes().ends_with(b".dist-info"))
 }
 
-/// The existing file that a word names, alone or after a `=`, with the text before it.
+/// Finds an existing file in an argument of the form `PATH` or `PREFIX=PATH`. Returns the prefix
+/// and the absolute path.
 pub(super) fn named_file(word: &str) -> Option<(&str, PathBuf)> {
     let starts = [Some(0), word.find('=').map(|at| at + 1)].into_iter().flatten();
     let (before, path) =
@@ -152,8 +160,8 @@ pub(super) fn named_file(word: &str) -> Option<(&str, PathBuf)> {
     Some((before, absolute(Path::new(path))?))
 }
 
-/// An absolute path without `..`, since the directory before that may not exist in the sandbox. Later
-/// links are kept: a virtual environment's interpreter is one.
+/// Makes a path absolute and resolves `..`, because the directory before it may not exist in the
+/// sandbox. Later symlinks are kept, because a virtual environment's interpreter is a symlink.
 fn absolute(path: &Path) -> Option<PathBuf> {
     let path = std::path::absolute(path).ok()?;
     let Some(above) = path.ancestors().find(|above| above.ends_with("..")) else {
@@ -162,7 +170,7 @@ fn absolute(path: &Path) -> Option<PathBuf> {
     Some(above.canonicalize().ok()?.join(path.strip_prefix(above).ok()?))
 }
 
-/// The first bytes of a file.
+/// Reads up to 256 bytes from the start of a file.
 pub(super) fn head(path: &Path) -> Vec<u8> {
     let mut head = vec![0; 256];
     let read = File::open(path).and_then(|mut file| file.read(&mut head));
@@ -170,7 +178,8 @@ pub(super) fn head(path: &Path) -> Vec<u8> {
     head
 }
 
-/// The words of a script's `#!` line. A script that is named like Python is a launcher for it.
+/// Returns the words of a script's `#!` line. A script with a name like `python3` is a shim, and is
+/// treated as the interpreter itself.
 fn interpreter_of(program: &Path) -> Option<Vec<String>> {
     let name = program.file_name()?.to_string_lossy();
     let version = name.strip_prefix("python");
@@ -182,7 +191,7 @@ fn interpreter_of(program: &Path) -> Option<Vec<String>> {
     Some(line.lines().next()?.split_whitespace().map(str::to_owned).collect())
 }
 
-/// Looks for a program as a worker's start would, or in `path` if that is given.
+/// Finds an executable in `path`, or by default in the search path that workers use.
 pub(super) fn find_program(name: &str, path: Option<OsString>) -> Option<PathBuf> {
     let is_executable = |path: &PathBuf| {
         path.metadata().is_ok_and(|file| file.is_file() && file.permissions().mode() & 0o111 != 0)

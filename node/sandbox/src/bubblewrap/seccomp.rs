@@ -1,5 +1,5 @@
-//! The system calls that a runner may not make: those that hold memory where the watcher cannot see
-//! it, reach outside the namespaces, or open large parts of the kernel that no model needs.
+//! The seccomp filter. It blocks system calls that allocate memory which the watcher cannot see,
+//! reach outside the namespaces, or expose large parts of the kernel that no model needs.
 
 use libc::{
     BPF_ABS, BPF_ALU, BPF_AND, BPF_JEQ, BPF_JGE, BPF_JMP, BPF_LD, BPF_RET, BPF_W, EACCES, ENOSYS,
@@ -9,9 +9,9 @@ use libc::{
 use crate::error::MachineFault;
 use crate::spec::Subnet;
 
-/// These appear not to exist, so libraries fall back to older ways.
+/// System calls that fail with `ENOSYS`, so that libraries fall back to older alternatives.
 const MISSING: &[c_long] = &[
-    // Memory outside any process.
+    // These allocate memory that is not accounted to any process.
     libc::SYS_memfd_create,
     libc::SYS_memfd_secret,
     libc::SYS_shmget,
@@ -22,17 +22,17 @@ const MISSING: &[c_long] = &[
     libc::SYS_splice,
     libc::SYS_io_setup,
     libc::SYS_io_uring_setup,
-    // Quotas and keys that the node's user shares.
+    // These use quotas and keyrings that are shared with the node's user.
     libc::SYS_inotify_add_watch,
     libc::SYS_fanotify_init,
     libc::SYS_add_key,
     libc::SYS_request_key,
     libc::SYS_keyctl,
-    // New namespaces. A filter cannot read the flags of clone3.
+    // These create or enter namespaces. `clone3` is blocked because a filter cannot read its flags.
     libc::SYS_unshare,
     libc::SYS_setns,
     libc::SYS_clone3,
-    // Control of the sandbox's init, and access to the kernel.
+    // These could control the sandbox's init, or expose kernel internals.
     libc::SYS_ptrace,
     libc::SYS_process_vm_writev,
     libc::SYS_pidfd_getfd,
@@ -42,11 +42,11 @@ const MISSING: &[c_long] = &[
     libc::SYS_syslog,
 ];
 
-/// Offsets in `seccomp_data`. Arguments are read by their low half.
+/// Field offsets in `seccomp_data`. Only the low 32 bits of an argument are read.
 const NUMBER: u32 = 0;
 const ARCHITECTURE: u32 = 4;
 const ARGUMENTS: u32 = 16;
-/// On x86-64, numbers from here on belong to another calling convention.
+/// On x86-64, system call numbers from this value up belong to the x32 ABI.
 const X32: u32 = 0x4000_0000;
 /// Constants of the kernel that `libc` lacks on some targets.
 const CSIGNAL: c_int = 0xff;
@@ -96,7 +96,7 @@ impl Program {
         self.push(BPF_RET, SECCOMP_RET_ERRNO | errno as u32, 0, 0);
     }
 
-    /// Fails `call` if its arguments pass all tests.
+    /// Appends a rule that fails `call` with `errno` if its arguments match all `tests`.
     fn fail_if(&mut self, call: c_long, tests: &[Test], errno: c_int) {
         let mut rest = 3 * tests.len() as u8 + 1;
         self.load(NUMBER);
@@ -111,7 +111,8 @@ impl Program {
         self.fail(errno);
     }
 
-    /// Allows Unix sockets and possibly TCP. Some families, such as vsock, ignore network namespaces.
+    /// Allows only Unix sockets and optionally TCP, because some families, such as vsock, ignore
+    /// network namespaces.
     fn restrict_sockets(&mut self, has_tcp: bool) {
         let other = is_not(0, libc::AF_UNIX);
         self.fail_if(libc::SYS_socketpair, &[other], EACCES);
@@ -125,11 +126,11 @@ impl Program {
         ] {
             self.fail_if(libc::SYS_socket, tests, EACCES);
         }
-        // Reported as a success: the watcher assumes the default buffer sizes.
+        // Make buffer resizing a successful no-op, because the watcher assumes the default sizes.
         for option in [libc::SO_SNDBUF, libc::SO_RCVBUF, SO_RESERVE_MEM] {
             self.fail_if(libc::SYS_setsockopt, &[is(1, libc::SOL_SOCKET), is(2, option)], 0);
         }
-        // Kernel TLS has buffers of its own.
+        // Block kernel TLS, which allocates additional buffers.
         let upper_layer = [is(1, libc::IPPROTO_TCP), is(2, libc::TCP_ULP)];
         self.fail_if(libc::SYS_setsockopt, &upper_layer, libc::ENOENT);
     }
@@ -150,12 +151,13 @@ impl Program {
         ] {
             self.fail_if(call, tests, EPERM);
         }
-        // A filter cannot read a timer's signal. `alarm`, `setitimer` and `timerfd` remain.
+        // Block POSIX timers, because a filter cannot read their signal. `alarm`, `setitimer` and
+        // `timerfd` still work.
         self.fail_if(libc::SYS_timer_create, &[], ENOSYS);
     }
 }
 
-/// The filter, as a format from which `printf` writes its bytes.
+/// Builds the filter, encoded as a `printf` format string of octal escapes.
 pub(super) fn printf_format(subnet: &Subnet, has_tcp: bool) -> Result<String, MachineFault> {
     let architecture = match std::env::consts::ARCH {
         "x86_64" => 0xc000_003e,
@@ -178,11 +180,13 @@ pub(super) fn printf_format(subnet: &Subnet, has_tcp: bool) -> Result<String, Ma
     if subnet.keep_loaded {
         program.forbid_continuing();
     }
-    // Such pages outlive their mapping. A file in /dev/shm does the same job and counts as scratch.
+    // Block shared anonymous mappings, whose pages outlive the mapping. A file in `/dev/shm` serves
+    // the same purpose and counts as scratch space.
     let shared = libc::MAP_SHARED | libc::MAP_ANONYMOUS;
     program.fail_if(libc::SYS_mmap, &[is(3, shared).masked(shared)], EPERM);
     if subnet.cores > 0 {
-        // Reported as a success, because some thread pools end the process otherwise.
+        // Make affinity changes a successful no-op, because some thread pools abort if the call
+        // fails.
         program.fail_if(libc::SYS_sched_setaffinity, &[], 0);
     }
     program.push(BPF_RET, SECCOMP_RET_ALLOW, 0, 0);

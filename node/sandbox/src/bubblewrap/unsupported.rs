@@ -1,4 +1,5 @@
-//! Bubblewrap exists only on Linux. Other systems need the setting `sandbox_command`.
+//! Stubs for systems other than Linux, which have no bubblewrap and need the setting
+//! `sandbox_command`.
 
 use crate::error::MachineFault;
 use crate::process::{Process, Submission};

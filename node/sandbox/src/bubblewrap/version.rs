@@ -1,4 +1,4 @@
-//! Finds out what the installed bubblewrap can do.
+//! Detects the version and features of the installed bubblewrap.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -13,7 +13,7 @@ const VERSION_MIN: (u32, u32) = (0, 5);
 /// The first version with `--size`.
 const SIZE_SINCE: (u32, u32) = (0, 7);
 
-/// Whether it can limit the size of a tmpfs. Fails if it is too old for the sandbox.
+/// Returns whether bubblewrap can limit the size of a tmpfs. Fails if its version is too old.
 pub(super) async fn limits_tmpfs(bwrap: &Path) -> Result<bool, MachineFault> {
     let mut command = Command::new(bwrap);
     command.arg("--version").stdin(Stdio::null()).kill_on_drop(true);
@@ -21,7 +21,8 @@ pub(super) async fn limits_tmpfs(bwrap: &Path) -> Result<bool, MachineFault> {
     judge(String::from_utf8_lossy(&output.map(|output| output.stdout).unwrap_or_default()).trim())
 }
 
-/// An unknown version counts as recent, so that no limit is dropped by mistake.
+/// Interprets the output of `bwrap --version`. An unknown version counts as recent, so that no
+/// limit is dropped by mistake.
 fn judge(printed: &str) -> Result<bool, MachineFault> {
     let mut numbers = printed.trim_start_matches("bubblewrap ").split('.').map(str::parse::<u32>);
     let (Some(Ok(major)), Some(Ok(minor))) = (numbers.next(), numbers.next()) else {

@@ -8,7 +8,8 @@ use super::runner::{Runner, head, named_file};
 use crate::error::MachineFault;
 use crate::spec::Settings;
 
-/// Not all of `/usr`, since projects are often installed in `/usr/src` or `/usr/local`.
+/// System paths that every runner sees. This is not all of `/usr`, because projects are often
+/// installed in `/usr/src` or `/usr/local`.
 const SYSTEM: [&str; 16] = [
     "/bin",
     "/lib",
@@ -27,7 +28,7 @@ const SYSTEM: [&str; 16] = [
     "/sys/devices/system/cpu",
     "/sys/devices/system/node",
 ];
-/// The sandbox has its own of these, which a mount must not replace.
+/// Paths that the sandbox provides itself, and that a host mount must not replace.
 const RESERVED: [&str; 5] = ["/", "/tmp", "/proc", "/dev", super::SUBMISSION_DIR];
 const LINKS_MAX: u32 = 40;
 
@@ -38,7 +39,8 @@ enum Entry {
     Link(PathBuf),
 }
 
-/// Entries by their real paths. The nearest entry above a path decides whether it is visible.
+/// The mount plan, by canonical path. A path's nearest ancestor entry decides whether it is
+/// visible.
 #[derive(Debug, Default)]
 pub(super) struct View(BTreeMap<PathBuf, Entry>);
 
@@ -60,11 +62,13 @@ impl View {
                 return Err(MachineFault::Runner(why));
             }
         }
-        // A package names the runner's files, so it could otherwise name a key.
+        // Limit mounts to what the package may read, or it could list a key as one of the runner's
+        // files.
         if let Some(confinement) = &settings.confinement {
             let allowed =
                 || confinement.read.iter().map(PathBuf::as_path).chain(SYSTEM.map(Path::new));
-            // What is mounted as a whole gets no mounts inside, whose sources could be replaced.
+            // Drop mounts nested in a mounted directory, because their source paths could be
+            // swapped.
             for whole in settings.runner_paths.iter().filter_map(|path| path.canonicalize().ok()) {
                 view.0.retain(|path, _| *path == whole || !path.starts_with(&whole));
             }
@@ -72,7 +76,8 @@ impl View {
                 *entry != Entry::Shown || allowed().any(|above| path.starts_with(above))
             });
         }
-        // A file that both commands name, such as shared settings, belongs to the runner too.
+        // A file that appears in both the runner's and the scorer's command, such as shared
+        // settings, stays visible.
         let shared = runner.files.iter().chain([&runner.program]);
         let shared: Vec<_> = shared.filter_map(|file| file.canonicalize().ok()).collect();
         let scorer = scorer_files(&settings.scorer).filter(|file| !shared.contains(file));
@@ -81,7 +86,7 @@ impl View {
         Ok(view)
     }
 
-    /// Shows a program, and the libraries of the installation that it belongs to.
+    /// Makes a program visible, with the `lib` directory next to its `bin` directory.
     pub(super) fn show_program(&mut self, program: &Path) {
         let real = self.show(program);
         if let Some(bin) = real.as_deref().and_then(Path::parent).filter(|dir| dir.ends_with("bin"))
@@ -90,7 +95,7 @@ impl View {
         }
     }
 
-    /// Shows a path with the symbolic links that lead to it. Returns its real path.
+    /// Makes a path visible, with the symbolic links that lead to it. Returns its canonical path.
     fn show(&mut self, path: &Path) -> Option<PathBuf> {
         let real = self.follow(PathBuf::new(), &std::path::absolute(path).ok()?, LINKS_MAX)?;
         if RESERVED.iter().any(|reserved| real == Path::new(reserved)) {
@@ -130,7 +135,8 @@ impl View {
                 continue;
             }
             if *entry != Entry::Hidden {
-                // Bubblewrap would create them for their owner only.
+                // Create the parent directories explicitly, or bubblewrap would make them
+                // owner-only.
                 let above: Vec<_> = path.ancestors().skip(1).collect();
                 for parent in above.into_iter().rev().skip(1).filter(|dir| parents.insert(*dir)) {
                     all.options("--dir").add([parent]);
@@ -152,7 +158,8 @@ impl View {
     }
 }
 
-/// The settings without which Java does not start. `management` may contain passwords.
+/// Returns the configuration files that Java needs to start, except `management`, which may contain
+/// passwords.
 fn java_settings(program: &Path) -> impl Iterator<Item = PathBuf> {
     let entries =
         |dir: PathBuf| dir.read_dir().into_iter().flatten().flatten().map(|one| one.path());
@@ -163,7 +170,8 @@ fn java_settings(program: &Path) -> impl Iterator<Item = PathBuf> {
     system.chain(own).flat_map(entries).filter(|path| !path.ends_with("management"))
 }
 
-/// The real paths of the scorer's scripts and data, with Python's compiled copies.
+/// Returns the canonical paths of the scorer's scripts and data, and of their `__pycache__`
+/// directories.
 fn scorer_files(command: &[String]) -> impl Iterator<Item = PathBuf> {
     let module = |word: &str| named_file(&format!("{}.py", word.replace('.', "/"))).map(|(_, f)| f);
     let named = command.iter().filter_map(move |word| {

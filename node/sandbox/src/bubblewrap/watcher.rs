@@ -21,36 +21,37 @@ use crate::spec::{Limits, Usage};
 
 const INTERVAL: Duration = Duration::from_millis(20);
 const PAUSED_INTERVAL: Duration = Duration::from_millis(250);
-/// A process that starts a program shares its memory with the child for a moment, and is then counted
-/// twice. An excess that this could explain must last so long.
+/// Grace period for a memory excess that double counting could explain. A process that spawns a
+/// program briefly shares its memory with the child.
 const SPAWN_TIME: Duration = Duration::from_millis(500);
 const KILL_TIME: Duration = Duration::from_secs(10);
-/// Charged for what the kernel may hold for a socket, and for a file's metadata.
+/// The kernel memory charged per socket, and per inode in the scratch space.
 const SOCKET_BYTES: u64 = 512 << 10;
 const INODE_BYTES: u64 = 1 << 10;
-/// The machine's TCP memory is a small pool that the node needs too, however large `memory` is.
+/// Socket limit that applies whatever the memory limit, because the kernel's TCP memory is a small
+/// pool shared with the node.
 const SOCKETS_MAX: u64 = 512;
 
-/// Empties the sandbox when it is dropped.
+/// Monitors a sandbox on its own thread. Dropping it kills all processes in the sandbox.
 #[derive(Debug)]
 pub(crate) struct Watcher {
     watched: Arc<Watched>,
-    /// The thread ends when this is dropped.
+    /// Dropping this sender ends the monitoring thread.
     _stop: SyncSender<()>,
 }
 
 #[derive(Debug)]
 struct Watched {
-    /// Killing the init of a PID namespace kills every process in it.
+    /// A pidfd of the sandbox's init. Killing it kills every process in its PID namespace.
     init: OwnedFd,
     proc: File,
     scratch: File,
-    /// What the mount points take of the scratch space.
+    /// The scratch space that mount points use before the runner starts.
     scratch_at_start: u64,
     limits: Limits,
     verdict: Verdict,
     history: Mutex<History>,
-    /// With the time of the last check.
+    /// While paused: the stopped threads, and the time of the last check.
     paused: Mutex<Option<(Stopped, Instant)>>,
 }
 
@@ -61,7 +62,7 @@ struct History {
     turn_start: Usage,
     turn_peak: Usage,
     over_since: Option<Instant>,
-    /// The highest plain sum at which shared pages were divided.
+    /// The highest naive memory sum that has triggered a precise measurement.
     rough_peak: u64,
 }
 
@@ -96,25 +97,26 @@ impl Watcher {
         Ok(Self { watched, _stop: stop })
     }
 
-    /// Measures now, on another thread, since a runner can make it slow.
+    /// Checks the limits now. Runs on a blocking thread, because a runner can make measuring slow.
     pub(crate) async fn measure(&self) {
         let watched = Arc::clone(&self.watched);
         let _ = tokio::task::spawn_blocking(move || watched.measure()).await;
     }
 
-    /// Marks the use from which a round's growth is counted.
+    /// Records the current usage as the baseline for this round's growth.
     pub(crate) fn begin_turn(&self) {
         self.watched.history().begin_turn();
     }
 
-    /// Returns the bytes of memory that it holds, or why it cannot stay for another round.
+    /// Pauses the sandbox. Returns its memory use in bytes, or the reason why it cannot stay
+    /// loaded.
     pub(crate) async fn pause(&self) -> Result<u64, &'static str> {
         let watched = Arc::clone(&self.watched);
         let paused = tokio::task::spawn_blocking(move || watched.pause()).await;
         paused.unwrap_or(Err("the node is stopping"))
     }
 
-    /// Returns whether it was still as [`Self::pause`] left it.
+    /// Resumes the sandbox. Returns false if any of its threads ran or ended during the pause.
     pub(crate) async fn resume(&self) -> bool {
         let watched = Arc::clone(&self.watched);
         tokio::task::spawn_blocking(move || watched.resume()).await.unwrap_or(false)
@@ -145,7 +147,7 @@ impl Watched {
         format!("/proc/self/fd/{}", self.proc.as_raw_fd()).into()
     }
 
-    /// Every process except the init.
+    /// Reads the usage of every process except init.
     fn members(&self) -> Vec<Member> {
         pause::processes(&self.proc()).iter().filter_map(|dir| Member::read(dir)).collect()
     }
@@ -165,7 +167,7 @@ impl Watched {
         }
     }
 
-    /// Fails the sandbox if one of its threads has ended or runs.
+    /// Fails the paused sandbox if one of its threads has ended or is running.
     fn verify(&self, stopped: &Stopped) {
         if Stopped::observe(&self.proc()).as_ref() != Some(stopped) {
             self.verdict.report(Failure::new(Reason::Crashed, "it did not stay paused"));
@@ -236,8 +238,8 @@ impl History {
         (self.turn_start, self.turn_peak) = (self.latest, self.latest);
     }
 
-    /// Whether another turn like the last fits, with a margin for its growth. What a submission
-    /// leaves behind must not fail it where a fresh sandbox would pass.
+    /// Returns whether another round like the last would fit the limits, with a margin for growth.
+    /// Leftovers from earlier rounds must not fail a submission that would pass in a fresh sandbox.
     fn fits_again(&self, limits: &Limits) -> bool {
         let fits = |of: fn(&Usage) -> u64, limit: u64| {
             let growth = of(&self.latest).saturating_sub(of(&self.turn_start));
@@ -248,7 +250,8 @@ impl History {
             && fits(|usage| usage.scratch_bytes, limits.scratch_bytes)
     }
 
-    /// Whether a plain sum over processes could be an excess or a new peak.
+    /// Returns whether the naive sum over processes may be over the limit or a new peak, and so
+    /// needs a precise measurement.
     fn deserves_care(&mut self, rough: u64, limit: u64) -> bool {
         let has_grown = rough > self.rough_peak + self.rough_peak / 16;
         if has_grown {
@@ -257,7 +260,8 @@ impl History {
         has_grown || rough > limit
     }
 
-    /// Returns the memory to charge. `certain` is the use if one process was counted twice.
+    /// Records a measurement, and returns the memory to charge. `lower_bound` is the usage if one
+    /// process was counted twice.
     fn record(&mut self, now: Usage, certain: u64, limit: u64) -> u64 {
         let is_over = now.memory_bytes > limit;
         self.over_since = is_over.then(|| self.over_since.unwrap_or_else(Instant::now));
@@ -275,12 +279,12 @@ impl History {
 
 /// A process in the sandbox.
 struct Member {
-    /// The `/proc` directory of one of its living threads.
+    /// The `/proc` directory of one of the process's live threads.
     dir: PathBuf,
     threads: u32,
     /// Anonymous memory, swap and page tables.
     bytes: u64,
-    /// The part of it that a fork does not share.
+    /// The part of `bytes` that is not shared after a fork.
     unshared_bytes: u64,
 }
 
@@ -290,7 +294,7 @@ impl Member {
         if first.bytes > 0 || first.threads == 1 {
             return Some(first);
         }
-        // The main thread has ended, and only the others show the memory.
+        // The main thread has exited, so read the memory use from another thread.
         let threads = fs::read_dir(dir.join("task")).into_iter().flatten().flatten();
         let mut threads = threads.filter_map(|thread| Self::of_thread(thread.path()));
         threads.find(|thread| thread.bytes > 0).or(Some(first))
@@ -307,7 +311,8 @@ impl Member {
         })
     }
 
-    /// Counts pages that are shared after a fork once in all. This is slow, and may be refused.
+    /// Measures again with the proportional set size, which counts pages shared after a fork only
+    /// once. This is slow, and the kernel may deny it.
     fn divide_shared_pages(&mut self) {
         let sums = text(&self.dir.join("smaps_rollup"));
         if let Some((resident, swapped)) = field(&sums, "Pss_Anon:").zip(field(&sums, "SwapPss:")) {
@@ -318,7 +323,8 @@ impl Member {
     }
 }
 
-/// Empty if the process has ended. A process chooses its name, which need not be UTF-8.
+/// Reads a `/proc` file, or returns an empty string if the process has ended. Tolerates invalid
+/// UTF-8, because a process chooses its own name.
 fn text(path: &Path) -> String {
     ganglion_base::files::read_system(path).unwrap_or_default()
 }

@@ -13,20 +13,20 @@ use crate::{Answer, Batch, Evaluation, Reason};
 
 /// The tasks of a round.
 pub trait Tasks: Send {
-    /// The task with this index, or `None` after the last.
+    /// Returns the task with this index, or `None` after the last.
     fn task(&mut self, index: usize) -> impl Future<Output = io::Result<Option<MadeTask>>> + Send;
 }
 
 /// The results of one submission's episodes.
 #[derive(Debug, Default)]
 pub struct Played {
-    /// In millionths, for each episode that began; `None` if it has no outcome.
+    /// The score of each started episode, in millionths, or `None` if it did not finish.
     pub scores: Vec<Option<i64>>,
-    /// The environment's reasons.
+    /// The reasons that the environment gave for its scores.
     pub reasons: Reasons,
-    /// The environment's metrics.
+    /// The means of the metrics that the environment reported.
     pub metrics: Means,
-    /// The code and text of the problem that ended all episodes, or else of the first.
+    /// The code and message of the problem that ended the evaluation, or else of the first problem.
     pub problem: Option<(&'static str, String)>,
     /// The first task on which the environment failed. The error may quote secrets.
     pub environment_error: Option<(usize, WorkerError)>,
@@ -41,22 +41,22 @@ pub struct Episodes<T> {
     tasks: T,
     max_steps: u32,
     budget: Duration,
-    /// Actions taken in the open episode.
+    /// Number of actions taken in the current episode.
     steps: u32,
-    /// The action that continues the open episode. Without one, the next episode starts.
+    /// The pending action of the current episode. If there is none, the next episode starts.
     action: Option<Vec<u8>>,
     played: Played,
 }
 
 impl<T: Tasks> Episodes<T> {
-    /// The environment has `budget` for all episodes.
+    /// Creates the batch. `budget` is the environment's total time for all episodes.
     pub fn new(environment: Environment, tasks: T, max_steps: u32, budget: Duration) -> Self {
         let played = Played::default();
         Self { environment, tasks, max_steps, budget, steps: 0, action: None, played }
     }
 
-    /// The results. A timeout is taken out of `evaluation` if an episode was finished before it,
-    /// because those keep their scores.
+    /// Returns the results. If an episode finished before a timeout, the timeout is removed from
+    /// `evaluation`, because finished episodes keep their scores.
     pub fn finish(mut self, evaluation: &mut Evaluation) -> Played {
         let has_score = self.played.scores.iter().any(Option::is_some);
         let timeout = evaluation.failure.take_if(|one| has_score && one.reason == Reason::Timeout);
@@ -66,7 +66,8 @@ impl<T: Tasks> Episodes<T> {
         self.played
     }
 
-    /// Applies the pending action, or starts the next episode. `None` after the last.
+    /// Applies the pending action, or starts the next episode. Returns `None` after the last
+    /// episode.
     async fn advance(&mut self) -> io::Result<Option<Result<Transition, WorkerError>>> {
         let left = self.budget.saturating_sub(self.played.environment_time);
         let (began, reply) = if let Some(action) = self.action.take() {
@@ -82,7 +83,8 @@ impl<T: Tasks> Episodes<T> {
             (began, self.environment.start(task, began + left).await)
         };
         self.played.environment_time += began.elapsed();
-        // Timers have a resolution of 1 ms, so quicker replies would never be late.
+        // Check the budget explicitly, because a reply within the 1 ms timer resolution never times
+        // out.
         let late = WorkerError::Timeout { method: "step", limit: self.budget };
         Ok(Some(if self.is_exhausted() { reply.and(Err(late)) } else { reply }))
     }

@@ -1,11 +1,12 @@
-//! Episodes between two shell programs, with `env` in place of a sandbox.
+//! Tests of episodes between two shell scripts, with `env` in place of a sandbox.
 
 use ganglion_worker::{Role, WorkerHandle, WorkerSpec};
 
 use super::*;
 use crate::{Limits, Sandbox, Settings, Subnet};
 
-/// Shows the task's input as each observation, and runs each action as a command.
+/// An environment that sends the task's input as every observation, and runs each action as a shell
+/// command.
 const ENVIRONMENT: &str = r#"
 reply() { echo "{\"id\":$id,\"$1\":$2}"; }
 more() { reply result "{\"observation\":\"$input\"}"; }
@@ -20,7 +21,7 @@ while read -r line; do
     *) reply error '{"code":-32601,"message":"no"}' ;;
     esac
 done"#;
-/// Runs each observation as a command.
+/// A runner that runs each observation as a shell command.
 const RUNNER: &str = r#"
 act() { echo "{\"id\":$id,\"result\":{\"output\":\"$*\"}}"; }
 restart() { echo '{"id":9000,"method":"start_episode","params":{}}'; }
@@ -31,7 +32,7 @@ while read -r line; do
 done"#;
 const LONG: Duration = Duration::from_secs(60);
 const SHORT: Duration = Duration::from_secs(3);
-/// Wins with the last action that `max_steps` allows.
+/// A policy that wins on the last step that `max_steps` allows.
 const WIN: &str = "[ $step = 2 ] && act win || act more";
 const ONE: Option<i64> = Some(1_000_000);
 
@@ -42,7 +43,7 @@ impl Tasks for [&str; 3] {
     }
 }
 
-/// Plays `policy` between two won episodes.
+/// Plays three episodes, with the policies `WIN`, `policy` and `WIN`.
 async fn play(policy: &str, time: Duration, budget: Duration) -> (Played, Evaluation) {
     let shell = |script: &str| ["/bin/sh", "-c", script].map(String::from).to_vec();
     let worker =

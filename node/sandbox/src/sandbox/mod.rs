@@ -1,4 +1,4 @@
-//! Starts runners, evaluates submissions, and decides who is to blame for a failure.
+//! Starts runners, evaluates submissions, and attributes failures to the submission or the machine.
 
 mod resident;
 
@@ -19,43 +19,66 @@ use crate::spec::{Limits, Settings, Subnet, Usage};
 
 /// The tasks of an evaluation. Time spent in these methods does not count against the submission.
 pub trait Batch: Send {
-    /// The next task's input as JSON, or `None` after the last.
+    /// Returns the next task's input as JSON, or `None` after the last.
     fn next_input(&mut self) -> impl Future<Output = io::Result<Option<Vec<u8>>>> + Send;
 
-    /// Takes the answer to the latest input.
+    /// Receives the answer to the latest input.
     fn answered(&mut self, answer: Answer) -> impl Future<Output = io::Result<()>> + Send;
 
-    /// The index of the latest input in its episode, if it is an observation.
+    /// Returns the latest input's step number, if it is an observation in an episode.
     #[doc(hidden)]
     fn episode_step(&self) -> Option<u32> {
         None
     }
 }
 
-/// What became of a submission.
+/// The result of evaluating a submission.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Evaluation {
-    /// If present, the submission scores 0 and the answers that it gave do not count.
+    /// The submission's failure. If set, the submission scores 0 and its answers do not count.
     pub failure: Option<Failure>,
-    /// Tasks that got an output.
+    /// Number of tasks that got an output.
     pub answered: u32,
-    /// Tasks that got an error or an oversized answer instead.
+    /// Number of tasks that got an error or an oversized answer.
     pub unanswered: u32,
-    /// The reason for the first of those; short and printable.
+    /// The error of the first unanswered task, as short printable text.
     pub first_error: Option<String>,
-    /// Time until the runner had loaded, or failed to; zero if it was still loaded.
+    /// Time spent loading, successfully or not. Zero if the submission was kept loaded from an
+    /// earlier round.
     pub load_time: Duration,
     /// Time counted against the limit, including the loading unless that has its own limit.
     pub time: Duration,
-    /// Peak use; `None` in the operator's own sandbox.
+    /// Peak resource usage, or `None` with a custom `sandbox_command`.
     pub usage: Option<Usage>,
-    /// The last lines of standard error at the failure, or else at the first error; printable.
+    /// The last lines of standard error when the submission failed, or else at its first unanswered
+    /// task.
     #[doc(hidden)]
     pub log: Vec<String>,
 }
 
 /// Runs submissions. Clones are cheap, and every run has its own limits.
+///
+/// ```no_run
+/// use std::{path::Path, time::Duration};
+///
+/// use ganglion_sandbox::{Limits, Sandbox, Settings, Subnet};
+///
+/// # async fn example() -> Result<(), ganglion_sandbox::Error> {
+/// let mut settings = Settings::default();
+/// settings.runner = vec!["python3".into(), "runner.py".into()];
+/// let time = Duration::from_secs(30);
+/// let limits = Limits { time, memory_bytes: 1 << 30, processes: 16, scratch_bytes: 1 << 26 };
+///
+/// let sandbox = Sandbox::new(settings);
+/// let mut instance = sandbox.start(Path::new("submission"), &limits, &Subnet::default()).await?;
+/// let deadline = tokio::time::Instant::now() + time;
+/// let answer = instance.forward(b"[1, 2]".to_vec(), deadline).await?;
+/// println!("{:?}", answer.output);
+/// instance.stop().await;
+/// # Ok(())
+/// # }
+/// ```
 #[derive(Clone, Debug)]
 pub struct Sandbox {
     settings: Arc<Settings>,
@@ -63,7 +86,7 @@ pub struct Sandbox {
 }
 
 impl Sandbox {
-    /// Checks nothing; see [`Self::check`].
+    /// Creates a sandbox without validating the settings. Use [`Self::check`] to test them.
     pub fn new(settings: Settings) -> Self {
         Self { settings: Arc::new(settings), bubblewrap: Arc::default() }
     }
@@ -71,7 +94,7 @@ impl Sandbox {
     /// Starts the runner without a submission, and waits for its reply to `hello`.
     ///
     /// # Errors
-    /// If the sandbox or the runner does not work here, or not within these limits.
+    /// Fails if the sandbox or the runner does not work on this machine within these limits.
     pub async fn check(&self, limits: &Limits, subnet: &Subnet) -> Result<(), MachineFault> {
         let mut instance = self.spawn(None, limits, subnet).await?;
         let greeted = instance.hello().await;
@@ -85,7 +108,7 @@ impl Sandbox {
     /// Loads the submission that was unpacked into `dir`, and keeps it running.
     ///
     /// # Errors
-    /// If it does not load, for its own fault or this machine's.
+    /// Fails if loading does. The error shows whether the submission or this machine is at fault.
     pub async fn start(
         &self,
         dir: &Path,
@@ -115,7 +138,7 @@ impl Sandbox {
         Resident::default().evaluate(self, dir, limits, subnet, batch).await
     }
 
-    /// Fails only before the runner has started.
+    /// Starts the runner's process. Any error occurs before untrusted code runs.
     async fn spawn(
         &self,
         submission: Option<&Submission>,
@@ -134,7 +157,7 @@ impl Sandbox {
     }
 }
 
-/// Whether it is the built-in sandbox, which alone can pause a submission.
+/// Returns whether submissions can be paused, which only the built-in sandbox supports.
 pub fn can_pause(sandbox: &Sandbox) -> bool {
     sandbox.settings.sandbox_command.is_empty()
 }
@@ -142,7 +165,7 @@ pub fn can_pause(sandbox: &Sandbox) -> bool {
 /// Whether the last sandbox had to start without TCP, which depends only on the machine.
 pub(crate) static LACKS_TCP: AtomicBool = AtomicBool::new(false);
 
-/// A warning if the last sandbox of this process had no TCP.
+/// Returns a warning if the most recently started sandbox had no TCP.
 pub fn tcp_warning() -> Option<&'static str> {
     LACKS_TCP.load(Ordering::Relaxed).then_some(
         "submissions that use TCP fail on this machine. Install /bin/bash, and let bubblewrap \
@@ -153,7 +176,7 @@ pub fn tcp_warning() -> Option<&'static str> {
 /// Tests the built-in sandbox without any runner.
 ///
 /// # Errors
-/// If it does not work on this machine.
+/// Fails if the sandbox does not work on this machine.
 pub async fn check_bubblewrap(limits: &Limits, cores: u16) -> Result<(), MachineFault> {
     let sandbox = Sandbox::new(Settings { runner: vec!["/bin/sh".into()], ..Settings::default() });
     sandbox.spawn(None, limits, &Subnet { cores, ..Subnet::default() }).await?.stop().await;

@@ -11,37 +11,37 @@ use crate::instance::Instance;
 use crate::process::Submission;
 use crate::spec::{Limits, Subnet};
 
-/// One submission's runner. The default keeps nothing between evaluations.
+/// One submission's runner across rounds. By default it is unloaded after each evaluation.
 #[derive(Debug, Default)]
 pub struct Resident {
     may_stay: bool,
-    /// With the bytes of memory that it holds.
+    /// The paused instance, and its memory use in bytes.
     paused: Option<(Box<Instance>, u64)>,
-    /// Why it had to be unloaded, although it may stay and did not fail.
+    /// The reason, if a submission that did not fail could not be kept loaded.
     pub unloaded: Option<&'static str>,
 }
 
 impl Resident {
-    /// One that stays loaded where the subnet and the sandbox allow it.
+    /// Creates a runner that stays loaded between rounds, if the subnet and the sandbox allow it.
     pub fn staying() -> Self {
         Self { may_stay: true, ..Self::default() }
     }
 
-    /// The bytes of memory that [`Self::unload`] would free.
+    /// Returns the bytes of memory that [`Self::unload`] would free.
     pub fn held_bytes(&self) -> u64 {
         let living = self.paused.as_ref().filter(|(instance, _)| instance.failure().is_none());
         living.map_or(0, |(_, bytes)| *bytes)
     }
 
-    /// Kills all its processes, and returns when they are gone.
+    /// Kills the paused runner's processes, and waits until they are gone.
     pub async fn unload(&mut self) {
         if let Some((instance, _)) = self.paused.take() {
             instance.stop().await;
         }
     }
 
-    /// As [`Sandbox::evaluate`], but resumes the submission if it is loaded. A failure unloads it, and
-    /// so does dropping the future. Only `batch` may differ between calls.
+    /// Like [`Sandbox::evaluate`], but resumes the submission if it is still loaded. A failure
+    /// unloads it, and so does dropping the future. Only `batch` may differ between calls.
     ///
     /// # Errors
     /// Only if this machine is at fault.
@@ -56,13 +56,14 @@ impl Resident {
         let (evaluation, is_loaded) =
             self.evaluate_unchecked(sandbox, dir, limits, subnet, batch).await?;
         if !is_loaded {
-            // The submission is dead by now, so it cannot make this fail.
+            // The submission's processes are gone, so they cannot make this check fail.
             sandbox.check(limits, subnet).await?;
         }
         Ok(evaluation)
     }
 
-    /// The same, but leaves [`Sandbox::check`] to the caller. Also returns whether it loaded.
+    /// Like [`Self::evaluate`], but leaves [`Sandbox::check`] to the caller. Also returns whether
+    /// the submission loaded.
     ///
     /// # Errors
     /// Only if this machine is at fault.

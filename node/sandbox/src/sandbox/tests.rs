@@ -1,9 +1,10 @@
-//! The protocol and the blame, with `env` in place of a sandbox. `tests/sandbox` tests bubblewrap.
+//! Tests of the protocol and of fault attribution, with `env` in place of a sandbox.
+//! `tests/sandbox` tests bubblewrap.
 
 use super::*;
 use crate::Reason;
 
-/// Sources the submission, and runs each task's input as a command.
+/// A runner that sources the submission, and runs each task's input as a shell command.
 const RUNNER: &str = r#"
 reply() { echo "{\"id\":$id,\"$1\":$2}"; }
 answer() { reply result "{\"output\":$1}"; }

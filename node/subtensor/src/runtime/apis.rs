@@ -1,4 +1,4 @@
-//! The runtime calls.
+//! The runtime APIs that `state_call` serves.
 
 use std::collections::BTreeMap;
 
@@ -20,7 +20,7 @@ use crate::wire::primitives::{
     StakeInfo, SubnetPrice,
 };
 
-/// Each costs a request to the node.
+/// Maximum number of coldkeys per call. Each costs one request to the node.
 const COLDKEYS_MAX: usize = 4_096;
 
 type Answer = Box<dyn Fn(&View<'_>, &[u8]) -> Result<Vec<u8>> + Send + Sync>;
@@ -152,7 +152,7 @@ fn for_each<T>(
     if coldkeys.len() > COLDKEYS_MAX {
         return Err(RpcError::Limit("coldkeys", COLDKEYS_MAX));
     }
-    // Many uids may share a coldkey, and each repeat would list all of them again.
+    // Skip duplicates, because each would list all of the coldkey's uids again.
     let mut seen = std::collections::BTreeSet::new();
     coldkeys.into_iter().filter(|one| seen.insert(*one)).map(|one| Ok((one, read(one)?))).collect()
 }
@@ -216,7 +216,8 @@ impl View<'_> {
             .into())
     }
 
-    /// The API does not list a validator's delegators, so all stake appears as its owner's.
+    /// Builds a validator's `DelegateInfo`. The node's API does not list delegators, so all stake
+    /// appears as the owner's.
     fn delegate(&self, neuron: &Neuron) -> DelegateInfo {
         let netuid = fields::netuid(self);
         DelegateInfo {

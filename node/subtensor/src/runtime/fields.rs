@@ -1,5 +1,6 @@
-//! The answers of runtime calls. Subtensor has a dozen overlapping structs, so each field is declared
-//! once, as a type and a function of the same name, and a struct is a list of names in wire order.
+//! The result types of runtime calls. Subtensor has a dozen overlapping structs, so each field is
+//! declared once, as a type and a function of the same name, and a struct is a list of names in
+//! wire order.
 #![allow(non_camel_case_types, reason = "a field's type has the name of the field")]
 
 use parity_scale_codec::{Compact, Encode};
@@ -40,13 +41,14 @@ pub(super) fn column<T>(view: &View<'_>, value: impl Fn(&Neuron) -> T) -> Vec<T>
     view.state.neurons.iter().map(value).collect()
 }
 
-/// The SDK takes everything after a header of 14 bytes for text: deposit, block, and two bytes that
-/// stand for one raw field.
+/// Encodes a commitment for the metagraph. The SDK skips a 14-byte header (deposit, block, field
+/// count and field tag) and decodes the rest as text.
 fn commitment(view: &View<'_>, neuron: &Neuron) -> Option<Vec<u8>> {
     let (record, epoch) = neuron.records.get(COMMITMENT)?;
     let header =
         (0_u64, view.blocks(*epoch) as u32, Compact(1_u8), record.len().min(128) as u8 + 1);
-    // One miner's binary commitment must not make that fail.
+    // Send a binary commitment as empty text, so that one miner cannot make the SDK's decoding
+    // fail.
     Some([&header.encode(), str::from_utf8(record).unwrap_or_default().as_bytes()].concat())
 }
 
@@ -113,11 +115,11 @@ fields! { |v|
         .filter_map(|n| Some((n.hotkey, text(&commitment(v, n)?))))
         .collect();
 
-    // The node does the commit-reveal, and keeps the ledger's rate limit.
+    // Reported as off, because the node itself handles commit-reveal and the ledger's rate limit.
     commit_reveal_weights_enabled: bool = false;
     weights_rate_limit: C64 = 0.into();
 
-    // Invented values.
+    // Placeholders for values that Ganglion does not have.
     symbol, token_symbol: Text = text(SYMBOL.as_bytes());
     alpha_in, tao_in: C64 = POOL_RAO.into();
     moving_price: FixedI128 = FixedI128 { bits: 1 << 32 };
@@ -205,7 +207,7 @@ macro_rules! metagraph {
         pub(super) struct SelectiveMetagraph { netuid: C16, $($field: Option<$field>),* }
 
         impl SelectiveMetagraph {
-            /// With the fields at these positions.
+            /// Builds a metagraph with only the fields at `indexes`.
             pub(super) fn of(view: &View<'_>, indexes: &[u16]) -> Self {
                 let mut wanted = (1..).map(|index| indexes.contains(&index));
                 Self {

@@ -1,4 +1,4 @@
-//! The storage items.
+//! Declares the storage items of each pallet, with the functions that compute their values.
 
 use frame_metadata::v15::StorageHasher::{
     Blake2_128Concat as Blake, Identity, Twox64Concat as Twox,
@@ -51,7 +51,7 @@ const HOT_COLD_NET: Shape = Shape(
 trait Value: Encode + TypeInfo + 'static {}
 impl<T: Encode + TypeInfo + 'static> Value for T {}
 
-/// Shorthands for the items of one pallet.
+/// A builder that declares the storage items of one pallet.
 struct Pallet<'a>(&'a mut Storage, &'static str);
 
 impl Pallet<'_> {
@@ -65,7 +65,7 @@ impl Pallet<'_> {
         self.0.add((self.1, name), shape, default, get);
     }
 
-    /// A value of the whole subnet.
+    /// Declares an item with one value for the whole subnet.
     fn value<T: Value + Default>(
         &mut self,
         name: &'static str,
@@ -75,7 +75,7 @@ impl Pallet<'_> {
         self.0.add((self.1, name), shape, Some(T::default()), move |view, _| Ok(Some(get(view))));
     }
 
-    /// A value of the neuron that the key names.
+    /// Declares an item with one value per neuron, selected by the storage key.
     fn neuron<T: Value>(
         &mut self,
         name: &'static str,
@@ -88,7 +88,7 @@ impl Pallet<'_> {
         self.0.add((self.1, name), shape, default, get);
     }
 
-    /// Items without entries.
+    /// Declares items that never have entries. `names` is separated by spaces.
     fn empty<T: Value + Clone>(&mut self, names: &'static str, shape: Shape, default: Option<T>) {
         for name in names.split_whitespace() {
             self.item(name, shape, default.clone(), |_, _| Ok(None));
@@ -110,7 +110,7 @@ pub(super) fn all() -> Storage {
     p.neuron("LastCommitment", NET_HOT_TWOX, None, |v, n| v.commitment(n).map(|one| one.block));
     p.value("MaxSpace", PLAIN, |_| ganglion_types::extensions::RECORD_VALUE_BYTES as u32);
     p.empty("RevealedCommitments", NET_HOT_TWOX, None::<Vec<(Vec<u8>, u64)>>);
-    // As on a chain where `BondsResetOn` is false, the flag is noted and resets nothing.
+    // The reset flag is recorded but has no effect, as on a chain where `BondsResetOn` is false.
     p.neuron("LastBondsReset", NET_HOT_TWOX, None, |v, n| {
         v.commitment(n)
             .filter(|one| one.info.fields.0.contains(&Data::ResetBonds))
@@ -225,7 +225,7 @@ fn neurons(p: &mut Pallet<'_>) {
         column(v, |n| (u128::from(n.stake) * u128::from(u16::MAX) / total) as u16)
     });
     p.neuron("Uids", NET_HOT, None, |v, n| Some(v.looked_up(n).uid));
-    // Clients compare with subtensor's default to learn that a hotkey does not exist.
+    // Use subtensor's all-zero default, which clients compare with to detect an unknown hotkey.
     p.neuron("Keys", NET_UID, Some(Account([0; 32])), |v, n| Some(v.looked_up(n).hotkey));
     p.neuron("Owner", HOT, Some(Account([0; 32])), |_, n| Some(n.coldkey));
     p.neuron("IsNetworkMember", HOT_NET, Some(false), |_, _| Some(true));
@@ -251,7 +251,7 @@ fn neurons(p: &mut Pallet<'_>) {
     });
 }
 
-/// What Ganglion does not have.
+/// Declares placeholder items for features that Ganglion does not have.
 fn invented(p: &mut Pallet<'_>) {
     type Children = Vec<(u64, Account)>;
     p.value("SubnetTAO", NET, |_| POOL_RAO);

@@ -14,7 +14,7 @@ use crate::wire::extrinsic::{
 };
 use crate::wire::primitives::{AccountId32, H256};
 
-/// With subtensor's indices.
+/// The pallets, with the indices that they have in subtensor.
 const PALLETS: [(u8, &str); 10] = [
     (0, "System"),
     (2, "Timestamp"),
@@ -28,7 +28,8 @@ const PALLETS: [(u8, &str); 10] = [
     (28, "Swap"),
 ];
 
-/// Clients recognise these types by their paths.
+/// The Substrate paths given to our types of the same names, because clients recognise them by
+/// path.
 const PATHS: [&str; 14] = [
     "bounded_collections::bounded_vec::BoundedVec",
     "frame_system::AccountInfo",
@@ -48,7 +49,7 @@ const PATHS: [&str; 14] = [
 
 pub(super) fn generate(storage: &Storage, apis: &Apis, block_ms: u64) -> (Vec<u8>, Vec<u8>) {
     let mut registry = Registry::new();
-    // `async-substrate-interface` takes type 0 to be an address.
+    // `async-substrate-interface` assumes that type 0 is an address.
     registry.register_type(&meta_type::<AccountId32>());
     let opaque = registry.register_type(&meta_type::<Opaque>());
     let ty = registry.register_type(&meta_type::<()>());
@@ -86,7 +87,8 @@ pub(super) fn generate(storage: &Storage, apis: &Apis, block_ms: u64) -> (Vec<u8
     (RuntimeMetadataPrefixed::from(old).encode(), RuntimeMetadataPrefixed::from(new).encode())
 }
 
-/// Generic, because the features of `scale-info` decide whether its strings are owned.
+/// Replaces a type's path with its entry in [`PATHS`]. Generic, because Cargo features decide
+/// whether `scale-info` uses owned strings.
 fn rename<S: AsRef<str> + From<&'static str>>(segments: &mut Vec<S>) {
     let name = segments.last().map(AsRef::as_ref);
     if let Some(path) = PATHS.into_iter().find(|path| path.rsplit("::").next() == name) {
@@ -140,7 +142,8 @@ fn constants(pallet: &str, block_ms: u64) -> Vec<v15::PalletConstantMetadata> {
     }
 }
 
-/// In the order of [`Extra`], and of the implicit part of the signed payload.
+/// Describes the extrinsic format. The extensions' order must match [`Extra`] and the implicit part
+/// of the signed payload.
 fn extrinsic() -> v15::ExtrinsicMetadata {
     fn extension<Explicit: TypeInfo + 'static, Implicit: TypeInfo + 'static>(
         identifier: &'static str,

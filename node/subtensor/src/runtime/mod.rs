@@ -21,7 +21,8 @@ pub(crate) struct Runtime {
     apis: Apis,
     pub(crate) metadata_v14: Vec<u8>,
     metadata_v15: Vec<u8>,
-    /// Clients cache metadata on disk under this number, so it is derived from the metadata.
+    /// The runtime version. It is a hash of the metadata, because clients cache metadata on disk by
+    /// this number.
     pub(crate) spec_version: u32,
 }
 

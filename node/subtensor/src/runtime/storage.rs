@@ -1,6 +1,7 @@
-//! Storage keys. There is no trie: a key is parsed, and its value computed.
+//! Storage queries. There is no trie: each key is parsed, and its value is computed on demand.
 //!
-//! A key is `twox128(pallet) ‖ twox128(item)`, then a hash and the bytes of each of its parts.
+//! A key is `twox128(pallet) ‖ twox128(item)`, followed by the hash and the bytes of each of its
+//! parts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,11 +34,11 @@ pub(super) enum Part {
     Epoch,
 }
 
-/// The type of an item's key, and its parts.
+/// The layout of an item's key: its SCALE type, and the hasher and meaning of each part.
 #[derive(Clone, Copy)]
 pub(super) struct Shape(pub(super) fn() -> MetaType, pub(super) &'static [(StorageHasher, Part)]);
 
-/// The values of a key's parts. Those that it lacks have their defaults.
+/// A decoded storage key. Parts that the key lacks have default values.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Key {
     netuid: Option<u16>,
@@ -54,7 +55,7 @@ impl Key {
         Self { netuid: Some(netuid), uid, hotkey, coldkey, ..Self::default() }
     }
 
-    /// The neuron that the key names. Only a uid can name a vacant one.
+    /// Returns the neuron that the key selects. A lookup by uid may return a vacant neuron.
     pub(super) fn neuron<'a>(&self, view: &'a View<'_>) -> Option<&'a Neuron> {
         match self.uid {
             Some(uid) => view.state.neurons.get(usize::from(uid)),
@@ -104,7 +105,7 @@ impl Shape {
         parts.flat_map(|(hasher, bytes)| [hash(hasher, &bytes), bytes].concat()).collect()
     }
 
-    /// Reads as many parts as there are, without checking their hashes.
+    /// Decodes a possibly partial key, without checking its hashes.
     fn decode(self, mut bytes: &[u8]) -> Key {
         let mut key = Key::default();
         self.1.iter().try_for_each(|(hasher, part)| {
@@ -125,7 +126,7 @@ pub(super) struct Item {
 }
 
 impl Item {
-    /// `None` if the key is of another subnet.
+    /// Returns the view in which to read `key`, or `None` if the key belongs to another subnet.
     fn view<'a>(
         &self,
         (endpoint, block): (&'a Endpoint, u32),
@@ -141,12 +142,13 @@ impl Item {
     }
 }
 
-/// The items by prefix.
+/// The storage items, by key prefix.
 #[derive(Default)]
 pub(crate) struct Storage(pub(super) BTreeMap<Vec<u8>, Item>);
 
 impl Storage {
-    /// Declares an item. A client shows `default` for a missing value, or else null.
+    /// Declares an item. Clients show `default` for a missing value, or null if there is no
+    /// default.
     pub(super) fn add<T: Encode + TypeInfo + 'static>(
         &mut self,
         (pallet, name): (&'static str, &'static str),
@@ -169,8 +171,8 @@ impl Storage {
         self.0.insert(prefix(pallet, name), Item { pallet, metadata, shape, get });
     }
 
-    /// With `is_listed`, the key may be from a listing of all subnets. It then does not count as the
-    /// first netuid that a client names.
+    /// Reads the value at a storage key. `is_listed` means that the key may come from this
+    /// endpoint's own key listing, so its default netuid is not adopted as the client's choice.
     pub(crate) fn get(
         &self,
         at: (&Endpoint, u32),
@@ -187,7 +189,8 @@ impl Storage {
         item.view(at, &key)?.map_or(Ok(None), |view| (item.get)(&view, &key))
     }
 
-    /// The keys that start with `start`. Maps list the subnet and its uids, but no other accounts.
+    /// Lists the keys that start with `start`. Maps list only the subnet and its neurons, not other
+    /// accounts.
     pub(crate) fn keys(&self, at: (&Endpoint, u32), start: &[u8]) -> Result<BTreeSet<Vec<u8>>> {
         let (head, rest) = start.split_at(start.len().min(PREFIX_BYTES));
         let mut keys = BTreeSet::new();

@@ -1,4 +1,4 @@
-//! One block as clients see it.
+//! The subnet's state at one block, as presented to clients.
 
 use std::sync::Arc;
 
@@ -10,7 +10,8 @@ use crate::wire::events::{EventRecord, PaymentEvent, Phase, RuntimeEvent};
 use crate::wire::primitives::{AccountId32, BoundedVec, H256, Registration};
 use crate::{lock, records};
 
-/// Each side of the invented pool, so that alpha costs 1 TAO.
+/// The TAO and alpha reserves of the placeholder liquidity pool. They are equal, so alpha costs 1
+/// TAO.
 pub(super) const POOL_RAO: u64 = 1_000_000 * PRICE_RAO;
 pub(super) const PRICE_RAO: u64 = 1_000_000_000;
 pub(super) const SYMBOL: &str = "α";
@@ -34,14 +35,15 @@ impl<'a> View<'a> {
         self.endpoint.chain.options.blocks(epochs)
     }
 
-    /// Notes that a client has learned who holds the uids. Its next weights are for those holders.
+    /// Records that a client has read this epoch's uid assignments, to which its next weights
+    /// refer.
     pub(super) fn note_read(&self) {
         let read = &mut lock(&self.endpoint.activity).read;
         let (epoch, count) = read.unwrap_or_default();
         *read = Some((epoch.max(self.state.epoch), count.max(self.state.neurons.len())));
     }
 
-    /// Likewise for one uid.
+    /// Records that a client has read this epoch's assignment of one uid.
     pub(super) fn looked_up<'n>(&self, neuron: &'n Neuron) -> &'n Neuron {
         let mut activity = lock(&self.endpoint.activity);
         let epoch = activity.looked_up.entry(neuron.uid).or_default();
@@ -57,9 +59,12 @@ impl<'a> View<'a> {
         self.state.owner().map(address).unwrap_or_default()
     }
 
-    /// The node repeats its last vector in every epoch. If that counted, a validator that waits for
-    /// more than an epoch since its last update would never set weights again. The SDK also refuses
-    /// to set them while that update is the current block.
+    /// Returns the block of a neuron's last weight update.
+    ///
+    /// For the endpoint's own neuron, only clients' updates count. The node resends its vector
+    /// every epoch, so a validator that waits longer than an epoch between updates would otherwise
+    /// never set weights again. The result is also below the current block, or the SDK would refuse
+    /// to set weights.
     pub(super) fn last_update(&self, neuron: &Neuron) -> u64 {
         let (in_ledger, block) = (self.blocks(neuron.updated_epoch), u64::from(self.block));
         if !self.is_own(neuron) {
@@ -69,7 +74,8 @@ impl<'a> View<'a> {
         own.unwrap_or(in_ledger).min(block.saturating_sub(1))
     }
 
-    /// Clients read their vector back at once, but it counts only some epochs later.
+    /// Returns a validator's weights. The endpoint's own latest vector appears immediately, because
+    /// clients read it back before the ledger applies it.
     pub(super) fn weights(&self, uid: u16) -> Result<Option<Vec<(u16, u16)>>> {
         if self.state.by_uid(uid).is_some_and(|one| self.is_own(one))
             && let Some((since, mut vector)) = lock(&self.endpoint.activity).vector.clone()
@@ -87,7 +93,7 @@ impl<'a> View<'a> {
         Ok(self.state.account(&*chain.node, chain.options.in_ledger(coldkey))?)
     }
 
-    /// A coldkey's stake on its own uids and on others'.
+    /// Returns a coldkey's stake per neuron, both its own and delegated.
     pub(super) fn stakes(&self, coldkey: AccountId32) -> Result<Vec<(&Neuron, u64)>> {
         let own = self.state.members().filter(|one| one.coldkey == coldkey && one.own_stake > 0);
         let delegated = self.account(coldkey)?.delegations.into_iter().filter_map(|one| {
@@ -113,7 +119,8 @@ impl<'a> View<'a> {
         Some(Registration { deposit: 0, block: self.blocks(*epoch) as u32, info })
     }
 
-    /// The events of the timestamp, and of this endpoint's extrinsics.
+    /// Returns the block's events: those of the timestamp inherent and of this endpoint's
+    /// extrinsics.
     pub(super) fn events(&self) -> Vec<EventRecord<RuntimeEvent, H256>> {
         let mut events = vec![(0, RuntimeEvent::outcome(None))];
         let included = self.endpoint.chain.transactions(|one| one.block == Some(self.block));

@@ -23,7 +23,8 @@ use crate::wire::extrinsic::{
 use crate::wire::primitives::AccountId32;
 
 const EPOCH_MS: u64 = 6_000;
-/// Uid 0 is the node's, uid 2 is vacant, and uid 3 changes hands in epoch 200 and ends in 1,000.
+/// The registered uids. Uid 0 is the node's, uid 2 is vacant, and uid 3 is reassigned in epoch 200
+/// and removed in epoch 1,000.
 const UIDS: [u8; 3] = [0, 1, 3];
 
 fn node_key(uid: u8) -> ed25519_dalek::SigningKey {
@@ -47,13 +48,14 @@ struct Script {
     epoch: u64,
     is_down: bool,
     burn_uid: Option<u16>,
-    /// Of uid 0, with the epoch that certifies each.
+    /// The records of uid 0: name, value, and the epoch in which each is certified.
     records: Vec<(String, Vec<u8>, u64)>,
     weights: Vec<Value>,
     warnings: Vec<String>,
 }
 
-/// Incentive, stake and balance equal the epoch, so a value shows which state it is from.
+/// Builds metagraph rows whose incentive and stake equal `epoch`, so that a value identifies its
+/// state.
 fn rows(epoch: u64) -> Value {
     let uids = UIDS.into_iter().filter(|uid| *uid != 3 || epoch < 1_000);
     Value::from_iter(uids.map(|uid| json!({
@@ -81,7 +83,8 @@ impl Node for Mutex<Script> {
                 "value_hex": ::hex::encode(value), "epoch": epoch})
             });
         Ok(match parts[..] {
-            // The window has closed, so the head is the epoch's last block however slow the test is.
+            // The deadline has passed, so the head is the epoch's last block however slow the test
+            // is.
             ["status"] => json!({"subnet": "00", "name": "test", "hotkey": key(0).to_string(),
                 "epoch": epoch, "epoch_ms": EPOCH_MS, "deadline_in_ms": 0}),
             ["metagraph"] => {
@@ -134,7 +137,7 @@ struct Fixture {
 }
 
 impl Fixture {
-    /// In epoch 100, with a tempo of 360.
+    /// Starts an endpoint in epoch 100, with a tempo of 360.
     fn new() -> Self {
         let node = Arc::new(Mutex::new(Script { epoch: 100, ..Script::default() }));
         let dir = tempfile::tempdir().unwrap();
@@ -174,13 +177,13 @@ impl Fixture {
         self.rpc("chain_getBlockHash", json!([block]))["result"].take()
     }
 
-    /// An item of `SubtensorModule` whose key is not hashed.
+    /// Reads a `SubtensorModule` storage item whose key is not hashed.
     fn read<T: DecodeAll>(&self, item: &str, key: impl Encode, at: Value) -> T {
         let key = hex([prefix("SubtensorModule", item), key.encode()].concat());
         decode(&self.rpc("state_getStorage", json!([key, at])))
     }
 
-    /// Signs with the wallet of `uid`, for 64 blocks from the head.
+    /// Signs a call with the wallet of `uid`, valid for 64 blocks from the head.
     fn sign(&self, uid: u8, nonce: u32, call: RuntimeCall) -> Extrinsic {
         let era = Era::Mortal { period: 64, phase: self.endpoint.chain.head() % 64 };
         let (tip, mode) = (ChargeTransactionPayment(0.into()), Mode::Disabled);
@@ -202,7 +205,7 @@ impl Fixture {
         extrinsic.payload(self.endpoint.runtime.spec_version, genesis, birth)
     }
 
-    /// The text of the error, or `ok`.
+    /// Submits an extrinsic, and returns the error message or `ok`.
     fn send(&self, extrinsic: &Extrinsic) -> String {
         let response = self.rpc("author_submitExtrinsic", json!([hex(extrinsic.encode())]));
         response["error"]["data"].as_str().unwrap_or("ok").into()

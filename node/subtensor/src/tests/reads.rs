@@ -21,7 +21,8 @@ fn endpoints_with_one_tempo_agree_on_hashes() {
 fn recent_blocks_have_their_own_state_and_all_have_a_time() {
     let net = Fixture::new();
     net.advance(3);
-    // Before the start, seen, skipped, and current.
+    // An epoch from before the endpoint started, one that it polled, one that it skipped, and the
+    // current one.
     for epoch in [40, 100, 101, 103] {
         let block = u32::from(epoch) * 360 + 7;
         assert_eq!(

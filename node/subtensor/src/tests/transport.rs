@@ -36,7 +36,7 @@ fn receive(socket: &mut WebSocket<TcpStream>) -> Value {
     serde_json::from_slice(&socket.read().unwrap().into_data()).unwrap()
 }
 
-/// Skips notifications.
+/// Sends a request and returns its response, skipping notifications.
 fn ask(socket: &mut WebSocket<TcpStream>, message: &str) -> Value {
     socket.send(message.into()).unwrap();
     loop {

@@ -62,7 +62,7 @@ fn a_replay_fails_after_a_restart_and_at_a_second_endpoint() {
     assert!(net.send(&extrinsic).contains("outdated"));
     std::fs::write(net.endpoint.chain.options.dir.join(hotkey(0).to_string()), "").unwrap();
     assert!(net.send(&extrinsic).contains("damaged"));
-    // No directory can be made under a file.
+    // A path below a regular file cannot be created, which forces in-memory nonces.
     net.restart(|options| options.dir.push("lock/below"));
     assert!(net.send(&extrinsic).contains("outdated"));
     assert_eq!(net.script().weights.len(), 1);
@@ -148,7 +148,7 @@ fn weights_are_for_the_holders_that_a_client_last_saw() {
 #[test]
 fn a_miner_that_leaves_does_not_spoil_a_vector() {
     let net = Fixture::new();
-    // The second read is another process's.
+    // The second read simulates another client, which sees the metagraph after uid 3 has left.
     for epochs in [0, 900] {
         net.advance(epochs);
         net.rpc("state_call", json!(["NeuronInfoRuntimeApi_get_neurons_lite", "0x0100"]));

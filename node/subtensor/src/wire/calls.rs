@@ -1,5 +1,5 @@
-//! The calls in the metadata. Only four are executed. The others are here so that a client can send
-//! them, and gets an error that names them.
+//! The calls in the metadata. Only four are executed. The others are declared so that a client can
+//! encode them and receive a clear "not supported" error.
 #![allow(non_camel_case_types, reason = "the names of the variants are part of the protocol")]
 
 use std::sync::LazyLock;
@@ -113,7 +113,7 @@ const BIG_RAW: u8 = 136;
 pub(crate) enum Data {
     None,
     Raw(Vec<u8>),
-    /// With the index of its variant, which names the hash function.
+    /// The variant index, which identifies the hash function, and the digest.
     Hash(u8, [u8; 32]),
     Timelock(Vec<u8>, u64),
     ResetBonds,
@@ -180,7 +180,8 @@ impl TypeInfo for Data {
             })
         }
         let mut all = Variants::new().variant_unit("None", 0);
-        // The length of an array must be a constant, so this doubles one statement seven times.
+        // Array lengths must be constants, so this macro generates `Raw1` to `Raw128` by recursive
+        // doubling.
         macro_rules! raw {
             ($length:expr;) => { all = with::<[u8; $length]>(all, &NAMES[$length], $length + 1); };
             ($length:expr; $bit:literal $($rest:literal)*) => {
@@ -207,7 +208,7 @@ impl TypeInfo for Data {
     }
 }
 
-/// The variant for a pallet in `RuntimeCall`, `RuntimeEvent` or `RuntimeError`.
+/// Returns a pallet's variant of `RuntimeCall`, `RuntimeEvent` or `RuntimeError`.
 pub(crate) fn pallet_variant<T: TypeInfo>(pallet: &str) -> Option<Variant> {
     let TypeDef::Variant(all) = T::type_info().type_def else { return None };
     all.variants.into_iter().find(|variant| variant.name == pallet)

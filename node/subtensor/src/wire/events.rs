@@ -1,4 +1,4 @@
-//! Events, and the errors in them.
+//! Runtime events and dispatch errors.
 
 use parity_scale_codec::{Compact, Encode};
 use scale_info::TypeInfo;
@@ -30,7 +30,7 @@ pub(crate) enum RuntimeEvent {
 }
 
 impl RuntimeEvent {
-    /// The last event of an extrinsic.
+    /// Returns an extrinsic's final event, `ExtrinsicSuccess` or `ExtrinsicFailed`.
     pub(crate) const fn outcome(failure: Option<ModuleError>) -> Self {
         let dispatch_info =
             DispatchInfo { weight: Weight::ZERO, class: DispatchClass::Normal, pays_fee: Pays::No };
@@ -146,8 +146,8 @@ impl From<CommitmentsError> for ModuleError {
     }
 }
 
-// Clients show the comments of these variants. They find an error by its position, so the indices
-// have no gaps and differ from subtensor's.
+// The variants' doc comments go into the metadata, and clients show them as error messages. Clients
+// look up errors by position, so the indices have no gaps and differ from subtensor's.
 #[derive(Clone, Copy, Debug, Encode, TypeInfo)]
 #[scale_info(capture_docs = "always")]
 pub(crate) enum SubtensorError {

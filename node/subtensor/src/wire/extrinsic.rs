@@ -16,17 +16,17 @@ use crate::error::RpcError;
 pub(crate) const VERSION: u8 = 4;
 pub(crate) const TRANSACTION_VERSION: u32 = 1;
 const SIGNED: u8 = 0x80 | VERSION;
-/// Weights for 4,096 uids take 16 KiB.
+/// Maximum size of an extrinsic. Weights for 4,096 uids take 16 KiB.
 const BYTES_MAX: usize = 32 << 10;
 const DEPTH_MAX: u32 = 8;
-/// A longer payload is hashed before it is signed.
+/// A signing payload longer than this is hashed first.
 const UNHASHED_MAX: usize = 256;
 
 pub(crate) type Address = MultiAddress<AccountId32, ()>;
 pub(crate) type Opaque = UncheckedExtrinsic<Address, RuntimeCall, MultiSignature, Extra>;
 pub(crate) type Extra = (CheckMortality, CheckNonce, ChargeTransactionPayment, CheckMetadataHash);
 
-/// Clients find the parts of an extrinsic through the names of these parameters.
+/// An opaque extrinsic. Clients find the types of its parts by the names of these type parameters.
 #[derive(Decode, TypeInfo)]
 #[allow(dead_code, reason = "no runtime call looks at the bytes")]
 pub(crate) struct UncheckedExtrinsic<Address, Call, Signature, Extra>(
@@ -66,14 +66,15 @@ pub(crate) enum Mode {
     Disabled,
 }
 
-/// An extrinsic's lifetime: `period` blocks from one whose number is `phase` modulo `period`.
+/// An extrinsic's lifetime: `period` blocks from its birth block, whose number is `phase` modulo
+/// `period`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Era {
     Immortal,
     Mortal { period: u32, phase: u32 },
 }
 
-/// The phase has 12 bits, so it counts in larger steps for long periods.
+/// Returns the quantisation step of the phase, which is encoded in only 12 bits.
 fn phase_step(period: u32) -> u32 {
     period.div_ceil(4_096)
 }
@@ -105,7 +106,8 @@ impl Encode for Era {
 impl TypeInfo for Era {
     type Identity = Self;
 
-    /// The first byte poses as the index of a variant.
+    /// Describes the era as an enum with one variant per value of its first byte, as Substrate
+    /// does.
     fn type_info() -> Type {
         static NAMES: LazyLock<Vec<(u8, String)>> =
             LazyLock::new(|| (1..=u8::MAX).map(|low| (low, format!("Mortal{low}"))).collect());
@@ -182,7 +184,7 @@ impl Extrinsic {
     }
 }
 
-/// The unsigned extrinsic with which every block starts.
+/// Encodes the unsigned `Timestamp.set` extrinsic with which every block starts.
 pub(crate) fn timestamp_inherent(now: u64) -> Vec<u8> {
     (VERSION, RuntimeCall::Timestamp(TimestampCall::set { now: now.into() })).encode().encode()
 }

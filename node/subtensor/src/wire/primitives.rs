@@ -19,8 +19,8 @@ impl AccountId32 {
     }
 }
 
-/// Stands for a vacant uid or a missing owner. Neurons trust those addresses, so it is one that nobody
-/// can sign for. Anyone can sign for the all-zero key.
+/// The address of a vacant uid or a missing owner. Neurons trust such addresses, so it is one that
+/// nobody can sign for, unlike the all-zero key.
 impl Default for AccountId32 {
     fn default() -> Self {
         Self([0xff; 32])
@@ -42,11 +42,12 @@ impl H256 {
     }
 }
 
-/// Clients nest the value as they do for Substrate's type of this name. Bounds are checked on use.
+/// Mirrors Substrate's `BoundedVec`, so that clients decode it with the same nesting. The type
+/// enforces no bound.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode, TypeInfo)]
 pub(crate) struct BoundedVec<T>(pub(crate) Vec<T>);
 
-/// Declares structs that are only sent.
+/// Declares structs that are encoded but never decoded.
 macro_rules! structs {
     ($($name:ident { $($field:ident: $ty:ty),* $(,)? })*) => {$(
         #[derive(Clone, Debug, Encode, TypeInfo)]
@@ -55,7 +56,7 @@ macro_rules! structs {
 }
 
 type Bytes = Vec<u8>;
-/// An amount in each subnet.
+/// Pairs of a netuid and a stake in rao.
 type Stakes = Vec<(Compact<u16>, Compact<u64>)>;
 
 structs! {

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use crate::request::message::Content;
 use crate::request::{Ignored, Invalid, require};
 
-/// Claude Code begins its system prompt with such a block. It differs in every request, so it would
-/// defeat the miners' prompt caches.
+/// Prefix of the block with which Claude Code begins its system prompt. The block is dropped,
+/// because it differs in every request and would defeat the miners' prompt caches.
 const ATTRIBUTION: &str = "x-anthropic-billing-header:";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -56,7 +56,7 @@ fn blocks(content: Content<Block>) -> Vec<Block> {
     }
 }
 
-/// The blocks inside a block.
+/// Parses the nested `content` of a block.
 fn inner(content: Value) -> Result<Vec<Block>, String> {
     let content: Option<Content<Block>> = serde_json::from_value(content)
         .map_err(|_| "has content that is not a string or a list of blocks")?;
@@ -70,7 +70,7 @@ enum Part {
     Image(String),
 }
 
-/// A string if all parts are text.
+/// Converts parts into chat content: a string if all are text, and otherwise a list.
 fn content(parts: Vec<Part>) -> Value {
     let texts = parts.iter().map(|part| match part {
         Part::Text(text) => Some(text.as_str()),
@@ -86,7 +86,7 @@ fn content(parts: Vec<Part>) -> Value {
     parts.into_iter().map(part).collect()
 }
 
-/// JSON text without white space and optional escapes. Keys keep the order that the model chose.
+/// Removes white space and optional escapes from JSON text, keeping the model's key order.
 fn compact(json: &str) -> Option<String> {
     let (mut out, mut rest) = (String::with_capacity(json.len()), json);
     loop {
@@ -131,8 +131,8 @@ impl Conversation {
             this.add(block, speaker, &mut merged).map_err(|rule| Invalid::at("system", rule))?;
         }
         for (index, Turn { role, content }) in turns.into_iter().enumerate() {
-            // Many templates refuse a later system message, and moving it to the front would change
-            // the cached prefix in every turn.
+            // A later system message becomes a user message. Many templates reject it otherwise,
+            // and moving it to the front would change the cached prefix in every turn.
             let is_late = role == Speaker::System && speaker != Speaker::System;
             let role = if is_late { Speaker::User } else { role };
             if role != speaker {
@@ -176,7 +176,8 @@ impl Conversation {
                 let id = block.tool_use_id.ok_or_else(lacks)?;
                 let mut parts = Vec::new();
                 self.parts(inner(block.content)?, &mut parts)?;
-                // Few templates show images of a tool message, so they follow as the user's.
+                // Few templates render images in a tool message, so they go into the following user
+                // message.
                 let (texts, images): (_, Vec<_>) =
                     parts.into_iter().partition(|part| matches!(part, Part::Text(_)));
                 let prefix = if block.is_error == Some(true) { "Error: " } else { "" };
@@ -226,7 +227,8 @@ impl Conversation {
                     to.extend(text(block.source.as_str().map(str::to_owned)));
                     self.parts(inner(block.content)?, to)?;
                 }
-                // Agents drop the block from their history when they see the last words.
+                // Coding agents match "Could not process ...", and then drop the block from their
+                // history.
                 ("image", _) => {
                     return Err(
                         "has an image that is not base64; miners fetch no URLs and read no \
@@ -272,7 +274,7 @@ fn is_attribution(text: &str) -> bool {
     text.starts_with(ATTRIBUTION) && !text.trim_end().contains('\n')
 }
 
-/// Whether only Anthropic's servers can read a block of an earlier answer.
+/// Returns whether only Anthropic's servers can interpret blocks of this type.
 fn is_anthropics(kind: &str) -> bool {
     kind == "redacted_thinking" || kind.ends_with("_tool_use") || kind.ends_with("_tool_result")
 }

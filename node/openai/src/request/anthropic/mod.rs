@@ -1,7 +1,8 @@
 //! Translates a request of Anthropic's Messages API into the body of a chat request.
 //!
-//! Miners get only the translation, so miners of every release serve it, and their receipts cover it.
-//! A verifier translates again: the result for a request that is accepted today must never change.
+//! Miners get only the translation, so miners of every release serve it, and their receipts cover
+//! it. Receipt verification repeats the translation, so its result for a valid request must never
+//! change.
 
 mod conversation;
 #[cfg(test)]
@@ -18,10 +19,11 @@ use super::message::Content;
 use super::schema::Schema;
 use super::{Ignored, Invalid, check_size, parse_typed, require};
 
-/// The route's path.
+/// The URL path of the Messages API.
 pub const PATH: &str = "/v1/messages";
 
-/// Most tokenizers need fewer tokens for prose and code, so the estimate errs on the safe side.
+/// Bytes per token for estimates. Most tokenizers do better on prose and code, so estimates are on
+/// the high side.
 const BYTES_PER_TOKEN: usize = 3;
 const TOKENS_PER_IMAGE: usize = 1_024;
 
@@ -46,7 +48,7 @@ struct MessagesRequest {
     rest: Rest,
 }
 
-/// The members that are left out. Null counts as absent.
+/// The remaining fields of an object, which are ignored. Null counts as absent.
 type Rest = BTreeMap<String, Option<IgnoredAny>>;
 
 #[derive(Debug, Deserialize)]
@@ -81,7 +83,8 @@ struct Thinking {
 #[derive(Debug, Deserialize)]
 struct OutputConfig {
     format: Option<Format>,
-    /// Includes `effort`: coding agents always send it, and Ollama refuses it for most models.
+    /// Ignored fields, including `effort`: coding agents always send it, and Ollama rejects it for
+    /// most models.
     #[serde(flatten)]
     rest: Rest,
 }
@@ -126,13 +129,13 @@ struct NamedSchema {
     strict: bool,
 }
 
-/// A Messages request as a chat request.
+/// A Messages request translated into a chat request.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct Translation {
-    /// The body for [`Route::Chat`](crate::Route::Chat), whose rules it has yet to pass.
+    /// The request body for [`Route::Chat`](crate::Route::Chat), not yet validated as such.
     pub chat: Vec<u8>,
-    /// The members, blocks and tools that were left out.
+    /// The fields, blocks and tools that were left out.
     pub ignored: Ignored,
     /// An estimate of the prompt's tokens, from its size.
     pub estimated_tokens: usize,
@@ -143,7 +146,8 @@ fn left_out(rest: Rest, parent: &str, ignored: &mut Ignored) {
     given.for_each(|(name, _)| ignored.add(parent, &name));
 }
 
-/// The tools that the client defines. Anthropic's own have a type, and no schema that a model could use.
+/// Converts client-defined tools into functions. Anthropic's built-in tools are ignored, because
+/// they have no schema that a model could use.
 fn functions(tools: Vec<Tool>, ignored: &mut Ignored) -> Result<Vec<Function>, Invalid> {
     let mut functions = Vec::new();
     for (index, tool) in tools.into_iter().enumerate() {
@@ -181,7 +185,7 @@ impl Translation {
     /// Translates the body of a Messages request.
     ///
     /// # Errors
-    /// The first thing that has no translation.
+    /// Fails at the first field that is invalid or cannot be translated.
     pub fn parse(json: &[u8]) -> Result<Self, Invalid> {
         check_size(json)?;
         let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);

@@ -9,7 +9,8 @@ fn translate(members: &str) -> Result<Translation, Invalid> {
     Translation::parse(format!(r#"{{"model": "m", {members}}}"#).as_bytes())
 }
 
-/// The chat request, which must be valid, and the names of what was left out.
+/// Translates a request and asserts that the result is valid. Returns it with the names of the
+/// ignored fields.
 fn chat(members: &str) -> (Value, String) {
     let Translation { chat, ignored, .. } = translate(members).unwrap();
     Request::parse(Route::Chat, &chat).unwrap();

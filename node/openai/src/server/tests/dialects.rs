@@ -1,11 +1,13 @@
-//! What llama.cpp, vLLM, `SGLang`, Ollama and a few others send, after their sources and bug reports.
+//! Tests with the response dialects of llama.cpp, vLLM, `SGLang`, Ollama and others, modelled on
+//! their source code and bug reports.
 
 use super::{Output, Replay, ServerError};
 
-/// A server, what it does, the lines of its 200 response, and what the client must get.
+/// A server's name, a description, the lines of its 200 response, and the expected `summary`.
 ///
-/// A line is an event of its own. `D x` is a chunk with the delta `x`, `T x` one with the tool call `x`,
-/// `F x` one with the finish reason `x`, and `U x` one with only the usage `x`. Others are sent as they are.
+/// Each line is one event. `D x` is a chunk with the delta `x`, `T x` one with the tool call `x`,
+/// `F x` one with the finish reason `x`, and `U x` one with only the usage `x`. Other lines are
+/// sent unchanged.
 type Case = (&'static str, &'static str, &'static str, &'static str);
 
 const TWO_CALLS: &str = r#"a:f({"x":1}) b:g({"y":2}) ToolCalls"#;
@@ -170,7 +172,8 @@ fn event(line: &str) -> String {
     event + "\n\n"
 }
 
-/// `(reasoning) content id:name(arguments) finish` for each choice, then `prompt/cached+completion/reasoning`.
+/// Formats each choice as `(reasoning) content id:name(arguments) finish`, followed by the token
+/// counts as `prompt/cached+completion/reasoning`.
 fn summary(result: Result<Output, ServerError>) -> String {
     let output = match result {
         Ok(output) => output,

@@ -1,4 +1,4 @@
-//! Input that is longer than a server's context, and batches that are larger than its limit.
+//! Tests of input that exceeds a server's context, and of batches that exceed its limit.
 
 use serde_json::{Value, json};
 
@@ -11,7 +11,7 @@ fn words(count: usize) -> String {
     "word ".repeat(count)
 }
 
-/// The words in all strings of `value`.
+/// Counts the words in all strings of `value`.
 fn count(value: &Value) -> usize {
     match value {
         Value::String(text) => text.split_whitespace().count(),
@@ -21,7 +21,7 @@ fn count(value: &Value) -> usize {
     }
 }
 
-/// A reply to any route. Each vector holds its text's length.
+/// Builds a reply for any route. Each embedding is its text's word count.
 fn reply(path: &str, body: &Value, usage: &Value) -> Response {
     if !path.starts_with("/v1/") {
         return whole(404, &json!({}));
@@ -72,7 +72,7 @@ async fn input_that_was_clearly_not_read_is_too_long() {
 
 #[tokio::test]
 async fn text_that_takes_few_tokens_or_none_is_no_sign_of_truncation() {
-    // Only the request that tests the server's counts has `max_tokens`.
+    // Only the control request, which tests the server's token counts, has `max_tokens`.
     let tokens = |body: &Value| if body["max_tokens"] == 1 { count(body) } else { 20 };
     let server =
         serve(move |path, body| reply(path, &body, &json!({"prompt_tokens": tokens(&body)}))).await;
@@ -118,7 +118,8 @@ async fn counts_that_leave_out_a_cache_or_mean_nothing_are_no_sign_of_truncation
     }
 }
 
-/// Ollama and TEI, whose OpenAI routes report nothing that would show a cut.
+/// Mocks Ollama or TEI: the native routes honour `truncate: false`, and the OpenAI routes report no
+/// usage.
 fn with_switch(page: &'static str, about: Value) -> impl FnMut(&str, Value) -> Response {
     move |path, body| {
         let is_long = count(&body) > CONTEXT && body["truncate"] == false;

@@ -1,4 +1,4 @@
-//! However a server splits an answer, the client gets the same one.
+//! Randomised tests that the parsed answer does not depend on how a server splits it into chunks.
 
 use serde_json::{Value, json};
 
@@ -82,7 +82,7 @@ impl Random {
             firsts.extend(pieces.next());
             rests.push(pieces.collect::<Vec<_>>());
         }
-        // Calls that their indices tell apart may grow side by side.
+        // Tool calls with distinct indices may be interleaved.
         if numbering < 3 && self.flip() {
             return [firsts, self.interleave(rests)].concat();
         }
@@ -93,7 +93,7 @@ impl Random {
             .collect()
     }
 
-    /// The chunks of one choice, with `running` counts or none.
+    /// Builds the chunks of one choice, with cumulative usage in each if `running` is set.
     fn chunks(&mut self, (index, choice): (usize, &Choice), running: bool) -> Vec<Value> {
         let name = ["reasoning", "reasoning_content"][self.below(2)];
         let mut deltas = vec![json!({"role": "assistant"})];
@@ -112,7 +112,8 @@ impl Random {
     }
 
     fn stream(&mut self, choices: &[Choice]) -> String {
-        // Running counts with or without a total, only a total, or a count after each choice.
+        // Usage styles: 0 cumulative, 1 cumulative plus a total, 2 only a total, 3 a count after
+        // each choice.
         let counting = self.below(4);
         let lists = choices.iter().enumerate().map(|choice| self.chunks(choice, counting < 2));
         let lists = lists.collect();
@@ -159,14 +160,14 @@ impl Random {
     fn response(&mut self, choices: &[Choice]) -> Response {
         let text = if self.below(5) == 0 { self.plain(choices) } else { self.stream(choices) };
         let mut pieces = self.split(text.as_bytes());
-        // The rest in one piece keeps the test quick.
+        // Send the remainder as one chunk, to keep the test fast.
         let rest = pieces.split_off(pieces.len().min(300)).concat();
         pieces.push(rest);
         (200, pieces)
     }
 }
 
-/// Tokens of each choice.
+/// Completion tokens per choice.
 const TOKENS: usize = 50;
 
 fn usage(completion: usize) -> Value {

@@ -1,4 +1,4 @@
-//! Users' real requests.
+//! Tests of verifying the answers to users' real requests.
 
 use ganglion_worker::protocol::Score;
 use serde_json::{Value, json};
@@ -7,7 +7,7 @@ use super::model::{Model, STALLS, letters};
 use super::{END, call, exchange, reasoned, scorer, scorers, text, writes};
 use crate::served::Scoring;
 
-/// Each request, answer and verdict, with both references.
+/// Checks each `(request, answer, verdict)` case against both kinds of reference.
 async fn check(model: impl Fn() -> Model, cases: &[(&Value, Value, Option<bool>)]) {
     for (scorer, model) in scorers(model).await {
         for (request, message, passed) in cases {
@@ -145,7 +145,7 @@ async fn a_round_does_not_wait_for_a_real_call() {
     let round = async {
         model.stalled.notified().await;
         let reply = scorer.reply(&score).await;
-        // The call was dropped, so it begins again.
+        // The round interrupted the user call's verification, which now restarts.
         model.stalled.notified().await;
         reply
     };

@@ -1,11 +1,12 @@
-//! Tokenizers, templates and reasoning.
+//! Tests of verification with different tokenizers, templates and reasoning formats.
 
 use serde_json::{Value, json};
 
 use super::model::{Model, letters};
 use super::{END, call, reasoned, scorers, text, writes};
 
-/// Both references accept the model, pass the `honest` answers and reject the `fake` ones.
+/// Asserts that both kinds of reference support the model, pass the `honest` answers and reject the
+/// `fake` ones.
 async fn check(model: impl Fn() -> Model, request: Value, honest: &[Value], fake: &[Value]) {
     for (scorer, model) in scorers(model).await {
         assert_eq!(scorer.check().await, Ok(()));

@@ -1,4 +1,4 @@
-//! The scorers against scripted references of both kinds.
+//! Tests of the scorers against mock `llama-server` and vLLM references.
 
 mod calls;
 mod formats;
@@ -28,7 +28,7 @@ async fn scorer(scoring: Scoring, model: Model) -> (Scorer, Arc<Model>) {
     (Scorer::new(scoring, Some(server), Params::default(), 1 << 20), model)
 }
 
-/// One scorer with each kind of reference.
+/// Creates one scorer with a `llama-server` reference and one with a vLLM reference.
 async fn scorers(model: impl Fn() -> Model) -> Vec<(Scorer, Arc<Model>)> {
     let mut all = Vec::new();
     for is_vllm in [false, true] {
@@ -37,7 +37,7 @@ async fn scorers(model: impl Fn() -> Model) -> Vec<(Scorer, Arc<Model>)> {
     all
 }
 
-/// A greedy request with these further members, and its answer.
+/// Builds a greedy request with the extra fields `members`, answered by `message`.
 fn call(members: &Value, message: &Value) -> ScoreProbe {
     let mut input = json!({"messages": [{"role": "user", "content": "secret"}], "temperature": 0});
     input.as_object_mut().unwrap().extend(members.as_object().cloned().unwrap_or_default());

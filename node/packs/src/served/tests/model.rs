@@ -1,6 +1,6 @@
-//! A scripted reference that speaks the API of `llama-server` or of vLLM.
+//! A mock reference server with the API of `llama-server` or vLLM.
 //!
-//! Its model writes a given list of tokens after the right prompt, and `?` after anything else.
+//! Its model generates a fixed list of tokens after the expected prompt, and `?` after any other.
 
 use std::sync::{Arc, Mutex};
 
@@ -11,34 +11,36 @@ use tokio::sync::Notify;
 
 const BEST: f64 = -0.01;
 const UNLIKELY: f64 = -9.0;
-/// Tokens that `llama-server` shows as empty.
+/// Control tokens, which `llama-server` reports with empty text.
 const CONTROL: [&str; 6] =
     ["<|turn|>", "<|end|>", "<|endoftext|>", "<|channel|>", "[THINK]", "[/THINK]"];
-/// The tokenizer's tokens besides those and single bytes.
+/// The tokenizer's vocabulary, apart from control tokens and single bytes.
 const WORDS: [&str; 12] = [
     "Hello", " Hello", " world", " more", "Plan", " well", "<think>", "</think>", "<call>",
     " Paris", "Paris", "Rome",
 ];
-/// Tokens that only the model uses.
+/// Tokens that the model generates but the tokenizer never produces.
 const OWN: [&str; 3] = ["\n\n", ".\n", "Hello world"];
-/// A prompt with this word gets no prediction.
+/// A prediction request hangs forever if its prompt contains this word.
 pub(super) const STALLS: &str = "stall";
 
 #[derive(Debug, Default)]
 pub(super) struct Model {
     pub(super) is_vllm: bool,
-    /// Like `SentencePiece`, at the start and after each control token.
+    /// Whether the tokenizer adds a space at the start and after each control token, like
+    /// `SentencePiece`.
     pub(super) adds_space: bool,
     /// The start of every prompt.
     pub(super) header: String,
-    /// The header that the model must see, if it is another.
+    /// The header that the model expects, if it differs from the rendered `header`.
     pub(super) miner_header: Option<String>,
-    /// The end of the generation prompt, unless thinking is off. Past answers lack it.
+    /// Suffix of the generation prompt, unless thinking is off. Earlier answers are rendered
+    /// without it.
     pub(super) opening: &'static str,
     pub(super) writes: Vec<&'static str>,
-    /// Tokens that the model would rather write at these places.
+    /// Tokens that are likelier than those of `writes`, by position.
     pub(super) prefers: Vec<(usize, &'static str)>,
-    /// The message of its chat route.
+    /// The message that `/v1/chat/completions` returns.
     pub(super) says: Value,
     pub(super) stalled: Notify,
     pub(super) templated: Mutex<Vec<String>>,
@@ -66,7 +68,7 @@ fn spell(ids: &[u64]) -> String {
     String::from_utf8_lossy(&ids.iter().flat_map(|id| bytes(*id)).collect::<Vec<_>>()).into()
 }
 
-/// One token per character.
+/// Splits `text` into one token per character.
 pub(super) fn letters(text: &'static str) -> Vec<&'static str> {
     (0..text.len()).map(|at| &text[at..=at]).collect()
 }
@@ -88,7 +90,7 @@ impl Model {
         ids
     }
 
-    /// It trims messages and puts a space before the end token.
+    /// Applies the chat template, which trims messages and puts a space before the end token.
     fn render(&self, request: &Value) -> String {
         let mut prompt = self.header.clone();
         for message in request["messages"].as_array().unwrap() {
@@ -104,7 +106,7 @@ impl Model {
         format!("{prompt}<|turn|>assistant\n{}", if is_off { "" } else { self.opening })
     }
 
-    /// The likeliest tokens after `text`.
+    /// Returns the likeliest tokens after `text`.
     fn top(&self, text: &str) -> Vec<(u64, f64)> {
         let header = self.miner_header.as_ref().unwrap_or(&self.header);
         let answer = text.rsplit_once("assistant\n").filter(|_| text.starts_with(header));
@@ -160,7 +162,7 @@ async fn respond(
     text: String,
 ) -> Result<Json<Value>, StatusCode> {
     let body: Value = serde_json::from_str(&text).unwrap_or_default();
-    // As in router mode.
+    // Require the model name, as `llama-server` does in router mode.
     if !body.is_null() && body["model"] != "m" {
         return Err(StatusCode::BAD_REQUEST);
     }
