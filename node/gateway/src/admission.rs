@@ -18,7 +18,7 @@ use tokio::sync::Notify;
 use tokio::time::{Instant, timeout};
 
 use crate::lock;
-use crate::metrics::{Counted, MINER_ACTIVE, MINER_CAPACITY};
+use crate::metrics::{GaugeGuard, MINER_ACTIVE, MINER_CAPACITY};
 
 /// The fraction of the capacity reserved for callers without stake.
 const UNSTAKED_SHARE: f64 = 0.2;
@@ -32,14 +32,14 @@ const CLAIMS_MAX: usize = 1_024;
 /// The minimum fraction of all stake that guarantees a caller one call at a time.
 pub const GUARANTEED_STAKE: f64 = 0.001;
 /// Grace period in which a guaranteed call without output is not evicted for a round.
-pub(crate) const SAFE_TIME: Duration = Duration::from_secs(4);
+pub(crate) const EVICTION_GRACE: Duration = Duration::from_secs(4);
 /// Interval at which a guaranteed call that has no output yet evicts another call.
-const GIVE_WAY_EVERY: Duration = Duration::from_secs(5);
+const PREEMPT_INTERVAL: Duration = Duration::from_secs(5);
 /// After waiting this long, a guaranteed call evicts others even if the miner is below capacity.
 const OVERDUE: Duration = Duration::from_secs(20);
 /// How long a guaranteed call may produce output before another guaranteed call can evict it. A
 /// caller with four times the stake need not wait.
-const TURN_TIME: Duration = Duration::from_secs(15);
+const TIME_SLICE: Duration = Duration::from_secs(15);
 
 /// The identity and stake of a caller.
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -70,8 +70,8 @@ impl Running {
 
     /// Returns whether the call is in its grace period, in which its caller would count an eviction
     /// as a refusal.
-    fn is_safe(&self) -> bool {
-        self.is_guaranteed && self.first_output.is_none() && self.since.elapsed() <= SAFE_TIME
+    fn is_in_grace_period(&self) -> bool {
+        self.is_guaranteed && self.first_output.is_none() && self.since.elapsed() <= EVICTION_GRACE
     }
 }
 
@@ -123,7 +123,7 @@ impl State {
 
     /// Evicts the oldest call that has outlived [`LOAN_TIME`] and whose caller has several calls
     /// and no share left.
-    fn recall_loan(&self, now: Instant) {
+    fn reclaim_borrowed_slot(&self, now: Instant) {
         let borrows =
             |caller: &Caller| !self.is_within_share(caller) && self.held[&caller.hotkey].0 > 1;
         let mut old = self.running.values().take_while(|call| now > call.since + LOAN_TIME);
@@ -137,8 +137,11 @@ impl State {
 
     /// Evicts one call that `is_eligible` accepts, preferring calls without a guarantee and then
     /// the oldest.
-    fn evict_one(&mut self, may: impl Fn(u64, &Running) -> bool) {
-        let open = self.running.iter_mut().filter(|(id, call)| !call.is_evicted && may(**id, call));
+    fn evict_one(&mut self, is_eligible: impl Fn(u64, &Running) -> bool) {
+        let open = self
+            .running
+            .iter_mut()
+            .filter(|(id, call)| !call.is_evicted && is_eligible(**id, call));
         if let Some((_, call)) = open.min_by_key(|(id, call)| (call.is_guaranteed, **id)) {
             call.evict();
         }
@@ -146,7 +149,7 @@ impl State {
 
     /// Evicts earlier calls that delay the guaranteed call `id`. Returns false once that call has
     /// output.
-    fn make_way(&mut self, id: u64) -> bool {
+    fn preempt_for(&mut self, id: u64) -> bool {
         let Some(own) = self.running.get(&id).filter(|own| own.first_output.is_none()) else {
             return false;
         };
@@ -162,7 +165,7 @@ impl State {
         }
         if is_overdrawn || is_overdue {
             self.evict_one(|other, call| {
-                let had_turn = call.first_output.is_some_and(|at| at.elapsed() >= TURN_TIME);
+                let had_turn = call.first_output.is_some_and(|at| at.elapsed() >= TIME_SLICE);
                 let yields = (is_overdue && had_turn) || 4.0 * call.caller.stake <= stake;
                 other < id && (!call.is_guaranteed || (is_overdrawn && yields))
             });
@@ -192,7 +195,7 @@ impl State {
             return true;
         }
         if holds_none && own.is_some() && free == 0 {
-            self.recall_loan(now);
+            self.reclaim_borrowed_slot(now);
         }
         let claim = Claim { caller, until: now + CLAIM_TIME };
         match own {
@@ -271,20 +274,20 @@ impl Admission {
         );
         state.held.entry(caller.hotkey).or_insert((0, caller.stake > 0.0)).0 += 1;
         *state.nodes.entry(node).or_default() += 1;
-        let _counted = Counted::new(MINER_ACTIVE);
+        let _gauge = GaugeGuard::new(MINER_ACTIVE);
         let (admission, caller) = (self.clone(), caller.hotkey);
-        Some(Permit { admission, id, caller, node, is_guaranteed, evict, _counted })
+        Some(Permit { admission, id, caller, node, is_guaranteed, evict, _gauge })
     }
 
     /// Evicts all but a few of the calls that have waited longer than `max_age` for their first
     /// output. They are queued in the model server ahead of the round's tasks, and their gateways
     /// can fail over. After an eviction, the queue is kept short until [`Self::relax`] is called.
-    pub fn evict_waiting(&self, patience: Duration) {
+    pub fn evict_waiting(&self, max_age: Duration) {
         let state = &mut *lock(&self.0);
         let waiting = state
             .running
             .values_mut()
-            .filter(|call| call.first_output.is_none() && call.since.elapsed() > patience);
+            .filter(|call| call.first_output.is_none() && call.since.elapsed() > max_age);
         for call in waiting.skip(WAITING_MAX).filter(|call| !call.is_guaranteed) {
             call.evict();
             state.congested = true;
@@ -294,11 +297,12 @@ impl Admission {
     /// Evicts calls older than `max_age`; with `only_wide`, only those that take several slots.
     /// Also evicts enough calls to get back to the capacity, because the excess uses slots reserved
     /// for rounds.
-    pub fn evict_running(&self, patience: Duration, only_wide: bool) {
+    pub fn evict_running(&self, max_age: Duration, only_wide: bool) {
         let mut state = lock(&self.0);
-        let old = state.running.values_mut().filter(|call| call.since.elapsed() > patience);
-        old.filter(|call| (call.is_wide || !only_wide) && !call.is_safe()).for_each(Running::evict);
-        (0..state.excess()).for_each(|_| state.evict_one(|_, call| !call.is_safe()));
+        let old = state.running.values_mut().filter(|call| call.since.elapsed() > max_age);
+        old.filter(|call| (call.is_wide || !only_wide) && !call.is_in_grace_period())
+            .for_each(Running::evict);
+        (0..state.excess()).for_each(|_| state.evict_one(|_, call| !call.is_in_grace_period()));
     }
 
     /// Lifts the queue limit that [`Self::evict_waiting`] imposed.
@@ -316,7 +320,7 @@ pub struct Permit {
     node: Hotkey,
     is_guaranteed: bool,
     evict: Arc<Notify>,
-    _counted: Counted,
+    _gauge: GaugeGuard,
 }
 
 impl Permit {
@@ -337,10 +341,10 @@ impl Permit {
     pub async fn evicted(&self) {
         let mut is_waiting = self.is_guaranteed;
         while is_waiting {
-            if timeout(GIVE_WAY_EVERY, self.evict.notified()).await.is_ok() {
+            if timeout(PREEMPT_INTERVAL, self.evict.notified()).await.is_ok() {
                 return;
             }
-            is_waiting = lock(&self.admission.0).make_way(self.id);
+            is_waiting = lock(&self.admission.0).preempt_for(self.id);
         }
         self.evict.notified().await;
     }
@@ -413,7 +417,7 @@ mod tests {
     async fn a_flood_of_long_calls_does_not_keep_probes_out() {
         let admission = with_capacity(3);
         let flood: Vec<_> = std::iter::from_fn(|| admission.admit(caller(1, 0.0))).collect();
-        assert!(admission.admit(caller(2, 0.1)).is_some(), "a validator overdraws");
+        assert!(admission.admit(caller(2, 0.1)).is_some(), "a validator may exceed capacity");
         let is_recalled = || {
             assert!((0..2).all(|_| admission.admit(caller(3, 0.0)).is_none()));
             flood[0].evicted().now_or_never().is_some()
@@ -434,7 +438,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn every_validator_has_one_call_whatever_the_others_hold() {
+    async fn every_validator_is_guaranteed_one_call() {
         let admission = with_capacity(2);
         let flood: Vec<_> = std::iter::from_fn(|| admission.admit(caller(1, 0.5))).collect();
         flood.iter().for_each(Permit::has_output);
@@ -444,7 +448,7 @@ mod tests {
         wait(&others[0], 5).await;
         assert_eq!([&flood[0], &flood[1]].map(is_evicted), [false, true]);
         wait(&others[1], 5).await;
-        assert!(!is_evicted(&flood[0]), "a guaranteed call has its turn");
+        assert!(!is_evicted(&flood[0]), "a guaranteed call keeps its time slice");
         wait(&others[1], 10).await;
         assert!(is_evicted(&flood[0]));
     }
@@ -455,7 +459,7 @@ mod tests {
         let flood: Vec<_> = (0..100).map(|_| admission.admit(caller(1, 0.0)).unwrap()).collect();
         tokio::time::advance(Duration::from_secs(2)).await;
         admission.evict_waiting(Duration::from_secs(1));
-        let probe = admission.admit(caller(2, 0.1)).expect("also while the server is congested");
+        let probe = admission.admit(caller(2, 0.1)).expect("admitted despite congestion");
         wait(&probe, 15).await;
         assert!(!is_evicted(&flood[0]));
         wait(&probe, 5).await;

@@ -49,7 +49,7 @@ impl Features {
 
     /// Forgets support for `wanted` after the miner rejected a request that another miner served,
     /// because it may have changed its server.
-    pub(crate) fn doubt(&mut self, wanted: &[&'static str]) {
+    pub(crate) fn forget(&mut self, wanted: &[&'static str]) {
         if self.support(wanted) == Support::Served {
             self.0.retain(|name, _| !wanted.contains(name));
         }

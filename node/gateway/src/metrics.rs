@@ -47,12 +47,12 @@ pub fn begin() {
         counter!(REQUESTS, "route" => route, "result" => result).increment(0);
     }
     for (source, result) in
-        SOURCES.into_iter().flat_map(|one| ALL_PROBE_RESULTS.map(|result| (one, result)))
+        SOURCES.into_iter().flat_map(|source| ALL_PROBE_RESULTS.map(|result| (source, result)))
     {
         counter!(PROBES, "source" => source, "result" => result).increment(0);
     }
     for (source, result) in
-        SOURCES.into_iter().flat_map(|one| AUDIT_RESULTS.map(|result| (one, result)))
+        SOURCES.into_iter().flat_map(|source| AUDIT_RESULTS.map(|result| (source, result)))
     {
         counter!(AUDITED, "source" => source, "result" => result).increment(0);
     }
@@ -109,9 +109,9 @@ pub fn call_audited(source: &'static str, result: &'static str) {
 
 /// Adds one to a gauge until it is dropped.
 #[derive(Debug)]
-pub(crate) struct Counted(metrics::Gauge);
+pub(crate) struct GaugeGuard(metrics::Gauge);
 
-impl Counted {
+impl GaugeGuard {
     pub(crate) fn new(name: &'static str) -> Self {
         let gauge = gauge!(name);
         gauge.increment(1.0);
@@ -119,7 +119,7 @@ impl Counted {
     }
 }
 
-impl Drop for Counted {
+impl Drop for GaugeGuard {
     fn drop(&mut self) {
         self.0.decrement(1.0);
     }

@@ -27,7 +27,7 @@ pub struct Signed {
 
 /// The reason why a receipt failed verification.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[allow(missing_docs, reason = "the messages say it")]
+#[allow(missing_docs, reason = "the error messages document the variants")]
 pub enum ReceiptError {
     #[error("the request is not JSON")]
     Request,
@@ -77,7 +77,7 @@ pub(crate) fn check(
         (body.output == expected.output, ReceiptError::OtherOutput),
         (item.verify(), ReceiptError::Signature),
     ];
-    checks.into_iter().find(|(holds, _)| !holds).map_or(Ok(body.time), |(_, error)| Err(error))
+    checks.into_iter().find(|(passed, _)| !passed).map_or(Ok(body.time), |(_, error)| Err(error))
 }
 
 /// The contents of a verified receipt.

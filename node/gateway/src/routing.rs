@@ -14,7 +14,7 @@ use ganglion_types::Hotkey;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-use crate::audit::{Outcome, Trial};
+use crate::audit::{Outcome, SampledCall};
 use crate::features::Features;
 use crate::wire::Failure;
 use crate::{Miner, Subnet, lock};
@@ -24,8 +24,8 @@ pub(crate) const RETRY_BUSY: Duration = Duration::from_millis(100);
 /// Lifetime of a learned [`Limit`].
 const LIMIT_TIME: Duration = Duration::from_secs(5);
 /// Initial backoff for a miner that is down. It doubles with each consecutive failure.
-const AVOID_MIN: Duration = Duration::from_millis(500);
-const AVOID_MAX: Duration = Duration::from_secs(30);
+const BACKOFF_MIN: Duration = Duration::from_millis(500);
+const BACKOFF_MAX: Duration = Duration::from_secs(30);
 /// Number of turns that a miner skips after a failure. Also the maximum stride of a slow miner.
 const PENALTY: f64 = 20.0;
 /// A miner counts as slow only if its time to first token exceeds twice the fastest miner's plus
@@ -45,9 +45,9 @@ const THROTTLE_EPOCHS: u32 = 21;
 
 /// The criteria for picking the miner of an attempt.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Wish {
+pub(crate) struct Criteria {
     /// The minimum incentive, in percent of the best candidate's.
-    pub(crate) near: u64,
+    pub(crate) min_percent: u64,
     /// A hash of the prompt's prefix, for cache affinity.
     pub(crate) prefix: Option<u64>,
     /// Whether the call targets one miner, which gives it priority over calls that could go
@@ -65,7 +65,7 @@ struct Stats {
     turn: f64,
     limit: Option<Limit>,
     failures: u32,
-    avoid_until: Option<Instant>,
+    backoff_until: Option<Instant>,
     /// The time until which the miner's next free slot is reserved for a waiting probe.
     reserved_until: Option<Instant>,
     /// Number of attempts started at this miner.
@@ -73,7 +73,7 @@ struct Stats {
     /// When an attempt was last abandoned while the miner may still have been working on it.
     cancelled_at: Option<Instant>,
     /// The end time of the latest user call that may have crashed or blocked the miner's worker.
-    offended_at: Option<Instant>,
+    harmed_at: Option<Instant>,
     /// The time until which the miner gets no sampled calls.
     paused_until: Option<Instant>,
     features: Features,
@@ -88,12 +88,12 @@ struct Limit {
 }
 
 impl Stats {
-    fn has_room(&self, now: Instant) -> bool {
+    fn has_capacity(&self, now: Instant) -> bool {
         self.limit.is_none_or(|limit| self.in_flight < limit.calls || now >= limit.retry_at)
     }
 
     fn is_down(&self, now: Instant) -> bool {
-        self.avoid_until.is_some_and(|until| now < until)
+        self.backoff_until.is_some_and(|until| now < until)
     }
 
     fn lease(&mut self, router: &Arc<Router>, miner: Miner, now: Instant) -> Lease {
@@ -109,16 +109,16 @@ impl Stats {
             attempt: self.attempts,
             is_alone,
             is_over: false,
-            may_offend: true,
+            may_have_harmed: true,
             has_output: AtomicBool::new(false),
-            trial: None,
+            sampled: None,
         }
     }
 }
 
 #[derive(Debug, Default)]
 struct State {
-    /// Statistics of every miner that has been a candidate; pruned by [`Router::keep`].
+    /// Statistics of every miner that has been a candidate; pruned by [`Router::prune`].
     stats: HashMap<Hotkey, Stats>,
     turn: f64,
     prefixes: [HashMap<u64, Hotkey>; 2],
@@ -137,7 +137,7 @@ pub(crate) struct Router {
 impl Router {
     /// Updates the epoch length, and drops the statistics of deregistered miners once there are
     /// many.
-    pub(crate) fn keep(&self, Subnet { miners, epoch, .. }: &Subnet) {
+    pub(crate) fn prune(&self, Subnet { miners, epoch, .. }: &Subnet) {
         let mut state = lock(&self.state);
         state.epoch = *epoch;
         if state.stats.len() > 2 * miners.len() + 64 {
@@ -148,7 +148,11 @@ impl Router {
     }
 
     /// Picks the miner for an attempt. Returns `None` while all suitable `candidates` are busy.
-    pub(crate) fn pick(self: &Arc<Self>, candidates: &[Miner], wish: Wish) -> Option<Lease> {
+    pub(crate) fn pick(
+        self: &Arc<Self>,
+        candidates: &[Miner],
+        criteria: Criteria,
+    ) -> Option<Lease> {
         let (now, mut state) = (Instant::now(), lock(&self.state));
         let floor = state.turn - 1.0;
         for miner in candidates {
@@ -156,27 +160,28 @@ impl Router {
             // Advance an idle or new miner's virtual time, so that it gets no catch-up burst.
             stats.turn = stats.turn.max(floor);
             stats.limit.take_if(|limit| now > limit.since + LIMIT_TIME);
-            if wish.is_probe {
-                stats.reserved_until = (!stats.has_room(now)).then_some(now + 2 * RETRY_BUSY);
+            if criteria.is_probe {
+                stats.reserved_until = (!stats.has_capacity(now)).then_some(now + 2 * RETRY_BUSY);
             }
         }
         let mut open: Vec<_> =
-            candidates.iter().map(|one| (one, &state.stats[&one.hotkey])).collect();
+            candidates.iter().map(|miner| (miner, &state.stats[&miner.hotkey])).collect();
         if !open.iter().all(|(_, stats)| stats.is_down(now)) {
             open.retain(|(_, stats)| !stats.is_down(now));
         }
         let best = open.iter().map(|(miner, _)| miner.incentive).max()?;
         open.retain(|(miner, stats)| {
-            miner.incentive * 100 >= best * wish.near
-                && stats.has_room(now)
+            miner.incentive * 100 >= best * criteria.min_percent
+                && stats.has_capacity(now)
                 && stats.reserved_until.is_none_or(|until| now >= until)
         });
         let least = open.iter().map(|(_, stats)| stats.in_flight).min()?;
         let fastest =
             open.iter().filter_map(|(_, stats)| stats.first_token).fold(f64::MAX, f64::min);
         let within = |stats: &Stats, slack| stats.in_flight <= least + least / 4 + slack;
-        let known =
-            wish.prefix.and_then(|prefix| state.prefixes.iter().find_map(|all| all.get(&prefix)));
+        let known = criteria
+            .prefix
+            .and_then(|prefix| state.prefixes.iter().find_map(|all| all.get(&prefix)));
         let preferred = open.iter().find(|(miner, stats)| {
             Some(&miner.hotkey) == known
                 && within(stats, 3)
@@ -184,27 +189,27 @@ impl Router {
                 && stats.turn < state.turn + PENALTY / 2.0
         });
         let next = open.iter().filter(|(_, stats)| within(stats, 1));
-        let next = next.min_by(|(_, one), (_, other)| one.turn.total_cmp(&other.turn));
+        let next = next.min_by(|(_, a), (_, b)| a.turn.total_cmp(&b.turn));
         let (miner, is_turn) = (*preferred.or(next)?.0, preferred.is_none());
         let stats = state.stats.get_mut(&miner.hotkey)?;
         if let Some(limit) = stats.limit.as_mut().filter(|limit| stats.in_flight >= limit.calls) {
             limit.retry_at = now + RETRY_BUSY;
         }
         let mut lease = stats.lease(self, miner, now);
-        lease.may_offend = !wish.is_probe;
+        lease.may_have_harmed = !criteria.is_probe;
         if is_turn {
             let slowness =
                 stats.first_token.map_or(1.0, |own| own / (2.0 * fastest + JITTER_SECONDS));
             let turn = stats.turn;
             stats.turn += slowness.clamp(1.0, PENALTY);
             state.turn = turn;
-            state.remember(wish.prefix, miner.hotkey);
+            state.remember(criteria.prefix, miner.hotkey);
         }
         Some(lease)
     }
 
     /// Returns whether a call with this prefix was recently routed to some miner.
-    pub(crate) fn knows(&self, prefix: u64) -> bool {
+    pub(crate) fn has_prefix(&self, prefix: u64) -> bool {
         lock(&self.state).prefixes.iter().any(|all| all.contains_key(&prefix))
     }
 
@@ -261,10 +266,10 @@ pub struct Lease {
     /// Whether the miner has ended the call, and so freed its slot.
     is_over: bool,
     /// Whether this is a user call that may have crashed or blocked the miner's worker.
-    may_offend: bool,
+    may_have_harmed: bool,
     has_output: AtomicBool,
     /// The audit record, if the call was sampled and its answer is still arriving.
-    pub(crate) trial: Option<Box<Trial>>,
+    pub(crate) sampled: Option<Box<SampledCall>>,
 }
 
 impl Lease {
@@ -279,7 +284,7 @@ impl Lease {
     /// Returns whether this gateway's other calls may have caused the failure. A miner guarantees a
     /// gateway only one call at a time, and throttles it after a harmful request from any of its
     /// users.
-    pub(crate) fn excuses(&self, failure: Failure) -> bool {
+    pub(crate) fn is_excused(&self, failure: Failure) -> bool {
         let state = lock(&self.router.state);
         let stats = state.stats.get(&self.miner.hotkey);
         match failure {
@@ -288,7 +293,7 @@ impl Lease {
             Failure::Stalled | Failure::Timeout => !self.is_alone,
             Failure::Throttled => stats.is_none_or(|stats| {
                 let longest = THROTTLE_TIME.max(state.epoch * THROTTLE_EPOCHS);
-                stats.in_flight > 1 || stats.offended_at.is_some_and(|at| at.elapsed() < longest)
+                stats.in_flight > 1 || stats.harmed_at.is_some_and(|at| at.elapsed() < longest)
             }),
             _ => false,
         }
@@ -296,16 +301,16 @@ impl Lease {
 
     /// Records the complete answer.
     pub(crate) fn completed(&mut self, output: &Output) {
-        (self.is_over, self.may_offend) = (true, false);
-        if let Some(trial) = self.trial.take() {
-            trial.record(Outcome::Served, Some(output));
+        (self.is_over, self.may_have_harmed) = (true, false);
+        if let Some(sampled) = self.sampled.take() {
+            sampled.record(Outcome::Served, Some(output));
         }
     }
 
     /// Records the failure of a stream whose client has received `output`.
-    pub(crate) fn broke_off(&mut self, failure: Failure, output: &Output) {
-        if let Some(trial) = self.trial.take() {
-            trial.broke_off(self, failure, output.bytes());
+    pub(crate) fn failed_mid_stream(&mut self, failure: Failure, output: &Output) {
+        if let Some(sampled) = self.sampled.take() {
+            sampled.failed_mid_stream(self, failure, output.bytes());
         }
         self.failed(failure);
         self.penalize();
@@ -322,7 +327,7 @@ impl Lease {
         self.update(|stats| {
             stats.first_token =
                 Some(stats.first_token.map_or(seconds, |old| 0.8 * old + 0.2 * seconds));
-            (stats.failures, stats.avoid_until) = (0, None);
+            (stats.failures, stats.backoff_until) = (0, None);
             // The miner accepted a call beyond its learned limit, so raise the limit.
             if let Some(limit) = stats.limit.as_mut().filter(|limit| stats.in_flight > limit.calls)
             {
@@ -342,7 +347,7 @@ impl Lease {
         self.is_over = matches!(failure, Failure::Busy | Failure::Throttled | Failure::Declined)
             || failure.is_unavailable()
             || failure.blames_request();
-        self.may_offend &= !self.is_over;
+        self.may_have_harmed &= !self.is_over;
         let is_slow =
             matches!(failure, Failure::Stalled | Failure::Unreachable | Failure::Disconnected);
         self.update(|stats| {
@@ -353,8 +358,8 @@ impl Lease {
                 let calls = stats.in_flight.saturating_sub(1);
                 stats.limit = Some(Limit { calls, since: now, retry_at: now + RETRY_BUSY });
             } else if is_down && !stats.is_down(now) {
-                stats.avoid_until =
-                    Some(now + (AVOID_MIN * (1 << stats.failures.min(8))).min(AVOID_MAX));
+                stats.backoff_until =
+                    Some(now + (BACKOFF_MIN * (1 << stats.failures.min(8))).min(BACKOFF_MAX));
                 stats.failures += 1;
             }
         });
@@ -368,15 +373,15 @@ impl Lease {
 impl Drop for Lease {
     fn drop(&mut self) {
         // The client disconnected, which is not the miner's fault.
-        if let Some(trial) = self.trial.take() {
-            trial.record(Outcome::Served, None);
+        if let Some(sampled) = self.sampled.take() {
+            sampled.record(Outcome::Served, None);
         }
         self.update(|stats| {
             stats.in_flight = stats.in_flight.saturating_sub(1);
             if !self.is_over {
                 let now = Some(Instant::now());
                 stats.cancelled_at = now;
-                stats.offended_at = now.filter(|_| self.may_offend).or(stats.offended_at);
+                stats.harmed_at = now.filter(|_| self.may_have_harmed).or(stats.harmed_at);
             }
         });
         if !self.refused {
@@ -389,7 +394,7 @@ impl Drop for Lease {
 mod tests {
     use super::*;
 
-    const ANY: Wish = Wish { near: 80, prefix: None, is_probe: false };
+    const ANY: Criteria = Criteria { min_percent: 80, prefix: None, is_probe: false };
 
     fn miners(incentives: &[u64]) -> Vec<Miner> {
         let miner = |(uid, incentive): (u8, &u64)| Miner {
@@ -406,7 +411,7 @@ mod tests {
         let (router, miners) = (Arc::<Router>::default(), miners(incentives));
         let mut calls = vec![0; miners.len()];
         for prefix in 0..300 {
-            let lease = router.pick(&miners, Wish { prefix: Some(prefix), ..ANY }).unwrap();
+            let lease = router.pick(&miners, Criteria { prefix: Some(prefix), ..ANY }).unwrap();
             tokio::time::advance(Duration::from_millis(millis[usize::from(lease.miner.uid)])).await;
             lease.answered();
             calls[usize::from(lease.miner.uid)] += 1;
@@ -424,7 +429,7 @@ mod tests {
     #[test]
     fn a_prefix_stays_with_its_miner_until_that_is_overloaded() {
         let (router, miners) = (Arc::<Router>::default(), miners(&[1, 1, 1]));
-        let pick = || router.pick(&miners, Wish { prefix: Some(7), ..ANY }).unwrap();
+        let pick = || router.pick(&miners, Criteria { prefix: Some(7), ..ANY }).unwrap();
         let first = pick().miner;
         assert!((0..10).all(|_| pick().miner == first));
         let held: Vec<_> = (0..30).map(|_| pick()).collect();
@@ -434,7 +439,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_waiting_probe_gets_the_next_slot() {
         let (router, miners) = (Arc::<Router>::default(), miners(&[1]));
-        let pick = |is_probe| router.pick(&miners, Wish { is_probe, ..ANY });
+        let pick = |is_probe| router.pick(&miners, Criteria { is_probe, ..ANY });
         let running = pick(false).unwrap();
         pick(true).unwrap().failed(Failure::Busy);
         assert!(pick(true).is_none());
@@ -443,7 +448,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn busy_waits_for_the_best_and_down_does_not() {
+    async fn waits_for_a_busy_best_miner_but_skips_one_that_is_down() {
         let (router, miners) = (Arc::<Router>::default(), miners(&[100, 10]));
         let pick = || router.pick(&miners, ANY);
         let running = pick().unwrap();
@@ -453,7 +458,7 @@ mod tests {
         pick().unwrap().failed(Failure::Failed);
         pick().unwrap().failed(Failure::Unreachable);
         assert_eq!(pick().unwrap().miner.uid, 1);
-        tokio::time::advance(AVOID_MIN).await;
+        tokio::time::advance(BACKOFF_MIN).await;
         assert_eq!(pick().unwrap().miner.uid, 0);
     }
 }

@@ -29,7 +29,7 @@ const ME: Hotkey = Hotkey::new([8; 32]);
 const TEXT: &str = "é\n\ndata: [DONE]\n\n";
 
 #[derive(Clone, Copy, Debug, PartialEq)]
-enum Act {
+enum Behaviour {
     Honest,
     CallsTool,
     /// Refuses every optional feature.
@@ -53,14 +53,14 @@ fn key(uid: u16) -> SigningKey {
 }
 
 struct Scripted {
-    miners: Vec<(Act, u64)>,
+    miners: Vec<(Behaviour, u64)>,
     called: Mutex<Vec<u16>>,
     open: Arc<AtomicUsize>,
 }
 
 impl Node for Scripted {
     fn subnet(&self) -> Arc<Subnet> {
-        let miner = |(uid, (_, incentive)): (u16, &(Act, u64))| Miner {
+        let miner = |(uid, (_, incentive)): (u16, &(Behaviour, u64))| Miner {
             uid,
             hotkey: sign::hotkey_of(&key(uid)),
             incentive: *incentive,
@@ -84,17 +84,17 @@ impl Node for Scripted {
         miner: Hotkey,
         head: &'a [u8],
     ) -> BoxFuture<'a, Result<Box<dyn Link>, Failure>> {
-        let uid = self.subnet().miners.iter().find(|one| one.hotkey == miner).unwrap().uid;
+        let uid = self.subnet().miners.iter().find(|known| known.hotkey == miner).unwrap().uid;
         lock(&self.called).push(uid);
         self.open.fetch_add(1, SeqCst);
-        let (act, head) = (self.miners[usize::from(uid)].0, Head::parse(head).unwrap());
-        let act = match (act, lock(&self.called).len()) {
-            (Act::BusyThenStalls, 1) => Act::Refuses(Failure::Busy),
-            (Act::BusyThenStalls, _) => Act::Stalls,
-            _ => act,
+        let (behaviour, head) = (self.miners[usize::from(uid)].0, Head::parse(head).unwrap());
+        let behaviour = match (behaviour, lock(&self.called).len()) {
+            (Behaviour::BusyThenStalls, 1) => Behaviour::Refuses(Failure::Busy),
+            (Behaviour::BusyThenStalls, _) => Behaviour::Stalls,
+            _ => behaviour,
         };
         let link = ScriptedLink {
-            act,
+            behaviour,
             uid,
             head,
             replies: Mutex::default(),
@@ -105,7 +105,7 @@ impl Node for Scripted {
 }
 
 struct ScriptedLink {
-    act: Act,
+    behaviour: Behaviour,
     uid: u16,
     head: Head,
     replies: Mutex<VecDeque<Vec<u8>>>,
@@ -124,7 +124,7 @@ impl ScriptedLink {
                 Logprob { token: "t".into(), logprob: -0.1, bytes: None, top_logprobs: vec![] };
             deltas[0].logprobs.push(logprob);
         }
-        if self.act == Act::CallsTool {
+        if self.behaviour == Behaviour::CallsTool {
             let call = |id: &str, arguments: &str| ToolCall {
                 index: 0,
                 id: id.into(),
@@ -139,24 +139,24 @@ impl ScriptedLink {
             finish = Finish::ToolCalls;
         }
         let mut output = Output::new(request, 1_000);
-        let extra = (self.act == Act::SignsOtherOutput).then(token);
+        let extra = (self.behaviour == Behaviour::SignsOtherOutput).then(token);
         deltas.iter().chain(&extra).for_each(|delta| output.add(delta).unwrap());
         output.end(&[finish]).unwrap();
         let digest = receipt::digest(&ME, self.head.nonce, request.route, &request.canonical);
-        let key = key(self.uid + u16::from(self.act == Act::SignsWithOtherKey));
+        let key = key(self.uid + u16::from(self.behaviour == Behaviour::SignsWithOtherKey));
         let body =
             receipt::statement(sign::hotkey_of(&key), digest, &canonical::output(&output), 1);
         let receipt =
             hex::encode(Item::sign(SUBNET, ganglion_types::Body::Receipt(body), &key).to_bytes());
         let first = Reply::Deltas(deltas).encode();
-        match self.act {
-            Act::Refuses(failure) => vec![Reply::Failure(failure).encode()],
-            Act::Basic if !request.optional_features().is_empty() => {
+        match self.behaviour {
+            Behaviour::Refuses(failure) => vec![Reply::Failure(failure).encode()],
+            Behaviour::Basic if !request.optional_features().is_empty() => {
                 vec![Reply::Failure(Failure::Invalid).encode()]
             }
-            Act::Silent => Vec::new(),
-            Act::Dies | Act::Stalls | Act::NeverEnds => vec![first],
-            Act::SendsGarbage => vec![first, b"D[{\"index\":7,\"content\":\"x\"}]".to_vec()],
+            Behaviour::Silent => Vec::new(),
+            Behaviour::Dies | Behaviour::Stalls | Behaviour::NeverEnds => vec![first],
+            Behaviour::SendsGarbage => vec![first, b"D[{\"index\":7,\"content\":\"x\"}]".to_vec()],
             _ => vec![
                 first,
                 Reply::End(End { finish: vec![finish], receipt, ..End::default() }).encode(),
@@ -179,10 +179,10 @@ impl Link for ScriptedLink {
     ) -> BoxFuture<'a, Result<Bytes, Failure>> {
         let next = lock(&self.replies).pop_front();
         Box::pin(async move {
-            match (next, self.act) {
+            match (next, self.behaviour) {
                 (Some(reply), _) => Ok(reply.into()),
-                (None, Act::NeverEnds) => Ok(Reply::Deltas(vec![token()]).encode().into()),
-                (None, Act::Stalls | Act::Silent) => {
+                (None, Behaviour::NeverEnds) => Ok(Reply::Deltas(vec![token()]).encode().into()),
+                (None, Behaviour::Stalls | Behaviour::Silent) => {
                     tokio::time::sleep(wire::HEARTBEAT).await;
                     Ok(Reply::Working.encode().into())
                 }
@@ -211,7 +211,7 @@ fn request(stream: bool) -> String {
 }
 
 impl Fixture {
-    fn new(miners: &[(Act, u64)]) -> Self {
+    fn new(miners: &[(Behaviour, u64)]) -> Self {
         let node = Arc::new(Scripted {
             miners: miners.to_vec(),
             called: Mutex::default(),
@@ -255,13 +255,14 @@ impl Fixture {
 #[tokio::test(start_paused = true)]
 async fn receipts_verify_from_what_the_client_sent_and_received() {
     let generating = [Route::Chat, Route::Responses]
-        .map(|route| [(route, Act::Honest), (route, Act::CallsTool)]);
-    for (route, act) in generating.into_iter().flatten().chain([(Route::Completions, Act::Honest)])
+        .map(|route| [(route, Behaviour::Honest), (route, Behaviour::CallsTool)]);
+    for (route, behaviour) in
+        generating.into_iter().flatten().chain([(Route::Completions, Behaviour::Honest)])
     {
         for stream in [false, true] {
             let request = request(stream)
                 .replace("null", if route == Route::Completions { "\"q\"" } else { "null" });
-            let (status, response) = Fixture::new(&[(act, 1)]).post(route, &request).await;
+            let (status, response) = Fixture::new(&[(behaviour, 1)]).post(route, &request).await;
             assert_eq!(status, 200, "{response}");
             let verify = |request: &str, response: &str| {
                 receipt::verify(request.as_bytes(), response.as_bytes())
@@ -281,81 +282,88 @@ async fn receipts_verify_from_what_the_client_sent_and_received() {
     }
 }
 
-const BROKEN: [Act; 6] = [
-    Act::Dies,
-    Act::Stalls,
-    Act::SendsGarbage,
-    Act::NeverEnds,
-    Act::SignsOtherOutput,
-    Act::SignsWithOtherKey,
+const BROKEN: [Behaviour; 6] = [
+    Behaviour::Dies,
+    Behaviour::Stalls,
+    Behaviour::SendsGarbage,
+    Behaviour::NeverEnds,
+    Behaviour::SignsOtherOutput,
+    Behaviour::SignsWithOtherKey,
 ];
 
 #[tokio::test(start_paused = true)]
 async fn a_stream_that_breaks_ends_in_an_error_and_never_looks_complete() {
-    for (act, route) in
-        BROKEN.into_iter().flat_map(|act| [(act, Route::Chat), (act, Route::Responses)])
+    for (behaviour, route) in BROKEN
+        .into_iter()
+        .flat_map(|behaviour| [(behaviour, Route::Chat), (behaviour, Route::Responses)])
     {
-        let fixture = Fixture::new(&[(act, 9), (Act::Honest, 1)]);
+        let fixture = Fixture::new(&[(behaviour, 9), (Behaviour::Honest, 1)]);
         let (status, stream) = fixture.post(route, &request(true)).await;
         let last =
             stream.lines().rfind(|line| !line.is_empty()).unwrap().strip_prefix("data: ").unwrap();
         assert!(
             serde_json::from_str::<Value>(last).unwrap()["error"]["message"].is_string(),
-            "{act:?}"
+            "{behaviour:?}"
         );
         for sign in ["\"finish_reason\":\"", "ganglion", "\ndata: [DONE]", "completed\"", ".done"] {
-            assert!(!stream.contains(sign), "{act:?}: {stream}");
+            assert!(!stream.contains(sign), "{behaviour:?}: {stream}");
         }
         assert_eq!((status, fixture.called()), (200, vec![0]));
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_call_that_has_shown_nothing_fails_over() {
-    let refusals = [Failure::Failed, Failure::NotReady, Failure::Invalid].map(Act::Refuses);
-    for (act, stream) in
-        BROKEN.map(|act| (act, false)).into_iter().chain(refusals.map(|act| (act, true)))
+async fn fails_over_before_the_client_receives_output() {
+    let refusals = [Failure::Failed, Failure::NotReady, Failure::Invalid].map(Behaviour::Refuses);
+    for (behaviour, stream) in BROKEN
+        .map(|behaviour| (behaviour, false))
+        .into_iter()
+        .chain(refusals.map(|behaviour| (behaviour, true)))
     {
-        let fixture = Fixture::new(&[(act, 9), (Act::Honest, 1)]);
+        let fixture = Fixture::new(&[(behaviour, 9), (Behaviour::Honest, 1)]);
         let (status, body) = fixture.post(Route::Chat, &request(stream)).await;
-        assert_eq!((status, fixture.called()), (200, vec![0, 1]), "{act:?}: {body}");
+        assert_eq!((status, fixture.called()), (200, vec![0, 1]), "{behaviour:?}: {body}");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn failures_have_their_status_and_a_bounded_number_of_attempts() {
-    for (act, status, code, attempts) in [
-        (Act::Refuses(Failure::ContextLength), 400, "context_length_exceeded", 2),
-        (Act::Refuses(Failure::Failed), 502, "miner_failed", 3),
-        (Act::Refuses(Failure::Overloaded), 502, "miner_failed", 3),
-        (Act::Refuses(Failure::NotReady), 503, "no_miner", 5),
-        (Act::Stalls, 504, "timeout", 3),
+    for (behaviour, status, code, attempts) in [
+        (Behaviour::Refuses(Failure::ContextLength), 400, "context_length_exceeded", 2),
+        (Behaviour::Refuses(Failure::Failed), 502, "miner_failed", 3),
+        (Behaviour::Refuses(Failure::Overloaded), 502, "miner_failed", 3),
+        (Behaviour::Refuses(Failure::NotReady), 503, "no_miner", 5),
+        (Behaviour::Stalls, 504, "timeout", 3),
     ] {
         // The honest miner has no incentive, so it gets no traffic.
-        let fixture = Fixture::new(&[[(act, 1); 5].as_slice(), &[(Act::Honest, 0)]].concat());
+        let fixture =
+            Fixture::new(&[[(behaviour, 1); 5].as_slice(), &[(Behaviour::Honest, 0)]].concat());
         let (got, body) = fixture.post(Route::Chat, &request(false)).await;
-        assert_eq!((got, fixture.called().len()), (status, attempts), "{act:?}: {body}");
+        assert_eq!((got, fixture.called().len()), (status, attempts), "{behaviour:?}: {body}");
         assert_eq!(serde_json::from_str::<Value>(&body).unwrap()["error"]["code"], code);
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn busy_miners_mean_a_queue_then_weaker_miners_then_429() {
-    let busy = Act::Refuses(Failure::Busy);
-    let fixture = Fixture::new(&[(busy, 100), (Act::Honest, 10)]);
+async fn queues_then_tries_weaker_miners_then_returns_429() {
+    let busy = Behaviour::Refuses(Failure::Busy);
+    let fixture = Fixture::new(&[(busy, 100), (Behaviour::Honest, 10)]);
     let began = tokio::time::Instant::now();
     let response = fixture.send(Route::Chat, &request(true), &[]).await;
     assert_eq!((response.status().as_u16(), began.elapsed().as_secs()), (429, 10));
     assert_eq!(response.headers()["retry-after"], "1");
     assert_eq!(
-        Fixture::new(&[(busy, 100), (Act::Honest, 50)]).post(Route::Chat, &request(true)).await.0,
+        Fixture::new(&[(busy, 100), (Behaviour::Honest, 50)])
+            .post(Route::Chat, &request(true))
+            .await
+            .0,
         200
     );
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_call_that_has_queued_can_still_fail_over() {
-    let fixture = Fixture::new(&[(Act::BusyThenStalls, 9), (Act::Honest, 1)]);
+    let fixture = Fixture::new(&[(Behaviour::BusyThenStalls, 9), (Behaviour::Honest, 1)]);
     assert_eq!(
         (fixture.post(Route::Chat, &request(false)).await.0, fixture.called()),
         (200, vec![0, 0, 1])
@@ -364,7 +372,7 @@ async fn a_call_that_has_queued_can_still_fail_over() {
 
 #[tokio::test(start_paused = true)]
 async fn dropping_a_stream_cancels_its_call() {
-    let fixture = Fixture::new(&[(Act::Stalls, 1)]);
+    let fixture = Fixture::new(&[(Behaviour::Stalls, 1)]);
     let mut stream =
         fixture.send(Route::Chat, &request(true), &[]).await.into_body().into_data_stream();
     assert!(stream.next().await.is_some());
@@ -375,7 +383,7 @@ async fn dropping_a_stream_cancels_its_call() {
 
 #[tokio::test(start_paused = true)]
 async fn only_an_auditor_names_a_miner_and_then_there_is_no_failover() {
-    let fixture = Fixture::new(&[(Act::Honest, 1), (Act::Refuses(Failure::Failed), 0)]);
+    let fixture = Fixture::new(&[(Behaviour::Honest, 1), (Behaviour::Refuses(Failure::Failed), 0)]);
     let miner = sign::hotkey_of(&key(1)).to_string();
     for (token, status, called) in [("Bearer wrong", 403, vec![]), ("Bearer audit", 502, vec![1])] {
         let headers = [(MINER_HEADER, miner.as_str()), ("authorization", token)];

@@ -144,7 +144,7 @@ impl Reply {
 /// inject text into an error, a header or a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
 #[serde(rename_all = "snake_case")]
-#[allow(missing_docs, reason = "the messages say it")]
+#[allow(missing_docs, reason = "the error messages document the variants")]
 pub enum Failure {
     #[error("the miner is busy; try again")]
     Busy,

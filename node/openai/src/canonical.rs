@@ -24,7 +24,7 @@ pub fn output(output: &Output) -> Vec<u8> {
     let choices = output.choices().iter().map(|choice| {
         let calls =
             choice.tool_calls.iter().map(|call| json!([call.id, call.name, call.arguments]));
-        let logprobs = choice.logprobs.iter().map(|one| json!([one.token, one.logprob]));
+        let logprobs = choice.logprobs.iter().map(|entry| json!([entry.token, entry.logprob]));
         let (calls, logprobs): (Value, Value) = (calls.collect(), logprobs.collect());
         json!([choice.content, choice.reasoning, choice.refusal, calls, logprobs, choice.finish])
     });
@@ -161,7 +161,7 @@ fn choices(pieces: &[Value]) -> Option<Value> {
             append(&mut built[2], &call["function"]["arguments"])?;
         }
         let logprobs = &choice["logprobs"];
-        let chat = items(&logprobs["content"]).map(|one| (&one["token"], &one["logprob"]));
+        let chat = items(&logprobs["content"]).map(|entry| (&entry["token"], &entry["logprob"]));
         let legacy = items(&logprobs["tokens"]).zip(items(&logprobs["token_logprobs"]));
         for (token, logprob) in chat.chain(legacy) {
             logprobs_left = logprobs_left.checked_sub(1)?;
@@ -219,7 +219,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_tree_of_a_saved_response_is_copied() {
+    fn nested_values_in_scalar_fields_are_dropped_or_rejected() {
         let parse = |choice: Value| {
             let ganglion = json!({"uid": 1, "tree": [[]]});
             let body =
@@ -236,7 +236,7 @@ mod tests {
     }
 
     #[test]
-    fn the_encoding_is_the_specified_one() {
+    fn encoding_matches_the_specification() {
         let length = |tag: u8, length: u8| [tag, 0, 0, 0, 0, 0, 0, 0, length];
         let one = [b'd', 0x3f, 0xf0, 0, 0, 0, 0, 0, 0];
         let expected = [
@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn spelling_does_not_matter_and_content_does() {
+    fn encoding_depends_on_content_but_not_formatting() {
         let plain = of(r#"{"a":1,"b":[0,"é"]}"#);
         assert_eq!(plain, of(r#" { "b": [-0.0, "\u00e9"], "a": 1.0e0 }"#));
         assert_ne!(plain, of(r#"{"a":"1","b":[0,"é"]}"#));

@@ -5,8 +5,8 @@ use base64::prelude::BASE64_STANDARD;
 use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use crate::tool_calls::Joiner;
-use crate::usage::Tally;
+use crate::tool_calls::Assembler;
+use crate::usage::UsageTally;
 use crate::{Request, Route, UsageDetails};
 
 const TOOL_CALLS_MAX: usize = 128;
@@ -209,7 +209,7 @@ pub struct Choice {
 impl Choice {
     /// Normalises `Stop` and `ToolCalls` by whether the choice has tool calls. The Responses API
     /// has no finish reason, so receipt verification must be able to derive it.
-    pub(crate) const fn consistent(&self, finish: Finish) -> Finish {
+    pub(crate) const fn normalise_finish(&self, finish: Finish) -> Finish {
         match finish {
             Finish::Stop | Finish::ToolCalls if self.tool_calls.is_empty() => Finish::Stop,
             Finish::Stop | Finish::ToolCalls => Finish::ToolCalls,
@@ -256,8 +256,9 @@ pub struct Output {
     /// The number of prompts, each of which has equally many choices.
     pub(crate) prompts: usize,
     /// The usage reports received so far.
-    pub(crate) tally: Tally,
-    pub(crate) joiners: Vec<Joiner>,
+    pub(crate) tally: UsageTally,
+    /// The tool call reassembly state of each choice.
+    pub(crate) assemblers: Vec<Assembler>,
 }
 
 impl Output {
@@ -278,8 +279,8 @@ impl Output {
                 Route::Completions => request.texts().count().max(1),
                 _ => 1,
             },
-            tally: Tally::default(),
-            joiners: Vec::new(),
+            tally: UsageTally::default(),
+            assemblers: Vec::new(),
         }
     }
 
@@ -357,16 +358,16 @@ impl Output {
         choice.reasoning.push_str(&delta.reasoning);
         choice.refusal.push_str(&delta.refusal);
         choice.logprobs.extend_from_slice(&delta.logprobs);
-        for piece in &delta.tool_calls {
+        for fragment in &delta.tool_calls {
             let count = choice.tool_calls.len();
-            match choice.tool_calls.get_mut(piece.index) {
+            match choice.tool_calls.get_mut(fragment.index) {
                 Some(call) => {
-                    call.id.push_str(&piece.id);
-                    call.name.push_str(&piece.name);
-                    call.arguments.push_str(&piece.arguments);
+                    call.id.push_str(&fragment.id);
+                    call.name.push_str(&fragment.name);
+                    call.arguments.push_str(&fragment.arguments);
                 }
-                None if piece.index == count && count < TOOL_CALLS_MAX => {
-                    choice.tool_calls.push(piece.clone());
+                None if fragment.index == count && count < TOOL_CALLS_MAX => {
+                    choice.tool_calls.push(fragment.clone());
                 }
                 None => return Err(OutputError::Malformed),
             }
@@ -402,7 +403,7 @@ impl Output {
     pub fn end(&mut self, reasons: &[Finish]) -> Result<(), OutputError> {
         for (index, finish) in reasons.iter().enumerate() {
             let choice = self.choice(index)?;
-            if choice.consistent(*finish) != *finish {
+            if choice.normalise_finish(*finish) != *finish {
                 return Err(OutputError::Malformed);
             }
             choice.finish = Some(*finish);

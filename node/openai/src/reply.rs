@@ -7,8 +7,8 @@ use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
 use crate::output::{IMPOSSIBLE, or_default};
-use crate::tool_calls::{Joiner, Piece};
-use crate::usage::Reported;
+use crate::tool_calls::{Assembler, Fragment};
+use crate::usage::UsageReport;
 use crate::{Delta, Finish, Logprob, Output, OutputError, Route, Vector};
 
 /// A response or a chunk of one.
@@ -16,7 +16,7 @@ use crate::{Delta, Finish, Logprob, Output, OutputError, Route, Vector};
 struct Reply {
     choices: Option<Vec<ReplyChoice>>,
     data: Option<Vec<Embedding>>,
-    usage: Option<Box<Reported>>,
+    usage: Option<Box<UsageReport>>,
     error: Option<Box<RawValue>>,
     /// Some servers report an error as a top-level HTTP status in this field, without an `error`
     /// object.
@@ -76,13 +76,13 @@ struct ReplyFunction {
 }
 
 impl ReplyCall {
-    fn into_piece(self) -> Result<Piece, OutputError> {
+    fn into_fragment(self) -> Result<Fragment, OutputError> {
         let arguments = match self.function.arguments.as_deref().map(RawValue::get) {
             Some(string) if string.starts_with('"') => parse(string.as_bytes())?,
             json => json.unwrap_or_default().to_owned(),
         };
         let (id, name) = (self.id.unwrap_or_default(), self.function.name.unwrap_or_default());
-        Ok(Piece { index: self.index, id, name, arguments })
+        Ok(Fragment { index: self.index, id, name, arguments })
     }
 }
 
@@ -136,7 +136,7 @@ impl Output {
     /// # Errors
     /// Fails if the response is malformed, too large, or reports an error.
     pub fn parse_reply(&mut self, json: &[u8], deltas: &mut Vec<Delta>) -> Result<(), OutputError> {
-        self.absorb(parse(json)?, deltas)
+        self.add_reply(parse(json)?, deltas)
     }
 
     /// Adds a worker's chunk: a string, a delta object, or a chunk in a server's format.
@@ -144,7 +144,7 @@ impl Output {
     /// # Errors
     /// See [`Self::parse_reply`].
     pub fn parse_chunk(&mut self, json: &[u8], deltas: &mut Vec<Delta>) -> Result<(), OutputError> {
-        self.absorb(worker_reply(json)?, deltas)
+        self.add_reply(worker_reply(json)?, deltas)
     }
 
     /// Adds a worker's final output. If chunks came before, only its finish reasons and usage are
@@ -175,10 +175,10 @@ impl Output {
             }
         }
         let usage = reply.usage.take();
-        self.absorb(reply, deltas)?;
+        self.add_reply(reply, deltas)?;
         usage.into_iter().for_each(|usage| self.count_total(&usage));
         for choice in self.choices.iter_mut().filter(|choice| choice.finish.is_none()) {
-            choice.finish = Some(choice.consistent(Finish::Stop));
+            choice.finish = Some(choice.normalise_finish(Finish::Stop));
         }
         Ok(())
     }
@@ -210,7 +210,7 @@ impl Output {
         json!({"choices": choices.collect::<Vec<_>>(), "usage": usage}).to_string().into_bytes()
     }
 
-    fn absorb(&mut self, reply: Reply, deltas: &mut Vec<Delta>) -> Result<(), OutputError> {
+    fn add_reply(&mut self, reply: Reply, deltas: &mut Vec<Delta>) -> Result<(), OutputError> {
         if reply.is_error() {
             return Err(OutputError::Failed);
         }
@@ -237,7 +237,7 @@ impl Output {
             let cut =
                 choice.finish.filter(|old| matches!(old, Finish::Length | Finish::ContentFilter));
             choice.finish =
-                cut.or(reason).or(choice.finish).map(|reason| choice.consistent(reason));
+                cut.or(reason).or(choice.finish).map(|reason| choice.normalise_finish(reason));
         }
         match reply.usage {
             Some(usage) if is_several || self.route == Route::Embeddings => {
@@ -256,11 +256,11 @@ impl Output {
         choice: ReplyChoice,
         deltas: &mut Vec<Delta>,
     ) -> Result<(), OutputError> {
-        let is_whole = choice.delta.is_none();
+        let is_complete = choice.delta.is_none();
         let message =
             choice.delta.or_else(|| choice.message.map(|message| *message)).unwrap_or_default();
-        let either = |one: Option<String>, other: Option<String>| {
-            one.filter(|text| !text.is_empty()).or(other).unwrap_or_default()
+        let either = |preferred: Option<String>, other: Option<String>| {
+            preferred.filter(|text| !text.is_empty()).or(other).unwrap_or_default()
         };
         let mut delta = Delta {
             index,
@@ -284,9 +284,9 @@ impl Output {
         }
         for call in calls.into_iter().flatten() {
             self.choice(index)?;
-            self.joiners.resize_with(self.choices.len(), Joiner::default);
-            let (known, piece) = (&self.choices[index].tool_calls, call.into_piece()?);
-            if let Some(call) = self.joiners[index].join(known, piece, is_whole) {
+            self.assemblers.resize_with(self.choices.len(), Assembler::default);
+            let (known, fragment) = (&self.choices[index].tool_calls, call.into_fragment()?);
+            if let Some(call) = self.assemblers[index].join(known, fragment, is_complete) {
                 let delta = Delta { index, tool_calls: vec![call], ..Delta::default() };
                 self.add(&delta)?;
                 deltas.push(delta);
@@ -358,8 +358,8 @@ mod tests {
         };
         let output = read(output(Route::Completions, r#","n":2"#), &[&end(1), &end(0)]).unwrap();
         assert_eq!(output.usage, Usage { prompt_tokens: 5, completion_tokens: 4 });
-        let one = read(self::output(Route::Completions, r#","n":2"#), &[&end(0)]);
-        assert_eq!(one.err(), Some(OutputError::Unsupported));
+        let partial = read(self::output(Route::Completions, r#","n":2"#), &[&end(0)]);
+        assert_eq!(partial.err(), Some(OutputError::Unsupported));
     }
 
     #[test]

@@ -37,7 +37,9 @@ pub(crate) struct Event {
 pub(crate) fn is_keep_alive(text: &[u8]) -> bool {
     let words = text.split(|byte| !byte.is_ascii_alphabetic());
     let known = ["ping", "alive", "keepalive", "heartbeat"];
-    words.into_iter().any(|word| known.iter().any(|one| word.eq_ignore_ascii_case(one.as_bytes())))
+    words
+        .into_iter()
+        .any(|word| known.iter().any(|name| word.eq_ignore_ascii_case(name.as_bytes())))
 }
 
 /// The error for an event that exceeds the reader's size limit.

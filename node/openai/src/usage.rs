@@ -36,7 +36,7 @@ impl UsageDetails {
 
 /// The `usage` field of a server's response.
 #[derive(Debug, Deserialize)]
-pub(crate) struct Reported {
+pub(crate) struct UsageReport {
     prompt_tokens: Option<u32>,
     completion_tokens: Option<u32>,
     prompt_tokens_details: Option<ReportedDetails>,
@@ -61,7 +61,7 @@ struct Counts {
 
 impl Counts {
     /// Overwrites the counts with those of a later report, except where it has 0 or none.
-    fn update(&mut self, later: &Reported) {
+    fn update(&mut self, later: &UsageReport) {
         let reasoning = later.completion_tokens_details.and_then(|part| part.reasoning_tokens);
         for (count, later) in [
             (&mut self.prompt, later.prompt_tokens),
@@ -80,7 +80,7 @@ impl Counts {
 /// applies to one choice if its chunk has only that choice (vLLM and `SGLang`), or if it follows
 /// the end of a choice while others continue (`llama-server`). Otherwise it is the total.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tally {
+pub(crate) struct UsageTally {
     total: Option<Counts>,
     choices: Vec<Counts>,
     /// The choice that finished most recently, unless a usage-only chunk has followed.
@@ -91,15 +91,15 @@ pub(crate) struct Tally {
 
 impl Output {
     /// Records a usage report. `choice_index` is set if the report's chunk has exactly one choice.
-    pub(crate) fn count_usage(&mut self, report: &Reported, about: Option<usize>) {
+    pub(crate) fn count_usage(&mut self, report: &UsageReport, choice_index: Option<usize>) {
         let ended = self.choices.iter().filter(|choice| choice.finish.is_some()).count();
         let tally = &mut self.tally;
-        let about = about.or_else(|| {
+        let choice_index = choice_index.or_else(|| {
             let last = tally.ended.take().filter(|_| tally.total.is_none())?;
             tally.is_per_choice |= ended < self.count;
             tally.is_per_choice.then_some(last)
         });
-        let Some(index) = about.filter(|_| self.count > 1) else {
+        let Some(index) = choice_index.filter(|_| self.count > 1) else {
             return self.count_total(report);
         };
         tally.choices.resize(self.count, Counts::default());
@@ -110,16 +110,16 @@ impl Output {
         // Each of a prompt's `n` choices reports that prompt's tokens, so divide the sum by `n`.
         let n = u32::try_from(self.count / self.prompts).unwrap_or(1).max(1);
         let counts = Counts {
-            prompt: tally.choices[index].prompt.max(sum(|one| one.prompt) / n),
-            cached: sum(|one| one.cached) / n,
-            completion: sum(|one| one.completion),
-            reasoning: sum(|one| one.reasoning),
+            prompt: tally.choices[index].prompt.max(sum(|choice| choice.prompt) / n),
+            cached: sum(|choice| choice.cached) / n,
+            completion: sum(|choice| choice.completion),
+            reasoning: sum(|choice| choice.reasoning),
         };
         self.set_counts(counts);
     }
 
     /// Records a usage report that covers all choices.
-    pub(crate) fn count_total(&mut self, report: &Reported) {
+    pub(crate) fn count_total(&mut self, report: &UsageReport) {
         let total = self.tally.total.get_or_insert_default();
         total.update(report);
         let total = *total;

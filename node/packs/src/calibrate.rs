@@ -1,6 +1,6 @@
 //! Measures honest and substituted servers against a reference, and proposes a subnet's thresholds.
 
-mod usable;
+mod validation;
 
 use ganglion_openai::ServerErrorKind;
 use serde::Serialize;
@@ -10,7 +10,7 @@ use tokio::time::timeout;
 use crate::chat::judge::{self, Evidence, Pool};
 use crate::chat::prompts;
 use crate::chat::reference::Reference;
-use crate::self_test::subject::{self, REQUEST_TIME, explain};
+use crate::self_test::subject::{self, REQUEST_TIMEOUT, explain};
 use crate::self_test::template::{self, Difference};
 use crate::served::draw::{self, Draw};
 pub use crate::served::params::Params;
@@ -42,7 +42,7 @@ pub struct Plan {
 
 /// The result of comparing one answer with the reference.
 #[derive(Clone, Debug)]
-pub(crate) enum Measured {
+pub(crate) enum Measurement {
     Text(Evidence),
     Distance(f64),
     /// The request failed on the measured server or on the reference.
@@ -95,7 +95,7 @@ pub struct Report {
 pub(crate) async fn connect(options: &ServerOptions, preferred: &str) -> Result<Reference, String> {
     let server = options.open()?;
     let described =
-        timeout(REQUEST_TIME, server.describe(options.model.as_deref(), preferred)).await;
+        timeout(REQUEST_TIMEOUT, server.describe(options.model.as_deref(), preferred)).await;
     let described =
         described.map_err(|_| format!("{}: the server does not answer", options.url))?;
     Ok(Reference::new(server, described.map_err(|error| format!("{}: {error}", options.url))?))
@@ -108,9 +108,12 @@ pub(crate) async fn open_reference(
     embeds: bool,
 ) -> Result<Reference, String> {
     let reference = connect(options, params.model.as_deref().unwrap_or_default()).await?;
-    let control =
-        if embeds { embeddings::control(&reference).await } else { reference.control().await };
-    control
+    let health_check = if embeds {
+        embeddings::health_check(&reference).await
+    } else {
+        reference.health_check().await
+    };
+    health_check
         .map_err(|error| format!("{} cannot be a reference: {}", options.url, explain(&error)))?;
     Ok(reference)
 }
@@ -136,22 +139,22 @@ pub(crate) async fn measure(
     reference: &Reference,
     miner: &Reference,
     body: &Value,
-) -> Result<Measured, String> {
+) -> Result<Measurement, String> {
     let measuring = async {
         let request = subject::request(body, Some(fraction(params.min_p)))?;
         let answer = subject::ask((&miner.server, &miner.described.model), &request).await?;
         match answer.choices().first() {
-            None => embeddings::distance(reference, body, &answer).await.map(Measured::Distance),
+            None => embeddings::distance(reference, body, &answer).await.map(Measurement::Distance),
             Some(choice) => judge::examine(reference, (&request, choice, false), params, false)
                 .await
-                .map(Measured::Text),
+                .map(Measurement::Text),
         }
     };
     measuring.await.or_else(|error| match error.kind {
         ServerErrorKind::Unreachable => {
             Err(format!("cannot measure {}: {error}", miner.server.url()))
         }
-        _ => Ok(Measured::Failed(explain(&error))),
+        _ => Ok(Measurement::Failed(explain(&error))),
     })
 }
 
@@ -184,10 +187,10 @@ pub async fn report(plan: &Plan, mut progress: impl FnMut(u32, u32)) -> Result<R
             match measure(params, &reference, miner, &body).await? {
                 // A failed first request means that the server is unusable. Later failures are only
                 // recorded.
-                Measured::Failed(reason) if index == 0 => {
+                Measurement::Failed(reason) if index == 0 => {
                     return Err(format!("cannot measure {}: {reason}", miner.server.url()));
                 }
-                one => all.push(one),
+                answer => all.push(answer),
             }
         }
     }
@@ -203,10 +206,10 @@ pub async fn report(plan: &Plan, mut progress: impl FnMut(u32, u32)) -> Result<R
         let found = found.filter(|(difference, _)| *difference != Difference::OneToken);
         problems.extend(found.map(|(_, found)| format!("on the honest server, {found}")));
     }
-    problems.extend(usable::problems(plan, &proposal, &honest));
+    problems.extend(validation::problems(plan, &proposal, &honest));
     Ok(Report {
         problems,
-        substitute_passes: usable::substitute_passes(&substitute),
+        substitute_passes: validation::substitute_passes(&substitute),
         calibration: Calibration { honest, substitute, params: table },
     })
 }
@@ -219,49 +222,53 @@ pub async fn report(plan: &Plan, mut progress: impl FnMut(u32, u32)) -> Result<R
     clippy::cast_sign_loss,
     reason = "gaps are small and not negative"
 )]
-fn propose(honest: &[Measured], params: &Params) -> Params {
-    let threshold = |default: u32, value: &dyn Fn(&Measured) -> Option<f64>| {
+fn propose(honest: &[Measurement], params: &Params) -> Params {
+    let threshold = |default: u32, value: &dyn Fn(&Measurement) -> Option<f64>| {
         let largest = honest.iter().filter_map(value).fold(0.0, f64::max);
         ((largest * HEADROOM * 1e3).ceil() as u32).saturating_mul(1_000).max(default / 2)
     };
-    let text = |one: &Measured, greedy: bool, value: &dyn Fn(&Evidence) -> f64| match one {
-        Measured::Text(evidence) if evidence.is_greedy() == greedy => Some(value(evidence)),
+    let text = |answer: &Measurement, greedy: bool, value: &dyn Fn(&Evidence) -> f64| match answer {
+        Measurement::Text(evidence) if evidence.is_greedy() == greedy => Some(value(evidence)),
         _ => None,
     };
     let defaults = Params::default();
     let beyond_min_p = |evidence: &Evidence| evidence.token_gap() - judge::sampled_limit(params);
     Params {
-        token_gap: threshold(defaults.token_gap, &|one| text(one, true, &Evidence::token_gap)),
-        window_gap: threshold(defaults.window_gap, &|one| text(one, true, &Evidence::window_gap)),
-        sampled_gap: threshold(defaults.sampled_gap, &|one| text(one, false, &beyond_min_p)),
-        max_distance: threshold(defaults.max_distance, &|one| {
-            if let Measured::Distance(far) = one { Some(*far) } else { None }
+        token_gap: threshold(defaults.token_gap, &|answer| {
+            text(answer, true, &Evidence::token_gap)
+        }),
+        window_gap: threshold(defaults.window_gap, &|answer| {
+            text(answer, true, &Evidence::window_gap)
+        }),
+        sampled_gap: threshold(defaults.sampled_gap, &|answer| text(answer, false, &beyond_min_p)),
+        max_distance: threshold(defaults.max_distance, &|answer| {
+            if let Measurement::Distance(distance) = answer { Some(*distance) } else { None }
         }),
         ..params.clone()
     }
 }
 
-pub(crate) fn rows(all: &[Measured], params: &Params, proposal: &Params) -> Vec<Row> {
-    let judge = |one: &Measured, pool: &mut Pool, params: &Params| match one {
-        Measured::Text(evidence) => evidence.judge(pool, params).err(),
-        Measured::Distance(distance) => embeddings::judge(*distance, params).err(),
-        Measured::Failed(reason) => Some(reason.clone()),
+pub(crate) fn rows(all: &[Measurement], params: &Params, proposal: &Params) -> Vec<Row> {
+    let judge = |answer: &Measurement, pool: &mut Pool, params: &Params| match answer {
+        Measurement::Text(evidence) => evidence.judge(pool, params).err(),
+        Measurement::Distance(distance) => embeddings::judge(*distance, params).err(),
+        Measurement::Failed(reason) => Some(reason.clone()),
     };
     let mut pools = [Pool::default(); 2];
-    let row = |one: &Measured| {
-        let (kind, worst, window) = match one {
-            Measured::Text(text) => (
+    let row = |answer: &Measurement| {
+        let (kind, worst, window) = match answer {
+            Measurement::Text(text) => (
                 if text.is_greedy() { "greedy" } else { "sampled" },
                 text.token_gap(),
                 text.window_gap(),
             ),
-            Measured::Distance(distance) => ("embedding", *distance, 0.0),
-            Measured::Failed(_) => ("failed", 0.0, 0.0),
+            Measurement::Distance(distance) => ("embedding", *distance, 0.0),
+            Measurement::Failed(_) => ("failed", 0.0, 0.0),
         };
-        let rejected_by_proposal = judge(one, &mut pools[1], proposal).is_some();
-        let (text, gaps) = match one {
-            Measured::Text(one) => {
-                (one.text.clone(), one.positions.iter().map(|at| at.gap).collect())
+        let rejected_by_proposal = judge(answer, &mut pools[1], proposal).is_some();
+        let (text, gaps) = match answer {
+            Measurement::Text(evidence) => {
+                (evidence.text.clone(), evidence.positions.iter().map(|at| at.gap).collect())
             }
             _ => Default::default(),
         };
@@ -271,7 +278,7 @@ pub(crate) fn rows(all: &[Measured], params: &Params, proposal: &Params) -> Vec<
             window,
             text,
             gaps,
-            rejected: judge(one, &mut pools[0], params),
+            rejected: judge(answer, &mut pools[0], params),
             rejected_by_proposal,
         }
     };
@@ -282,7 +289,7 @@ pub(crate) fn rows(all: &[Measured], params: &Params, proposal: &Params) -> Vec<
 async fn table(plan: &Plan, reference: &Reference, proposal: &Params) -> Map<String, Value> {
     let described = &reference.described;
     let all = json!(Params {
-        model: proposal.model.clone().or_else(|| usable::model_name(described)),
+        model: proposal.model.clone().or_else(|| validation::model_name(described)),
         context_length: described.context_length,
         parameters: described.parameters,
         weights_sha256: pins::weights_sha256(described).await,

@@ -45,17 +45,17 @@ async fn embed(reference: &Reference, request: &Value) -> Result<Output, ServerE
     Ok(output)
 }
 
-pub(crate) async fn control(reference: &Reference) -> Result<(), ServerError> {
+pub(crate) async fn health_check(reference: &Reference) -> Result<(), ServerError> {
     embed(reference, &json!({"input": "Hello"})).await.map(drop)
 }
 
 /// Returns one minus the cosine, or the maximum of 2 for vectors that cannot be compared.
-fn cosine_distance(one: &[f32], other: &[f32]) -> f64 {
+fn cosine_distance(a: &[f32], b: &[f32]) -> f64 {
     let dot = |a: &[f32], b: &[f32]| -> f64 {
         a.iter().zip(b).map(|(a, b)| f64::from(*a) * f64::from(*b)).sum()
     };
-    let cosine = dot(one, other) / (dot(one, one) * dot(other, other)).sqrt();
-    if one.len() == other.len() && cosine.is_finite() { 1.0 - cosine } else { 2.0 }
+    let cosine = dot(a, b) / (dot(a, a) * dot(b, b)).sqrt();
+    if a.len() == b.len() && cosine.is_finite() { 1.0 - cosine } else { 2.0 }
 }
 
 /// Returns the largest cosine distance between the answer's vectors and the reference's.
@@ -88,7 +88,7 @@ pub(crate) async fn judge_call(
     let is_shortened = !json!(request.body)["dimensions"].is_null();
     let mut farthest = Err("the texts are too long to verify".to_owned());
     for _ in 0..left.len().min(TEXTS as usize) {
-        let (text, vector) = left.swap_remove(draw::secret_below(left.len()));
+        let (text, vector) = left.swap_remove(draw::random_below(left.len()));
         let expected = embed(reference, &json!({"input": text})).await;
         let expected =
             expected.map_err(|error| format!("the reference cannot verify it: {error}"))?;

@@ -145,8 +145,9 @@ pub fn pack(task: &str) -> Option<&'static dyn Pack> {
 /// Returns the pack of a task type and scorer, or the type's default pack if `scorer` is `None`.
 #[must_use]
 pub fn pack_of(task: &str, scorer: Option<&str>) -> Option<&'static dyn Pack> {
-    let is_its = |pack: &&dyn Pack| scorer.is_none_or(|scorer| pack.defaults().scorer == scorer);
-    PACKS.iter().copied().filter(|pack| pack.task() == task).find(is_its)
+    let has_scorer =
+        |pack: &&dyn Pack| scorer.is_none_or(|scorer| pack.defaults().scorer == scorer);
+    PACKS.iter().copied().filter(|pack| pack.task() == task).find(has_scorer)
 }
 
 /// Returns the `[task]` table of a new subnet with the default scorer; see [`default_task_with`].

@@ -43,7 +43,7 @@ impl Reason {
 
     /// Infers an exceeded limit from the runner's own error message. The kernel refuses a request
     /// that is far over a limit, so the runner may exit before the watcher sees any excess.
-    pub(crate) fn refined_by(self, last_words: &str) -> Self {
+    pub(crate) fn refined_by(self, error_text: &str) -> Self {
         const SIGNS: [(&str, Reason); 10] = [
             ("unable to create native thread", Reason::Processes),
             ("can't allocate memory", Reason::Memory),
@@ -56,7 +56,7 @@ impl Reason {
             ("Resource temporarily unavailable", Reason::Processes),
             ("No space left on device", Reason::Scratch),
         ];
-        SIGNS.iter().find(|(sign, _)| last_words.contains(sign)).map_or(self, |(_, reason)| *reason)
+        SIGNS.iter().find(|(sign, _)| error_text.contains(sign)).map_or(self, |(_, reason)| *reason)
     }
 }
 

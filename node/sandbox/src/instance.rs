@@ -16,7 +16,7 @@ use crate::process::Process;
 use crate::spec::{Limits, Subnet, Usage};
 
 /// Longest wait for a resumed runner's first reply.
-const WAKE_TIME: Duration = Duration::from_secs(2);
+const RESUME_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The result of one task.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -98,7 +98,7 @@ impl Instance {
                 let named = info.tasks.into_iter().next().filter(|_| task.is_empty());
                 self.subnet.task = named.unwrap_or(task);
                 self.measure().await?;
-                self.process.watcher.iter().for_each(Watcher::begin_turn);
+                self.process.watcher.iter().for_each(Watcher::begin_round);
                 return Ok(());
             }
             Ok(_) => format!("the runner does not serve the task {}", quote(task)),
@@ -124,7 +124,7 @@ impl Instance {
             if self.due.is_some() {
                 let _abandoned = self.receive().await?;
             }
-            self.process.pipes.noise.reset();
+            self.process.pipes.log.reset();
             self.ask(input, None, deadline, Instant::now() + self.limits.time).await
         };
         let late = || Answer { output: Err("no answer in time".into()), latency: began.elapsed() };
@@ -165,7 +165,7 @@ impl Instance {
 
     /// Returns the failure that has made the instance unusable, if one has been detected.
     pub fn failure(&self) -> Option<Failure> {
-        self.process.pipes.noise.verdict.get().map(|failure| self.with_last_line(failure))
+        self.process.pipes.log.first_failure.get().map(|failure| self.with_last_line(failure))
     }
 
     /// Returns the peak resource usage so far, or `None` with a custom `sandbox_command`.
@@ -192,11 +192,11 @@ impl Instance {
         }
         // Pending signals are delivered now. Send `health` to detect a fatal one before the first
         // task.
-        self.process.pipes.noise.reset();
-        let due = Instant::now() + WAKE_TIME.min(self.limits.time);
+        self.process.pipes.log.reset();
+        let due = Instant::now() + RESUME_TIMEOUT.min(self.limits.time);
         self.send("health", serde_json::Map::new(), due);
         let _any = self.receive().await.or(Err("it did not reply to `health` after its pause"))?;
-        self.process.pipes.noise.forget();
+        self.process.pipes.log.forget();
         Ok(())
     }
 
@@ -204,7 +204,7 @@ impl Instance {
     pub(crate) async fn log(&self) -> Vec<String> {
         // Let the stderr task read what was written before the last reply.
         tokio::task::yield_now().await;
-        self.process.pipes.noise.last_lines()
+        self.process.pipes.log.last_lines()
     }
 
     /// Checks the current resource usage against the limits.
@@ -224,12 +224,12 @@ impl Instance {
 
     /// Waits for the reply to the latest call. Cancel safe.
     async fn receive(&mut self) -> Result<Reply, Failure> {
-        let verdict = self.process.pipes.noise.verdict.clone();
+        let first_failure = self.process.pipes.log.first_failure.clone();
         let due = self.due.unwrap_or_else(Instant::now);
         let when = if self.id == 1 { "while loading" } else { "while answering" };
         let outcome = tokio::select! {
             biased;
-            failure = verdict.reached() => Err(failure),
+            failure = first_failure.wait() => Err(failure),
             // Check the deadline explicitly, because a reply within the 1 ms timer resolution never
             // times out.
             reply = self.next_reply(), if Instant::now() < due => Ok(reply),
@@ -246,14 +246,14 @@ impl Instance {
                 self.due = None;
                 return Ok(reply);
             }
-            Ok(None) => match verdict.get() {
+            Ok(None) => match first_failure.get() {
                 Some(failure) => failure,
                 None => {
                     let how = self.process.exit().await;
                     let reason = if self.id == 1 { Reason::LoadFailed } else { Reason::Crashed };
                     // Use the last unindented line, because Java prints indented stack frames after
                     // the error.
-                    let lines = self.process.pipes.noise.last_lines();
+                    let lines = self.process.pipes.log.last_lines();
                     let error = lines.into_iter().rfind(|line| !line.starts_with(' '));
                     Failure::new(
                         reason.refined_by(&error.unwrap_or_default()),
@@ -281,7 +281,7 @@ impl Instance {
                 }
             }
             // Charge at least 64 bytes per line, because every line has a fixed processing cost.
-            if !pipes.noise.add(line.bytes.max(64)) {
+            if !pipes.log.add(line.bytes.max(64)) {
                 return None;
             }
         }
@@ -290,11 +290,11 @@ impl Instance {
     /// Records a failure. An exceeded resource limit takes precedence, as the likely cause.
     async fn fail(&self, failure: Failure) -> Failure {
         let _ = self.measure().await;
-        self.with_last_line(self.process.pipes.noise.verdict.report(failure))
+        self.with_last_line(self.process.pipes.log.first_failure.report(failure))
     }
 
     fn with_last_line(&self, mut failure: Failure) -> Failure {
-        let last_line = self.process.pipes.noise.last_line();
+        let last_line = self.process.pipes.log.last_line();
         if let Some(line) = last_line.filter(|line| !failure.message.contains(line)) {
             failure.message = format!("{}; its last line: {line}", failure.message);
         }

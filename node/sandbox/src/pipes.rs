@@ -14,17 +14,17 @@ use crate::error::{Failure, Reason, quote};
 
 /// Maximum bytes that a runner may print besides its answers. Also the most by which one line may
 /// exceed its limit.
-const NOISE_BYTES_MAX: u64 = 16 << 20;
+const LOG_BYTES_MAX: u64 = 16 << 20;
 const TAIL_BYTES: usize = 4_096;
 const READ_BYTES: usize = 64 * 1024;
 /// Longest wait for the rest of standard error once the runner has ended.
-const DRAIN_TIME: Duration = Duration::from_secs(1);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// A shared cell for a runner's first failure, set by the watcher or by a pipe reader.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Verdict(watch::Sender<Option<Failure>>);
+pub(crate) struct FirstFailure(watch::Sender<Option<Failure>>);
 
-impl Verdict {
+impl FirstFailure {
     /// Records `failure` unless one is already recorded, and returns the recorded one.
     pub(crate) fn report(&self, mut failure: Failure) -> Failure {
         self.0.send_modify(|first| failure = first.get_or_insert(failure.clone()).clone());
@@ -35,7 +35,7 @@ impl Verdict {
         self.0.borrow().clone()
     }
 
-    pub(crate) async fn reached(&self) -> Failure {
+    pub(crate) async fn wait(&self) -> Failure {
         let mut changes = self.0.subscribe();
         loop {
             if let Some(failure) = self.get() {
@@ -48,20 +48,20 @@ impl Verdict {
 
 /// Tracks a runner's output other than answers: standard error, and stray lines on standard output.
 #[derive(Debug, Default)]
-pub(crate) struct Noise {
+pub(crate) struct RunnerLog {
     bytes: AtomicU64,
     /// The last [`TAIL_BYTES`] of standard error.
     tail: Mutex<Vec<u8>>,
-    pub(crate) verdict: Verdict,
+    pub(crate) first_failure: FirstFailure,
 }
 
-impl Noise {
+impl RunnerLog {
     /// Counts `bytes` of output, and returns whether the runner is still within its limit.
     pub(crate) fn add(&self, bytes: usize) -> bool {
         let before = self.bytes.fetch_add(bytes as u64, Ordering::Relaxed);
-        let is_allowed = before + bytes as u64 <= NOISE_BYTES_MAX;
+        let is_allowed = before + bytes as u64 <= LOG_BYTES_MAX;
         if !is_allowed {
-            self.verdict.report(too_much());
+            self.first_failure.report(output_limit_failure());
         }
         is_allowed
     }
@@ -108,8 +108,8 @@ impl Noise {
     }
 }
 
-fn too_much() -> Failure {
-    let limit = show_bytes(NOISE_BYTES_MAX);
+fn output_limit_failure() -> Failure {
+    let limit = show_bytes(LOG_BYTES_MAX);
     Failure::new(Reason::Output, format!("it printed more than {limit} besides its answers"))
 }
 
@@ -131,7 +131,7 @@ pub(crate) struct Pipes {
     input: Vec<u8>,
     written: usize,
     line: Line,
-    pub(crate) noise: Arc<Noise>,
+    pub(crate) log: Arc<RunnerLog>,
 }
 
 impl Pipes {
@@ -143,15 +143,15 @@ impl Pipes {
         for pipe in [std::os::fd::AsFd::as_fd(&stdout), std::os::fd::AsFd::as_fd(&stderr)] {
             let _ = rustix::fs::fchmod(pipe, rustix::fs::Mode::from_raw_mode(0o622));
         }
-        let noise = Arc::new(Noise::default());
+        let log = Arc::new(RunnerLog::default());
         Some(Self {
             stdin: Some(stdin),
             stdout: BufReader::with_capacity(READ_BYTES, stdout),
-            stderr: tokio::spawn(Arc::clone(&noise).collect(stderr)),
+            stderr: tokio::spawn(Arc::clone(&log).collect(stderr)),
             input: Vec::new(),
             written: 0,
             line: Line::default(),
-            noise,
+            log,
         })
     }
 
@@ -192,12 +192,12 @@ impl Pipes {
             };
             let end = read.iter().position(|byte| *byte == b'\n');
             let length = end.unwrap_or(read.len());
-            let room = bytes_max.saturating_sub(self.line.kept.len());
-            self.line.kept.extend(&read[..length.min(room)]);
+            let remaining = bytes_max.saturating_sub(self.line.kept.len());
+            self.line.kept.extend(&read[..length.min(remaining)]);
             self.line.bytes += length;
             self.stdout.consume(length + usize::from(end.is_some()));
-            if self.line.bytes.saturating_sub(bytes_max) as u64 > NOISE_BYTES_MAX {
-                self.noise.verdict.report(too_much());
+            if self.line.bytes.saturating_sub(bytes_max) as u64 > LOG_BYTES_MAX {
+                self.log.first_failure.report(output_limit_failure());
                 return None;
             }
             if end.is_some() {
@@ -213,7 +213,7 @@ impl Pipes {
     /// Waits for the end of standard error.
     pub(crate) async fn drain(&mut self) {
         if !self.stderr.is_finished() {
-            let _ = tokio::time::timeout(DRAIN_TIME, &mut self.stderr).await;
+            let _ = tokio::time::timeout(DRAIN_TIMEOUT, &mut self.stderr).await;
         }
     }
 }

@@ -14,7 +14,7 @@ use crate::pipes::Pipes;
 use crate::spec::{Limits, Settings};
 
 /// How long to wait for a sandbox's exit status, and for a custom `sandbox_command` to clean up.
-const EXIT_TIME: Duration = Duration::from_secs(2);
+const EXIT_TIMEOUT: Duration = Duration::from_secs(2);
 /// Environment variables that a custom `sandbox_command` inherits.
 const INHERITED: [&str; 4] = ["PATH", "HOME", "XDG_RUNTIME_DIR", "DOCKER_HOST"];
 /// Variables that size thread pools. They are set so that results and thread counts do not depend
@@ -80,7 +80,7 @@ pub(crate) struct Process {
     child: Child,
     pub(crate) pipes: Pipes,
     /// Whether the process gets `SIGTERM` and time to clean up before it is killed.
-    is_asked_first: bool,
+    stops_gracefully: bool,
 }
 
 impl Process {
@@ -92,7 +92,7 @@ impl Process {
         };
         let (group, mut child) = Group::spawn(command).map_err(|error| failed(&error))?;
         let pipes = Pipes::take(&mut child).ok_or_else(|| failed(&"it has no pipes"))?;
-        Ok(Self { watcher: None, _group: group, child, pipes, is_asked_first: false })
+        Ok(Self { watcher: None, _group: group, child, pipes, stops_gracefully: false })
     }
 
     /// Starts the runner through the setting `sandbox_command`.
@@ -118,7 +118,7 @@ impl Process {
             .env("GANGLION_LIMIT_PROCESSES", limits.processes.to_string())
             .env("GANGLION_LIMIT_SCRATCH", limits.scratch_bytes.to_string());
         let mut process = Self::spawn(&mut command)?;
-        process.is_asked_first = true;
+        process.stops_gracefully = true;
         Ok(process)
     }
 
@@ -138,7 +138,7 @@ impl Process {
     /// Waits briefly for the process to exit after its output has closed, and describes how it
     /// ended.
     pub(crate) async fn exit(&mut self) -> String {
-        let status = tokio::time::timeout(EXIT_TIME, self.child.wait()).await;
+        let status = tokio::time::timeout(EXIT_TIMEOUT, self.child.wait()).await;
         self.pipes.drain().await;
         match status.ok().and_then(Result::ok).map(|status| status.code()) {
             Some(Some(code @ 129..=192)) => format!("it was killed by signal {}", code - 128),
@@ -156,7 +156,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        if !self.is_asked_first {
+        if !self.stops_gracefully {
             return;
         }
         // A container is not a descendant of the client that started it, so only the custom command
@@ -167,14 +167,14 @@ impl Drop for Process {
         {
             let _ = rustix::process::kill_process(pid, rustix::process::Signal::TERM);
         }
-        wait_until(EXIT_TIME, || !matches!(self.child.try_wait(), Ok(None)));
+        wait_until(EXIT_TIMEOUT, || !matches!(self.child.try_wait(), Ok(None)));
     }
 }
 
 /// Blocks until a condition holds or the time is up.
-pub(crate) fn wait_until(limit: Duration, mut holds: impl FnMut() -> bool) {
+pub(crate) fn wait_until(limit: Duration, mut condition: impl FnMut() -> bool) {
     let began = Instant::now();
-    while !holds() && began.elapsed() < limit {
+    while !condition() && began.elapsed() < limit {
         std::thread::park_timeout(Duration::from_millis(2));
     }
 }

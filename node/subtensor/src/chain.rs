@@ -28,7 +28,7 @@ const FOLLOWED_ACCOUNTS_MAX: usize = 16;
 /// How long a node outage is hidden from clients. Neurons exit their main loop at the first
 /// exception, so a node restart must not cause one. Bittensor's SDK reconnects and repeats a
 /// request after 60 s.
-pub(crate) const PATIENCE: Duration = Duration::from_secs(55);
+pub(crate) const OUTAGE_GRACE: Duration = Duration::from_secs(55);
 
 #[derive(Clone, Debug, Deserialize)]
 struct Status {
@@ -88,12 +88,12 @@ impl Progress {
     /// Moves to a newer state. Includes the transactions whose records are now certified, and drops
     /// the expired ones.
     fn advance(&mut self, state: Arc<State>, options: &Options) {
-        self.transactions.retain_mut(|one| {
-            let Some(sent) = one.awaits.as_ref().filter(|_| one.block.is_none()) else {
+        self.transactions.retain_mut(|tx| {
+            let Some(sent) = tx.awaits.as_ref().filter(|_| tx.block.is_none()) else {
                 return true;
             };
             let is_certified = sent.is_certified(&state, options.key);
-            one.block = is_certified.then(|| options.blocks(state.epoch) as u32);
+            tx.block = is_certified.then(|| options.blocks(state.epoch) as u32);
             is_certified || !sent.has_expired(&state)
         });
         let oldest = state.epoch.saturating_sub(STATES_MAX - 1);
@@ -209,7 +209,12 @@ impl Chain {
             if epoch + STATES_MAX <= progress.latest.epoch {
                 return Err(discarded(format!("only the last {STATES_MAX} epochs are kept")));
             }
-            progress.earlier.range(epoch..).next().map_or(&progress.latest, |(_, one)| one).clone()
+            progress
+                .earlier
+                .range(epoch..)
+                .next()
+                .map_or(&progress.latest, |(_, state)| state)
+                .clone()
         };
         if next.epoch == epoch {
             return Ok(next);
@@ -285,7 +290,7 @@ impl Chain {
     }
 
     pub(crate) fn transactions(&self, filter: impl Fn(&Transaction) -> bool) -> Vec<Transaction> {
-        lock(&self.progress).transactions.iter().filter(|one| filter(one)).cloned().collect()
+        lock(&self.progress).transactions.iter().filter(|tx| filter(tx)).cloned().collect()
     }
 }
 

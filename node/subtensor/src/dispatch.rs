@@ -13,7 +13,7 @@ use crate::endpoint::Endpoint;
 use crate::error::{RpcError, with_hint};
 use crate::records::{self, SentRecord};
 use crate::state::{Neuron, State};
-use crate::submit::PAUSE;
+use crate::submit::RETRY_DELAY;
 use crate::wire::calls::{CommitmentsCall, Data, RuntimeCall, SubtensorCall};
 use crate::wire::events::{
     CommitmentsError, CommitmentsEvent, ModuleError, RuntimeEvent, SubtensorError, SubtensorEvent,
@@ -53,7 +53,7 @@ impl Activity {
 
     /// Returns the reason to drop a weight for `uid`: it is vacant, or was reassigned since clients
     /// last read it.
-    fn obstacle(&self, state: &State, uid: u16) -> Option<String> {
+    fn drop_reason(&self, state: &State, uid: u16) -> Option<String> {
         let Some(holder) = state.by_uid(uid) else { return Some("the uid is vacant".into()) };
         let known = self.read?.0.max(self.looked_up.get(&uid).copied().unwrap_or(0));
         (holder.registered_epoch > known)
@@ -187,24 +187,27 @@ impl Endpoint {
             return Err(fail(SubtensorError::NeuronNoValidatorPermit, reason));
         }
         let count = lock(&self.activity).read.map_or(0, |(_, count)| count);
-        let asked = dense(uids, values, count.max(state.neurons.len()))?;
-        let total: f64 = asked.iter().copied().map(f64::from).sum();
+        let requested = dense(uids, values, count.max(state.neurons.len()))?;
+        let total: f64 = requested.iter().copied().map(f64::from).sum();
         let report = |uid: u16, reason: &str| {
-            let percent =
-                asked.get(usize::from(uid)).map_or(0.0, |one| 100.0 * f64::from(*one) / total);
+            let percent = requested
+                .get(usize::from(uid))
+                .map_or(0.0, |weight| 100.0 * f64::from(*weight) / total);
             self.warn(&format!(
                 "dropped the weight of uid {uid} ({percent:.1} % of the vector): {reason}"
             ));
         };
-        let mut vector = asked.clone();
+        let mut vector = requested.clone();
         for (uid, value) in (0..=u16::MAX).zip(&mut vector).filter(|(_, value)| **value > 0) {
-            let obstacle = match uid == own.uid && state.owner().is_none_or(|one| one.uid != uid) {
+            let drop_reason = match uid == own.uid
+                && state.owner().is_none_or(|owner| owner.uid != uid)
+            {
                 true => Some(format!(
                     "a validator cannot weigh itself. To burn through it, set payout.burn_uid = {uid}"
                 )),
-                false => lock(&self.activity).obstacle(state, uid),
+                false => lock(&self.activity).drop_reason(state, uid),
             };
-            if let Some(reason) = obstacle {
+            if let Some(reason) = drop_reason {
                 report(uid, &reason);
                 *value = 0;
             }
@@ -220,13 +223,14 @@ impl Endpoint {
             })?;
         let answer: OwnWeights = node::parse("/v1/weights", answer).map_err(RpcError::from)?;
         // The node may drop further weights, because it can be an epoch ahead of this endpoint.
-        answer.dropped.iter().for_each(|one| report(one.uid, &one.reason));
+        answer.dropped.iter().for_each(|entry| report(entry.uid, &entry.reason));
         if state.owner().is_none() && lock(&self.activity).vector.is_none() {
             self.warn(NO_OWNER);
         }
         let head = self.chain.head();
         let Activity { updates, vector, .. } = &mut *lock(&self.activity);
-        *vector = Some((head, answer.entries.iter().map(|one| (one.uid, one.value)).collect()));
+        *vector =
+            Some((head, answer.entries.iter().map(|entry| (entry.uid, entry.value)).collect()));
         if updates.insert(head.into()) && updates.len() > UPDATES_MAX {
             updates.pop_first();
         }
@@ -289,7 +293,7 @@ fn retry(
     loop {
         match request() {
             Err(error) if error.is_transient() && Instant::now() < deadline => {
-                std::thread::park_timeout(PAUSE);
+                std::thread::park_timeout(RETRY_DELAY);
             }
             other => return other,
         }

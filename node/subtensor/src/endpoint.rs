@@ -40,14 +40,14 @@ impl Options {
         epochs.saturating_mul(self.tempo.into())
     }
 
-    pub(crate) fn shown(&self, address: &str) -> AccountId32 {
+    pub(crate) fn client_address(&self, address: &str) -> AccountId32 {
         let account = AccountId32::parse(address).unwrap_or_default();
         self.aliases.get(&account.0).copied().map_or(account, AccountId32)
     }
 
-    pub(crate) fn in_ledger(&self, shown: AccountId32) -> AccountId32 {
-        let alias = self.aliases.iter().find(|(_, alias)| **alias == shown.0);
-        alias.map_or(shown, |(address, _)| AccountId32(*address))
+    pub(crate) fn in_ledger(&self, client_address: AccountId32) -> AccountId32 {
+        let alias = self.aliases.iter().find(|(_, alias)| **alias == client_address.0);
+        alias.map_or(client_address, |(address, _)| AccountId32(*address))
     }
 }
 

@@ -55,7 +55,7 @@ const fn default_protocol() -> u8 {
 
 /// Validates an axon's IP address. A miner must not be able to direct validators to their own
 /// machines, and a testnet neuron must not direct others to the internet.
-fn checked(ip: IpAddr, loopback: bool) -> Result<IpAddr, String> {
+fn check_ip(ip: IpAddr, loopback: bool) -> Result<IpAddr, String> {
     let ip = ip.to_canonical();
     let is_link_local = match ip {
         IpAddr::V4(ip) => ip.is_link_local(),
@@ -80,7 +80,7 @@ pub(crate) fn encode_axon(axon: &AxonInfo, loopback: bool) -> Result<Vec<u8>, St
         (4, Err(_)) => return Err("an IPv4 address has 32 bits".into()),
         _ => Ipv6Addr::from(axon.ip).into(),
     };
-    let ip = checked(ip, loopback)?;
+    let ip = check_ip(ip, loopback)?;
     let rest = match (protocol, placeholder1, placeholder2) == (default_protocol(), 0, 0) {
         true => String::new(),
         false => {
@@ -94,7 +94,7 @@ pub(crate) fn encode_axon(axon: &AxonInfo, loopback: bool) -> Result<Vec<u8>, St
 pub(crate) fn decode_axon(record: &[u8], block: u64, loopback: bool) -> Option<AxonInfo> {
     let Axon { ip, port, version, protocol, placeholders: [placeholder1, placeholder2] } =
         serde_json::from_slice(record).ok()?;
-    let (ip, ip_type) = match checked(ip, loopback).ok()? {
+    let (ip, ip_type) = match check_ip(ip, loopback).ok()? {
         IpAddr::V4(ip) => (ip.to_bits().into(), 4),
         // The SDK prints a number of up to 32 bits as an IPv4 address, which would evade the check.
         IpAddr::V6(ip) if !loopback && ip.to_bits() <= u32::MAX.into() => return None,

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::chain::PATIENCE;
+use crate::chain::OUTAGE_GRACE;
 use crate::endpoint::Endpoint;
 use crate::error::{Result, RpcError};
 use crate::subscriptions::{Session, Subscription, Topic};
@@ -29,8 +29,10 @@ const METHODS: &[(&str, Method)] = &[
         Ok(c.endpoint.nonces.next(account)?.into())
     }),
     ("chain_getBlockHash chain_getHead", |c| match c.param(0) {
-        Value::Array(all) => bounded(all)?.iter().map(|one| c.endpoint.block_hash(one)).collect(),
-        one => c.endpoint.block_hash(one),
+        Value::Array(all) => {
+            bounded(all)?.iter().map(|block| c.endpoint.block_hash(block)).collect()
+        }
+        block => c.endpoint.block_hash(block),
     }),
     ("chain_getFinalizedHead chain_getFinalisedHead", |c| c.endpoint.block_hash(&Value::Null)),
     ("chain_getHeader", |c| c.known_block(0)?.map_or(Ok(Value::Null), |at| c.endpoint.header(at))),
@@ -58,8 +60,8 @@ const METHODS: &[(&str, Method)] = &[
     ("subnetInfo_getMetagraph", |c| c.runtime_call("SubnetInfoRuntimeApi_get_metagraph", 1)),
     ("author_pendingExtrinsics", |c| {
         let head = c.endpoint.chain.head();
-        let pending = c.endpoint.chain.transactions(|one| one.block.is_none_or(|at| at > head));
-        Ok(pending.iter().map(|one| hex(&one.bytes)).collect())
+        let pending = c.endpoint.chain.transactions(|tx| tx.block.is_none_or(|at| at > head));
+        Ok(pending.iter().map(|tx| hex(&tx.bytes)).collect())
     }),
     ("author_submitExtrinsic", |c| Ok(hex(c.endpoint.submit(&c.bytes(0)?, false)?.0))),
     ("author_submitAndWatchExtrinsic", |c| {
@@ -255,9 +257,9 @@ impl Endpoint {
             Value::Null => &[],
             _ => return Err(expected("a list of parameters")),
         };
-        let method = METHODS.iter().find(|(names, _)| names.split(' ').any(|one| one == name));
+        let method = METHODS.iter().find(|(names, _)| names.split(' ').any(|alias| alias == name));
         let (_, method) = method.ok_or_else(|| RpcError::Method(name.into()))?;
-        self.chain.check_node(PATIENCE)?;
+        self.chain.check_node(OUTAGE_GRACE)?;
         method(&mut Call { endpoint: self, params, session, started }).inspect_err(|error| {
             // Warn the operator, because `async-substrate-interface` treats a failed storage read
             // as a missing value.
@@ -300,7 +302,7 @@ impl Endpoint {
 
     pub(crate) fn header(&self, block: u32) -> Result<Value> {
         let parent =
-            block.checked_sub(1).map_or(Ok(H256::default()), |one| self.chain.hash(one))?;
+            block.checked_sub(1).map_or(Ok(H256::default()), |parent| self.chain.hash(parent))?;
         let root = hex(H256::blake2(&self.chain.hash(block)?.0).0);
         Ok(json!({
             "parentHash": hex(parent.0), "number": format!("{block:#x}"), "stateRoot": root,
@@ -310,8 +312,8 @@ impl Endpoint {
 
     fn block(&self, block: u32) -> Result<Value> {
         let mut extrinsics = vec![hex(timestamp_inherent(self.chain.timestamp(block)?))];
-        let included = self.chain.transactions(|one| one.block == Some(block));
-        extrinsics.extend(included.iter().map(|one| hex(&one.bytes)));
+        let included = self.chain.transactions(|tx| tx.block == Some(block));
+        extrinsics.extend(included.iter().map(|tx| hex(&tx.bytes)));
         let block = json!({"header": self.header(block)?, "extrinsics": extrinsics});
         Ok(json!({"block": block, "justifications": null}))
     }

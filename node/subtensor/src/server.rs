@@ -97,7 +97,7 @@ async fn upgrade(
     let upgrade = upgrade.max_frame_size(MESSAGE_BYTES_MAX).max_message_size(MESSAGE_BYTES_MAX);
     upgrade.read_buffer_size(16 << 10).on_upgrade(|socket| async move {
         let mut requests = JoinSet::new();
-        converse(&endpoint, socket, &mut requests).await;
+        serve_socket(&endpoint, socket, &mut requests).await;
         while requests.join_next().await.is_some() {}
         drop(permit);
     })
@@ -114,7 +114,7 @@ fn answer(
     let mut texts = vec![response];
     // Poll only a batch's first subscription, to bound the reply's size. The others wait for the
     // next tick.
-    texts.extend(started.iter_mut().take(1).flat_map(|one| one.poll(endpoint)));
+    texts.extend(started.iter_mut().take(1).flat_map(|first| first.poll(endpoint)));
     (texts, started)
 }
 
@@ -126,7 +126,7 @@ async fn send(socket: &mut WebSocket, texts: Vec<String>) -> Option<()> {
 }
 
 /// Serves requests and subscriptions on a WebSocket until the connection ends.
-async fn converse(
+async fn serve_socket(
     endpoint: &Arc<Endpoint>,
     mut socket: WebSocket,
     requests: &mut JoinSet<(Vec<String>, Vec<Subscription>)>,
@@ -156,10 +156,10 @@ async fn converse(
                 subscriptions.extend(started);
             }
             _ = ticks.tick(), if !subscriptions.is_empty() => {
-                for mut one in std::mem::take(&mut subscriptions).into_iter().filter(Subscription::is_open) {
+                for mut subscription in std::mem::take(&mut subscriptions).into_iter().filter(Subscription::is_open) {
                     let endpoint = endpoint.clone();
-                    let (texts, one) = spawn_blocking(move || (one.poll(&endpoint), one)).await.ok()?;
-                    subscriptions.push(one);
+                    let (texts, subscription) = spawn_blocking(move || (subscription.poll(&endpoint), subscription)).await.ok()?;
+                    subscriptions.push(subscription);
                     send(&mut socket, texts).await?;
                 }
             }

@@ -52,8 +52,8 @@ impl Neuron {
             uid: row.uid,
             key: AccountId32::parse(&row.hotkey),
             link,
-            hotkey: link.unwrap_or_else(|| options.shown(&row.hotkey)),
-            coldkey: options.shown(&row.coldkey),
+            hotkey: link.unwrap_or_else(|| options.client_address(&row.hotkey)),
+            coldkey: options.client_address(&row.coldkey),
             stake: row.stake_rao.0,
             own_stake: row.own_stake().0,
             take: row.take,
@@ -185,33 +185,35 @@ impl State {
     ) -> Result<Self, ApiError> {
         let (registration, parameters) = (self.registration.clone(), self.parameters.clone());
         let mut state = Self { epoch, registration, parameters, ..Self::default() };
-        for later in self.members().filter(|one| one.registered_epoch <= epoch) {
-            let one = state.slot(later.uid);
-            *one = later.clone();
-            (one.emission, one.incentive, one.consensus) = (0, 0, 0);
-            (one.dividends, one.validator_trust) = (0, 0);
-            one.updated_epoch = one.updated_epoch.min(epoch);
-            one.records.retain(|_, (_, set_in)| *set_in <= epoch);
-            one.axon = one.axon.filter(|_| one.records.contains_key(records::AXON));
+        for later in self.members().filter(|neuron| neuron.registered_epoch <= epoch) {
+            let neuron = state.slot(later.uid);
+            *neuron = later.clone();
+            (neuron.emission, neuron.incentive, neuron.consensus) = (0, 0, 0);
+            (neuron.dividends, neuron.validator_trust) = (0, 0);
+            neuron.updated_epoch = neuron.updated_epoch.min(epoch);
+            neuron.records.retain(|_, (_, set_in)| *set_in <= epoch);
+            neuron.axon = neuron.axon.filter(|_| neuron.records.contains_key(records::AXON));
         }
         for row in EpochResult::fetch(node, epoch)?.rows {
-            let one = state.slot(row.uid);
-            if one.key.is_none() {
-                one.key = AccountId32::parse(&row.hotkey);
-                (one.hotkey, one.coldkey) =
-                    (options.shown(&row.hotkey), options.shown(&row.coldkey));
-            } else if one.registered_epoch == epoch {
-                continue; // The result is that of the uid's previous holder.
+            let neuron = state.slot(row.uid);
+            if neuron.key.is_none() {
+                neuron.key = AccountId32::parse(&row.hotkey);
+                (neuron.hotkey, neuron.coldkey) =
+                    (options.client_address(&row.hotkey), options.client_address(&row.coldkey));
+            } else if neuron.registered_epoch == epoch {
+                continue; // This row describes the previous holder of the uid.
             }
-            (one.emission, one.incentive, one.consensus) =
+            (neuron.emission, neuron.incentive, neuron.consensus) =
                 (row.paid_rao.0, row.incentive, row.consensus);
-            (one.dividends, one.validator_trust) = (row.dividends, row.validator_trust);
-            (one.active, one.permit) = (row.active, row.validator_permit);
+            (neuron.dividends, neuron.validator_trust) = (row.dividends, row.validator_trust);
+            (neuron.active, neuron.permit) = (row.active, row.validator_permit);
         }
         for member in get::<Signers>(node, &format!("/v1/epochs/{}/signers", epoch + 1))?.members {
-            if let Some(one) = member.uid.and_then(|uid| state.neurons.get_mut(usize::from(uid))) {
-                one.own_stake = member.stake_rao.0.saturating_sub(one.stake - one.own_stake);
-                one.stake = member.stake_rao.0;
+            if let Some(neuron) = member.uid.and_then(|uid| state.neurons.get_mut(usize::from(uid)))
+            {
+                neuron.own_stake =
+                    member.stake_rao.0.saturating_sub(neuron.stake - neuron.own_stake);
+                neuron.stake = member.stake_rao.0;
             }
         }
         Ok(state)
@@ -225,11 +227,11 @@ impl State {
 
     /// Returns the neurons that are not vacant.
     pub(crate) fn members(&self) -> impl Iterator<Item = &Neuron> {
-        self.neurons.iter().filter(|one| one.key.is_some())
+        self.neurons.iter().filter(|neuron| neuron.key.is_some())
     }
 
     pub(crate) fn by_uid(&self, uid: u16) -> Option<&Neuron> {
-        self.neurons.get(usize::from(uid)).filter(|one| one.key.is_some())
+        self.neurons.get(usize::from(uid)).filter(|neuron| neuron.key.is_some())
     }
 
     pub(crate) fn by_hotkey(&self, hotkey: &AccountId32) -> Option<&Neuron> {
@@ -238,7 +240,7 @@ impl State {
     }
 
     pub(crate) fn by_key(&self, key: [u8; 32]) -> Option<&Neuron> {
-        self.neurons.iter().find(|one| one.key == Some(AccountId32(key)))
+        self.neurons.iter().find(|neuron| neuron.key == Some(AccountId32(key)))
     }
 
     /// Returns the neuron with the burn uid, which clients see as the subnet's owner.

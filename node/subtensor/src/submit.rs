@@ -4,7 +4,7 @@ use std::cmp::Ordering;
 use std::sync::MutexGuard;
 use std::time::{Duration, Instant};
 
-use crate::chain::{PATIENCE, Transaction};
+use crate::chain::{OUTAGE_GRACE, Transaction};
 use crate::dispatch::{Action, Failure};
 use crate::endpoint::Endpoint;
 use crate::error::{Result, RpcError};
@@ -19,8 +19,8 @@ const CHAIN_BLOCK_MS: u64 = 12_000;
 const BIRTH_BLOCKS_MAX: usize = 8_192;
 /// How long an extrinsic with a future nonce waits for its predecessor, because concurrent requests
 /// arrive in any order.
-const REORDERING: Duration = Duration::from_secs(1);
-pub(crate) const PAUSE: Duration = Duration::from_millis(100);
+const REORDER_TIMEOUT: Duration = Duration::from_secs(1);
+pub(crate) const RETRY_DELAY: Duration = Duration::from_millis(100);
 
 impl Endpoint {
     /// Executes an extrinsic, and returns its hash. If it is not watched, a dispatch failure is
@@ -30,19 +30,19 @@ impl Endpoint {
         self.execute(&extrinsic, bytes, is_watched).inspect_err(|error| {
             self.warn(&format!("refused {}: {error}", extrinsic.call.name()));
             // Throttle the client, because SDK 9.9 retries refused weights without a pause.
-            std::thread::park_timeout(PAUSE);
+            std::thread::park_timeout(RETRY_DELAY);
         })
     }
 
     fn execute(&self, extrinsic: &Extrinsic, bytes: &[u8], is_watched: bool) -> Result<H256> {
-        let (action, deadline) = (Action::of(&extrinsic.call), Instant::now() + PATIENCE);
+        let (action, deadline) = (Action::of(&extrinsic.call), Instant::now() + OUTAGE_GRACE);
         // Prefer the "unsupported call" error. Staking and registration are signed by a coldkey,
         // and would otherwise get a misleading signer error.
         let authentic = self.check_signer(extrinsic.signer).and_then(|()| self.verify(extrinsic));
         authentic.map_err(|error| action.as_ref().err().cloned().unwrap_or(error))?;
         // From here on, even a failure consumes the nonce, because asynchronous clients count it as
         // used.
-        let _turn = self.take_turn(extrinsic)?;
+        let _guard = self.consume_nonce(extrinsic)?;
         let (outcome, awaits) = match self.dispatch(action?, extrinsic.signer, deadline) {
             Ok((event, awaits)) => (Ok(event), awaits),
             Err(Failure::Rpc(error)) => return Err(error),
@@ -89,9 +89,9 @@ impl Endpoint {
     fn verify(&self, extrinsic: &Extrinsic) -> Result<()> {
         let chain = &self.chain;
         let (genesis, head) = (chain.hash(0)?, chain.head());
-        let is_born_in = |hash| extrinsic.is_signed(self.runtime.spec_version, genesis, hash);
+        let is_signed_at = |hash| extrinsic.is_signed(self.runtime.spec_version, genesis, hash);
         match extrinsic.era() {
-            Era::Immortal if is_born_in(genesis) => return Ok(()),
+            Era::Immortal if is_signed_at(genesis) => return Ok(()),
             Era::Immortal => {}
             Era::Mortal { period, phase } => {
                 let oldest =
@@ -102,7 +102,7 @@ impl Endpoint {
                     if Some(birth) != newest && chain.timestamp(birth)? <= oldest {
                         break;
                     }
-                    if is_born_in(chain.hash(birth)?) {
+                    if is_signed_at(chain.hash(birth)?) {
                         return Ok(());
                     }
                 }
@@ -111,23 +111,23 @@ impl Endpoint {
         Err(RpcError::Invalid("Transaction has a bad signature, or has expired".into()))
     }
 
-    fn take_turn(&self, extrinsic: &Extrinsic) -> Result<MutexGuard<'_, ()>> {
+    fn consume_nonce(&self, extrinsic: &Extrinsic) -> Result<MutexGuard<'_, ()>> {
         let (nonce, mut waited) = (extrinsic.nonce(), Duration::ZERO);
         let mut last_seen = None;
         loop {
-            let turn = lock(&self.submitting);
+            let guard = lock(&self.submitting);
             let next = self.nonces.consume(extrinsic.signer, nonce)?;
             if last_seen.replace(next) != Some(next) {
                 waited = Duration::ZERO;
             }
             let problem = match nonce.cmp(&next) {
-                Ordering::Equal => return Ok(turn),
+                Ordering::Equal => return Ok(guard),
                 Ordering::Less => "is outdated",
-                Ordering::Greater if waited >= REORDERING => "will be valid in the future",
+                Ordering::Greater if waited >= REORDER_TIMEOUT => "will be valid in the future",
                 Ordering::Greater => {
-                    drop(turn);
-                    std::thread::park_timeout(PAUSE);
-                    waited += PAUSE;
+                    drop(guard);
+                    std::thread::park_timeout(RETRY_DELAY);
+                    waited += RETRY_DELAY;
                     continue;
                 }
             };

@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 
 use serde_json::{Value, json};
 
-use crate::chain::PATIENCE;
+use crate::chain::OUTAGE_GRACE;
 use crate::endpoint::Endpoint;
 use crate::error::{Result, RpcError};
 use crate::lock;
@@ -113,8 +113,8 @@ impl Topic {
                 return Ok(vec!["ready".into()]);
             }
             Self::Extrinsic { hash, since, .. } => {
-                let limit = PATIENCE + Duration::from_millis(chain.epoch_ms() * WATCHED_EPOCHS);
-                match chain.transactions(|one| one.hash == *hash).pop().map(|one| one.block) {
+                let limit = OUTAGE_GRACE + Duration::from_millis(chain.epoch_ms() * WATCHED_EPOCHS);
+                match chain.transactions(|tx| tx.hash == *hash).pop().map(|tx| tx.block) {
                     Some(Some(block)) if block <= head => {
                         let hash = hex(chain.hash(block)?.0);
                         vec![json!({"inBlock": hash}), json!({"finalized": hash})]

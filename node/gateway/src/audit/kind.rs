@@ -21,6 +21,7 @@ const MESSAGE_TOKENS: usize = 16;
 const TOKEN_BYTES: usize = 4;
 /// Maximum texts per embeddings request: the default limit of Text Embeddings Inference.
 const TEXTS_MAX: usize = 32;
+/// Maximum stop strings per request: OpenAI's limit.
 const STOPS_MAX: usize = 4;
 const SCHEMA_DEPTH_MAX: usize = 8;
 /// Reasoning options. Some servers reject them, but answers to such requests can be verified.
@@ -42,12 +43,12 @@ pub(super) enum Duty {
 /// differently.
 pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind, Duty)> {
     // Servers may parse these sequences as special tokens or image placeholders.
-    let is_odd = |text: &str| {
+    let has_special_text = |text: &str| {
         text.contains("<|")
             || text.contains("<__")
             || text.chars().any(|c| c.is_control() && !"\n\r\t".contains(c))
     };
-    if request.texts().any(|(text, _)| is_odd(text)) {
+    if request.texts().any(|(text, _)| has_special_text(text)) {
         return None;
     }
     let lengths = || request.texts().map(|(text, _)| text.len());
@@ -65,7 +66,9 @@ pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind,
         }
         let messages = body["messages"].as_array()?;
         let mut bytes = lengths().sum();
-        if !body["tools"].is_null() || messages.iter().any(|one| !one["tool_calls"].is_null()) {
+        if !body["tools"].is_null()
+            || messages.iter().any(|message| !message["tool_calls"].is_null())
+        {
             // Double the size, because templates add a lot of text around tools.
             (kind, bytes) = (Kind::Tools, 2 * body.to_string().len());
             let is_simple = |tools: &Vec<Value>| tools.iter().all(is_simple_tool);
@@ -75,7 +78,7 @@ pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind,
         }
         let answer = usize::try_from(body["max_tokens"].as_u64().unwrap_or(1)).ok()?;
         let more = answer.saturating_add(TEMPLATE_TOKENS + MESSAGE_TOKENS * messages.len());
-        takes_turns(messages).then_some(())?;
+        has_strict_role_order(messages).then_some(())?;
         (bytes, more, CHAT_CONTEXT)
     };
     let context = context.and_then(|tokens| usize::try_from(tokens).ok());
@@ -91,7 +94,8 @@ pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind,
 
 /// Returns whether every supported server handles this field of a chat request in the same way.
 fn is_common(name: &str, value: &Value) -> bool {
-    let is_within = |least, most| value.as_f64().is_some_and(|one| (least..=most).contains(&one));
+    let is_within =
+        |least, most| value.as_f64().is_some_and(|number| (least..=most).contains(&number));
     let is_word = |stop: &Value| stop.as_str().is_some_and(|stop| !stop.is_empty());
     match name {
         "messages" | "tools" | "max_tokens" | "presence_penalty" | "frequency_penalty" => true,
@@ -114,7 +118,7 @@ fn is_common(name: &str, value: &Value) -> bool {
 
 /// Returns whether a conversation has only text, and the role order that strict chat templates
 /// require.
-fn takes_turns(messages: &[Value]) -> bool {
+fn has_strict_role_order(messages: &[Value]) -> bool {
     let mut last = "";
     for message in messages {
         let calls = message["tool_calls"].as_array().filter(|calls| !calls.is_empty());
@@ -167,9 +171,9 @@ fn is_simple_schema(schema: &Value, depth: usize) -> bool {
         "enum" => {
             value.as_array().is_some_and(|all| !all.is_empty() && all.iter().all(Value::is_string))
         }
-        "properties" => value
-            .as_object()
-            .is_some_and(|all| all.iter().all(|(name, one)| is_identifier(name) && is_inner(one))),
+        "properties" => value.as_object().is_some_and(|all| {
+            all.iter().all(|(name, property)| is_identifier(name) && is_inner(property))
+        }),
         _ => false,
     };
     TYPES.iter().any(|name| schema["type"] == *name)

@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 pub use self::rates::{Evidence, Fault, Finding, judge};
-pub(crate) use self::sampler::{Sampler, Trial};
+pub(crate) use self::sampler::{SampledCall, Sampler};
 
 /// The route from which a validator gets a [`Sample`].
 pub const PATH: &str = "/v1/audit";

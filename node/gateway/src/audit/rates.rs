@@ -20,6 +20,7 @@ const ROUNDS_MAX: u8 = 64;
 const SIGNIFICANT: f64 = 9.2;
 /// Minimum number of recent calls from other users that can outweigh one user's failed calls.
 const OTHER_USERS_CALLS: usize = 8;
+/// Number of rounds for which another user's call counts as recent.
 const OTHER_USERS_ROUNDS: u8 = 16;
 /// Minimum number of calls for another miner's rate to count in [`is_common`].
 const KNOWN_CALLS: usize = 4;
@@ -63,6 +64,7 @@ struct Entry(u16, u8, Option<Fault>);
 pub struct Evidence {
     /// Call outcomes, indexed by [`Kind`].
     calls: [VecDeque<Entry>; 3],
+    /// Verification results, indexed by [`Kind`].
     answers: [VecDeque<Entry>; 3],
 }
 
@@ -71,7 +73,7 @@ pub struct Evidence {
 fn push(window: &mut VecDeque<Entry>, entry: Entry) {
     window.push_back(entry);
     while window.len() > WINDOW {
-        let calls = |user| window.iter().filter(|one| one.0 == user).count();
+        let calls = |user| window.iter().filter(|entry| entry.0 == user).count();
         let oldest = (0..window.len()).rev().max_by_key(|at| calls(window[*at].0));
         window.remove(oldest.unwrap_or(0));
     }
@@ -129,8 +131,8 @@ impl Rate {
         // The `Refused` rate includes `Unserved`, so that a miner cannot avoid a penalty by
         // splitting its failures between the two.
         let counts = |found| found == fault || fault == Fault::Refused;
-        let one = |entry: &Entry| Self { faults: entry.2.is_some_and(counts).into(), calls: 1 };
-        entries.into_iter().map(one).fold(Self::default(), Self::plus)
+        let single = |entry: &Entry| Self { faults: entry.2.is_some_and(counts).into(), calls: 1 };
+        entries.into_iter().map(single).fold(Self::default(), Self::plus)
     }
 
     const fn plus(self, other: Self) -> Self {
@@ -180,17 +182,17 @@ pub struct Finding {
 /// Returns the rate without the user who saw the most faults, if the other users have enough recent
 /// calls.
 fn without_worst_user(window: &VecDeque<Entry>, fault: Fault) -> Option<Rate> {
-    let faults = |user| Rate::of(window.iter().filter(|one| one.0 == user), fault).faults;
-    let worst = window.iter().map(|one| one.0).max_by_key(|user| faults(*user))?;
-    let rest = window.iter().filter(|one| one.0 != worst && one.1 < OTHER_USERS_ROUNDS);
+    let faults = |user| Rate::of(window.iter().filter(|entry| entry.0 == user), fault).faults;
+    let worst = window.iter().map(|entry| entry.0).max_by_key(|user| faults(*user))?;
+    let rest = window.iter().filter(|entry| entry.0 != worst && entry.1 < OTHER_USERS_ROUNDS);
     Some(Rate::of(rest, fault)).filter(|rate| rate.calls >= OTHER_USERS_CALLS)
 }
 
 /// Returns whether at least half of the other miners fail at least half as often as this one.
 fn is_common(rates: &[Rate], miner: usize) -> bool {
     let known =
-        rates.iter().enumerate().filter(|(at, one)| *at != miner && one.calls >= KNOWN_CALLS);
-    let alike = known.clone().filter(|(_, one)| 2.0 * one.value() >= rates[miner].value());
+        rates.iter().enumerate().filter(|(at, rate)| *at != miner && rate.calls >= KNOWN_CALLS);
+    let alike = known.clone().filter(|(_, rate)| 2.0 * rate.value() >= rates[miner].value());
     2 * alike.count() >= known.count()
 }
 
@@ -203,7 +205,7 @@ pub fn judge(miners: &[&Evidence]) -> Vec<Option<Finding>> {
         let rates: Vec<_> =
             miners.iter().map(|miner| Rate::of(miner.window(kind, fault), fault)).collect();
         let all = rates.iter().copied().fold(Rate::default(), Rate::plus);
-        let flawless = rates.iter().find(|one| one.faults == 0 && one.calls >= STREAK);
+        let flawless = rates.iter().find(|rate| rate.faults == 0 && rate.calls >= STREAK);
         for (at, own) in rates.iter().enumerate() {
             let others = Rate { faults: all.faults - own.faults, calls: all.calls - own.calls };
             // A miner that always fails is compared with a flawless one, so that other cheaters in
@@ -254,7 +256,7 @@ mod tests {
     }
 
     #[test]
-    fn miners_with_one_rate_are_almost_never_penalised() {
+    fn miners_with_equal_rates_are_almost_never_penalised() {
         const SEED: u64 = 40;
         let (mut random, mut alarms, mut looks) = (fastrand::Rng::with_seed(SEED), 0, 0);
         for (count, rate) in
@@ -277,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn cheats_do_not_hide_each_other_or_behind_other_kinds() {
+    fn detects_several_cheaters_and_cheating_on_one_kind() {
         let (honest, cheat) = (miner(&[(0, None, 10)]), miner(&[(0, UNSERVED, 10)]));
         assert_eq!(factors(&[&honest, &cheat, &cheat, &cheat]), [1.0, 0.0, 0.0, 0.0]);
         let (mut honest, mut cheap) = (honest.clone(), honest);
@@ -291,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn a_colluder_that_serves_what_most_miners_refuse_frames_nobody() {
+    fn refusals_shared_by_most_miners_are_not_penalised() {
         let (colluder, refuses) =
             (miner(&[(0, None, 64)]), miner(&[(0, Some(Fault::Refused), 64)]));
         assert_eq!(factors(&[&colluder, &refuses, &refuses]), [1.0; 3]);

@@ -12,9 +12,9 @@ use tokio::time::Instant;
 
 use super::kind::{Duty, classify};
 use super::{Call, Content, Kind, Outcome, Query, Sample};
-use crate::admission::SAFE_TIME;
+use crate::admission::EVICTION_GRACE;
 use crate::budget::FREE_BYTES;
-use crate::dispatch::NEAR;
+use crate::dispatch::MIN_INCENTIVE_PERCENT;
 use crate::routing::Lease;
 use crate::wire::Failure;
 use crate::{Miner, Subnet, lock};
@@ -27,17 +27,17 @@ const CONTENTS_BYTES: usize = 8 << 20;
 /// Maximum size of a sampled request, and of a stored answer.
 const CONTENT_BYTES: usize = 256 << 10;
 /// Maximum number of calls per reply that include their content.
-const CONTENTS_EACH: usize = 4;
+const CONTENTS_PER_REPLY: usize = 4;
 /// Soft limit on sampled calls per user and period of about a second. Beyond it the probability
 /// falls quadratically, which at most doubles the expected total.
-const DRAWS_EACH: u32 = 4;
+const DRAWS_PER_USER: u32 = 4;
 /// Hard limit on sampled calls per period, for all users together.
 const DRAWS_MAX: u32 = 32;
 /// One call in this many is sampled. The odds apply a second time to a call that would lose its
 /// miner's prompt cache. They also limit how often a sampled call goes to a low-incentive miner.
-const ONE_IN: u32 = 8;
+const SAMPLING_ODDS: u32 = 8;
 /// Minimum incentive, in percent of the best, for a miner that routing skips to get sampled calls.
-const FAR: u64 = 25;
+const SAMPLED_MIN_INCENTIVE_PERCENT: u64 = 25;
 /// Number of recent `(request, miner)` pairs remembered, so that a repeated request counts only
 /// once.
 const SEEN_MAX: usize = 1_024;
@@ -46,7 +46,7 @@ const SEEN_MAX: usize = 1_024;
 const FRESH_TIME: Duration = Duration::from_secs(20);
 
 #[derive(Debug)]
-struct Kept {
+struct StoredCall {
     number: u64,
     at: Instant,
     uid: u16,
@@ -75,7 +75,7 @@ struct State {
     draws: u32,
     seen: VecDeque<(u64, u16)>,
     last: u64,
-    kept: VecDeque<Kept>,
+    kept: VecDeque<StoredCall>,
 }
 
 /// Selects and stores a gateway's sampled calls.
@@ -107,50 +107,61 @@ impl Sampler {
             state.draws = 0;
         }
         let is_urgent = state.urgent_until.is_some_and(|until| now < until);
-        if state.draws >= DRAWS_MAX || !(is_urgent || fastrand::u32(..ONE_IN) == 0) {
+        if state.draws >= DRAWS_MAX || !(is_urgent || fastrand::u32(..SAMPLING_ODDS) == 0) {
             return false;
         }
         let calls = state.users.entry(user).or_default();
         *calls = calls.saturating_add(1);
-        let is_drawn = fastrand::f64() < (f64::from(DRAWS_EACH) / f64::from(*calls)).powi(2)
-            && (fastrand::u32(..ONE_IN) == 0 || !has_cache());
+        let is_drawn = fastrand::f64() < (f64::from(DRAWS_PER_USER) / f64::from(*calls)).powi(2)
+            && (fastrand::u32(..SAMPLING_ODDS) == 0 || !has_cache());
         state.draws += u32::from(is_drawn);
         is_drawn
     }
 
     /// Assigns a sampled call to a random miner, independently of anything that a user controls.
     /// `digest` is the request's hash. Returns `None` for an unsuitable or repeated request.
-    pub(crate) fn trial(
+    pub(crate) fn assign(
         self: &Arc<Self>,
         subnet: &Subnet,
         (request, size, digest): (&Request, usize, u64),
         user: u16,
-    ) -> Option<Trial> {
+    ) -> Option<SampledCall> {
         let (kind, duty) = classify(request, subnet.context_length)?;
         let input = one_line(request.to_input())?;
         let best = subnet.miners.iter().map(|miner| miner.incentive).max()?;
         let reaches = |miner: &Miner, percent| miner.incentive * 100 >= best * percent;
         let mut state = lock(&self.state);
-        let (near, mut far): (Vec<Miner>, Vec<Miner>) =
-            subnet.miners.iter().partition(|miner| reaches(miner, NEAR));
-        far.retain(|miner| reaches(miner, FAR) || state.retry.contains_key(&miner.uid));
+        let (top, mut low): (Vec<Miner>, Vec<Miner>) =
+            subnet.miners.iter().partition(|miner| reaches(miner, MIN_INCENTIVE_PERCENT));
+        low.retain(|miner| {
+            reaches(miner, SAMPLED_MIN_INCENTIVE_PERCENT) || state.retry.contains_key(&miner.uid)
+        });
         // A low-incentive miner is never likelier to be picked than a miner near the best.
-        let is_far = fastrand::u32(..ONE_IN) == 0
-            && fastrand::usize(..near.len()) < far.len() * (ONE_IN as usize - 1);
-        let miner = fastrand::choice(if is_far { far } else { near })?;
+        let is_low_incentive = fastrand::u32(..SAMPLING_ODDS) == 0
+            && fastrand::usize(..top.len()) < low.len() * (SAMPLING_ODDS as usize - 1);
+        let miner = fastrand::choice(if is_low_incentive { low } else { top })?;
         if state.seen.contains(&(digest, miner.uid)) {
             return None;
         }
         state.seen.truncate(SEEN_MAX - 1);
         state.seen.push_front((digest, miner.uid));
         let (sampler, is_small) = (Arc::clone(self), size <= FREE_BYTES);
-        Some(Trial { sampler, miner, is_far, user, kind, duty, is_small, input: Input(input) })
+        Some(SampledCall {
+            sampler,
+            miner,
+            is_low_incentive,
+            user,
+            kind,
+            duty,
+            is_small,
+            input: Input(input),
+        })
     }
 
-    fn keep(&self, uid: u16, call: Call) {
+    fn store(&self, uid: u16, call: Call) {
         let mut state = lock(&self.state);
         state.last += 1;
-        let kept = Kept { number: state.last, at: Instant::now(), uid, call };
+        let kept = StoredCall { number: state.last, at: Instant::now(), uid, call };
         state.kept.push_back(kept);
         if state.kept.len() > CALLS_MAX {
             state.kept.pop_front();
@@ -177,7 +188,7 @@ impl Sampler {
         {
             let Call { miner, user, kind, outcome, content } = &kept.call;
             let content = content.as_ref().filter(|_| {
-                sent.len() < CONTENTS_EACH
+                sent.len() < CONTENTS_PER_REPLY
                     && !sent.contains(&kept.uid)
                     && query.verify.contains(&kept.uid)
             });
@@ -210,11 +221,11 @@ impl std::fmt::Debug for Input {
 
 /// A sampled call in flight at its random miner. Dropping it records nothing.
 #[derive(Debug)]
-pub(crate) struct Trial {
+pub(crate) struct SampledCall {
     sampler: Arc<Sampler>,
     pub(crate) miner: Miner,
     /// Whether the miner's incentive is too low for normal routing.
-    pub(crate) is_far: bool,
+    pub(crate) is_low_incentive: bool,
     user: u16,
     kind: Kind,
     duty: Duty,
@@ -223,7 +234,7 @@ pub(crate) struct Trial {
     input: Input,
 }
 
-impl Trial {
+impl SampledCall {
     pub(crate) fn record(self, outcome: Outcome, output: Option<&Output>) {
         let output = output
             .filter(|output| output.bytes() <= CONTENT_BYTES)
@@ -231,13 +242,13 @@ impl Trial {
         let content = output.map(|output| Content { input: self.input.0, output });
         let miner = self.miner.hotkey.to_string();
         let call = Call { miner, user: self.user, kind: self.kind, outcome, content };
-        self.sampler.keep(self.miner.uid, call);
+        self.sampler.store(self.miner.uid, call);
     }
 
     /// Returns the outcome to record for a failure before any output reached the client, provided
     /// that another miner then serves the call. Returns `None` if the miner is not at fault.
     pub(crate) fn outcome_of(&self, lease: &Lease, failure: Failure) -> Option<Outcome> {
-        let is_prompt = lease.age() < SAFE_TIME && !lease.has_output();
+        let is_prompt = lease.age() < EVICTION_GRACE && !lease.has_output();
         let is_easy = self.kind == Kind::Short && self.duty == Duty::Accept;
         let outcome = match failure {
             Failure::Overloaded => return None,
@@ -253,12 +264,12 @@ impl Trial {
             Failure::Failed | Failure::Protocol | Failure::Receipt => Some(Outcome::Failed),
             _ => Some(Outcome::Unavailable),
         };
-        outcome.filter(|_| self.duty != Duty::None && !lease.excuses(failure))
+        outcome.filter(|_| self.duty != Duty::None && !lease.is_excused(failure))
     }
 
     /// Records a stream that failed after `bytes` of output, unless load or a slow client may be
     /// the cause.
-    pub(crate) fn broke_off(self, lease: &Lease, failure: Failure, bytes: usize) {
+    pub(crate) fn failed_mid_stream(self, lease: &Lease, failure: Failure, bytes: usize) {
         let is_fault = matches!(
             failure,
             Failure::Failed | Failure::Protocol | Failure::Receipt | Failure::Invalid

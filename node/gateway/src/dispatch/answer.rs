@@ -149,7 +149,8 @@ impl Answer {
         };
         while self.unread.is_empty() && self.signed.is_none() {
             let read = self.read(&lease).await;
-            self.unread = read.inspect_err(|failure| lease.broke_off(*failure, &self.output))?;
+            self.unread =
+                read.inspect_err(|failure| lease.failed_mid_stream(*failure, &self.output))?;
         }
         if self.signed.is_some() {
             lease.completed(&self.output);
@@ -246,7 +247,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn ends_with_and_without_details_are_read_by_every_release() {
+    async fn end_messages_are_compatible_with_earlier_releases() {
         let (end, mut details) = (End::default(), UsageDetails::default());
         let old = Reply::End(end.clone());
         assert_eq!(exchange(&old.encode()).receive(true).await, Ok((old.clone(), details)));

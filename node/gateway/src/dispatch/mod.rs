@@ -14,12 +14,12 @@ use tokio::time::Instant;
 
 pub use self::answer::Answer;
 use self::answer::Exchange;
-pub(crate) use self::search::NEAR;
+pub(crate) use self::search::MIN_INCENTIVE_PERCENT;
 use self::search::Plan;
 pub use self::search::Search;
-use crate::audit::{Outcome, Query, Sample, Sampler, Trial};
+use crate::audit::{Outcome, Query, Sample, SampledCall, Sampler};
 use crate::budget::Budget;
-use crate::routing::{Lease, Router, Wish};
+use crate::routing::{Criteria, Lease, Router};
 use crate::wire::{Failure, Head};
 use crate::{Node, Subnet};
 
@@ -152,23 +152,27 @@ impl Dispatcher {
         // A probe queues only briefly, so that a permanently busy miner is detected within the
         // epoch.
         let queue_time = self.timeouts.queue.min(named.map_or(Duration::MAX, |_| subnet.epoch / 8));
-        let wish = Wish { near: NEAR, prefix: self.prefix(request), is_probe: named.is_some() };
-        let plan = Plan { wish, exhaustive: false, queue_time };
-        let mut search = Search::new(&self.router, &subnet, plan, |one| {
-            named.is_none_or(|key| key == one.hotkey)
+        let criteria = Criteria {
+            min_percent: MIN_INCENTIVE_PERCENT,
+            prefix: self.prefix(request),
+            is_probe: named.is_some(),
+        };
+        let plan = Plan { criteria, exhaustive: false, queue_time };
+        let mut search = Search::new(&self.router, &subnet, plan, |miner| {
+            named.is_none_or(|key| key == miner.hotkey)
         });
         search.features = request.optional_features();
-        let has_cache = || wish.prefix.is_some_and(|prefix| self.router.knows(prefix));
+        let has_cache = || criteria.prefix.is_some_and(|prefix| self.router.has_prefix(prefix));
         let mut drawn = (named.is_none() && self.sampler.draws(user, body.len(), has_cache))
             .then(|| self.assign(&mut search, &subnet, (request, body), user))
             .flatten();
         // `failed` is a sampled attempt that failed, to be recorded if another miner succeeds.
         // `is_at_fault` is set if the named miner failed for a reason other than this gateway's
         // load.
-        let (mut failed, mut is_owed): (Option<(Box<Trial>, Outcome)>, _) = (None, false);
+        let (mut failed, mut is_at_fault): (Option<(Box<SampledCall>, Outcome)>, _) = (None, false);
         let error = loop {
-            let (mut lease, trial) = match drawn.take() {
-                Some((lease, trial)) => (lease, Some(trial)),
+            let (mut lease, sampled) = match drawn.take() {
+                Some((lease, sampled)) => (lease, Some(sampled)),
                 None => match search.next().await {
                     Ok(lease) => (lease, None),
                     Err(error) => break error,
@@ -178,11 +182,12 @@ impl Dispatcher {
                 Ok(mut answer) => {
                     search.succeeded();
                     search.served_by(&lease.miner);
-                    if let Some((trial, outcome)) = failed.filter(|one| one.0.miner != lease.miner)
+                    if let Some((sampled, outcome)) =
+                        failed.filter(|failed| failed.0.miner != lease.miner)
                     {
-                        trial.record(outcome, None);
+                        sampled.record(outcome, None);
                     }
-                    lease.trial = trial;
+                    lease.sampled = sampled;
                     match answer.signed {
                         Some(_) => lease.completed(&answer.output),
                         None => answer.lease = Some(lease),
@@ -191,13 +196,13 @@ impl Dispatcher {
                 }
                 Err(failure) => failure,
             };
-            is_owed |= named.is_some() && !lease.excuses(failure);
-            let is_far = trial.as_ref().is_some_and(|trial| trial.is_far);
-            if let Some(trial) = trial {
-                failed = trial.outcome_of(&lease, failure).map(|outcome| (trial, outcome));
+            is_at_fault |= named.is_some() && !lease.is_excused(failure);
+            let is_low_incentive = sampled.as_ref().is_some_and(|sampled| sampled.is_low_incentive);
+            if let Some(sampled) = sampled {
+                failed = sampled.outcome_of(&lease, failure).map(|outcome| (sampled, outcome));
             }
             let may_retry = failure == Failure::Busy && lease.miner.incentive > 0;
-            match is_far && !may_retry {
+            match is_low_incentive && !may_retry {
                 // Normal routing would skip this miner, so its failure must not count towards
                 // giving up.
                 true => lease.failed(failure),
@@ -208,7 +213,7 @@ impl Dispatcher {
             }
         };
         match error {
-            CallError::Miner(_) if named.is_some() && !is_owed => {
+            CallError::Miner(_) if named.is_some() && !is_at_fault => {
                 Err(CallError::Miner(Failure::Overloaded))
             }
             error => Err(error),
@@ -222,12 +227,12 @@ impl Dispatcher {
         subnet: &Subnet,
         (request, body): (&Request, &[u8]),
         user: u16,
-    ) -> Option<(Lease, Box<Trial>)> {
+    ) -> Option<(Lease, Box<SampledCall>)> {
         let mut hasher = self.hasher.build_hasher();
         request.texts().for_each(|(text, _)| hasher.write(text.as_bytes()));
-        let trial = self.sampler.trial(subnet, (request, body.len(), hasher.finish()), user)?;
+        let sampled = self.sampler.assign(subnet, (request, body.len(), hasher.finish()), user)?;
         self.node.miners_admit(request).then_some(())?;
-        Some((search.assign(trial.miner, !trial.is_far)?, Box::new(trial)))
+        Some((search.assign(sampled.miner, !sampled.is_low_incentive)?, Box::new(sampled)))
     }
 
     async fn attempt(
@@ -272,9 +277,12 @@ impl Dispatcher {
     #[must_use]
     pub fn search_for_task(&self, miners: u16, limit: Duration) -> Search {
         let subnet = self.subnet();
-        let wish =
-            Wish { near: if miners > 1 { 100 } else { NEAR }, prefix: None, is_probe: false };
-        let plan = Plan { wish, exhaustive: true, queue_time: self.timeouts.queue.min(limit) };
+        let criteria = Criteria {
+            min_percent: if miners > 1 { 100 } else { MIN_INCENTIVE_PERCENT },
+            prefix: None,
+            is_probe: false,
+        };
+        let plan = Plan { criteria, exhaustive: true, queue_time: self.timeouts.queue.min(limit) };
         Search::new(&self.router, &subnet, plan, |miner| miner.hotkey != subnet.me)
     }
 

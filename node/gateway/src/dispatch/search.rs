@@ -8,15 +8,15 @@ use tokio::time::{Instant, timeout};
 
 use super::CallError;
 use crate::features::Support;
-use crate::metrics::{Counted, QUEUED};
-use crate::routing::{Lease, RETRY_BUSY, Router, Wish};
+use crate::metrics::{GaugeGuard, QUEUED};
+use crate::routing::{Criteria, Lease, RETRY_BUSY, Router};
 use crate::wire::Failure;
 use crate::{Miner, Subnet};
 
 /// Minimum incentive for normal routing, in percent of the best miner's.
-pub(crate) const NEAR: u64 = 80;
+pub(crate) const MIN_INCENTIVE_PERCENT: u64 = 80;
 /// The lower minimum incentive, in percent, for a call that has waited half of the queue time.
-const NEAR_WHEN_BUSY: u64 = 34;
+const BUSY_MIN_INCENTIVE_PERCENT: u64 = 34;
 /// Maximum number of miners that may accept and then fail one call. This bounds the work that a bad
 /// request causes.
 pub(super) const FAILURES_MAX: usize = 3;
@@ -26,7 +26,7 @@ const ATTEMPTS_MAX: usize = 32;
 /// The options of a [`Search`].
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Plan {
-    pub(super) wish: Wish,
+    pub(super) criteria: Criteria,
     /// Whether to keep trying miners with ever lower incentive until one answers.
     pub(super) exhaustive: bool,
     pub(super) queue_time: Duration,
@@ -55,7 +55,7 @@ impl Search {
         plan: Plan,
         admits: impl Fn(&Miner) -> bool,
     ) -> Self {
-        router.keep(subnet);
+        router.prune(subnet);
         let mut candidates: Vec<Miner> = subnet.miners.iter().copied().filter(admits).collect();
         if !plan.exhaustive && candidates.iter().any(|miner| miner.incentive > 0) {
             candidates.retain(|miner| miner.incentive > 0);
@@ -78,16 +78,16 @@ impl Search {
     pub async fn next(&mut self) -> Result<Lease, CallError> {
         let accepted = self.failures.iter().filter(|(_, failure)| !failure.is_unavailable());
         let refusals = accepted.clone().filter(|(_, failure)| failure.blames_request()).count();
-        let (telling, accepted) =
+        let (rejections, accepted) =
             (refusals - self.unsupported.len(), accepted.count() - self.unsupported.len());
         let likeliest = (!self.unsupported.is_empty()).then(|| self.likeliest());
         let is_hopeless = refusals >= 2
             && likeliest.as_ref().is_some_and(|(support, _)| *support == Support::Refused);
         let is_settled =
-            !self.plan.exhaustive && (telling >= 2 || accepted >= FAILURES_MAX || is_hopeless);
+            !self.plan.exhaustive && (rejections >= 2 || accepted >= FAILURES_MAX || is_hopeless);
         // Wait the full queue time for a miner that may serve the request, but only a quarter of it
         // to confirm a rejection.
-        let is_promising = telling == 0
+        let is_promising = rejections == 0
             && likeliest.as_ref().is_none_or(|(support, _)| *support != Support::Refused);
         if is_settled || self.candidates.is_empty() || self.failures.len() >= ATTEMPTS_MAX {
             return Err(self.error().unwrap_or(CallError::NoMiner));
@@ -100,22 +100,24 @@ impl Search {
             if self.waiting_since.is_some()
                 && waited >= self.plan.queue_time / if is_promising { 1 } else { 4 }
             {
-                let refusal = self.error().filter(|_| telling > 0);
+                let refusal = self.error().filter(|_| rejections > 0);
                 return Err(refusal.unwrap_or(CallError::Miner(Failure::Busy)));
             }
-            let near = match (waited > self.plan.queue_time / 2, self.plan.exhaustive) {
-                (false, _) => self.plan.wish.near,
-                (true, false) => NEAR_WHEN_BUSY,
+            let min_percent = match (waited > self.plan.queue_time / 2, self.plan.exhaustive) {
+                (false, _) => self.plan.criteria.min_percent,
+                (true, false) => BUSY_MIN_INCENTIVE_PERCENT,
                 (true, true) => 0,
             };
             let preferred = likeliest.as_ref().filter(|_| waited <= self.plan.queue_time / 2);
             let candidates = preferred.map_or(&self.candidates, |(_, miners)| miners);
-            if let Some(lease) = router.pick(candidates, Wish { near, ..self.plan.wish }) {
+            if let Some(lease) =
+                router.pick(candidates, Criteria { min_percent, ..self.plan.criteria })
+            {
                 self.candidates.retain(|miner| *miner != lease.miner);
                 return Ok(lease);
             }
             self.waiting_since.get_or_insert_with(Instant::now);
-            queued.get_or_insert_with(|| Counted::new(QUEUED));
+            queued.get_or_insert_with(|| GaugeGuard::new(QUEUED));
             // Reusing the future keeps this call's position in the wait queue across timeouts.
             if timeout(RETRY_BUSY, released.as_mut()).await.is_ok() {
                 released.set(router.released.notified());
@@ -134,7 +136,10 @@ impl Search {
             self.candidates.iter().map(|miner| (self.support(miner), *miner)).collect();
         // Known support does not rank a miner above untried miners with far more incentive.
         let untried = all.iter().filter(|(support, _)| *support == Support::Unknown);
-        let floor = untried.map(|(_, miner)| miner.incentive * NEAR_WHEN_BUSY).max().unwrap_or(0);
+        let floor = untried
+            .map(|(_, miner)| miner.incentive * BUSY_MIN_INCENTIVE_PERCENT)
+            .max()
+            .unwrap_or(0);
         all.retain(|(_, miner)| miner.incentive * 100 >= floor);
         let best = all.iter().map(|(support, _)| *support).max().unwrap_or(Support::Refused);
         (
@@ -153,13 +158,14 @@ impl Search {
         }
         self.router.features(&miner.hotkey, |known| known.served(&self.features));
         for (other, _) in self.failures.iter().filter(|(_, failure)| *failure == Failure::Invalid) {
-            self.router.features(other, |known| known.doubt(&self.features));
+            self.router.features(other, |known| known.forget(&self.features));
         }
     }
 
     /// Assigns the first attempt to `miner`; see [`Router::assign`].
     pub(super) fn assign(&mut self, miner: Miner, keeps_prefix: bool) -> Option<Lease> {
-        let lease = self.router.assign(miner, self.plan.wish.prefix.filter(|_| keeps_prefix))?;
+        let lease =
+            self.router.assign(miner, self.plan.criteria.prefix.filter(|_| keeps_prefix))?;
         self.candidates.retain(|other| *other != miner);
         Some(lease)
     }
@@ -195,8 +201,12 @@ impl Search {
     /// Returns the failure that is most informative for the client.
     fn error(&self) -> Option<CallError> {
         let failures = self.failures.iter().map(|(_, failure)| *failure);
-        let rank = |one: &Failure| {
-            (one.blames_request(), *one == Failure::ContextLength, !one.is_unavailable())
+        let rank = |failure: &Failure| {
+            (
+                failure.blames_request(),
+                *failure == Failure::ContextLength,
+                !failure.is_unavailable(),
+            )
         };
         failures.max_by_key(rank).map(CallError::Miner)
     }

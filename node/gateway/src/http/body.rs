@@ -10,7 +10,7 @@ use tokio::time::{Instant, timeout_at};
 use super::ApiError;
 use crate::budget::Held;
 
-const BODY_TIME: Duration = Duration::from_secs(60);
+const BODY_TIMEOUT: Duration = Duration::from_secs(60);
 const PAUSE_MAX: Duration = Duration::from_secs(10);
 /// Number of copies of a body in memory: the raw bytes, the parsed request and the canonical
 /// encoding.
@@ -52,7 +52,7 @@ pub(super) async fn read(
     let broken =
         |_| ApiError::new(StatusCode::BAD_REQUEST, "invalid_request", "the body is incomplete");
     let (mut stream, mut bytes) = (body.into_data_stream(), Vec::new());
-    let deadline = Instant::now() + BODY_TIME;
+    let deadline = Instant::now() + BODY_TIMEOUT;
     loop {
         let next = timeout_at(deadline.min(Instant::now() + PAUSE_MAX), stream.next());
         let Some(chunk) = next.await.map_err(late)? else { return Ok(bytes) };

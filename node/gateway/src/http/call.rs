@@ -16,7 +16,7 @@ use tokio::time::{Instant, timeout};
 use super::{ApiError, Gateway, IGNORED_HEADER, json_response, messages, models, stream};
 use crate::Answer;
 use crate::keys::Grant;
-use crate::metrics::{Counted, FIRST_TOKEN, REQUESTS, TOKENS};
+use crate::metrics::{FIRST_TOKEN, GaugeGuard, REQUESTS, TOKENS};
 use crate::render::messages::Messages;
 use crate::render::{Meta, Renderer};
 
@@ -27,15 +27,15 @@ const STATUS_WAIT_MIN: Duration = Duration::from_secs(15);
 
 /// The permits that a request holds until its response ends. Dropping it updates the request
 /// metric.
-pub(super) struct Ticket {
+pub(super) struct RequestGuard {
     route: &'static str,
     pub(super) result: &'static str,
     pub(super) grant: Option<Grant>,
-    pub(super) slot: Option<(OwnedSemaphorePermit, Counted)>,
+    pub(super) slot: Option<(OwnedSemaphorePermit, GaugeGuard)>,
     pub(super) connection: Option<Box<dyn Send + Sync>>,
 }
 
-impl Ticket {
+impl RequestGuard {
     /// Returns the user id of the request's API key, or 0 if it has no key.
     pub(super) fn user(&self) -> u16 {
         self.grant.as_ref().map_or(0, Grant::user)
@@ -53,13 +53,13 @@ impl Ticket {
     }
 }
 
-impl Drop for Ticket {
+impl Drop for RequestGuard {
     fn drop(&mut self) {
         counter!(REQUESTS, "route" => self.route, "result" => self.result).increment(1);
     }
 }
 
-#[allow(clippy::large_enum_variant, reason = "it is nearly always the large one")]
+#[allow(clippy::large_enum_variant, reason = "the large variant is the common one")]
 enum Progress {
     /// No miner has produced output yet, so the call may still fail over.
     Waiting(BoxFuture<'static, Result<Answer, ApiError>>),
@@ -67,7 +67,7 @@ enum Progress {
 }
 
 /// A call that will be answered with status 200, and its renderer.
-pub(super) struct Started {
+pub(super) struct StartedCall {
     progress: Progress,
     renderer: Renderer,
     stream: bool,
@@ -80,7 +80,7 @@ impl Gateway {
         (route, id): (Route, &str),
         request: axum::extract::Request,
         (named, user): (Option<Hotkey>, u16),
-    ) -> Result<Started, ApiError> {
+    ) -> Result<StartedCall, ApiError> {
         let (dispatcher, (parts, body)) = (&self.0.dispatcher, request.into_parts());
         let (subnet, mut held) = (dispatcher.subnet(), dispatcher.budget.hold());
         let mut body =
@@ -118,7 +118,7 @@ impl Gateway {
         let stream = request.stream;
         let status_wait = STATUS_WAIT_MIN.max(dispatcher.queue_time() + STATUS_MARGIN);
         let gateway = self.clone();
-        let mut asking = async move {
+        let mut pending = async move {
             let _held = held;
             let answer = gateway.0.dispatcher.ask_as(user, (&request, &body), named).await;
             let answer = answer.map_err(|error| ApiError::of_call(error, &request, &subnet))?;
@@ -129,33 +129,33 @@ impl Gateway {
         // A probe always waits for the outcome, because the validator reads it from the HTTP
         // status.
         let progress = if stream && named.is_none() {
-            match timeout(status_wait, &mut asking).await {
+            match timeout(status_wait, &mut pending).await {
                 Ok(answer) => Progress::Answering(answer?),
-                Err(_) => Progress::Waiting(asking),
+                Err(_) => Progress::Waiting(pending),
             }
         } else {
-            Progress::Answering(asking.await?)
+            Progress::Answering(pending.await?)
         };
-        Ok(Started { progress, renderer, stream, ignored })
+        Ok(StartedCall { progress, renderer, stream, ignored })
     }
 }
 
-impl Started {
-    pub(super) fn response(mut self, mut ticket: Ticket) -> Response {
+impl StartedCall {
+    pub(super) fn response(mut self, mut guard: RequestGuard) -> Response {
         let ignored = self.ignored.take().and_then(|names| HeaderValue::try_from(names).ok());
         let mut response = match &self.progress {
             Progress::Answering(answer) if !self.stream => {
-                ticket.completed(answer.output.usage);
+                guard.completed(answer.output.usage);
                 json_response(self.renderer.whole(answer))
             }
             progress => {
                 let is_silent = matches!(progress, Progress::Waiting(_));
                 let keep_alive = self.renderer.keep_alive();
-                let state = Some(Box::new((self, ticket)));
+                let state = Some(Box::new((self, guard)));
                 let events = futures::stream::unfold(state, |state| async {
                     let (mut state, mut out) = (state?, Vec::with_capacity(512));
-                    let (started, ticket) = &mut *state;
-                    let has_more = started.next(ticket, &mut out).await;
+                    let (started, guard) = &mut *state;
+                    let has_more = started.next(guard, &mut out).await;
                     Some((out, has_more.then_some(state)))
                 });
                 stream::response(is_silent, keep_alive, events)
@@ -168,16 +168,16 @@ impl Started {
     }
 
     /// Appends the next events of a stream. Returns whether more follow.
-    async fn next(&mut self, ticket: &mut Ticket, out: &mut Vec<u8>) -> bool {
+    async fn next(&mut self, guard: &mut RequestGuard, out: &mut Vec<u8>) -> bool {
         let answer = loop {
             match &mut self.progress {
                 Progress::Answering(answer) => break answer,
                 Progress::Waiting(_) if self.renderer.begin(out) => return true,
-                Progress::Waiting(asking) => match asking.await {
+                Progress::Waiting(pending) => match pending.await {
                     Ok(answer) => self.progress = Progress::Answering(answer),
                     Err(error) => {
                         self.renderer.fail(None, &error, out);
-                        ticket.result = error.result();
+                        guard.result = error.result();
                         return false;
                     }
                 },
@@ -186,7 +186,7 @@ impl Started {
         match answer.next().await {
             Ok(deltas) if deltas.is_empty() => {
                 self.renderer.end(answer, out);
-                ticket.completed(answer.output.usage);
+                guard.completed(answer.output.usage);
             }
             Ok(deltas) => {
                 out.reserve(deltas.len() * 256);
@@ -195,7 +195,7 @@ impl Started {
             }
             Err(failure) => {
                 self.renderer.fail(Some(answer), &ApiError::from(failure), out);
-                ticket.result = "failed";
+                guard.result = "failed";
             }
         }
         false

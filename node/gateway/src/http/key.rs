@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn of_two_credentials_the_gateways_key_is_taken() {
+    fn prefers_the_gateway_key_among_two_credentials() {
         for (bearer, other, expected) in [
             (Some("Bearer gk-1"), Some("sk-other"), Some("gk-1")),
             (Some("Bearer sk-other"), Some("gk-2"), Some("gk-2")),

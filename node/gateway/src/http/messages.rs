@@ -9,7 +9,7 @@ use ganglion_openai::request::Ignored;
 use ganglion_openai::request::anthropic::{PATH, Translation};
 use serde_json::{Value, json};
 
-use super::call::Ticket;
+use super::call::RequestGuard;
 use super::{ApiError, Client, Gateway, body, json_response, model_name, models};
 use crate::Subnet;
 use crate::budget::Held;
@@ -22,7 +22,7 @@ pub(super) fn handles(path: &str) -> bool {
 
 /// Returns whether the response must use Anthropic's format. For `/v1/models`, which both APIs
 /// have, the `anthropic-version` header decides.
-pub(super) fn is_wanted(request: &Request) -> bool {
+pub(super) fn is_anthropic_request(request: &Request) -> bool {
     let path = request.uri().path();
     handles(path)
         || (Route::ALL.iter().all(|route| route.path() != path)
@@ -84,7 +84,7 @@ impl ApiError {
 }
 
 impl Gateway {
-    /// Answers a request for which [`is_wanted`] is true.
+    /// Answers a request for which [`is_anthropic_request`] is true.
     pub(super) async fn anthropic(
         &self,
         request: Request,
@@ -116,12 +116,12 @@ impl Gateway {
             (_, Some(_)) => ("models", None),
             _ => return Err(Self::unknown_url(&path)),
         };
-        let mut ticket = Ticket::new(name);
-        let value = match (self.admit(&request, route, &client, &mut ticket), path.as_str()) {
+        let mut guard = RequestGuard::new(name);
+        let value = match (self.admit(&request, route, &client, &mut guard), path.as_str()) {
             (Err(error), _) => Err(error),
             (Ok(named), PATH) => {
-                match self.start((Route::Chat, id), request, (named, ticket.user())).await {
-                    Ok(started) => return Ok(started.response(ticket)),
+                match self.start((Route::Chat, id), request, (named, guard.user())).await {
+                    Ok(started) => return Ok(started.response(guard)),
                     Err(error) => Err(error),
                 }
             }
@@ -134,7 +134,7 @@ impl Gateway {
                 })
             }
         };
-        ticket.result = value.as_ref().map_or_else(ApiError::result, |_| "ok");
+        guard.result = value.as_ref().map_or_else(ApiError::result, |_| "ok");
         Ok(json_response(value?.to_string()))
     }
 

@@ -20,13 +20,13 @@ use ganglion_openai::Route;
 use ganglion_types::Hotkey;
 use tokio::sync::Semaphore;
 
-use self::call::{Started, Ticket};
+use self::call::{RequestGuard, StartedCall};
 pub(crate) use self::error::ApiError;
 pub use self::error::blames_miner;
 pub use self::key::{KeyPermit, KeyRefusal};
 use crate::Dispatcher;
 use crate::keys::{self, Keys};
-use crate::metrics::{ACTIVE, Counted};
+use crate::metrics::{ACTIVE, GaugeGuard};
 
 /// The header with which a validator names the miner of a probe.
 pub const MINER_HEADER: &str = "x-ganglion-miner";
@@ -147,14 +147,17 @@ impl Gateway {
     pub async fn respond(&self, request: Request, client: Client<'_>) -> Response {
         let id = format!("{:032x}", fastrand::u128(..));
         let origin = request.headers().get(header::ORIGIN).cloned();
-        let origin = origin
-            .filter(|origin| self.0.cors_origins.iter().any(|one| one == "*" || origin == one));
+        let origin = origin.filter(|origin| {
+            self.0.cors_origins.iter().any(|allowed| allowed == "*" || origin == allowed)
+        });
         let mut response = match request.method() {
             &Method::OPTIONS if origin.is_some() && client.host_is_allowed => {
                 preflight(request.headers())
             }
             _ if request.uri().path() == crate::audit::PATH => self.audit(request, &client).await,
-            _ if messages::is_wanted(&request) => self.anthropic(request, client, &id).await,
+            _ if messages::is_anthropic_request(&request) => {
+                self.anthropic(request, client, &id).await
+            }
             _ => self.route(request, client, &id).await,
         };
         let headers = response.headers_mut();
@@ -183,23 +186,24 @@ impl Gateway {
         if route.is_none() && model_name(path).is_none() {
             return Self::unknown_url(path).response();
         }
-        let mut ticket = Ticket::new(route.map_or("models", Route::name));
-        let outcome = match (self.admit(&request, route, &client, &mut ticket), route) {
-            (Ok(named), Some(route)) => {
-                self.start((route, id), request, (named, ticket.user())).await.map(Outcome::Started)
-            }
+        let mut guard = RequestGuard::new(route.map_or("models", Route::name));
+        let outcome = match (self.admit(&request, route, &client, &mut guard), route) {
+            (Ok(named), Some(route)) => self
+                .start((route, id), request, (named, guard.user()))
+                .await
+                .map(Outcome::StartedCall),
             (Ok(_), None) => models::get(&self.0.dispatcher.subnet(), model_name(path).flatten())
                 .map(Outcome::Json),
             (Err(error), _) => Err(error),
         };
         match outcome {
-            Ok(Outcome::Started(started)) => started.response(ticket),
+            Ok(Outcome::StartedCall(started)) => started.response(guard),
             Ok(Outcome::Json(value)) => {
-                ticket.result = "ok";
+                guard.result = "ok";
                 json_response(value.to_string())
             }
             Err(error) => {
-                ticket.result = error.result();
+                guard.result = error.result();
                 error.response()
             }
         }
@@ -220,7 +224,7 @@ impl Gateway {
         request: &Request,
         route: Option<Route>,
         client: &Client<'_>,
-        ticket: &mut Ticket,
+        guard: &mut RequestGuard,
     ) -> Result<Option<Hotkey>, ApiError> {
         if !client.host_is_allowed {
             let message = "host name not allowed: use the node's IP address, or add the name to the setting gateway_hosts";
@@ -233,10 +237,10 @@ impl Gateway {
         let headers = request.headers();
         let secret = key::secret(headers);
         let named =
-            headers.get(MINER_HEADER).map(|miner| self.audited(miner, secret)).transpose()?;
+            headers.get(MINER_HEADER).map(|miner| self.probe_target(miner, secret)).transpose()?;
         if named.is_none() {
             let is_proxied = key::is_proxied(headers);
-            ticket.grant = self.0.keys.admit(secret, client.is_local && !is_proxied)?;
+            guard.grant = self.0.keys.admit(secret, client.is_local && !is_proxied)?;
         }
         match (route, request.method()) {
             (Some(_), &Method::POST) | (None, &(Method::GET | Method::HEAD)) => {}
@@ -245,12 +249,12 @@ impl Gateway {
         }
         let slot =
             Arc::clone(&self.0.calls).try_acquire_owned().map_err(|_| ApiError::overloaded())?;
-        ticket.slot = Some((slot, Counted::new(ACTIVE)));
-        ticket.connection = Some((client.keep_open)());
+        guard.slot = Some((slot, GaugeGuard::new(ACTIVE)));
+        guard.connection = Some((client.keep_open)());
         Ok(named)
     }
 
-    fn audited(&self, miner: &HeaderValue, secret: Option<&str>) -> Result<Hotkey, ApiError> {
+    fn probe_target(&self, miner: &HeaderValue, secret: Option<&str>) -> Result<Hotkey, ApiError> {
         if secret.is_none_or(|secret| self.0.audit_hash != Some(keys::hash(secret))) {
             let message = "only a request with the token of this gateway's audit_token_file may name its miner";
             return Err(ApiError::new(StatusCode::FORBIDDEN, "not_an_auditor", message));
@@ -266,9 +270,9 @@ impl Gateway {
     }
 }
 
-#[allow(clippy::large_enum_variant, reason = "it lives for a moment, and is mostly the large one")]
+#[allow(clippy::large_enum_variant, reason = "short-lived, and usually the large variant")]
 enum Outcome {
-    Started(Started),
+    StartedCall(StartedCall),
     Json(serde_json::Value),
 }
 

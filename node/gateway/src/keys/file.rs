@@ -55,7 +55,7 @@ struct Versioned<T> {
 
 /// An error in reading or changing the API key files.
 #[derive(Debug, thiserror::Error)]
-#[allow(missing_docs, reason = "the messages say it")]
+#[allow(missing_docs, reason = "the error messages document the variants")]
 pub enum KeyFileError {
     #[error(transparent)]
     File(#[from] FileError),

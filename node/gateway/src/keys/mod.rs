@@ -37,7 +37,7 @@ struct Load {
     running: u32,
     /// The theoretical arrival time of the GCRA rate limiter: when all requests so far would be
     /// done at the key's rate.
-    paid_until: Option<Instant>,
+    next_arrival: Option<Instant>,
 }
 
 #[derive(Debug, Default)]
@@ -109,12 +109,12 @@ impl Keys {
         if let Some(rate) = key.rate {
             // Allow bursts of up to one minute's quota.
             let (now, minute) = (Instant::now(), Duration::from_secs(60));
-            let paid_until =
-                load.paid_until.map_or(now, |until| until.max(now)) + minute / rate.max(1);
-            if paid_until > now + minute {
-                return Err(Denied::Rate(paid_until - (now + minute)));
+            let next_arrival =
+                load.next_arrival.map_or(now, |until| until.max(now)) + minute / rate.max(1);
+            if next_arrival > now + minute {
+                return Err(Denied::Rate(next_arrival - (now + minute)));
             }
-            load.paid_until = Some(paid_until);
+            load.next_arrival = Some(next_arrival);
         }
         load.running += 1;
         state.usage.entry(hash.clone()).or_default().requests += 1;
@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_local_client_of_a_gateway_that_never_had_a_key_needs_none() {
+    fn local_clients_need_no_key_until_one_is_created() {
         let (dir, keys) = open();
         let denied = |secret, local| keys.admit(secret, local).err();
         assert_eq!([denied(None, true), denied(None, false)], [None, Some(Denied::Missing)]);

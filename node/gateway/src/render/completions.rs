@@ -126,7 +126,7 @@ impl Completions {
             return Value::Null;
         }
         if self.is_chat {
-            let entry = |one: &Logprob| json!({"token": one.token, "logprob": one.logprob, "bytes": one.bytes});
+            let entry = |token: &Logprob| json!({"token": token.token, "logprob": token.logprob, "bytes": token.bytes});
             let content = tokens.iter().map(|token| {
                 let mut own = entry(token);
                 own["top_logprobs"] = token.top_logprobs.iter().map(entry).collect();
@@ -138,11 +138,11 @@ impl Completions {
         let mut advance =
             |token: &Logprob| std::mem::replace(offset, *offset + token.token.chars().count());
         let top = |token: &Logprob| -> Map<_, _> {
-            token.top_logprobs.iter().map(|one| (one.token.clone(), one.logprob.into())).collect()
+            token.top_logprobs.iter().map(|top| (top.token.clone(), top.logprob.into())).collect()
         };
         json!({
-            "tokens": tokens.iter().map(|one| one.token.as_str()).collect::<Value>(),
-            "token_logprobs": tokens.iter().map(|one| one.logprob).collect::<Value>(),
+            "tokens": tokens.iter().map(|entry| entry.token.as_str()).collect::<Value>(),
+            "token_logprobs": tokens.iter().map(|entry| entry.logprob).collect::<Value>(),
             "top_logprobs": tokens.iter().map(top).collect::<Value>(),
             "text_offset": tokens.iter().map(&mut advance).collect::<Value>(),
         })
@@ -212,7 +212,7 @@ impl Completions {
             let at = chunk
                 .windows(MARK.len())
                 .rposition(|bytes| bytes == MARK)
-                .expect("it has the text");
+                .expect("the chunk contains the marker");
             (chunk[..at].to_vec(), chunk[at + MARK.len()..].to_vec())
         });
         out.extend_from_slice(&before);

@@ -49,7 +49,7 @@ impl<'a> Block<'a> {
     }
 
     fn call(call: &'a ToolCall, arguments: &'a str) -> Self {
-        let input = serde_json::from_str(input(arguments)).expect("it was parsed");
+        let input = serde_json::from_str(input(arguments)).expect("the input is valid JSON");
         Self::ToolUse { id: &call.id, name: &call.name, input }
     }
 }
@@ -102,7 +102,7 @@ fn signed(answer: &Answer) -> Value {
     signed["finish_reason"] = json!(choice.finish);
     signed["arguments"] = choice.tool_calls.iter().map(|call| call.arguments.as_str()).collect();
     signed["logprobs"] =
-        choice.logprobs.iter().map(|one| json!([one.token, one.logprob])).collect();
+        choice.logprobs.iter().map(|entry| json!([entry.token, entry.logprob])).collect();
     signed
 }
 

@@ -50,23 +50,25 @@ fn numbered(number: u32, more: &Value) -> String {
 
 #[tokio::test(start_paused = true)]
 async fn a_random_miners_failure_is_recorded_and_hidden_from_the_client() {
-    for (act, outcome) in [
-        (Act::Honest, Outcome::Served),
-        (Act::Refuses(Failure::Failed), Outcome::Failed),
-        (Act::SignsOtherOutput, Outcome::Failed),
-        (Act::Refuses(Failure::Invalid), Outcome::Refused),
-        (Act::Refuses(Failure::Busy), Outcome::Busy),
-        (Act::Refuses(Failure::NotReady), Outcome::Unavailable),
+    for (behaviour, outcome) in [
+        (Behaviour::Honest, Outcome::Served),
+        (Behaviour::Refuses(Failure::Failed), Outcome::Failed),
+        (Behaviour::SignsOtherOutput, Outcome::Failed),
+        (Behaviour::Refuses(Failure::Invalid), Outcome::Refused),
+        (Behaviour::Refuses(Failure::Busy), Outcome::Busy),
+        (Behaviour::Refuses(Failure::NotReady), Outcome::Unavailable),
     ] {
-        let outcomes = Fixture::new(&[(act, 1), (Act::Honest, 1)]).outcomes(&json!({})).await;
-        assert!((12..29).contains(&outcomes.len()), "{act:?}: {outcomes:?}");
-        assert!(outcomes.iter().all(|one| *one == outcome), "{act:?}: {outcomes:?}");
+        let outcomes =
+            Fixture::new(&[(behaviour, 1), (Behaviour::Honest, 1)]).outcomes(&json!({})).await;
+        assert!((12..29).contains(&outcomes.len()), "{behaviour:?}: {outcomes:?}");
+        assert!(outcomes.iter().all(|found| *found == outcome), "{behaviour:?}: {outcomes:?}");
     }
 }
 
 #[tokio::test(start_paused = true)]
-async fn odd_overlong_and_repeated_requests_frame_nobody() {
-    let fixture = || Fixture::new(&[(Act::Refuses(Failure::ContextLength), 1), (Act::Honest, 1)]);
+async fn unusual_overlong_and_repeated_requests_do_not_count_against_a_miner() {
+    let fixture =
+        || Fixture::new(&[(Behaviour::Refuses(Failure::ContextLength), 1), (Behaviour::Honest, 1)]);
     assert_eq!(fixture().outcomes(&json!({"top_p": 0})).await, []);
     assert_eq!(fixture().outcomes(&json!({"max_tokens": 9_000})).await, []);
     let same = json!({"messages": [{"role": "user", "content": "again"}]});
@@ -74,36 +76,40 @@ async fn odd_overlong_and_repeated_requests_frame_nobody() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_failure_that_nobody_made_good_is_not_recorded() {
-    let fixture = Fixture::new(&[(Act::Refuses(Failure::Failed), 1); 2]);
+async fn a_failure_is_not_recorded_if_every_miner_fails() {
+    let fixture = Fixture::new(&[(Behaviour::Refuses(Failure::Failed), 1); 2]);
     fixture.sample().await;
     assert_eq!(fixture.post(Route::Chat, &numbered(0, &json!({}))).await.0, 502);
     assert!(fixture.sample().await.calls.is_empty());
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stream_counts_against_its_miner_only_if_that_broke_it() {
+async fn a_broken_stream_counts_only_if_the_miner_caused_it() {
     let streamed = numbered(0, &json!({"stream": true}));
-    for (act, is_read, outcome) in [
-        (Act::Honest, true, Outcome::Served),
-        (Act::SignsOtherOutput, true, Outcome::BrokeOff),
-        (Act::Stalls, false, Outcome::Served),
+    for (behaviour, is_read, outcome) in [
+        (Behaviour::Honest, true, Outcome::Served),
+        (Behaviour::SignsOtherOutput, true, Outcome::BrokeOff),
+        (Behaviour::Stalls, false, Outcome::Served),
     ] {
-        let fixture = Fixture::new(&[(act, 1)]);
+        let fixture = Fixture::new(&[(behaviour, 1)]);
         fixture.sample().await;
         match is_read {
             true => drop(fixture.post(Route::Chat, &streamed).await),
             false => drop(fixture.send(Route::Chat, &streamed, &[]).await),
         }
         let calls = fixture.sample().await.calls;
-        assert_eq!(calls.iter().map(|call| call.outcome).collect::<Vec<_>>(), [outcome], "{act:?}");
-        assert_eq!(calls[0].content.is_some(), act == Act::Honest);
+        assert_eq!(
+            calls.iter().map(|call| call.outcome).collect::<Vec<_>>(),
+            [outcome],
+            "{behaviour:?}"
+        );
+        assert_eq!(calls[0].content.is_some(), behaviour == Behaviour::Honest);
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn a_busy_miner_is_excused_while_this_gateway_has_another_call_there() {
-    let busy = Fixture::new(&[(Act::Refuses(Failure::Busy), 1)]);
+    let busy = Fixture::new(&[(Behaviour::Refuses(Failure::Busy), 1)]);
     let [call, queue, stall] = [600, 10, 60].map(Duration::from_secs);
     let dispatcher = Dispatcher::new(busy.node.clone(), Timeouts { call, queue, stall });
     let body = numbered(0, &json!({}));
@@ -120,7 +126,7 @@ async fn a_busy_miner_is_excused_while_this_gateway_has_another_call_there() {
 
 #[tokio::test(start_paused = true)]
 async fn prompts_are_kept_only_for_an_auditor_and_for_a_minute() {
-    let fixture = Fixture::new(&[(Act::Honest, 1)]);
+    let fixture = Fixture::new(&[(Behaviour::Honest, 1)]);
     let refused = fixture.pull(&json!({}), ("authorization", "Bearer wrong")).await;
     assert_eq!(refused.status(), 403);
     let [call, queue, stall] = [600, 10, 60].map(Duration::from_secs);
@@ -132,7 +138,7 @@ async fn prompts_are_kept_only_for_an_auditor_and_for_a_minute() {
         dispatcher.ask(&request, body.as_bytes(), None).await.unwrap();
         dispatcher.sample(&query)
     };
-    assert!(sample_after_call(0).await.calls.is_empty(), "nobody had asked");
+    assert!(sample_after_call(0).await.calls.is_empty(), "no validator has polled yet");
     let sample = sample_after_call(1).await;
     assert!(sample.calls[0].content.as_ref().unwrap().input.get().contains("question 1"));
     assert!(!format!("{sample:?}").contains("question"));
@@ -144,10 +150,10 @@ async fn prompts_are_kept_only_for_an_auditor_and_for_a_minute() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_penalised_miner_gets_a_few_calls_if_the_validator_says_so() {
+async fn a_penalised_miner_gets_a_few_calls_on_the_validators_request() {
     fastrand::seed(1);
     for (retry, expected) in [(vec![], 0..1), (vec![0], 8..45)] {
-        let fixture = Fixture::new(&[(Act::Honest, 0), (Act::Honest, 100)]);
+        let fixture = Fixture::new(&[(Behaviour::Honest, 0), (Behaviour::Honest, 100)]);
         for number in 0..200 {
             fixture.pull(&json!({"retry": retry, "urgent": true}), AUDITOR).await;
             fixture.post(Route::Chat, &numbered(number, &json!({}))).await;

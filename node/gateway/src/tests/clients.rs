@@ -24,15 +24,15 @@ const STREAMS: [Route; 3] = [Route::Chat, Route::Completions, Route::Responses];
 #[tokio::test(start_paused = true)]
 async fn no_stream_is_silent_for_more_than_ten_seconds() {
     for route in STREAMS {
-        for (act, status_after) in [(Act::Stalls, 0), (Act::Silent, 15)] {
-            let (fixture, began) = (Fixture::new(&[(act, 1)]), Instant::now());
+        for (behaviour, status_after) in [(Behaviour::Stalls, 0), (Behaviour::Silent, 15)] {
+            let (fixture, began) = (Fixture::new(&[(behaviour, 1)]), Instant::now());
             let response = fixture.send(route, &streamed(route), &[]).await;
             assert_eq!(
                 (response.status().as_u16(), began.elapsed().as_secs()),
                 (200, status_after)
             );
             let (text, silence) = watch(response).await;
-            assert!(silence <= Duration::from_secs(10), "{route:?}, {act:?}: {silence:?}");
+            assert!(silence <= Duration::from_secs(10), "{route:?}, {behaviour:?}: {silence:?}");
             assert!(
                 text.contains(r#""code":"timeout""#) && !text.contains("\ndata: [DONE]"),
                 "{text}"
@@ -45,7 +45,7 @@ async fn no_stream_is_silent_for_more_than_ten_seconds() {
 #[tokio::test(start_paused = true)]
 async fn a_stream_that_has_sent_only_comments_fails_over_and_verifies() {
     for route in STREAMS {
-        let fixture = Fixture::new(&[(Act::Silent, 9), (Act::Honest, 1)]);
+        let fixture = Fixture::new(&[(Behaviour::Silent, 9), (Behaviour::Honest, 1)]);
         let (_, text) = fixture.post(route, &streamed(route)).await;
         assert!(text.starts_with(": keep-alive\n\n"), "{text}");
         let verified = receipt::verify(streamed(route).as_bytes(), text.as_bytes()).unwrap();
@@ -55,7 +55,7 @@ async fn a_stream_that_has_sent_only_comments_fails_over_and_verifies() {
 
 #[tokio::test(start_paused = true)]
 async fn dropping_a_stream_before_its_first_output_cancels_its_call() {
-    let fixture = Fixture::new(&[(Act::Silent, 1)]);
+    let fixture = Fixture::new(&[(Behaviour::Silent, 1)]);
     let response = fixture.send(Route::Chat, &request(true), &[]).await;
     assert_eq!(fixture.node.open.load(SeqCst), 1);
     drop(response);
@@ -66,13 +66,13 @@ async fn dropping_a_stream_before_its_first_output_cancels_its_call() {
 async fn a_probe_always_gets_its_status() {
     let miner = sign::hotkey_of(&key(0)).to_string();
     let headers = [(MINER_HEADER, miner.as_str()), ("authorization", "Bearer audit")];
-    let fixture = Fixture::new(&[(Act::Silent, 1)]);
+    let fixture = Fixture::new(&[(Behaviour::Silent, 1)]);
     assert_eq!(fixture.send(Route::Chat, &request(true), &headers).await.status(), 504);
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_header_names_what_was_left_out() {
-    let fixture = Fixture::new(&[(Act::Honest, 1)]);
+async fn a_header_lists_the_ignored_fields() {
+    let fixture = Fixture::new(&[(Behaviour::Honest, 1)]);
     for stream in [false, true] {
         let mut body = json!({"model": "m", "input": "q", "stream": stream, "store": false});
         let response = fixture.send(Route::Responses, &body.to_string(), &[]).await;
@@ -90,7 +90,8 @@ async fn a_models_refusal_names_its_likely_cause() {
         (Failure::ContextLength, "this model's maximum context length is"),
         (Failure::Invalid, "may not support `logprobs`"),
     ] {
-        let (_, text) = Fixture::new(&[(Act::Refuses(failure), 1)]).post(Route::Chat, &body).await;
+        let (_, text) =
+            Fixture::new(&[(Behaviour::Refuses(failure), 1)]).post(Route::Chat, &body).await;
         assert!(text.contains(phrase), "{text}");
     }
 }
@@ -102,7 +103,7 @@ async fn respond(request: axum::http::request::Builder, body: Body) -> Response 
 }
 
 #[tokio::test(start_paused = true)]
-async fn methods_and_paths_are_answered_as_http_asks() {
+async fn wrong_methods_and_paths_get_405_and_404() {
     for (method, path, status, allow, phrase) in [
         ("HEAD", "/v1/models", 200, None, ""),
         ("POST", "/v1/models", 405, Some("GET, HEAD"), ""),
@@ -121,7 +122,7 @@ async fn methods_and_paths_are_answered_as_http_asks() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_body_that_never_comes_gets_an_answer() {
+async fn a_stalled_body_gets_408_or_413() {
     for (announced, expected) in [(1_001, (413, 0)), (1_000, (408, 10))] {
         let request =
             axum::http::Request::post(Route::Chat.path()).header("content-length", announced);

@@ -18,8 +18,10 @@ impl Fixture {
     }
 }
 
-async fn ask(act: Act, stream: bool) -> (u16, String) {
-    Fixture::new(&[(act, 1)]).anthropic("POST", "/v1/messages?beta=true", &request(stream)).await
+async fn ask(behaviour: Behaviour, stream: bool) -> (u16, String) {
+    Fixture::new(&[(behaviour, 1)])
+        .anthropic("POST", "/v1/messages?beta=true", &request(stream))
+        .await
 }
 
 /// Parses a stream's events, and asserts that each one's name equals its `type`.
@@ -36,7 +38,8 @@ fn events(stream: &str) -> Vec<Value> {
 #[tokio::test(start_paused = true)]
 async fn a_receipt_covers_all_that_a_message_shows() {
     for stream in [false, true] {
-        let (request, (status, response)) = (request(stream), ask(Act::CallsTool, stream).await);
+        let (request, (status, response)) =
+            (request(stream), ask(Behaviour::CallsTool, stream).await);
         assert_eq!(status, 200, "{response}");
         let verify = |request: &str, response: &str| {
             receipt::verify(request.as_bytes(), response.as_bytes()).map(|valid| valid.hotkey)
@@ -66,7 +69,7 @@ async fn a_receipt_covers_all_that_a_message_shows() {
 
 #[tokio::test(start_paused = true)]
 async fn a_stream_has_one_open_block_at_a_time() {
-    let events = events(&ask(Act::CallsTool, true).await.1);
+    let events = events(&ask(Behaviour::CallsTool, true).await.1);
     let names = events.iter().map(|event| {
         let name = event["type"].as_str().unwrap().trim_start_matches("content_block_");
         event["index"].as_u64().map_or(name.into(), |index| format!("{name}{index}"))
@@ -78,18 +81,18 @@ async fn a_stream_has_one_open_block_at_a_time() {
 
 #[tokio::test(start_paused = true)]
 async fn a_stream_that_breaks_ends_in_an_error_and_a_silent_one_has_pings() {
-    for act in BROKEN {
-        let events = events(&ask(act, true).await.1);
+    for behaviour in BROKEN {
+        let events = events(&ask(behaviour, true).await.1);
         let has = |name: &str| events.iter().any(|event| event["type"] == name);
-        assert!(events.last().unwrap()["error"]["type"].is_string(), "{act:?}");
-        assert!(!has("message_delta") && !has("message_stop"), "{act:?}");
-        assert_eq!(has("ping"), act == Act::Stalls, "{act:?}");
+        assert!(events.last().unwrap()["error"]["type"].is_string(), "{behaviour:?}");
+        assert!(!has("message_delta") && !has("message_stop"), "{behaviour:?}");
+        assert_eq!(has("ping"), behaviour == Behaviour::Stalls, "{behaviour:?}");
     }
 }
 
 #[tokio::test(start_paused = true)]
 async fn refusals_have_anthropics_shape_and_types() {
-    let (good, fixture) = (request(false), Fixture::new(&[(Act::Honest, 1)]));
+    let (good, fixture) = (request(false), Fixture::new(&[(Behaviour::Honest, 1)]));
     let other_model = good.replace("\"m\"", "\"other\"");
     let mut refusals = vec![
         (fixture.anthropic("POST", "/v1/messages", "{").await, 400, "invalid_request_error"),
@@ -102,12 +105,12 @@ async fn refusals_have_anthropics_shape_and_types() {
             413,
             "request_too_large",
         ),
-        (ask(Act::Refuses(Failure::Busy), false).await, 429, "rate_limit_error"),
-        (ask(Act::Refuses(Failure::Failed), true).await, 502, "api_error"),
-        (ask(Act::Refuses(Failure::NotReady), false).await, 503, "overloaded_error"),
-        (ask(Act::Stalls, false).await, 504, "timeout_error"),
+        (ask(Behaviour::Refuses(Failure::Busy), false).await, 429, "rate_limit_error"),
+        (ask(Behaviour::Refuses(Failure::Failed), true).await, 502, "api_error"),
+        (ask(Behaviour::Refuses(Failure::NotReady), false).await, 503, "overloaded_error"),
+        (ask(Behaviour::Stalls, false).await, 504, "timeout_error"),
     ];
-    let too_long = ask(Act::Refuses(Failure::ContextLength), true).await;
+    let too_long = ask(Behaviour::Refuses(Failure::ContextLength), true).await;
     assert!(too_long.1.contains(r#""message":"prompt is too long"#), "{too_long:?}");
     refusals.push((too_long, 400, "invalid_request_error"));
     for ((status, body), expected, kind) in refusals {
@@ -132,7 +135,7 @@ fn with_block(kind: &str) -> String {
 
 #[tokio::test(start_paused = true)]
 async fn an_agent_is_told_to_drop_a_block_that_no_miner_serves() {
-    let fixture = Fixture::new(&[(Act::Refuses(Failure::Invalid), 1); 6]);
+    let fixture = Fixture::new(&[(Behaviour::Refuses(Failure::Invalid), 1); 6]);
     for (kind, words, attempts) in
         [("image", "image", 6), ("image", "image", 2), ("document", "PDF", 0)]
     {
@@ -144,8 +147,8 @@ async fn an_agent_is_told_to_drop_a_block_that_no_miner_serves() {
 
 #[tokio::test(start_paused = true)]
 async fn the_one_miner_with_a_feature_is_found_and_remembered() {
-    let mut miners = [(Act::Refuses(Failure::Invalid), 10); 6];
-    miners[5] = (Act::Honest, 5);
+    let mut miners = [(Behaviour::Refuses(Failure::Invalid), 10); 6];
+    miners[5] = (Behaviour::Honest, 5);
     let fixture = Fixture::new(&miners);
     for attempts in [6, 2, 2] {
         let (status, body) = fixture.anthropic("POST", "/v1/messages", &with_block("image")).await;
@@ -156,7 +159,7 @@ async fn the_one_miner_with_a_feature_is_found_and_remembered() {
 
 #[tokio::test(start_paused = true)]
 async fn a_miner_without_a_feature_keeps_its_plain_calls() {
-    let (fixture, mut served) = (Fixture::new(&[(Act::Basic, 1), (Act::Honest, 1)]), 0);
+    let (fixture, mut served) = (Fixture::new(&[(Behaviour::Basic, 1), (Behaviour::Honest, 1)]), 0);
     fixture.anthropic("POST", "/v1/messages", &with_block("image")).await;
     assert_eq!(*lock(&fixture.node.called), [0, 1]);
     for number in 0..10 {
@@ -169,7 +172,7 @@ async fn a_miner_without_a_feature_keeps_its_plain_calls() {
 
 #[tokio::test(start_paused = true)]
 async fn a_missing_feature_is_not_final_while_another_miner_is_busy() {
-    let fixture = Fixture::new(&[(Act::Basic, 1), (Act::Refuses(Failure::Busy), 1)]);
+    let fixture = Fixture::new(&[(Behaviour::Basic, 1), (Behaviour::Refuses(Failure::Busy), 1)]);
     let body = request(false).replace("\"prompt\":null", "\"logprobs\":true");
     let began = tokio::time::Instant::now();
     let (status, text) = fixture.post(Route::Chat, &body).await;

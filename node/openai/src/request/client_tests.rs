@@ -11,18 +11,18 @@ fn parse(route: Route, body: &Value) -> Request {
     request
 }
 
-fn passed_on(route: Route, body: &Value) -> Value {
+fn forwarded(route: Route, body: &Value) -> Value {
     serde_json::from_slice(&parse(route, body).to_input()).unwrap()
 }
 
-fn said(role: &str, text: &str) -> Value {
+fn text_message(role: &str, text: &str) -> Value {
     json!({"role": role, "content": text})
 }
 
 /// Adds a minimal prompt for `route` to the fields in `more`.
 fn with(route: Route, mut more: Value) -> Value {
     match route {
-        Route::Chat => more["messages"] = json!([said("user", "q")]),
+        Route::Chat => more["messages"] = json!([text_message("user", "q")]),
         Route::Completions => more["prompt"] = "q".into(),
         Route::Responses | Route::Embeddings => more["input"] = "q".into(),
     }
@@ -31,25 +31,28 @@ fn with(route: Route, mut more: Value) -> Value {
 
 #[test]
 fn instructions_become_one_leading_system_message() {
-    let (user, answer) = (said("user", "q"), said("assistant", "a"));
-    let [first, second] = [said("system", "1"), said("developer", "2")];
-    let both = said("system", "1\n\n2");
+    let (user, answer) = (text_message("user", "q"), text_message("assistant", "a"));
+    let [first, second] = [text_message("system", "1"), text_message("developer", "2")];
+    let both = text_message("system", "1\n\n2");
     for (given, expected) in [
         (json!([first, second, user]), json!([both, user])),
         (json!([first, user, answer, second, user]), json!([both, user, answer, user])),
         (json!([user, first]), json!([first, user])),
-        (json!([first, user, answer, second]), json!([first, user, answer, said("user", "2")])),
+        (
+            json!([first, user, answer, second]),
+            json!([first, user, answer, text_message("user", "2")]),
+        ),
     ] {
-        assert_eq!(passed_on(Route::Chat, &json!({"messages": given}))["messages"], expected);
-        assert_eq!(passed_on(Route::Responses, &json!({"input": given}))["messages"], expected);
+        assert_eq!(forwarded(Route::Chat, &json!({"messages": given}))["messages"], expected);
+        assert_eq!(forwarded(Route::Responses, &json!({"input": given}))["messages"], expected);
     }
 }
 
 #[test]
-fn an_answer_can_be_sent_back_as_it_came() {
+fn accepts_an_earlier_answer_unchanged() {
     let thought =
         json!({"role": "assistant", "content": "", "reasoning": "r", "reasoning_content": "r"});
-    let refused = said("assistant", "no");
+    let refused = text_message("assistant", "no");
     for (given, expected) in [
         (json!({"content": null, "refusal": "no", "tool_calls": []}), &refused),
         (json!({"content": [{"type": "refusal", "refusal": "no"}]}), &refused),
@@ -61,14 +64,14 @@ fn an_answer_can_be_sent_back_as_it_came() {
         let mut message = given;
         message["role"] = "assistant".into();
         let body = json!({"messages": [message]});
-        assert_eq!(&passed_on(Route::Chat, &body)["messages"][0], expected);
+        assert_eq!(&forwarded(Route::Chat, &body)["messages"][0], expected);
     }
 }
 
 #[test]
 fn the_items_of_one_turn_become_one_message() {
     let body = json!({"input": [
-        said("user", "q"),
+        text_message("user", "q"),
         {"type": "reasoning", "summary": [], "content": [{"type": "reasoning_text", "text": "r"}]},
         {"type": "item_reference", "id": "rs_1"},
         {"type": "web_search_call", "id": "w", "action": {}},
@@ -80,11 +83,11 @@ fn the_items_of_one_turn_become_one_message() {
     let call = |id, name, arguments| json!({"id": id, "type": "function", "function": {"name": name, "arguments": arguments}});
     let calls = [call("1", "f", "{}"), call("2", "g", r#"{"input":"x"}"#)];
     let expected = json!([
-        said("user", "q"),
+        text_message("user", "q"),
         {"role": "assistant", "content": "a", "reasoning": "r", "reasoning_content": "r", "tool_calls": calls},
         {"role": "tool", "content": "o", "tool_call_id": "2"},
     ]);
-    assert_eq!(passed_on(Route::Responses, &body)["messages"], expected);
+    assert_eq!(forwarded(Route::Responses, &body)["messages"], expected);
     assert_eq!(
         parse(Route::Responses, &body).ignored().header().unwrap(),
         "input.item_reference, input.web_search_call"
@@ -115,7 +118,7 @@ fn only_the_allowed_functions_are_offered() {
         "tool_choice": {"type": "allowed_tools", "allowed_tools": allowed},
     });
     for (route, body) in [(Route::Responses, body), (Route::Chat, with(Route::Chat, chat))] {
-        let sent = passed_on(route, &body);
+        let sent = forwarded(route, &body);
         assert!(
             sent["tools"] == json!([nested("g")]) && sent["tool_choice"] == "required",
             "{sent}"
@@ -135,11 +138,11 @@ fn every_spelling_of_the_thinking_switch_reaches_every_server() {
             (json!({"reasoning": {"enabled": false}}), false),
             (json!({"reasoning": {"effort": "none"}}), false),
         ] {
-            let sent = passed_on(route, &with(route, spelling));
+            let sent = forwarded(route, &with(route, spelling));
             assert_eq!(sent["chat_template_kwargs"], json!({"enable_thinking": is_on}), "{sent}");
             assert_eq!(sent["reasoning"]["effort"] == "none", !is_on, "{sent}");
         }
-        let sent = passed_on(route, &with(route, json!({"reasoning": {"effort": "low"}})));
+        let sent = forwarded(route, &with(route, json!({"reasoning": {"effort": "low"}})));
         assert!(sent["reasoning_effort"] == "low" && sent["chat_template_kwargs"].is_null());
     }
 }
@@ -147,12 +150,12 @@ fn every_spelling_of_the_thinking_switch_reaches_every_server() {
 #[test]
 fn values_that_some_servers_refuse_are_replaced() {
     let limit = |route, tokens: Value| {
-        passed_on(route, &with(route, json!({"max_tokens": tokens}))).get("max_tokens").cloned()
+        forwarded(route, &with(route, json!({"max_tokens": tokens}))).get("max_tokens").cloned()
     };
     assert_eq!(limit(Route::Chat, json!(-1)), None);
     assert_eq!(limit(Route::Completions, json!(-1)), Some(Value::Null));
     assert_eq!(limit(Route::Completions, Value::Null), Some(16.into()));
-    let sent = passed_on(Route::Chat, &with(Route::Chat, json!({"top_p": 0})));
+    let sent = forwarded(Route::Chat, &with(Route::Chat, json!({"top_p": 0})));
     assert!(sent["top_p"].as_f64().is_some_and(|top_p| top_p > 0.0 && top_p < 1e-3));
 }
 

@@ -214,7 +214,8 @@ impl Generation {
 
     pub(super) fn optional_features(&self) -> Vec<&'static str> {
         let mut contents = self.messages.iter().flatten().map(|message| &message.content);
-        let is_json = self.response_format.as_ref().is_some_and(|one| one.kind != FormatKind::Text);
+        let is_json =
+            self.response_format.as_ref().is_some_and(|format| format.kind != FormatKind::Text);
         let features = [
             (self.tools.is_some(), "`tools`"),
             (contents.any(|content| matches!(content, Some(Content::Parts(_)))), IMAGES),

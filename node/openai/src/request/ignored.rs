@@ -72,7 +72,9 @@ impl Ignored {
     /// value.
     fn add_unknown(&mut self, parent: &str, object: &Value, known: &[&[&str]]) {
         for (name, value) in object.as_object().into_iter().flatten() {
-            if !known.iter().any(|list| list.contains(&name.as_str())) && asks(name, value) {
+            if !known.iter().any(|list| list.contains(&name.as_str()))
+                && is_non_default(name, value)
+            {
                 self.add(parent, name);
             }
         }
@@ -123,7 +125,7 @@ pub(super) fn items(value: &Value) -> std::slice::Iter<'_, Value> {
 }
 
 /// Returns whether an ignored field's value requests anything other than the default behaviour.
-fn asks(name: &str, value: &Value) -> bool {
+fn is_non_default(name: &str, value: &Value) -> bool {
     match (name, value) {
         (_, Value::Null) | ("store" | "include_obfuscation", Value::Bool(false)) => false,
         ("truncation", _) => value != "disabled",

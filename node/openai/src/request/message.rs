@@ -209,14 +209,16 @@ pub(super) fn join_instructions(messages: &mut Vec<Message>) {
     }
     // A final system message after an assistant turn becomes a user turn. Moving it would make the
     // server continue that assistant turn instead of starting a new one.
-    let last_turn = messages.iter().rfind(|message| !is_system(message)).map(|one| one.role);
+    let last_turn =
+        messages.iter().rfind(|message| !is_system(message)).map(|message| message.role);
     if let Some(last) = messages.last_mut().filter(|last| is_system(last))
         && last_turn == Some(Role::Assistant)
     {
         last.role = Role::User;
     }
     let instructions = messages.extract_if(.., |message| is_system(message));
-    if let Some(joined) = instructions.filter_map(|one| one.content).reduce(Content::joined) {
+    if let Some(joined) = instructions.filter_map(|message| message.content).reduce(Content::joined)
+    {
         messages.insert(0, Message::new(Role::System, Some(joined)));
     }
 }

@@ -11,9 +11,9 @@ pub(crate) mod generation;
 mod ignored;
 mod items;
 mod message;
+mod min_tokens;
 mod responses;
 mod schema;
-mod size;
 #[cfg(test)]
 mod tests;
 mod thinking;
@@ -57,8 +57,8 @@ impl Invalid {
     }
 }
 
-fn require(holds: bool, param: &str, rule: &str) -> Result<(), Invalid> {
-    if holds { Ok(()) } else { Err(Invalid::at(param, rule)) }
+fn require(condition: bool, param: &str, rule: &str) -> Result<(), Invalid> {
+    if condition { Ok(()) } else { Err(Invalid::at(param, rule)) }
 }
 
 /// An embeddings request.

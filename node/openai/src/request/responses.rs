@@ -92,7 +92,7 @@ pub(super) fn translate(
                the whole conversation in `input`";
     refuse(value, &["previous_response_id", "conversation", "background", "prompt"], why)?;
     require(
-        items(&value["include"]).all(|one| one != "message.output_text.logprobs"),
+        items(&value["include"]).all(|name| name != "message.output_text.logprobs"),
         "include",
         "cannot have logprobs on this route; use /v1/chat/completions",
     )?;
@@ -102,7 +102,8 @@ pub(super) fn translate(
     require(is_valid, "max_output_tokens", "must be at least 1")?;
     let mut chat = Box::<Generation>::default();
     let text = |role, text| Message::new(role, Some(Content::Text(text)));
-    let mut messages = Vec::from_iter(request.instructions.map(|one| text(Role::System, one)));
+    let mut messages =
+        Vec::from_iter(request.instructions.map(|system| text(Role::System, system)));
     match &value["input"] {
         Value::Null => return Err(Invalid::at("input", "is required")),
         Value::String(input) => messages.push(text(Role::User, input.clone())),

@@ -64,8 +64,8 @@ impl Generation {
         if self.reasoning_effort.is_none() {
             self.reasoning_effort = effort.filter(|effort| *effort != "none").map(str::to_owned);
         }
-        let is_effortless = self.reasoning_effort.as_deref().or(effort) == Some("none");
-        let spelled = switch(request, &mut self.ignored).or(is_effortless.then_some(false));
+        let is_effort_none = self.reasoning_effort.as_deref().or(effort) == Some("none");
+        let spelled = switch(request, &mut self.ignored).or(is_effort_none.then_some(false));
         let given = SWITCHES[..2].iter().find_map(|name| variables.get(*name)?.as_bool());
         if let (None, Some(is_on)) = (given, spelled) {
             variables.insert("enable_thinking".into(), is_on.into());

@@ -4,7 +4,7 @@ use bytes::Bytes;
 use http_body_util::BodyExt as _;
 use hyper::body::{Body as _, Incoming};
 
-use super::{DRAIN_TIME, ERROR_BYTES, JSON_FACTOR, ServerError, broken, read};
+use super::{DRAIN_TIMEOUT, ERROR_BYTES, JSON_FACTOR, ServerError, broken, read};
 use crate::sse::{self, Event, Kind};
 use crate::{Delta, Output, OutputError};
 
@@ -12,14 +12,14 @@ use crate::{Delta, Output, OutputError};
 const KEEP_ALIVE_BYTES: usize = 128;
 
 #[derive(Debug)]
-pub(super) struct Reading {
+pub(super) struct BodyReader {
     /// The response body, or `None` once it has been read to the end.
     body: Option<Incoming>,
     /// The event parser, created when the first bytes arrive.
     events: Option<sse::Reader>,
 }
 
-impl Reading {
+impl BodyReader {
     pub(super) const fn new(body: Option<Incoming>) -> Self {
         Self { body, events: None }
     }
@@ -62,7 +62,7 @@ impl Reading {
                 (_, data @ [b'{', ..]) => add(data, output, deltas)?,
                 (_, b"[DONE]") => {
                     if let Some(body) = self.body.take().filter(|body| !body.is_end_stream()) {
-                        tokio::spawn(tokio::time::timeout(DRAIN_TIME, read(body, ERROR_BYTES)));
+                        tokio::spawn(tokio::time::timeout(DRAIN_TIMEOUT, read(body, ERROR_BYTES)));
                     }
                     break;
                 }

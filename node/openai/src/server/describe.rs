@@ -57,7 +57,8 @@ impl Server {
             let url = self.at_root(&format!("/props?model={}", query_value(name)));
             props = self.json(&url, None).await?;
             let loaded: Value = self.json(&self.at_base("/models"), None).await?;
-            let own = loaded["data"].as_array().into_iter().flatten().find(|one| id(one) == name);
+            let own =
+                loaded["data"].as_array().into_iter().flatten().find(|entry| id(entry) == name);
             parameters = own.and_then(|own| own["meta"]["n_params"].as_u64());
         }
         let text = |value: &Value| value.as_str().map(str::to_owned);
@@ -112,7 +113,8 @@ fn choose<'a>(
         ([], ..) => (listed.iter().collect(), format!(", none named {}", quoted(wanted))),
         _ => (similar, format!(" named like {}", quoted(wanted))),
     };
-    let mut names: Vec<_> = models.iter().take(NAMES_SHOWN).map(|one| quoted(id(one))).collect();
+    let mut names: Vec<_> =
+        models.iter().take(NAMES_SHOWN).map(|entry| quoted(id(entry))).collect();
     names.extend((models.len() > NAMES_SHOWN).then(|| "...".into()));
     let (count, names) = (models.len(), names.join(", "));
     let message =
@@ -147,7 +149,7 @@ mod tests {
     }
 
     #[test]
-    fn the_order_of_the_list_never_decides() {
+    fn model_choice_is_independent_of_list_order() {
         for (mut ids, named, expected) in [
             (vec![], None, "Small"),
             (vec!["only"], None, "only"),
@@ -179,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_cannot_change_the_query() {
+    fn model_names_are_percent_encoded() {
         assert_eq!(query_value("a/b-1.5:Q4 &é"), "a%2Fb-1.5%3AQ4%20%26%C3%A9");
     }
 }

@@ -4,7 +4,7 @@
 use serde::Deserialize;
 use serde_json::json;
 
-use super::truncation::{Check, Software};
+use super::truncation::{Software, TruncationCheck};
 use super::{JSON_FACTOR, Server, ServerError, ServerErrorKind, read};
 use crate::request::Body;
 use crate::{Output, OutputError, Request, Vector};
@@ -32,7 +32,7 @@ struct Embedded {
 
 /// Returns whether a smaller batch may succeed. The test is broad, because servers report their
 /// limits on texts, tokens and bytes in many ways.
-pub(super) fn may_be_too_many(error: &ServerError) -> bool {
+pub(super) fn may_be_batch_limit(error: &ServerError) -> bool {
     let names_batch = error.said.as_ref().is_some_and(|(_, message)| message.contains("batch"));
     match error.kind {
         ServerErrorKind::Invalid | ServerErrorKind::ContextLength => true,
@@ -71,7 +71,7 @@ impl Batches {
                     tokens = tokens.saturating_add(part.usage.prompt_tokens);
                     left -= part.bytes();
                 }
-                Err(error) if self.request.count() > 1 && may_be_too_many(&error) => {
+                Err(error) if self.request.count() > 1 && may_be_batch_limit(&error) => {
                     self.size = self.request.count().div_ceil(2);
                 }
                 Err(error) => return Err(error),
@@ -95,7 +95,7 @@ impl Batches {
         }
         let (path, body) = self.request.to_server(&self.model);
         self.server.open(path, body).await?.finish(&mut part).await?;
-        if let Some(check) = Check::new(&self.server, &self.request, &self.model) {
+        if let Some(check) = TruncationCheck::new(&self.server, &self.request, &self.model) {
             check.judge(&part).await?;
         }
         Ok(part)

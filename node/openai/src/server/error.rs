@@ -6,7 +6,7 @@ use serde_json::Value;
 use crate::{Output, OutputError};
 
 /// Maximum number of characters kept of a server's error message.
-const SAID_CHARS_MAX: usize = 2_000;
+const MESSAGE_CHARS_MAX: usize = 2_000;
 /// Lowercase phrases with which servers report that the input is too long.
 const TOO_LONG: [&str; 14] = [
     "context_length",
@@ -152,14 +152,18 @@ impl ServerError {
             ServerErrorKind::Loading => ": it is loading its model",
             _ => "",
         };
-        Self { kind, message: format!("the server answered {status}{hint}"), said: said(body) }
+        Self {
+            kind,
+            message: format!("the server answered {status}{hint}"),
+            said: parse_error_body(body),
+        }
     }
 }
 
 /// Extracts the `code` and `message` from any server's error format. Returns `None` for an HTML
 /// page.
-fn said(body: &[u8]) -> Option<(String, String)> {
-    let cut = |text: &str| text.trim().chars().take(SAID_CHARS_MAX).collect::<String>();
+fn parse_error_body(body: &[u8]) -> Option<(String, String)> {
+    let cut = |text: &str| text.trim().chars().take(MESSAGE_CHARS_MAX).collect::<String>();
     let Ok(json) = serde_json::from_slice::<Value>(body) else {
         let text = cut(&String::from_utf8_lossy(body));
         return (!text.is_empty() && !text.starts_with('<')).then(|| (String::new(), text));

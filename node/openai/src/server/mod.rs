@@ -24,20 +24,20 @@ use hyper_util::rt::{TokioExecutor, TokioTimer};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
-use self::body::Reading;
+use self::body::BodyReader;
 pub use self::describe::Description;
 use self::embed::Batches;
 pub use self::error::{ServerError, ServerErrorKind};
-use self::truncation::{Check, Known, SHORT_BYTES, Software};
+use self::truncation::{Detected, SHORT_BYTES, Software, TruncationCheck};
 use crate::request::generation::PREFILL;
 use crate::{Delta, Output, OutputError, Request, Route};
 
-const CONNECT_TIME: Duration = Duration::from_secs(5);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// Idle timeout of pooled connections, below the 5 s after which `llama-server` and vLLM close
 /// them.
-const IDLE_TIME: Duration = Duration::from_secs(3);
+const IDLE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Timeout for draining a finished response, so that its connection can be reused.
-const DRAIN_TIME: Duration = Duration::from_secs(1);
+const DRAIN_TIMEOUT: Duration = Duration::from_secs(1);
 const ERROR_BYTES: usize = 64 << 10;
 /// Maximum size of a response other than model output.
 const JSON_BYTES: usize = 32 << 20;
@@ -83,7 +83,7 @@ pub struct Server {
     /// The base URL of OpenAI's paths, which usually ends in `/v1`.
     base: Arc<str>,
     headers: Arc<HeaderMap>,
-    known: Arc<Known>,
+    detected: Arc<Detected>,
 }
 
 impl std::fmt::Debug for Server {
@@ -110,11 +110,11 @@ impl Server {
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
-        tcp.set_connect_timeout(Some(CONNECT_TIME));
+        tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
         let connector = HttpsConnectorBuilder::new().with_tls_config(tls.with_no_client_auth());
         let client = Client::builder(TokioExecutor::new())
             .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE_TIME)
+            .pool_idle_timeout(IDLE_TIMEOUT)
             .http1_max_buf_size(32 << 10)
             .build(connector.https_or_http().enable_http1().wrap_connector(tcp));
         let routes = ["/chat/completions", "/completions", "/embeddings"];
@@ -124,7 +124,7 @@ impl Server {
         let json = HeaderValue::from_static("application/json");
         let headers = Arc::new(HeaderMap::from_iter([(CONTENT_TYPE, json)]));
         let server =
-            Self { client, url: url.into(), base: base.into(), headers, known: Arc::default() };
+            Self { client, url: url.into(), base: base.into(), headers, detected: Arc::default() };
         let Some(key) = key else { return Ok(server) };
         let server = server.with_header(AUTHORIZATION.as_str(), &format!("Bearer {key}"));
         server.ok_or_else(|| "the API key is not one line of printable text".into())
@@ -241,7 +241,7 @@ impl Server {
         let (is_embedding, count) = (request.route == Route::Embeddings, request.count());
         let in_batches = |software, size| Streamed {
             batches: Some(Box::new(Batches::new(self, (request, model), software, size))),
-            ..Streamed::new(Reading::new(None))
+            ..Streamed::new(BodyReader::new(None))
         };
         if request.optional_features().contains(&PREFILL) {
             Box::pin(self.check_prefill(model)).await?;
@@ -250,18 +250,18 @@ impl Server {
         if body.len() > SHORT_BYTES {
             if !is_embedding {
                 Box::pin(self.check_fit(request, model, body.len())).await?;
-            } else if let known @ (Software::Ollama | Software::Tei) =
+            } else if let detected @ (Software::Ollama | Software::Tei) =
                 Box::pin(self.software()).await
             {
-                return Ok(in_batches(known, count));
+                return Ok(in_batches(detected, count));
             }
-            check = Check::new(self, request, model).map(Box::new);
+            check = TruncationCheck::new(self, request, model).map(Box::new);
         }
         match self.open(path, body).await {
-            Err(error) if is_embedding && count > 1 && embed::may_be_too_many(&error) => {
+            Err(error) if is_embedding && count > 1 && embed::may_be_batch_limit(&error) => {
                 Ok(in_batches(Software::Other, count.div_ceil(2)))
             }
-            reading => Ok(Streamed { check, ..Streamed::new(reading?) }),
+            reader => Ok(Streamed { check, ..Streamed::new(reader?) }),
         }
     }
 
@@ -273,8 +273,8 @@ impl Server {
         self.open(path, body).await.map(Streamed::new)
     }
 
-    async fn open(&self, path: &str, body: Vec<u8>) -> Result<Reading, ServerError> {
-        Ok(Reading::new(Some(self.send(&self.at_base(path), Some(body)).await?.into_body())))
+    async fn open(&self, path: &str, body: Vec<u8>) -> Result<BodyReader, ServerError> {
+        Ok(BodyReader::new(Some(self.send(&self.at_base(path), Some(body)).await?.into_body())))
     }
 }
 
@@ -293,15 +293,15 @@ fn broken(error: &dyn std::error::Error) -> ServerError {
 /// A response that is being read: events, or plain JSON, whichever the server sends.
 #[derive(Debug)]
 pub struct Streamed {
-    reading: Reading,
-    /// Pending embeddings batches. If set, they produce the output instead of `reading`.
+    reader: BodyReader,
+    /// Pending embeddings batches. If set, they produce the output instead of `reader`.
     batches: Option<Box<Batches>>,
-    check: Option<Box<Check>>,
+    check: Option<Box<TruncationCheck>>,
 }
 
 impl Streamed {
-    const fn new(reading: Reading) -> Self {
-        Self { reading, batches: None, check: None }
+    const fn new(reader: BodyReader) -> Self {
+        Self { reader, batches: None, check: None }
     }
 
     /// Reads into `output` until there are new deltas. If `deltas` stays empty, the output is
@@ -331,8 +331,8 @@ impl Streamed {
         if let Some(batches) = self.batches.take() {
             Box::pin(batches.run(output)).await?;
         }
-        self.reading.step(output, deltas).await?;
-        if !self.reading.has_ended() {
+        self.reader.step(output, deltas).await?;
+        if !self.reader.has_ended() {
             return Ok(true);
         }
         if deltas.is_empty() {

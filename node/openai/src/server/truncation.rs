@@ -16,13 +16,13 @@ use crate::{Output, Request, Route};
 /// Requests up to this size fit any practical context length, and are not checked.
 pub(super) const SHORT_BYTES: usize = 1_024;
 /// The check is skipped if the token lower bound is below this, because it would be inconclusive.
-const LEAST_TOKENS_MIN: usize = 128;
+const CHECKED_TOKENS_MIN: usize = 128;
 /// Length of the control text that tests a server's token counts. It spans several prompt cache
 /// blocks.
 const CONTROL_WORDS: usize = 100;
 const CONTROL_BYTES: usize = 1 << 20;
 /// Timeout for identifying the server's software.
-const IDENTIFY_TIME: Duration = Duration::from_secs(3);
+const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// The server's software, if it is one that truncates long input by default.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ pub(super) enum Software {
 
 /// Properties of a server, each detected on first use.
 #[derive(Debug, Default)]
-pub(super) struct Known {
+pub(super) struct Detected {
     software: OnceCell<Software>,
     /// The server's token count for the control text, or `None` if two requests gave different
     /// counts.
@@ -44,11 +44,11 @@ pub(super) struct Known {
 
 /// A pending comparison of a response's prompt token count with the request's lower bound.
 #[derive(Debug)]
-pub(super) struct Check {
+pub(super) struct TruncationCheck {
     server: Server,
     model: String,
     route: Route,
-    least_tokens: usize,
+    min_tokens: usize,
 }
 
 /// Returns prompt plus cached tokens, because some servers exclude cached tokens from
@@ -57,26 +57,21 @@ fn prompt_tokens(output: &Output) -> u64 {
     u64::from(output.usage.prompt_tokens) + u64::from(output.details.cached_tokens)
 }
 
-impl Check {
+impl TruncationCheck {
     /// Prepares the check, or returns `None` if the request is too short for it.
     pub(super) fn new(server: &Server, request: &Request, model: &str) -> Option<Self> {
-        let least_tokens =
-            Some(request.least_tokens()).filter(|least| *least >= LEAST_TOKENS_MIN)?;
-        Some(Self {
-            server: server.clone(),
-            model: model.into(),
-            route: request.route,
-            least_tokens,
-        })
+        let min_tokens = Some(request.min_tokens()).filter(|least| *least >= CHECKED_TOKENS_MIN)?;
+        Some(Self { server: server.clone(), model: model.into(), route: request.route, min_tokens })
     }
 
     /// Fails if the server counted clearly fewer tokens than the input has.
     pub(super) async fn judge(&self, output: &Output) -> Result<(), ServerError> {
-        let (read, least) = (prompt_tokens(output), self.least_tokens);
+        let (read, least) = (prompt_tokens(output), self.min_tokens);
         if output.usage.prompt_tokens == 0 || read * 3 >= least as u64 * 2 {
             return Ok(());
         }
-        let control = self.server.known.control.get_or_try_init(|| Box::pin(self.control())).await;
+        let control =
+            self.server.detected.control.get_or_try_init(|| Box::pin(self.control())).await;
         // The server's counts are unreliable: they omit cached tokens, or are the same for every
         // input.
         if control.is_ok_and(|count| count.is_none_or(|count| count == read)) {
@@ -101,7 +96,8 @@ impl Check {
                 json!({"messages": [{"role": "user", "content": text}], "max_tokens": 1}),
             ),
         };
-        let request = Request::parse(route, body.to_string().as_bytes()).expect("it is valid");
+        let request = Request::parse(route, body.to_string().as_bytes())
+            .expect("the control request is valid");
         let mut counts = [0; 2];
         for count in &mut counts {
             let mut output = Output::new(&request, CONTROL_BYTES);
@@ -131,8 +127,8 @@ impl Server {
             Ok(if is_tei { Software::Tei } else { Software::Other })
         };
         let identify =
-            || async { timeout(IDENTIFY_TIME, identify).await.unwrap_or(Ok(Software::Other)) };
-        self.known.software.get_or_try_init(identify).await.copied().unwrap_or(Software::Other)
+            || async { timeout(IDENTIFY_TIMEOUT, identify).await.unwrap_or(Ok(Software::Other)) };
+        self.detected.software.get_or_try_init(identify).await.copied().unwrap_or(Software::Other)
     }
 
     /// Fails if the server is Ollama and would truncate this request of `bytes` bytes. Ollama
@@ -147,15 +143,15 @@ impl Server {
             return Ok(());
         }
         let loaded: Value = self.json(&self.at_root("/api/ps"), None).await.unwrap_or_default();
-        let is_ours = |one: &&Value| {
-            one["name"]
+        let is_ours = |entry: &&Value| {
+            entry["name"]
                 .as_str()
                 .is_some_and(|name| name == model || name.strip_suffix(":latest") == Some(model))
         };
         let ours = loaded["models"].as_array().into_iter().flatten().find(is_ours);
         // A token has at least one byte, so a request with fewer bytes than the context length
         // fits.
-        if ours.and_then(|one| one["context_length"].as_u64()) > Some(bytes as u64) {
+        if ours.and_then(|entry| entry["context_length"].as_u64()) > Some(bytes as u64) {
             return Ok(());
         }
         let (path, mut body) = match request.chat_body() {

@@ -6,20 +6,20 @@ use serde_json::{Value, json};
 use super::judge::{self, Pool};
 use super::prompts::{pinned, user};
 use super::reference::Reference;
-use crate::served::draw::secret_below;
+use crate::served::draw::random_below;
 use crate::served::params::{Params, fraction};
 
 /// Maximum size of a verified request. A larger one would exceed the token limit of verification.
 const REQUEST_BYTES_MAX: usize = 256 << 10;
 /// With a smaller `min_p`, nearly any token can be sampled.
-const MIN_P_LEAST: f64 = 0.001;
+const MIN_P_FLOOR: f64 = 0.001;
 /// Multiplier on the thresholds, because real requests differ from the calibration prompts.
 const LENIENCY: u32 = 2;
 /// Multiplier for requests with tools, tool results or past reasoning, which servers render
 /// differently in the prompt.
 const LENIENCY_WITH_TOOLS: u32 = 3;
 /// Request fields whose effect the verifier accounts for, or that only narrow the choice of tokens.
-const UNDERSTOOD: [&str; 18] = [
+const VERIFIABLE_FIELDS: [&str; 18] = [
     "chat_template_kwargs",
     "logprobs",
     "max_tokens",
@@ -41,17 +41,17 @@ const UNDERSTOOD: [&str; 18] = [
 ];
 
 /// Returns the reason, if the answer to this request cannot be verified.
-fn obstacle(body: &Value, has_calls: bool) -> Option<&'static str> {
+fn unverifiable_reason(body: &Value, has_calls: bool) -> Option<&'static str> {
     let neutral = pinned(json!({"messages": [user("Hi")]}), 1.0);
     let is_known = |(key, value): (&String, &Value)| {
         let is_off = *value == false || *value == json!({});
-        UNDERSTOOD.contains(&key.as_str()) || neutral[key] == *value || is_off
+        VERIFIABLE_FIELDS.contains(&key.as_str()) || neutral[key] == *value || is_off
     };
     let messages = body["messages"].as_array().map_or(&[][..], Vec::as_slice);
     let is_forced = !body["tool_choice"].is_null() && body["tool_choice"] != "auto";
     let obstacles = [
         (!body.as_object()?.iter().all(is_known), "the request has penalties or biases"),
-        (messages.iter().any(|one| one["content"].is_array()), "the request has images"),
+        (messages.iter().any(|message| message["content"].is_array()), "the request has images"),
         (
             messages.last().is_some_and(|last| last["role"] == "assistant"),
             "servers differ in how they continue an assistant's message",
@@ -66,7 +66,7 @@ fn obstacle(body: &Value, has_calls: bool) -> Option<&'static str> {
 
 /// Returns the thresholds for this request, and whether the statistical test of [`Pool`] applies.
 /// Returns `None` if the request allows nearly any token.
-#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "a fraction")]
+#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "min_p is 0 to 1")]
 fn thresholds(body: &Value, params: &Params) -> Option<(Params, bool)> {
     let subnet = fraction(params.min_p);
     // A server that applies the temperature first lets less likely tokens through.
@@ -88,7 +88,7 @@ fn thresholds(body: &Value, params: &Params) -> Option<(Params, bool)> {
     };
     // With a higher temperature or a lower `min_p`, the reference lists too few alternatives to
     // compute the expected gap.
-    (min_p >= MIN_P_LEAST).then_some((lenient, temperature <= 1.0 && min_p >= subnet))
+    (min_p >= MIN_P_FLOOR).then_some((lenient, temperature <= 1.0 && min_p >= subnet))
 }
 
 /// Checks that one randomly picked choice came from the pinned model. The inner error is the reason
@@ -107,9 +107,9 @@ pub(crate) async fn judge(
         return Err("the request is too long to verify".into());
     }
     let body = request.chat_body().ok_or("legacy completions are not verified")?;
-    let choice = answer.choices().get(secret_below(answer.choices().len()));
+    let choice = answer.choices().get(random_below(answer.choices().len()));
     let choice = choice.ok_or("the answer has no choice")?;
-    if let Some(why) = obstacle(&body, !choice.tool_calls.is_empty()) {
+    if let Some(why) = unverifiable_reason(&body, !choice.tool_calls.is_empty()) {
         return Err(why.into());
     }
     let (params, is_pooled) =

@@ -4,7 +4,7 @@
 use time::{Date, OffsetDateTime};
 
 /// Formats a date in each of the ways that chat templates use.
-fn spellings(date: Date) -> [String; 6] {
+fn date_formats(date: Date) -> [String; 6] {
     let (year, month, day) = date.to_calendar_date();
     let name = month.to_string();
     [
@@ -25,7 +25,7 @@ pub(super) fn today() -> Date {
 /// each of the other two days. Returns nothing if there is no such date.
 pub(super) fn on_other_days(prompt: &str, today: Date) -> Vec<String> {
     let days = [Some(today), today.previous_day(), today.next_day()];
-    let days: Vec<_> = days.into_iter().flatten().map(spellings).collect();
+    let days: Vec<_> = days.into_iter().flatten().map(date_formats).collect();
     let dates = days.iter().flat_map(|day| day.iter().enumerate());
     // The template's date comes before any that the user has written.
     let found = dates.filter_map(|(form, date)| Some((prompt.find(date)?, form, date))).min();

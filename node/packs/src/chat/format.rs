@@ -23,7 +23,7 @@ const ANSWER: &str = "0123456789";
 /// Suffix of the error message for an unsupported model.
 pub(crate) const UNSUPPORTED: &str = "this format is not supported (see \"Reasoning\" in docs/spec/packs.md); \
                            pin another model, or a template that switches reasoning off";
-const SAMPLE_TIME: Duration = Duration::from_secs(30);
+const SAMPLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
 pub(super) struct Format {
@@ -157,7 +157,7 @@ impl Format {
             reference.server.ask(&request, model).await?.finish(&mut answer).await
         };
         // Errors are ignored, because a reference need not serve chat requests.
-        let _ = timeout(SAMPLE_TIME, ask).await;
+        let _ = timeout(SAMPLE_TIMEOUT, ask).await;
         if answer.choices().iter().any(|choice| !choice.reasoning.is_empty()) {
             let cause = "the model reasons between unknown markers";
             return Err(unexpected(&format!("{cause}: {UNSUPPORTED}")));

@@ -11,7 +11,7 @@ use super::dates;
 use super::reference::{Members, Position, Prompt, Reference, unexpected};
 use super::structured::{self, Calls};
 use super::transcript::Transcript;
-use super::walk::{Limits, Walked, walk};
+use super::walk::{Limits, WalkResult, walk};
 use crate::served::params::{Params, fraction};
 
 /// Length in tokens of the window over which greedy gaps are averaged. A mean over the whole answer
@@ -29,10 +29,10 @@ const ANSWER_TOKENS_MIN: usize = 16;
 /// Maximum number of reconstructions (prompt, transcript, white space) tried for one answer.
 const ATTEMPTS_MAX: usize = 8;
 /// Request fields that a chat template may render into the prompt.
-const SHOWN: [&str; 5] =
+const TEMPLATE_FIELDS: [&str; 5] =
     ["messages", "tools", "tool_choice", "parallel_tool_calls", "response_format"];
 /// Request fields that turn reasoning on or off. Some servers ignore them.
-const SWITCHES: [&str; 2] = ["chat_template_kwargs", "reasoning_effort"];
+const REASONING_FIELDS: [&str; 2] = ["chat_template_kwargs", "reasoning_effort"];
 
 /// The per-token gaps that the reference measured for one answer.
 #[derive(Clone, Debug)]
@@ -51,11 +51,11 @@ pub(crate) async fn examine(
     reference: &Reference,
     (request, answer, cut): (&Request, &Choice, bool),
     params: &Params,
-    hasty: bool,
+    fail_fast: bool,
 ) -> Result<Evidence, ServerError> {
     let body = request.chat_body().ok_or_else(|| unexpected("the request is not for chat"))?;
     let temperature = body["temperature"].as_f64().unwrap_or(1.0);
-    let hasty = hasty && temperature == 0.0;
+    let fail_fast = fail_fast && temperature == 0.0;
     let format = reference.format().await?;
     let mut calls = None;
     if !answer.tool_calls.is_empty() && !body["tools"].is_null() {
@@ -73,8 +73,9 @@ pub(crate) async fn examine(
                 if attempts.next().is_none() {
                     break;
                 }
-                (limits.is_hasty, limits.prefers_space) = (hasty || first.is_some(), prefers_space);
-                let Walked { positions, had_choice } =
+                (limits.fail_fast, limits.prefers_space) =
+                    (fail_fast || first.is_some(), prefers_space);
+                let WalkResult { positions, had_choice } =
                     Box::pin(walk(reference, &prompt.ids, &transcript, limits)).await?;
                 let evidence = Evidence { text: transcript.text.clone(), temperature, positions };
                 if evidence.judge_alone(params).is_ok() {
@@ -111,7 +112,7 @@ fn limits(
             _ => ended_below,
         },
         gap: token_limit(request["temperature"].as_f64().unwrap_or(1.0), params),
-        is_hasty: true,
+        fail_fast: true,
         prefers_space: false,
     }
 }
@@ -123,13 +124,14 @@ async fn prompts_of(
     context: usize,
 ) -> Result<Vec<Prompt>, ServerError> {
     let mut shown: Members = serde_json::from_slice(&request.to_input()).unwrap_or_default();
-    shown.retain(|key, _| SHOWN.iter().chain(&SWITCHES).any(|shown| shown == key));
+    shown
+        .retain(|key, _| TEMPLATE_FIELDS.iter().chain(&REASONING_FIELDS).any(|shown| shown == key));
     let mut prompts = vec![reference.render(shown.clone()).await?];
     if prompts[0].ids.len() + ANSWER_TOKENS_MIN > context {
         let message = format!("its prompt does not fit the {context} tokens that are verified");
         return Err(ServerError::new(ServerErrorKind::ContextLength, message));
     }
-    if SWITCHES.iter().filter_map(|switch| shown.remove(*switch)).count() > 0 {
+    if REASONING_FIELDS.iter().filter_map(|switch| shown.remove(*switch)).count() > 0 {
         let plain = reference.render(shown).await?;
         let is_new = plain.ids != prompts[0].ids && plain.ids.len() + ANSWER_TOKENS_MIN <= context;
         prompts.extend(is_new.then_some(plain));

@@ -22,7 +22,7 @@ struct Tokenized<T> {
 }
 
 #[derive(Debug, Deserialize)]
-struct Spelled {
+struct TokenPiece {
     id: u32,
     piece: Piece,
 }
@@ -36,14 +36,14 @@ enum Piece {
 }
 
 #[derive(Debug, Deserialize)]
-struct Completed {
+struct Completion {
     #[serde(default)]
-    completion_probabilities: Vec<Listed>,
+    completion_probabilities: Vec<TokenLogprob>,
     stop_type: Option<String>,
 }
 
 #[derive(Debug, Deserialize)]
-struct Listed {
+struct TokenLogprob {
     id: u32,
     /// Empty for a control token.
     bytes: Option<Vec<u8>>,
@@ -55,8 +55,8 @@ struct Listed {
 pub(super) async fn tokenize(reference: &Reference, text: &str) -> Result<Vec<Token>, ServerError> {
     let body =
         json!({"content": text, "add_special": false, "parse_special": true, "with_pieces": true});
-    let Tokenized::<Spelled> { tokens } = reference.post("/tokenize", body).await?;
-    let token = |Spelled { id, piece }| match piece {
+    let Tokenized::<TokenPiece> { tokens } = reference.post("/tokenize", body).await?;
+    let token = |TokenPiece { id, piece }| match piece {
         Piece::Text(text) => Token { id, bytes: Some(text.into_bytes()) },
         Piece::Bytes(bytes) => Token { id, bytes: Some(bytes) },
     };
@@ -78,7 +78,7 @@ pub(super) async fn render(reference: &Reference, request: Members) -> Result<Pr
     Ok(Prompt { ids: ids(reference, &text, true).await?, text })
 }
 
-async fn force(reference: &Reference, context: &[u32], id: u32) -> Result<Completed, ServerError> {
+async fn force(reference: &Reference, context: &[u32], id: u32) -> Result<Completion, ServerError> {
     let body = json!({
         "prompt": context, "n_predict": 1, "n_probs": ALTERNATIVES, "temperature": 0, "cache_prompt": true,
         "logit_bias": [[id, 1_000]], "response_fields": ["completion_probabilities", "stop_type"],
@@ -98,15 +98,19 @@ pub(super) async fn predict(
     let is_partial = token.bytes.as_ref().is_some_and(|bytes| std::str::from_utf8(bytes).is_err());
     let id = if is_partial { stand_in } else { token.id };
     let listed = force(reference, context, id).await?.completion_probabilities.pop();
-    let listed = listed.filter(|one| one.id == id && !one.top_logprobs.is_empty());
-    let Listed { mut logprob, top_logprobs: top, .. } =
+    let listed = listed.filter(|entry| entry.id == id && !entry.top_logprobs.is_empty());
+    let TokenLogprob { mut logprob, top_logprobs: top, .. } =
         listed.ok_or_else(|| unexpected("the server did not force the token"))?;
     if is_partial {
-        let least = top.iter().map(|one| one.logprob).fold(0.0, f64::min);
-        logprob = top.iter().find(|one| one.id == token.id).map_or(least, |one| one.logprob);
+        let least = top.iter().map(|entry| entry.logprob).fold(0.0, f64::min);
+        logprob =
+            top.iter().find(|entry| entry.id == token.id).map_or(least, |entry| entry.logprob);
     }
-    let top =
-        top.into_iter().map(|Listed { id, logprob, bytes, .. }| Candidate { id, logprob, bytes });
+    let top = top.into_iter().map(|TokenLogprob { id, logprob, bytes, .. }| Candidate {
+        id,
+        logprob,
+        bytes,
+    });
     let forced = Candidate { id: token.id, logprob, bytes: token.bytes.clone() };
     Ok(Prediction::new(forced, top.collect()))
 }

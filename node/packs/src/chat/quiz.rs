@@ -10,12 +10,12 @@ use crate::served::draw::Draw;
 pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
     let numbers: Vec<u32> = (100..1_000).collect();
     let numbers = |draw: &mut Draw, count| {
-        draw.several(&numbers, count).iter().map(u32::to_string).collect::<Vec<_>>()
+        draw.pick_distinct(&numbers, count).iter().map(u32::to_string).collect::<Vec<_>>()
     };
     let (question, mut candidates, right) = match draw.below(4) {
         0 => {
             let (names, codes, asked) =
-                (draw.several(&NAMES, 5), numbers(draw, 5), draw.below(5) as usize);
+                (draw.pick_distinct(&NAMES, 5), numbers(draw, 5), draw.below(5) as usize);
             let facts =
                 names.iter().zip(&codes).map(|(name, code)| format!("{name} has code {code}."));
             (
@@ -29,8 +29,11 @@ pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
             )
         }
         1 => {
-            let (names, cities, asked) =
-                (draw.several(&NAMES, 4), draw.several(&CITIES, 4), draw.below(4) as usize);
+            let (names, cities, asked) = (
+                draw.pick_distinct(&NAMES, 4),
+                draw.pick_distinct(&CITIES, 4),
+                draw.below(4) as usize,
+            );
             let facts =
                 names.iter().zip(&cities).map(|(name, city)| format!("{name} lives in {city}."));
             let question =
@@ -38,8 +41,8 @@ pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
             (question, names.into_iter().map(String::from).collect(), asked)
         }
         2 => {
-            let (one, other) = (11 + draw.below(489), 11 + draw.below(489));
-            (format!("What is {one} + {other}?"), vec![(one + other).to_string()], 0)
+            let (a, b) = (11 + draw.below(489), 11 + draw.below(489));
+            (format!("What is {a} + {b}?"), vec![(a + b).to_string()], 0)
         }
         _ => {
             let numbers = numbers(draw, 5);

@@ -19,7 +19,7 @@ pub(super) const ALTERNATIVES: usize = 20;
 /// The maximum gap, assigned to a token that the model cannot produce.
 pub(super) const GAP_MAX: f64 = 100.0;
 /// Timeout for one request to the reference.
-const REQUEST_TIME: Duration = Duration::from_secs(120);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The fields of a request, kept as raw JSON because templates render a tool's schema in its
 /// original key order.
@@ -81,7 +81,7 @@ pub(super) struct Prediction {
 
 impl Prediction {
     pub(super) fn new(forced: Candidate, mut top: Vec<Candidate>) -> Self {
-        top.sort_by(|one, other| other.logprob.total_cmp(&one.logprob));
+        top.sort_by(|a, b| b.logprob.total_cmp(&a.logprob));
         Self { forced, top }
     }
 }
@@ -91,7 +91,7 @@ pub(super) fn unexpected(what: &str) -> ServerError {
 }
 
 pub(super) fn raw(value: &Value) -> Box<RawValue> {
-    to_raw_value(value).expect("a value is JSON")
+    to_raw_value(value).expect("a JSON value serialises")
 }
 
 pub(super) fn members(object: &Value) -> Members {
@@ -129,8 +129,8 @@ impl Reference {
             .strip_prefix("/v1")
             .map_or_else(|| self.server.at_root(path), |path| self.server.at_base(path));
         body.insert("model".into(), raw(&self.described.model.as_str().into()));
-        let body = serde_json::to_vec(&body).expect("members are JSON");
-        let answer = timeout(REQUEST_TIME, self.server.post_json(&url, body)).await;
+        let body = serde_json::to_vec(&body).expect("raw JSON fields serialise");
+        let answer = timeout(REQUEST_TIMEOUT, self.server.post_json(&url, body)).await;
         answer.map_err(|_| unexpected("the server does not answer"))?
     }
 
@@ -214,7 +214,7 @@ impl Reference {
 
     /// Checks the reference with a fixed answer, to distinguish a broken reference from a bad
     /// answer. Also checks that the model's answer format is supported.
-    pub(crate) async fn control(&self) -> Result<(), ServerError> {
+    pub(crate) async fn health_check(&self) -> Result<(), ServerError> {
         let request = own_request(&json!({"messages": [prompts::user("Hi")], "max_tokens": 8}))?;
         let answer = Choice { content: "Hello".into(), ..Choice::default() };
         judge::examine(self, (&request, &answer, false), &Params::default(), true).await?;

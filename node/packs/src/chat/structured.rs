@@ -126,7 +126,7 @@ impl Calls {
 
     fn locate(text: &str, calls: &[ToolCall], tools: &Value) -> Self {
         let functions = || tools.as_array().into_iter().flatten().map(|tool| &tool["function"]);
-        let names = functions().filter_map(|one| Some(one["name"].as_str()?.to_owned()));
+        let names = functions().filter_map(|function| Some(function["name"].as_str()?.to_owned()));
         let names: Vec<_> = names.collect();
         let (mut spans, mut end) = (vec![(0..1, Rule::Opening)], 0);
         for call in calls {
@@ -134,8 +134,8 @@ impl Calls {
             end = name.end;
             let rule = if names.contains(&call.name) { Rule::Name } else { Rule::Text };
             spans.push((name.clone(), rule));
-            let declared = functions().find(|one| one["name"] == call.name.as_str());
-            let schema = declared.map_or(&Value::Null, |one| &one["parameters"]);
+            let declared = functions().find(|function| function["name"] == call.name.as_str());
+            let schema = declared.map_or(&Value::Null, |function| &function["parameters"]);
             let arguments = arguments(call);
             for (range, rule) in values(arguments, schema) {
                 // A template may render a string verbatim, re-escaped or unescaped.

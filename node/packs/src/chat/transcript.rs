@@ -46,7 +46,7 @@ pub(super) struct Transcript {
 }
 
 /// Strips trailing replacement characters, which appear if the token limit splits a character.
-fn complete(text: &str) -> &str {
+fn trim_partial_char(text: &str) -> &str {
     (0..3).fold(text, |text, _| text.strip_suffix('\u{fffd}').unwrap_or(text))
 }
 
@@ -60,7 +60,8 @@ impl Transcript {
     pub(super) fn all(answer: &Choice, prompt: &str, format: &Format) -> Vec<(Self, usize)> {
         let (open, close) = format.markers;
         let is_open = prompt.trim_end().ends_with(open);
-        let (mut reasoning, mut content) = (complete(&answer.reasoning), complete(&answer.content));
+        let (mut reasoning, mut content) =
+            (trim_partial_char(&answer.reasoning), trim_partial_char(&answer.content));
         if content.trim_start().starts_with(open) && content.contains(reasoning.trim()) {
             reasoning = "";
         }
@@ -151,8 +152,8 @@ impl Transcript {
         if rule == Rule::Skipped || rule == Rule::Text && !is_plain(&text[range.clone()]) {
             return None;
         }
-        let is_rival = |one: &&Candidate| {
-            let bytes = one.bytes.as_deref().unwrap_or_default();
+        let is_comparable = |candidate: &&Candidate| {
+            let bytes = candidate.bytes.as_deref().unwrap_or_default();
             match rule {
                 Rule::Free | Rule::Skipped => true,
                 Rule::Opening => bytes.trim_ascii().first().is_some_and(u8::is_ascii_alphanumeric),
@@ -164,7 +165,10 @@ impl Transcript {
                 Rule::Number => !bytes.is_empty() && bytes.iter().all(u8::is_ascii_digit),
             }
         };
-        Some(Position::new(logprob, top.iter().filter(is_rival).map(|one| one.logprob)))
+        Some(Position::new(
+            logprob,
+            top.iter().filter(is_comparable).map(|candidate| candidate.logprob),
+        ))
     }
 
     /// Returns the rule for a token's range, and the start offset of that rule's span.

@@ -33,7 +33,7 @@ struct Tokenized {
 }
 
 #[derive(Debug, Deserialize)]
-struct Completed {
+struct Completion {
     choices: Vec<Scored>,
 }
 
@@ -44,7 +44,7 @@ struct Scored {
 }
 
 #[derive(Debug, Deserialize)]
-struct Listed {
+struct TokenLogprob {
     logprob: f64,
     decoded_token: Option<String>,
 }
@@ -73,20 +73,21 @@ pub(super) async fn predict(
     context: &[u32],
     tokens: &[Token],
 ) -> Result<Vec<Prediction>, ServerError> {
-    let prompt: Vec<_> = context.iter().copied().chain(tokens.iter().map(|one| one.id)).collect();
+    let prompt: Vec<_> =
+        context.iter().copied().chain(tokens.iter().map(|token| token.id)).collect();
     let body = json!({"prompt": prompt, "max_tokens": 1, "temperature": 0, "prompt_logprobs": ALTERNATIVES});
-    let Completed { mut choices } = reference.post("/v1/completions", body).await?;
+    let Completion { mut choices } = reference.post("/v1/completions", body).await?;
     let rows = choices.pop().and_then(|choice| choice.prompt_logprobs).unwrap_or_default();
     let prediction = |(at, token): (usize, &Token)| {
-        let row: BTreeMap<u32, Listed> =
+        let row: BTreeMap<u32, TokenLogprob> =
             serde_json::from_str(rows.get(context.len() + at)?.get()).ok()?;
-        let candidate = |(id, listed): (u32, Listed)| Candidate {
+        let candidate = |(id, listed): (u32, TokenLogprob)| Candidate {
             id,
             logprob: listed.logprob,
             bytes: listed.decoded_token.map(String::into_bytes),
         };
         let top: Vec<_> = row.into_iter().map(candidate).collect();
-        Some(Prediction::new(top.iter().find(|one| one.id == token.id)?.clone(), top))
+        Some(Prediction::new(top.iter().find(|entry| entry.id == token.id)?.clone(), top))
     };
     let predictions: Option<_> = tokens.iter().enumerate().map(prediction).collect();
     predictions.ok_or_else(|| unexpected("the server does not return prompt_logprobs"))

@@ -11,7 +11,7 @@ use ganglion_openai::ServerError;
 use super::format::Format;
 use super::reference::{Candidate, GAP_MAX, Position, Prediction, Reference, Token, unexpected};
 use super::transcript::Transcript;
-use crate::served::draw::secret_below;
+use crate::served::draw::random_below;
 
 /// Number of tokens verified in each window after the head of a long answer.
 const WINDOW_TOKENS: usize = 64;
@@ -20,12 +20,13 @@ const LEAD_BYTES: usize = 24;
 /// Number of tokens left unverified after skipped text, because the skip may end inside a token.
 const LEAD_TOKENS: usize = 2;
 /// Maximum backtracking depth in steps, including the failed step.
-const BACK_STEPS: usize = 3;
+const BACKTRACK_STEPS: usize = 3;
 /// Maximum number of consecutive white-space tokens that are restored.
 const SPACES_MAX: usize = 4;
 /// A generous estimate of bytes per token, which sets how much text is tokenised ahead.
-const BYTES_USUAL: usize = 8;
-const BYTES_MAX: usize = 64;
+const TOKEN_BYTES_ESTIMATE: usize = 8;
+/// An upper bound on bytes per token, far above that of any real text.
+const TOKEN_BYTES_MAX: usize = 64;
 
 /// Bounds on how much of a transcript is verified, and how strictly.
 #[derive(Clone, Copy, Debug)]
@@ -40,14 +41,14 @@ pub(super) struct Limits {
     /// The largest acceptable gap of one token.
     pub(super) gap: f64,
     /// Whether to stop at the first token that exceeds `gap`.
-    pub(super) is_hasty: bool,
+    pub(super) fail_fast: bool,
     /// Whether to restore trimmed white space wherever the model prefers it, instead of only when
     /// backtracking.
     pub(super) prefers_space: bool,
 }
 
 #[derive(Debug)]
-pub(super) struct Walked {
+pub(super) struct WalkResult {
     pub(super) positions: Vec<Position>,
     /// Whether [`Limits::prefers_space`] made a difference.
     pub(super) had_choice: bool,
@@ -55,7 +56,7 @@ pub(super) struct Walked {
 
 /// A token that matches the transcript at the current offset.
 #[derive(Clone, Debug)]
-struct Fit {
+struct TokenMatch {
     id: u32,
     /// The text offset after the token.
     to: usize,
@@ -69,9 +70,9 @@ struct Step {
     /// The context length in tokens before this step.
     context: usize,
     from: usize,
-    taken: Fit,
+    taken: TokenMatch,
     /// Acceptable alternatives that have not been tried yet, best first.
-    others: VecDeque<Fit>,
+    others: VecDeque<TokenMatch>,
 }
 
 /// The part of a walk that backtracking restores.
@@ -83,10 +84,11 @@ struct State {
     /// The tokens still to force: the tokenisation of the text from `offset` to `plan_end`.
     plan: VecDeque<Token>,
     plan_end: usize,
+    /// Predictions for the next planned tokens, which arrived with an earlier response.
     ahead: VecDeque<Prediction>,
     /// Whether the server returned no usable token text, which leaves `offset` unknown until `plan`
     /// is empty.
-    is_lost: bool,
+    is_offset_unknown: bool,
     /// Whether the last token ended inside a character.
     is_partial: bool,
     is_ended: bool,
@@ -104,18 +106,18 @@ struct Walk<'a> {
     furthest: Option<State>,
     /// Number of initial steps that backtracking may no longer undo.
     settled: usize,
-    detours_left: usize,
+    backtracks_left: usize,
     /// The indices of the steps that the current window verifies.
     window: std::ops::Range<usize>,
     /// Start offsets of the remaining windows, in descending order.
-    anchors: Vec<usize>,
+    window_starts: Vec<usize>,
     had_choice: bool,
 }
 
 /// Returns a word boundary at or shortly before `at`. Tokenizers also split at word boundaries.
 fn word_start(text: &str, at: usize) -> usize {
     let at = text.floor_char_boundary(at);
-    let near = text.floor_char_boundary(at.saturating_sub(BYTES_MAX));
+    let near = text.floor_char_boundary(at.saturating_sub(TOKEN_BYTES_MAX));
     let is_start = |space: &usize| text[..*space].ends_with(|c: char| !c.is_whitespace());
     let spaces = text[near..at].rmatch_indices(' ');
     spaces.map(|(space, _)| near + space).find(is_start).unwrap_or(at)
@@ -128,13 +130,14 @@ pub(super) async fn walk(
     prompt: &[u32],
     transcript: &Transcript,
     limits: Limits,
-) -> Result<Walked, ServerError> {
+) -> Result<WalkResult, ServerError> {
     let text = &transcript.text;
     // Pick an offset that probably fits in the context, assuming 3 bytes per token.
-    let random = secret_below(text.len().min(3 * limits.context.saturating_sub(prompt.len())));
-    let anchors = transcript.parts.iter().map(|at| at.saturating_sub(LEAD_BYTES)).chain([random]);
-    let mut anchors: Vec<_> = anchors.map(|at| word_start(text, at)).collect();
-    anchors.sort_unstable_by(|one, other| other.cmp(one));
+    let random = random_below(text.len().min(3 * limits.context.saturating_sub(prompt.len())));
+    let window_starts =
+        transcript.parts.iter().map(|at| at.saturating_sub(LEAD_BYTES)).chain([random]);
+    let mut window_starts: Vec<_> = window_starts.map(|at| word_start(text, at)).collect();
+    window_starts.sort_unstable_by(|a, b| b.cmp(a));
     let mut walk = Walk {
         reference,
         format: reference.format().await?,
@@ -144,33 +147,33 @@ pub(super) async fn walk(
         state: State { context: prompt.to_vec(), ..State::default() },
         furthest: None,
         settled: 0,
-        detours_left: 16 + limits.head / 4,
+        backtracks_left: 16 + limits.head / 4,
         window: 0..limits.head,
-        anchors,
+        window_starts,
         had_choice: false,
     };
     walk.run().await?;
     let positions = walk.state.steps.into_iter().filter_map(|step| step.taken.position);
-    Ok(Walked { positions: positions.collect(), had_choice: walk.had_choice })
+    Ok(WalkResult { positions: positions.collect(), had_choice: walk.had_choice })
 }
 
 impl Walk<'_> {
     async fn run(&mut self) -> Result<(), ServerError> {
         let mut has_failed = false;
-        while !self.state.is_ended && self.room() > 0 {
+        while !self.state.is_ended && self.context_left() > 0 {
             if self.state.steps.len() >= self.window.end && (has_failed || !self.skip().await?) {
                 break;
             }
-            while self.anchors.pop_if(|at| *at <= self.state.offset).is_some() {
+            while self.window_starts.pop_if(|at| *at <= self.state.offset).is_some() {
                 self.window.end = self.window.end.max(self.state.steps.len() + WINDOW_TOKENS);
             }
             if !self.step().await? {
                 break;
             }
             let last = self.state.steps.last().and_then(|step| step.taken.position.as_ref());
-            if last.is_some_and(|last| last.gap > self.limits.gap) && !self.go_back() {
+            if last.is_some_and(|last| last.gap > self.limits.gap) && !self.backtrack() {
                 has_failed = true;
-                if self.limits.is_hasty {
+                if self.limits.fail_fast {
                     break;
                 }
             }
@@ -183,7 +186,7 @@ impl Walk<'_> {
     }
 
     /// Returns how many more tokens fit in the context, reserving a few for the server.
-    const fn room(&self) -> usize {
+    const fn context_left(&self) -> usize {
         self.limits.context.saturating_sub(self.state.context.len() + 4)
     }
 
@@ -200,17 +203,21 @@ impl Walk<'_> {
             // The tokenizer cannot encode the remaining text.
             let position = Some(Position { gap: GAP_MAX, alternatives: Vec::new() });
             let id = self.format.end;
-            self.push(Fit { id, to: from, position, is_preferred_space: false }, VecDeque::new());
+            self.push(
+                TokenMatch { id, to: from, position, is_preferred_space: false },
+                VecDeque::new(),
+            );
             self.state.is_ended = true;
             return Ok(true);
         }
         let Prediction { forced, top } = self.predict().await?;
         self.state.plan.pop_front();
-        let bytes = forced.bytes.as_deref().filter(|_| !self.state.is_lost);
+        let bytes = forced.bytes.as_deref().filter(|_| !self.state.is_offset_unknown);
         let to = bytes.and_then(|bytes| self.transcript.advance(from, bytes));
         let to = to.filter(|to| *to <= self.state.plan_end);
-        let others = if to.is_some() { self.fits(&forced, &top) } else { VecDeque::new() };
-        self.state.is_lost = to.is_none();
+        let others =
+            if to.is_some() { self.matching_tokens(&forced, &top) } else { VecDeque::new() };
+        self.state.is_offset_unknown = to.is_none();
         self.state.is_partial = to.is_some_and(|to| to == from || !text.is_char_boundary(to));
         let position = match to {
             Some(to) => self.transcript.judge(from..to, forced.logprob, &top),
@@ -218,12 +225,12 @@ impl Walk<'_> {
             None => self.transcript.judge(from..from, forced.logprob, &top),
         };
         let to = if self.state.plan.is_empty() { self.state.plan_end } else { to.unwrap_or(from) };
-        self.state.is_lost &= !self.state.plan.is_empty();
-        let space = others.iter().position(|fit| fit.is_preferred_space);
+        self.state.is_offset_unknown &= !self.state.plan.is_empty();
+        let space = others.iter().position(|matched| matched.is_preferred_space);
         self.had_choice |= space.is_some();
-        self.push(Fit { id: forced.id, to, position, is_preferred_space: false }, others);
+        self.push(TokenMatch { id: forced.id, to, position, is_preferred_space: false }, others);
         if let Some(space) = space.filter(|_| self.limits.prefers_space) {
-            self.take_other(self.state.steps.len() - 1, space);
+            self.take_alternative(self.state.steps.len() - 1, space);
         }
         Ok(true)
     }
@@ -232,7 +239,7 @@ impl Walk<'_> {
     /// it.
     async fn plan(&mut self) -> Result<(), ServerError> {
         let (from, text) = (self.state.offset, &self.transcript.text);
-        let wanted = from + BYTES_USUAL * self.limits.head.max(2 * WINDOW_TOKENS);
+        let wanted = from + TOKEN_BYTES_ESTIMATE * self.limits.head.max(2 * WINDOW_TOKENS);
         let end = if wanted < text.len() { word_start(text, wanted) } else { text.len() };
         let Some(part) = text.get(from..end) else { return Ok(()) };
         let (mut rest, state) = (Some(part.as_bytes()), &mut self.state);
@@ -256,7 +263,8 @@ impl Walk<'_> {
             let wanted = self.window.end.saturating_sub(state.steps.len()) + 1;
             let is_last = state.plan.is_empty() || state.plan_end == self.transcript.text.len();
             let last = is_last.then_some(Token { id: end, bytes: None });
-            let tokens = state.plan.iter().cloned().chain(last).take(wanted.min(self.room()));
+            let tokens =
+                state.plan.iter().cloned().chain(last).take(wanted.min(self.context_left()));
             let tokens: Vec<_> = tokens.collect();
             self.state.ahead = self.reference.predict(&state.context, &tokens, end).await?.into();
         }
@@ -279,37 +287,37 @@ impl Walk<'_> {
         }
         let to = self.state.offset;
         let position = self.transcript.judge(to..to, forced.logprob, &top);
-        let others = self.fits(&forced, &top);
-        self.push(Fit { id: forced.id, to, position, is_preferred_space: false }, others);
+        let others = self.matching_tokens(&forced, &top);
+        self.push(TokenMatch { id: forced.id, to, position, is_preferred_space: false }, others);
         self.state.is_ended = true;
         Ok(true)
     }
 
     /// Returns the acceptable tokens other than `forced` that match the text at the current offset.
-    fn fits(&self, forced: &Candidate, top: &[Candidate]) -> VecDeque<Fit> {
+    fn matching_tokens(&self, forced: &Candidate, top: &[Candidate]) -> VecDeque<TokenMatch> {
         let (from, transcript) = (self.state.offset, self.transcript);
         let spaces = self.state.steps.iter().rev().take_while(|step| step.from == from).count();
         let best = top.first().map_or(0.0, |best| best.logprob);
-        let fit = |one: &Candidate| {
-            let bytes = one.bytes.as_deref().filter(|bytes| !bytes.is_empty())?;
+        let matched = |candidate: &Candidate| {
+            let bytes = candidate.bytes.as_deref().filter(|bytes| !bytes.is_empty())?;
             let to = transcript.advance(from, bytes)?;
             let adds_space = bytes.len() > to - from;
-            let position = transcript.judge(from..to, one.logprob, top);
+            let position = transcript.judge(from..to, candidate.logprob, top);
             let judged = position.as_ref().filter(|_| !adds_space);
-            let is_usable = one.id != forced.id
-                && judged.map_or(best - one.logprob, |judged| judged.gap) <= self.limits.gap
+            let is_usable = candidate.id != forced.id
+                && judged.map_or(best - candidate.logprob, |judged| judged.gap) <= self.limits.gap
                 && transcript.text.is_char_boundary(to)
                 && (to > from || spaces < SPACES_MAX);
-            let is_preferred_space = adds_space && one.logprob > forced.logprob;
+            let is_preferred_space = adds_space && candidate.logprob > forced.logprob;
             // Do not verify white space before a tool call, because it is not evidence about the
             // call.
             let position = position.filter(|_| to > from || transcript.constrained != Some(from));
-            is_usable.then_some(Fit { id: one.id, to, position, is_preferred_space })
+            is_usable.then_some(TokenMatch { id: candidate.id, to, position, is_preferred_space })
         };
-        top.iter().filter_map(fit).collect()
+        top.iter().filter_map(matched).collect()
     }
 
-    fn push(&mut self, mut taken: Fit, others: VecDeque<Fit>) {
+    fn push(&mut self, mut taken: TokenMatch, others: VecDeque<TokenMatch>) {
         let state = &mut self.state;
         taken.position.take_if(|_| state.steps.len() < self.window.start);
         let (context, from) = (state.context.len(), state.offset);
@@ -319,31 +327,32 @@ impl Walk<'_> {
     }
 
     /// Discards the steps from `at` on, and takes that step's alternative with index `other`.
-    fn take_other(&mut self, at: usize, other: usize) {
+    fn take_alternative(&mut self, at: usize, other: usize) {
         let state = &mut self.state;
         state.steps.truncate(at + 1);
         let Some(Step { context, from, mut others, .. }) = state.steps.pop() else { return };
-        let Some(fit) = others.remove(other) else { return };
+        let Some(matched) = others.remove(other) else { return };
         state.context.truncate(context);
         let (context, steps) =
             (std::mem::take(&mut state.context), std::mem::take(&mut state.steps));
         *state = State { context, steps, offset: from, ..State::default() };
-        self.push(fit, others);
+        self.push(matched, others);
     }
 
     /// Tries another tokenisation after the last token has failed. If none is left, restores the
     /// attempt that got furthest and returns false.
-    fn go_back(&mut self) -> bool {
+    fn backtrack(&mut self) -> bool {
         let reached = |state: &State| state.steps.last().map_or(0, |step| step.from);
         if self.furthest.as_ref().is_none_or(|before| reached(before) < reached(&self.state)) {
             self.furthest = Some(self.state.clone());
         }
         let failed = self.furthest.as_ref().map_or(0, |state| state.steps.len());
-        let steps = self.settled.max(failed.saturating_sub(BACK_STEPS))..self.state.steps.len();
+        let steps =
+            self.settled.max(failed.saturating_sub(BACKTRACK_STEPS))..self.state.steps.len();
         let at = steps.rev().find(|at| !self.state.steps[*at].others.is_empty());
-        if let Some(at) = at.filter(|_| self.detours_left > 0) {
-            self.detours_left -= 1;
-            self.take_other(at, 0);
+        if let Some(at) = at.filter(|_| self.backtracks_left > 0) {
+            self.backtracks_left -= 1;
+            self.take_alternative(at, 0);
             return true;
         }
         if let Some(furthest) = self.furthest.take() {
@@ -356,16 +365,24 @@ impl Walk<'_> {
     /// Appends the text before the next window to the context, unverified. Returns false if no
     /// window remains or the context is full.
     async fn skip(&mut self) -> Result<bool, ServerError> {
-        let Some(anchor) = self.anchors.pop() else { return Ok(false) };
-        let (room, seen) = (self.room(), self.state.context.len());
-        let State { mut context, steps, mut offset, plan, plan_end, is_lost, is_partial, .. } =
-            std::mem::take(&mut self.state);
-        if is_lost || is_partial {
+        let Some(window_start) = self.window_starts.pop() else { return Ok(false) };
+        let (context_left, seen) = (self.context_left(), self.state.context.len());
+        let State {
+            mut context,
+            steps,
+            mut offset,
+            plan,
+            plan_end,
+            is_offset_unknown,
+            is_partial,
+            ..
+        } = std::mem::take(&mut self.state);
+        if is_offset_unknown || is_partial {
             context.extend(plan.iter().map(|token| token.id));
             offset = plan_end;
         }
-        let skipped = self.transcript.text.get(offset..anchor).unwrap_or_default();
-        let is_near = skipped.len() <= room * BYTES_MAX;
+        let skipped = self.transcript.text.get(offset..window_start).unwrap_or_default();
+        let is_near = skipped.len() <= context_left * TOKEN_BYTES_MAX;
         if is_near && !skipped.is_empty() {
             let tokens = self.format.split(self.reference, skipped).await?;
             context.extend(tokens.iter().map(|token| token.id));
@@ -373,7 +390,7 @@ impl Walk<'_> {
         (self.settled, self.furthest) = (steps.len(), None);
         self.window = steps.len() + LEAD_TOKENS..steps.len() + WINDOW_TOKENS;
         self.state = State { context, steps, offset: offset + skipped.len(), ..State::default() };
-        if !is_near || self.room() == 0 {
+        if !is_near || self.context_left() == 0 {
             return Ok(false);
         }
         self.reference.prefill(&self.state.context, seen).await?;

@@ -265,7 +265,7 @@ mod tests {
     }
 
     #[test]
-    fn training_twice_gives_one_model() {
+    fn training_is_deterministic() {
         let probe = draw::probe(&[6; 32], 1);
         let labels = |m: &dyn Classifier| -> Vec<_> {
             probe.iter().take(50).map(|e| m.label(&e.image).expect("answers")).collect()

@@ -109,7 +109,7 @@ mod tests {
     }
 
     #[test]
-    fn no_image_stands_in_two_splits() {
+    fn no_image_is_in_two_splits() {
         let rows = examples();
         for probe in &rows[PROBE] {
             assert!(rows[..PROBE.start].iter().all(|other| other.image != probe.image));

@@ -184,7 +184,7 @@ mod tests {
     /// Nodes of different builds must reproduce each other's tasks, so these digests may change
     /// only together with the version in `CONTEXT`.
     #[test]
-    fn draws_are_the_published_ones() {
+    fn draws_match_their_frozen_digests() {
         assert_eq!(
             digest((0..100).map(|index| task(&SEED, 3, index))),
             "2f2776121d780140a52e2eecbe768989de4b4aa51433baaa1d185e8f63fa5355"
@@ -205,7 +205,7 @@ mod tests {
     }
 
     #[test]
-    fn tasks_stay_in_range_and_are_no_lookup() {
+    fn tasks_are_in_range_and_differ_from_the_data_set() {
         let rows = data::examples();
         for index in 0..500 {
             let drawn = task(&SEED, 1, index);

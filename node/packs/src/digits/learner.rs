@@ -53,18 +53,18 @@ impl Memory {
     /// Runs one training step, and keeps its result unless accuracy on the held-out rows drops.
     /// Returns whether the result was kept.
     pub fn take_lesson(&mut self) -> bool {
-        let judge = draw::augmented(&data::train()[PRACTICE_ROWS..], 1, &[7; 32]);
-        let before = correct(self, &judge);
+        let held_out = draw::augmented(&data::train()[PRACTICE_ROWS..], 1, &[7; 32]);
+        let before = correct(self, &held_out);
         let size = self.practised.clamp(LESSON_MIN, LESSON_MAX);
         let mut after = self.clone();
         for number in self.practised..self.practised + size {
-            let example = exercise(number);
+            let example = training_example(number);
             if after.examples.len() < MEMORY_MAX && !after.is_sure_of(&example) {
                 after.examples.push(example);
             }
         }
         after.practised = self.practised + size;
-        let helped = correct(&after, &judge) >= before;
+        let helped = correct(&after, &held_out) >= before;
         if helped {
             *self = after;
         } else {
@@ -105,7 +105,7 @@ impl Classifier for Memory {
 
 /// Returns training image `number` of an endless sequence, which cycles through the rows with a
 /// different shift on each pass.
-fn exercise(number: u64) -> Example {
+fn training_example(number: u64) -> Example {
     let rows = &data::train()[..PRACTICE_ROWS];
     let number = usize::try_from(number).unwrap_or(usize::MAX);
     let row = &rows[number % PRACTICE_ROWS];
@@ -261,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn only_one_who_is_behind_takes_a_lesson() {
+    fn trains_only_when_another_miner_scores_better() {
         assert!(is_behind(&feedback(Some(0.5), Some(0.9))));
         assert!(is_behind(&feedback(None, Some(0.9))));
         assert!(is_behind(&feedback(Some(0.5), None)));
@@ -275,7 +275,7 @@ mod tests {
 
     #[test]
     fn a_restart_continues_and_a_frozen_copy_changes_nothing() {
-        let dir = tempfile::tempdir().expect("a folder");
+        let dir = tempfile::tempdir().expect("a temporary directory");
         let mut first = Learner::open(Some(dir.path()), false);
         for _ in 0..3 {
             first.learn(&feedback(Some(0.1), Some(0.9))).expect("saves");
@@ -290,8 +290,8 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_file_means_starting_anew() {
-        let dir = tempfile::tempdir().expect("a folder");
+    fn a_damaged_file_resets_the_learner() {
+        let dir = tempfile::tempdir().expect("a temporary directory");
         for text in ["", "{}", r#"{"version":1,"practised":5,"examples":[["00",1]]}"#] {
             std::fs::write(dir.path().join(FILE), text).expect("writes");
             let learner = Learner::open(Some(dir.path()), false);

@@ -10,7 +10,7 @@ const HIDDEN: usize = 48;
 const WEIGHTS: usize = HIDDEN * (PIXELS + 1) + CLASSES * (HIDDEN + 1);
 
 /// Number of weights in the first layer, and so the offset of the second.
-const FIRST: usize = HIDDEN * (PIXELS + 1);
+const FIRST_LAYER_WEIGHTS: usize = HIDDEN * (PIXELS + 1);
 /// Number of passes over the training rows.
 const PASSES: u8 = 20;
 /// Learning rate of the first pass.
@@ -67,7 +67,7 @@ impl Mlp {
         for (x, pixel) in input.iter_mut().zip(image) {
             *x = f32::from(*pixel) / f32::from(INK_MAX);
         }
-        let (first, second) = self.weights.split_at(FIRST);
+        let (first, second) = self.weights.split_at(FIRST_LAYER_WEIGHTS);
         let mut hidden = [0.0; HIDDEN];
         for (h, row) in hidden.iter_mut().zip(first.chunks_exact(PIXELS + 1)) {
             *h = dot(row, &input).max(0.0);
@@ -85,21 +85,21 @@ impl Mlp {
         let top = output.iter().copied().fold(f32::NEG_INFINITY, f32::max);
         let powers = output.map(|o| (o - top).exp());
         let total: f32 = powers.iter().sum();
-        let (first, second) = self.weights.split_at_mut(FIRST);
+        let (first, second) = self.weights.split_at_mut(FIRST_LAYER_WEIGHTS);
 
-        let mut blame = [0.0; HIDDEN];
+        let mut gradient = [0.0; HIDDEN];
         for (class, row) in second.chunks_exact_mut(HIDDEN + 1).enumerate() {
             let target = f32::from(u8::from(class == usize::from(example.label)));
             let error = powers[class] / total - target;
             let mut at = 0;
             while at < HIDDEN {
-                blame[at] += error * row[at];
+                gradient[at] += error * row[at];
                 row[at] -= rate * error * hidden[at];
                 at += 1;
             }
             row[HIDDEN] -= rate * error;
         }
-        for ((row, h), b) in first.chunks_exact_mut(PIXELS + 1).zip(&hidden).zip(&blame) {
+        for ((row, h), b) in first.chunks_exact_mut(PIXELS + 1).zip(&hidden).zip(&gradient) {
             if *h <= 0.0 {
                 continue;
             }

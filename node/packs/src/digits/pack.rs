@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn samples_are_those_that_no_validator_draws_from() {
+    fn samples_come_from_the_probe_split() {
         let (sample, example) = (Digits.sample(3).unwrap(), data::examples()[PROBE.start + 3]);
         assert_eq!(sample.input, json!({"pixels": example.image.to_vec()}));
         assert_eq!(Digits.label(&json!({"label": example.label})), Some(sample.label));

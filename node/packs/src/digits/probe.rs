@@ -17,7 +17,7 @@ pub const DRAWS_PER_IMAGE: u32 = 4;
 /// Number of calls in flight: enough to keep a worker busy, and far below its queue capacity.
 const CONCURRENCY: usize = 8;
 /// Timeout for one answer.
-const LIMIT: Duration = Duration::from_secs(10);
+const ANSWER_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Outcome of a probe.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -91,7 +91,7 @@ async fn ask(handle: &WorkerHandle, example: Example) -> (Result<bool, WorkerErr
     let started = Instant::now();
     let input = serde_json::to_vec(&TaskInput::from(&example.image));
     let result = match input {
-        Ok(input) => handle.forward(input, None, LIMIT).await,
+        Ok(input) => handle.forward(input, None, ANSWER_TIMEOUT).await,
         Err(_) => Err(WorkerError::NotJson { what: "the input" }),
     };
     let is_right = |output: Vec<u8>| {

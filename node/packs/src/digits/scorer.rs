@@ -3,7 +3,7 @@
 use serde_json::value::RawValue;
 
 use super::draw;
-use super::workers::{TASK, TaskInput, TaskLabel, about};
+use super::workers::{TASK, TaskInput, TaskLabel, worker_info};
 use ganglion_worker::WorkerInfo;
 use ganglion_worker::protocol::{
     DrawnTask, Hello, INVALID_PARAMS, MakeTask, Response, RpcError, Score, TASKS_PER_CALL_MAX,
@@ -16,7 +16,7 @@ pub struct Scorer;
 
 impl Worker for Scorer {
     fn hello(&mut self, _hello: &Hello) -> Result<WorkerInfo, RpcError> {
-        Ok(about("digits-scorer"))
+        Ok(worker_info("digits-scorer"))
     }
 
     fn make_task(&mut self, call: &MakeTask) -> Result<Vec<DrawnTask>, RpcError> {
@@ -74,7 +74,7 @@ mod tests {
     }
 
     #[test]
-    fn right_is_one_and_everything_else_nought() {
+    fn only_the_right_label_scores_one() {
         let outputs = [
             (Some(r#"{"label":7}"#), 1.0),
             (Some(r#"{"label":7,"confidence":0.9}"#), 1.0),
@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn equal_calls_draw_equal_tasks_and_a_longer_one_only_adds() {
+    fn tasks_are_deterministic_and_independent_of_batch_size() {
         let call = MakeTask { seed: "07".repeat(32), round: 2, n: 5 };
         let text = |tasks: &[DrawnTask]| serde_json::to_string(tasks).expect("JSON");
         let five = Scorer.make_task(&call).expect("draws");

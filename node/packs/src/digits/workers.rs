@@ -47,7 +47,7 @@ pub struct TaskLabel {
     pub label: u8,
 }
 
-pub(super) fn about(name: &str) -> WorkerInfo {
+pub(super) fn worker_info(name: &str) -> WorkerInfo {
     WorkerInfo {
         name: name.to_owned(),
         version: env!("CARGO_PKG_VERSION").to_owned(),
@@ -82,7 +82,7 @@ impl Miner {
 impl Worker for Miner {
     fn hello(&mut self, _hello: &Hello) -> Result<WorkerInfo, RpcError> {
         self.model = Some((self.train)().map_err(failed)?);
-        Ok(about(self.name))
+        Ok(worker_info(self.name))
     }
 
     fn forward(&mut self, call: &Forward) -> Result<Box<RawValue>, RpcError> {
@@ -101,7 +101,7 @@ impl Worker for LearningMiner {
     fn hello(&mut self, hello: &Hello) -> Result<WorkerInfo, RpcError> {
         let frozen = std::env::var_os(FROZEN_ENV).is_some_and(|value| value == "1");
         self.learner = Some(Learner::open(hello.dir.as_deref(), frozen));
-        Ok(about("digits-learner"))
+        Ok(worker_info("digits-learner"))
     }
 
     fn forward(&mut self, call: &Forward) -> Result<Box<RawValue>, RpcError> {

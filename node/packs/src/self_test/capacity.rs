@@ -16,7 +16,7 @@ const FILLER: &str = " one";
 /// Maximum number of filler words in a test input, which makes 1 MiB.
 const WORDS_MAX: u64 = 1 << 18;
 /// Task concurrency for a server that does not report its slots. Matches the miner's worker.
-const TASKS_UNKNOWN: u32 = 32;
+const DEFAULT_CONCURRENCY: u32 = 32;
 /// Warn if a round takes more than this share of the answer time, because users' calls and network
 /// delay would then make answers late.
 const TIME_SHARE: f64 = 0.7;
@@ -45,7 +45,8 @@ pub(super) async fn context(subject: &Subject, is_quick: bool) -> Finding {
              embeddings also need -b and -ub; vLLM has --max-model-len, and SGLang --context-length."
         ),
     );
-    match subject.model.described.context_length.or(subject.in_ollama["context_length"].as_u64()) {
+    match subject.model.described.context_length.or(subject.ollama_entry["context_length"].as_u64())
+    {
         Some(length) if length < needed => {
             let message =
                 format!("the server's context has {length} tokens, the subnet's {needed}");
@@ -107,11 +108,12 @@ pub(super) async fn speed(
     (tasks, time): (u32, Duration),
     progress: &mut impl FnMut(&str),
 ) -> Finding {
-    let at_once = plan.server.known_capacity(&subject.model.described).unwrap_or(TASKS_UNKNOWN);
+    let concurrency =
+        plan.server.known_capacity(&subject.model.described).unwrap_or(DEFAULT_CONCURRENCY);
     let (began, seed, mut done) = (Instant::now(), super::fresh_seed(), 0);
     let answer = async |index| subject.ask(&task(subject, seed, index)).await;
     let mut answers =
-        futures::stream::iter(0..tasks).map(answer).buffer_unordered(at_once as usize);
+        futures::stream::iter(0..tasks).map(answer).buffer_unordered(concurrency as usize);
     let allowed = format!("the answer time of {:.1} s", time.as_secs_f64());
     let remedy =
         "Use faster hardware or more parallel slots, and set worker_concurrency to their number.";
@@ -121,7 +123,7 @@ pub(super) async fn speed(
             Ok(Some(Ok(_))) => done += 1,
             Ok(Some(Err(error))) => {
                 return Finding::warning(
-                    format!("with {at_once} tasks at once, one failed: {}", explain(&error)),
+                    format!("with {concurrency} tasks at once, one failed: {}", explain(&error)),
                     "Set worker_concurrency to the number of requests that the server takes at once.",
                 );
             }

@@ -2,7 +2,7 @@
 
 use super::subject::Subject;
 use super::{Check, Finding, Outcome, Plan};
-use crate::calibrate::{self, Measured, Row};
+use crate::calibrate::{self, Measurement, Row};
 use crate::chat::reference::Reference;
 use crate::served::params::{Params, fraction};
 use crate::served::pins;
@@ -11,7 +11,7 @@ use crate::served::pins;
 /// it.
 const BORDERLINE: f64 = 0.75;
 
-const FINER: &str =
+const QUANTISATION_REMEDY: &str =
     "Use the subnet's weights or a finer quantisation, and an unquantised KV cache.";
 
 fn wrong_model(params: &Params) -> String {
@@ -22,7 +22,7 @@ fn wrong_model(params: &Params) -> String {
 
 /// Parses Ollama's rounded parameter count, such as `7.6B` or `134.52M`. Returns `pinned` if it
 /// matches within the rounding.
-fn unround(size: &str, pinned: u64) -> Option<u64> {
+fn parse_parameter_count(size: &str, pinned: u64) -> Option<u64> {
     let (number, unit) = match size.strip_suffix('B') {
         Some(number) => (number, 1_000_000_000_u64),
         None => (size.strip_suffix('M')?, 1_000_000),
@@ -37,8 +37,10 @@ fn unround(size: &str, pinned: u64) -> Option<u64> {
 /// different weights fail only if they cannot be the same model.
 pub(super) async fn model(subject: &Subject) -> Finding {
     let (described, params) = (&subject.model.described, &subject.params);
-    let rounded = subject.in_ollama["details"]["parameter_size"].as_str();
-    let rounded = rounded.zip(params.parameters).and_then(|(size, pinned)| unround(size, pinned));
+    let rounded = subject.ollama_entry["details"]["parameter_size"].as_str();
+    let rounded = rounded
+        .zip(params.parameters)
+        .and_then(|(size, pinned)| parse_parameter_count(size, pinned));
     let sizes = described.parameters.or(rounded).zip(params.parameters);
     if let Some((own, pinned)) = sizes.filter(|(own, pinned)| own != pinned) {
         let message = format!("the model has {own} parameters, and the subnet's has {pinned}");
@@ -51,11 +53,11 @@ pub(super) async fn model(subject: &Subject) -> Finding {
     }
     let pinned = params.weights_sha256.as_ref();
     let digests = match pinned {
-        Some(_) if subject.is_ollama => subject.files_in_ollama().await,
+        Some(_) if subject.is_ollama => subject.ollama_file_digests().await,
         Some(_) => Vec::from_iter(pins::weights_sha256(described).await),
         None => Vec::new(),
     };
-    let level = subject.in_ollama["details"]["quantization_level"].as_str();
+    let level = subject.ollama_entry["details"]["quantization_level"].as_str();
     let level = level
         .map(|level| format!("; yours are {}", ganglion_worker::printable(level.as_bytes(), 16)));
     match (pinned, sizes) {
@@ -82,7 +84,7 @@ pub(super) async fn answers(
     progress: &mut impl FnMut(&str),
 ) -> Result<Finding, String> {
     let (params, seed) = (&subject.params, super::fresh_seed());
-    let mut measured: Vec<Measured> = Vec::new();
+    let mut measured: Vec<Measurement> = Vec::new();
     for index in 0..plan.prompts {
         progress(&format!("verifying answer {} of {}", index + 1, plan.prompts));
         let body = calibrate::request(params, !subject.is_chat, (seed, index));
@@ -111,7 +113,10 @@ fn judge(rows: &[Row], params: &Params, cause: Option<&str>) -> Finding {
         let percent = nearest * 100.0;
         let found = format!("{all} answers passed; the worst reached {percent:.0}% of a threshold");
         return match nearest > BORDERLINE {
-            true => Finding::warning(format!("the weights are borderline: {found}"), FINER),
+            true => Finding::warning(
+                format!("the weights are borderline: {found}"),
+                QUANTISATION_REMEDY,
+            ),
             false => Finding::passed(found),
         };
     };
@@ -133,7 +138,7 @@ fn judge(rows: &[Row], params: &Params, cause: Option<&str>) -> Finding {
         ),
         None => Finding::failed(
             format!("the quantisation is borderline, and one rejection costs a round: {found}"),
-            FINER,
+            QUANTISATION_REMEDY,
         ),
     }
 }
@@ -157,15 +162,15 @@ mod tests {
 
     #[test]
     fn a_rounded_size_matches_the_pin() {
-        assert_eq!(unround("134.52M", 134_515_008), Some(134_515_008));
-        assert_eq!(unround("134.52M", 361_821_120), Some(134_520_000));
-        assert_eq!(unround("8B", 8_030_261_248), Some(8_030_261_248));
-        assert_eq!(unround("7.6B", 8_030_261_248), Some(7_600_000_000));
-        assert_eq!(unround("large", 1), None);
+        assert_eq!(parse_parameter_count("134.52M", 134_515_008), Some(134_515_008));
+        assert_eq!(parse_parameter_count("134.52M", 361_821_120), Some(134_520_000));
+        assert_eq!(parse_parameter_count("8B", 8_030_261_248), Some(8_030_261_248));
+        assert_eq!(parse_parameter_count("7.6B", 8_030_261_248), Some(7_600_000_000));
+        assert_eq!(parse_parameter_count("large", 1), None);
     }
 
     #[test]
-    fn the_share_of_rejections_tells_a_quantisation_from_another_model() {
+    fn rejection_rate_distinguishes_quantisation_from_another_model() {
         for (gaps, cause, outcome, words) in [
             ([0.1, 0.0, 0.3, 0.0], None, Outcome::Passed, "30%"),
             ([0.1, 0.9, 0.3, 0.0], None, Outcome::Warning, "borderline"),

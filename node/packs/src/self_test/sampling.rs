@@ -38,7 +38,8 @@ async fn answer(subject: &Subject, prompt: &str, mut body: Value) -> Result<Choi
         output = subject.ask(&body).await;
     }
     let output = output.map_err(|error| format!("{NO_LOGPROBS}: {}", explain(&error)))?;
-    let has_logprobs = |one: &&Choice| one.logprobs.iter().any(|at| !at.top_logprobs.is_empty());
+    let has_logprobs =
+        |choice: &&Choice| choice.logprobs.iter().any(|at| !at.top_logprobs.is_empty());
     output.choices().iter().find(has_logprobs).cloned().ok_or_else(|| NO_LOGPROBS.into())
 }
 

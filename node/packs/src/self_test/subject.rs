@@ -15,15 +15,15 @@ use crate::served::params::{Params, fraction};
 
 const OUTPUT_BYTES: usize = 16 << 20;
 /// Timeout for one request, which may have to load the model.
-pub(crate) const REQUEST_TIME: Duration = Duration::from_secs(300);
+pub(crate) const REQUEST_TIMEOUT: Duration = Duration::from_secs(300);
 /// Timeout for a request that does not use the model.
-const LOOKUP_TIME: Duration = Duration::from_secs(5);
+const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 const QUOTE_CHARS: usize = 300;
 
 /// Formats an error, quoting the server's own message.
 pub(crate) fn explain(error: &ServerError) -> String {
     match &error.said {
-        Some((_, said)) => format!("{error} (\"{}\")", printable(said.as_bytes(), QUOTE_CHARS)),
+        Some((_, text)) => format!("{error} (\"{}\")", printable(text.as_bytes(), QUOTE_CHARS)),
         None => error.to_string(),
     }
 }
@@ -48,7 +48,7 @@ pub(crate) async fn ask(
     let mut output = Output::new(request, OUTPUT_BYTES);
     let asking = async { server.ask(request, model).await?.finish(&mut output).await };
     let late = |_| ServerError::new(ServerErrorKind::Failed, "the server does not answer");
-    timeout(REQUEST_TIME, asking).await.map_err(late)??;
+    timeout(REQUEST_TIMEOUT, asking).await.map_err(late)??;
     Ok(output)
 }
 
@@ -58,7 +58,7 @@ pub(crate) struct Refusal {
     pub(crate) message: String,
     pub(crate) remedy: &'static str,
     /// Whether the subnet's tasks would keep failing in this way until the configuration changes.
-    pub(crate) is_lasting: bool,
+    pub(crate) is_permanent: bool,
 }
 
 /// Sends one short request, sampled with `min_p` if that is given.
@@ -76,20 +76,20 @@ pub(crate) async fn first_request(
         ask(model, &request(&body, min_p)?).await
     };
     let Err(error) = attempt(1, min_p).await else { return Ok(()) };
-    let said = explain(&error);
-    let lasting = |what: &str, remedy| {
-        Err(Refusal { message: format!("{what}: {said}"), remedy, is_lasting: true })
+    let cause = explain(&error);
+    let permanent = |what: &str, remedy| {
+        Err(Refusal { message: format!("{what}: {cause}"), remedy, is_permanent: true })
     };
     let may_be_options = min_p.is_some() && matches!(error.kind, Invalid | Aborted | Failed);
     // Retry with and without the sampling options, to distinguish a refusal from a transient error.
     if may_be_options && attempt(1, None).await.is_ok() {
         return match (attempt(1, min_p).await, attempt(0, min_p).await) {
             (Ok(_), _) => Ok(()),
-            (Err(_), Ok(_)) => lasting(
+            (Err(_), Ok(_)) => permanent(
                 "the server refuses sampled requests with min_p",
                 "Start the server without speculative decoding, or use one that supports min_p.",
             ),
-            (Err(_), Err(_)) => lasting(
+            (Err(_), Err(_)) => permanent(
                 "the server refuses the subnet's sampling options",
                 "Use a server that accepts them, such as llama-server, vLLM, SGLang or Ollama.",
             ),
@@ -97,15 +97,18 @@ pub(crate) async fn first_request(
     }
     if error.kind == NotFound {
         let what = format!("the server does not serve \"{}\"", printable(model.1.as_bytes(), 80));
-        return lasting(&what, "Set worker_model to a model that the server lists at /v1/models.");
+        return permanent(
+            &what,
+            "Set worker_model to a model that the server lists at /v1/models.",
+        );
     }
-    let message = format!("the server failed a short request: {said}");
-    Err(Refusal { message, remedy: "Read the server's log.", is_lasting: false })
+    let message = format!("the server failed a short request: {cause}");
+    Err(Refusal { message, remedy: "Read the server's log.", is_permanent: false })
 }
 
 /// Fetches JSON from a path at the server's root, outside `/v1`. Returns null on any failure.
 async fn look_up(server: &Server, path: &str) -> Value {
-    let page = timeout(LOOKUP_TIME, server.json(&server.at_root(path), None)).await;
+    let page = timeout(LOOKUP_TIMEOUT, server.json(&server.at_root(path), None)).await;
     page.ok().and_then(Result::ok).unwrap_or_default()
 }
 
@@ -117,7 +120,7 @@ pub(super) struct Subject {
     pub(super) is_chat: bool,
     pub(super) is_ollama: bool,
     /// The loaded model's entry in Ollama's `/api/ps`; null on other servers.
-    pub(super) in_ollama: Value,
+    pub(super) ollama_entry: Value,
     /// The subnet's `min_p`, if the subnet pins sampling.
     min_p: Option<f64>,
 }
@@ -138,17 +141,19 @@ impl Subject {
         let is_ollama = look_up(&model.server, "/api/version").await["version"].is_string();
         let loaded = if is_ollama { look_up(&model.server, "/api/ps").await } else { Value::Null };
         let mut loaded = loaded["models"].as_array().into_iter().flatten();
-        let in_ollama = loaded.find(|one| one["name"] == model.described.model);
-        let in_ollama = in_ollama.cloned().unwrap_or_default();
-        Ok(Self { model, params, is_chat: plan.is_chat, is_ollama, in_ollama, min_p })
+        let ollama_entry = loaded.find(|entry| entry["name"] == model.described.model);
+        let ollama_entry = ollama_entry.cloned().unwrap_or_default();
+        Ok(Self { model, params, is_chat: plan.is_chat, is_ollama, ollama_entry, min_p })
     }
 
     /// Returns the SHA-256 digests of the model's files, which Ollama uses as their file names.
-    pub(super) async fn files_in_ollama(&self) -> Vec<String> {
+    pub(super) async fn ollama_file_digests(&self) -> Vec<String> {
         let (server, body) = (&self.model.server, json!({"model": self.model.described.model}));
-        let shown =
-            timeout(LOOKUP_TIME, server.json::<Value>(&server.at_root("/api/show"), Some(&body)))
-                .await;
+        let shown = timeout(
+            LOOKUP_TIMEOUT,
+            server.json::<Value>(&server.at_root("/api/show"), Some(&body)),
+        )
+        .await;
         let shown = shown.ok().and_then(Result::ok).unwrap_or_default();
         let digest = |line: &str| {
             Some(line.strip_prefix("FROM ")?.rsplit_once("sha256-")?.1.trim().to_owned())

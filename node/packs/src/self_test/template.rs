@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tokio::time::{Duration, timeout};
 
 use super::Finding;
-use super::subject::{self, REQUEST_TIME, Subject};
+use super::subject::{self, REQUEST_TIMEOUT, Subject};
 use crate::chat::prompts::user;
 use crate::chat::reference::Reference;
 use crate::served::pins;
@@ -20,7 +20,7 @@ pub(crate) type Counts = [u32; 3];
 
 /// Timeout for counting a prompt's tokens after a rejection. It is short because the reference has
 /// just processed the same prompt.
-const CAUSE_TIME: Duration = Duration::from_secs(2);
+const COUNT_TIMEOUT: Duration = Duration::from_secs(2);
 
 const LABELS: [&str; 3] = ["a question", "a question with a system prompt", "a conversation"];
 
@@ -75,7 +75,7 @@ pub(crate) fn compare(own: Counts, expected: Counts) -> Option<(Difference, Stri
             (Difference::MissingSystem, "the model's default system prompt is missing or shorter")
         }
         [Some(3..), Some(0), _] => (Difference::AddedSystem, "the server adds a system prompt"),
-        [Some(one @ (-1 | 1)), ..] if excess.iter().flatten().all(|other| *other == one) => {
+        [Some(first @ (-1 | 1)), ..] if excess.iter().flatten().all(|other| *other == first) => {
             (Difference::OneToken, "the start token or the chat template differs")
         }
         _ => (Difference::Other, "the chat template or the tokenizer differs"),
@@ -94,7 +94,7 @@ pub(crate) async fn with_cause(
 ) -> String {
     let reported = answer.usage.prompt_tokens;
     let Some(body) = request.chat_body().filter(|_| reported > 0) else { return reason };
-    match timeout(CAUSE_TIME, count(reference, &body["messages"])).await {
+    match timeout(COUNT_TIMEOUT, count(reference, &body["messages"])).await {
         Ok(Ok(Some(expected))) if expected.abs_diff(reported) > 1 => {
             format!(
                 "its chat template differs ({reported} prompt tokens, not {expected}), so {reason}"
@@ -109,7 +109,7 @@ async fn rendered(reference: Option<&Reference>) -> Option<String> {
     let Reference { server, described, .. } = reference?;
     let body = json!({"messages": conversations()[0], "model": described.model});
     let url = server.at_root("/apply-template");
-    let page: Value = timeout(REQUEST_TIME, server.json(&url, Some(&body))).await.ok()?.ok()?;
+    let page: Value = timeout(REQUEST_TIMEOUT, server.json(&url, Some(&body))).await.ok()?.ok()?;
     Some(printable(format!("{:?}", page["prompt"].as_str()?).as_bytes(), 600))
 }
 
@@ -165,7 +165,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counts_tell_a_system_prompt_from_another_template() {
+    fn token_counts_identify_the_template_difference() {
         let difference = |own| compare(own, [36, 23, 50]).map(|(difference, _)| difference);
         assert_eq!(difference([36, 23, 50]), None);
         assert_eq!(difference([36, 0, 50]), None);

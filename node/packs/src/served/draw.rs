@@ -31,7 +31,7 @@ impl Draw {
     }
 
     /// Picks `count` items without replacement.
-    pub(crate) fn several<T: Copy>(&mut self, items: &[T], count: usize) -> Vec<T> {
+    pub(crate) fn pick_distinct<T: Copy>(&mut self, items: &[T], count: usize) -> Vec<T> {
         let mut left = items.to_vec();
         let mut take =
             |_| left.swap_remove(self.below(u32::try_from(left.len()).unwrap_or(1)) as usize);
@@ -45,7 +45,7 @@ impl Draw {
 }
 
 /// Returns a number in `0..bound` that no miner can predict, or 0 if `bound` is 0.
-pub(crate) fn secret_below(bound: usize) -> usize {
+pub(crate) fn random_below(bound: usize) -> usize {
     usize::try_from(RandomState::new().hash_one(()) >> 32).unwrap_or(0) % bound.max(1)
 }
 

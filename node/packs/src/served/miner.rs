@@ -13,10 +13,10 @@ use tokio::time::{Instant, sleep};
 use super::is_openai;
 
 /// Initial backoff before retrying a busy server. It doubles up to [`BACKOFF_MAX`].
-const PAUSE_MIN: Duration = Duration::from_millis(25);
-const PAUSE_MAX: Duration = Duration::from_millis(400);
+const BACKOFF_MIN: Duration = Duration::from_millis(25);
+const BACKOFF_MAX: Duration = Duration::from_millis(400);
 /// Maximum number of characters quoted from the server's error message.
-const SAID_CHARS: usize = 300;
+const QUOTE_CHARS: usize = 300;
 
 #[derive(Debug)]
 pub(super) struct Miner {
@@ -32,24 +32,24 @@ impl Miner {
         let input = call.input.get().as_bytes();
         let request = is_openai(&call.task).then(|| Request::parse_input(&call.task, input));
         let request = request.transpose().map_err(invalid)?;
-        let (began, mut pause) = (Instant::now(), PAUSE_MIN);
+        let (began, mut backoff) = (Instant::now(), BACKOFF_MIN);
         loop {
             let error = match self.ask(request.as_ref(), input).await {
                 Ok(output) => return raw(&ForwardReply { output }),
                 Err(error) => error,
             };
-            let has_time = began.elapsed() + pause < Duration::from_millis(call.deadline_ms);
+            let has_time = began.elapsed() + backoff < Duration::from_millis(call.deadline_ms);
             let code = match error.kind {
                 ServerErrorKind::Busy | ServerErrorKind::Loading if has_time => {
-                    sleep(pause).await;
-                    pause = PAUSE_MAX.min(pause * 2);
+                    sleep(backoff).await;
+                    backoff = BACKOFF_MAX.min(backoff * 2);
                     continue;
                 }
                 ServerErrorKind::Invalid | ServerErrorKind::ContextLength => INVALID_PARAMS,
                 _ => INTERNAL_ERROR,
             };
-            let said = quote(&error, call).unwrap_or_default();
-            return Err(RpcError::new(code, format!("{}: {error}{said}", self.server.url())));
+            let quoted = quote(&error, call).unwrap_or_default();
+            return Err(RpcError::new(code, format!("{}: {error}{quoted}", self.server.url())));
         }
     }
 
@@ -78,7 +78,7 @@ impl Miner {
 fn quote(error: &ServerError, call: &Forward) -> Option<String> {
     let is_safe = call.caller.is_none() && error.kind != ServerErrorKind::Unauthorized;
     let (_, message) = error.said.as_ref().filter(|_| is_safe)?;
-    Some(format!("; it said \"{}\"", printable(message.as_bytes(), SAID_CHARS)))
+    Some(format!("; it said \"{}\"", printable(message.as_bytes(), QUOTE_CHARS)))
 }
 
 #[cfg(test)]
@@ -97,7 +97,7 @@ mod tests {
         };
         let round = quoted(ServerErrorKind::Invalid, json!(null)).unwrap();
         assert!(round.contains("min_p") && !round.contains(char::is_control), "{round}");
-        assert!(round.len() < SAID_CHARS + 20, "{round}");
+        assert!(round.len() < QUOTE_CHARS + 20, "{round}");
         let user = json!({"hotkey": "h", "uid": null, "stake": 0, "permit": false});
         assert_eq!(quoted(ServerErrorKind::Invalid, user), None);
         assert_eq!(quoted(ServerErrorKind::Unauthorized, json!(null)), None);

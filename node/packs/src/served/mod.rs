@@ -60,7 +60,7 @@ impl Scoring {
     fn named(name: &str) -> Option<Self> {
         [Self::ChatFidelity, Self::ChatQuiz, Self::EmbeddingsFidelity]
             .into_iter()
-            .find(|one| one.scorer().name == name)
+            .find(|scoring| scoring.scorer().name == name)
     }
 
     fn scorer(self) -> &'static Builtin {

@@ -13,11 +13,11 @@ use super::{MODEL_SERVER, Scoring, is_openai};
 use crate::self_test::subject::first_request;
 
 /// Timeout for the miner's startup request. It can be short, because servers refuse immediately.
-const TRY_OUT_TIME: Duration = Duration::from_secs(15);
+const STARTUP_CHECK_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// Concurrency assumed for a server that does not report its slots. Such servers queue excess
 /// requests.
-const CAPACITY_UNKNOWN: u32 = ganglion_worker::protocol::CONCURRENCY_MAX;
+const DEFAULT_CAPACITY: u32 = ganglion_worker::protocol::CONCURRENCY_MAX;
 
 /// Connection settings for a model server.
 ///
@@ -57,20 +57,20 @@ impl ServerOptions {
     #[must_use]
     pub fn known_capacity(&self, described: &Description) -> Option<u32> {
         let slots = described.slots.and_then(|slots| u32::try_from(slots).ok());
-        self.concurrency.or(slots).map(|slots| slots.clamp(1, CAPACITY_UNKNOWN))
+        self.concurrency.or(slots).map(|slots| slots.clamp(1, DEFAULT_CAPACITY))
     }
 
     /// Returns the concurrency available to users' calls. A quarter of the server's slots (at least
     /// 1, at most 16) is reserved for rounds.
     #[must_use]
     pub fn user_capacity(&self, described: &Description) -> usize {
-        let all = self.known_capacity(described).unwrap_or(CAPACITY_UNKNOWN);
+        let all = self.known_capacity(described).unwrap_or(DEFAULT_CAPACITY);
         (all - (all / 4).clamp(1, 16)).max(1) as usize
     }
 
     /// Sends a test request at startup, if the server might refuse the subnet's sampling options or
     /// the model name. It has no user data, so the operator can be shown the server's error.
-    pub(super) async fn try_out(
+    pub(super) async fn check_at_startup(
         &self,
         model: (&Server, &str),
         hello: &Hello,
@@ -82,9 +82,9 @@ impl ServerOptions {
         }
         let min_p = Params::parse(hello.params.as_ref()).unwrap_or_default().min_p;
         let asking = first_request(model, hello.task == CHAT, is_pinned.then(|| fraction(min_p)));
-        let Ok(Err(refusal)) = timeout(TRY_OUT_TIME, asking).await else { return Ok(()) };
+        let Ok(Err(refusal)) = timeout(STARTUP_CHECK_TIMEOUT, asking).await else { return Ok(()) };
         let line = format!("{}: {}. {}", self.url, refusal.message, refusal.remedy);
-        if refusal.is_lasting {
+        if refusal.is_permanent {
             return Err(line.trim_end_matches('.').into());
         }
         let _ = writeln!(std::io::stderr(), "{line}");

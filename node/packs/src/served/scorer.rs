@@ -28,19 +28,19 @@ use crate::{Pack as _, embeddings};
 /// gateways.
 const POOLS_MAX: usize = 1 << 16;
 /// Number of concurrent verifications on a server that does not report its slots.
-const PARALLEL_UNKNOWN: u64 = 8;
+const DEFAULT_CONCURRENCY: u64 = 8;
 
 /// The reason that a miner receives for [`Verdict::Unreadable`]. Details are withheld, because they
 /// quote the validator's own server.
 const UNREADABLE: &str = "the reference cannot verify its answer";
 
 /// Longest expected pause between two `score` calls of one round.
-const NEXT_CALL: Duration = Duration::from_millis(500);
+const SCORE_CALL_GAP: Duration = Duration::from_millis(500);
 /// Maximum number of user calls awaiting a verdict, which leaves worker capacity for rounds and
 /// probes.
 const CALLS_MAX: usize = 16;
 /// Timeout for the verdict on a user call, including time spent queued.
-const CALL_TIME: Duration = Duration::from_secs(120);
+const CALL_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The outcome of verifying one answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -74,18 +74,18 @@ pub(super) struct Scorer {
     round: tokio::sync::Mutex<Round>,
     /// Signals each `score` call, which interrupts the verification of a user call.
     round_calls: watch::Sender<()>,
-    probing: tokio::sync::Mutex<()>,
+    probe_lock: tokio::sync::Mutex<()>,
     calls: Semaphore,
     /// Taken before `probe_lock`, so that a probe waits for at most one user call.
-    calling: tokio::sync::Mutex<()>,
+    call_lock: tokio::sync::Mutex<()>,
     /// The last reference used, cached so that its answer format is not detected again.
-    known: Mutex<Option<Reference>>,
+    cached_reference: Mutex<Option<Reference>>,
     /// Sampling statistics by hotkey and gateway index. Rounds have no gateway.
     pools: Mutex<HashMap<(String, Option<usize>), Pool>>,
 }
 
 fn raw(value: &Value) -> Box<RawValue> {
-    to_raw_value(value).expect("a value is JSON")
+    to_raw_value(value).expect("a JSON value serialises")
 }
 
 impl Scorer {
@@ -102,10 +102,10 @@ impl Scorer {
             output_limit,
             round: tokio::sync::Mutex::default(),
             round_calls: watch::Sender::new(()),
-            probing: tokio::sync::Mutex::default(),
+            probe_lock: tokio::sync::Mutex::default(),
             calls: Semaphore::new(CALLS_MAX),
-            calling: tokio::sync::Mutex::default(),
-            known: Mutex::default(),
+            call_lock: tokio::sync::Mutex::default(),
+            cached_reference: Mutex::default(),
             pools: Mutex::default(),
         }
     }
@@ -118,19 +118,21 @@ impl Scorer {
         let described = server.describe(named.as_deref(), preferred).await;
         let described = described.map_err(|error| format!("the reference failed: {error}"))?;
         pins::check(&described, &self.params).await?;
-        let mut known = self.known();
-        known.take_if(|known| known.described != described);
-        Ok(known.get_or_insert_with(|| Reference::new(server.clone(), described)).clone())
+        let mut cached_reference = self.cached_reference();
+        cached_reference.take_if(|cached_reference| cached_reference.described != described);
+        Ok(cached_reference
+            .get_or_insert_with(|| Reference::new(server.clone(), described))
+            .clone())
     }
 
-    fn known(&self) -> MutexGuard<'_, Option<Reference>> {
-        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    fn cached_reference(&self) -> MutexGuard<'_, Option<Reference>> {
+        self.cached_reference.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn control(&self, reference: &Reference) -> Result<(), ServerError> {
+    async fn health_check(&self, reference: &Reference) -> Result<(), ServerError> {
         match self.scoring {
-            Scoring::EmbeddingsFidelity => embeddings::control(reference).await,
-            _ => reference.control().await,
+            Scoring::EmbeddingsFidelity => embeddings::health_check(reference).await,
+            _ => reference.health_check().await,
         }
     }
 
@@ -139,8 +141,8 @@ impl Scorer {
         if !self.scoring.needs_reference() {
             return Ok(());
         }
-        let control = self.control(&self.reference().await?).await;
-        control.map_err(|error| match error.message.contains(UNSUPPORTED) {
+        let health_check = self.health_check(&self.reference().await?).await;
+        health_check.map_err(|error| match error.message.contains(UNSUPPORTED) {
             true => error.message,
             false => format!("the server cannot be a reference: {error}. Use llama-server or vLLM"),
         })
@@ -191,7 +193,7 @@ impl Scorer {
         let judged = match answer.choices().first() {
             None => embeddings::distance(reference, &json!(request.body), answer)
                 .await
-                .map(|far| embeddings::judge(far, &self.params)),
+                .map(|distance| embeddings::judge(distance, &self.params)),
             Some(choice) => {
                 let evidence =
                     judge::examine(reference, (request, choice, cut), &self.params, true).await;
@@ -209,7 +211,7 @@ impl Scorer {
             Ok(Err(reason)) => Ok(Verdict::Rejected(
                 template::with_cause(reason, reference, (request, answer)).await,
             )),
-            Err(error) => match self.control(reference).await {
+            Err(error) => match self.health_check(reference).await {
                 Ok(()) => Ok(Verdict::Unreadable(format!("{UNREADABLE}: {error}"))),
                 Err(error) => Err(format!("the reference failed: {error}")),
             },
@@ -232,17 +234,17 @@ impl Scorer {
             .responses
             .iter()
             .zip(&answers)
-            .filter(|(one, answer)| one.output.is_some() && answer.is_none())
+            .filter(|(response, answer)| response.output.is_some() && answer.is_none())
         {
             let reason = "its answer is empty or malformed".into();
             findings.rejected.push(Rejection { uid: response.uid, reason, disqualify: false });
         }
         if self.scoring == Scoring::ChatQuiz {
             let is_right = |(_, answer): &(_, Output)| {
-                answer.choices().iter().any(|one| quiz::is_right(&one.content, &secret))
+                answer.choices().iter().any(|choice| quiz::is_right(&choice.content, &secret))
             };
             return (
-                answers.iter().map(|one| one.as_ref().is_some_and(is_right).into()).collect(),
+                answers.iter().map(|answer| answer.as_ref().is_some_and(is_right).into()).collect(),
                 findings,
             );
         }
@@ -265,7 +267,7 @@ impl Scorer {
         let round = &mut *self.round.lock().await;
         if round.id != *id || round.reference.is_none() {
             // Detect the format again in each round, because vLLM does not report template changes.
-            self.known().take();
+            self.cached_reference().take();
             *round = Round {
                 id: id.clone(),
                 reference: Some(self.reference().await),
@@ -288,7 +290,7 @@ impl Scorer {
             }
         }
         let parallel =
-            usize::try_from(reference.described.slots.unwrap_or(PARALLEL_UNKNOWN)).unwrap_or(1);
+            usize::try_from(reference.described.slots.unwrap_or(DEFAULT_CONCURRENCY)).unwrap_or(1);
         let mut checks = futures::stream::iter(checks).buffer_unordered(parallel);
         while let Some((at, verdict)) = checks.next().await {
             let verdict =
@@ -299,7 +301,7 @@ impl Scorer {
                 Err(rejection) => findings.rejected.push(rejection),
             }
         }
-        round.busy_until = Some(Instant::now() + NEXT_CALL);
+        round.busy_until = Some(Instant::now() + SCORE_CALL_GAP);
         Ok(scores)
     }
 
@@ -316,7 +318,7 @@ impl Scorer {
                 return Ok(Verdict::Passed);
             }
             // Probes use the reference one at a time, and never while a round is being scored.
-            let _turn = self.probing.lock().await;
+            let _guard = self.probe_lock.lock().await;
             while let Some(until) = self.busy_until().await {
                 sleep_until(until).await;
             }
@@ -340,13 +342,13 @@ impl Scorer {
     /// the miner, because a user could craft a request that causes them.
     pub(super) async fn score_call(&self, call: &ScoreProbe) -> ProbeVerdict {
         let verdict = async {
-            let _held = self.calls.try_acquire().map_err(|_| "too many calls are waiting")?;
+            let _permit = self.calls.try_acquire().map_err(|_| "too many calls are waiting")?;
             let parsed = self.parse_call(call.input.get().as_bytes(), &call.output);
             let (request, answer) = parsed.ok_or("the request or its answer is malformed")?;
             if !self.scoring.needs_reference() {
                 return (answer.bytes() > 0).then_some(Ok(())).ok_or("the answer is empty".into());
             }
-            let _turns = (self.calling.lock().await, self.probing.lock().await);
+            let _guards = (self.call_lock.lock().await, self.probe_lock.lock().await);
             let mut round_calls = self.round_calls.subscribe();
             loop {
                 round_calls.mark_unchanged();
@@ -361,7 +363,7 @@ impl Scorer {
                 }
             }
         };
-        let verdict = timeout(CALL_TIME, Box::pin(verdict)).await;
+        let verdict = timeout(CALL_TIMEOUT, Box::pin(verdict)).await;
         match verdict.unwrap_or_else(|_| Err("verifying it takes too long".into())) {
             Ok(Ok(())) => ProbeVerdict { passed: Some(true), reason: String::new() },
             Ok(Err(reason)) => ProbeVerdict { passed: Some(false), reason },
@@ -386,7 +388,8 @@ impl Scorer {
     pub(super) async fn reply(&self, call: &Score) -> Value {
         let (scores, Findings { rejected, void }) = self.score(call).await;
         let reason = |(response, score): (&Response, &f64)| {
-            if let Some(rejection) = rejected.iter().find(|one| one.uid == response.uid) {
+            if let Some(rejection) = rejected.iter().find(|rejection| rejection.uid == response.uid)
+            {
                 return rejection.reason.starts_with(UNREADABLE).then_some(UNREADABLE);
             }
             let is_quiz = self.scoring == Scoring::ChatQuiz;

@@ -22,10 +22,10 @@ use super::{Scoring, ServerOptions, is_openai};
 use crate::Pack as _;
 
 /// How long a server may take to open its port. Loading its model may take longer.
-const CONNECT_TIME: Duration = Duration::from_secs(10);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL: Duration = Duration::from_millis(250);
 /// Task concurrency for a server that does not report its slots.
-const TASKS_UNKNOWN: u32 = 32;
+const DEFAULT_CONCURRENCY: u32 = 32;
 /// Maximum calls in flight to a scorer. Calls queue inside it, so the limit must fit probes as well
 /// as a round.
 const SCORER_CALLS: u32 = 64;
@@ -37,7 +37,7 @@ enum Ready {
 }
 
 #[derive(Debug)]
-struct Served {
+struct ModelServerWorker {
     options: Option<ServerOptions>,
     scorer: String,
     ready: OnceLock<Ready>,
@@ -45,7 +45,7 @@ struct Served {
 
 /// Answers calls on stdin and stdout until stdin closes.
 pub(crate) fn run(options: Option<ServerOptions>, scorer: &str) -> std::io::Result<()> {
-    let worker = Served { options, scorer: scorer.to_owned(), ready: OnceLock::new() };
+    let worker = ModelServerWorker { options, scorer: scorer.to_owned(), ready: OnceLock::new() };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let served =
         runtime.block_on(concurrent::serve(worker, tokio::io::stdin(), tokio::io::stdout()));
@@ -65,9 +65,9 @@ async fn wait_for(options: &ServerOptions, hello: &Hello) -> Result<(Server, Des
             _ => Ok(Description::default()),
         },
     };
-    let mut said = String::new();
+    let mut last_line = String::new();
     loop {
-        let answer = timeout(CONNECT_TIME * 3, ask()).await;
+        let answer = timeout(CONNECT_TIMEOUT * 3, ask()).await;
         let error =
             match answer.map_err(|_| format!("{}: the server does not answer", server.url()))? {
                 Ok(described) => return Ok((server, described)),
@@ -75,18 +75,18 @@ async fn wait_for(options: &ServerOptions, hello: &Hello) -> Result<(Server, Des
             };
         let line = format!("{}: {error}", server.url());
         let is_starting =
-            error.kind == ServerErrorKind::Unreachable && began.elapsed() < CONNECT_TIME;
+            error.kind == ServerErrorKind::Unreachable && began.elapsed() < CONNECT_TIMEOUT;
         if !is_starting && error.kind != ServerErrorKind::Loading {
             return Err(line);
         }
-        if std::mem::replace(&mut said, line) != said {
-            let _ = writeln!(std::io::stderr(), "waiting for {said}");
+        if std::mem::replace(&mut last_line, line) != last_line {
+            let _ = writeln!(std::io::stderr(), "waiting for {last_line}");
         }
         sleep(POLL).await;
     }
 }
 
-impl Served {
+impl ModelServerWorker {
     async fn hello(&self, hello: &Hello) -> Result<Value, String> {
         let output_limit = hello.max_output_bytes.unwrap_or(PAYLOAD_BYTES_MAX);
         let version = env!("CARGO_PKG_VERSION");
@@ -96,8 +96,8 @@ impl Served {
                 .as_ref()
                 .ok_or("this worker needs a model server: set worker_url, or give --url")?;
             let (server, described) = wait_for(options, hello).await?;
-            options.try_out((&server, &described.model), hello, &self.scorer).await?;
-            let calls = options.known_capacity(&described).unwrap_or(TASKS_UNKNOWN);
+            options.check_at_startup((&server, &described.model), hello, &self.scorer).await?;
+            let calls = options.known_capacity(&described).unwrap_or(DEFAULT_CONCURRENCY);
             let name = printable(
                 if described.model.is_empty() { server.url() } else { &described.model }.as_bytes(),
                 64,
@@ -133,7 +133,7 @@ impl Served {
     }
 }
 
-impl AsyncWorker for Served {
+impl AsyncWorker for ModelServerWorker {
     async fn call(&self, method: &str, params: &str) -> Reply {
         match (method, self.ready.get()) {
             ("hello", _) => {

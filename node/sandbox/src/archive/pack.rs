@@ -85,14 +85,14 @@ fn write(
     if bytes > max_bytes {
         return Err(ArchiveError::TooLarge { bytes, max_bytes });
     }
-    let unwritten = |error| failed("write the archive of", path)(error);
-    let mut write = |bytes: &[u8]| writer.write_all(bytes).map_err(unwritten);
+    let write_error = |error| failed("write the archive of", path)(error);
+    let mut write = |bytes: &[u8]| writer.write_all(bytes).map_err(write_error);
     for entry in entries {
         write(&entry.headers())?;
         entry.copy(&mut write)?;
     }
     write(&END)?;
-    writer.flush().map_err(unwritten)?;
+    writer.flush().map_err(write_error)?;
     Ok(bytes)
 }
 
@@ -184,12 +184,12 @@ impl Entry {
         write: &mut impl FnMut(&[u8]) -> Result<(), ArchiveError>,
     ) -> Result<(), ArchiveError> {
         let Some(bytes) = self.bytes else { return Ok(()) };
-        let unread = |error| failed("read", &self.source)(error);
-        let mut file = File::open(&self.source).map_err(unread)?;
+        let read_error = |error| failed("read", &self.source)(error);
+        let mut file = File::open(&self.source).map_err(read_error)?;
         let mut buffer = vec![0; COPY_BYTES];
         let mut copied = 0;
         loop {
-            let read = file.read(&mut buffer).map_err(unread)?;
+            let read = file.read(&mut buffer).map_err(read_error)?;
             copied += read as u64;
             if read == 0 || copied > bytes {
                 break;
@@ -197,7 +197,7 @@ impl Entry {
             write(&buffer[..read])?;
         }
         if copied != bytes {
-            return Err(unread(io::Error::other("it changed while it was being packed")));
+            return Err(read_error(io::Error::other("it changed while it was being packed")));
         }
         write(&END[..(bytes.next_multiple_of(BLOCK_BYTES) - bytes) as usize])
     }

@@ -125,7 +125,7 @@ fn failures_of_the_disk_are_the_machines_fault() {
 }
 
 #[test]
-fn leftovers_change_nothing_and_secrets_are_refused() {
+fn skips_editor_files_and_rejects_secrets() {
     let dir = tempfile::tempdir().expect("dir");
     let kept = [".gitattributes", "model.py", "node_modules/a.js"];
     kept.iter()

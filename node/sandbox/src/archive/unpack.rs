@@ -164,7 +164,7 @@ impl Tree<'_> {
     fn directory(&mut self, name: &str) -> Result<(), ArchiveError> {
         self.add(name, Kind::Directory)?;
         let path = self.dir.join(name);
-        fs::create_dir(&path).map_err(|error| not_created(name, &path, error))?;
+        fs::create_dir(&path).map_err(|error| create_error(name, &path, error))?;
         set_mode(&path, true)
     }
 
@@ -177,7 +177,7 @@ impl Tree<'_> {
     ) -> Result<(), ArchiveError> {
         self.add(name, Kind::File)?;
         let path = self.dir.join(name);
-        let mut file = File::create_new(&path).map_err(|error| not_created(name, &path, error))?;
+        let mut file = File::create_new(&path).map_err(|error| create_error(name, &path, error))?;
         let mut buffer = vec![0; bytes.min(COPY_BYTES as u64) as usize];
         while bytes > 0 {
             let part = &mut buffer[..bytes.min(COPY_BYTES as u64) as usize];
@@ -191,7 +191,7 @@ impl Tree<'_> {
 
 /// Classifies a failure to create an entry. A name that the file system rejects is the submission's
 /// fault, because its author chose the name.
-fn not_created(name: &str, path: &Path, error: io::Error) -> ArchiveError {
+fn create_error(name: &str, path: &Path, error: io::Error) -> ArchiveError {
     use io::ErrorKind::{AlreadyExists, InvalidFilename, InvalidInput};
     match error.kind() {
         AlreadyExists => refuse("a path twice", name.as_bytes()),

@@ -8,11 +8,11 @@
 //! reports that the sandbox is complete, and starts the runner only once the [`Watcher`] is attached.
 
 mod cores;
+mod mounts;
 mod pause;
 mod runner;
 mod seccomp;
 mod version;
-mod view;
 mod watcher;
 
 use std::ffi::{OsStr, OsString};
@@ -25,14 +25,14 @@ use rustix::process::{Resource, getegid, geteuid, getrlimit};
 use tokio::process::Command;
 
 use self::cores::Cores;
+use self::mounts::MountPlan;
 use self::runner::{Runner, find_program};
-use self::view::View;
 pub(crate) use self::watcher::Watcher;
 use crate::error::MachineFault;
 use crate::process::{Process, Submission, environment};
 use crate::spec::{Limits, Settings, Subnet};
 
-const SETUP_TIME: Duration = Duration::from_secs(30);
+const SETUP_TIMEOUT: Duration = Duration::from_secs(30);
 const SETUP_LINE_BYTES: usize = 256;
 const SUBMISSION_DIR: &str = "/submission";
 const NOBODY: &str = "65534";
@@ -146,10 +146,10 @@ impl Bubblewrap {
             &generated,
         )?);
         let mut process = Process::spawn(&mut command)?;
-        let why = match tokio::time::timeout(SETUP_TIME, attach(&mut process, limits)).await {
+        let why = match tokio::time::timeout(SETUP_TIMEOUT, attach(&mut process, limits)).await {
             Ok(Ok(())) => return Ok(process),
             Ok(Err(why)) => why,
-            Err(_) => format!("bubblewrap did not start within {SETUP_TIME:?}"),
+            Err(_) => format!("bubblewrap did not start within {SETUP_TIMEOUT:?}"),
         };
         process.stop().await;
         self.forget_runner();
@@ -227,8 +227,8 @@ fn arguments(
 ) -> Result<Vec<OsString>, MachineFault> {
     let setpriv = geteuid().is_root().then(|| tool("setpriv", "util-linux")).transpose()?;
     let prlimit = tool("prlimit", "util-linux")?;
-    let mut view = View::of(settings, runner)?;
-    setpriv.iter().chain([&prlimit]).for_each(|tool| view.show_program(tool));
+    let mut mounts = MountPlan::of(settings, runner)?;
+    setpriv.iter().chain([&prlimit]).for_each(|tool| mounts.show_program(tool));
 
     let mut all = Arguments::default();
     all.options("--unshare-user --unshare-pid --unshare-net --unshare-ipc --unshare-uts");
@@ -249,7 +249,7 @@ fn arguments(
     // watcher could not measure.
     all.options("--symlink full /dev/zero --symlink /proc/self/fd /dev/fd");
     all.options("--symlink fd/0 /dev/stdin --symlink fd/1 /dev/stdout --symlink fd/2 /dev/stderr");
-    view.mount(&mut all);
+    mounts.mount(&mut all);
     all.options(generated).options("--remount-ro /proc");
     all.options("--clearenv --setenv HOME /tmp --setenv TMPDIR /tmp --setenv USER sandbox");
     for (name, value) in environment(limits, cores) {
@@ -294,7 +294,7 @@ async fn attach(process: &mut Process, limits: &Limits) -> Result<(), String> {
     loop {
         let Some(line) = process.line_before_exit(SETUP_LINE_BYTES).await else {
             let how = process.exit().await;
-            return Err(process.pipes.noise.last_line().unwrap_or(how));
+            return Err(process.pipes.log.last_line().unwrap_or(how));
         };
         let line = String::from_utf8_lossy(&line.kept);
         if let Some((_, pid)) = line.split_once("\"child-pid\":") {
@@ -308,7 +308,7 @@ async fn attach(process: &mut Process, limits: &Limits) -> Result<(), String> {
         }
     }
     let init = init.ok_or("bubblewrap did not name its process")?;
-    let watcher = Watcher::attach(init, limits, process.pipes.noise.verdict.clone());
+    let watcher = Watcher::attach(init, limits, process.pipes.log.first_failure.clone());
     process.watcher = Some(watcher.map_err(|error| format!("cannot watch it: {error}"))?);
     process.pipes.send(Vec::new());
     Ok(())

@@ -12,7 +12,7 @@ use rustix::process::{Signal, pidfd_send_signal};
 
 use crate::process::wait_until;
 
-const STOP_TIME: Duration = Duration::from_secs(1);
+const STOP_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The `/proc` directories of all threads of a fully stopped sandbox.
 #[derive(Debug, PartialEq, Eq)]
@@ -41,7 +41,7 @@ impl Stopped {
 /// Sends `SIGSTOP` until all threads have stopped. Blocks, and returns `None` on timeout.
 pub(super) fn stop(proc: &Path) -> Option<Stopped> {
     let (mut last, mut is_stable) = (None, false);
-    wait_until(STOP_TIME, || {
+    wait_until(STOP_TIMEOUT, || {
         signal_all(proc, Signal::STOP);
         // Scan twice, because one pass can miss a child that was forked just before its parent
         // stopped.

@@ -15,7 +15,7 @@ use ganglion_worker::internal::{Confinement, bundled_sdk};
 use crate::error::quote;
 
 const PROBE: &str = include_str!("probe.py");
-const PROBE_TIME: Duration = Duration::from_secs(30);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 const SYSTEM_PATH: [&str; 3] = ["/usr/local/bin", "/usr/bin", "/bin"];
 /// The parts of a Python prefix that are mounted. The rest stays hidden, because a virtual
 /// environment may also be a project's directory.
@@ -118,8 +118,8 @@ impl Runner {
         let mut command = self.interpreter(confinement);
         command.args(["-c", PROBE]).stdin(Stdio::null()).kill_on_drop(true);
         let failed = |why: String| format!("{} does not start: {why}", self.program.display());
-        let output = tokio::time::timeout(PROBE_TIME, command.output()).await;
-        let output = output.map_err(|_| failed(format!("no answer within {PROBE_TIME:?}")))?;
+        let output = tokio::time::timeout(PROBE_TIMEOUT, command.output()).await;
+        let output = output.map_err(|_| failed(format!("no answer within {PROBE_TIMEOUT:?}")))?;
         let output = output.map_err(|error| failed(error.to_string()))?;
         if !output.status.success() {
             return Err(failed(quote(output.stderr)));

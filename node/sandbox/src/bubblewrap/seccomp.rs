@@ -10,7 +10,7 @@ use crate::error::MachineFault;
 use crate::spec::Subnet;
 
 /// System calls that fail with `ENOSYS`, so that libraries fall back to older alternatives.
-const MISSING: &[c_long] = &[
+const BLOCKED_SYSCALLS: &[c_long] = &[
     // These allocate memory that is not accounted to any process.
     libc::SYS_memfd_create,
     libc::SYS_memfd_secret,
@@ -171,7 +171,7 @@ pub(super) fn printf_format(subnet: &Subnet, has_tcp: bool) -> Result<String, Ma
     program.load(NUMBER);
     program.push(BPF_JMP | BPF_JGE, X32, 0, 1);
     program.fail(ENOSYS);
-    for call in MISSING {
+    for call in BLOCKED_SYSCALLS {
         program.push(BPF_JMP | BPF_JEQ, *call as u32, 0, 1);
         program.fail(ENOSYS);
     }

@@ -30,7 +30,7 @@ impl Watcher {
         match *self {}
     }
 
-    pub(crate) fn begin_turn(&self) {
+    pub(crate) fn begin_round(&self) {
         match *self {}
     }
 

@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use tokio::process::Command;
 
-use super::SETUP_TIME;
+use super::SETUP_TIMEOUT;
 use crate::error::{MachineFault, quote};
 
 /// The first version with `--clearenv` and `--perms`.
@@ -17,13 +17,16 @@ const SIZE_SINCE: (u32, u32) = (0, 7);
 pub(super) async fn limits_tmpfs(bwrap: &Path) -> Result<bool, MachineFault> {
     let mut command = Command::new(bwrap);
     command.arg("--version").stdin(Stdio::null()).kill_on_drop(true);
-    let output = tokio::time::timeout(SETUP_TIME, command.output()).await.ok().and_then(Result::ok);
-    judge(String::from_utf8_lossy(&output.map(|output| output.stdout).unwrap_or_default()).trim())
+    let output =
+        tokio::time::timeout(SETUP_TIMEOUT, command.output()).await.ok().and_then(Result::ok);
+    check_version(
+        String::from_utf8_lossy(&output.map(|output| output.stdout).unwrap_or_default()).trim(),
+    )
 }
 
 /// Interprets the output of `bwrap --version`. An unknown version counts as recent, so that no
 /// limit is dropped by mistake.
-fn judge(printed: &str) -> Result<bool, MachineFault> {
+fn check_version(printed: &str) -> Result<bool, MachineFault> {
     let mut numbers = printed.trim_start_matches("bubblewrap ").split('.').map(str::parse::<u32>);
     let (Some(Ok(major)), Some(Ok(minor))) = (numbers.next(), numbers.next()) else {
         return Ok(true);
@@ -43,10 +46,10 @@ mod tests {
 
     #[test]
     fn only_a_known_old_version_runs_without_the_size_limit() {
-        assert_eq!(judge("bubblewrap 0.6.1"), Ok(false));
+        assert_eq!(check_version("bubblewrap 0.6.1"), Ok(false));
         for printed in ["bubblewrap 0.7.0", "bubblewrap 0.12.0", "bubblewrap 1.0", ""] {
-            assert_eq!(judge(printed), Ok(true), "{printed}");
+            assert_eq!(check_version(printed), Ok(true), "{printed}");
         }
-        assert!(judge("bubblewrap 0.4.1").unwrap_err().to_string().contains("0.4.1"));
+        assert!(check_version("bubblewrap 0.4.1").unwrap_err().to_string().contains("0.4.1"));
     }
 }

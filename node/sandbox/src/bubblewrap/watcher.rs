@@ -15,7 +15,7 @@ use rustix::process::{Pid, PidfdFlags, Signal, pidfd_open, pidfd_send_signal};
 
 use super::pause::{self, Stopped};
 use crate::error::{Failure, Reason};
-use crate::pipes::Verdict;
+use crate::pipes::FirstFailure;
 use crate::process::wait_until;
 use crate::spec::{Limits, Usage};
 
@@ -23,8 +23,8 @@ const INTERVAL: Duration = Duration::from_millis(20);
 const PAUSED_INTERVAL: Duration = Duration::from_millis(250);
 /// Grace period for a memory excess that double counting could explain. A process that spawns a
 /// program briefly shares its memory with the child.
-const SPAWN_TIME: Duration = Duration::from_millis(500);
-const KILL_TIME: Duration = Duration::from_secs(10);
+const SPAWN_GRACE: Duration = Duration::from_millis(500);
+const KILL_TIMEOUT: Duration = Duration::from_secs(10);
 /// The kernel memory charged per socket, and per inode in the scratch space.
 const SOCKET_BYTES: u64 = 512 << 10;
 const INODE_BYTES: u64 = 1 << 10;
@@ -49,7 +49,7 @@ struct Watched {
     /// The scratch space that mount points use before the runner starts.
     scratch_at_start: u64,
     limits: Limits,
-    verdict: Verdict,
+    first_failure: FirstFailure,
     history: Mutex<History>,
     /// While paused: the stopped threads, and the time of the last check.
     paused: Mutex<Option<(Stopped, Instant)>>,
@@ -59,15 +59,19 @@ struct Watched {
 struct History {
     peak: Usage,
     latest: Usage,
-    turn_start: Usage,
-    turn_peak: Usage,
+    round_start: Usage,
+    round_peak: Usage,
     over_since: Option<Instant>,
     /// The highest naive memory sum that has triggered a precise measurement.
-    rough_peak: u64,
+    naive_peak: u64,
 }
 
 impl Watcher {
-    pub(super) fn attach(init: i32, limits: &Limits, verdict: Verdict) -> io::Result<Self> {
+    pub(super) fn attach(
+        init: i32,
+        limits: &Limits,
+        first_failure: FirstFailure,
+    ) -> io::Result<Self> {
         let pid = Pid::from_raw(init).ok_or(io::ErrorKind::InvalidInput)?;
         let root = PathBuf::from(format!("/proc/{init}/root"));
         let scratch = File::open(root.join("tmp"))?;
@@ -77,7 +81,7 @@ impl Watcher {
             scratch_at_start: used_bytes(&scratch)?,
             scratch,
             limits: *limits,
-            verdict,
+            first_failure,
             history: Mutex::default(),
             paused: Mutex::default(),
         });
@@ -89,7 +93,7 @@ impl Watcher {
         std::thread::Builder::new().name("sandbox".into()).spawn(move || {
             while stopped.recv_timeout(INTERVAL) == Err(RecvTimeoutError::Timeout) {
                 shared.tick();
-                if shared.verdict.get().is_some() {
+                if shared.first_failure.get().is_some() {
                     return shared.kill();
                 }
             }
@@ -104,8 +108,8 @@ impl Watcher {
     }
 
     /// Records the current usage as the baseline for this round's growth.
-    pub(crate) fn begin_turn(&self) {
-        self.watched.history().begin_turn();
+    pub(crate) fn begin_round(&self) {
+        self.watched.history().begin_round();
     }
 
     /// Pauses the sandbox. Returns its memory use in bytes, or the reason why it cannot stay
@@ -130,7 +134,7 @@ impl Watcher {
 impl Drop for Watcher {
     fn drop(&mut self) {
         self.watched.kill();
-        wait_until(KILL_TIME, || self.watched.members().is_empty());
+        wait_until(KILL_TIMEOUT, || self.watched.members().is_empty());
     }
 }
 
@@ -148,8 +152,8 @@ impl Watched {
     }
 
     /// Reads the usage of every process except init.
-    fn members(&self) -> Vec<Member> {
-        pause::processes(&self.proc()).iter().filter_map(|dir| Member::read(dir)).collect()
+    fn members(&self) -> Vec<ProcessUsage> {
+        pause::processes(&self.proc()).iter().filter_map(|dir| ProcessUsage::read(dir)).collect()
     }
 
     fn paused(&self) -> MutexGuard<'_, Option<(Stopped, Instant)>> {
@@ -170,7 +174,7 @@ impl Watched {
     /// Fails the paused sandbox if one of its threads has ended or is running.
     fn verify(&self, stopped: &Stopped) {
         if Stopped::observe(&self.proc()).as_ref() != Some(stopped) {
-            self.verdict.report(Failure::new(Reason::Crashed, "it did not stay paused"));
+            self.first_failure.report(Failure::new(Reason::Crashed, "it did not stay paused"));
         }
     }
 
@@ -178,20 +182,21 @@ impl Watched {
         let stopped = pause::stop(&self.proc()).ok_or("its processes ended or did not stop")?;
         *self.paused() = Some((stopped, Instant::now()));
         self.measure();
-        if self.verdict.get().is_some() || !self.history().fits_again(&self.limits) {
+        if self.first_failure.get().is_some() || !self.history().fits_another_round(&self.limits) {
             return Err("its memory, threads or files would outgrow their limit in another round");
         }
-        let resident = |one: &Member| field(&text(&one.dir.join("smaps_rollup")), "Pss_Anon:");
+        let resident =
+            |member: &ProcessUsage| field(&text(&member.dir.join("smaps_rollup")), "Pss_Anon:");
         let kib: u64 = self.members().iter().filter_map(resident).sum();
         Ok((kib << 10) + self.history().latest.scratch_bytes)
     }
 
     fn resume(&self) -> bool {
         self.paused().take().inspect(|(stopped, _)| self.verify(stopped));
-        if self.verdict.get().is_some() {
+        if self.first_failure.get().is_some() {
             return false;
         }
-        self.history().begin_turn();
+        self.history().begin_round();
         pause::signal_all(&self.proc(), Signal::CONT);
         true
     }
@@ -202,21 +207,23 @@ impl Watched {
         let sockets = field(&text(&self.proc().join("1/net/sockstat")), "sockets: used");
         let sockets_max = SOCKETS_MAX.max(2 * u64::from(processes));
         let buffers = sockets.unwrap_or(0) * SOCKET_BYTES;
-        let total = |members: &[Member]| buffers + members.iter().map(|m| m.bytes).sum::<u64>();
-        let rough = total(&members);
-        let is_rough = members.len() > 1 && !self.history().deserves_care(rough, memory_bytes);
-        if members.len() > 1 && !is_rough {
-            members.iter_mut().for_each(Member::divide_shared_pages);
+        let total =
+            |members: &[ProcessUsage]| buffers + members.iter().map(|m| m.bytes).sum::<u64>();
+        let naive_sum = total(&members);
+        let is_estimate =
+            members.len() > 1 && !self.history().needs_precise_sum(naive_sum, memory_bytes);
+        if members.len() > 1 && !is_estimate {
+            members.iter_mut().for_each(ProcessUsage::divide_shared_pages);
         }
         let largest = members.iter().map(|member| member.bytes).max().unwrap_or(0);
         let now = Usage {
-            memory_bytes: if is_rough { largest + buffers } else { total(&members) },
+            memory_bytes: if is_estimate { largest + buffers } else { total(&members) },
             processes: members.iter().map(|member| member.threads).sum(),
             scratch_bytes: used_bytes(&self.scratch)
                 .map_or(0, |used| used.saturating_sub(self.scratch_at_start)),
         };
-        let certain = (now.memory_bytes - largest).max(largest + buffers);
-        let memory = self.history().record(now, certain, memory_bytes);
+        let lower_bound = (now.memory_bytes - largest).max(largest + buffers);
+        let memory = self.history().record(now, lower_bound, memory_bytes);
         let (reason, limit) = if now.processes > processes {
             (Reason::Processes, format!("{processes} processes and threads"))
         } else if memory > memory_bytes {
@@ -228,22 +235,23 @@ impl Watched {
         } else {
             return;
         };
-        self.verdict.report(Failure::new(reason, format!("it exceeded the limit of {limit}")));
+        self.first_failure
+            .report(Failure::new(reason, format!("it exceeded the limit of {limit}")));
         self.kill();
     }
 }
 
 impl History {
-    const fn begin_turn(&mut self) {
-        (self.turn_start, self.turn_peak) = (self.latest, self.latest);
+    const fn begin_round(&mut self) {
+        (self.round_start, self.round_peak) = (self.latest, self.latest);
     }
 
     /// Returns whether another round like the last would fit the limits, with a margin for growth.
     /// Leftovers from earlier rounds must not fail a submission that would pass in a fresh sandbox.
-    fn fits_again(&self, limits: &Limits) -> bool {
+    fn fits_another_round(&self, limits: &Limits) -> bool {
         let fits = |of: fn(&Usage) -> u64, limit: u64| {
-            let growth = of(&self.latest).saturating_sub(of(&self.turn_start));
-            of(&self.turn_peak) + growth + growth / 2 <= limit
+            let growth = of(&self.latest).saturating_sub(of(&self.round_start));
+            of(&self.round_peak) + growth + growth / 2 <= limit
         };
         fits(|usage| usage.memory_bytes, limits.memory_bytes)
             && fits(|usage| usage.processes.into(), limits.processes.into())
@@ -252,23 +260,23 @@ impl History {
 
     /// Returns whether the naive sum over processes may be over the limit or a new peak, and so
     /// needs a precise measurement.
-    fn deserves_care(&mut self, rough: u64, limit: u64) -> bool {
-        let has_grown = rough > self.rough_peak + self.rough_peak / 16;
+    fn needs_precise_sum(&mut self, naive_sum: u64, limit: u64) -> bool {
+        let has_grown = naive_sum > self.naive_peak + self.naive_peak / 16;
         if has_grown {
-            self.rough_peak = rough;
+            self.naive_peak = naive_sum;
         }
-        has_grown || rough > limit
+        has_grown || naive_sum > limit
     }
 
     /// Records a measurement, and returns the memory to charge. `lower_bound` is the usage if one
     /// process was counted twice.
-    fn record(&mut self, now: Usage, certain: u64, limit: u64) -> u64 {
+    fn record(&mut self, now: Usage, lower_bound: u64, limit: u64) -> u64 {
         let is_over = now.memory_bytes > limit;
         self.over_since = is_over.then(|| self.over_since.unwrap_or_else(Instant::now));
-        let is_recent = self.over_since.is_some_and(|since| since.elapsed() < SPAWN_TIME);
-        let memory = if is_recent && certain <= limit { certain } else { now.memory_bytes };
+        let is_recent = self.over_since.is_some_and(|since| since.elapsed() < SPAWN_GRACE);
+        let memory = if is_recent && lower_bound <= limit { lower_bound } else { now.memory_bytes };
         self.latest = Usage { memory_bytes: memory, ..now };
-        for peak in [&mut self.peak, &mut self.turn_peak] {
+        for peak in [&mut self.peak, &mut self.round_peak] {
             peak.memory_bytes = peak.memory_bytes.max(memory);
             peak.processes = peak.processes.max(now.processes);
             peak.scratch_bytes = peak.scratch_bytes.max(now.scratch_bytes);
@@ -278,7 +286,7 @@ impl History {
 }
 
 /// A process in the sandbox.
-struct Member {
+struct ProcessUsage {
     /// The `/proc` directory of one of the process's live threads.
     dir: PathBuf,
     threads: u32,
@@ -288,7 +296,7 @@ struct Member {
     unshared_bytes: u64,
 }
 
-impl Member {
+impl ProcessUsage {
     fn read(dir: &Path) -> Option<Self> {
         let first = Self::of_thread(dir.to_owned())?;
         if first.bytes > 0 || first.threads == 1 {

@@ -59,7 +59,8 @@ impl<T: Tasks> Episodes<T> {
     /// `evaluation`, because finished episodes keep their scores.
     pub fn finish(mut self, evaluation: &mut Evaluation) -> Played {
         let has_score = self.played.scores.iter().any(Option::is_some);
-        let timeout = evaluation.failure.take_if(|one| has_score && one.reason == Reason::Timeout);
+        let timeout =
+            evaluation.failure.take_if(|failure| has_score && failure.reason == Reason::Timeout);
         if let Some(failure) = timeout {
             self.played.problem = Some((failure.reason.code(), failure.message));
         }

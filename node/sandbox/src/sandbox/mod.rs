@@ -97,9 +97,9 @@ impl Sandbox {
     /// Fails if the sandbox or the runner does not work on this machine within these limits.
     pub async fn check(&self, limits: &Limits, subnet: &Subnet) -> Result<(), MachineFault> {
         let mut instance = self.spawn(None, limits, subnet).await?;
-        let greeted = instance.hello().await;
+        let result = instance.hello().await;
         instance.stop().await;
-        greeted.map_err(|failure| {
+        result.map_err(|failure| {
             self.bubblewrap.forget_runner();
             MachineFault::Runner(format!("even without a submission, {failure}"))
         })

@@ -14,7 +14,7 @@ use crate::spec::{Limits, Subnet};
 /// One submission's runner across rounds. By default it is unloaded after each evaluation.
 #[derive(Debug, Default)]
 pub struct Resident {
-    may_stay: bool,
+    may_stay_loaded: bool,
     /// The paused instance, and its memory use in bytes.
     paused: Option<(Box<Instance>, u64)>,
     /// The reason, if a submission that did not fail could not be kept loaded.
@@ -24,7 +24,7 @@ pub struct Resident {
 impl Resident {
     /// Creates a runner that stays loaded between rounds, if the subnet and the sandbox allow it.
     pub fn staying() -> Self {
-        Self { may_stay: true, ..Self::default() }
+        Self { may_stay_loaded: true, ..Self::default() }
     }
 
     /// Returns the bytes of memory that [`Self::unload`] would free.
@@ -88,7 +88,11 @@ impl Resident {
             evaluation.log = instance.log().await;
         }
         evaluation.usage = instance.usage();
-        if self.may_stay && subnet.keep_loaded && asked.is_ok() && evaluation.failure.is_none() {
+        if self.may_stay_loaded
+            && subnet.keep_loaded
+            && asked.is_ok()
+            && evaluation.failure.is_none()
+        {
             match instance.pause().await {
                 Ok(bytes) => {
                     self.paused = Some((instance, bytes));

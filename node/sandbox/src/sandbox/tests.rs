@@ -77,7 +77,7 @@ async fn a_bad_reply_costs_only_its_task() {
 #[tokio::test]
 async fn a_failure_is_the_submissions_unless_the_runner_fails_without_it() {
     let load = "echo no weights >&2; exit 1";
-    for (submission, command, reason, told) in [
+    for (submission, command, reason, expected) in [
         (load, "answer 1", Reason::LoadFailed, "code 1 while loading; its last line: no weights"),
         ("", "exit 3", Reason::Crashed, "code 3 while answering"),
         ("", "echo MemoryError >&2; exit 1", Reason::Memory, "MemoryError"),
@@ -86,7 +86,7 @@ async fn a_failure_is_the_submissions_unless_the_runner_fails_without_it() {
     ] {
         let evaluation = evaluate(RUNNER, submission, &mut Tasks(&[command], Vec::new())).await;
         let failure = evaluation.expect("runs").failure.expect("fails");
-        assert!(failure.reason == reason && failure.message.contains(told), "{failure:?}");
+        assert!(failure.reason == reason && failure.message.contains(expected), "{failure:?}");
     }
     let fault = evaluate(load, "", &mut Tasks(&[], Vec::new())).await.expect_err("is broken");
     assert!(matches!(&fault, MachineFault::Runner(why) if why.contains("no weights")), "{fault}");

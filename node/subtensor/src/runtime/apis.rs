@@ -37,7 +37,7 @@ pub(super) struct Apis(pub(super) BTreeMap<&'static str, Vec<Method>>);
 impl Apis {
     pub(super) fn find(&self, name: &str) -> Option<&Method> {
         let (api, method) = name.split_once('_')?;
-        self.0.get(api)?.iter().find(|one| one.metadata.name == method)
+        self.0.get(api)?.iter().find(|entry| entry.metadata.name == method)
     }
 
     fn add<In: DecodeAll + 'static, Out: Encode + TypeInfo + 'static>(
@@ -154,7 +154,7 @@ fn for_each<T>(
     }
     // Skip duplicates, because each would list all of the coldkey's uids again.
     let mut seen = std::collections::BTreeSet::new();
-    coldkeys.into_iter().filter(|one| seen.insert(*one)).map(|one| Ok((one, read(one)?))).collect()
+    coldkeys.into_iter().filter(|key| seen.insert(*key)).map(|key| Ok((key, read(key)?))).collect()
 }
 
 const fn swap(amount: u64) -> SimSwapResult {
@@ -179,7 +179,7 @@ impl View<'_> {
     }
 
     fn neurons(&self, netuid: u16) -> Result<&[Neuron]> {
-        let view = self.mechanism(netuid, 0)?.inspect(|view| view.note_read());
+        let view = self.mechanism(netuid, 0)?.inspect(|view| view.record_read());
         Ok(view.map_or(&[], |view| &view.state.neurons))
     }
 
@@ -195,7 +195,7 @@ impl View<'_> {
             hotkey,
             coldkey,
             netuid: netuid.into(),
-            stake: neuron.map_or(Ok(0), |one| self.stake(one, coldkey))?.into(),
+            stake: neuron.map_or(Ok(0), |neuron| self.stake(neuron, coldkey))?.into(),
             locked: 0.into(),
             emission: neuron.map_or(0, fields::dividends_rao).into(),
             tao_emission: 0.into(),
@@ -206,12 +206,15 @@ impl View<'_> {
 
     fn stake_infos(&self, coldkey: Account) -> Result<Vec<StakeInfo>> {
         let stakes = self.stakes(coldkey)?;
-        stakes.iter().map(|(one, _)| self.stake_info(one.hotkey, coldkey, self.netuid())).collect()
+        stakes
+            .iter()
+            .map(|(neuron, _)| self.stake_info(neuron.hotkey, coldkey, self.netuid()))
+            .collect()
     }
 
     fn availability(&self, coldkey: Account) -> Result<BTreeMap<u16, StakeAvailability>> {
         let total =
-            self.stakes(coldkey)?.iter().map(|one| one.1).fold(0, u64::saturating_add).into();
+            self.stakes(coldkey)?.iter().map(|stake| stake.1).fold(0, u64::saturating_add).into();
         Ok([(self.netuid(), StakeAvailability { total, locked: 0.into(), available: total })]
             .into())
     }

@@ -95,7 +95,7 @@ fields! { |v|
     alpha_sigmoid_steepness: FixedI64 =
         FixedI64 { bits: i64::from(v.state.parameter("alpha_sigmoid_steepness") as i16) << 32 };
 
-    hotkeys: Vec<AccountId32> = { v.note_read(); column(v, |n| n.hotkey) };
+    hotkeys: Vec<AccountId32> = { v.record_read(); column(v, |n| n.hotkey) };
     coldkeys: Vec<AccountId32> = column(v, |n| n.coldkey);
     axons: Vec<AxonInfo> = column(v, |n| n.axon.unwrap_or_default());
     active: Vec<bool> = column(v, |n| n.active);

@@ -83,8 +83,9 @@ impl Pallet<'_> {
         default: Option<T>,
         get: fn(&View<'_>, &Neuron) -> Option<T>,
     ) {
-        let get =
-            move |view: &View<'_>, key: &Key| Ok(key.neuron(view).and_then(|one| get(view, one)));
+        let get = move |view: &View<'_>, key: &Key| {
+            Ok(key.neuron(view).and_then(|neuron| get(view, neuron)))
+        };
         self.0.add((self.1, name), shape, default, get);
     }
 
@@ -103,18 +104,18 @@ pub(super) fn all() -> Storage {
     subnet(subtensor);
     hyperparameters(subtensor);
     neurons(subtensor);
-    invented(subtensor);
+    placeholders(subtensor);
 
     let p = &mut Pallet(&mut storage, "Commitments");
     p.neuron("CommitmentOf", NET_HOT_TWOX, None, |v, n| v.commitment(n));
-    p.neuron("LastCommitment", NET_HOT_TWOX, None, |v, n| v.commitment(n).map(|one| one.block));
+    p.neuron("LastCommitment", NET_HOT_TWOX, None, |v, n| v.commitment(n).map(|entry| entry.block));
     p.value("MaxSpace", PLAIN, |_| ganglion_types::extensions::RECORD_VALUE_BYTES as u32);
     p.empty("RevealedCommitments", NET_HOT_TWOX, None::<Vec<(Vec<u8>, u64)>>);
     // The reset flag is recorded but has no effect, as on a chain where `BondsResetOn` is false.
     p.neuron("LastBondsReset", NET_HOT_TWOX, None, |v, n| {
         v.commitment(n)
-            .filter(|one| one.info.fields.0.contains(&Data::ResetBonds))
-            .map(|one| one.block)
+            .filter(|entry| entry.info.fields.0.contains(&Data::ResetBonds))
+            .map(|entry| entry.block)
     });
     p.empty("UsedSpaceOf", NET_HOT_TWOX, None::<UsageTracker>);
 
@@ -252,7 +253,7 @@ fn neurons(p: &mut Pallet<'_>) {
 }
 
 /// Declares placeholder items for features that Ganglion does not have.
-fn invented(p: &mut Pallet<'_>) {
+fn placeholders(p: &mut Pallet<'_>) {
     type Children = Vec<(u64, Account)>;
     p.value("SubnetTAO", NET, |_| POOL_RAO);
     p.value("SubnetAlphaIn", NET, |_| POOL_RAO);

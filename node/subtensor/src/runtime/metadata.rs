@@ -53,10 +53,10 @@ pub(super) fn generate(storage: &Storage, apis: &Apis, block_ms: u64) -> (Vec<u8
     registry.register_type(&meta_type::<AccountId32>());
     let opaque = registry.register_type(&meta_type::<Opaque>());
     let ty = registry.register_type(&meta_type::<()>());
-    let pallets = registry.map_into_portable(PALLETS.map(|one| pallet(one, storage, block_ms)));
+    let pallets = registry.map_into_portable(PALLETS.map(|entry| pallet(entry, storage, block_ms)));
     let extrinsic = extrinsic().into_portable(&mut registry);
     let apis = registry.map_into_portable(apis.0.iter().map(|(name, methods)| {
-        let methods = methods.iter().map(|one| one.metadata.clone()).collect();
+        let methods = methods.iter().map(|method| method.metadata.clone()).collect();
         v15::RuntimeApiMetadata { name: *name, methods, docs: Vec::new() }
     }));
     let outer_enums = v15::OuterEnums {
@@ -65,14 +65,15 @@ pub(super) fn generate(storage: &Storage, apis: &Apis, block_ms: u64) -> (Vec<u8
         error_enum_ty: registry.register_type(&meta_type::<RuntimeError>()),
     };
     let mut types = PortableRegistry::from(registry);
-    types.types.iter_mut().for_each(|one| rename(&mut one.ty.path.segments));
+    types.types.iter_mut().for_each(|entry| rename(&mut entry.ty.path.segments));
 
-    let old_pallets = pallets.iter().cloned().map(|one| {
-        let v15::PalletMetadata { name, storage, calls, event, constants, error, index, .. } = one;
+    let old_pallets = pallets.iter().cloned().map(|pallet| {
+        let v15::PalletMetadata { name, storage, calls, event, constants, error, index, .. } =
+            pallet;
         v14::PalletMetadata { name, storage, calls, event, constants, error, index }
     });
-    let extensions = extrinsic.signed_extensions.clone().into_iter().map(|one| {
-        let v15::SignedExtensionMetadata { identifier, ty, additional_signed } = one;
+    let extensions = extrinsic.signed_extensions.clone().into_iter().map(|extension| {
+        let v15::SignedExtensionMetadata { identifier, ty, additional_signed } = extension;
         v14::SignedExtensionMetadata { identifier, ty, additional_signed }
     });
     let signed_extensions = extensions.collect();
@@ -119,7 +120,7 @@ fn pallet(
 }
 
 fn constants(pallet: &str, block_ms: u64) -> Vec<v15::PalletConstantMetadata> {
-    fn one<T: Encode + TypeInfo + 'static>(
+    fn constant<T: Encode + TypeInfo + 'static>(
         name: &'static str,
         value: T,
     ) -> v15::PalletConstantMetadata {
@@ -131,12 +132,12 @@ fn constants(pallet: &str, block_ms: u64) -> Vec<v15::PalletConstantMetadata> {
         }
     }
     match pallet {
-        "System" => vec![one("SS58Prefix", 42_u16), one("BlockHashCount", 2_400_u32)],
-        "Timestamp" => vec![one("MinimumPeriod", block_ms.div_ceil(2))],
-        "Aura" => vec![one("SlotDuration", block_ms)],
-        "Balances" => vec![one("ExistentialDeposit", 500_u64)],
+        "System" => vec![constant("SS58Prefix", 42_u16), constant("BlockHashCount", 2_400_u32)],
+        "Timestamp" => vec![constant("MinimumPeriod", block_ms.div_ceil(2))],
+        "Aura" => vec![constant("SlotDuration", block_ms)],
+        "Balances" => vec![constant("ExistentialDeposit", 500_u64)],
         "SubtensorModule" => {
-            vec![one("DurationOfStartCall", 0_u64), one("InitialStartCallDelay", 0_u64)]
+            vec![constant("DurationOfStartCall", 0_u64), constant("InitialStartCallDelay", 0_u64)]
         }
         _ => Vec::new(),
     }

@@ -197,7 +197,8 @@ impl Storage {
         for (prefix, item) in self.0.iter().filter(|(prefix, _)| prefix.starts_with(head)) {
             let Some(view) = item.view(at, &item.shape.decode(rest))? else { continue };
             let has_uid = item.shape.1.iter().any(|(_, part)| *part == Part::Uid);
-            for neuron in view.state.neurons.iter().filter(|one| has_uid || one.key.is_some()) {
+            for neuron in view.state.neurons.iter().filter(|neuron| has_uid || neuron.key.is_some())
+            {
                 let key = Key::of(view.netuid(), neuron);
                 let bytes = [prefix.clone(), item.shape.encode(&key)].concat();
                 if bytes.starts_with(start)

@@ -37,7 +37,7 @@ impl<'a> View<'a> {
 
     /// Records that a client has read this epoch's uid assignments, to which its next weights
     /// refer.
-    pub(super) fn note_read(&self) {
+    pub(super) fn record_read(&self) {
         let read = &mut lock(&self.endpoint.activity).read;
         let (epoch, count) = read.unwrap_or_default();
         *read = Some((epoch.max(self.state.epoch), count.max(self.state.neurons.len())));
@@ -77,12 +77,13 @@ impl<'a> View<'a> {
     /// Returns a validator's weights. The endpoint's own latest vector appears immediately, because
     /// clients read it back before the ledger applies it.
     pub(super) fn weights(&self, uid: u16) -> Result<Option<Vec<(u16, u16)>>> {
-        if self.state.by_uid(uid).is_some_and(|one| self.is_own(one))
+        if self.state.by_uid(uid).is_some_and(|neuron| self.is_own(neuron))
             && let Some((since, mut vector)) = lock(&self.endpoint.activity).vector.clone()
             && since <= self.block
         {
-            let was_there = |one: &Neuron| self.blocks(one.registered_epoch) <= since.into();
-            vector.retain(|(uid, _)| self.state.by_uid(*uid).is_some_and(was_there));
+            let was_registered =
+                |neuron: &Neuron| self.blocks(neuron.registered_epoch) <= since.into();
+            vector.retain(|(uid, _)| self.state.by_uid(*uid).is_some_and(was_registered));
             return Ok(Some(vector));
         }
         Ok(self.state.weights(&*self.endpoint.chain.node)?.get(&uid).cloned())
@@ -95,11 +96,12 @@ impl<'a> View<'a> {
 
     /// Returns a coldkey's stake per neuron, both its own and delegated.
     pub(super) fn stakes(&self, coldkey: AccountId32) -> Result<Vec<(&Neuron, u64)>> {
-        let own = self.state.members().filter(|one| one.coldkey == coldkey && one.own_stake > 0);
-        let delegated = self.account(coldkey)?.delegations.into_iter().filter_map(|one| {
-            Some((self.state.by_key(AccountId32::parse(&one.hotkey)?.0)?, one.amount_rao.0))
+        let own =
+            self.state.members().filter(|neuron| neuron.coldkey == coldkey && neuron.own_stake > 0);
+        let delegated = self.account(coldkey)?.delegations.into_iter().filter_map(|entry| {
+            Some((self.state.by_key(AccountId32::parse(&entry.hotkey)?.0)?, entry.amount_rao.0))
         });
-        Ok(own.map(|one| (one, one.own_stake)).chain(delegated).collect())
+        Ok(own.map(|neuron| (neuron, neuron.own_stake)).chain(delegated).collect())
     }
 
     pub(super) fn stake(&self, neuron: &Neuron, coldkey: AccountId32) -> Result<u64> {
@@ -109,8 +111,8 @@ impl<'a> View<'a> {
         Ok(self
             .stakes(coldkey)?
             .iter()
-            .find(|(one, _)| one.uid == neuron.uid)
-            .map_or(0, |one| one.1))
+            .find(|(staked, _)| staked.uid == neuron.uid)
+            .map_or(0, |stake| stake.1))
     }
 
     pub(super) fn commitment(&self, neuron: &Neuron) -> Option<Registration> {
@@ -123,12 +125,12 @@ impl<'a> View<'a> {
     /// extrinsics.
     pub(super) fn events(&self) -> Vec<EventRecord<RuntimeEvent, H256>> {
         let mut events = vec![(0, RuntimeEvent::outcome(None))];
-        let included = self.endpoint.chain.transactions(|one| one.block == Some(self.block));
-        for (index, one) in (1..).zip(included) {
-            let fee = PaymentEvent::TransactionFeePaid { who: one.signer, actual_fee: 0, tip: 0 };
-            events.extend(one.outcome.clone().ok().map(|event| (index, event)));
+        let included = self.endpoint.chain.transactions(|tx| tx.block == Some(self.block));
+        for (index, tx) in (1..).zip(included) {
+            let fee = PaymentEvent::TransactionFeePaid { who: tx.signer, actual_fee: 0, tip: 0 };
+            events.extend(tx.outcome.clone().ok().map(|event| (index, event)));
             events.push((index, RuntimeEvent::TransactionPayment(fee)));
-            events.push((index, RuntimeEvent::outcome(one.outcome.err())));
+            events.push((index, RuntimeEvent::outcome(tx.outcome.err())));
         }
         let record = |(index, event)| EventRecord {
             phase: Phase::ApplyExtrinsic(index),

@@ -78,7 +78,7 @@ impl Node for Mutex<Script> {
         let epoch = parts.get(1).and_then(|text| text.parse().ok()).unwrap_or(script.epoch);
         let link = |uid| json!({"uid": uid, "hotkey": hotkey(uid).to_string()});
         let records =
-            script.records.iter().filter(|one| one.2 <= epoch).map(|(name, value, epoch)| {
+            script.records.iter().filter(|record| record.2 <= epoch).map(|(name, value, epoch)| {
                 json!({"uid": 0, "hotkey": key(0).to_string(), "name": name,
                 "value_hex": ::hex::encode(value), "epoch": epoch})
             });

@@ -4,17 +4,17 @@ use super::*;
 
 #[test]
 fn endpoints_with_one_tempo_agree_on_hashes() {
-    let (mut one, other) = (Fixture::new(), Fixture::new());
+    let (mut net, other) = (Fixture::new(), Fixture::new());
     other.advance(500);
     for block in [0, 359, 360, 36_359] {
-        assert_eq!(one.hash(block), other.hash(block));
+        assert_eq!(net.hash(block), other.hash(block));
         let header = other.rpc("chain_getHeader", json!([other.hash(block + 1)]));
-        assert_eq!(header["result"]["parentHash"], one.hash(block));
+        assert_eq!(header["result"]["parentHash"], net.hash(block));
     }
-    assert!(one.hash(36_360).is_null());
-    assert!(one.rpc("chain_getHeader", json!([other.hash(36_360)]))["result"].is_null());
-    one.restart(|options| options.tempo = 100);
-    assert_eq!(one.rpc("state_getStorage", json!(["0x", other.hash(5)]))["error"]["code"], 4003);
+    assert!(net.hash(36_360).is_null());
+    assert!(net.rpc("chain_getHeader", json!([other.hash(36_360)]))["result"].is_null());
+    net.restart(|options| options.tempo = 100);
+    assert_eq!(net.rpc("state_getStorage", json!(["0x", other.hash(5)]))["error"]["code"], 4003);
 }
 
 #[test]
@@ -41,7 +41,7 @@ fn recent_blocks_have_their_own_state_and_all_have_a_time() {
 }
 
 #[test]
-fn the_first_netuid_that_a_client_names_counts() {
+fn adopts_the_first_netuid_that_a_client_uses() {
     let mut net = Fixture::new();
     let graph = |net: &Fixture, netuid: u16| {
         net.rpc("state_call", json!(["SubnetInfoRuntimeApi_get_metagraph", hex(netuid.encode())]))
@@ -88,7 +88,7 @@ fn every_listed_key_has_a_value() {
 }
 
 #[test]
-fn reads_go_on_while_the_node_restarts() {
+fn reads_succeed_while_the_node_restarts() {
     let net = Fixture::new();
     net.script().is_down = true;
     net.advance(1);

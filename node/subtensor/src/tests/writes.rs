@@ -33,13 +33,13 @@ fn forged_and_foreign_extrinsics_change_nothing() {
 }
 
 #[test]
-fn no_change_of_one_byte_keeps_an_extrinsic_valid() {
+fn changing_any_byte_invalidates_an_extrinsic() {
     let net = Fixture::new();
     let good = net.sign(0, 0, commitment(&[Data::BigRaw(vec![7; 200])])).encode();
     let [genesis, birth] = [0, 36_359].map(|block| net.endpoint.chain.hash(block).unwrap());
     let is_valid = |bytes: &[u8]| {
         Extrinsic::decode(bytes)
-            .is_ok_and(|one| one.is_signed(net.endpoint.runtime.spec_version, genesis, birth))
+            .is_ok_and(|tx| tx.is_signed(net.endpoint.runtime.spec_version, genesis, birth))
     };
     assert!(is_valid(&good) && !is_valid(&[&good[..], &[0]].concat()));
     for at in 0..good.len() {
@@ -146,7 +146,7 @@ fn weights_are_for_the_holders_that_a_client_last_saw() {
 }
 
 #[test]
-fn a_miner_that_leaves_does_not_spoil_a_vector() {
+fn weights_stay_valid_when_a_miner_leaves() {
     let net = Fixture::new();
     // The second read simulates another client, which sees the metagraph after uid 3 has left.
     for epochs in [0, 900] {

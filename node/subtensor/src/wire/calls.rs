@@ -175,8 +175,8 @@ impl TypeInfo for Data {
         static NAMES: LazyLock<Vec<String>> =
             LazyLock::new(|| (0..=RAW_MAX).map(|length| format!("Raw{length}")).collect());
         fn with<T: TypeInfo + 'static>(all: Variants, name: &'static str, index: u8) -> Variants {
-            all.variant(name, |one| {
-                one.index(index).fields(Fields::unnamed().field(|f| f.ty::<T>()))
+            all.variant(name, |variant| {
+                variant.index(index).fields(Fields::unnamed().field(|f| f.ty::<T>()))
             })
         }
         let mut all = Variants::new().variant_unit("None", 0);
@@ -195,9 +195,9 @@ impl TypeInfo for Data {
         for (name, index) in hashes.into_iter().zip(FIRST_HASH..) {
             all = with::<[u8; 32]>(all, name, index);
         }
-        all = all.variant("TimelockEncrypted", |one| {
+        all = all.variant("TimelockEncrypted", |variant| {
             let fields = Fields::named().field(|f| f.ty::<BoundedVec<u8>>().name("encrypted"));
-            one.index(TIMELOCK).fields(fields.field(|f| f.ty::<u64>().name("reveal_round")))
+            variant.index(TIMELOCK).fields(fields.field(|f| f.ty::<u64>().name("reveal_round")))
         });
         all = with::<BoundedVec<u8>>(
             all.variant_unit("ResetBondsFlag", RESET_BONDS),

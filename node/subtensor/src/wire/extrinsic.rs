@@ -113,8 +113,8 @@ impl TypeInfo for Era {
             LazyLock::new(|| (1..=u8::MAX).map(|low| (low, format!("Mortal{low}"))).collect());
         let immortal = Variants::new().variant_unit("Immortal", 0);
         let all = NAMES.iter().fold(immortal, |all: Variants, (low, name)| {
-            all.variant(name, |one| {
-                one.index(*low).fields(Fields::unnamed().field(|f| f.ty::<u8>()))
+            all.variant(name, |variant| {
+                variant.index(*low).fields(Fields::unnamed().field(|f| f.ty::<u8>()))
             })
         });
         Type::builder().path(Path::new("Era", module_path!())).variant(all)

@@ -186,7 +186,7 @@ impl Conversation {
                 to.parts.extend(images);
             }
             ("text", _) | (_, Speaker::User) => self.parts(vec![block], &mut to.parts)?,
-            (kind, Speaker::Assistant) if is_anthropics(kind) => {
+            (kind, Speaker::Assistant) if is_anthropic_only(kind) => {
                 self.ignored.add("messages.content", kind);
             }
             (kind, _) => {
@@ -275,6 +275,6 @@ fn is_attribution(text: &str) -> bool {
 }
 
 /// Returns whether only Anthropic's servers can interpret blocks of this type.
-fn is_anthropics(kind: &str) -> bool {
+fn is_anthropic_only(kind: &str) -> bool {
     kind == "redacted_thinking" || kind.ends_with("_tool_use") || kind.ends_with("_tool_result")
 }

@@ -141,7 +141,7 @@ pub struct Translation {
     pub estimated_tokens: usize,
 }
 
-fn left_out(rest: Rest, parent: &str, ignored: &mut Ignored) {
+fn add_ignored(rest: Rest, parent: &str, ignored: &mut Ignored) {
     let given = rest.into_iter().filter(|(_, value)| value.is_some());
     given.for_each(|(name, _)| ignored.add(parent, &name));
 }
@@ -158,7 +158,7 @@ fn functions(tools: Vec<Tool>, ignored: &mut Ignored) -> Result<Vec<Function>, I
         }
         let lacks = || Invalid::at(format!("tools[{index}]"), "needs `name` and `input_schema`");
         let parameters = input_schema.filter(|_| !name.is_empty()).ok_or_else(lacks)?;
-        left_out(rest, "tools", ignored);
+        add_ignored(rest, "tools", ignored);
         functions.push(Function { name, description, parameters, strict });
     }
     Ok(functions)
@@ -191,22 +191,22 @@ impl Translation {
         let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
         let request: MessagesRequest = parse_typed(json)?;
         let mut ignored = Ignored::default();
-        left_out(request.rest, "", &mut ignored);
+        add_ignored(request.rest, "", &mut ignored);
         let conversation = Conversation::of(request.system, request.messages, ignored)?;
         let mut ignored = conversation.ignored;
         let functions = functions(request.tools.unwrap_or_default(), &mut ignored)?;
         let choice = request.tool_choice.as_ref();
-        let is_serial = choice.is_some_and(|one| one.disable_parallel_tool_use == Some(true));
+        let is_serial = choice.is_some_and(|choice| choice.disable_parallel_tool_use == Some(true));
         let choice = choice.map(|choice| tool_choice(choice, &functions)).transpose()?;
         let stop = request.stop_sequences.filter(|all| !all.is_empty());
         let is_few = stop.as_ref().is_none_or(|all| all.len() <= super::generation::STOPS_MAX);
         require(is_few, "stop_sequences", "must be at most 16 strings")?;
         let thinking = request.thinking.map(|Thinking { kind, rest }| {
-            left_out(rest, "thinking", &mut ignored);
+            add_ignored(rest, "thinking", &mut ignored);
             json!({"enable_thinking": kind != "disabled"})
         });
         let format = request.output_config.and_then(|OutputConfig { format, rest }| {
-            left_out(rest, "output_config", &mut ignored);
+            add_ignored(rest, "output_config", &mut ignored);
             format
         });
         let members = [

@@ -18,7 +18,7 @@ fn chat(members: &str) -> (Value, String) {
 }
 
 #[test]
-fn options_get_their_chat_names_and_the_rest_is_named() {
+fn translates_options_and_lists_ignored_fields() {
     let members = format!(
         r#"{HI}, "max_tokens": 9, "temperature": 0.5, "top_p": 0.9, "top_k": 4, "stream": true,
         "stop_sequences": ["END"], "metadata": {{"user_id": "u"}}, "container": null,
@@ -106,7 +106,7 @@ fn a_final_assistant_message_is_continued_unless_it_is_empty() {
 }
 
 #[test]
-fn what_has_no_translation_is_refused_by_its_own_name() {
+fn untranslatable_input_is_rejected_with_its_field_path() {
     let user = |block: &str| format!(r#""messages": [{{"role": "user", "content": [{block}]}}]"#);
     let block = "messages[0].content[0]";
     for (members, param) in [

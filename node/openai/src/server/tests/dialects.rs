@@ -194,7 +194,7 @@ fn summary(result: Result<Output, ServerError>) -> String {
 }
 
 #[tokio::test]
-async fn every_dialect_gives_the_answer_or_error_that_it_means() {
+async fn parses_the_answers_and_errors_of_every_dialect() {
     let (server, mut wrong) = (Replay::new().await, Vec::new());
     for (software, what, lines, expected) in CASES {
         let events = lines.trim().lines().map(|line| event(line.trim()).into_bytes());
@@ -208,7 +208,7 @@ async fn every_dialect_gives_the_answer_or_error_that_it_means() {
 }
 
 #[tokio::test]
-async fn the_servers_message_is_found_in_every_shape_and_kept_out_of_ours() {
+async fn extracts_the_servers_message_without_displaying_it() {
     let server = Replay::new().await;
     for (status, body) in [
         (400, r#"{"error":{"message":"secret","code":400}}"#),

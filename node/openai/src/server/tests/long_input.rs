@@ -51,7 +51,7 @@ fn kind(result: Result<Output, ServerError>) -> Option<ServerErrorKind> {
 }
 
 #[tokio::test]
-async fn input_that_was_clearly_not_read_is_too_long() {
+async fn truncated_input_is_a_context_length_error() {
     let cutting =
         |path: &str, body| reply(path, &body, &json!({"prompt_tokens": count(&body).min(CONTEXT)}));
     let server = serve(cutting).await;
@@ -71,7 +71,7 @@ async fn input_that_was_clearly_not_read_is_too_long() {
 }
 
 #[tokio::test]
-async fn text_that_takes_few_tokens_or_none_is_no_sign_of_truncation() {
+async fn text_with_few_tokens_is_not_reported_as_truncated() {
     // Only the control request, which tests the server's token counts, has `max_tokens`.
     let tokens = |body: &Value| if body["max_tokens"] == 1 { count(body) } else { 20 };
     let server =
@@ -89,11 +89,11 @@ async fn text_that_takes_few_tokens_or_none_is_no_sign_of_truncation() {
     ] {
         assert_eq!(kind(ask(&server, Route::Chat, &chat(&[message])).await), None);
     }
-    assert!(ask(&server, Route::Chat, &history(1_000)).await.is_err(), "the server is checked");
+    assert!(ask(&server, Route::Chat, &history(1_000)).await.is_err(), "truncation is detected");
 }
 
 #[tokio::test]
-async fn counts_that_leave_out_a_cache_or_mean_nothing_are_no_sign_of_truncation() {
+async fn unreliable_token_counts_are_not_reported_as_truncation() {
     type Counting = fn(usize, usize) -> Value;
     let countings: [Counting; 4] = [
         |_, _| json!(null),

@@ -101,9 +101,9 @@ impl Random {
         deltas.extend(self.pieces(&choice.content).iter().map(|text| json!({"content": text})));
         deltas.extend(self.call_deltas(&choice.tool_calls));
         deltas.extend(self.flip().then(|| json!({})));
-        let says_stop = choice.finish == Some(Finish::ToolCalls) && self.flip();
+        let reports_stop = choice.finish == Some(Finish::ToolCalls) && self.flip();
         let (finish, last) =
-            (if says_stop { Some(Finish::Stop) } else { choice.finish }, deltas.len());
+            (if reports_stop { Some(Finish::Stop) } else { choice.finish }, deltas.len());
         let chunk = |(delta, place)| {
             let piece = json!({"index": index, "delta": delta, "finish_reason": finish.filter(|_| place == last)});
             json!({"choices": [piece], "usage": running.then(|| usage(TOKENS * place / last))})

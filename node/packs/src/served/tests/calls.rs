@@ -42,7 +42,7 @@ async fn plain_requests_are_verified_under_the_users_sampling() {
 }
 
 #[tokio::test]
-async fn requests_that_could_frame_a_miner_get_no_verdict() {
+async fn unverifiable_requests_get_no_verdict() {
     let ask = |last: Value| json!({"messages": [{"role": "user", "content": "x"}, last]});
     let image = json!([{"type": "image_url", "image_url": {"url": "data:image/png;base64,AA"}}]);
     let requests = [

@@ -38,7 +38,7 @@ async fn the_space_that_a_tokenizer_adds_is_not_forced() {
 }
 
 #[tokio::test]
-async fn a_template_that_changes_past_answers_never_sees_the_miners() {
+async fn the_miners_answer_is_never_passed_through_the_template() {
     let model = || Model {
         opening: "<|channel>thought\n<channel|>",
         ..writes(&["Hello", " world", "\n", END])
@@ -49,7 +49,7 @@ async fn a_template_that_changes_past_answers_never_sees_the_miners() {
         let templated = model.templated.lock().unwrap().len();
         scorer.score_probe(&call(&Value::Null, &text("Hello world"))).await;
         let all = model.templated.lock().unwrap();
-        assert_eq!(all.len(), templated + 1, "the format is found once");
+        assert_eq!(all.len(), templated + 1, "the format is detected only once");
         assert!(!all.concat().contains("world"));
     }
 }
@@ -137,7 +137,7 @@ async fn empty_reasoning_and_control_tokens_as_markers_are_put_back() {
 }
 
 #[tokio::test]
-async fn a_model_without_reasoning_cannot_be_given_any() {
+async fn rejects_reasoning_from_a_model_that_has_none() {
     let fake = [reasoned("Plan", "Hello"), reasoned("Hello", "")];
     check(|| writes(&["Hello", END]), Value::Null, &[text("Hello")], &fake).await;
 }
@@ -153,7 +153,7 @@ async fn content_is_verified_however_long_the_reasoning_is() {
 #[tokio::test]
 async fn an_unsupported_format_is_refused_at_the_start() {
     let channels: fn() -> Model = || writes(&["<|channel|>", "Plan", END]);
-    let unknown = || Model { says: reasoned("Plan", ""), ..writes(&["Plan", END]) };
+    let unknown = || Model { chat_reply: reasoned("Plan", ""), ..writes(&["Plan", END]) };
     for model in [channels, unknown] {
         for (scorer, _) in scorers(model).await {
             let error = scorer.check().await.unwrap_err();

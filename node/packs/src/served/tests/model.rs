@@ -20,7 +20,7 @@ const WORDS: [&str; 12] = [
     " Paris", "Paris", "Rome",
 ];
 /// Tokens that the model generates but the tokenizer never produces.
-const OWN: [&str; 3] = ["\n\n", ".\n", "Hello world"];
+const MODEL_ONLY: [&str; 3] = ["\n\n", ".\n", "Hello world"];
 /// A prediction request hangs forever if its prompt contains this word.
 pub(super) const STALLS: &str = "stall";
 
@@ -41,13 +41,13 @@ pub(super) struct Model {
     /// Tokens that are likelier than those of `writes`, by position.
     pub(super) prefers: Vec<(usize, &'static str)>,
     /// The message that `/v1/chat/completions` returns.
-    pub(super) says: Value,
+    pub(super) chat_reply: Value,
     pub(super) stalled: Notify,
     pub(super) templated: Mutex<Vec<String>>,
 }
 
 fn named() -> impl Iterator<Item = (u64, &'static str)> + Clone {
-    (256..).zip(CONTROL.into_iter().chain(WORDS).chain(OWN))
+    (256..).zip(CONTROL.into_iter().chain(WORDS).chain(MODEL_ONLY))
 }
 
 fn id(piece: &str) -> u64 {
@@ -64,7 +64,7 @@ fn is_control(id: u64) -> bool {
     (256..256 + CONTROL.len() as u64).contains(&id)
 }
 
-fn spell(ids: &[u64]) -> String {
+fn detokenize(ids: &[u64]) -> String {
     String::from_utf8_lossy(&ids.iter().flat_map(|id| bytes(*id)).collect::<Vec<_>>()).into()
 }
 
@@ -82,7 +82,9 @@ impl Model {
                 rest.insert(0, b' ');
             }
             let fits = named().filter(|(_, name)| rest.starts_with(name.as_bytes()));
-            let word = fits.filter(|(_, name)| !OWN.contains(name)).max_by_key(|one| one.1.len());
+            let word = fits
+                .filter(|(_, name)| !MODEL_ONLY.contains(name))
+                .max_by_key(|token| token.1.len());
             let id = word.map_or_else(|| rest[0].into(), |(id, _)| id);
             rest.drain(..bytes(id).len());
             ids.push(id);
@@ -124,10 +126,10 @@ impl Model {
     }
 
     fn llama_prediction(&self, context: &[u64], forced: u64) -> Value {
-        let top = self.top(&spell(context));
+        let top = self.top(&detokenize(context));
         let listed = |(id, logprob): &(u64, f64)| json!({"id": id, "logprob": logprob, "bytes": if is_control(*id) { vec![] } else { bytes(*id) }});
         let mut chosen =
-            listed(top.iter().find(|one| one.0 == forced).unwrap_or(&(forced, UNLIKELY)));
+            listed(top.iter().find(|token| token.0 == forced).unwrap_or(&(forced, UNLIKELY)));
         chosen["top_logprobs"] = top.iter().map(listed).collect();
         let stops = [id("<|end|>"), id("<|endoftext|>")].contains(&forced);
         json!({"completion_probabilities": [chosen], "stop_type": if stops { "eos" } else { "limit" }})
@@ -137,10 +139,10 @@ impl Model {
         let mut text = String::new();
         let rows = prompt.iter().map(|token| {
             let listed = |(id, logprob): (u64, f64)| {
-                (id.to_string(), json!({"logprob": logprob, "decoded_token": spell(&[id])}))
+                (id.to_string(), json!({"logprob": logprob, "decoded_token": detokenize(&[id])}))
             };
             let all = [(*token, UNLIKELY)].into_iter().chain(self.top(&text));
-            text += &spell(&[*token]);
+            text += &detokenize(&[*token]);
             all.map(listed).collect::<Map<_, _>>()
         });
         json!({"choices": [{"prompt_logprobs": rows.collect::<Vec<_>>()}]})
@@ -168,7 +170,7 @@ async fn respond(
     }
     let ids = |ids: &Value| serde_json::from_value::<Vec<u64>>(ids.clone()).unwrap_or_default();
     let prompt = ids(&body["prompt"]);
-    if spell(&prompt).contains(STALLS) {
+    if detokenize(&prompt).contains(STALLS) {
         model.stalled.notify_one();
         std::future::pending::<()>().await;
     }
@@ -196,10 +198,10 @@ async fn respond(
             let text = body["prompt"].as_str().map_or_else(|| model.render(&body), str::to_owned);
             json!({"tokens": model.tokenize(&text)})
         }
-        ("/detokenize", true) => json!({"prompt": spell(&ids(&body["tokens"]))}),
+        ("/detokenize", true) => json!({"prompt": detokenize(&ids(&body["tokens"]))}),
         ("/v1/completions", true) => model.vllm_prediction(&prompt),
         ("/v1/chat/completions", _) => {
-            json!({"choices": [{"message": model.says, "finish_reason": "length"}]})
+            json!({"choices": [{"message": model.chat_reply, "finish_reason": "length"}]})
         }
         ("/v1/embeddings", _) => {
             let vector = |text: &Value| json!({"embedding": [1, text.as_str().unwrap().len(), 9]});

@@ -42,21 +42,21 @@ enum Entry {
 /// The mount plan, by canonical path. A path's nearest ancestor entry decides whether it is
 /// visible.
 #[derive(Debug, Default)]
-pub(super) struct View(BTreeMap<PathBuf, Entry>);
+pub(super) struct MountPlan(BTreeMap<PathBuf, Entry>);
 
-impl View {
+impl MountPlan {
     pub(super) fn of(settings: &Settings, runner: &Runner) -> Result<Self, MachineFault> {
-        let mut view = Self::default();
+        let mut mounts = Self::default();
         let needed = runner.libraries.iter().chain(&runner.files).map(PathBuf::as_path);
         for path in SYSTEM.map(Path::new).into_iter().chain(needed) {
-            view.show(path);
+            mounts.show(path);
         }
         for path in java_settings(&runner.program) {
-            view.show(&path);
+            mounts.show(&path);
         }
-        view.show_program(&runner.program);
+        mounts.show_program(&runner.program);
         for path in &settings.runner_paths {
-            if view.show(path).is_none() {
+            if mounts.show(path).is_none() {
                 let why = if path.exists() { "cannot be shown as a whole" } else { "is missing" };
                 let why = format!("{} of runner_paths {why}", path.display());
                 return Err(MachineFault::Runner(why));
@@ -70,9 +70,9 @@ impl View {
             // Drop mounts nested in a mounted directory, because their source paths could be
             // swapped.
             for whole in settings.runner_paths.iter().filter_map(|path| path.canonicalize().ok()) {
-                view.0.retain(|path, _| *path == whole || !path.starts_with(&whole));
+                mounts.0.retain(|path, _| *path == whole || !path.starts_with(&whole));
             }
-            view.0.retain(|path, entry| {
+            mounts.0.retain(|path, entry| {
                 *entry != Entry::Shown || allowed().any(|above| path.starts_with(above))
             });
         }
@@ -82,8 +82,8 @@ impl View {
         let shared: Vec<_> = shared.filter_map(|file| file.canonicalize().ok()).collect();
         let scorer = scorer_files(&settings.scorer).filter(|file| !shared.contains(file));
         let private = settings.private.iter().filter_map(|path| path.canonicalize().ok());
-        view.0.extend(scorer.chain(private).map(|path| (path, Entry::Hidden)));
-        Ok(view)
+        mounts.0.extend(scorer.chain(private).map(|path| (path, Entry::Hidden)));
+        Ok(mounts)
     }
 
     /// Makes a program visible, with the `lib` directory next to its `bin` directory.
@@ -162,7 +162,7 @@ impl View {
 /// passwords.
 fn java_settings(program: &Path) -> impl Iterator<Item = PathBuf> {
     let entries =
-        |dir: PathBuf| dir.read_dir().into_iter().flatten().flatten().map(|one| one.path());
+        |dir: PathBuf| dir.read_dir().into_iter().flatten().flatten().map(|entry| entry.path());
     let system =
         entries("/etc".into()).filter(|dir| dir.to_string_lossy().starts_with("/etc/java"));
     let own = program.canonicalize().ok().filter(|program| program.ends_with("bin/java"));
@@ -190,7 +190,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn private_files_are_covered_and_the_runners_own_show_through() {
+    fn hides_private_files_but_not_the_runners_files() {
         let dir = tempfile::tempdir().expect("dir");
         let root = dir.path().canonicalize().expect("real path");
         std::fs::create_dir_all(root.join("project/data")).expect("creates");
@@ -208,7 +208,7 @@ mod tests {
         let files = vec![root.join("project/data/runner.py"), root.join("project/shared.json")];
         let runner = Runner { files, program: "/bin/sh".into(), ..Runner::default() };
         let mut all = Arguments::default();
-        View::of(&settings, &runner).expect("plans").mount(&mut all);
+        MountPlan::of(&settings, &runner).expect("plans").mount(&mut all);
         let line = all.0.join(std::ffi::OsStr::new(" ")).to_string_lossy().replace(&text(""), "");
         for mount in [
             "--symlink project link --ro-bind project project --tmpfs project/data",

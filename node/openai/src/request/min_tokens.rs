@@ -45,7 +45,7 @@ fn is_shown(position: usize, message: &Message) -> bool {
 impl Request {
     /// Returns an approximate lower bound on the prompt tokens that a server reports for the
     /// untruncated input.
-    pub(crate) fn least_tokens(&self) -> usize {
+    pub(crate) fn min_tokens(&self) -> usize {
         match &self.body {
             Body::Embed(embed) => embed.input.iter().map(|text| words(text).count()).sum(),
             // A server may report the token count of only one of several prompts.

@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn failed_requests_prove_nothing() {
+    fn failed_requests_do_not_count_as_detecting_the_substitute() {
         let good = Params::default();
         let rows = [row("greedy", false), row("failed", true), row("failed", true)];
         assert_eq!(
