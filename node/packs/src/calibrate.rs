@@ -9,7 +9,7 @@ use tokio::time::timeout;
 
 use crate::chat::judge::{self, Evidence, Pool};
 use crate::chat::prompts;
-use crate::chat::reference::Reference;
+use crate::chat::reference::{HealthError, Reference};
 use crate::self_test::subject::{self, REQUEST_TIMEOUT, explain};
 use crate::self_test::template::{self, Difference};
 use crate::served::draw::{self, Draw};
@@ -108,14 +108,17 @@ pub(crate) async fn open_reference(
     embeds: bool,
 ) -> Result<Reference, String> {
     let reference = connect(options, params.model.as_deref().unwrap_or_default()).await?;
-    let health_check = if embeds {
+    let health = if embeds {
         embeddings::health_check(&reference).await
     } else {
         reference.health_check().await
     };
-    health_check
-        .map_err(|error| format!("{} cannot be a reference: {}", options.url, explain(&error)))?;
-    Ok(reference)
+    let cause = match health {
+        Ok(()) => return Ok(reference),
+        Err(HealthError::Server(error)) => explain(&error),
+        Err(unsupported) => unsupported.to_string(),
+    };
+    Err(format!("{} cannot be a reference: {cause}", options.url))
 }
 
 /// Builds calibration request number `index`. Requests alternate between greedy and sampled, and

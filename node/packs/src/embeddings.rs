@@ -5,7 +5,7 @@ use ganglion_openai::{Output, Request, Route, ServerError, ServerErrorKind, Vect
 use serde_json::{Value, json};
 
 use crate::chat::prompts;
-use crate::chat::reference::Reference;
+use crate::chat::reference::{HealthError, Reference};
 use crate::served::draw::{self, Draw, MINER_SEED};
 use crate::served::params::{Params, fraction};
 
@@ -45,8 +45,9 @@ async fn embed(reference: &Reference, request: &Value) -> Result<Output, ServerE
     Ok(output)
 }
 
-pub(crate) async fn health_check(reference: &Reference) -> Result<(), ServerError> {
-    embed(reference, &json!({"input": "Hello"})).await.map(drop)
+pub(crate) async fn health_check(reference: &Reference) -> Result<(), HealthError> {
+    embed(reference, &json!({"input": "Hello"})).await?;
+    Ok(())
 }
 
 /// Returns one minus the cosine, or the maximum of 2 for vectors that cannot be compared.

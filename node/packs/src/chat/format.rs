@@ -5,7 +5,9 @@ use serde_json::json;
 use tokio::time::{Duration, timeout};
 
 use super::prompts::user;
-use super::reference::{Candidate, Prompt, Reference, Token, members, own_request, unexpected};
+use super::reference::{
+    Candidate, HealthError, Prompt, Reference, Token, members, own_request, unexpected,
+};
 use super::{dates, llama};
 
 /// The supported opening and closing markers of reasoning. The first pair is the default.
@@ -20,9 +22,6 @@ const MARKERS: [(&str, &str); 5] = [
 const GUARDS: [&str; 2] = ["\n", "0"];
 /// A placeholder answer that every template renders unchanged.
 const ANSWER: &str = "0123456789";
-/// Suffix of the error message for an unsupported model.
-pub(crate) const UNSUPPORTED: &str = "this format is not supported (see \"Reasoning\" in docs/spec/packs.md); \
-                           pin another model, or a template that switches reasoning off";
 const SAMPLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
@@ -137,13 +136,13 @@ impl Format {
 
     /// Fails if the model's answers have markup that the verifier cannot reconstruct, because every
     /// honest miner would then be rejected.
-    pub(super) async fn check(&self, reference: &Reference) -> Result<(), ServerError> {
+    pub(super) async fn check(&self, reference: &Reference) -> Result<(), HealthError> {
         let (prompt, first) = &self.greeting;
         if let Some(first) = first.as_ref().filter(|first| reference.is_control(first)) {
             let open = ids(self.split(reference, self.markers.0).await?);
             if open.first() != Some(&first.id) && !reference.is_end(&prompt.ids, first).await? {
                 let cause = "the model begins its answers with an unknown control token";
-                return Err(unexpected(&format!("{cause}: {UNSUPPORTED}")));
+                return Err(HealthError::UnsupportedFormat(cause));
             }
         }
         if self.reasons {
@@ -160,7 +159,7 @@ impl Format {
         let _ = timeout(SAMPLE_TIMEOUT, ask).await;
         if answer.choices().iter().any(|choice| !choice.reasoning.is_empty()) {
             let cause = "the model reasons between unknown markers";
-            return Err(unexpected(&format!("{cause}: {UNSUPPORTED}")));
+            return Err(HealthError::UnsupportedFormat(cause));
         }
         Ok(())
     }

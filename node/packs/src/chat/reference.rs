@@ -33,6 +33,19 @@ pub(crate) struct Reference {
     format: Arc<OnceCell<Format>>,
 }
 
+/// The reason why a server cannot be used as a reference.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum HealthError {
+    #[error(transparent)]
+    Server(#[from] ServerError),
+    /// The server works, but the verifier cannot reconstruct its model's answers.
+    #[error(
+        "{0}: this format is not supported (see \"Reasoning\" in docs/spec/packs.md); \
+         pin another model, or a template that switches reasoning off"
+    )]
+    UnsupportedFormat(&'static str),
+}
+
 /// One position of a forced answer. A *gap* is the best token's log-probability minus a token's.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Position {
@@ -214,7 +227,7 @@ impl Reference {
 
     /// Checks the reference with a fixed answer, to distinguish a broken reference from a bad
     /// answer. Also checks that the model's answer format is supported.
-    pub(crate) async fn health_check(&self) -> Result<(), ServerError> {
+    pub(crate) async fn health_check(&self) -> Result<(), HealthError> {
         let request = own_request(&json!({"messages": [prompts::user("Hi")], "max_tokens": 8}))?;
         let answer = Choice { content: "Hello".into(), ..Choice::default() };
         judge::examine(self, (&request, &answer, false), &Params::default(), true).await?;

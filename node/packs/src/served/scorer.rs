@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use futures::StreamExt as _;
-use ganglion_openai::{Output, Request, Server, ServerError};
+use ganglion_openai::{Output, Request, Server};
 use ganglion_worker::protocol::{
     DrawnTask, Findings, Probe, ProbeVerdict, Rejection, Response, Score, ScoreProbe,
 };
@@ -17,9 +17,8 @@ use super::draw::Draw;
 use super::params::Params;
 use super::sample::Sample;
 use super::{Scoring, pins};
-use crate::chat::format::UNSUPPORTED;
 use crate::chat::judge::{self, Pool};
-use crate::chat::reference::Reference;
+use crate::chat::reference::{HealthError, Reference};
 use crate::chat::{call, prompts, quiz};
 use crate::self_test::template;
 use crate::{Pack as _, embeddings};
@@ -129,7 +128,7 @@ impl Scorer {
         self.cached_reference.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn health_check(&self, reference: &Reference) -> Result<(), ServerError> {
+    async fn health_check(&self, reference: &Reference) -> Result<(), HealthError> {
         match self.scoring {
             Scoring::EmbeddingsFidelity => embeddings::health_check(reference).await,
             _ => reference.health_check().await,
@@ -141,10 +140,12 @@ impl Scorer {
         if !self.scoring.needs_reference() {
             return Ok(());
         }
-        let health_check = self.health_check(&self.reference().await?).await;
-        health_check.map_err(|error| match error.message.contains(UNSUPPORTED) {
-            true => error.message,
-            false => format!("the server cannot be a reference: {error}. Use llama-server or vLLM"),
+        let health = self.health_check(&self.reference().await?).await;
+        health.map_err(|error| match error {
+            HealthError::UnsupportedFormat(_) => error.to_string(),
+            HealthError::Server(error) => {
+                format!("the server cannot be a reference: {error}. Use llama-server or vLLM")
+            }
         })
     }
 
@@ -218,7 +219,8 @@ impl Scorer {
         }
     }
 
-    async fn score(&self, call: &Score) -> (Vec<f64>, Findings) {
+    /// Returns the scores, the findings, and the uids whose answers were [`Verdict::Unreadable`].
+    async fn score(&self, call: &Score) -> (Vec<f64>, Findings, Vec<u16>) {
         let secret: Value = serde_json::from_str(call.secret.get()).unwrap_or_default();
         let parse = |response: &Response| {
             let task = call.input.get().as_bytes();
@@ -229,7 +231,7 @@ impl Scorer {
             self.parse_answer(own.as_deref().unwrap_or(task), response.output.as_deref()?)
         };
         let answers: Vec<_> = call.responses.iter().map(parse).collect();
-        let mut findings = Findings::default();
+        let (mut findings, mut unreadable) = (Findings::default(), Vec::new());
         for (response, _) in call
             .responses
             .iter()
@@ -246,14 +248,17 @@ impl Scorer {
             return (
                 answers.iter().map(|answer| answer.as_ref().is_some_and(is_right).into()).collect(),
                 findings,
+                unreadable,
             );
         }
-        let scores = self.score_sampled(&secret, &call.responses, &answers, &mut findings).await;
+        let scores = self
+            .score_sampled(&secret, &call.responses, &answers, &mut findings, &mut unreadable)
+            .await;
         let scores = scores.unwrap_or_else(|reason| {
             findings.void = Some(reason);
             vec![0.0; answers.len()]
         });
-        (scores, findings)
+        (scores, findings, unreadable)
     }
 
     async fn score_sampled(
@@ -262,6 +267,7 @@ impl Scorer {
         responses: &[Response],
         answers: &[Option<(Request, Output)>],
         findings: &mut Findings,
+        unreadable: &mut Vec<u16>,
     ) -> Result<Vec<f64>, String> {
         self.round_calls.send_replace(());
         let round = &mut *self.round.lock().await;
@@ -296,6 +302,9 @@ impl Scorer {
             let verdict =
                 verdict.inspect_err(|reason| round.reference = Some(Err(reason.clone())))?;
             let uid = responses[at].uid;
+            if matches!(verdict, Verdict::Unreadable(_)) {
+                unreadable.push(uid);
+            }
             match round.samples.entry(uid).or_default().record(uid, verdict) {
                 Ok(score) => scores[at] = score,
                 Err(rejection) => findings.rejected.push(rejection),
@@ -386,11 +395,11 @@ impl Scorer {
 
     /// Scores one task's responses, and builds the JSON reply to the `score` call.
     pub(super) async fn reply(&self, call: &Score) -> Value {
-        let (scores, Findings { rejected, void }) = self.score(call).await;
+        let (scores, Findings { rejected, void }, unreadable) = self.score(call).await;
         let reason = |(response, score): (&Response, &f64)| {
             if let Some(rejection) = rejected.iter().find(|rejection| rejection.uid == response.uid)
             {
-                return rejection.reason.starts_with(UNREADABLE).then_some(UNREADABLE);
+                return unreadable.contains(&rejection.uid).then_some(UNREADABLE);
             }
             let is_quiz = self.scoring == Scoring::ChatQuiz;
             (is_quiz && response.output.is_some() && *score == 0.0).then_some("wrong answer")
