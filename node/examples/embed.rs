@@ -21,7 +21,7 @@ fn main() -> Result<()> {
     if let [_, command, name] = arguments.as_slice()
         && command == "worker"
     {
-        return Ok(ganglion::models::run(name)?);
+        return Ok(ganglion::models::run_with(name, None, None)?);
     }
 
     // A fixed key is for demonstration only. Load a real one with `KeyFile::load`.

@@ -217,10 +217,10 @@ impl State {
 /// admission.set_capacity(1);
 /// let caller = Caller { hotkey: Hotkey::new([1; 32]), stake: 0.0 };
 ///
-/// let permit = admission.admit(caller).expect("a slot is free");
-/// assert!(admission.admit(caller).is_none());
+/// let permit = admission.admit_from(caller.hotkey, caller).expect("a slot is free");
+/// assert!(admission.admit_from(caller.hotkey, caller).is_none());
 /// drop(permit);
-/// assert!(admission.admit(caller).is_some());
+/// assert!(admission.admit_from(caller.hotkey, caller).is_some());
 /// ```
 #[derive(Clone, Debug, Default)]
 pub struct Admission(Arc<Mutex<State>>);
@@ -231,12 +231,6 @@ impl Admission {
         if std::mem::replace(&mut lock(&self.0).capacity, capacity) != capacity {
             gauge!(MINER_CAPACITY).set(u32::try_from(capacity).unwrap_or(u32::MAX));
         }
-    }
-
-    /// Acquires a slot for a call from the caller's own node. Returns `None` if the miner is busy.
-    #[must_use]
-    pub fn admit(&self, caller: Caller) -> Option<Permit> {
-        self.admit_from(caller.hotkey, caller)
     }
 
     /// Acquires a slot for a call that `node` makes on behalf of `caller`. Returns `None` if the

@@ -10,6 +10,7 @@
 pub mod admission;
 pub mod audit;
 pub mod budget;
+mod compat;
 mod dispatch;
 mod features;
 mod http;

@@ -2,6 +2,7 @@
 
 use metrics::{counter, gauge};
 
+pub use crate::compat::PROBE_RESULTS;
 use crate::wire::Failure;
 
 pub(crate) const REQUESTS: &str = "ganglion_gateway_requests_total";
@@ -29,8 +30,6 @@ pub const REASONS: [&str; 8] =
 pub const MINER_RESULTS: [&str; 5] = ["ok", "busy", "invalid", "failed", "cancelled"];
 /// Values of the `source` label: the validator's own node, or an audit gateway.
 pub const SOURCES: [&str; 2] = ["own", "audit"];
-/// [`ALL_PROBE_RESULTS`] without `excused`.
-pub const PROBE_RESULTS: [&str; 4] = ["passed", "rejected", "unserved", "skipped"];
 /// Values of the `result` label for probes. `excused` means that load from other callers may have
 /// caused the failure.
 pub const ALL_PROBE_RESULTS: [&str; 5] = ["passed", "rejected", "unserved", "skipped", "excused"];

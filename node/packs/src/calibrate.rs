@@ -10,6 +10,7 @@ use tokio::time::timeout;
 use crate::chat::judge::{self, Evidence, Pool};
 use crate::chat::prompts;
 use crate::chat::reference::{HealthError, Reference};
+pub use crate::compat::run_calibration as run;
 use crate::self_test::subject::{self, REQUEST_TIMEOUT, explain};
 use crate::self_test::template::{self, Difference};
 use crate::served::draw::{self, Draw};
@@ -159,15 +160,6 @@ pub(crate) async fn measure(
         }
         _ => Ok(Measurement::Failed(explain(&error))),
     })
-}
-
-/// Runs a calibration, and calls `progress` with the finished and total numbers of prompts. Use
-/// [`report`] to also learn whether the proposal is usable.
-///
-/// # Errors
-/// Fails if a server cannot be used.
-pub async fn run(plan: &Plan, progress: impl FnMut(u32, u32)) -> Result<Calibration, String> {
-    Ok(report(plan, progress).await?.calibration)
 }
 
 /// Runs a calibration and checks whether its proposal is usable. Calls `progress` with the finished

@@ -16,6 +16,7 @@ use ganglion_worker::serve::{Worker, serve};
 
 pub mod calibrate;
 mod chat;
+mod compat;
 pub mod digits;
 mod embeddings;
 #[cfg(feature = "fuzzing")]
@@ -24,10 +25,9 @@ mod pack;
 pub mod self_test;
 mod served;
 
+pub use compat::{default_task, run};
 pub use digits::Accuracy;
-pub use pack::{
-    DEFAULT_PACK, Learner, PACKS, Pack, Sample, default_task, default_task_with, pack, pack_of,
-};
+pub use pack::{DEFAULT_PACK, Learner, PACKS, Pack, Sample, default_task_with, pack, pack_of};
 pub use served::{MODEL_SERVER, ServerOptions, model_name, probes_per_epoch};
 
 /// A worker that comes with the node.
@@ -148,14 +148,6 @@ impl Diagnose for RunError {
             Self::Io(_) => Fault::Environment,
         }
     }
-}
-
-/// Runs a built-in worker without a model server; see [`run_with`].
-///
-/// # Errors
-/// Fails if the name is unknown, or on an I/O error on stdin or stdout.
-pub fn run(name: &str) -> Result<(), RunError> {
-    run_with(name, None, None)
 }
 
 /// Runs a built-in worker, which answers calls on stdin and stdout until stdin closes. Nothing else

@@ -150,12 +150,6 @@ pub fn pack_of(task: &str, scorer: Option<&str>) -> Option<&'static dyn Pack> {
     PACKS.iter().copied().filter(|pack| pack.task() == task).find(has_scorer)
 }
 
-/// Returns the `[task]` table of a new subnet with the default scorer; see [`default_task_with`].
-#[must_use]
-pub fn default_task(task_type: &str) -> TaskSpec {
-    default_task_with(task_type, None)
-}
-
 /// Returns the `[task]` table of a new subnet. `scorer` selects among the packs of the task type. A
 /// task without a pack gets round format 2, and empty parameters so that they can be revised later.
 #[must_use]
@@ -181,9 +175,9 @@ mod tests {
 
     #[test]
     fn only_a_task_without_a_pack_gets_size_limits_and_parameters() {
-        assert_eq!(default_task("digits"), TaskSpec::default());
-        let task = default_task("sentiment");
+        assert_eq!(default_task_with("digits", None), TaskSpec::default());
+        let task = default_task_with("sentiment", None);
         assert!(task.uses_bundles() && task.params == Some(TaskParams::default()));
-        assert_eq!(default_task(&"x".repeat(64)).scorer.len(), 64);
+        assert_eq!(default_task_with(&"x".repeat(64), None).scorer.len(), 64);
     }
 }

@@ -97,7 +97,8 @@ impl Plan {
         joined: Option<Manifest>,
     ) -> Result<Self, Failure> {
         let words = args.validator.as_deref().map(|line| command_words("validator", line));
-        let mut task = crate::models::default_task(args.task.as_deref().unwrap_or_default());
+        let task_type = args.task.as_deref().unwrap_or_default();
+        let mut task = crate::models::default_task_with(task_type, None);
         let mut plan = Self {
             validator: words.transpose()?.unwrap_or_default(),
             subnet: "00".repeat(32),
