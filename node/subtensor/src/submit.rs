@@ -28,7 +28,11 @@ impl Endpoint {
     pub(crate) fn submit(&self, bytes: &[u8], is_watched: bool) -> Result<H256> {
         let extrinsic = Extrinsic::decode(bytes)?;
         self.execute(&extrinsic, bytes, is_watched).inspect_err(|error| {
-            self.warn(&format!("refused {}: {error}", extrinsic.call.name()));
+            self.warn(&match Action::of(&extrinsic.call) {
+                // The error for an unsupported call already names the call.
+                Err(unsupported) if unsupported == *error => format!("refused a call: {error}"),
+                _ => format!("refused {}: {error}", extrinsic.call.name()),
+            });
             // Throttle the client, because SDK 9.9 retries refused weights without a pause.
             std::thread::park_timeout(RETRY_DELAY);
         })

@@ -109,6 +109,11 @@ fn failures_have_names_and_use_up_the_nonce() {
     }
     let script = net.script();
     assert!(script.weights.is_empty() && script.records.is_empty());
+    assert_eq!(script.warnings.len(), 7);
+    for warning in &script.warnings {
+        let names = ["root_register", "set_weights", "set_commitment"];
+        assert_eq!(names.iter().flat_map(|name| warning.matches(*name)).count(), 1, "{warning}");
+    }
 }
 
 #[test]
