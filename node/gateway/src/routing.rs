@@ -288,7 +288,7 @@ impl Lease {
         let state = lock(&self.router.state);
         let stats = state.stats.get(&self.miner.hotkey);
         match failure {
-            // A later call may have overtaken this one.
+            // A later call of this gateway may have arrived first and taken the guaranteed slot.
             Failure::Busy => !self.is_alone || stats.is_none_or(|all| all.attempts != self.attempt),
             Failure::Stalled | Failure::Timeout => !self.is_alone,
             Failure::Throttled => stats.is_none_or(|stats| {

@@ -276,7 +276,8 @@ impl Chain {
         Ok(self.cut(self.epoch_of(block))?.time.saturating_add(offset))
     }
 
-    /// Includes a transaction in the next block, unless its record is still to be certified.
+    /// Schedules a transaction for the next block, or leaves it pending until its record is
+    /// certified.
     pub(crate) fn include(&self, mut transaction: Transaction) {
         let mut progress = lock(&self.progress);
         let awaits = transaction.awaits.as_ref();

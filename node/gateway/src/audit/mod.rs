@@ -59,7 +59,7 @@ pub struct Query {
     pub after: Option<u64>,
     /// Uids of the miners for which the validator wants an answer to verify.
     pub verify: Vec<u16>,
-    /// Uids of penalised miners that need some calls to recover.
+    /// Uids of penalised miners that should still get a few calls, so that their rates can recover.
     pub retry: Vec<u16>,
     /// Whether the gateway should sample more, because the validator has too few calls to judge.
     pub urgent: bool,

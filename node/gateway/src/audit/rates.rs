@@ -219,7 +219,7 @@ pub fn judge(miners: &[&Evidence]) -> Vec<Option<Finding>> {
             if let Some(rest) = without_worst_user(miners[at].window(kind, fault), fault) {
                 excess = excess.min(rest.excess(baseline));
             }
-            // Squared, so that failing a part of the calls costs more than it saves.
+            // The factor is squared, so that dropping some calls costs a miner more than it saves.
             let factor = (1.0 - excess).powi(2);
             if excess > fault.tolerance() && findings[at].is_none_or(|old| factor < old.factor) {
                 let (rate, others_rate) = (own.value(), others.value());

@@ -190,7 +190,8 @@ impl Search {
         }
     }
 
-    /// Records a success, which shows that the earlier failures were their miners' fault.
+    /// Records a success, and penalises the miners that failed this call, since the request was
+    /// servable.
     pub fn succeeded(&self) {
         self.failures
             .iter()

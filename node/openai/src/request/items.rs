@@ -96,7 +96,7 @@ pub(super) fn translate(
             | "function_call_output"
             | "custom_tool_call"
             | "custom_tool_call_output") => {
-                // Tracking the path is slow, so it is done only to explain an error.
+                // `serde_path_to_error` is slow, so it runs only after parsing has failed.
                 let item =
                     Item::deserialize(item).or_else(|_| serde_path_to_error::deserialize(item));
                 let item = item.map_err(|error| {

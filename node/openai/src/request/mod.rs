@@ -274,7 +274,7 @@ impl Request {
 }
 
 fn parse_typed<T: DeserializeOwned>(json: &[u8]) -> Result<T, Invalid> {
-    // Tracking the path is slow, so it is done only to explain an error.
+    // `serde_path_to_error` is slow, so it runs only after parsing has failed.
     serde_json::from_slice(json).or_else(|_| {
         let input = &mut serde_json::Deserializer::from_slice(json);
         serde_path_to_error::deserialize(input).map_err(|error| {

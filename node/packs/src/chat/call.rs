@@ -11,7 +11,7 @@ use crate::served::params::{Params, fraction};
 
 /// Maximum size of a verified request. A larger one would exceed the token limit of verification.
 const REQUEST_BYTES_MAX: usize = 256 << 10;
-/// With a smaller `min_p`, nearly any token can be sampled.
+/// The lowest verifiable `min_p`. Below it, nearly any token can be sampled.
 const MIN_P_FLOOR: f64 = 0.001;
 /// Multiplier on the thresholds, because real requests differ from the calibration prompts.
 const LENIENCY: u32 = 2;
@@ -69,7 +69,7 @@ fn unverifiable_reason(body: &Value, has_calls: bool) -> Option<&'static str> {
 #[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "min_p is 0 to 1")]
 fn thresholds(body: &Value, params: &Params) -> Option<(Params, bool)> {
     let subnet = fraction(params.min_p);
-    // A server that applies the temperature first lets less likely tokens through.
+    // Allow for servers that apply the temperature before `min_p`, which admits less likely tokens.
     let temperature = body["temperature"].as_f64().unwrap_or(1.0).max(1.0);
     let min_p = body["min_p"].as_f64().unwrap_or(subnet).powf(temperature).min(subnet);
     let is_unusual = |message: &Value| {

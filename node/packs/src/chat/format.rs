@@ -26,7 +26,7 @@ const SAMPLE_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Debug)]
 pub(super) struct Format {
-    /// [`GUARDS`] with their tokens, if the tokenizer puts a space before every text.
+    /// Each of [`GUARDS`] with its token ids. Empty unless the tokenizer adds a leading space.
     guards: Vec<(&'static str, Vec<u32>)>,
     /// The token that is forced at the end of an answer.
     pub(super) end: u32,

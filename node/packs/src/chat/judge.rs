@@ -231,7 +231,8 @@ impl Pool {
             let total = moment(0).max(1.0);
             let mean = moment(1) / total;
             self.tokens = self.tokens * keep + 1.0;
-            // Capped, so that one misread token cannot outweigh many answers.
+            // The gap is capped, so that one wrongly reconstructed token cannot outweigh many
+            // answers.
             self.excess = self.excess * keep + position.gap.min(2.0 * limit) - mean;
             self.variance =
                 self.variance * keep * keep + (moment(2) / total - mean * mean).max(0.0);

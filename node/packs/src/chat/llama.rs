@@ -45,7 +45,7 @@ struct Completion {
 #[derive(Debug, Deserialize)]
 struct TokenLogprob {
     id: u32,
-    /// Empty for a control token.
+    /// The token's bytes, which are empty for a control token.
     bytes: Option<Vec<u8>>,
     logprob: f64,
     #[serde(default)]

@@ -153,7 +153,7 @@ impl Calls {
                 }
             }
         }
-        // The token that ends the last value may include the next characters.
+        // Keep two more bytes, because the last value's final token may include them.
         let end = text.floor_char_boundary(end + 2);
         Self { text: text[..end].to_owned(), spans, names }
     }

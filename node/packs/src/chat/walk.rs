@@ -50,7 +50,7 @@ pub(super) struct Limits {
 #[derive(Debug)]
 pub(super) struct WalkResult {
     pub(super) positions: Vec<Position>,
-    /// Whether [`Limits::prefers_space`] made a difference.
+    /// Whether the other value of [`Limits::prefers_space`] would have chosen a different token.
     pub(super) had_choice: bool,
 }
 

@@ -238,7 +238,7 @@ fn arguments(
         all.options("--userns-block-fd 4 --cap-add CAP_SETUID --cap-add CAP_SETGID");
     }
     let scratch = limits.scratch_bytes.saturating_add(SPARE_SCRATCH_BYTES);
-    // Without the kernel's limit, the watcher alone bounds the scratch space, as it does the memory.
+    // Without `--size`, only the watcher enforces the scratch limit, as it does for memory.
     let size = if limits_tmpfs { format!("--size {scratch}") } else { String::new() };
     all.options(&format!("--perms 1777 {size} --tmpfs /tmp --chdir /tmp"));
     all.options("--proc /proc --dir /dev --symlink /tmp /dev/shm");
