@@ -1,6 +1,6 @@
-//! An independent measurement of a miner's quality, for tasks that have a pack.
+//! Measures a miner's accuracy independently of the validators, for task types that have a pack.
 //!
-//! A second instance of the miner's worker answers the pack's probe: tasks that no validator asks.
+//! A second instance of the miner's worker answers the pack's test tasks, which no validator uses.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -11,23 +11,23 @@ use ganglion_worker::{Role, WorkerError};
 use super::spec::Model;
 use super::trial::Launcher;
 
-/// Every miner gets the same tasks.
+/// Fixed seed, so that every miner gets the same test tasks.
 pub(super) const SEED: [u8; 32] = *b"ganglion testnet accuracy seed 1";
 
 /// Outcome of a measurement.
 #[derive(Clone, Debug)]
 pub struct Measured {
-    /// What was found.
+    /// The measured accuracy.
     pub accuracy: Accuracy,
-    /// From the start of the worker to its `hello`.
+    /// Time from starting the worker until its `hello` message.
     pub ready: Duration,
 }
 
-/// Measures one model on the default task. With `state`, a learner answers as far as it has learned
-/// there, and learns nothing more.
+/// Measures a model's accuracy on the default task. If `state` is given, a learning model loads its
+/// state from there and does not train further.
 ///
 /// # Errors
-/// Why the worker does not work.
+/// If the worker fails to start or to answer.
 pub async fn measure(
     ganglion: &Path,
     model: &Model,

@@ -6,67 +6,69 @@ use serde::{Deserialize, Serialize};
 
 use super::spec::Role;
 
-/// `behaviour` of a node.
+/// A node's `behaviour` in the testnet file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "lowercase")]
 pub enum Behaviour {
-    /// What the rules ask.
+    /// Follows the protocol.
     #[default]
     Honest,
-    /// A validator that publishes what others last showed.
+    /// A validator that copies the weights that other validators last published.
     Copier,
-    /// A miner that repeats what another one answered in the round before.
+    /// A miner that repeats another miner's answers from the previous round.
     Lazy,
-    /// One model behind many hotkeys; each of them works as it should.
+    /// A miner that shares one model with many other hotkeys, and otherwise follows the protocol.
     Clone,
-    /// A validator that signs two statements where it may sign one.
+    /// A validator that signs conflicting messages.
     Equivocator {
-        /// The first epoch in which it does.
+        /// The first epoch in which the validator equivocates.
         from_epoch: u64,
-        /// Which statements.
+        /// The kinds of message that the validator signs twice.
         #[serde(with = "twice")]
         twice: Twice,
     },
-    /// A validator that commits to rows of weights and never opens them.
+    /// A validator that commits to weight vectors and never reveals them.
     Withholder,
-    /// Whose state is changed in memory while it runs: it has to notice, and to stop.
+    /// A node whose in-memory state is corrupted at run time. It must detect this and stop.
     Damaged {
-        /// The epoch that it can then not close as the others do; above 1.
+        /// The first epoch whose result differs from the other nodes'. Must be above 1.
         from_epoch: u64,
     },
     /// A miner that serves its model in rounds and to validators, and a cheaper one to everybody else.
     #[serde(rename = "two-faced")]
     TwoFaced {
-        /// Whether it cheats only at temperatures above 0.
+        /// Whether the miner cheats only at sampling temperatures above 0.
         sampled_only: bool,
     },
-    /// A miner that answers in rounds, and tells every user that it is busy.
+    /// A miner that answers in scoring rounds, but rejects every user's call as busy.
     Closed,
-    /// Registered, and not there.
+    /// A registered node that is not running.
     Offline {
-        /// The first epoch it is not there for; 1 if it is never started.
+        /// The first epoch in which the node is offline; 1 if it is never started.
         from_epoch: u64,
     },
-    /// A validator that scores its own tasks and guesses its marks.
+    /// A validator that scores its own tasks, but guesses the scores that it gives in
+    /// cross-marking.
     #[serde(rename = "mark-guesser")]
     MarkGuesser,
     /// A validator that invents the scores of half of its tasks.
     #[serde(rename = "half-scorer")]
     HalfScorer,
-    /// A validator that takes the most common answer for the right one.
+    /// A validator that assumes the most common answer is correct.
     #[serde(rename = "majority-voter")]
     MajorityVoter,
-    /// A copier whose invented scores and marks match those of the ring's other members.
+    /// A copier that colludes with the other `ring` validators, so that their invented scores and
+    /// marks agree.
     Ring,
     /// A validator that omits or inverts its marks of another validator.
     Framer {
-        /// That validator's uid.
+        /// The uid of the targeted validator.
         victim: u16,
     },
 }
 
 impl Behaviour {
-    /// Every one, from the first epoch on.
+    /// All behaviours, each starting at the earliest possible epoch.
     pub const ALL: [Self; 16] = [
         Self::Honest,
         Self::Copier,
@@ -86,7 +88,7 @@ impl Behaviour {
         Self::Framer { victim: 0 },
     ];
 
-    /// The word for people and files.
+    /// Returns the name used in testnet files and reports.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -109,7 +111,7 @@ impl Behaviour {
         }
     }
 
-    /// The behaviour of this name.
+    /// Looks up a behaviour by name.
     #[must_use]
     pub fn named(word: &str) -> Option<Self> {
         Self::ALL.into_iter().find(|one| one.name() == word)
@@ -125,7 +127,7 @@ impl Behaviour {
         Self::named(word).ok_or_else(|| format!("must be one of {}", Self::names()))
     }
 
-    /// Whether it has a meaning only with cross-marking.
+    /// Returns whether the behaviour requires cross-marking.
     #[must_use]
     pub const fn needs_marking(self) -> bool {
         matches!(
@@ -138,13 +140,14 @@ impl Behaviour {
         )
     }
 
-    /// The names, for a rule.
+    /// Returns all behaviour names, comma-separated, for error messages.
     #[must_use]
     pub fn names() -> String {
         Self::ALL.map(Self::name).join(", ")
     }
 
-    /// Who can behave so; `None` for every role but a bootnode's.
+    /// Returns the role that the behaviour requires, or `None` if any role except bootnode may have
+    /// it.
     #[must_use]
     pub const fn role(self) -> Option<Role> {
         match self {
@@ -161,7 +164,7 @@ impl Behaviour {
         }
     }
 
-    /// The same, beginning with this epoch; `None` if it has no beginning.
+    /// Returns this behaviour starting at `from_epoch`, or `None` if it has no start epoch.
     #[must_use]
     pub const fn starting(self, from_epoch: u64) -> Option<Self> {
         match self {
@@ -172,13 +175,13 @@ impl Behaviour {
         }
     }
 
-    /// Whether the node is never started.
+    /// Returns whether the node is never started.
     #[must_use]
     pub const fn never_starts(self) -> bool {
         matches!(self, Self::Offline { from_epoch: 0 | 1 })
     }
 
-    /// Whether the node is to be stopped once `certified` is the last epoch.
+    /// Returns whether the node must be stopped once epoch `certified` has been certified.
     #[must_use]
     pub const fn stops_after(self, certified: u64) -> bool {
         match self {
@@ -187,7 +190,8 @@ impl Behaviour {
         }
     }
 
-    /// What its process has to be told; `None` if it works like an honest one's.
+    /// Returns the `--behaviour` argument for the node's process, or `None` if the process runs
+    /// honestly.
     #[must_use]
     pub const fn of_process(self) -> Option<ganglion_subnet::Behaviour> {
         use ganglion_subnet::Behaviour as Process;
@@ -213,7 +217,7 @@ impl Behaviour {
     }
 }
 
-/// What an equivocator says twice, as its text.
+/// Serialises an equivocator's message kinds as one `+`-separated string.
 mod twice {
     use ganglion_subnet::Twice;
     use serde::{Deserialize as _, Deserializer, Serializer, de::Error as _};

@@ -1,24 +1,25 @@
-//! The burned share of the miners' part, derived from the payments of an epoch.
+//! Derives the burned share of the miners' emission from an epoch's payments.
 
 use ganglion_api::types::{EpochDetail, ResultRow};
 
 const ONE: u128 = u16::MAX as u128;
 
-/// The rows that were paid for mining, and those amounts in rao.
+/// Returns the result rows that were paid for mining, each with that amount in rao.
 pub(crate) fn mining_pay(detail: &EpochDetail) -> impl Iterator<Item = (&ResultRow, u64)> {
     let emitted = u128::from(detail.summary.emitted_rao.0);
     let paid = || detail.rows.iter().filter(|row| row.paid_rao.0 > 0);
     let claims = ONE + paid().map(|row| u128::from(row.dividends)).sum::<u128>();
     paid().filter(|row| row.incentive > 0).filter_map(move |row| {
-        // A validator with an incentive has one payment for both roles. Its dividends are rounded
-        // up here, so that the burn uid is left with nothing.
+        // A validator with an incentive gets one payment for both roles. Round its dividends up
+        // before subtracting them, so that rounding leaves the burn uid no mining pay.
         let dividends = u128::from(row.dividends) + u128::from(row.dividends > 0);
         let validating = u64::try_from((emitted * dividends).div_ceil(claims)).ok()?;
         Some((row, row.paid_rao.0.checked_sub(validating).filter(|rao| *rao > 0)?))
     })
 }
 
-/// From 0 to 1. A testnet's manifest has no owner, so all that no row received was burned.
+/// Returns the burned share of the miners' emission, 0 to 1. A testnet has no owner, so any
+/// emission that no participant received was burned.
 pub(crate) fn share(detail: &EpochDetail) -> f64 {
     let paid = detail.rows.iter().map(|row| row.paid_rao.0);
     let burned = paid.fold(detail.summary.emitted_rao.0, u64::saturating_sub);
@@ -26,7 +27,7 @@ pub(crate) fn share(detail: &EpochDetail) -> f64 {
     burned as f64 / all.max(1) as f64
 }
 
-/// A clause about a share, unless nothing was burned.
+/// Describes the burned share for a summary line. Returns `None` if nothing was burned.
 pub(crate) fn clause(share: f64) -> Option<String> {
     let part = if share < 1.0 { format!("{:.1} %", share * 100.0) } else { "all".into() };
     (share > 0.0).then(|| format!("{part} of the miners' part was burned"))
@@ -38,7 +39,8 @@ pub(crate) mod tests {
     use crate::observe::Observation;
     use crate::spec::{Flags, Spec};
 
-    /// An epoch in which the validator burns `percent` through its own uid.
+    /// Returns an observation of one epoch in which the validator burns `percent` through its own
+    /// uid.
     pub(crate) fn burning(percent: u16) -> Observation {
         let mut seen = crate::table::tests::observation();
         let detail = seen.epochs.get_mut(&1).unwrap();
@@ -66,7 +68,7 @@ pub(crate) mod tests {
             {name = 'b', metric = 'paid', node = 'm1', comparison = '==', against = 30},\
             {name = 'c', metric = 'paid', of = 'sum', comparison = '==', against = 100}]";
         let mut seen = burning(70);
-        // The rounding of weights must not fail `==`.
+        // A rounding error from 16-bit weights must not make `==` fail.
         seen.epochs.get_mut(&1).unwrap().summary.emitted_rao.0 += 200_000;
         let reserved = [seen.nodes.remove(1)];
         for one in Spec::parse("t.toml", text, &Flags::default()).unwrap().assertions {

@@ -16,84 +16,84 @@ use tokio::net::{UnixListener, UnixStream};
 
 use super::layout::Layout;
 
-/// Bytes of one line, either way; a status of 100 nodes is far below.
+/// Maximum size of a response in bytes. The status of 100 nodes is far smaller.
 const LINE_BYTES_MAX: u64 = 32 << 20;
-/// A client that connects and asks nothing is not waited for.
+/// Timeout for a client to send its request after connecting.
 const ASK: Duration = Duration::from_secs(5);
 
-/// An order.
+/// A command sent to a running testnet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "do", rename_all = "kebab-case")]
 pub enum Order {
-    /// Tell what is known.
+    /// Return the testnet's current status.
     Status,
     /// Stop a node.
     Stop {
-        /// Its name.
+        /// The node's name.
         name: String,
-        /// At once, as a crash would.
+        /// Kill the node immediately, to simulate a crash.
         kill: bool,
     },
     /// Start a stopped node again.
     Start {
-        /// Its name.
+        /// The node's name.
         name: String,
     },
-    /// Add a miner with a program of its own.
+    /// Add a miner that runs a custom worker program.
     AddMiner {
         /// The program and its arguments.
         command: Vec<String>,
-        /// Its name; a free one by default.
+        /// The miner's name. Defaults to an unused name.
         name: Option<String>,
     },
-    /// End the testnet.
+    /// Shut down the testnet.
     Down,
 }
 
-/// One line of the answer.
+/// One line of the response.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Line {
-    /// It goes on; for people.
+    /// A human-readable progress message. More lines follow.
     Note(String),
-    /// Done.
+    /// The command succeeded with this result.
     Done(Value),
-    /// Not done.
+    /// The command failed.
     Failed {
-        /// Why.
+        /// The error message.
         sentence: String,
-        /// What to do.
+        /// A hint on how to fix the error.
         cure: Option<String>,
-        /// Whether the one who ordered has to change something.
+        /// Whether the error was caused by the caller's input.
         input: bool,
     },
 }
 
-/// Why an order was not carried out.
+/// An error from a control command.
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
-    /// No testnet runs there.
+    /// No testnet is running in the directory.
     #[error("no testnet is running in {dir}")]
     NotRunning {
-        /// The directory.
+        /// The testnet's directory.
         dir: String,
     },
-    /// It said no.
+    /// The testnet rejected the command or failed to execute it.
     #[error("{sentence}")]
     Refused {
-        /// Why.
+        /// The error message.
         sentence: String,
-        /// What to do.
+        /// A hint on how to fix the error.
         cure: Option<String>,
-        /// Whether the one who ordered has to change something.
+        /// Whether the error was caused by the caller's input.
         input: bool,
     },
-    /// It went away, or is of another version.
+    /// The connection was lost, or the testnet runs an incompatible version.
     #[error("the testnet in {dir} did not respond: {reason}")]
     Broken {
-        /// The directory.
+        /// The testnet's directory.
         dir: String,
-        /// What happened.
+        /// The underlying error.
         reason: String,
     },
 }
@@ -123,7 +123,7 @@ impl Diagnose for ControlError {
     }
 }
 
-/// Gives an order and waits for its end; `note` gets what is said on the way.
+/// Sends a command and waits for its result. Calls `note` for each progress message.
 ///
 /// # Errors
 /// See [`ControlError`].
@@ -138,7 +138,7 @@ pub async fn give(
     };
     let broken = |reason: String| ControlError::Broken { dir: dir.clone(), reason };
     let (read, mut write) = stream.into_split();
-    let text = serde_json::to_string(order).expect("plain data is JSON") + "\n";
+    let text = serde_json::to_string(order).expect("the type serialises to JSON") + "\n";
     write.write_all(text.as_bytes()).await.map_err(|error| broken(error.to_string()))?;
     let mut lines = BufReader::new(read.take(LINE_BYTES_MAX)).lines();
     loop {
@@ -154,11 +154,11 @@ pub async fn give(
     }
 }
 
-/// Begins to take orders. Call while holding the directory's lock: a socket that is left there is of
-/// a testnet that was killed.
+/// Binds the control socket. The caller must hold the directory's lock, because an existing socket
+/// is assumed to be left over from a killed testnet and is removed.
 ///
 /// # Errors
-/// When the socket cannot be made.
+/// If the socket cannot be created.
 pub fn listen(layout: &Layout) -> io::Result<UnixListener> {
     let path = layout.socket();
     if let Some(parent) = path.parent() {
@@ -170,15 +170,15 @@ pub fn listen(layout: &Layout) -> io::Result<UnixListener> {
     }
 }
 
-/// The other side of one connection.
+/// The server's end of a connection to a control client.
 #[derive(Debug)]
 pub struct Orderer(UnixStream);
 
 impl Orderer {
-    /// Reads the order of a new connection.
+    /// Reads the command from a new connection.
     ///
     /// # Errors
-    /// When none comes, or it is none.
+    /// If the client times out or sends an invalid command.
     pub async fn meet(mut stream: UnixStream) -> io::Result<(Self, Order)> {
         let mut line = String::new();
         let read =
@@ -188,9 +188,10 @@ impl Orderer {
         Ok((Self(stream), order))
     }
 
-    /// Says one line. An orderer who went away is no failure: the order stands.
+    /// Sends one response line. Write errors are ignored, so a command completes even if its client
+    /// disconnects.
     pub async fn send_line(&mut self, line: &Line) {
-        let text = serde_json::to_string(line).expect("plain data is JSON") + "\n";
+        let text = serde_json::to_string(line).expect("the type serialises to JSON") + "\n";
         let _ = self.0.write_all(text.as_bytes()).await;
     }
 
@@ -233,7 +234,7 @@ mod tests {
         let refused = give(&layout, &order, |_| {}).await.unwrap_err();
         assert_eq!((refused.to_string(), refused.fault()), ("no".to_owned(), Fault::Input));
         server.await.unwrap();
-        // The socket file stays and nobody listens: that is no testnet either.
+        // A stale socket file without a listener also counts as not running.
         assert!(matches!(
             give(&layout, &order, |_| {}).await,
             Err(ControlError::NotRunning { .. })

@@ -3,10 +3,10 @@
 //! ```text
 //! DIR/                 mode 0700
 //! ├── subnet.toml      the manifest, for every node
-//! ├── keys/{hotkeys,coldkeys}/NAME.json    mode 0600: secrets, no password
+//! ├── keys/{hotkeys,coldkeys}/NAME.json    mode 0600, not encrypted
 //! ├── workers/NAME.env the worker settings of each node that has a command or URL
 //! ├── bootnodes.env    GANGLION_BOOTNODES, for every node but the bootnodes
-//! └── compose.env      the same, DIR, and the user who owns the hotkeys
+//! └── compose.env      GANGLION_BOOTNODES, DIR, and the user who owns the hotkeys
 //! ```
 
 use std::io;
@@ -25,22 +25,22 @@ use super::setup::{self, SetupError};
 use super::spec::competition::RUNNER_SETTING;
 use super::spec::{Entrants, Model, Role, Spec};
 
-/// Where bootnodes listen, as the files in `deploy/` have it.
+/// The bootnodes' peer port, matching the files in `deploy/`.
 pub(crate) const PORT: u16 = 7_800;
-/// Who runs a node in a container when nobody else is named: `nonroot` of the common base images.
+/// Default user id of a node in a container: the `nonroot` user of common base images.
 pub const CONTAINER_UID: u32 = 65_532;
 
-/// What to hand out.
+/// The inputs for writing a deployment bundle.
 #[derive(Debug)]
 pub struct DeploymentBundle {
-    /// The nodes and the rules.
+    /// The testnet's specification.
     pub spec: Spec,
-    /// An empty or new directory.
+    /// The output directory, which must be empty or not exist.
     pub dir: PathBuf,
-    /// When the first epoch begins, unix milliseconds.
+    /// Start of the first epoch, in Unix milliseconds.
     pub genesis_ms: u64,
-    /// Who shall own the hotkeys; `None` for whoever runs this, and for [`CONTAINER_UID`] if that is
-    /// root.
+    /// User id that will own the hotkey files. `None` means the current user, or [`CONTAINER_UID`]
+    /// if that is root.
     pub uid: Option<u32>,
 }
 
@@ -48,51 +48,52 @@ pub struct DeploymentBundle {
 #[deprecated(note = "renamed to `DeploymentBundle`")]
 pub type Handout = DeploymentBundle;
 
-/// What was written.
+/// A summary of a written deployment bundle.
 #[derive(Debug)]
 pub struct Handed {
     /// Subnet id.
     pub subnet: String,
-    /// The nodes' names, by role.
+    /// The role and name of each node.
     pub nodes: Vec<(Role, String)>,
-    /// Where others find the subnet first.
+    /// The bootnodes' multiaddresses.
     pub bootnodes: Vec<String>,
-    /// Who owns the hotkeys.
+    /// User id that owns the hotkey files.
     pub uid: u32,
 }
 
-/// Why nothing was handed out.
+/// An error from writing a deployment bundle.
 #[derive(Debug, thiserror::Error)]
 pub enum DeploymentError {
-    /// Keys, manifest or a file.
+    /// The keys, the manifest or another file could not be created.
     #[error(transparent)]
     Setup(#[from] SetupError),
-    /// There is something already, and keys are never replaced.
+    /// The output directory is not empty. Existing keys are never overwritten.
     #[error("{} is not empty", dir.display())]
     NotEmpty {
         /// The directory.
         dir: PathBuf,
     },
-    /// A node that breaks rules is told so by the process that starts it.
+    /// A node has a dishonest behaviour. Only `testnet up` can pass a behaviour to a node's
+    /// process.
     #[error(
         "cannot deploy node {name:?} with behaviour {}: deployment bundles support only \
          honest nodes",
         behaviour.name()
     )]
     Dishonest {
-        /// The node.
+        /// The node's name.
         name: String,
-        /// What it would do.
+        /// The unsupported behaviour.
         behaviour: Behaviour,
     },
-    /// A file cannot be given to another user.
+    /// A file's owner could not be changed.
     #[error("cannot change the owner of {} to user {uid}: {source}", path.display())]
     Owner {
         /// The file.
         path: PathBuf,
-        /// The user.
+        /// The intended owner's user id.
         uid: u32,
-        /// What the system says.
+        /// The underlying I/O error.
         source: io::Error,
     },
 }
@@ -140,10 +141,10 @@ impl Diagnose for DeploymentError {
     }
 }
 
-/// Makes keys for every node and writes what they need to find each other.
+/// Creates keys for every node, and writes the manifest and the bootnode addresses.
 ///
 /// # Errors
-/// See [`HandoutError`]; whatever can be checked is checked before the first key is made.
+/// See [`DeploymentError`]. Input is validated as far as possible before any key is created.
 pub fn hand_out(handout: &DeploymentBundle) -> Result<Handed, DeploymentError> {
     write(handout, &Entrants::default())
 }
@@ -189,17 +190,18 @@ pub(crate) fn write(
     Ok(Handed { subnet: manifest.subnet_id().to_hex(), nodes, bootnodes, uid })
 }
 
-/// Commands are written as the file has them: paths of this machine mean nothing on another, so the
-/// node is started in a copy of the file's directory.
+/// Writes each node's worker settings. Commands are copied verbatim, because absolute paths would
+/// be invalid on another machine; the node must be started in a copy of the testnet file's
+/// directory.
 fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
-    // A neuron is not a worker, and a bundle leaves it out.
+    // Bundles do not support Bittensor neurons.
     for node in spec.nodes.iter().filter(|node| spec.neuron(node).is_none()) {
         let (variable, command) = match &node.model {
             Some(command @ Model::Command(_)) => ("COMMAND", command),
             Some(url @ Model::Url { .. }) => ("URL", url),
             Some(Model::Builtin(_)) | None => continue,
         };
-        // Double quotes with these escapes are read alike by shells, systemd and compose.
+        // Shells, systemd and Compose all parse double quotes with these escapes in the same way.
         let escape = |text: String, c: char| text.replace(c, &format!("\\{c}"));
         let quote = |text: String| ['\\', '"', '$', '`'].into_iter().fold(text, escape);
         let command = quote(command.name());
@@ -217,12 +219,13 @@ fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
     Ok(())
 }
 
-/// The name of a node is that of its host: of its service, of its container.
+/// Returns a node's multiaddress, using its name as the host name of its service or container.
 pub(crate) fn address(name: &str, hotkey: &ganglion_types::Hotkey) -> String {
     format!("/dns4/{name}/tcp/{PORT}/p2p/{}", peer_id(hotkey))
 }
 
-/// Creates the directory; the full path, because compose reads relative ones from elsewhere.
+/// Creates `dir` and checks that it is empty. Returns its absolute path, because Compose resolves
+/// relative paths against another directory.
 fn empty_dir(dir: &Path) -> Result<PathBuf, DeploymentError> {
     let io = |source| FileError::Io { verb: "read", path: dir.into(), source };
     files::create_private_dir(dir)?;
@@ -232,7 +235,8 @@ fn empty_dir(dir: &Path) -> Result<PathBuf, DeploymentError> {
     Ok(dir.canonicalize().map_err(io)?)
 }
 
-/// The user who shall own the hotkeys; `dir` was made by whoever runs this.
+/// Returns the user id that should own the hotkeys. The current user is taken to be the owner of
+/// `dir`.
 pub(crate) fn owner(dir: &Path, wanted: Option<u32>) -> Result<u32, DeploymentError> {
     use std::os::unix::fs::MetadataExt as _;
     if let Some(uid) = wanted {
@@ -254,7 +258,7 @@ pub(crate) fn give(path: &Path, uid: u32) -> Result<(), DeploymentError> {
     std::os::unix::fs::chown(path, Some(uid), Some(uid)).map_err(refused)
 }
 
-/// A time from now on, in unix milliseconds.
+/// Returns the time `wait_ms` from now, in Unix milliseconds.
 #[must_use]
 pub fn genesis_in(wait_ms: u64) -> u64 {
     units::now_ms().saturating_add(wait_ms)
@@ -304,7 +308,7 @@ mod tests {
         let compose = read("compose.env");
         assert!(compose.contains(&format!("GANGLION_UID={}\n", handed.uid)), "{compose}");
         assert!(compose.contains("GANGLION_NET=/"), "{compose}");
-        assert!(handed.uid != 0, "nobody runs a node as root");
+        assert!(handed.uid != 0, "nodes must not run as root");
     }
 
     #[test]

@@ -26,35 +26,37 @@ use super::trial::{self, Launcher};
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::testnet::fleet";
 
-/// How often a condition is looked at while somebody waits for it.
+/// Polling interval while waiting for a condition.
 const LOOK: Duration = Duration::from_millis(200);
-/// A registration: work of seconds at the default difficulty, of minutes at a high one.
+/// Timeout for a registration. Its proof of work takes seconds at the default difficulty, and
+/// minutes at a high one.
 const REGISTER: Duration = Duration::from_secs(600);
-/// Pause between two notes about a worker that loads.
+/// Interval between progress messages while a worker loads.
 const PROGRESS_EVERY: Duration = Duration::from_secs(10);
-/// Time for a node to open its interface.
+/// Timeout for a starting node's API to respond.
 const OPEN: Duration = Duration::from_secs(60);
 
-/// Everything that runs. Locks are held for single steps, never across a wait.
+/// The node processes of a testnet and their observed state. Blocking mutexes are never held across
+/// an await.
 #[derive(Debug)]
 pub struct Fleet {
-    /// Where it lies.
+    /// The testnet's directory.
     pub layout: Layout,
-    /// The binary: of the nodes, of the built-in workers, of `register`.
+    /// The executable that runs the nodes, the built-in workers and `register`.
     pub ganglion: PathBuf,
     /// The manifest's text, the same in every node's directory.
     pub manifest: String,
-    /// Whether accuracies can be measured.
+    /// Whether the miners' accuracy can be measured.
     pub digits: bool,
     /// `worker_startup_timeout` in milliseconds, if the file sets it.
     pub worker_startup_ms: Option<u64>,
-    /// Started, unix milliseconds.
+    /// Start time, in Unix milliseconds.
     pub started_ms: u64,
     seen: Mutex<Observation>,
     processes: Mutex<BTreeMap<String, Process>>,
-    /// One change at a time.
+    /// Serialises the operations that start, stop and add nodes.
     changes: tokio::sync::Mutex<()>,
-    /// Wakes whoever waits for [`Order::Down`].
+    /// Notified when [`Order::Down`] arrives.
     down: tokio::sync::Notify,
 }
 
@@ -67,7 +69,7 @@ fn failed(sentence: impl Into<String>, hint: Option<String>) -> ControlError {
 }
 
 impl Fleet {
-    /// A testnet of which nothing runs yet.
+    /// Creates a fleet without starting any node.
     #[must_use]
     pub fn new(
         layout: Layout,
@@ -90,16 +92,16 @@ impl Fleet {
         }
     }
 
-    /// What is known.
+    /// Locks and returns the current observation.
     pub fn seen(&self) -> MutexGuard<'_, Observation> {
-        self.seen.lock().expect("nobody panics while holding this lock")
+        self.seen.lock().expect("the lock is not poisoned")
     }
 
     fn processes(&self) -> MutexGuard<'_, BTreeMap<String, Process>> {
-        self.processes.lock().expect("nobody panics while holding this lock")
+        self.processes.lock().expect("the lock is not poisoned")
     }
 
-    /// Waits until somebody ordered the end.
+    /// Waits for an [`Order::Down`] command.
     pub async fn down(&self) {
         self.down.notified().await;
     }
@@ -107,7 +109,7 @@ impl Fleet {
     /// Starts a node's process.
     ///
     /// # Errors
-    /// When the system refuses.
+    /// If the process cannot be spawned.
     pub fn launch(&self, name: &str) -> std::io::Result<()> {
         let behaviour = self.seen().node(name).map(|node| node.record.behaviour);
         let behaviour = behaviour.and_then(Behaviour::of_process);
@@ -119,7 +121,7 @@ impl Fleet {
         Ok(())
     }
 
-    /// Nodes that ended by themselves since the last look, and how.
+    /// Returns the name and exit status of each node that exited on its own since the last call.
     pub fn reap(&self) -> Vec<(String, String)> {
         let mut gone = Vec::new();
         self.processes().retain(|name, process| {
@@ -136,15 +138,15 @@ impl Fleet {
         gone
     }
 
-    /// Whether any process runs.
+    /// Returns whether any node process is running.
     #[must_use]
     pub fn is_alive(&self) -> bool {
         !self.processes().is_empty()
     }
 
-    /// Ends every node, all at once; gives the names of those that had to be killed.
+    /// Stops all nodes concurrently. Returns the names of those that had to be killed.
     pub async fn stop_all(&self) -> Vec<String> {
-        // A change under way would start a node behind our back.
+        // Wait for commands in progress, which could otherwise start a node during shutdown.
         let _change = self.changes.lock().await;
         let processes = std::mem::take(&mut *self.processes());
         let stops = processes
@@ -158,14 +160,15 @@ impl Fleet {
         killed
     }
 
-    /// Writes the state file. It is for people and scripts: the lock says whether something runs.
+    /// Writes the state file for users and scripts. Only the directory lock reliably shows whether
+    /// the testnet is running.
     pub fn save(&self) {
         if let Err(error) = self.state().write(&self.layout) {
             tracing::warn!(target: LOG, %error, "cannot update the testnet state file");
         }
     }
 
-    /// What the state file says.
+    /// Returns the current state, as written to the state file.
     pub fn state(&self) -> State {
         let seen = self.seen();
         State {
@@ -179,7 +182,7 @@ impl Fleet {
         }
     }
 
-    /// Carries out the order of one connection.
+    /// Executes a control command and sends its response.
     pub async fn serve(&self, mut orderer: Orderer, order: Order) {
         let done = match order {
             Order::Status => self.status(),
@@ -208,10 +211,10 @@ impl Fleet {
         serde_json::to_value(seen).map_err(|error| failed(error.to_string(), None))
     }
 
-    /// How a node is.
+    /// Returns the state of a node's process.
     ///
     /// # Errors
-    /// When there is none of that name, with the one that was meant.
+    /// If no node has that name. The hint suggests a similar name.
     fn life(&self, name: &str) -> Result<Life, ControlError> {
         let seen = self.seen();
         seen.node(name).map(|node| node.life.clone()).ok_or_else(|| {
@@ -245,7 +248,7 @@ impl Fleet {
         Ok(json!({"name": name, "in_order": in_order}))
     }
 
-    /// Stops the nodes whose behaviour is to be gone after the newest epoch.
+    /// Stops the `offline` nodes that must be absent from the next epoch.
     pub async fn take_offline(&self) {
         let gone: Vec<String> = {
             let seen = self.seen();
@@ -256,7 +259,7 @@ impl Fleet {
             seen.nodes.iter().filter(is_due).map(|node| node.record.name.clone()).collect()
         };
         for name in gone {
-            // Somebody may have been faster.
+            // A control command may have stopped the node already.
             let _ = self.stop(&name, false).await;
         }
     }
@@ -270,7 +273,7 @@ impl Fleet {
         self.launch_for(name).await
     }
 
-    /// Starts a node and waits until it answers.
+    /// Starts a node and waits until its API responds.
     async fn launch_for(&self, name: &str) -> Result<serde_json::Value, ControlError> {
         let launched = self.launch(name);
         launched.map_err(|error| failed(format!("cannot start {name}: {error}"), None))?;
@@ -280,7 +283,7 @@ impl Fleet {
         Ok(json!({"name": name, "pid": pid}))
     }
 
-    /// Waits until `look` finds something, as long as the node runs.
+    /// Polls `look` until it returns a value. Fails if the node exits or `limit` elapses.
     async fn until<T>(
         &self,
         limit: Duration,
@@ -325,7 +328,7 @@ impl Fleet {
         }
         self.free_name(name.clone())?;
         let model = Model::Command(command);
-        // Loading may take minutes, so the lock is taken afterwards.
+        // Loading the model may take minutes, so the lock is taken afterwards.
         let accuracy = self.try_miner(orderer, &model).await?;
         let change = self.changes.lock().await;
         let name = self.free_name(name)?;
@@ -334,7 +337,7 @@ impl Fleet {
             node.accuracy = accuracy;
         }
         self.launch_for(&name).await?;
-        // Registering takes epochs, and must not hold up a stop.
+        // Registration takes several epochs, and must not block stop commands.
         drop(change);
         orderer
             .send_line(&Line::Note(format!(
@@ -402,7 +405,7 @@ impl Fleet {
         Ok(accuracy)
     }
 
-    /// How workers of this testnet are started for a trial.
+    /// Returns a launcher for test runs of this testnet's workers.
     pub(super) fn launcher(&self) -> Result<Launcher, ganglion_base::document::Problems> {
         Ok(Launcher {
             ganglion: self.ganglion.clone(),
@@ -427,7 +430,7 @@ impl Fleet {
             return Ok(name);
         }
         let mut names = (1..).map(|number: u32| format!("added-{number}"));
-        Ok(names.find(|name| is_free(name)).expect("numbers do not end before names do"))
+        Ok(names.find(|name| is_free(name)).expect("some numbered name is unused"))
     }
 
     fn add_node(&self, name: &str, model: Model) -> Result<NodeRecord, ControlError> {
@@ -445,7 +448,7 @@ impl Fleet {
         let made = setup::make_node(&self.layout, &spec, &mut ports).map_err(wrong)?;
         drop(ports);
         let record = NodeRecord { from_genesis: false, ..made.record };
-        // Every node that runs may be asked for others: the bootnode may be the one that is down.
+        // Use running nodes as bootnodes, because the original bootnode may be stopped.
         let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
         let bootnodes: Vec<&NodeRecord> = running.map(|node| &node.record).take(8).collect();
         let settings = spec::startup_setting(self.worker_startup_ms).into_iter().collect();
@@ -455,7 +458,7 @@ impl Fleet {
         Ok(record)
     }
 
-    /// Registers a node's hotkey as `ganglion register` does it for anybody.
+    /// Registers a node's hotkey by running `ganglion register`.
     async fn register(&self, record: &NodeRecord) -> Result<(), ControlError> {
         let mut command = process::command(&self.ganglion, &self.layout);
         command

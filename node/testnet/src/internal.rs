@@ -13,19 +13,20 @@ use crate::spec::{Entrants, Spec};
 pub use crate::summary::Summary;
 use crate::up::{Options, UpError};
 
-/// Whether the testnet has parts that a deployment bundle leaves out, but an export includes.
+/// Returns whether the testnet uses features that an export supports but a deployment bundle does
+/// not.
 #[must_use]
 pub fn needs_export(spec: &Spec, parts: &Entrants) -> bool {
     parts.package.is_some() || !parts.entries.is_empty() || !spec.services.is_empty()
 }
 
-/// Whether some node has a neuron or another process.
+/// Returns whether any node runs a Bittensor neuron or a `[[node.process]]`.
 #[must_use]
 pub fn has_neurons(spec: &Spec) -> bool {
     spec.nodes.iter().any(|node| spec.neuron(node).is_some())
 }
 
-/// As [`crate::deployment::hand_out`], with fixed and reserved uids.
+/// Writes a deployment bundle, honouring the fixed and reserved uids in `parts`.
 ///
 /// # Errors
 /// See [`DeploymentError`].
@@ -36,7 +37,8 @@ pub fn write_bundle(
     crate::deployment::write(bundle, parts)
 }
 
-/// As [`crate::up::up_with_entrants`], with the burned share.
+/// Runs a testnet like [`crate::up::up_with_entrants`], and also reports the burned share of the
+/// emission.
 ///
 /// # Errors
 /// See [`UpError`].
@@ -48,7 +50,7 @@ pub async fn up(
     Box::pin(crate::up::run(options, parts, stop)).await
 }
 
-/// The URL of each node's subtensor endpoint, by the node's name.
+/// Returns the URL of each node's subtensor endpoint, keyed by node name.
 #[must_use]
 pub fn endpoints(layout: &Layout, seen: &Observation) -> BTreeMap<String, String> {
     let url = |name: &String| {
@@ -58,7 +60,7 @@ pub fn endpoints(layout: &Layout, seen: &Observation) -> BTreeMap<String, String
     seen.nodes.iter().filter_map(|node| url(&node.record.name)).collect()
 }
 
-/// The log of each process of a node, by the process's name.
+/// Returns the log path of each of a node's processes, keyed by process name.
 #[must_use]
 pub fn process_logs(layout: &Layout, node: &str) -> BTreeMap<String, PathBuf> {
     let log = |entry: std::fs::DirEntry| {

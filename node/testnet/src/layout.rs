@@ -2,9 +2,9 @@
 //!
 //! ```text
 //! testnet/             a ganglion home: `ganglion --home testnet keys list` works
-//! ├── testnet.json     what was set up and what runs
-//! ├── lock             held while `testnet up` runs
-//! ├── control.sock     where it takes orders
+//! ├── testnet.json     the nodes and their process ids
+//! ├── lock             locked while `testnet up` runs
+//! ├── control.sock     the control socket
 //! ├── subnet.toml      the manifest
 //! ├── keys/{hotkeys,coldkeys}/NAME.json
 //! ├── operations/      the journal of commands that sent operations
@@ -22,7 +22,7 @@ use ganglion_config::home::Home;
 
 use crate::spec::processes::MAIN;
 
-/// Longest path of a socket that every system takes, in bytes, less one for its end.
+/// Maximum portable length of a Unix socket path in bytes, excluding the terminating NUL.
 const SOCKET_PATH_MAX: usize = 100;
 
 /// The directory of one testnet, as an absolute path.
@@ -30,58 +30,58 @@ const SOCKET_PATH_MAX: usize = 100;
 pub struct Layout(PathBuf);
 
 impl Layout {
-    /// The testnet in `dir`, which need not exist.
+    /// Returns the layout of a testnet in `dir`, which need not exist.
     ///
     /// # Errors
-    /// When the current directory is gone.
+    /// If the current directory no longer exists.
     pub fn new(dir: &Path) -> Result<Self, FileError> {
         let io = |source| FileError::Io { verb: "find", path: dir.into(), source };
         Ok(Self(dir.canonicalize().or_else(|_| std::path::absolute(dir)).map_err(io)?))
     }
 
-    /// The directory.
+    /// Returns the testnet's directory.
     #[must_use]
     pub fn dir(&self) -> &Path {
         &self.0
     }
 
-    /// As a place for keys and nodes.
+    /// Returns the directory as a Ganglion home, for access to its keys and nodes.
     #[must_use]
     pub fn home(&self) -> Home {
         Home::new(Some(self.0.clone()))
     }
 
-    /// What was set up and what runs.
+    /// Returns the path of the state file, which lists the nodes and their process ids.
     #[must_use]
     pub fn state(&self) -> PathBuf {
         self.0.join("testnet.json")
     }
 
-    /// Held while it runs.
+    /// Returns the path of the file that is locked while the testnet runs.
     #[must_use]
     pub fn lock(&self) -> PathBuf {
         self.0.join("lock")
     }
 
-    /// The manifest.
+    /// Returns the path of the manifest.
     #[must_use]
     pub fn manifest(&self) -> PathBuf {
         self.0.join(ganglion_config::settings::MANIFEST_NAME)
     }
 
-    /// A node's data directory; `name` was checked when it was read.
+    /// Returns a node's data directory. `name` must be a validated node name.
     #[must_use]
     pub fn node(&self, name: &str) -> PathBuf {
         self.0.join("nodes").join(name)
     }
 
-    /// A node's log.
+    /// Returns the path of a node's log.
     #[must_use]
     pub fn log(&self, name: &str) -> PathBuf {
         self.node(name).join("log")
     }
 
-    /// The log of a node's neuron.
+    /// Returns the path of the log of a node's neuron.
     #[must_use]
     pub fn neuron_log(&self, name: &str) -> PathBuf {
         self.node(name).join("neuron.log")
@@ -102,31 +102,32 @@ impl Layout {
         self.node(node).join("subtensor.url")
     }
 
-    /// The addresses that endpoints show in place of the ledger's.
+    /// Returns the path of the alias file: the addresses that subtensor endpoints show instead of
+    /// those in the ledger.
     pub(crate) fn aliases(&self) -> PathBuf {
         self.0.join("keys/aliases.json")
     }
 
-    /// Where the Bittensor wallets of neurons are.
+    /// Returns the directory of the neurons' Bittensor wallets.
     #[must_use]
     pub fn wallets(&self) -> PathBuf {
         self.0.join("wallets")
     }
 
-    /// Where the logs of services are.
+    /// Returns the directory of the services' logs.
     #[must_use]
     pub fn logs(&self) -> PathBuf {
         self.0.join("logs")
     }
 
-    /// Where a node's worker keeps its state.
+    /// Returns the state directory of a node's worker.
     #[must_use]
     pub fn worker_dir(&self, name: &str) -> PathBuf {
         self.node(name).join("worker")
     }
 
-    /// Where orders are taken: in the directory, or, where its path is too long for a socket, in a
-    /// private one among the temporary files.
+    /// Returns the path of the control socket. If the testnet's path is too long for a socket, a
+    /// private temporary directory is used.
     #[must_use]
     pub fn socket(&self) -> PathBuf {
         let path = self.0.join("control.sock");
@@ -137,15 +138,15 @@ impl Layout {
         let short = name.as_str().get(..16).unwrap_or_default();
         let relative = format!("ganglion-testnet-{short}/control.sock");
         let path = std::env::temp_dir().join(&relative);
-        // TMPDIR may be too long as well, or differ with the working directory.
+        // `TMPDIR` may also be too long, or be relative to the working directory.
         let fits = path.is_absolute() && path.as_os_str().len() <= SOCKET_PATH_MAX;
         if fits { path } else { Path::new("/tmp").join(relative) }
     }
 
-    /// Removes everything that a testnet made, and nothing else; the directory too, once it is empty.
+    /// Removes only the files that a testnet creates, and then the directory if it is empty.
     ///
     /// # Errors
-    /// When something cannot be removed.
+    /// If a file cannot be removed.
     pub fn purge(&self) -> Result<(), FileError> {
         for name in ["nodes", "keys", "logs", "wallets", "operations", "packages", "subtensor"] {
             remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
@@ -153,15 +154,15 @@ impl Layout {
         for path in [self.manifest(), self.socket(), self.state(), self.lock()] {
             remove(&path, |path| std::fs::remove_file(path))?;
         }
-        // Somebody else's files are no reason to fail, and none of ours.
+        // This fails if the user has other files there, which is not an error.
         let _ = std::fs::remove_dir(&self.0);
         Ok(())
     }
 
-    /// Whether there is anything that is not known to be a testnet's.
+    /// Returns whether the directory contains unrelated files and no testnet state file.
     ///
     /// # Errors
-    /// When the directory cannot be read.
+    /// If the directory cannot be read.
     pub fn is_foreign(&self) -> Result<bool, FileError> {
         if self.state().exists() {
             return Ok(false);
@@ -181,7 +182,8 @@ impl Layout {
     }
 }
 
-/// Any command that starts a worker writes `packages/sdk` in its base directory.
+/// Returns whether `dir` is a `packages` directory with only the SDK, which any command that starts
+/// a worker writes into its home.
 fn has_only_sdk(dir: &Path) -> bool {
     dir.ends_with("packages")
         && dir.join("sdk/sdk-files").is_dir()
@@ -197,18 +199,18 @@ fn remove(path: &Path, how: impl Fn(&Path) -> io::Result<()>) -> Result<(), File
     }
 }
 
-/// Holds a directory against a second `testnet up`; the system gives it free when the process ends,
-/// however it ends.
+/// An exclusive lock that prevents a second `testnet up` in the same directory. The operating
+/// system releases it when the process exits, even after a crash.
 #[derive(Debug)]
 pub struct Lock {
     _file: std::fs::File,
 }
 
 impl Lock {
-    /// Takes the lock, `None` if another process has it. Creates the directory.
+    /// Creates the directory and takes the lock. Returns `None` if another process holds it.
     ///
     /// # Errors
-    /// When the operating system refuses.
+    /// If the lock file cannot be created or locked.
     pub fn take(layout: &Layout) -> Result<Option<Self>, FileError> {
         files::create_private_dir(layout.dir())?;
         let path = layout.lock();

@@ -10,7 +10,7 @@
 //!   │      ▲                                  │
 //!   │   control ◄─ testnet stop|start|...     │ GET /v1/...
 //!   ├─► observe ◄─────────────────────────────┘
-//!   └─► table, sentences; verdict, measure ─► report
+//!   └─► table, summaries; verdict, measure ─► report
 //! ```
 //! Read [`spec::Spec`] first, then [`observe::Observation`], [`verdict::Evidence`] and, for what a
 //! file asserts, [`assertions::Assertion`] and [`measure::Metric`].

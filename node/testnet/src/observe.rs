@@ -18,28 +18,28 @@ use super::setup::NodeRecord;
 use super::spec::Role;
 use super::usage::{self, Usage};
 
-/// Epochs asked for at once, the most that a node gives.
+/// Epochs per request, which is the API's maximum page size.
 const PAGE: u64 = 100;
-/// Round reports asked for at once.
+/// Maximum number of round reports per request.
 const ROUNDS_MAX: usize = 8;
 
-/// How a node of the testnet is.
+/// The state of a node's process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "is", rename_all = "lowercase")]
 pub enum Life {
-    /// Its process runs.
+    /// The process is running.
     Running,
-    /// Somebody asked for that.
+    /// The process was stopped on request, or has not been started.
     Stopped,
-    /// It ended by itself.
+    /// The process exited on its own.
     Ended {
-        /// How, such as `exit code 3`.
+        /// The exit status, such as `exit code 3`.
         how: String,
     },
 }
 
 impl Life {
-    /// One word for a table.
+    /// Returns the state's label for the status table.
     #[must_use]
     pub const fn word(&self) -> &'static str {
         match self {
@@ -50,47 +50,48 @@ impl Life {
     }
 }
 
-/// What one node said.
+/// The observed state of one node.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct NodeView {
-    /// How it was set up.
+    /// The node's configuration.
     pub record: NodeRecord,
-    /// Whether its process runs.
+    /// The state of the node's process.
     pub life: Life,
-    /// How often it was started; answers of an earlier life do not count.
+    /// How many times the node was started. Responses from before the last start are ignored.
     pub starts: u32,
-    /// Whether it was ever away after genesis.
+    /// Whether the node was ever down after genesis.
     pub was_away: bool,
-    /// Its last status, `None` while it does not answer.
+    /// The latest status, or `None` while the node does not respond.
     pub status: Option<Status>,
-    /// The epochs it holds, as its present life shows them; genesis is not one.
+    /// The certified epochs that the node reported since its last start, excluding genesis.
     pub held: BTreeMap<u64, EpochSummary>,
-    /// Epochs it said it missed, in any life.
+    /// Epochs that the node reported as missed, across restarts.
     pub missed: BTreeSet<u64>,
-    /// Epochs that it was seen to be at as they were new.
+    /// Epochs that the node reported as its latest at some poll.
     pub present: BTreeSet<u64>,
-    /// For each hotkey the tasks this validator scored: in former lives, and in this one.
+    /// The number of tasks that this validator scored for each hotkey, before and since its last
+    /// start.
     pub scored: BTreeMap<String, (u64, u64)>,
-    /// For each hotkey the moving average of its scores.
+    /// This validator's moving average of scores for each hotkey.
     pub averages: BTreeMap<String, f64>,
-    /// What it used, as its present life shows it after the epochs that were looked at.
+    /// Resource usage samples since the node's last start, by epoch.
     #[serde(default)]
     pub usage: BTreeMap<u64, Usage>,
-    /// Epochs after which what it holds did not add up, in any life.
+    /// Samples in which the node's token supply was not conserved, by epoch and across restarts.
     #[serde(default)]
     pub unbalanced: BTreeMap<u64, Usage>,
-    /// Measured share of right answers, for a miner that could be measured.
+    /// A miner's fraction of correct answers, if it could be measured.
     pub accuracy: Option<f64>,
-    /// What cost it score, one entry per cause.
+    /// Problems that lowered the node's score, one entry per cause.
     #[serde(default)]
     pub problems: Vec<NodeProblem>,
-    /// What keeps it from working, as it last reported.
+    /// The problem that prevents the node from working, as last reported.
     #[serde(default)]
     pub obstacle: Option<String>,
 }
 
 impl NodeView {
-    /// A node that was not heard of yet.
+    /// Creates the view of a node that has not been started yet.
     #[must_use]
     pub fn new(record: NodeRecord) -> Self {
         Self {
@@ -112,19 +113,20 @@ impl NodeView {
         }
     }
 
-    /// Whether its status shows its worker in this state: `starting`, `ready` or `failing`.
+    /// Returns whether the node reports its worker in `state`: `starting`, `ready` or `failing`.
     #[must_use]
     pub fn worker_is(&self, state: &str) -> bool {
         self.status.as_ref().is_some_and(|status| status.worker == state)
     }
 
-    /// The last line that its worker logged, safe to print.
+    /// Returns the worker's last log line, sanitised for printing.
     #[must_use]
     pub fn worker_log(&self) -> Option<String> {
         self.status.as_ref()?.worker_log.as_deref().map(problems::plain)
     }
 
-    /// A new life begins: what it holds has to be shown anew.
+    /// Records a start of the node's process. Clears its epochs, so that they are fetched and
+    /// checked again.
     pub fn begin_life(&mut self, pid: Option<u32>) {
         self.life = Life::Running;
         self.was_away |= self.starts > 0;
@@ -138,7 +140,7 @@ impl NodeView {
         }
     }
 
-    /// This life is over.
+    /// Records that the node's process has ended.
     pub fn end_life(&mut self, life: Life) {
         self.life = life;
         self.was_away = true;
@@ -146,7 +148,7 @@ impl NodeView {
         self.record.pid = None;
     }
 
-    /// The last epoch it holds without a gap before it.
+    /// Returns the highest epoch up to which the node has every certificate.
     #[must_use]
     pub fn certified(&self) -> u64 {
         (1..).zip(self.held.keys()).take_while(|(expected, epoch)| expected == *epoch).count()
@@ -154,34 +156,34 @@ impl NodeView {
     }
 }
 
-/// Everything known.
+/// Everything that has been observed about a running testnet.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Observation {
     /// Subnet id, hex.
     pub subnet: String,
-    /// First window, unix milliseconds.
+    /// Start of the first epoch, in Unix milliseconds.
     pub genesis_ms: u64,
     /// Epoch length in milliseconds.
     pub epoch_ms: u64,
-    /// Budget of an epoch.
+    /// Emission per epoch, in rao.
     pub budget_rao: u64,
     /// The nodes in the order in which they were set up.
     pub nodes: Vec<NodeView>,
-    /// Certified epochs in full, from the first node that showed them.
+    /// The details of each certified epoch, from the first node that reported it.
     pub epochs: BTreeMap<u64, EpochDetail>,
     /// The latest metagraph.
     pub metagraph: Option<Metagraph>,
-    /// Validators as they stood after the epochs that were looked at, by hotkey.
+    /// The validators' state after each sampled epoch, keyed by epoch and hotkey.
     #[serde(default)]
     pub standings: BTreeMap<u64, BTreeMap<String, ValidatorSummary>>,
 }
 
-/// A validator after an epoch.
+/// A validator's state after an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ValidatorSummary {
-    /// Its stake.
+    /// The validator's stake.
     pub stake_rao: Amount,
-    /// Epoch of its last weights.
+    /// The epoch in which the validator last set weights.
     pub last_update: u64,
 }
 
@@ -198,24 +200,24 @@ impl ValidatorSummary {
     }
 }
 
-/// What to ask a node.
+/// The parameters for polling one node.
 #[derive(Clone, Debug)]
 pub struct Question {
     /// The node's name.
     pub name: String,
-    /// Of which life the answer has to be.
+    /// The node's start count, used to discard a response from before a restart.
     pub starts: u32,
-    /// Where.
+    /// The URL of the node's API.
     pub api: String,
-    /// The first epoch it has not shown.
+    /// The first epoch that the node has not reported yet.
     pub from: u64,
-    /// The first epoch that nobody has shown in full.
+    /// The first epoch whose details no node has reported yet.
     pub detail_from: u64,
-    /// Whether it has scores.
+    /// Whether the node is a validator, and so has scores to fetch.
     pub validator: bool,
 }
 
-/// What it answered.
+/// A node's responses to one poll.
 #[derive(Clone, Debug)]
 pub struct Reply {
     name: String,
@@ -229,7 +231,7 @@ pub struct Reply {
     rounds: Option<Rounds>,
 }
 
-/// Asks one node. Blocks; what does not come is left out.
+/// Polls one node, blocking. Failed requests leave their part of the reply empty.
 #[must_use]
 pub fn ask(question: &Question) -> Reply {
     let mut reply = Reply {
@@ -249,7 +251,8 @@ pub fn ask(question: &Question) -> Reply {
         let page = format!("/v1/epochs?from={}&limit={PAGE}", question.from);
         reply.held = client.get(&page).unwrap_or_default();
     }
-    // A few at a time: a node that just came back has many, and the others wait.
+    // Fetch only a few epochs per poll, so that a node with a backlog does not delay the next poll
+    // of the others.
     for epoch in (question.detail_from..=status.epoch).take(4) {
         let Ok(detail) = client.get(&format!("/v1/epochs/{epoch}")) else { break };
         reply.details.push(detail);
@@ -259,7 +262,8 @@ pub fn ask(question: &Question) -> Reply {
         reply.usage = usage::ask(&client);
     }
     if !reply.held.is_empty() || status.worker == "failing" {
-        // The new epochs, the running round, and one that may have been unfinished last time.
+        // Fetch the new epochs' rounds, the current round, and one that may have been unfinished at
+        // the last poll.
         let limit = reply.held.len().min(ROUNDS_MAX - 2) + 2;
         reply.rounds = client.get(&format!("/v1/rounds?limit={limit}")).ok();
     }
@@ -271,24 +275,24 @@ pub fn ask(question: &Question) -> Reply {
 }
 
 impl Observation {
-    /// A node by its name.
+    /// Looks up a node by name.
     #[must_use]
     pub fn node(&self, name: &str) -> Option<&NodeView> {
         self.nodes.iter().find(|node| node.record.name == name)
     }
 
-    /// The same, to change it.
+    /// Looks up a node by name, mutably.
     pub fn node_mut(&mut self, name: &str) -> Option<&mut NodeView> {
         self.nodes.iter_mut().find(|node| node.record.name == name)
     }
 
-    /// A node by its hotkey.
+    /// Looks up a node by hotkey.
     #[must_use]
     pub fn by_hotkey(&self, hotkey: &str) -> Option<&NodeView> {
         self.nodes.iter().find(|node| node.record.hotkey == hotkey)
     }
 
-    /// What to ask the nodes that run.
+    /// Returns the poll parameters for each running node.
     #[must_use]
     pub fn questions(&self) -> Vec<Question> {
         let detail_from = self.epochs.last_key_value().map_or(1, |(epoch, _)| epoch + 1);
@@ -304,7 +308,7 @@ impl Observation {
         running.map(question).collect()
     }
 
-    /// Takes an answer in.
+    /// Merges a node's reply into the observation.
     pub fn take(&mut self, reply: Reply) {
         let known = self.metagraph.as_ref().map_or(0, |metagraph| metagraph.epoch);
         let Some(node) = self.node_mut(&reply.name) else { return };
@@ -350,14 +354,15 @@ impl Observation {
         }
     }
 
-    /// The last epoch that any node shows.
+    /// Returns the latest epoch that any node has reported.
     #[must_use]
     pub fn newest(&self) -> u64 {
         let held = self.nodes.iter().filter_map(|node| node.held.last_key_value());
         held.map(|(epoch, _)| *epoch).max().unwrap_or(0)
     }
 
-    /// Validators as they stood after an epoch, or at the look nearest to it.
+    /// Returns the validators' state from the latest sample up to `epoch`, or else from the first
+    /// later sample.
     #[must_use]
     pub fn validators_at(&self, epoch: u64) -> Option<&BTreeMap<String, ValidatorSummary>> {
         let before = self.standings.range(..=epoch).next_back();
@@ -372,7 +377,7 @@ impl Observation {
         self.validators_at(epoch)
     }
 
-    /// Paid to a hotkey up to an epoch.
+    /// Returns the total rao paid to a hotkey up to and including epoch `up_to`.
     #[must_use]
     pub fn paid(&self, hotkey: &str, up_to: u64) -> u64 {
         let rows = self.epochs.range(..=up_to).flat_map(|(_, detail)| &detail.rows);
@@ -380,14 +385,14 @@ impl Observation {
             .fold(0, |sum: u64, row| sum.saturating_add(row.paid_rao.0))
     }
 
-    /// Tasks of a miner that validators scored, all together.
+    /// Returns the number of a miner's tasks that were scored, summed over all validators.
     #[must_use]
     pub fn scored(&self, hotkey: &str) -> u64 {
         let counts = self.nodes.iter().filter_map(|node| node.scored.get(hotkey));
         counts.fold(0, |sum: u64, (former, present)| sum.saturating_add(former + present))
     }
 
-    /// Mean over validators of their moving average of a miner's scores.
+    /// Returns a miner's moving-average score, averaged over the validators.
     #[must_use]
     pub fn score(&self, hotkey: &str) -> Option<f64> {
         let known: Vec<f64> =

@@ -21,7 +21,7 @@ const PACKAGE: Field = Field {
     origin: "",
 };
 
-/// The project, and the line of the testnet file that names it.
+/// The package's project directory, and the line of the testnet file that names it.
 #[derive(Clone, Debug)]
 pub(crate) struct PackageSource {
     pub(crate) dir: PathBuf,
@@ -34,7 +34,8 @@ impl PackageSource {
         Some(Self { dir, line: notes.line_of(PACKAGE.key) })
     }
 
-    /// Names the package in the manifest, and leaves its archive where the testnet's nodes find it.
+    /// Adds the package's id to the manifest, and saves its archive in the testnet's home for the
+    /// nodes to load.
     pub(crate) fn publish(
         &self,
         spec: &Spec,

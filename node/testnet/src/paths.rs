@@ -2,8 +2,8 @@
 
 use std::path::Path;
 
-/// Makes every word absolute that names something in `dir`. Other words stay as they are, so they are
-/// looked up in `PATH` or in the working directory when the worker starts.
+/// Makes absolute every word of `command` that names an existing path in `dir`. Other words are
+/// unchanged, and are looked up in `PATH` or the working directory when the worker starts.
 #[must_use]
 pub fn resolve(command: &[String], dir: &Path) -> Vec<String> {
     let word = |(index, word): (usize, &String)| {
@@ -23,7 +23,8 @@ fn looks_like_path(word: &str) -> bool {
     word.contains(['.', '/']) && word.contains(|c| c != '.')
 }
 
-/// Symbolic links are kept: the interpreter of a virtual environment is one.
+/// Returns the absolute form of a relative path that exists in `dir`. Symlinks are not resolved,
+/// since that would bypass a Python virtual environment.
 fn absolute(word: &str, dir: &Path) -> Option<String> {
     let path = dir.join(word);
     if Path::new(word).is_absolute() || !path.exists() {

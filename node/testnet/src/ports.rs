@@ -9,23 +9,24 @@ use std::sync::atomic::{AtomicU32, Ordering::Relaxed};
 
 use super::setup::SetupError;
 
-/// Below are ports that well-known services have.
+/// The lowest port to allocate. Well-known services use lower ports.
 const FIRST: u16 = 10_000;
-/// Where most systems begin to give ports to connections that go out.
+/// The start of the ephemeral port range on most systems.
 const EPHEMERAL: u16 = 32_768;
-/// With fewer ports before those than this, theirs are used as well.
+/// If fewer ports than this lie below the ephemeral range, ephemeral ports are used too.
 const ENOUGH: u16 = 2_000;
-/// A process looks this far from where one begins whose number is one less.
+/// Distance between the first ports tried by processes with consecutive pids.
 const PER_PROCESS: u32 = 101;
 
 /// How many ports this process has tried.
 static TRIED: AtomicU32 = AtomicU32::new(0);
 
-/// Free ports of loopback. They are fixed before a node starts, so that a restarted one has the same.
+/// An allocator of free loopback ports. Ports are assigned before a node starts, so they survive
+/// restarts.
 ///
-/// All stay bound until the last is taken. Afterwards nothing takes them by chance before their node listens: they are
-/// none of those that the system gives to connections that go out, no two are the same in one process, and other
-/// processes begin to look elsewhere.
+/// Allocated ports stay bound until the allocator is dropped. A collision before the node binds
+/// them is unlikely: they lie outside the ephemeral range, a process does not repeat them, and
+/// other processes start their search at other offsets.
 #[derive(Debug, Default)]
 pub struct Ports {
     held: Vec<TcpListener>,
@@ -33,16 +34,16 @@ pub struct Ports {
 }
 
 impl Ports {
-    /// None of these either, though nobody may listen there now.
+    /// Creates an allocator that skips the `known` ports, even if they are currently unbound.
     #[must_use]
     pub fn except(known: impl IntoIterator<Item = u16>) -> Self {
         Self { held: Vec::new(), known: known.into_iter().collect() }
     }
 
-    /// A free port.
+    /// Allocates a free port.
     ///
     /// # Errors
-    /// When there is none.
+    /// If no port is free.
     pub fn take(&mut self) -> Result<u16, SetupError> {
         let limits = ganglion_base::files::read_system("/proc/sys/net/ipv4/ip_local_port_range");
         self.look(&before(limits.as_deref()), &TRIED)
@@ -68,14 +69,15 @@ impl Ports {
     }
 }
 
-/// The ports before those that the system gives to connections that go out, of which Linux names the first and the last.
+/// Returns the usable ports below the ephemeral range. `limits` is the content of Linux's
+/// `ip_local_port_range`.
 fn before(limits: Option<&str>) -> Range<u16> {
     let first = limits.and_then(|text| text.split_whitespace().next()?.parse().ok());
     let end = first.filter(|first| *first >= FIRST + ENOUGH).unwrap_or(EPHEMERAL);
     FIRST..end
 }
 
-/// Where a process looks for a port after so many others.
+/// Returns the port that a process tries after `tried` earlier attempts.
 fn nth(range: &Range<u16>, process: u32, tried: u32) -> u16 {
     let place = process.wrapping_mul(PER_PROCESS).wrapping_add(tried) % range.len() as u32;
     range.start + place as u16
@@ -95,7 +97,7 @@ mod tests {
         assert!(taken.is_disjoint(&again), "{taken:?} {again:?}");
         let any = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
         let any = any.local_addr().unwrap().port();
-        assert!(taken.iter().chain(&again).all(|port| *port < any), "{any} is given to anybody");
+        assert!(taken.iter().chain(&again).all(|port| *port < any), "ephemeral port {any}");
     }
 
     #[test]

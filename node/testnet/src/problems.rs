@@ -1,4 +1,4 @@
-//! Why nodes scored zero or rounds were void, collected from each node's `GET /v1/rounds`.
+//! Collects the causes of zero scores and void rounds from each node's `GET /v1/rounds`.
 
 use std::collections::BTreeSet;
 
@@ -9,20 +9,22 @@ use super::behaviour::Behaviour;
 use super::observe::{NodeView, Observation};
 use super::spec::Role;
 
-/// Causes kept per node; nodes know fewer.
+/// Maximum number of causes kept per node. This exceeds the number of causes that nodes define.
 const CAUSES_MAX: usize = 32;
-/// Characters kept of a message.
+/// Maximum length of a stored message, in characters.
 const MESSAGE_CHARS_MAX: usize = 600;
-/// The cause of a zero score that the miner's own node cannot see.
+/// Cause code for a zero score whose reason only the validator can see.
 const REPORTED_BY_VALIDATOR: &str = "reported_by_validator";
-/// The cause of a zero score for answers that did arrive.
+/// Cause code for answers that arrived but were all scored zero.
 const SCORED_ZERO: &str = "scored_zero";
 
-/// Marks a node whose neuron has exited. It has no epochs, so only the table shows it.
+/// Cause code for a node whose neuron has exited. Such a problem has no epochs, so only the status
+/// table shows it.
 pub(crate) const NEURON_EXITED: &str = "neuron_exited";
-/// The cause of every warning of a node's subtensor endpoint.
+/// Cause code for all warnings from a node's subtensor endpoint.
 pub(crate) const SUBTENSOR_WARNING: &str = "subtensor_warning";
-/// Warnings kept per node that begin with the same word, so that one kind cannot displace another.
+/// Maximum number of warnings per node with the same first word, so that one kind cannot crowd out
+/// the others.
 const SIMILAR_WARNINGS_MAX: usize = 16;
 const WARNINGS_MAX: usize = 256;
 const MORE_WARNINGS: &str = "further warnings are only in the neuron's log";
@@ -32,16 +34,17 @@ const MORE_WARNINGS: &str = "further warnings are only in the neuron's log";
 pub struct NodeProblem {
     /// The node's name.
     pub node: String,
-    /// A cause of `GET /v1/rounds`, `reported_by_validator`, `scored_zero` or `subtensor_warning`.
+    /// A cause code from `GET /v1/rounds`, or `reported_by_validator`, `scored_zero` or
+    /// `subtensor_warning`.
     pub cause: String,
     /// The latest message for this cause.
     pub message: String,
-    /// The epochs in which it occurred.
+    /// The epochs in which the problem occurred.
     pub epochs: BTreeSet<u64>,
 }
 
 impl NodeProblem {
-    /// Node, epochs and message in one line.
+    /// Formats the node, epochs and message as one line.
     #[must_use]
     pub fn sentence(&self) -> String {
         let (first, last) = (self.epochs.first().unwrap_or(&0), self.epochs.last().unwrap_or(&0));
@@ -55,7 +58,7 @@ impl NodeProblem {
     }
 }
 
-/// Text from a worker or a node without control characters, cut to a bounded length.
+/// Removes control characters from a worker's or node's text, and truncates it.
 pub(super) fn plain(text: &str) -> String {
     let spaced = text.chars().map(|c| if c.is_whitespace() { ' ' } else { c });
     spaced.filter(|c| !ganglion_base::text::is_unsafe(*c)).take(MESSAGE_CHARS_MAX).collect()
@@ -67,7 +70,8 @@ pub(super) fn record(seen: &mut Observation, name: &str, rounds: &Rounds) {
         node.obstacle = rounds.problem.as_ref().map(|problem| plain(&problem.message));
     }
     for round in rounds.rounds.iter().rev().filter(|round| round.finished) {
-        // The validators' own reports say this sooner, and by name.
+        // Skip zero scores here: the validators' reports show them sooner, and identify the
+        // validator.
         for problem in round.problems.iter().filter(|problem| problem.cause != SCORED_ZERO) {
             if let Some(node) = seen.node_mut(name) {
                 add(node, round.epoch, &problem.cause, &problem.message);
@@ -106,7 +110,7 @@ fn add(node: &mut NodeView, epoch: u64, cause: &str, message: &str) {
 
 /// Records a warning of a node's endpoint. Returns the text to show, unless it is a repeat.
 pub(crate) fn add_warning(seen: &mut Observation, name: &str, warning: &str) -> Option<String> {
-    // Figures in parentheses change from epoch to epoch.
+    // Ignore parenthesised text when comparing, since the numbers in it change every epoch.
     fn gist(text: &str) -> impl Iterator<Item = &str> {
         text.split(['(', ')']).step_by(2)
     }
@@ -132,7 +136,7 @@ pub(crate) fn add_warning(seen: &mut Observation, name: &str, warning: &str) -> 
     Some(message)
 }
 
-/// Records how a node's neuron exited, or with `None` that it runs again.
+/// Records how a node's neuron exited. `None` clears the record after a restart.
 pub(crate) fn set_neuron_exit(seen: &mut Observation, name: &str, message: Option<&str>) {
     let Some(node) = seen.node_mut(name) else { return };
     node.problems.retain(|problem| problem.cause != NEURON_EXITED);
@@ -144,8 +148,9 @@ pub(crate) fn set_neuron_exit(seen: &mut Observation, name: &str, message: Optio
     }));
 }
 
-/// The problems of all nodes up to an epoch. What validators say about a miner is left out for epochs
-/// that the miner explains itself, and for nodes that misbehave on purpose. Warnings are never left out.
+/// Returns all nodes' problems up to epoch `last`. Validators' reports about a miner are omitted if
+/// the miner reported its own problem for that epoch, or misbehaves on purpose. Endpoint warnings
+/// are always included.
 #[must_use]
 pub fn up_to(seen: &Observation, last: u64) -> Vec<NodeProblem> {
     let is_second_hand =
@@ -169,8 +174,8 @@ pub fn up_to(seen: &Observation, last: u64) -> Vec<NodeProblem> {
     all
 }
 
-/// The failure of a run in which miners worked and none was ever scored above zero or paid. A scorer
-/// that sets its own weights need not give scores.
+/// Returns a failure message if miners ran but none ever scored above zero or was paid. Pay counts
+/// because a scorer that sets weights directly need not give scores.
 #[must_use]
 pub fn nobody_scored(seen: &Observation, last: u64) -> Option<String> {
     let works = |node: &&NodeView| {

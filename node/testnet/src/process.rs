@@ -14,7 +14,7 @@ use tokio::process::{Child, ChildStdin, Command};
 
 use super::layout::Layout;
 
-/// What a node gets to stop in order before it is killed.
+/// Grace period for a clean shutdown, after which a node is killed.
 const STOP: Duration = Duration::from_secs(5);
 
 /// A running node.
@@ -25,11 +25,11 @@ pub struct Process {
 }
 
 impl Process {
-    /// Starts the node `name` of a testnet, honest if nothing else is said. Its output is added to its
-    /// log.
+    /// Starts the node `name`, which is honest unless `behaviour` is given. Its output is appended
+    /// to its log.
     ///
     /// # Errors
-    /// When the system cannot start it, or write its log.
+    /// If the process cannot be spawned or its log cannot be opened.
     pub fn start(
         ganglion: &Path,
         layout: &Layout,
@@ -44,7 +44,7 @@ impl Process {
             .stdin(Stdio::piped())
             .stdout(log.try_clone()?)
             .stderr(log)
-            // Ctrl-C in the terminal is for the testnet, which then stops its nodes in order.
+            // Ctrl-C must reach only the testnet, which then stops its nodes cleanly.
             .process_group(0)
             .kill_on_drop(true);
         if let Some(behaviour) = behaviour {
@@ -55,18 +55,19 @@ impl Process {
         Ok(Self { child, stdin })
     }
 
-    /// Its id, while it runs.
+    /// Returns the process id while the node runs.
     #[must_use]
     pub fn pid(&self) -> Option<u32> {
         self.child.id()
     }
 
-    /// How it ended, if it did.
+    /// Returns the exit status, if the process has exited.
     pub fn ended(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
     }
 
-    /// Lets it stop in order, and kills it if that takes too long; `true` if it did not need to.
+    /// Requests a clean shutdown, and kills the node after a timeout. Returns `true` if it exited
+    /// in time.
     pub async fn stop(mut self) -> bool {
         drop(self.stdin.take());
         let in_time = tokio::time::timeout(STOP, self.child.wait()).await.is_ok();
@@ -76,14 +77,15 @@ impl Process {
         in_time
     }
 
-    /// Kills it at once, as a crash or a power cut would end it.
+    /// Kills the node immediately, to simulate a crash or power failure.
     pub async fn kill(mut self) {
-        // It can only fail if the process has ended already.
+        // Killing fails only if the process has already exited.
         let _ = self.child.kill().await;
     }
 }
 
-/// `ganglion` with the testnet as its home and nothing of our environment's settings.
+/// Builds a `ganglion` command with the testnet as its home and no inherited `GANGLION_*`
+/// variables.
 #[must_use]
 pub fn command(ganglion: &Path, layout: &Layout) -> Command {
     let mut command = Command::new(ganglion);
@@ -100,7 +102,7 @@ pub(crate) fn append_to(log: &Path) -> io::Result<File> {
     File::options().create(true).append(true).open(log)
 }
 
-/// How a process ended, in words.
+/// Describes an exit status, such as `exit code 3`.
 #[must_use]
 pub fn how(status: ExitStatus) -> String {
     use std::os::unix::process::ExitStatusExt as _;
@@ -111,7 +113,7 @@ pub fn how(status: ExitStatus) -> String {
     }
 }
 
-/// The last lines of a log, oldest first; none if there is none.
+/// Returns the last lines of a log, oldest first. A missing log has no lines.
 #[must_use]
 pub fn tail(path: &Path, lines: usize) -> Vec<String> {
     const BYTES: u64 = 1 << 20;
@@ -129,7 +131,7 @@ pub fn tail(path: &Path, lines: usize) -> Vec<String> {
     all.into_iter().skip(from).map(str::to_owned).collect()
 }
 
-/// A line without the sequences that select colours, which Bittensor's SDK also writes to files.
+/// Strips ANSI colour sequences, which Bittensor's SDK writes even to files.
 #[must_use]
 pub fn uncoloured(line: &str) -> String {
     let mut parts = line.split("\x1b[");

@@ -11,27 +11,27 @@ use super::spec::Role;
 use super::usage::RoleUsage;
 use super::{load, table};
 
-/// A uid without a name has a line in the table from this incentive on: 5 %.
+/// Minimum incentive (5 %) for a uid without a name to get its own table row.
 const SHOWN_INCENTIVE: u16 = u16::MAX / 20;
 
-/// `ganglion/testnet/1`.
+/// The final report of a run, with schema `ganglion/testnet/1`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Report {
-    /// `ganglion/testnet/1`.
+    /// Always `ganglion/testnet/1`.
     pub schema: String,
     /// Subnet id, hex.
     pub subnet: String,
-    /// Budget of an epoch.
+    /// Emission per epoch.
     pub budget_rao: Amount,
-    /// Whether every rule held.
+    /// Whether the run passed every check.
     pub held: bool,
-    /// The rules that did not, as sentences.
+    /// A message for each failed check.
     pub failures: Vec<String>,
-    /// What the testnet's file asserts, with the figures that were measured.
+    /// The outcome of each assertion in the testnet file, with the measured values.
     pub assertions: Vec<Outcome>,
-    /// What each behaviour brought.
+    /// Earnings by role and behaviour.
     pub behaviours: Vec<Group>,
-    /// Certified epochs, rising.
+    /// Certified epochs, in ascending order.
     pub epochs: Vec<EpochReport>,
     /// Every node.
     pub nodes: Vec<NodeReport>,
@@ -39,138 +39,139 @@ pub struct Report {
     pub metagraph: Vec<RowReport>,
     /// Longest time between two cuts, in milliseconds.
     pub longest_gap_ms: u64,
-    /// Offences that cuts prove.
+    /// Equivocations proven by evidence in cuts.
     pub offences: Vec<OffenceReport>,
-    /// The state after the last epoch.
+    /// The ledger state after the last epoch.
     pub state: Option<StateReport>,
-    /// What nodes used, by role.
+    /// Resource usage by role.
     pub usage: Vec<RoleUsage>,
-    /// What the load did, if the file asks for one.
+    /// The load generator's report, if the file has a `[load]` table.
     pub load: Option<load::Report>,
-    /// Why nodes lost score or rounds were void, and the warnings of subtensor endpoints.
+    /// The causes of lost score and void rounds, and the warnings of subtensor endpoints.
     #[serde(default)]
     pub problems: Vec<NodeProblem>,
 }
 
-/// Two statements where one may be made.
+/// A proven equivocation: two conflicting signed messages.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OffenceReport {
-    /// The node that made them, or its hotkey if it is none of the testnet's.
+    /// The offender's node name, or its hotkey if it is not a testnet node.
     pub offender: String,
-    /// What was said twice: `vote`, `proposal`, `weights` or `weight_commit`.
+    /// The kind of message: `vote`, `proposal`, `weights` or `weight_commit`.
     pub kind: String,
-    /// In which epoch.
+    /// The epoch of the conflicting messages.
     pub epoch: u64,
-    /// The epoch whose cut proves it.
+    /// The epoch whose cut contains the evidence.
     pub proven_in: u64,
 }
 
-/// Size of the state, and what all that is owned adds up to.
+/// The size of the ledger state, and the total token supply.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StateReport {
-    /// Rows.
+    /// Number of state rows.
     pub rows: u64,
-    /// Bytes of the rows, keys included.
+    /// Total size of the rows in bytes, including keys.
     pub bytes: u64,
-    /// All that is owned.
+    /// The total token supply.
     pub supply_rao: Amount,
-    /// Looks at nodes in which it was what it should be, of so many.
+    /// The number of samples in which the supply was conserved, and the total number of samples.
     pub balanced: (u64, u64),
 }
 
 /// One certified epoch.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct EpochReport {
-    /// The epoch.
+    /// The epoch number.
     pub epoch: u64,
     /// Cut id.
     pub cut: String,
-    /// Root of the result.
+    /// Merkle root of the epoch's result.
     pub result_root: String,
-    /// Root of the state after it.
+    /// Merkle root of the state after the epoch.
     pub state_root: String,
-    /// Names of the nodes that signed its certificate.
+    /// Names of the nodes that signed the certificate.
     pub signed_by: Vec<String>,
-    /// Round of agreement that decided it.
+    /// The agreement round that decided the epoch.
     pub round: u32,
-    /// From the deadline to the decision, the slowest validator's; none if nobody measured it.
+    /// Seconds from deadline to decision on the slowest validator, if any measured it.
     pub seconds: Option<f64>,
-    /// Whether a validator lacked it two epoch lengths after the deadline.
+    /// Whether some validator had no certificate two epoch lengths after the deadline.
     pub missed: bool,
-    /// Paid out.
+    /// The epoch's emission.
     pub emitted_rao: Amount,
 }
 
-/// One node.
+/// One node's entry in the report.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeReport {
-    /// Its name.
+    /// The node's name.
     pub name: String,
     /// `bootnode`, `validator`, `miner` or `observer`.
     pub role: Role,
-    /// `honest`, or what else it does.
+    /// The name of the node's behaviour, such as `honest`.
     pub behaviour: String,
-    /// SS58.
+    /// The hotkey's SS58 address.
     pub hotkey: String,
     /// Stake at genesis.
     pub stake_rao: Amount,
-    /// Its HTTP interface.
+    /// The URL of the node's API.
     pub api: String,
-    /// Its process at the end of the run, none if it was stopped.
+    /// The process id at the end of the run, or `None` if the node was not running.
     pub pid: Option<u32>,
     /// `running`, `stopped` or `ENDED`.
     pub state: String,
-    /// What it holds, rising by epoch.
+    /// The node's certified epochs, in ascending order.
     pub epochs: Vec<NodeEpoch>,
 }
 
-/// One epoch as a node holds it.
+/// A certified epoch as reported by one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeEpoch {
-    /// The epoch.
+    /// The epoch number.
     pub epoch: u64,
     /// Cut id.
     pub cut: String,
-    /// Root of the result.
+    /// Merkle root of the epoch's result.
     pub result_root: String,
 }
 
-/// One participant.
+/// One participant's entry in the report.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RowReport {
-    /// Uid.
+    /// The participant's uid.
     pub uid: u16,
-    /// Its node's name, none if it is none of the testnet's.
+    /// The node's name, or `None` if the participant is not a testnet node.
     pub name: Option<String>,
-    /// `honest`, or what else its node does.
+    /// The name of the node's behaviour, such as `honest`.
     pub behaviour: String,
-    /// SS58.
+    /// The hotkey's SS58 address.
     pub hotkey: String,
-    /// Its worker.
+    /// The name, command or URL of the node's worker.
     pub model: Option<String>,
-    /// Measured share of right answers, 0 to 1.
+    /// Measured fraction of correct answers, 0 to 1.
     pub accuracy: Option<f64>,
-    /// Mean over validators of their moving average of its scores, 0 to 1.
+    /// The miner's moving-average score, 0 to 1, averaged over the validators.
     #[serde(default)]
     pub score: Option<f64>,
-    /// Share of the miners' part, of 65535.
+    /// Share of the miners' emission, out of 65535.
     pub incentive: u16,
-    /// Share of the validators' part, of 65535.
+    /// Share of the validators' emission, out of 65535.
     pub dividends: u16,
-    /// Paid over the run.
+    /// Total paid over the run.
     pub paid_rao: Amount,
-    /// Tasks that validators scored.
+    /// Number of the miner's tasks that validators scored.
     pub scored: u64,
-    /// A validator's last factor of cross-marking, of 65535; none without marking.
+    /// A validator's last cross-marking factor, out of 65535; `None` without cross-marking.
     #[serde(default)]
     pub factor: Option<u16>,
-    /// Whether that factor was applied: `enforced`, `observed`, `warming_up`, `exempt` or `suspended`.
+    /// Whether the cross-marking factor was applied: `enforced`, `observed`, `warming_up`, `exempt`
+    /// or `suspended`.
     #[serde(default)]
     pub marking_status: Option<String>,
 }
 
 impl Report {
-    /// What an observation shows of a run of `wanted` epochs.
+    /// Builds the report for a run of `wanted` epochs.
     #[must_use]
     pub fn of(
         seen: &Observation,
@@ -232,7 +233,7 @@ impl Report {
         }
     }
 
-    /// The same for people.
+    /// Renders the report as text.
     #[must_use]
     pub fn text(&self) -> String {
         self.tables() + &self.sentences()
@@ -307,7 +308,7 @@ impl Report {
         list("Problems in rounds", false) + &list("Warnings of the subtensor endpoints", true)
     }
 
-    /// What does not fit into tables.
+    /// Renders the summary lines that follow the tables.
     pub(crate) fn sentences(&self) -> String {
         let mut text = String::new();
         for offence in &self.offences {
@@ -371,7 +372,7 @@ fn offences(seen: &Observation, wanted: u64) -> Vec<OffenceReport> {
     all.map(report).collect()
 }
 
-/// As the node that was seen last shows it.
+/// Summarises the ledger state from the most recent sample of any node.
 fn state(seen: &Observation) -> Option<StateReport> {
     let last = seen.nodes.iter().filter_map(|node| node.usage.last_key_value());
     let (_, usage) = last.max_by_key(|(epoch, _)| **epoch)?;
@@ -393,7 +394,7 @@ fn usage_words(usage: &RoleUsage) -> Vec<String> {
     vec![usage.role.name().into(), usage.nodes.to_string(), memory, incoming, outgoing, log]
 }
 
-/// Bytes as KiB, for people.
+/// Converts bytes to KiB for display.
 fn kib(bytes: u64) -> f64 {
     u32::try_from(bytes / 64).map_or(f64::MAX, |parts| f64::from(parts) / 16.0)
 }
@@ -460,7 +461,7 @@ fn outcome_words(outcome: &Outcome) -> Vec<String> {
     ]
 }
 
-/// The slowest validator's seconds from deadline to decision.
+/// Returns the seconds from an epoch's deadline to its decision, on the slowest validator.
 #[must_use]
 pub fn seconds(seen: &Observation, epoch: u64) -> Option<f64> {
     let validators = seen.nodes.iter().filter(|node| node.record.role == Role::Validator);

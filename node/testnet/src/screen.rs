@@ -5,22 +5,22 @@ use std::time::{Duration, Instant};
 
 use ganglion_base::text;
 
-/// Pause between two reports of progress in a file or pipe.
+/// Interval between progress messages when output goes to a file or pipe.
 const PROGRESS_EVERY: Duration = Duration::from_secs(10);
 
-/// Where things are said.
+/// The output mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Show {
-    /// On a terminal: sentences above, a table redrawn in place below.
+    /// For a terminal: summary lines, with a table redrawn in place below them.
     Live,
-    /// To a file or pipe: sentences only, progress on standard error.
+    /// For a file or pipe: summary lines only, with progress on standard error.
     Lines,
     /// Everything on standard error, because standard output is for one JSON object.
     Quiet,
 }
 
 impl Show {
-    /// What suits this process.
+    /// Selects the mode from the `--json` flag and whether standard output is a terminal.
     #[must_use]
     pub fn choose(json: bool) -> Self {
         match (json, io::stdout().is_terminal()) {
@@ -31,21 +31,23 @@ impl Show {
     }
 }
 
-/// Characters that a line of standard output holds without wrapping; any number in a file or pipe.
+/// Returns how many characters fit on a line of standard output, or `usize::MAX` for a file or
+/// pipe.
 #[must_use]
 pub fn width() -> usize {
     terminal_size::terminal_size_of(io::stdout())
         .map_or(usize::MAX, |(width, _)| usize::from(width.0).saturating_sub(1))
 }
 
-/// Draws. Text may quote workers and peers, so control characters are escaped. Write errors are ignored.
+/// Writes the testnet's output. Text may quote workers and peers, so control characters are
+/// escaped. Write errors are ignored.
 pub struct Screen {
     show: Show,
     data: Box<dyn Write + Send>,
     progress: Box<dyn Write + Send>,
-    /// Lines of the table that stand below the cursor's start.
+    /// Number of table lines on screen, which the next redraw erases.
     drawn: usize,
-    /// When progress was last written as lines.
+    /// When progress was last written to a file or pipe.
     reported: Instant,
 }
 
@@ -56,7 +58,7 @@ impl std::fmt::Debug for Screen {
 }
 
 impl Screen {
-    /// Standard output and error.
+    /// Creates a screen that writes to standard output and standard error.
     #[must_use]
     pub fn new(show: Show) -> Self {
         Self {
@@ -68,7 +70,7 @@ impl Screen {
         }
     }
 
-    /// A step of progress or something odd.
+    /// Prints a progress message or warning.
     pub fn note(&mut self, line: &str) {
         let line = &text::lines(line);
         match self.show {
@@ -77,13 +79,14 @@ impl Screen {
         }
     }
 
-    /// Whether a table is shown.
+    /// Returns whether the live table is shown.
     #[must_use]
     pub fn is_live(&self) -> bool {
         self.show == Show::Live
     }
 
-    /// Lines about something slow: redrawn in place on a terminal, else written every ten seconds.
+    /// Shows the progress of a slow step: redrawn in place on a terminal, otherwise printed every
+    /// ten seconds.
     pub fn progress(&mut self, lines: &str) {
         if self.is_live() {
             self.table(lines);
@@ -93,7 +96,7 @@ impl Screen {
         }
     }
 
-    /// What happened in an epoch.
+    /// Prints a summary line about an epoch.
     pub fn sentence(&mut self, line: &str) {
         let line = &text::lines(line);
         match self.show {
@@ -105,14 +108,15 @@ impl Screen {
         }
     }
 
-    /// The table as it is now, on a terminal.
+    /// Redraws the live table. Does nothing unless the output is a terminal.
     pub fn table(&mut self, text: &str) {
         if !self.is_live() || text.is_empty() {
             return;
         }
         let height = terminal_size::terminal_size().map_or(50, |(_, height)| usize::from(height.0));
         let width = width();
-        // A line that wraps, or one that scrolls away, could not be redrawn in place.
+        // Truncate to the terminal's size, since lines that wrap or scroll cannot be redrawn in
+        // place.
         let lines: Vec<String> = text::lines(text)
             .lines()
             .take(height.saturating_sub(2).max(1))
@@ -123,7 +127,7 @@ impl Screen {
         self.drawn = lines.len();
     }
 
-    /// Leaves the last table standing; what follows comes below it.
+    /// Keeps the current table on screen, so that later output appears below it.
     pub fn leave(&mut self) {
         self.drawn = 0;
     }
@@ -134,7 +138,7 @@ impl Screen {
         self.drawn = 0;
     }
 
-    /// To the start of the table, which is erased.
+    /// Returns the escape sequence that moves the cursor to the start of the table and erases it.
     fn back(&self) -> String {
         match self.drawn {
             0 => String::new(),

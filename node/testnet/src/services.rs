@@ -1,4 +1,4 @@
-//! Runs the `[[service]]` servers of a testnet. They end with it, even if it is killed.
+//! Runs the `[[service]]` servers of a testnet. They exit with the testnet, even if it is killed.
 
 use std::fs::File;
 use std::net::{Ipv4Addr, TcpStream};
@@ -27,12 +27,12 @@ const LOG_LINES: usize = 8;
 struct Service {
     spec: ServiceSpec,
     log: PathBuf,
-    /// Before the process, so that on drop it is killed before the process is waited for.
+    /// Declared before `process`, so that on drop the group is killed before the child is reaped.
     _group: Group,
     process: Child,
 }
 
-/// The running servers. Dropping this kills them and what they started.
+/// The running services. Dropping this kills them and their child processes.
 #[derive(Debug, Default)]
 pub(crate) struct Services(Vec<Service>);
 
@@ -68,7 +68,7 @@ impl Services {
         Ok(services)
     }
 
-    /// Reports the services that have ended.
+    /// Reports and removes the services that have exited.
     pub(crate) fn reap(&mut self, screen: &mut Screen) {
         self.0.retain_mut(|service| {
             let Ok(Some(status)) = service.process.try_wait() else { return true };
@@ -86,7 +86,7 @@ impl Services {
 impl Service {
     fn spawn(service: &ServiceSpec, spec: &Spec, log: PathBuf) -> Result<Self, String> {
         let port = service.port.unwrap_or_default();
-        // Else the other program would be taken for this service.
+        // Otherwise the readiness probe would mistake the other program for this service.
         if TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok() {
             return Err(format!("another program already listens on port {port}"));
         }
@@ -114,7 +114,7 @@ impl Service {
         }
     }
 
-    /// Asks once whether the server is ready; without an HTTP client, whether its port is open.
+    /// Runs one readiness probe: an HTTP request if `http` is given, otherwise a TCP connect.
     async fn probe(&self, http: Option<&Server>) -> Result<(), String> {
         let port = (Ipv4Addr::LOCALHOST, self.spec.port.unwrap_or_default());
         let Some(server) = http else {
@@ -124,7 +124,7 @@ impl Service {
         let Err(error) = server.check().await else { return Ok(()) };
         match error.kind {
             _ if self.spec.ready.is_some() => Err(error.to_string()),
-            // Without /health, any answer shows that it is up.
+            // A server that lacks or protects `/health` still shows that it is up by responding.
             ServerErrorKind::NotFound | ServerErrorKind::Unauthorized => Ok(()),
             _ => Err(format!("{error}; if it does not speak HTTP, set ready = \"tcp\"")),
         }

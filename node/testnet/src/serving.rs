@@ -1,4 +1,4 @@
-//! Sets a testnet up for users' calls: audit gateways, dishonest miners, and the base URL.
+//! Configures audit gateways, and miners that cheat on users' calls.
 
 use std::path::Path;
 
@@ -12,10 +12,10 @@ use crate::spec::{Model, Role, Settings};
 
 const CONDUCT_FILE: &str = "testnet-conduct.json";
 const TOKEN_FILE: &str = "audit.token";
-/// As many as the setting takes.
+/// Maximum number of entries in the `audit_gateways` setting.
 pub(crate) const AUDIT_GATEWAYS_MAX: usize = 8;
 
-/// Tells a miner that is to treat users badly how.
+/// Writes the file that makes a `closed` or `two-faced` miner cheat on users' calls.
 pub(crate) fn write_conduct(dir: &Path, node: &NodeRecord) -> Result<(), FileError> {
     let conduct = match (node.behaviour, &node.model) {
         (Behaviour::Closed, _) => Conduct::Closed,
@@ -24,11 +24,12 @@ pub(crate) fn write_conduct(dir: &Path, node: &NodeRecord) -> Result<(), FileErr
         }
         _ => return Ok(()),
     };
-    let text = serde_json::to_string(&conduct).expect("plain data is JSON");
+    let text = serde_json::to_string(&conduct).expect("the type serialises to JSON");
     files::write_atomic(&dir.join(CONDUCT_FILE), text.as_bytes(), Access::Shared, true)
 }
 
-/// How the node in `dir` treats users. It is honest unless a testnet made the directory and said otherwise.
+/// Returns how the node in `dir` treats users' calls. Dishonest conduct applies only in a directory
+/// that a testnet created.
 #[must_use]
 pub fn conduct(dir: &Path) -> Conduct {
     let text = files::read_text(&dir.join(CONDUCT_FILE), 64 << 10).ok();
@@ -36,7 +37,7 @@ pub fn conduct(dir: &Path) -> Conduct {
     text.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default()
 }
 
-/// The observers that are audit gateways.
+/// Returns the observers that act as audit gateways.
 pub(crate) fn audit_gateways<'a>(
     nodes: impl Iterator<Item = &'a NodeRecord>,
 ) -> impl Iterator<Item = &'a NodeRecord> {
@@ -45,14 +46,14 @@ pub(crate) fn audit_gateways<'a>(
     observers.take(AUDIT_GATEWAYS_MAX)
 }
 
-/// A new secret for validators and their audit gateways.
+/// Generates the token that validators share with their audit gateways.
 pub(crate) fn audit_token() -> Result<String, KeyError> {
     let mut token = [0; 16];
     getrandom::fill(&mut token).map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
     Ok(ganglion_types::hex(&token))
 }
 
-/// Makes the observers every validator's audit gateways.
+/// The configuration that makes the observers every validator's audit gateways.
 #[derive(Debug)]
 pub(crate) struct Audit {
     token: String,
@@ -67,7 +68,8 @@ impl Audit {
         })
     }
 
-    /// Writes the token into a node's directory, and returns its settings.
+    /// Writes the audit token into a node's directory, and returns the settings that the node
+    /// needs.
     pub(crate) fn join(&self, dir: &Path, role: Role) -> Result<Settings, FileError> {
         if !matches!(role, Role::Validator | Role::Observer) {
             return Ok(Vec::new());

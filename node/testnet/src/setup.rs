@@ -22,36 +22,36 @@ use super::layout::Layout;
 use super::ports::Ports;
 use super::spec::{Entrants, Model, NodeSpec, Role, Settings, Spec, competition, marking};
 
-/// What stands in `testnet.json` of one node.
+/// One node's entry in `testnet.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeRecord {
-    /// Its name.
+    /// The node's name.
     pub name: String,
-    /// What it is.
+    /// The node's role.
     pub role: Role,
     /// A validator's stake at genesis.
     pub stake_rao: ganglion_api::types::Amount,
-    /// Its worker, as the testnet's file has it.
+    /// The node's worker, as written in the testnet file.
     pub model: Option<Model>,
-    /// What it does.
+    /// The node's behaviour.
     #[serde(default)]
     pub behaviour: Behaviour,
-    /// SS58.
+    /// The hotkey's SS58 address.
     pub hotkey: String,
-    /// SS58.
+    /// The coldkey's SS58 address.
     pub coldkey: String,
-    /// Port of libp2p on loopback.
+    /// The loopback port for libp2p.
     pub p2p_port: u16,
-    /// Port of HTTP on loopback.
+    /// The loopback port of the HTTP API.
     pub api_port: u16,
-    /// Whether it is in the manifest, or needs to be.
+    /// Whether the node was part of the initial setup, rather than added while the testnet ran.
     pub from_genesis: bool,
-    /// Process id while it runs.
+    /// The process id while the node runs.
     pub pid: Option<u32>,
 }
 
 impl NodeRecord {
-    /// A record without ports.
+    /// Creates a record whose ports are not assigned yet.
     pub(crate) fn new(spec: &NodeSpec, hotkey: Hotkey, coldkey: Coldkey) -> Self {
         Self {
             name: spec.name.clone(),
@@ -68,7 +68,7 @@ impl NodeRecord {
         }
     }
 
-    /// Whether a worker belongs to it: to a scorer, and to a miner that has a model.
+    /// Returns whether the node runs a worker, as validators and miners with a model do.
     #[must_use]
     pub const fn has_worker(&self) -> bool {
         match self.role {
@@ -78,7 +78,7 @@ impl NodeRecord {
         }
     }
 
-    /// What it runs, and how it behaves if it is not honest; empty for most validators.
+    /// Describes the node's model and any dishonest behaviour. Empty for most validators.
     #[must_use]
     pub fn does(&self) -> String {
         let model = self.model.as_ref().map(Model::name);
@@ -90,37 +90,37 @@ impl NodeRecord {
         }
     }
 
-    /// Where its HTTP interface is.
+    /// Returns the base URL of the node's HTTP API.
     #[must_use]
     pub fn api(&self) -> String {
         format!("http://127.0.0.1:{}", self.api_port)
     }
 }
 
-/// A line with the address of the observer's explorer, or else of the first node's.
+/// Returns an output line with the explorer URL of the first observer, or else of the first node.
 pub(crate) fn explorer_url<'a>(nodes: impl Iterator<Item = &'a NodeRecord>) -> Option<String> {
     let node = nodes.min_by_key(|node| node.role != Role::Observer)?;
     Some(format!("Explorer: {}/", node.api()))
 }
 
-/// A file in the directory of a testnet's node. Without it no node misbehaves.
+/// Marker file in a testnet node's directory. Dishonest behaviours are allowed only if it exists.
 pub const MARKER: &str = "testnet-node";
 
-/// Of the state file.
+/// Schema identifier of the state file.
 pub const STATE_SCHEMA: &str = "ganglion/testnet-state/1";
 
-/// `testnet.json`.
+/// The contents of the state file, `testnet.json`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct State {
-    /// `ganglion/testnet-state/1`.
+    /// Always `ganglion/testnet-state/1`.
     pub schema: String,
     /// Subnet id.
     pub subnet: String,
-    /// The process that runs it, and owns the nodes.
+    /// Process id of the `testnet up` command that owns the nodes.
     pub pid: u32,
-    /// When it was started, unix milliseconds.
+    /// The testnet's start time, in Unix milliseconds.
     pub started_ms: u64,
-    /// First window, unix milliseconds.
+    /// Start of the first epoch, in Unix milliseconds.
     pub genesis_ms: u64,
     /// Epoch length in milliseconds.
     pub epoch_ms: u64,
@@ -129,7 +129,7 @@ pub struct State {
 }
 
 impl State {
-    /// Of a testnet that has no nodes yet.
+    /// Returns the state of a testnet that has no nodes yet.
     #[must_use]
     pub fn empty() -> Self {
         Self {
@@ -143,10 +143,10 @@ impl State {
         }
     }
 
-    /// Reads it, `None` where no testnet was set up.
+    /// Reads the state file. Returns `None` if it does not exist.
     ///
     /// # Errors
-    /// When it cannot be read.
+    /// If the file is unreadable or invalid.
     pub fn read(layout: &Layout) -> Result<Option<Self>, SetupError> {
         let path = layout.state();
         match files::read_text(&path, 16 * 1024 * 1024) {
@@ -157,40 +157,40 @@ impl State {
         }
     }
 
-    /// Writes it.
+    /// Writes the state file atomically.
     ///
     /// # Errors
-    /// When it cannot be written.
+    /// If the file cannot be written.
     pub fn write(&self, layout: &Layout) -> Result<(), SetupError> {
-        let text = serde_json::to_string_pretty(self).expect("plain data is JSON") + "\n";
+        let text = serde_json::to_string_pretty(self).expect("the type serialises to JSON") + "\n";
         Ok(files::write_atomic(&layout.state(), text.as_bytes(), Access::Shared, true)?)
     }
 }
 
-/// Why a testnet cannot be set up.
+/// An error from setting up a testnet.
 #[derive(Debug, thiserror::Error)]
 pub enum SetupError {
-    /// A file or directory.
+    /// A file or directory could not be accessed.
     #[error(transparent)]
     File(#[from] FileError),
-    /// A key.
+    /// A key could not be generated or stored.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// The manifest that comes of the file.
+    /// The manifest derived from the testnet file is invalid.
     #[error(transparent)]
     Manifest(#[from] Problems),
-    /// A node's store.
+    /// A node's store could not be initialised.
     #[error(transparent)]
     Node(#[from] NodeError),
-    /// No free port.
+    /// No port is free.
     #[error("cannot find a free port: {0}")]
     Port(std::io::Error),
-    /// The state file was edited or is of another version.
+    /// The state file is invalid, for example after an edit or a version change.
     #[error("invalid testnet state file {path}: {source}")]
     State {
-        /// The file.
+        /// The state file's path.
         path: String,
-        /// What is wrong.
+        /// The parse error.
         source: serde_json::Error,
     },
 }
@@ -236,10 +236,11 @@ impl Diagnose for SetupError {
     }
 }
 
-/// The manifest without participants: defaults and what the file changes.
+/// Builds the manifest from the defaults and the testnet file's overrides, with placeholder
+/// participants.
 ///
 /// # Errors
-/// Every rule that the file's values break, with their lines.
+/// All validation errors, with their lines in the testnet file.
 pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
@@ -252,7 +253,7 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         phases: spec.phases,
         task: spec.task.clone(),
         hyperparameters: Hyperparameters::default(),
-        // Only so that it can be checked before keys are made.
+        // A placeholder, so that the manifest can be validated before keys are generated.
         participants: vec![GenesisParticipant {
             hotkey: stand_in.hotkey(),
             coldkey: stand_in.coldkey(),
@@ -266,7 +267,7 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: None,
     };
-    // The burn uid must be that of a participant.
+    // Add placeholder miners, because the burn uid must belong to a participant.
     if spec.overrides.iter().any(|one| one.key == "burn_uid") {
         let count =
             spec.participants().count().max(spec.external_burn_uid().map_or(0, |uid| uid + 1));
@@ -299,13 +300,13 @@ fn stand_in_miner(uid: usize) -> GenesisParticipant {
     miner(&KeyPair::from_seed(seed.as_bytes()))
 }
 
-/// A miner whose secret is discarded.
+/// Creates a genesis miner whose private keys are discarded.
 pub(crate) fn keyless_miner() -> Result<GenesisParticipant, KeyError> {
     let (hotkey, other) = (new_pair()?.hotkey(), new_pair()?);
     Ok(GenesisParticipant { hotkey, ..miner(&other) })
 }
 
-/// Puts the nodes' participants at their uids, and fills the reserved uids and the gaps.
+/// Orders the genesis participants by uid, filling reserved uids and gaps with keyless miners.
 pub(crate) fn arrange(
     spec: &Spec,
     parts: &Entrants,
@@ -323,11 +324,11 @@ fn miner(key: &KeyPair) -> GenesisParticipant {
     GenesisParticipant { hotkey, coldkey, role: Part::Miner, stake: Rao::ZERO, seed_tail: None }
 }
 
-/// A problem of the manifest at the line of the testnet's file that caused it.
+/// Maps a manifest validation error to the field and line of the testnet file that caused it.
 fn as_written(spec: &Spec, problem: Problem) -> Problem {
     let field = problem.field.clone();
     let cause = spec.overrides.iter().find(|one| field == format!("{}.{}", one.table, one.key));
-    // A default that breaks a rule of marking is reported at that table.
+    // If a default value conflicts with cross-marking, report the line of `[marking]`.
     let is_marking = |text: &str| text.contains(marking::TABLE);
     let table = spec.marking_line.filter(|_| is_marking(&field) || is_marking(&problem.rule));
     let line = cause.map(|one| one.line).or(table).unwrap_or(1);
@@ -337,32 +338,31 @@ fn as_written(spec: &Spec, problem: Problem) -> Problem {
     Problem { line, field, ..problem }
 }
 
-/// A node with its keys; files are written by [`write_node`].
+/// A node whose keys and ports are assigned. [`write_node`] writes its directory.
 #[derive(Debug)]
 pub struct Made {
-    /// For the state file.
+    /// The node's entry in the state file.
     pub record: NodeRecord,
-    /// For the manifest; `None` for nodes without a uid.
+    /// The node's entry in the manifest; `None` for nodes without a uid.
     pub participant: Option<GenesisParticipant>,
 }
 
-/// The public half of a node's keys.
+/// A node's public keys.
 #[derive(Debug)]
 pub struct NodeKeys {
-    /// What signs its work.
+    /// The key that signs the node's work.
     pub hotkey: Hotkey,
-    /// What owns its stake.
+    /// The key that owns the node's stake.
     pub coldkey: Coldkey,
-    /// For the manifest; `None` for nodes without a uid.
+    /// The node's entry in the manifest; `None` for nodes without a uid.
     pub participant: Option<GenesisParticipant>,
 }
 
-/// The keys of one node, written below `home`, and its place in the manifest. Bootnodes and observers
-/// are no participants and get no coldkey of use, but one all the same, so that they can be registered
-/// by hand.
+/// Generates a node's keys and writes them under `home`. Bootnodes and observers are not
+/// participants, but also get a coldkey so that they can be registered manually.
 ///
 /// # Errors
-/// When keys cannot be made or written.
+/// If the keys cannot be generated or written.
 pub fn make_keys(home: &Home, spec: &NodeSpec) -> Result<NodeKeys, SetupError> {
     let hotkey = new_pair()?;
     let coldkey = new_pair()?;
@@ -386,10 +386,10 @@ pub fn make_keys(home: &Home, spec: &NodeSpec) -> Result<NodeKeys, SetupError> {
     Ok(NodeKeys { hotkey: hotkey.hotkey(), coldkey: coldkey.coldkey(), participant })
 }
 
-/// Makes keys and takes ports for one node.
+/// Generates keys and allocates ports for one node.
 ///
 /// # Errors
-/// When keys cannot be made or written, or there is no free port.
+/// If the keys cannot be generated or written, or no port is free.
 pub fn make_node(layout: &Layout, spec: &NodeSpec, ports: &mut Ports) -> Result<Made, SetupError> {
     let NodeKeys { hotkey, coldkey, participant } = make_keys(&layout.home(), spec)?;
     let (p2p_port, api_port) = (ports.take()?, ports.take()?);
@@ -404,10 +404,10 @@ fn new_pair() -> Result<KeyPair, KeyError> {
     Ok(KeyPair::from_seed(&seed))
 }
 
-/// Writes a node's directory: settings and its copy of the manifest.
+/// Creates a node's data directory with its settings and a copy of the manifest.
 ///
 /// # Errors
-/// When it cannot be written.
+/// If the directory cannot be written.
 pub fn write_node(
     layout: &Layout,
     node: &NodeRecord,
@@ -427,7 +427,7 @@ pub fn write_node(
     ];
     match &node.model {
         Some(Model::Builtin(name)) => given.push(("worker", vec![name.clone()])),
-        // One text, split as a shell does: a setting takes one value in the file.
+        // This setting takes a single value, so the command is written as one shell-quoted string.
         Some(command @ Model::Command(_)) => given.push(("worker_command", vec![command.name()])),
         Some(Model::Url { url, .. }) => given.push(("worker_url", vec![url.clone()])),
         None => {}
@@ -456,9 +456,9 @@ pub fn write_node(
     Ok(())
 }
 
-/// The address by which others find a node first.
+/// Returns the multiaddress for dialling a node as a bootnode.
 fn address(node: &NodeRecord) -> String {
-    let hotkey = node.hotkey.parse().expect("a record's hotkey was made here");
+    let hotkey = node.hotkey.parse().expect("a generated hotkey is valid");
     format!("/ip4/127.0.0.1/tcp/{}/p2p/{}", node.p2p_port, peer_id(&hotkey))
 }
 

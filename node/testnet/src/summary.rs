@@ -14,7 +14,8 @@ pub struct Summary {
     /// The verdict and its evidence.
     #[serde(flatten)]
     pub report: Report,
-    /// The burned share of the miners' part, from 0 to 1: the mean over the epochs that count.
+    /// The burned share of the miners' emission, 0 to 1, averaged over the epochs that count
+    /// towards `--epochs`.
     pub burned: f64,
 }
 
@@ -35,7 +36,7 @@ impl Summary {
         Self { report, burned: sum / shares.len().max(1) as f64 }
     }
 
-    /// The same for people.
+    /// Renders the summary as text.
     #[must_use]
     pub fn text(&self) -> String {
         let end = if self.burned < 1.0 { "" } else { ": no miner was paid" };

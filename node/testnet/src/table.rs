@@ -8,7 +8,7 @@ use super::observe::{Life, NodeView, Observation};
 use super::spec::Role;
 use super::{burn, problems, report};
 
-/// A share of 65535 as percent.
+/// Formats a share out of 65535 as a percentage. Zero gives an empty string.
 #[must_use]
 pub fn share(share: u16) -> String {
     if share == 0 {
@@ -17,23 +17,23 @@ pub fn share(share: u16) -> String {
     format!("{:.1} %", f64::from(share) * 100.0 / 65_535.0)
 }
 
-/// Rao as units with three decimals, rounded down: for reading, not for adding up.
+/// Formats rao as units for display, rounded down to three decimals.
 #[must_use]
 pub fn units(rao: u64) -> String {
     let thousandths = rao / 1_000_000;
     format!("{}.{:03}", thousandths / 1_000, thousandths % 1_000)
 }
 
-/// Characters shown of a worker's command.
+/// Maximum displayed length of a worker's command.
 const COMMAND_CHARS_MAX: usize = 32;
-/// Loading workers whose last log line is shown.
+/// Maximum number of loading workers whose last log line is shown.
 const LOADING_LINES_MAX: usize = 4;
 
-/// Columns that give way on a narrow terminal, the least needed first.
+/// Columns that are hidden on a narrow terminal, least important first.
 const SPARE: [&str; 6] = ["role", "paid last", "stake/score", "paid total", "uid", "model"];
 
-/// The state of the testnet at `now_ms`, some twenty lines without control characters. Whole columns are left out
-/// of a table that is wider than `width` characters.
+/// Renders the testnet's status at `now_ms`, without control characters. Columns are hidden if the
+/// table is wider than `width`.
 #[must_use]
 pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
     let mut text = head(seen, now_ms);
@@ -97,7 +97,7 @@ pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
     text + &loading(seen)
 }
 
-/// A line for each of the first few workers that are loading and have logged something.
+/// Renders the last log line of the first few workers that are still loading.
 #[must_use]
 pub fn loading(seen: &Observation) -> String {
     let loading = seen.nodes.iter().filter(|node| node.worker_is("starting"));
@@ -106,7 +106,7 @@ pub fn loading(seen: &Observation) -> String {
     loading.filter_map(line).take(LOADING_LINES_MAX).collect()
 }
 
-/// A table of words for people, without lines; columns of numbers stand to the right.
+/// Renders a borderless table, with numeric columns aligned right.
 #[must_use]
 pub fn plain(header: &[&str], rows: impl Iterator<Item = Vec<String>>) -> String {
     let rows: Vec<Vec<String>> = rows.collect();
@@ -137,7 +137,7 @@ fn validator_statuses(seen: &Observation) -> impl Iterator<Item = &Status> {
     validators.filter_map(|node| node.status.as_ref())
 }
 
-/// Whether the validators run without a scorer, as they do with external weights.
+/// Returns whether the validators run without a scorer, as they do with external weights.
 fn has_no_workers(seen: &Observation) -> bool {
     let mut statuses = validator_statuses(seen).peekable();
     statuses.peek().is_some() && statuses.all(|status| status.worker == "none")
@@ -149,7 +149,7 @@ fn head(seen: &Observation, now_ms: u64) -> String {
         let (seconds, ready) = (ahead.div_ceil(1_000), ready(seen));
         return format!("subnet {subnet}  genesis in {seconds} s  {ready}\n");
     }
-    // The validator that is furthest speaks for all.
+    // Show the status of the validator with the highest epoch.
     let Some(status) = validator_statuses(seen).max_by_key(|status| status.closing) else {
         return format!("subnet {subnet}  no validator responds\n");
     };
@@ -169,7 +169,7 @@ fn head(seen: &Observation, now_ms: u64) -> String {
     )
 }
 
-/// Who is up and whose worker is, before genesis.
+/// Summarises how many nodes and workers are ready before genesis.
 fn ready(seen: &Observation) -> String {
     let all = seen.nodes.len();
     let up = seen.nodes.iter().filter(|node| node.status.is_some()).count();
@@ -224,7 +224,8 @@ fn units_short(rao: u64) -> String {
     format!("{}.{}", tenths / 10, tenths % 10)
 }
 
-/// Leaves out the middle: commands differ in their first or last words.
+/// Shortens `text` to `most` characters by eliding its middle, since commands differ at their start
+/// or end.
 pub(super) fn short(text: &str, most: usize) -> String {
     let chars: Vec<char> = problems::plain(text).chars().collect();
     if chars.len() <= most {
@@ -234,12 +235,12 @@ pub(super) fn short(text: &str, most: usize) -> String {
     chars[..head].iter().chain(&['.'; 3]).chain(&chars[chars.len() - tail..]).collect()
 }
 
-/// How many of the running nodes hold which cut of the last epoch.
+/// Renders how many running nodes have each cut of a recent epoch.
 #[must_use]
 pub fn agreement(seen: &Observation) -> String {
     let running: Vec<&NodeView> =
         seen.nodes.iter().filter(|node| node.life == Life::Running).collect();
-    // The last epoch that most nodes had time to show.
+    // Use the median certified epoch, which at least half of the nodes have reported.
     let mut certified: Vec<u64> = running.iter().map(|node| node.certified()).collect();
     certified.sort_unstable();
     let epoch = certified.get(certified.len() / 2).copied().unwrap_or(0);
@@ -262,7 +263,7 @@ pub fn agreement(seen: &Observation) -> String {
     text
 }
 
-/// What happened in an epoch, in one sentence of plain words.
+/// Summarises an epoch in one line.
 #[must_use]
 pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
     let is_miner = |row: &&ResultRow| row.incentive > 0;
@@ -274,7 +275,7 @@ pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
     sentence_with(seen, detail, &earned)
 }
 
-/// As [`sentence`], with the clause about the miners' pay given.
+/// Summarises an epoch in one line, using `earned` as the clause about the miners' pay.
 pub(crate) fn sentence_with(seen: &Observation, detail: &EpochDetail, earned: &str) -> String {
     let summary = &detail.summary;
     let when = report::seconds(seen, summary.epoch)
@@ -324,7 +325,7 @@ fn earned(seen: &Observation, detail: &EpochDetail, row: &ResultRow) -> String {
     )
 }
 
-/// The name of the node with this hotkey, or the beginning of the hotkey.
+/// Returns the name of the node with this hotkey, or else the hotkey's first characters.
 #[must_use]
 pub fn name_of(seen: &Observation, hotkey: &str) -> String {
     let short = || format!("{}...", hotkey.get(..8).unwrap_or(hotkey));

@@ -1,5 +1,5 @@
-//! A trial start of a worker, outside any node: it finds broken commands before nodes run, fills
-//! download caches, and measures the start-up time and, for a task with a pack, a miner's accuracy.
+//! Test-runs a worker without a node. This finds broken commands early, fills download caches, and
+//! measures the startup time and, for a task with a pack, a miner's accuracy.
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -14,17 +14,17 @@ use ganglion_worker::{Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
 use super::accuracy::{self, Measured};
 use super::spec::{Model, Spec};
 
-/// How the workers of one testnet are started.
+/// Starts a testnet's workers for test runs.
 #[derive(Clone, Debug)]
 pub(crate) struct Launcher {
-    /// The binary of the built-in workers.
+    /// The executable that provides the built-in workers.
     pub(crate) ganglion: PathBuf,
-    /// The subnet id in hex; zeros before there is one.
+    /// The subnet id in hex, or zeros before the manifest is final.
     pub(crate) subnet: String,
     pub(crate) task: TaskSpec,
     /// `worker_startup_timeout`, if it is not the default.
     pub(crate) startup_ms: Option<u64>,
-    /// How model servers are called, but for their URL.
+    /// Options for calling model servers. The URL is set per worker.
     pub(crate) server: ServerOptions,
 }
 
@@ -44,8 +44,8 @@ impl Launcher {
         models::pack(&self.task.task_type)
     }
 
-    /// Starts a worker. With `state`, a learner answers as far as it has learned there, and learns
-    /// nothing more.
+    /// Starts a worker. If `state` is given, a learning model loads its state from there and does
+    /// not train further.
     pub(crate) fn start(
         &self,
         role: Role,
@@ -73,7 +73,7 @@ impl Launcher {
     }
 }
 
-/// A worker on trial. It is killed when this is dropped.
+/// A worker in a test run. Dropping this kills the worker.
 #[derive(Debug)]
 pub(crate) struct Trial {
     handle: WorkerHandle,
@@ -81,7 +81,7 @@ pub(crate) struct Trial {
 }
 
 impl Trial {
-    /// While the worker loads: for how long, and its last log line.
+    /// Returns the elapsed time and last log line of a worker that is still loading.
     pub(crate) fn progress(&self) -> Option<String> {
         let loading = *self.handle.state().borrow() == WorkerState::Starting;
         loading.then(|| {
@@ -97,7 +97,7 @@ impl Trial {
     /// Waits for the reply to `hello` and returns the start-up time. A failed start is not retried.
     pub(crate) async fn ready(&self) -> Result<Duration, WorkerError> {
         let mut state = self.handle.state();
-        // The handle itself gives up at the start-up timeout.
+        // The worker handle enforces the startup timeout.
         let settled = state.wait_for(|state| *state != WorkerState::Starting).await;
         match settled.as_deref() {
             Ok(WorkerState::Ready(_)) => Ok(self.started.elapsed()),
@@ -108,12 +108,14 @@ impl Trial {
         }
     }
 
-    /// Why a validator with this worker, which is ready, would make no tasks under `rules`.
+    /// Returns the reason, if any, why this scorer cannot generate tasks under `rules`. The worker
+    /// must be ready.
     pub(crate) fn conflict(&self, rules: &Hyperparameters) -> Option<&'static str> {
         feature_conflict(&self.handle, rules)
     }
 
-    /// Waits for a miner, then measures it with the pack's probe.
+    /// Waits until the miner's worker is ready, then measures its accuracy on the pack's test
+    /// tasks.
     pub(crate) async fn measure(&self, pack: &dyn Pack) -> Result<Measured, WorkerError> {
         let ready = self.ready().await?;
         let accuracy = pack.probe(&self.handle, pack.probe_draws(), accuracy::SEED).await?;
@@ -125,7 +127,7 @@ impl Trial {
     }
 }
 
-/// The reason of a failed start, without the words that every such error begins with.
+/// Returns the cause of a failed start, without the common prefix of `NotReady` errors.
 pub(crate) fn reason(error: WorkerError) -> String {
     match error {
         WorkerError::NotReady { reason } => reason,
@@ -133,7 +135,7 @@ pub(crate) fn reason(error: WorkerError) -> String {
     }
 }
 
-/// What to do about a worker that failed to start for this reason.
+/// Returns a hint for a worker that failed to start with the message `reason`.
 pub fn start_hint(reason: &str) -> &'static str {
     if reason.contains("No module named 'ganglion_sdk'") {
         "Install the package ganglion-sdk for the Python that the command runs, or activate the \

@@ -9,26 +9,26 @@ use serde::{Deserialize, Serialize};
 use super::observe::{NodeView, Observation};
 use super::spec::Role;
 
-/// A node after an epoch, as it shows itself.
+/// A sample of a node's resource usage and token supply after an epoch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Usage {
-    /// Rows of its state.
+    /// Number of rows in the ledger state.
     pub rows: u64,
-    /// Bytes of its state.
+    /// Size of the ledger state in bytes.
     pub state_bytes: u64,
-    /// All that is owned.
+    /// The total token supply.
     pub supply_rao: Amount,
-    /// What was there at genesis and was emitted since, without what was burned and slashed.
+    /// The expected supply: genesis supply plus emission, minus burned and slashed amounts.
     pub expected_rao: Amount,
     /// Resident memory.
     pub resident_bytes: u64,
-    /// Received since its process started.
+    /// Peer-to-peer bytes received since the process started.
     pub bytes_in: u64,
-    /// Sent since then.
+    /// Peer-to-peer bytes sent since the process started.
     pub bytes_out: u64,
 }
 
-/// Asks a node; the epoch it speaks of, and what it uses. `None` if it does not answer.
+/// Samples a node's usage, and returns it with the node's epoch. Returns `None` if a request fails.
 #[must_use]
 pub fn ask(client: &Client) -> Option<(u64, Usage)> {
     let ledger: Ledger = client.get("/v1/ledger").ok()?;
@@ -51,37 +51,38 @@ impl Usage {
         }
     }
 
-    /// Whether nothing was made or lost.
+    /// Returns whether the supply equals the expected supply.
     #[must_use]
     pub fn is_conserved(&self) -> bool {
         self.supply_rao == self.expected_rao
     }
 }
 
-/// The value of a metric that is a whole number, 0 if there is none.
+/// Returns an integer metric's value from Prometheus text, or 0 if it is missing.
 fn sample(metrics: &str, name: &str) -> u64 {
     let values = metrics.lines().filter_map(|line| line.strip_prefix(name)?.strip_prefix(' '));
     values.filter_map(|value| value.trim().parse().ok()).next().unwrap_or(0)
 }
 
-/// What the nodes of one role used over a run, each figure the median of its nodes.
+/// The median resource usage of the nodes with one role, over a run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoleUsage {
     /// The role.
     pub role: Role,
-    /// How many nodes.
+    /// Number of nodes with this role.
     pub nodes: usize,
-    /// Resident memory at the end.
+    /// Resident memory at the end of the run.
     pub resident_bytes: u64,
-    /// Received per epoch.
+    /// Bytes received per epoch.
     pub bytes_in: u64,
-    /// Sent per epoch.
+    /// Bytes sent per epoch.
     pub bytes_out: u64,
-    /// Certificate log per epoch: all that is kept for ever.
+    /// Bytes added per epoch to the certificate log, which is kept permanently.
     pub log_bytes: u64,
 }
 
-/// What each role used; `log_bytes` are the sizes of the nodes' certificate logs by name.
+/// Returns the resource usage by role. `log_bytes` maps node names to the sizes of their
+/// certificate logs.
 #[must_use]
 pub fn by_role(seen: &Observation, log_bytes: &BTreeMap<String, u64>) -> Vec<RoleUsage> {
     let of_role = |role: Role| {

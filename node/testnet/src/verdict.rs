@@ -6,30 +6,30 @@ use super::behaviour::Behaviour;
 use super::observe::{Life, Observation};
 use super::spec::{Model, Role};
 
-/// Miners whose accuracies differ by less may stand in either order.
+/// Miners whose accuracies differ by at most this much may be ranked in either order.
 const SWAP: f64 = 0.03;
-/// The best miner earns at least so many times what the majority-class miner does.
+/// Minimum ratio of the best miner's pay to that of the majority-class baseline.
 const BEST_TO_MAJORITY: u64 = 3;
-/// From this many epochs on, the order of miners is no longer one of luck.
+/// Minimum number of epochs for checking the miners' ranking. Shorter runs are too noisy.
 const RANKED_FROM: u64 = 8;
-/// Tasks that have to be scored, of 256 that were drawn.
+/// Minimum number of scored tasks per 256 drawn.
 const SCORED_OF_256: u64 = 200;
 
-/// How a node ends that cannot reproduce what was certified.
+/// The exit status of a node that cannot reproduce a certified result.
 const DIVERGED: &str = "exit code 4";
 
-/// One epoch as one node holds it.
+/// A certified epoch as stored by one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StoredEpoch {
-    /// The epoch.
+    /// The epoch number.
     pub epoch: u64,
     /// Cut id.
     pub cut: String,
-    /// Root of the result.
+    /// Merkle root of the epoch's result.
     pub result_root: String,
-    /// Root of the state after it.
+    /// Merkle root of the state after the epoch.
     pub state_root: String,
-    /// Paid out.
+    /// The epoch's emission.
     pub emitted_rao: u64,
 }
 
@@ -37,52 +37,53 @@ pub struct StoredEpoch {
 #[deprecated(note = "renamed to `StoredEpoch`")]
 pub type Held = StoredEpoch;
 
-/// What is known of one node.
+/// The observations of one node that the verdict uses.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeEvidence {
-    /// Its name.
+    /// The node's name.
     pub name: String,
-    /// What it is.
+    /// The node's role.
     pub role: Role,
-    /// How it is at the end.
+    /// The state of the node's process at the end of the run.
     pub life: Life,
-    /// Where its state was changed in this run, the epoch, and whether it was started again since.
+    /// If the node's state was corrupted on purpose: in which epoch, and whether the node was
+    /// restarted.
     pub damaged: Option<(u64, bool)>,
-    /// Rising by epoch.
+    /// The node's certified epochs, in ascending order.
     pub held: Vec<StoredEpoch>,
-    /// Epochs it missed while it was there.
+    /// Epochs that the node missed while it was running.
     pub missed: BTreeSet<u64>,
-    /// Epochs after which what it holds did not add up: the supply, and what it should be.
+    /// The actual and expected supply, for each epoch after which they differed.
     pub unbalanced: BTreeMap<u64, (u64, u64)>,
 }
 
-/// What is known of one miner.
+/// The observations of one miner that the verdict uses.
 #[derive(Clone, Debug, PartialEq)]
 pub struct MinerEvidence {
-    /// Its node's name.
+    /// The name of the miner's node.
     pub name: String,
-    /// What it runs.
+    /// The miner's worker.
     pub model: Option<Model>,
-    /// Whether it was there and answered as it should all the time.
+    /// Whether the miner was running and honest for the whole run.
     pub throughout: bool,
-    /// Measured share of right answers.
+    /// Measured fraction of correct answers.
     pub accuracy: Option<f64>,
-    /// Its incentive at the end.
+    /// The miner's incentive at the end of the run.
     pub incentive: u16,
-    /// Paid over the run.
+    /// Total paid over the run.
     pub paid_rao: u64,
-    /// Tasks scored by all validators.
+    /// Number of the miner's tasks that were scored, summed over all validators.
     pub scored: u64,
 }
 
-/// All that the verdict rests on.
+/// The observations from which a run's verdict is computed.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Evidence {
-    /// Epochs that were to be certified.
+    /// Number of epochs that the run had to certify.
     pub wanted: u64,
-    /// Budget of an epoch.
+    /// Emission per epoch.
     pub budget_rao: u64,
-    /// Tasks that all validators drew, as long as they were there.
+    /// Total number of tasks that honest validators drew while they were running.
     pub drawn: u64,
     /// Every node.
     pub nodes: Vec<NodeEvidence>,
@@ -93,7 +94,7 @@ pub struct Evidence {
 }
 
 impl Evidence {
-    /// What an observation shows of a run of `wanted` epochs with `batch_size` tasks per round.
+    /// Extracts the evidence for a run of `wanted` epochs with `batch_size` tasks per round.
     #[must_use]
     pub fn of(seen: &Observation, wanted: u64, batch_size: u32, digits: bool) -> Self {
         let rows = seen.metagraph.as_ref().map_or(&[][..], |metagraph| &metagraph.rows);
@@ -110,7 +111,7 @@ impl Evidence {
         };
         for node in &seen.nodes {
             let record = &node.record;
-            // One that breaks rules may lose the right to draw tasks.
+            // Count only honest validators, since a dishonest one may lose the right to draw tasks.
             if record.role == Role::Validator && record.behaviour == Behaviour::Honest {
                 let rounds = node.present.range(1..=wanted).map(|_| u64::from(batch_size));
                 evidence.drawn += rounds.sum::<u64>();
@@ -119,7 +120,7 @@ impl Evidence {
                 evidence.miners.push(MinerEvidence {
                     name: record.name.clone(),
                     model: record.model.clone(),
-                    // A lazy one has nothing to repeat in its first round, and is silent.
+                    // Exclude `lazy` miners, which have no answers to copy in their first round.
                     throughout: record.from_genesis
                         && !node.was_away
                         && node.starts > 0
@@ -159,7 +160,7 @@ impl Evidence {
         evidence
     }
 
-    /// Every rule that does not hold, as a sentence that names the rule, the epoch and the node.
+    /// Returns a message for each failed check, naming the epoch and node concerned.
     #[must_use]
     pub fn failures(&self) -> Vec<String> {
         let mut failures = Vec::new();
@@ -288,7 +289,8 @@ impl Evidence {
     }
 
     fn check_merit(&self, failures: &mut Vec<String>) {
-        // A learner's accuracy is of one moment, its rewards are of all before.
+        // Skip learning miners: their accuracy is measured once, but their rewards cover the whole
+        // run.
         let is_learner = |miner: &&MinerEvidence| miner.model.as_ref().is_some_and(Model::learns);
         let rated: Vec<(&MinerEvidence, f64)> = self
             .miners
@@ -411,7 +413,7 @@ mod tests {
         assert_eq!(run.failures(), [""; 0]);
         run.nodes[1].life = Life::Ended { how: "exit code 3".into() };
         assert_eq!(run.failures().len(), 1);
-        // Cured and started again it has to hold everything.
+        // After a repair and restart, the node must have every epoch.
         run.nodes[1].life = Life::Running;
         run.nodes[1].damaged = Some((4, true));
         assert!(run.failures()[0].contains("v1 lacks 4"), "{:?}", run.failures());
@@ -470,7 +472,7 @@ mod tests {
         run.miners[1].accuracy = Some(0.955);
         assert_eq!(run.failures(), [""; 0], "within three points");
         run.miners[1].accuracy = Some(0.97);
-        assert_eq!(run.failures().len(), 1, "beyond them");
+        assert_eq!(run.failures().len(), 1, "more than three points apart");
         run.miners[1].throughout = false;
         assert_eq!(run.failures(), [""; 0]);
         run.miners[1].throughout = true;

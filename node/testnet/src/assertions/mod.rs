@@ -12,58 +12,58 @@ use super::behaviour::Behaviour;
 use super::measure::{Metric, Scope};
 use super::spec::{NodeSpec, Role, did_you_mean, field};
 
-/// More would be a mistake.
+/// Maximum number of assertions in one file.
 const ASSERTIONS_MAX: usize = 200;
 const REMOVE_SELECTION: &str = "Remove role, node, behaviour and model.";
-/// A metric without a variant, because [`Metric`] is exhaustive. It is stored as [`Metric::Emitted`]
-/// with [`BURN_RECIPIENT`] as its node.
+/// Name of the `burned` metric. The released [`Metric`] enum cannot gain a variant, so this metric
+/// is stored as [`Metric::Emitted`] with [`BURN_RECIPIENT`] as the selected node.
 const BURNED: &str = "burned";
-/// Not a valid name of a node.
+/// Sentinel for the `burned` metric. It is not a valid node name, so it cannot collide with one.
 const BURN_RECIPIENT: &str = "(burned)";
 
-/// One claim about a run.
+/// A condition that a run must meet.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Assertion {
-    /// Unique.
+    /// The assertion's name, unique within the file.
     pub name: String,
-    /// What is measured.
+    /// The metric to measure.
     pub metric: Metric,
-    /// Of whom, and how their figures become one.
+    /// The nodes to measure, and how their values are aggregated.
     pub subject: Subject,
-    /// How it compares.
+    /// The comparison operator.
     pub comparison: Comparison,
-    /// With what.
+    /// The right-hand side of the comparison.
     pub against: Against,
-    /// Over which epochs.
+    /// The epochs to measure.
     pub epochs: Epochs,
-    /// Where it stands in the file.
+    /// Line number in the testnet file.
     pub line: usize,
 }
 
 impl Assertion {
-    /// The metric, as the file names it.
+    /// Returns the metric's name as written in the testnet file.
     pub(crate) fn metric_name(&self) -> &'static str {
         if self.subject.is_burn() { BURNED } else { self.metric.name() }
     }
 }
 
-/// Whose figures, and what is made of them.
+/// A selection of nodes, and how their values are aggregated.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Subject {
-    /// Only of this role.
+    /// Selects only nodes with this role.
     pub role: Option<Role>,
-    /// Only this node.
+    /// Selects only the node with this name.
     pub node: Option<String>,
-    /// Only those that behave so.
+    /// Selects only nodes with this behaviour.
     pub behaviour: Option<String>,
-    /// Only those that run this model.
+    /// Selects only nodes that run this model.
     pub model: Option<String>,
-    /// What is made of several figures.
+    /// How the selected nodes' values are aggregated.
     pub of: Of,
 }
 
 impl Subject {
-    /// Whether a node is meant.
+    /// Returns whether a node with these properties is selected.
     #[must_use]
     pub fn selects(&self, name: &str, role: Role, behaviour: Behaviour, model: &str) -> bool {
         let word = |wanted: &Option<String>, is: &str| wanted.as_ref().is_none_or(|it| it == is);
@@ -100,28 +100,28 @@ impl fmt::Display for Subject {
     }
 }
 
-/// What is made of several figures.
+/// How several values are aggregated before they are compared.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Of {
-    /// Their mean.
+    /// The mean of the values.
     #[default]
     Mean,
-    /// Every one has to hold.
+    /// Every value must pass the comparison.
     Each,
-    /// One has to hold.
+    /// At least one value must pass the comparison.
     Any,
-    /// Their sum.
+    /// The sum of the values.
     Sum,
-    /// The smallest.
+    /// The smallest value.
     Min,
-    /// The largest.
+    /// The largest value.
     Max,
 }
 
 impl Of {
     const ALL: [Self; 6] = [Self::Mean, Self::Each, Self::Any, Self::Sum, Self::Min, Self::Max];
 
-    /// The word for it.
+    /// Returns the name used in testnet files.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -135,7 +135,7 @@ impl Of {
     }
 }
 
-/// How a figure compares.
+/// A comparison operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Comparison {
     /// `>=`
@@ -146,14 +146,14 @@ pub enum Comparison {
     Above,
     /// `<`
     Below,
-    /// `==`, to a billionth.
+    /// `==`, with a tolerance of 1e-9 (relative, for magnitudes above 1).
     Equal,
 }
 
 impl Comparison {
     const ALL: [Self; 5] = [Self::AtLeast, Self::AtMost, Self::Above, Self::Below, Self::Equal];
 
-    /// The sign for it.
+    /// Returns the operator's symbol.
     #[must_use]
     pub const fn sign(self) -> &'static str {
         match self {
@@ -165,7 +165,7 @@ impl Comparison {
         }
     }
 
-    /// Whether it holds.
+    /// Returns whether `figure` passes the comparison with `against`.
     #[must_use]
     pub fn passes(self, figure: f64, against: f64) -> bool {
         match self {
@@ -184,7 +184,7 @@ impl Comparison {
         self.passes(figure, against)
     }
 
-    /// How far a figure is from holding best: of several the largest is the worst.
+    /// Returns the margin by which `figure` fails the comparison. Larger is worse.
     #[must_use]
     pub fn distance(self, figure: f64, against: f64) -> f64 {
         match self {
@@ -195,34 +195,34 @@ impl Comparison {
     }
 }
 
-/// What a figure is compared with.
+/// The right-hand side of an assertion's comparison.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Against {
-    /// A number.
+    /// A constant.
     Number(f64),
-    /// The same metric of others, times a factor.
+    /// The same metric for another selection of nodes, multiplied by a factor.
     Other {
-        /// Of whom.
+        /// The nodes to compare with.
         subject: Subject,
-        /// Times this.
+        /// Multiplier for those nodes' aggregated value.
         factor: f64,
     },
 }
 
-/// Which epochs of a run.
+/// The epochs of a run that an assertion covers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Epochs {
-    /// Every one.
+    /// All epochs.
     #[default]
     All,
-    /// The last one.
+    /// Only the last epoch.
     Last,
-    /// From one to another, both in it.
+    /// An inclusive range of epochs.
     Range(u64, u64),
 }
 
 impl Epochs {
-    /// First and last epoch in a run of `wanted` epochs.
+    /// Returns the first and last selected epoch in a run of `wanted` epochs.
     #[must_use]
     pub const fn of(self, wanted: u64) -> (u64, u64) {
         match self {
@@ -232,7 +232,7 @@ impl Epochs {
         }
     }
 
-    /// The fewest epochs that a run needs for it.
+    /// Returns the minimum run length that includes the selected epochs.
     #[must_use]
     pub const fn needs(self) -> u64 {
         match self {
@@ -278,7 +278,7 @@ const FACTOR: Field =
 const EPOCHS: Field =
     field!("epochs", "text", "\"all\", \"last\" or \"5..30\"", "\"all\"", "The epochs to measure.");
 
-/// Reads every `[[assert]]`; whether somebody is meant is checked once all nodes are known.
+/// Parses every `[[assert]]` table. Node selections are validated later, once all nodes are known.
 pub fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Assertion> {
     let mut all = Vec::new();
     for (index, (_, table)) in root.tables(notes, "assert").into_iter().enumerate() {
@@ -413,12 +413,13 @@ fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
     }
 }
 
-/// Checks that every assertion means somebody that has such a figure.
+/// Checks that every assertion selects at least one node to which its metric applies.
 pub fn check(notes: &mut Notes, assertions: &[Assertion], nodes: &[NodeSpec]) {
     check_with(notes, assertions, nodes, &[]);
 }
 
-/// As [`check`], with the reserved uids, which only their names select.
+/// Checks that every assertion selects at least one node to which its metric applies. The
+/// `reserved` uids can be selected only by name.
 pub(crate) fn check_with(
     notes: &mut Notes,
     assertions: &[Assertion],

@@ -20,12 +20,14 @@ pub(super) fn write(out: &Output, name: &str, containers: &[Container]) -> Resul
     let volumes: Map<_, _> = with_data.map(|one| (volume(one), json!({}))).collect();
     let file =
         json!({"services": services, "volumes": volumes, "networks": {"default": {"name": name}}});
-    // With the directory's name, a later export would find this subnet's volumes.
+    // Compose names a project after its directory by default, so a later export would reuse this
+    // subnet's volumes.
     out.public(".env", &format!("COMPOSE_PROJECT_NAME={name}\n"))?;
     out.public("compose.yaml", &yaml::document(&file))
 }
 
-/// Compose would take a name of one letter for a Windows drive.
+/// Returns the name of a container's data volume. The suffix keeps Compose from parsing a
+/// one-letter name as a Windows drive.
 fn volume(one: &Container) -> String {
     format!("{}-data", one.host)
 }
@@ -55,7 +57,7 @@ fn service(one: &Container, uid: u32) -> Value {
         "user": one.is_node().then(|| format!("{uid}:{CONTAINER_UID}")),
         "ports": published,
         "volumes": mounts,
-        // An image's own check knows neither a service's program nor its port.
+        // The image's built-in health check may not match the service's command or port.
         "healthcheck": (!is_known).then(|| json!({"disable": true})),
         "read_only": is_known,
         "tmpfs": is_known.then_some(["/tmp:size=256m,mode=1777"]),

@@ -1,23 +1,25 @@
-//! A container, described for any engine.
+//! An engine-independent description of a container.
 
 use std::collections::BTreeMap;
 
-/// Kubernetes adds 11 characters to a set's name, and allows 63.
+/// Maximum length of a host name. Kubernetes allows 63 characters, and appends 11 to a
+/// `StatefulSet`'s name.
 const HOST_CHARS_MAX: usize = 52;
 
 pub(super) const API_PORT: u16 = 7_880;
 pub(super) const METRICS_PORT: u16 = 9_780;
-/// Not `/run/secrets`, below which Kubernetes mounts files of its own.
+/// Mount point of a node's secrets. `/run/secrets` is avoided because Kubernetes mounts its own
+/// files there.
 pub(super) const SECRETS_DIR: &str = "/run/ganglion";
 
-/// Who a container runs as, and how it is restricted.
+/// A container's user and security restrictions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) enum Profile {
-    /// A node, as the owner of its secrets.
+    /// A node that runs as the user who owns its secret files.
     Node,
     /// A node that may create the namespaces of the sandbox.
     SandboxHost,
-    /// A known image, as this user.
+    /// A monitoring image that runs with this user id.
     User(u32),
     /// A service's image, with its own user and a writable file system.
     #[default]
@@ -28,20 +30,21 @@ pub(super) enum Profile {
 pub(super) struct Container {
     pub(super) host: String,
     pub(super) image: String,
-    /// Set on one container of each image that has to be built.
+    /// The Dockerfile, if the image must be built. Only one container per image sets this.
     pub(super) dockerfile: Option<String>,
-    /// Replaces the image's entry point, unless it is empty.
+    /// Overrides the image's entry point, if not empty.
     pub(super) entrypoint: Vec<String>,
     pub(super) args: Vec<String>,
     pub(super) env: BTreeMap<String, String>,
     pub(super) ports: Vec<(&'static str, u16)>,
-    /// The port that Compose publishes on loopback, and the variable that can move it.
+    /// The environment variable that overrides the host port, and the port that Compose publishes
+    /// on loopback.
     pub(super) published: Option<(&'static str, u16)>,
-    /// The path on the last port that answers once it is ready.
+    /// HTTP path of the readiness probe, served on the last of `ports`.
     pub(super) ready: Option<String>,
     /// Directories of `config/`, and where they are mounted.
     pub(super) configs: Vec<(&'static str, &'static str)>,
-    /// Where its volume is mounted.
+    /// Mount point of the data volume.
     pub(super) data: Option<&'static str>,
     pub(super) profile: Profile,
 }
@@ -52,14 +55,14 @@ impl Container {
     }
 }
 
-/// A name as a DNS label that begins with a letter.
+/// Converts a name to a DNS label that begins with a letter.
 pub(super) fn host_name(name: &str) -> String {
     let prefix = if name.starts_with(|c: char| c.is_ascii_alphabetic()) { "" } else { "node-" };
     let host = format!("{prefix}{}", name.to_ascii_lowercase().replace(['.', '_'], "-"));
     format!("{host:.HOST_CHARS_MAX$}").trim_end_matches('-').into()
 }
 
-/// Text in which neither Compose nor Kubernetes expands a variable.
+/// Escapes `$`, so that neither Compose nor Kubernetes expands variables in `text`.
 pub(super) fn literal(text: &str) -> String {
     text.replace('$', "$$")
 }

@@ -1,4 +1,5 @@
-//! Writes the build context of the nodes' image: that of `deploy/join`, with the project and its package.
+//! Writes the build context of the nodes' image, which extends `deploy/join` with the project and
+//! its package.
 
 use std::path::Path;
 
@@ -16,7 +17,7 @@ use super::{Export, refusal};
 const DOCKERFILE: &str = include_str!("../../../../deploy/join/Dockerfile");
 const ENTRYPOINT: &str = include_str!("../../../../deploy/join/entrypoint.sh");
 const START: &str = include_str!("start.sh");
-/// The Python of [`DOCKERFILE`].
+/// The minor version of Python 3 in [`DOCKERFILE`].
 const PYTHON_MINOR: u8 = 12;
 const REQUIREMENTS_BYTES_MAX: u64 = 4 << 20;
 
@@ -55,7 +56,8 @@ pub(super) fn write(
     out.copy(&export.program, "image/ganglion")
 }
 
-/// The instructions that install the package's requirements, and those beside the testnet file.
+/// Returns the Dockerfile instructions that install the package's Python requirements, and the
+/// `requirements.txt` next to the testnet file.
 fn installation(
     export: &Export,
     out: &Output,
@@ -75,7 +77,7 @@ fn installation(
     {
         let (name, base) = (project.relative(&dir.join(file), file)?, project.relative(dir, file)?);
         let text = files::read_text(&dir.join(file), REQUIREMENTS_BYTES_MAX)?;
-        // The executable provides the SDK.
+        // Drop requirements on Ganglion's SDK, which the executable provides.
         let lines: Vec<&str> =
             text.lines().map(|line| if names_own_package(line) { "" } else { line }).collect();
         out.public(&format!("image/project/{name}"), &(lines.join("\n") + "\n"))?;

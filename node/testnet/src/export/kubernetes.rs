@@ -1,4 +1,5 @@
-//! Renders containers for kustomize: in a namespace of its own, each gets a `StatefulSet` and a `Service`.
+//! Renders containers for kustomize. Each gets a `StatefulSet` and a `Service` in the testnet's
+//! namespace.
 
 use std::collections::BTreeSet;
 
@@ -34,7 +35,7 @@ pub(super) fn write(out: &Output, name: &str, containers: &[Container]) -> Resul
     out.public("kustomization.yaml", &yaml::document(&file))
 }
 
-/// Enforces the strictest Pod Security level that all containers meet.
+/// Returns the namespace, which enforces the strictest Pod Security level that all containers meet.
 fn namespace(name: &str, containers: &[Container]) -> Value {
     let has = |profile| containers.iter().any(|one| one.profile == profile);
     let level = match (has(Profile::SandboxHost), has(Profile::Foreign)) {
@@ -46,7 +47,7 @@ fn namespace(name: &str, containers: &[Container]) -> Value {
     json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name, "labels": labels}})
 }
 
-/// Other namespaces reach only the peer port.
+/// Returns a network policy that exposes only the peer port to other namespaces.
 fn network_policy() -> Value {
     json!({
         "apiVersion": "networking.k8s.io/v1",
@@ -72,7 +73,7 @@ fn service(one: &Container) -> Value {
         "metadata": {"name": one.host},
         "spec": {
             "clusterIP": "None",
-            // A node needs peers to become ready.
+            // A node needs peers to become ready, so its name must resolve before then.
             "publishNotReadyAddresses": one.is_node(),
             "selector": labels(one),
             "ports": ports,
@@ -164,7 +165,7 @@ fn container(one: &Container, mounts: &[Value]) -> Value {
         "args": literals(&one.args),
         "env": env,
         "ports": ports,
-        // No limits: what a worker needs is not known.
+        // No resource limits are set, because the worker's needs are unknown.
         "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}},
         "securityContext": {
             "allowPrivilegeEscalation": false,

@@ -38,7 +38,7 @@ use crate::behaviour::Behaviour;
 use crate::setup;
 use crate::spec::{Entrants, Spec};
 
-/// What runs the containers.
+/// The container orchestrator to export for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
     /// Docker Compose.
@@ -47,47 +47,48 @@ pub enum Target {
     Kubernetes,
 }
 
-/// What to export.
+/// The inputs of an export.
 #[derive(Debug)]
 pub struct Export {
-    /// The nodes and the rules.
+    /// The testnet's specification.
     pub spec: Spec,
     /// The submissions, the package and the services' images.
     pub parts: Entrants,
-    /// The kind of manifests.
+    /// The orchestrator to write manifests for.
     pub target: Target,
-    /// A directory that does not exist yet.
+    /// The output directory, which must not exist yet.
     pub dir: PathBuf,
-    /// When the first epoch begins, in unix milliseconds.
+    /// Start of the first epoch, in Unix milliseconds.
     pub genesis_ms: u64,
     /// The executable that goes into the image.
     pub program: PathBuf,
     /// The name of the images to build, without a tag.
     pub repository: String,
-    /// The image with Python to build on, in place of the default.
+    /// Overrides the default base image. It must include Python.
     pub base_image: Option<String>,
 }
 
-/// What was exported.
+/// A summary of a completed export.
 #[derive(Debug, Default, serde::Serialize)]
 pub struct Exported {
     /// The subnet id.
     pub subnet: String,
-    /// The Compose project and its network, or the Kubernetes namespace.
+    /// The name of the Compose project and its network, or of the Kubernetes namespace.
     pub name: String,
-    /// The line with which another container of that network or namespace joins.
+    /// The invitation with which another container in the same network or namespace can join.
     pub invitation: String,
-    /// The name of each image to build, and its Dockerfile in `image/`. The nodes' comes first.
+    /// The name of each image to build, and its Dockerfile in `image/`. The nodes' image comes
+    /// first.
     pub images: Vec<(String, String)>,
     /// The host name of each container.
     pub containers: Vec<String>,
     /// The node whose explorer is published.
     pub explorer: String,
-    /// The project's files in the images.
+    /// Project files that are copied into the images.
     pub files: Vec<String>,
-    /// Its other files.
+    /// Project files that are excluded from the images.
     pub left_out: Vec<String>,
-    /// What may not work as it does in `testnet up`.
+    /// Warnings about features that may behave differently than under `testnet up`.
     pub warnings: Vec<String>,
 }
 
@@ -96,10 +97,11 @@ fn refusal(what: &str, why: &str) -> Failure {
 }
 
 impl Export {
-    /// Creates keys and writes the directory, completely or not at all.
+    /// Creates keys and writes the output directory atomically.
     ///
     /// # Errors
-    /// If the directory exists or cannot be written, or a part of the file cannot be exported.
+    /// If the directory exists or cannot be written, or the testnet uses a feature that cannot be
+    /// exported.
     pub fn write(&self) -> Result<Exported, Failure> {
         self.check()?;
         let mut manifest = setup::base_manifest(&self.spec)?;
@@ -156,7 +158,7 @@ impl Export {
         })
     }
 
-    /// Refuses what needs the process of `testnet up`, and names that give no distinct host.
+    /// Rejects features that only `testnet up` supports, and names that map to the same host name.
     fn check(&self) -> Result<(), Failure> {
         let (spec, only_up) = (&self.spec, "only `testnet up` can run it");
         for node in &spec.nodes {

@@ -25,7 +25,8 @@ const FILES: [(&str, &str, &str); 6] = [
 
 pub(super) fn containers(out: &Output, nodes: &[Container]) -> Result<[Container; 2], Failure> {
     for (group, name, text) in FILES {
-        // `kubectl apply` repeats a ConfigMap in an annotation of at most 256 KiB.
+        // Minify JSON, because `kubectl apply` copies a ConfigMap into an annotation of at most 256
+        // KiB.
         let compact = serde_json::from_str::<Value>(text).map(|json| json.to_string());
         out.config(group, name, compact.as_deref().unwrap_or(text))?;
     }

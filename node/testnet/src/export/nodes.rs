@@ -45,13 +45,14 @@ fn is_file_setting(key: &str) -> bool {
     SETTINGS.iter().any(|setting| setting.field.key == key && setting.is_path())
 }
 
-/// Whether a command sets a variable to more than a number. A secret's name can be anything.
+/// Returns whether a command assigns a non-numeric value to a variable. Any such value may be a
+/// secret, whatever the variable's name.
 fn assigns_text(command: &str) -> bool {
     let words = command.split(' ').filter(|word| !word.starts_with('-'));
     words.filter_map(|word| word.split_once('=')).any(|(_, value)| value.parse::<f64>().is_err())
 }
 
-/// The settings of the testnet file that apply to a node.
+/// Returns the settings of the testnet file that apply to a node.
 fn settings_of(spec: &Spec, node: &NodeSpec) -> Settings {
     let all = spec
         .node_settings()
@@ -60,7 +61,7 @@ fn settings_of(spec: &Spec, node: &NodeSpec) -> Settings {
     all.map(|(key, text)| (key, text.replace("{name}", &node.name))).collect()
 }
 
-/// The real paths of the keys that the file's settings name.
+/// Returns the canonical paths of the key and token files named in `[settings]`.
 pub(super) fn secret_files(spec: &Spec) -> Vec<PathBuf> {
     let all = spec
         .nodes
@@ -146,7 +147,8 @@ impl<'a> Nodes<'a> {
         Ok(containers)
     }
 
-    /// The node's worker and `[settings]`, with paths and URLs as its container sees them.
+    /// Returns the node's worker settings and `[settings]`, with paths and URLs rewritten for its
+    /// container.
     fn given_settings(&self, node: &Node<'_>, project: &mut Project) -> Result<Settings, Failure> {
         let name = &node.spec.name;
         let hosts_leader = self.export.parts.hosts.contains(name);
@@ -228,7 +230,8 @@ impl<'a> Nodes<'a> {
         Ok(())
     }
 
-    /// The settings as variables. Those that may have credentials go into a secret instead.
+    /// Converts settings to environment variables. Settings that may contain credentials are
+    /// written to a secret file instead.
     fn environment(
         &self,
         node: &Node<'_>,
@@ -255,7 +258,8 @@ impl<'a> Nodes<'a> {
         Ok(public)
     }
 
-    /// Each miner waits for the one before it, so that the queue has the order of the file.
+    /// Makes a miner's container send its submission. Each miner waits for the previous one, so
+    /// that submissions queue in file order.
     fn add_submission(
         &self,
         node: &Node<'_>,
@@ -286,7 +290,8 @@ impl<'a> Nodes<'a> {
         Ok(())
     }
 
-    /// Under `[serving]`, the largest validator authorises the observers as its gateways.
+    /// Makes the validator with the most stake authorise the observers as its gateways, if
+    /// `[serving]` requires that.
     fn add_authorisation(&self, node: &Node<'_>, manifest: &Manifest, container: &mut Container) {
         let largest = self.of_role(Role::Validator).rev().max_by_key(|one| one.spec.stake);
         let is_needed =

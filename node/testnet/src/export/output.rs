@@ -1,4 +1,5 @@
-//! The directory of an export. It gets its name only once it is complete.
+//! The output directory of an export. It is written under a temporary name and renamed when
+//! complete.
 
 use std::fs::{self, Permissions};
 use std::io;
@@ -47,7 +48,8 @@ impl Output {
         self.staging.path()
     }
 
-    /// Containers run as other users, so the umask must not decide who can read.
+    /// Creates a file and its directories with explicit permissions. Containers run as other users,
+    /// so access must not depend on the umask.
     fn create(
         &self,
         name: &str,
@@ -85,7 +87,7 @@ impl Output {
         })
     }
 
-    /// Returns the secret's path in the container.
+    /// Writes a secret for `host`, and returns its path inside the container.
     pub(super) fn secret(&self, host: &str, name: &str, content: &[u8]) -> Result<String, Failure> {
         let file = format!("secrets/{host}/{name}");
         self.create(&file, 0o600, |path| fs::write(path, content))?;
@@ -93,7 +95,7 @@ impl Output {
         Ok(format!("{}/{name}", super::container::SECRETS_DIR))
     }
 
-    /// The files in one of its directories, as sorted paths within the export.
+    /// Lists the files in a subdirectory, as sorted paths relative to the output directory.
     pub(super) fn files_in(&self, dir: &str) -> Vec<String> {
         let entries = fs::read_dir(self.path().join(dir)).into_iter().flatten().flatten();
         let mut files: Vec<_> =

@@ -1,4 +1,5 @@
-//! The files beside the testnet file, and how commands name them inside a container.
+//! Selects the project files next to the testnet file, and rewrites their paths in commands for use
+//! in a container.
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
@@ -13,12 +14,12 @@ use ganglion_base::internal::{
 use super::{Export, nodes, refusal, services};
 use crate::spec::Model;
 
-/// Where images have the project.
+/// The project's location inside the images.
 pub(super) const PROJECT_DIR: &str = "/project";
 const FILES_MAX: usize = 100_000;
 /// Programs that the default image is known to have.
 const PROGRAMS: [&str; 6] = ["python3", "python", "sh", "bash", "env", "ganglion"];
-/// Paths that mean the same in the image.
+/// Absolute paths that are also valid inside the image, and need no rewriting.
 const SYSTEM_PATHS: [&str; 6] = ["/bin/sh", "/bin/bash", "/usr/bin/env", "/dev/null", "/tmp", "/"];
 
 #[derive(Debug)]
@@ -37,7 +38,8 @@ fn is_testnet_file(path: &Path) -> bool {
         && read_system(path).is_some_and(|text| text.contains("[[node]]"))
 }
 
-/// A slash is not enough, since the name of a model has one too.
+/// Guesses whether a command argument is a relative file path. A slash alone does not count, since
+/// model names contain slashes too.
 fn is_relative_file(word: &str) -> bool {
     let kinds =
         ["gguf", "safetensors", "onnx", "pt", "bin", "npz", "csv", "json", "py", "js", "sh"];
@@ -47,7 +49,8 @@ fn is_relative_file(word: &str) -> bool {
         && !word.contains([':', '{', ' '])
 }
 
-/// As in Docker, the last pattern that matches decides, and `!` makes an exception.
+/// Returns whether `.dockerignore` patterns exclude `path`. The last matching pattern wins, and `!`
+/// negates a pattern.
 fn is_ignored(patterns: &str, path: &str) -> bool {
     let matches = |line: &&str| {
         let pattern = line.trim_start_matches('!').trim_start_matches("./").trim_matches('/');
@@ -61,7 +64,8 @@ fn is_ignored(patterns: &str, path: &str) -> bool {
 }
 
 impl Project {
-    /// Selects the files as for a submission, but leaves out hidden files and secrets.
+    /// Selects the project's files by the same rules as for a submission, excluding hidden files
+    /// and secrets.
     pub(super) fn read(export: &Export) -> Result<Self, Failure> {
         let Export { spec, parts, .. } = export;
         let file = Path::new(spec.file.as_deref().unwrap_or("testnet.toml"));
@@ -69,7 +73,7 @@ impl Project {
         let dir =
             file.with_file_name(".").canonicalize().map_err(|error| unread(file.into(), error))?;
         let mut private = nodes::secret_files(spec);
-        // Its URLs and commands may have credentials.
+        // Exclude the testnet file, whose URLs and commands may contain credentials.
         private.extend(file.canonicalize());
         let ignored = read_system(dir.join(".dockerignore")).unwrap_or_default();
         let is_wanted = |path: &str, is_dir: bool| {
@@ -117,9 +121,10 @@ impl Project {
         })
     }
 
-    /// The path of a file or directory within the project. `what` names its use, for the error.
+    /// Returns `path` relative to the project directory. `what` describes the path's purpose in the
+    /// error message.
     pub(super) fn relative(&self, path: &Path, what: &str) -> Result<String, Failure> {
-        // The last part stays, since it may be a link to a blob of Hugging Face's cache.
+        // Do not resolve the last component, which may be a symlink into Hugging Face's blob cache.
         let real = match path.components().next_back() {
             Some(Component::Normal(name)) => {
                 path.with_file_name(".").canonicalize().map(|dir| dir.join(name))
@@ -144,7 +149,8 @@ impl Project {
         Err(refusal(what, &format!("{} {why}", path.display())))
     }
 
-    /// Text with the services' URLs. Fails if it names a server on this machine.
+    /// Replaces service placeholders in `text` with their URLs. Fails if `text` contains a loopback
+    /// address.
     pub(super) fn expand(&self, text: &str, what: &str) -> Result<String, Failure> {
         let is_local = |part: &str| {
             part == "localhost" || part.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
@@ -156,7 +162,7 @@ impl Project {
         Ok(self.urls.iter().fold(text.into(), |text, (name, url)| text.replace(name, url)))
     }
 
-    /// A command as a container runs it.
+    /// Rewrites a command's paths and service placeholders for use in a container.
     pub(super) fn command(&mut self, words: &[String], what: &str) -> Result<Vec<String>, Failure> {
         let values = words.iter().filter_map(|word| word.rsplit('=').next());
         for path in values.filter(|one| is_relative_file(one) && !self.dir.join(one).exists()) {
@@ -179,7 +185,8 @@ impl Project {
         crate::paths::resolve(words, &self.dir).iter().map(inside).collect()
     }
 
-    /// Like [`Self::command`], for the nodes' image.
+    /// Rewrites a command like [`Self::command`], and warns if the nodes' image may lack its
+    /// program.
     pub(super) fn worker_command(
         &mut self,
         words: &[String],

@@ -12,7 +12,7 @@ use crate::spec::ServiceSpec;
 const DEFAULT_PORT: u16 = 8_000;
 const ANY_ADDRESS: &str = "0.0.0.0";
 
-/// A service may have the name of a node.
+/// Returns a service's host name. The prefix avoids a collision with a node of the same name.
 pub(super) fn host(service: &ServiceSpec) -> String {
     host_name(&format!("service-{}", service.name))
 }
@@ -21,7 +21,7 @@ pub(super) fn url(service: &ServiceSpec) -> String {
     format!("http://{}:{}", host(service), service.port.unwrap_or(DEFAULT_PORT))
 }
 
-/// `tag` names the nodes' image.
+/// Returns a container for each service. `tag` is the name of the nodes' image.
 pub(super) fn containers(
     export: &Export,
     out: &Output,
@@ -42,7 +42,7 @@ pub(super) fn containers(
                 "its command has a password, key or token, which the manifests would show",
             ));
         }
-        // The entry point is a path in the image, and is not looked for here.
+        // The entry point is a path inside the image, so hide it while local paths are resolved.
         given.entrypoint.iter().zip(&mut words).for_each(|(_, program)| *program = "env".into());
         let mut words = if image == "." {
             project.worker_command(&words, &what)?
@@ -89,7 +89,8 @@ pub(super) fn containers(
     Ok(all)
 }
 
-/// A URL's path alone does not count.
+/// Returns whether a command contains credentials. A URL counts only if it has user info or a
+/// query.
 fn has_secret(words: &[String]) -> bool {
     let is_plain_url = |word: &str| word.contains("://") && !word.contains(['@', '?', ' ']);
     words

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Runs a node of an exported testnet, and sends once the operations that `testnet up` would send for it.
+# Runs a node of an exported testnet, and submits its initial operations once, as `testnet up` would.
 set -eu
 
 if [ -e /run/ganglion/settings.env ]; then
@@ -23,7 +23,7 @@ send() {
 }
 
 if [ $# -gt 0 ] && [ ! -e "$GANGLION_HOME/sent" ]; then
-    # The subshell leaves the job to the container's init process.
+    # The subshell exits, so the job is reparented to the container's init process.
     (send "$@" &)
 fi
 exec ganglion run --init

@@ -19,7 +19,7 @@ role = "miner"
 "#;
 const TOKEN: &str = "t0ps3cret";
 
-/// Exports a project whose miner's table ends with `rest`.
+/// Exports a test project, with `rest` appended to the miner's `[[node]]` table.
 fn export(dir: &Path, rest: &str, target: Target) -> Result<Exported, Failure> {
     let project = dir.join("project");
     fs::create_dir_all(&project).unwrap();

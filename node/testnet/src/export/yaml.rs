@@ -7,7 +7,7 @@ use serde_json::Value;
 /// Keys that YAML 1.1 would not read as strings.
 const RESERVED: [&str; 9] = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
-/// One document. Fields that are null or an empty list are left out.
+/// Renders one YAML document, omitting fields that are null or an empty list.
 pub(super) fn document(value: &Value) -> String {
     format!("---\n{}\n", lines(value).join("\n"))
 }

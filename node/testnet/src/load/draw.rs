@@ -14,18 +14,19 @@ use ganglion_types::{
 
 use super::VALID_EPOCHS;
 
-/// Coldkeys at most; those made on the way make room for no more.
+/// No new wallets are generated once there are this many.
 const WALLETS_MAX: usize = 64;
-/// Work of one registration at most, in hashes: below a second.
+/// Highest proof-of-work difficulty to attempt, in hashes. This takes less than a second.
 const WORK_MAX: u64 = 2_000_000;
-/// A balance that can pay for something.
+/// Minimum balance, in rao, for a wallet to be chosen to spend.
 const BALANCE_LEAST: u64 = Rao::PER_UNIT / 50;
-/// Tries to find somebody who can do what was drawn.
+/// Attempts to find an eligible signer for the chosen kind of operation.
 const TRIES: usize = 8;
-/// The parameter that revisions change: nothing in a testnet hangs on it.
+/// The parameter that generated revisions change. No testnet result depends on it.
 const REVISED: &str = "immunity_period";
 
-/// What is drawn how often, of 100. What nobody can do gives way to a transfer.
+/// The probability of each kind of operation, in percent. A kind without an eligible signer falls
+/// back to a transfer.
 const KINDS: [(Kind, u64); 14] = [
     (Kind::Stake, 11),
     (Kind::Unstake, 9),
@@ -57,20 +58,20 @@ enum Kind {
     Rotate,
     Revise,
     Approve,
-    /// It must fail and change nothing.
+    /// A transfer above the balance, which must fail without effect.
     TransferTooMuch,
     Transfer,
 }
 
-/// A coldkey that the load signs with.
+/// A coldkey that signs generated operations.
 pub(super) struct Wallet {
     pub(super) pair: KeyPair,
     pub(super) balance: u64,
-    /// Of its next operation.
+    /// The nonce for the wallet's next operation.
     pub(super) next: u64,
-    /// Nonces below this one are of this epoch's window.
+    /// Exclusive upper bound on the nonces that may be used in this epoch.
     pub(super) end: u64,
-    /// The account's nonce at the last look.
+    /// The account's nonce in the ledger at the last poll.
     pub(super) seen: u64,
 }
 
@@ -84,26 +85,26 @@ impl Wallet {
     }
 }
 
-/// A hotkey that was made on the way.
+/// A hotkey that the generator created.
 pub(super) struct Newcomer {
     pub(super) pair: KeyPair,
-    /// Its wallet.
+    /// Index of the owner's wallet.
     pub(super) owner: usize,
-    /// Of its next operation; none while it holds no uid.
+    /// The nonce for the hotkey's next operation, or `None` while it has no uid.
     pub(super) nonce: Option<u64>,
-    /// The last epoch in which it may still get one.
+    /// The last epoch in which the hotkey may still get a uid.
     pub(super) until: u64,
 }
 
 /// A validator of the testnet.
 pub(super) struct Member {
     pub(super) hotkey: Hotkey,
-    /// Its wallet.
+    /// Index of the owner's wallet.
     pub(super) owner: usize,
     pub(super) stake: u64,
 }
 
-/// What the last look at the ledger showed.
+/// The ledger state at the last poll.
 #[derive(Default)]
 pub(super) struct Sight {
     /// The epoch being closed.
@@ -112,15 +113,15 @@ pub(super) struct Sight {
     pub(super) difficulty: u64,
     pub(super) burn_price: u64,
     pub(super) members: Vec<Member>,
-    /// Revisions that wait, with the coldkeys that approve them.
+    /// Pending revisions, with the coldkeys that have approved them.
     pub(super) revisions: Vec<(u64, BTreeSet<Coldkey>)>,
 }
 
-/// Who signed.
+/// The signer of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Signer {
     Wallet(usize),
-    /// A hotkey, with its operation.
+    /// A hotkey that the generator created.
     Newcomer(Hotkey),
 }
 
@@ -131,14 +132,14 @@ pub(super) struct Drawn {
     pub(super) signer: Signer,
 }
 
-/// The draw.
+/// A generator of random signed operations.
 pub(super) struct Draw {
     pub(super) subnet: SubnetId,
     pub(super) sight: Sight,
     pub(super) wallets: Vec<Wallet>,
     pub(super) newcomers: Vec<Newcomer>,
     pub(super) random: Random,
-    /// Wallets that delegated, to whom.
+    /// The delegations sent so far, as wallet index and validator hotkey.
     delegations: Vec<(usize, Hotkey)>,
 }
 
@@ -152,7 +153,8 @@ impl Draw {
         Self { subnet, sight, wallets, newcomers: Vec::new(), random, delegations: Vec::new() }
     }
 
-    /// The next operation; `None` if nobody can sign one before the next epoch.
+    /// Generates the next operation. Returns `None` if no signer is available before the next
+    /// epoch.
     pub(super) fn next(&mut self) -> Option<Drawn> {
         let kind = self.kind();
         for kind in [kind, Kind::Transfer, Kind::TransferTooMuch] {
@@ -190,14 +192,15 @@ impl Draw {
         }
     }
 
-    /// Any wallet that can sign; with `paying`, one that has something to spend.
+    /// Picks a random wallet, and returns its index if it has a free nonce and, with `paying`,
+    /// enough balance.
     fn wallet(&mut self, paying: bool) -> Option<usize> {
         let at = self.random.index(self.wallets.len())?;
         let wallet = &self.wallets[at];
         (wallet.has_room() && (!paying || wallet.balance >= BALANCE_LEAST)).then_some(at)
     }
 
-    /// Up to a fiftieth, at least 1.
+    /// Returns a random amount between 1 rao and about 2 % of `of`.
     fn part(&mut self, of: u64) -> Rao {
         Rao::new(1 + self.random.below(of / 50 + 1))
     }
@@ -264,7 +267,7 @@ impl Draw {
             let to = self.wallets[at].pair.coldkey();
             Operation::Transfer { to, amount: Rao::new(balance.saturating_add(Rao::PER_UNIT)) }
         } else if self.random.below(4) == 0 && self.wallets.len() < WALLETS_MAX {
-            // Somebody whom nobody has seen.
+            // Transfer to a new account.
             let wallet = Wallet::new(KeyPair::from_seed(&self.random.bytes()));
             let to = wallet.pair.coldkey();
             self.wallets.push(wallet);
@@ -277,7 +280,8 @@ impl Draw {
         Some(self.sign_as_wallet(at, operation))
     }
 
-    /// A fresh hotkey of a wallet, with its word that it belongs to it.
+    /// Creates a hotkey for the wallet `owner`. Returns it with its signed consent to that
+    /// ownership.
     fn newcomer(&mut self, owner: usize) -> (Hotkey, Signature) {
         let pair = KeyPair::from_seed(&self.random.bytes());
         let (coldkey, hotkey) = (self.wallets[owner].pair.coldkey(), pair.hotkey());
@@ -321,7 +325,7 @@ impl Draw {
         Some(self.sign_as_hotkey(&newcomer.pair, 0, operation))
     }
 
-    /// A newcomer that holds a uid, and its nonce.
+    /// Picks a random generated hotkey, and returns its index and nonce if it has a uid.
     fn registered(&mut self) -> Option<(usize, u64)> {
         let at = self.random.index(self.newcomers.len())?;
         Some((at, self.newcomers[at].nonce?))
@@ -330,7 +334,7 @@ impl Draw {
     fn by_hotkey(&mut self, kind: Kind) -> Option<Drawn> {
         let (at, nonce) = self.registered()?;
         let operation = if kind == Kind::Deregister {
-            // It holds a uid no more, as far as this epoch can tell.
+            // Treat the hotkey as deregistered for the rest of this epoch.
             self.newcomers[at].nonce = None;
             Operation::Deregister
         } else {
@@ -384,7 +388,7 @@ impl Draw {
         Drawn { kind, item, signer: Signer::Newcomer(hotkey) }
     }
 
-    /// A node did not take it: its nonce is free again, and the signer waits for the next epoch.
+    /// Handles a rejected operation: frees its nonce, and pauses the signer until the next epoch.
     pub(super) fn refused(&mut self, signer: Signer) {
         match signer {
             Signer::Wallet(at) => {
@@ -402,7 +406,7 @@ impl Draw {
     }
 }
 
-/// A stream of numbers from a seed.
+/// A seeded pseudorandom number generator.
 pub(super) struct Random(blake3::OutputReader);
 
 impl Random {
@@ -418,12 +422,12 @@ impl Random {
         bytes
     }
 
-    /// Below `bound`, at least 1; the bias of the remainder is of no consequence here.
+    /// Returns a number in `0..bound.max(1)`. Modulo bias does not matter here.
     fn below(&mut self, bound: u64) -> u64 {
         u64::from_be_bytes(self.bytes()) % bound.max(1)
     }
 
-    /// A place in a list, `None` if it is empty.
+    /// Returns a random index into a list, or `None` if the list is empty.
     pub(super) fn index(&mut self, length: usize) -> Option<usize> {
         let length = u64::try_from(length).ok().filter(|length| *length > 0)?;
         usize::try_from(self.below(length)).ok()

@@ -23,27 +23,27 @@ use super::layout::Layout;
 use super::setup::{NodeRecord, State};
 use super::spec::Role;
 
-/// Operations of one epoch at most.
+/// Maximum number of operations per epoch.
 pub const OPERATIONS_MAX: u32 = 1_000;
-/// Epochs that an operation may wait.
+/// Number of epochs for which an operation stays valid.
 const VALID_EPOCHS: u64 = 8;
-/// Epochs after the last operation in which those before are decided.
+/// Number of epochs to wait for outcomes after the last operation is sent.
 pub const SETTLE_EPOCHS: u64 = 3;
-/// Nonces of one account that may wait at once.
+/// Maximum number of pending nonces per account.
 const ACCOUNT_WINDOW: u64 = 16;
-/// What an account has to hold to send operations, unless the manifest says otherwise.
+/// The default minimum holdings, in rao, that an account needs to send operations.
 const HOLDINGS_LEAST: u64 = Rao::PER_UNIT / 1_000;
-/// How often the nodes are asked whether an epoch has ended.
+/// Polling interval while waiting for an epoch to end.
 const LOOK: Duration = Duration::from_millis(100);
 
-/// What to do.
+/// The parameters of a load run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Plan {
     /// Operations per epoch.
     pub operations: u32,
-    /// Epochs.
+    /// Number of epochs in which operations are sent.
     pub epochs: u64,
-    /// Of the draw.
+    /// Seed of the operation generator.
     pub seed: u64,
 }
 
@@ -53,16 +53,16 @@ impl Default for Plan {
     }
 }
 
-/// Why it stopped.
+/// An error that ends a load run.
 #[derive(Debug, thiserror::Error)]
 pub enum LoadError {
-    /// A key of the testnet.
+    /// One of the testnet's keys could not be read.
     #[error(transparent)]
     Key(#[from] KeyError),
-    /// A node.
+    /// A request to a node failed.
     #[error(transparent)]
     Api(#[from] ApiError),
-    /// Nothing runs.
+    /// No node is running in the given directory.
     #[error("no node of the testnet in {0} is running")]
     Nobody(String),
 }
@@ -93,19 +93,19 @@ impl Diagnose for LoadError {
     }
 }
 
-/// An operation that a node took.
+/// An operation that a node accepted, and whose outcome is not known yet.
 struct Open {
     id: String,
     kind: &'static str,
 }
 
-/// The load on one testnet.
+/// A load run against one testnet.
 pub struct Load {
     nodes: Vec<Client>,
-    /// Hotkeys of the testnet's validators, with the wallets of their owners.
+    /// Each validator's hotkey, with the index of its owner's wallet.
     validators: Vec<(String, usize)>,
     draw: Draw,
-    /// Which node is given what.
+    /// Picks the node that receives each operation.
     choice: Random,
     open: Vec<Open>,
     report: Report,
@@ -118,7 +118,7 @@ impl std::fmt::Debug for Load {
 }
 
 impl Load {
-    /// Gets ready: reads the keys and finds the nodes.
+    /// Loads the testnet's coldkeys and connects to its running nodes.
     ///
     /// # Errors
     /// See [`LoadError`].
@@ -152,7 +152,7 @@ impl Load {
         })
     }
 
-    /// Runs it to the end; `note` gets a line per epoch. Blocks.
+    /// Runs the plan, blocking until it completes. Calls `note` with one progress line per epoch.
     ///
     /// # Errors
     /// See [`LoadError`].
@@ -180,7 +180,7 @@ impl Load {
         Ok(self.report)
     }
 
-    /// What the ledger shows after the last epoch.
+    /// Refreshes the generator's view of the ledger.
     fn look(&mut self) -> Result<(), LoadError> {
         let client = &self.nodes[0];
         let status: Status = client.get("/v1/status")?;
@@ -220,7 +220,8 @@ impl Load {
         Ok(())
     }
 
-    /// Draws so many operations and gives each to a node; how many there were.
+    /// Generates up to `operations` operations and submits each to a random node. Returns the
+    /// number sent.
     fn send(&mut self, operations: u32) -> Result<u32, LoadError> {
         for sent in 0..operations {
             let Some(drawn) = self.draw.next() else { return Ok(sent) };
@@ -239,10 +240,10 @@ impl Load {
         Ok(operations)
     }
 
-    /// Waits until another epoch is being closed.
+    /// Waits until the current epoch is certified.
     #[expect(
         clippy::disallowed_methods,
-        reason = "the API tells an epoch's end only if asked again"
+        reason = "the API must be polled for the end of an epoch"
     )]
     fn next_epoch(&mut self) -> Result<(), LoadError> {
         loop {
@@ -255,7 +256,7 @@ impl Load {
         }
     }
 
-    /// Asks what became of operations; those without an answer stay.
+    /// Records the outcomes of decided operations. Undecided operations stay pending.
     fn settle(&mut self) -> Result<(), LoadError> {
         for open in std::mem::take(&mut self.open) {
             let status: OpStatus = self.nodes[0].get(&format!("/v1/ops/{}", open.id))?;
@@ -268,15 +269,16 @@ impl Load {
     }
 }
 
-/// A wallet's balance and the nonces it may use in this epoch.
+/// Refreshes a wallet's balance and the range of nonces that it may use in this epoch.
 fn look_at(client: &Client, wallet: &mut Wallet) -> Result<(), LoadError> {
     let account = client.get::<Account>(&format!("/v1/accounts/{}", wallet.pair.coldkey()));
     match account {
-        // What may not send operations has nothing to lose by waiting.
+        // An account below the minimum holdings cannot send operations, so skip it this epoch.
         Ok(account) if account.total_rao.0 < HOLDINGS_LEAST => wallet.end = wallet.next,
         Ok(account) => {
             wallet.balance = account.balance_rao.0;
-            // Nothing was decided although something waits: it was lost, and its nonce is a gap.
+            // If the nonce did not advance despite pending operations, one was lost. Reuse its
+            // nonce to fill the gap.
             let stuck = account.nonce == wallet.seen && wallet.next > account.nonce;
             wallet.next = if stuck { account.nonce } else { wallet.next.max(account.nonce) };
             wallet.seen = account.nonce;
@@ -297,7 +299,7 @@ mod tests {
 
     use super::*;
 
-    /// Four validators and three miners of a subnet in which everybody is rich.
+    /// Returns a generator for four validators and three miners, all with large balances.
     fn draw(seed: u64) -> Draw {
         let wallets: Vec<Wallet> = (1..8u8)
             .map(|byte| Wallet {
@@ -322,7 +324,7 @@ mod tests {
         Draw::new(SubnetId::new([1; 32]), sight, wallets, Random::new(seed))
     }
 
-    /// Kinds of operations by how often they were drawn; newcomers are registered at once.
+    /// Counts generated operations by kind, treating new hotkeys as registered immediately.
     fn drawn(seed: u64, operations: usize) -> BTreeMap<&'static str, u64> {
         let mut draw = draw(seed);
         let mut kinds = BTreeMap::new();

@@ -6,10 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::table;
 
-/// Longest reason in the report.
+/// Maximum length of a failure reason in the report, in characters.
 const REASON_CHARS: usize = 72;
 
-/// Every operation there is, by name.
+/// The names of all kinds of operation that the generator sends.
 pub(super) const OPERATIONS: [&str; 13] = [
     "approve",
     "burn_register",
@@ -26,35 +26,35 @@ pub(super) const OPERATIONS: [&str; 13] = [
     "unstake",
 ];
 
-/// What was done: `ganglion/testnet-load/1`.
+/// The report of a load run, with schema `ganglion/testnet-load/1`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
-    /// `ganglion/testnet-load/1`.
+    /// Always `ganglion/testnet-load/1`.
     pub schema: String,
-    /// Of the draw.
+    /// Seed of the operation generator.
     pub seed: u64,
     /// First and last epoch in which operations were sent.
     pub epochs: (u64, u64),
-    /// By kind of operation.
+    /// Outcome counts by kind of operation.
     pub kinds: BTreeMap<String, Counts>,
-    /// Why nodes refused some, by kind.
+    /// Counts of operations that nodes rejected, by kind and reason.
     pub refusals: BTreeMap<String, BTreeMap<String, u64>>,
-    /// Why some failed in a cut, by kind.
+    /// Counts of operations that failed in a cut, by kind and reason.
     pub failures: BTreeMap<String, BTreeMap<String, u64>>,
 }
 
-/// Operations of one kind. `sent` is the sum of the four others.
+/// Outcome counts for one kind of operation. `sent` is the sum of the other four.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Counts {
-    /// Signed and given to a node.
+    /// Operations submitted to a node.
     pub sent: u64,
-    /// Not taken by the node.
+    /// Operations that the node rejected.
     pub refused: u64,
-    /// Done.
+    /// Operations that succeeded.
     pub done: u64,
-    /// In a cut, and without effect.
+    /// Operations that were included in a cut but failed.
     pub failed: u64,
-    /// Taken by a node, and in no cut until the end.
+    /// Operations that were accepted, but not included in a cut before the run ended.
     pub undecided: u64,
 }
 
@@ -69,7 +69,7 @@ impl Counts {
 }
 
 impl Report {
-    /// A load of which nothing was sent yet.
+    /// Creates an empty report.
     #[must_use]
     pub fn new(seed: u64) -> Self {
         Self { schema: "ganglion/testnet-load/1".into(), seed, ..Self::default() }
@@ -84,7 +84,7 @@ impl Report {
         count(&mut self.refusals, kind, reason);
     }
 
-    /// `outcome` is `done`, or the reason why not.
+    /// Records a decided operation. `outcome` is `done` or the reason for the failure.
     pub(super) fn decided(&mut self, kind: &str, outcome: &str) {
         if outcome == "done" {
             self.kind(kind).done += 1;
@@ -102,7 +102,7 @@ impl Report {
         self.kinds.entry(kind.to_owned()).or_default()
     }
 
-    /// All kinds together.
+    /// Returns the counts summed over all kinds.
     #[must_use]
     pub fn total(&self) -> Counts {
         let mut total = Counts::default();
@@ -110,14 +110,14 @@ impl Report {
         total
     }
 
-    /// Kinds of which none was done.
+    /// Returns the kinds of operation that never succeeded.
     #[must_use]
     pub fn never_done(&self) -> Vec<&'static str> {
         let done = |kind: &str| self.kinds.get(kind).is_some_and(|counts| counts.done > 0);
         OPERATIONS.into_iter().filter(|kind| !done(kind)).collect()
     }
 
-    /// For people: a table of kinds, then reasons.
+    /// Renders a table of counts by kind, followed by the reasons for failures and rejections.
     #[must_use]
     pub fn text(&self) -> String {
         let row = |kind: &str, one: Counts| {
@@ -152,7 +152,8 @@ fn count(reasons: &mut BTreeMap<String, BTreeMap<String, u64>>, kind: &str, reas
     *reasons.entry(short(reason)).or_default() += 1;
 }
 
-/// A reason without what differs from case to case, so that equal ones are counted together.
+/// Replaces numbers and ids in a reason with an ellipsis, so that similar reasons are counted
+/// together.
 fn short(text: &str) -> String {
     let words = text.split_whitespace().map(|word| {
         let special = word.chars().any(|c| c.is_ascii_digit()) || word.len() > 24;

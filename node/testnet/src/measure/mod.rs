@@ -10,68 +10,71 @@ use super::behaviour::Behaviour;
 use super::observe::{NodeView, Observation};
 use super::spec::{Model, Role};
 
-/// A unit in rao.
+/// Rao per unit.
 const UNIT: f64 = 1e9;
-/// One, as rows of a result write it.
+/// The fixed-point representation of 1.0 in result rows.
 const ONE: f64 = 65_535.0;
 
-/// What can be measured of a run.
+/// A quantity that assertions can measure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Metric {
-    /// A miner's share of the miners' part, 0 to 1: mean over the epochs.
+    /// A miner's share of the miners' emission, 0 to 1, averaged over the epochs.
     Incentive,
-    /// A validator's share of the validators' part, 0 to 1: mean over the epochs.
+    /// A validator's share of the validators' emission, 0 to 1, averaged over the epochs.
     Dividends,
-    /// Its share of all dividends by its share of all validators' stake: 1 is its due.
+    /// A validator's share of dividends divided by its share of validator stake. 1 means
+    /// proportional.
     DividendsPerStake,
-    /// Units paid to its hotkey in the epochs, all together.
+    /// Total units paid to a node's hotkey over the epochs.
     Paid,
-    /// Share of right answers, 0 to 1, as measured before the run (a learner's after it).
+    /// Fraction of correct answers, 0 to 1, measured before the run (after it, for a learning
+    /// model).
     Accuracy,
-    /// Epochs of which a validator had no certificate two epoch lengths after the deadline.
+    /// Number of epochs for which a validator had no certificate two epoch lengths after the
+    /// deadline.
     Missed,
-    /// Rounds of agreement until an epoch was decided: 1 is the first.
+    /// Number of agreement rounds needed to decide an epoch, at least 1.
     Rounds,
-    /// Units behind a validator's hotkey after the last of the epochs.
+    /// A validator's total stake in units after the last selected epoch.
     Stake,
-    /// Units that were slashed in an epoch, of whomever.
+    /// Total units slashed in an epoch.
     Slashed,
-    /// Share of a validator's weight that was kept, 0 to 1: mean over the epochs.
+    /// Share of a validator's weight that remains after clipping, 0 to 1, averaged over the epochs.
     ValidatorTrust,
-    /// Stake-weighted median weight of a miner, 0 to 1: mean over the epochs.
+    /// A miner's stake-weighted median weight, 0 to 1, averaged over the epochs.
     Consensus,
-    /// Epochs since a validator's row of weights last changed: mean over the epochs.
+    /// Epochs since a validator last updated its weights, averaged over the epochs.
     WeightAge,
-    /// Epochs whose certificate a node holds.
+    /// Number of epochs for which a node has the certificate.
     Certified,
     /// Units paid out in an epoch.
     Emitted,
-    /// 1 for an epoch of which all nodes that hold it show one cut and equal roots, else 0.
+    /// 1 if all nodes that have an epoch report the same cut and roots for it, otherwise 0.
     Agreement,
-    /// Its share of all that validators were paid, by its share of their stake. Unlike
-    /// [`Self::DividendsPerStake`], it includes forfeits and the factors of cross-marking.
+    /// A validator's share of validator pay divided by its share of validator stake. Unlike
+    /// [`Self::DividendsPerStake`], this includes forfeits and cross-marking factors.
     PaidPerStake,
-    /// A validator's factor of cross-marking, 0 to 1: mean over the epochs.
+    /// A validator's cross-marking factor, 0 to 1, averaged over the epochs.
     Factor,
 }
 
-/// Who has a figure of a metric.
+/// The entities for which a metric has a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Scope {
-    /// Each miner.
+    /// One value per miner.
     Miners,
-    /// Each validator.
+    /// One value per validator.
     Validators,
-    /// Each miner and validator.
+    /// One value per miner and validator.
     Participants,
-    /// Each node.
+    /// One value per node.
     Nodes,
-    /// Each epoch, for the subnet as a whole.
+    /// One value per epoch, for the whole subnet.
     Subnet,
 }
 
 impl Scope {
-    /// Whether a node of this role has one.
+    /// Returns whether nodes with this role are in scope.
     #[must_use]
     pub const fn includes(self, role: Role) -> bool {
         match self {
@@ -83,7 +86,7 @@ impl Scope {
         }
     }
 
-    /// The word for it.
+    /// Returns a description of the scope for error messages.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -97,7 +100,7 @@ impl Scope {
 }
 
 impl Metric {
-    /// Every one.
+    /// All metrics.
     pub const ALL: [Self; 17] = [
         Self::Incentive,
         Self::Dividends,
@@ -118,7 +121,7 @@ impl Metric {
         Self::Factor,
     ];
 
-    /// The word for it.
+    /// Returns the name used in testnet files.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -142,7 +145,7 @@ impl Metric {
         }
     }
 
-    /// Who has a figure of it.
+    /// Returns the entities for which this metric has a value.
     #[must_use]
     pub const fn scope(self) -> Scope {
         match self {
@@ -161,7 +164,7 @@ impl Metric {
         }
     }
 
-    /// What is made of several figures where nothing else is said.
+    /// Returns the metric's default aggregation.
     #[must_use]
     pub const fn usual_of(self) -> Of {
         match self {
@@ -172,31 +175,32 @@ impl Metric {
     }
 }
 
-/// What became of an assertion.
+/// The result of evaluating an assertion.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Outcome {
-    /// Its name.
+    /// The assertion's name.
     pub name: String,
     /// The metric's name.
     pub metric: String,
-    /// Of whom.
+    /// A description of the selected nodes.
     pub subject: String,
-    /// First and last epoch.
+    /// The first and last measured epoch.
     pub epochs: (u64, u64),
-    /// The figure; with `each` or `any` the one that decided. None if it could not be measured.
+    /// The aggregated value: the worst value for `each`, and the best for `any`. `None` if it could
+    /// not be measured.
     pub measured: Option<f64>,
-    /// The figures it was made of, by node, or by epoch for the subnet's.
+    /// The individual values, keyed by node name, or by epoch for subnet-wide metrics.
     pub figures: BTreeMap<String, f64>,
     /// `>=`, `<=`, `>`, `<` or `==`.
     pub comparison: String,
-    /// With what it was compared. None if it could not be measured.
+    /// The right-hand side of the comparison, or `None` if it could not be measured.
     pub against: Option<f64>,
-    /// Whether it holds.
+    /// Whether the assertion passed.
     pub held: bool,
 }
 
 impl Outcome {
-    /// Why it does not hold, in a sentence.
+    /// Returns the failure message, or `None` if the assertion passed.
     #[must_use]
     pub fn failure(&self) -> Option<String> {
         if self.held {
@@ -222,7 +226,7 @@ impl Outcome {
     }
 }
 
-/// A figure for people: up to four decimals.
+/// Formats a value with up to four decimals.
 #[must_use]
 pub fn show(figure: f64) -> String {
     let text = format!("{figure:.4}");
@@ -230,13 +234,13 @@ pub fn show(figure: f64) -> String {
     if text == "-0" { "0".into() } else { text.to_owned() }
 }
 
-/// Judges every assertion about a run of `wanted` epochs.
+/// Evaluates every assertion against a run of `wanted` epochs.
 #[must_use]
 pub fn judge(seen: &Observation, assertions: &[Assertion], wanted: u64) -> Vec<Outcome> {
     assertions.iter().map(|one| judge_one(seen, &[], one, wanted)).collect()
 }
 
-/// `reserved` are the uids without a node.
+/// Evaluates one assertion. `reserved` lists the reserved uids, which have no running node.
 pub(crate) fn judge_one(
     seen: &Observation,
     reserved: &[NodeView],
@@ -273,7 +277,7 @@ pub(crate) fn judge_one(
     }
 }
 
-/// The figure on which it hangs: of each the worst, of any the best.
+/// Returns the value that decides the comparison: the worst for `each`, the best for `any`.
 fn decisive(
     figures: &BTreeMap<String, f64>,
     of: Of,
@@ -286,7 +290,7 @@ fn decisive(
     if of == Of::Each { all.max_by(order) } else { all.min_by(order) }
 }
 
-/// One figure of several, none of none.
+/// Aggregates the values, or returns `None` if there are none.
 fn reduce(figures: &BTreeMap<String, f64>, of: Of) -> Option<f64> {
     let all = || figures.values().copied();
     let sum = all().sum::<f64>();
@@ -299,7 +303,7 @@ fn reduce(figures: &BTreeMap<String, f64>, of: Of) -> Option<f64> {
     }
 }
 
-/// The figures of those who are meant, by node or epoch. `None` if one of them cannot be known.
+/// Returns the selected values, keyed by node or epoch, or `None` if any of them is unknown.
 #[must_use]
 pub fn figures(
     seen: &Observation,
@@ -340,7 +344,7 @@ fn figures_with(
     meant.map(|node| Some((node.record.name.clone(), view.of_node(metric, node)?))).collect()
 }
 
-/// Epochs of a run, all of which were seen.
+/// A range of epochs that were all observed.
 struct Span<'s> {
     seen: &'s Observation,
     first: u64,
@@ -413,7 +417,7 @@ impl<'s> Span<'s> {
         rows.filter(|row| row.hotkey == hotkey).map(of).sum()
     }
 
-    /// The sum over the epochs of a validator's share of what all validators were paid.
+    /// Returns a validator's share of total validator pay, summed over the epochs.
     fn paid_shares(&self, hotkey: &str) -> Option<f64> {
         let mut shares = 0.0;
         for epoch in self.epochs() {
@@ -428,7 +432,8 @@ impl<'s> Span<'s> {
         Some(shares)
     }
 
-    /// Unknown if the validator was not assessed in one of the epochs.
+    /// Returns a validator's mean cross-marking factor, or `None` if it was not assessed in some
+    /// epoch.
     fn factor(&self, hotkey: &str) -> Option<f64> {
         let factors = self.epochs().map(|epoch| {
             let row = self.seen.epochs.get(&epoch)?.rows.iter().find(|row| row.hotkey == hotkey)?;
@@ -437,7 +442,8 @@ impl<'s> Span<'s> {
         Some(factors.sum::<Option<f64>>()? / self.count())
     }
 
-    /// Divides a sum of shares over the epochs by the sum of the validator's shares of the stake.
+    /// Divides `shares`, a sum over the epochs, by the validator's stake share summed over the same
+    /// epochs.
     fn per_stake(&self, hotkey: &str, shares: f64) -> Option<f64> {
         let mut stake = 0.0;
         for epoch in self.epochs() {
@@ -461,7 +467,7 @@ impl<'s> Span<'s> {
 }
 
 fn units(rao: u64) -> f64 {
-    // For comparing, to some fifteen digits; amounts are counted elsewhere.
+    // About 15 significant digits suffice for assertions. Exact accounting uses integers elsewhere.
     let (high, low) = (rao / 1_000_000_000, rao % 1_000_000_000);
     let whole = u32::try_from(high).map_or(f64::MAX, f64::from);
     whole + u32::try_from(low).map_or(0.0, f64::from) / UNIT
@@ -471,24 +477,24 @@ fn count(number: usize) -> f64 {
     u32::try_from(number).map_or(f64::MAX, f64::from)
 }
 
-/// One behaviour of one role, over a whole run.
+/// The results of all nodes with one role and behaviour, over a whole run.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Group {
-    /// The behaviour.
+    /// The behaviour's name.
     pub behaviour: String,
-    /// The role.
+    /// The nodes' role.
     pub role: Role,
-    /// How many nodes.
+    /// The number of nodes in the group.
     pub nodes: usize,
     /// Mean incentive, for miners.
     pub incentive: Option<f64>,
-    /// Mean dividends by stake, for validators.
+    /// Mean dividends per stake, for validators.
     pub dividends_per_stake: Option<f64>,
-    /// Units paid to all of them.
+    /// Total units paid to the group.
     pub paid: Option<f64>,
 }
 
-/// What each behaviour brought in `wanted` epochs.
+/// Returns the earnings over `wanted` epochs, grouped by role and behaviour.
 #[must_use]
 pub fn groups(seen: &Observation, wanted: u64) -> Vec<Group> {
     let mut groups = Vec::new();

@@ -1,4 +1,4 @@
-//! Figures of a small run, and what is claimed of them.
+//! Tests of metrics and assertions on a small synthetic run.
 
 use ganglion_api::types::Amount;
 
@@ -7,8 +7,8 @@ use crate::assertions::Epochs;
 use crate::observe::ValidatorSummary;
 use crate::table::tests::observation;
 
-/// Four epochs of `v1`, which holds 3/4 of the stake and earns 2/3 of the dividends, and `v2`;
-/// of `m1`, which earns all there is for miners, in epoch 4 nothing; and of an observer.
+/// Returns four epochs with validators `v1` (3/4 of the stake, 2/3 of the dividends) and `v2`, an
+/// observer, and miner `m1` (all the incentive, except none in epoch 4).
 fn run() -> Observation {
     let mut seen = observation();
     let mut second = seen.nodes[0].clone();
@@ -112,9 +112,10 @@ fn every_metric_is_what_it_says() {
     }
 }
 
-/// Whether an assertion holds as a testnet's file writes it, and the sentence if it does not.
+/// Parses an assertion from TOML and evaluates it. Returns whether it passed, and its failure
+/// message.
 fn judged(metric: Metric, sign: &str, against: f64) -> (bool, Option<String>) {
-    // The nodes of `run`, so that the file may speak of them.
+    // Declare the nodes of `run`, so that the assertion can select them.
     let nodes = "[[node]]\nname = \"v1\"\nrole = \"validator\"\n\
                  [[node]]\nname = \"v2\"\nrole = \"validator\"\nbehaviour = \"copier\"\n\
                  [[node]]\nname = \"m1\"\nrole = \"miner\"\nworker = \"digits-knn\"\n";
@@ -172,7 +173,7 @@ fn several_figures_become_one_as_asked() {
         measure(Metric::Stake, subject, Epochs::Last)
     };
     assert_eq!([Of::Mean, Of::Sum, Of::Min, Of::Max].map(of), [50.0, 100.0, 25.0, 75.0].map(Some));
-    // At least 0: the worst is the smallest, the best the largest.
+    // For `>= 0`, the smallest value is the worst and the largest is the best.
     assert_eq!([Of::Each, Of::Any].map(of), [25.0, 75.0].map(Some));
 }
 

@@ -1,5 +1,5 @@
-//! What a testnet file says about the leader rule and competitions: `[payout]`, `[records]`,
-//! `[competition]`, `runner`, and the submissions of its nodes.
+//! Parses a testnet file's leader rule and competition settings: `[payout]`, `[records]`,
+//! `[competition]`, `runner` and the nodes' submissions.
 
 use std::path::{Path, PathBuf};
 
@@ -15,7 +15,7 @@ use super::uids::Uids;
 use super::{EPOCH_MAX, Model, Override, Role, Settings, field};
 use crate::package::PackageSource;
 
-/// The setting that `runner` becomes.
+/// The `node.toml` setting that receives the value of `runner`.
 pub(crate) const RUNNER_SETTING: &str = "runner_command";
 const ADD_TABLE: &str = "Add a [competition] table; it may be empty.";
 const STATUSES: [&str; 3] = ["leading", "replaced", "lost"];
@@ -53,16 +53,16 @@ const HOST_LEADER: Field = field!(
     "Whether the node answers tasks with the leading submission."
 );
 
-/// The parts of a testnet file beyond [`super::Spec`]: submissions, the package, the processes of
-/// neurons, and fixed uids.
+/// The parts of a testnet file that [`super::Spec`] does not contain: submissions, the package,
+/// neuron processes and fixed uids.
 #[derive(Clone, Debug, Default)]
 pub struct Entrants {
-    /// In the order in which they submit.
+    /// The submissions, in the order in which they are sent.
     pub(crate) entries: Vec<Entry>,
-    /// The names of the nodes that host the leader.
+    /// The names of the nodes that serve the leading submission.
     pub(crate) hosts: Vec<String>,
     pub(crate) package: Option<PackageSource>,
-    /// In the order of the services.
+    /// The container image of each service, in the order of `Spec::services`.
     pub(crate) images: Vec<ServiceImage>,
     pub(crate) neurons: NeuronPlan,
     pub(crate) uids: Uids,
@@ -78,7 +78,7 @@ pub(crate) struct Entry {
     pub(crate) expect: Option<String>,
 }
 
-/// The fields of one `[[node]]`.
+/// The competition fields of one `[[node]]`.
 pub(super) struct Part {
     submission: Option<String>,
     submit_at: Option<u64>,
@@ -102,7 +102,7 @@ impl Part {
         }
     }
 
-    /// `at` gives the path of a field in the file.
+    /// Validates the fields. `at` maps a key to its full path in the testnet file.
     pub(super) fn check(
         &self,
         notes: &mut Notes,
@@ -145,7 +145,7 @@ impl Entrants {
         }));
     }
 
-    /// Makes the paths relative to the directory of the testnet file.
+    /// Resolves the submission and package paths against the directory of the testnet file.
     pub(super) fn locate(&mut self, file: &Path) {
         let package = self.package.iter_mut().map(|package| &mut package.dir);
         for given in self.entries.iter_mut().map(|entry| &mut entry.path).chain(package) {
@@ -156,7 +156,8 @@ impl Entrants {
     }
 }
 
-/// Adds `rules` and the optional tables to `overrides`, and returns the competition's.
+/// Adds `rules` and the optional manifest tables to `overrides`. Returns the `[competition]` table,
+/// if any.
 pub(super) fn read_tables(
     notes: &mut Notes,
     root: &mut Section<'_>,
@@ -177,14 +178,15 @@ pub(super) fn read_tables(
     read.competition
 }
 
-/// Whether a path of the manifest is in an optional table, which a testnet file has at its top level.
+/// Returns whether a manifest field belongs to an optional table. A testnet file has those at its
+/// top level, not under `[manifest]`.
 pub(crate) fn is_extension(field: &str) -> bool {
     let optional = DECLARATIONS.iter().filter(|one| one.is_in_optional_table());
     let mut tables = optional.map(|one| one.table).chain(["weights"]);
     tables.any(|table| field.split('.').next() == Some(table))
 }
 
-/// The setting that `runner` gives, which a competition needs.
+/// Parses `runner`, which a competition requires, into a node setting.
 pub(super) fn read_runner(
     notes: &mut Notes,
     root: &mut Section<'_>,

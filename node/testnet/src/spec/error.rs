@@ -7,49 +7,49 @@ use ganglion_packs as models;
 
 use super::Role;
 
-/// Why there is no testnet to be.
+/// An error in a testnet file or its flags.
 #[derive(Debug, thiserror::Error)]
 pub enum SpecError {
     /// The file cannot be read.
     #[error(transparent)]
     File(#[from] files::FileError),
-    /// The file breaks rules.
+    /// The file is invalid.
     #[error(transparent)]
     Problems(#[from] Problems),
-    /// A flag says how many, and the file which.
+    /// A flag gives a node count for a role whose nodes the file already lists.
     #[error("{flag} cannot be combined with {file}, which already lists every {}", role.name())]
     Listed {
         /// The flag.
         flag: &'static str,
         /// The role.
         role: Role,
-        /// The file.
+        /// The testnet file.
         file: String,
     },
     /// A node has no worker for the task.
     #[error("{node} has no worker for the task {task:?}")]
     NoWorker {
-        /// The node.
+        /// The node's name.
         node: String,
-        /// Its role.
+        /// The node's role.
         role: Role,
         /// The task type.
         task: String,
     },
-    /// An assertion about epochs that the run will not have.
+    /// An assertion refers to an epoch after the end of the run.
     #[error(
         "{file}:{line}: assertion {name:?} needs epoch {needs}, but the run ends at epoch {epochs}"
     )]
     Short {
-        /// The file.
+        /// The testnet file.
         file: String,
-        /// Where the assertion stands.
+        /// The assertion's line number.
         line: usize,
-        /// Its name.
+        /// The assertion's name.
         name: String,
-        /// The epoch it needs.
+        /// The last epoch that the assertion needs.
         needs: u64,
-        /// The last of the run.
+        /// The last epoch of the run.
         epochs: u64,
     },
 }
@@ -115,7 +115,7 @@ impl Diagnose for SpecError {
     }
 }
 
-/// The node's name that a wrong one most likely stands for, as the end of a sentence.
+/// Returns a hint that suggests the name closest to `wrong`, or lists all names if none is close.
 #[must_use]
 pub fn did_you_mean<'n>(wrong: &str, names: impl Iterator<Item = &'n str> + Clone) -> String {
     match nearest(wrong, names.clone()) {

@@ -17,7 +17,7 @@ const EPOCHS: Field = field!(
 const SEED: Field =
     field!("seed", "number", "from 0", "1", "Seed for the random choice of operations.");
 
-/// The load that the file asks for, if it does.
+/// Parses the `[load]` table, if present.
 pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Plan> {
     let mut table = root.table(notes, "load");
     if !table.is_there() {

@@ -10,10 +10,10 @@ use crate::measure::Metric;
 
 /// The table's name, in a testnet file and in a manifest.
 pub(crate) const TABLE: &str = "marking";
-/// For whatever needs the table.
+/// Hint for errors caused by a missing `[marking]` table.
 const ADD_TABLE: &str = "Add a [marking] table; it may be empty.";
 
-/// Adds the table's values to `overrides`. Returns its line, if the file has it.
+/// Adds the values of `[marking]` to `overrides`. Returns the table's line number, if present.
 pub(super) fn read(
     notes: &mut Notes,
     root: &mut Section<'_>,
@@ -27,7 +27,7 @@ pub(super) fn read(
     line
 }
 
-/// Checks the behaviours of the nodes of each `[[node]]`.
+/// Validates the cross-marking behaviours. `groups` has the nodes of each `[[node]]` table.
 pub(super) fn check_behaviours(notes: &mut Notes, groups: &[Vec<NodeSpec>], has_table: bool) {
     // Validators get the first uids, in the order of the file.
     let validators: Vec<&NodeSpec> =
@@ -46,7 +46,7 @@ pub(super) fn check_behaviours(notes: &mut Notes, groups: &[Vec<NodeSpec>], has_
     }
 }
 
-/// Reports the assertions that cannot be measured without the table.
+/// Reports an error for each assertion that needs the missing `[marking]` table.
 pub(super) fn refuse_assertions(notes: &mut Notes, assertions: &[Assertion]) {
     for one in assertions.iter().filter(|one| one.metric == Metric::Factor) {
         let field = format!("assert {:?}: metric", one.name);

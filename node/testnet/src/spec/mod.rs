@@ -35,40 +35,40 @@ use super::behaviour::Behaviour;
 use super::load::{Plan, SETTLE_EPOCHS};
 use super::package::PackageSource;
 
-/// The last epoch that a file can speak of.
+/// The highest epoch that a testnet file may refer to.
 const EPOCH_MAX: u64 = 1_000_000;
-/// More than any file of this kind needs.
+/// Maximum size of a testnet file.
 const BYTES_MAX: u64 = 1024 * 1024;
-/// Validators of one machine: each is a process.
+/// Maximum number of validators. Each is a process on the local machine.
 pub const VALIDATORS_MAX: u64 = 32;
-/// Miners of one machine: each is two processes.
+/// Maximum number of miners. Each needs two local processes: its node and its worker.
 pub const MINERS_MAX: u64 = 192;
-/// What the default miners of the default task run, and further ones in turn.
+/// The models of the default task, assigned to the default miners round-robin.
 pub const MODELS: [&str; 5] = models::digits::DEFAULT_MINERS;
 /// The miner that `--learner` adds to the default task.
 pub const LEARNER: &str = models::digits::LEARNER;
 
-/// What a node of a testnet is.
+/// The role of a testnet node.
 #[derive(
     Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize,
 )]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
-    /// An observer that the others know first.
+    /// An observer that other nodes dial first to discover peers.
     Bootnode,
-    /// Sets tasks, scores, votes.
+    /// Draws tasks, scores answers and votes on epochs.
     Validator,
-    /// Runs a model.
+    /// Answers tasks with a model.
     Miner,
-    /// Follows along.
+    /// Verifies every epoch, and has no uid.
     Observer,
 }
 
 impl Role {
-    /// Every one, in the order in which they start.
+    /// All roles, in start order.
     pub const ALL: [Self; 4] = [Self::Bootnode, Self::Validator, Self::Miner, Self::Observer];
 
-    /// The word for people and files.
+    /// Returns the name used in testnet files and reports.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -79,10 +79,10 @@ impl Role {
         }
     }
 
-    /// Reads the word for it.
+    /// Parses a role from a TOML value.
     ///
     /// # Errors
-    /// The rule.
+    /// A message that lists the valid roles.
     pub fn take(found: &Found<'_>) -> Result<Self, String> {
         let word = take::text(found)?;
         let role = Self::ALL.into_iter().find(|role| role.name() == word);
@@ -94,21 +94,21 @@ impl Role {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum Model {
-    /// A worker that comes with the node.
+    /// The name of a built-in worker.
     Builtin(String),
     /// A program and its arguments. With external weights, a neuron's script and its arguments.
     Command(Vec<String>),
-    /// A server: a miner's model, or a validator's reference.
+    /// A model server that hosts a miner's model or a validator's reference model.
     Url {
-        /// Its URL.
+        /// The server's URL.
         url: String,
-        /// The server that a two-faced miner gives to users.
+        /// The cheaper server to which a `two-faced` miner forwards users' calls.
         cheap_url: Option<String>,
     },
 }
 
 impl Model {
-    /// What people call it.
+    /// Returns the display name: the built-in worker's name, the command line or the URL.
     #[must_use]
     pub fn name(&self) -> String {
         match self {
@@ -119,38 +119,38 @@ impl Model {
         }
     }
 
-    /// Whether it is the learning miner of a pack.
+    /// Returns whether this is a pack's learning miner.
     pub(super) fn learns(&self) -> bool {
         let mut learners = models::PACKS.iter().filter_map(|pack| pack.learner());
         matches!(self, Self::Builtin(name) if learners.any(|learner| learner.worker == name))
     }
 
-    /// Whether it is the baseline miner of a pack.
+    /// Returns whether this is a pack's baseline miner.
     pub(super) fn is_baseline(&self) -> bool {
         let mut baselines = models::PACKS.iter().filter_map(|pack| pack.baseline());
         matches!(self, Self::Builtin(name) if baselines.any(|baseline| baseline == name))
     }
 }
 
-/// A value of the manifest that differs from the default, and where that is said.
+/// A manifest value that the testnet file overrides.
 #[derive(Clone, Debug)]
 pub struct Override {
     /// `phases`, `task`, `hyperparameters`, or an optional table such as `marking`.
     pub table: &'static str,
-    /// The field.
+    /// The field's key.
     pub key: &'static str,
-    /// Its value.
+    /// The field's value.
     pub value: Value,
-    /// Line of the testnet's file.
+    /// Line number in the testnet file.
     pub line: usize,
 }
 
-/// What flags say; it goes before the file.
+/// Command-line flags, which take precedence over the testnet file.
 #[derive(Clone, Debug, Default)]
 pub struct Flags {
-    /// How many validators.
+    /// Number of validators.
     pub validators: Option<u64>,
-    /// How many miners.
+    /// Number of miners.
     pub miners: Option<u64>,
     /// Epoch length in milliseconds.
     pub epoch_ms: Option<u64>,
@@ -158,7 +158,7 @@ pub struct Flags {
     pub learner: bool,
 }
 
-/// A testnet to be.
+/// The specification of a testnet, parsed from its file and flags.
 #[derive(Clone, Debug)]
 pub struct Spec {
     /// Epoch length in milliseconds.
@@ -169,21 +169,21 @@ pub struct Spec {
     pub task: TaskSpec,
     /// `worker_startup_timeout` in milliseconds, if the file sets it.
     pub worker_startup_ms: Option<u64>,
-    /// Bootnodes, validators, miners, observers, in the order in which they start.
+    /// All nodes, in start order: bootnodes, validators, miners, observers.
     pub nodes: Vec<NodeSpec>,
-    /// Servers that run beside them.
+    /// Servers that run alongside the nodes.
     pub services: Vec<ServiceSpec>,
     /// Differences from the default manifest.
     pub overrides: Vec<Override>,
     /// The line of `[marking]`, if the file has that table. Its values are among `overrides`.
     pub marking_line: Option<usize>,
-    /// What the run has to show, if it is one of so many epochs.
+    /// Conditions that a run with a fixed number of epochs must meet.
     pub assertions: Vec<Assertion>,
-    /// Random operations while it runs.
+    /// The plan for sending random operations during the run.
     pub load: Option<Plan>,
-    /// Settings from the file. Those of anchors apply to validators only.
+    /// Node settings from the file. Anchor settings apply only to validators.
     pub settings: Settings,
-    /// The file, as the user named it.
+    /// The path of the testnet file, as the user gave it.
     pub file: Option<String>,
 }
 
@@ -216,18 +216,19 @@ const MINERS: Field =
     field!("miners", "nodes", "0 to 192", "5", "Number of miners, if no [[node]] is a miner.");
 
 impl Spec {
-    /// Puts flags, the file and defaults together.
+    /// Reads a testnet file like [`Self::load_with_entrants`], but discards its submissions,
+    /// package, neuron processes and fixed uids.
     ///
     /// # Errors
-    /// Every problem of the file, or a flag that contradicts it.
+    /// See [`SpecError`].
     pub fn load(path: Option<&Path>, flags: &Flags) -> Result<Self, SpecError> {
         Self::load_with_entrants(path, flags).map(|(spec, _)| spec)
     }
 
-    /// As [`Self::load`], with the nodes' parts in a competition.
+    /// Reads the testnet file at `path`, if given, and applies the flags and defaults.
     ///
     /// # Errors
-    /// As [`Self::load`].
+    /// All validation errors in the file, or a flag that contradicts it.
     pub fn load_with_entrants(
         path: Option<&Path>,
         flags: &Flags,
@@ -241,10 +242,11 @@ impl Spec {
         }
     }
 
-    /// As [`Self::load`], from text; `file` is what the user calls it, empty for none.
+    /// Parses the text of a testnet file, discarding the same parts as [`Self::load`]. `file` is
+    /// its path, or empty if it has none.
     ///
     /// # Errors
-    /// As [`Self::load`].
+    /// See [`SpecError`].
     pub fn parse(file: &str, text: &str, flags: &Flags) -> Result<Self, SpecError> {
         Self::parse_with_entrants(file, text, flags).map(|(spec, _)| spec)
     }
@@ -332,14 +334,14 @@ impl Spec {
         self.overrides.iter().any(|one| one.table == "competition")
     }
 
-    /// Whether the task is the default one.
+    /// Returns whether the task is the default, `digits`.
     #[must_use]
     pub fn is_digits(&self) -> bool {
         self.task.task_type == models::DEFAULT_PACK.task()
     }
 
-    /// A worker with the URLs of the services that it names, and with the paths of its command that
-    /// exist beside the file made absolute.
+    /// Returns `model` with service placeholders replaced by URLs, and with paths relative to the
+    /// testnet file made absolute.
     #[must_use]
     pub fn resolve(&self, model: &Model) -> Model {
         let expand = |text: &String| service::expand(text, &self.services);
@@ -359,7 +361,8 @@ impl Spec {
         dir.map_or_else(|| words.clone(), |dir| super::paths::resolve(&words, dir))
     }
 
-    /// The settings, with the paths of key files resolved like a command's.
+    /// Returns the node settings, with relative paths resolved against the testnet file's
+    /// directory.
     pub(crate) fn node_settings(&self) -> Settings {
         let dir =
             self.file.as_deref().and_then(|file| Path::new(file).parent()).unwrap_or(Path::new(""));
@@ -368,7 +371,8 @@ impl Spec {
                 Some(dir.join(text)).filter(|path| path.exists()).unwrap_or_else(|| text.into());
             std::path::absolute(&path).unwrap_or(path).display().to_string()
         };
-        // Each validator may have its own anchor key, so only the key's directory can be looked for.
+        // An anchor key's file name may contain `{name}`, so it is enough that its directory
+        // exists.
         let is_beside = |text: &String| {
             let path = dir.join(text);
             path.exists() || (text.contains('/') && path.parent().is_some_and(Path::is_dir))
@@ -388,7 +392,7 @@ impl Spec {
         self.settings.iter().map(resolve).collect()
     }
 
-    /// The pack of the task and its scorer, if they are one.
+    /// Returns the built-in pack that matches the task type and scorer, if any.
     pub(crate) fn pack(&self) -> Option<&'static dyn models::Pack> {
         models::pack_of(&self.task.task_type, Some(&self.task.scorer))
     }
@@ -396,7 +400,7 @@ impl Spec {
     /// Checks that every node that needs a worker has one for this task.
     ///
     /// # Errors
-    /// The first node that does not.
+    /// Names the first node without a suitable worker.
     pub fn check_workers(&self) -> Result<(), SpecError> {
         if self.has_external_weights() {
             return Ok(());
@@ -423,12 +427,13 @@ impl Spec {
     }
 }
 
-/// `worker_startup_timeout` as a setting of `node.toml`.
+/// Returns the `worker_startup_timeout` entry for `node.toml`, if `ms` is set.
 pub(super) fn startup_setting(ms: Option<u64>) -> Option<(&'static str, String)> {
     ms.map(|ms| (timing::WORKER_STARTUP_TIMEOUT.key, units::show_ms(ms)))
 }
 
-/// Reads `[manifest]`: its single values, and the defaults of its task with its parameters.
+/// Parses `[manifest]`. Returns its scalar overrides, and the task's defaults merged with the given
+/// task parameters.
 fn read_manifest(
     notes: &mut Notes,
     root: &mut Section<'_>,
@@ -464,7 +469,8 @@ fn read_manifest(
     (overrides, task)
 }
 
-/// The values that a section gives for a table of the manifest. `prefix` completes its path in the file.
+/// Reads a section's overrides for one manifest table. `prefix` precedes the table's name in the
+/// testnet file.
 fn read_overrides(
     notes: &mut Notes,
     section: &mut Section<'_>,
@@ -494,7 +500,7 @@ fn check_flags(flags: &Flags, nodes: &[NodeSpec], file: &str) -> Result<(), Spec
     Ok(())
 }
 
-/// A role has either a count or `[[node]]` tables.
+/// Rejects a role that has both a count and `[[node]]` tables.
 fn check_counts(notes: &mut Notes, counts: (Option<u64>, Option<u64>), nodes: &[NodeSpec]) {
     for (count, key, role) in
         [(counts.0, "validators", Role::Validator), (counts.1, "miners", Role::Miner)]
@@ -506,7 +512,8 @@ fn check_counts(notes: &mut Notes, counts: (Option<u64>, Option<u64>), nodes: &[
     }
 }
 
-/// The task in the round format that it will have once the overrides are applied.
+/// Returns `task` with an input limit if any size limit is overridden. Size limits change the round
+/// format, which affects the schedule.
 fn with_limits(task: &TaskSpec, overrides: &[Override]) -> TaskSpec {
     let is_limit = |one: &Override| fields::TASK_LIMITS.iter().any(|field| field.key == one.key);
     let limit = overrides.iter().any(is_limit).then(|| task.input_limit());
@@ -514,24 +521,25 @@ fn with_limits(task: &TaskSpec, overrides: &[Override]) -> TaskSpec {
 }
 
 impl Spec {
-    /// How many epochs the run has: as many as asked for, else as its load needs. `None` for one that
-    /// runs until it is stopped.
+    /// Returns the run's length in epochs: `asked` if given, otherwise the length that `[load]`
+    /// needs. `None` means that it runs until stopped.
     #[must_use]
     pub fn length(&self, asked: Option<u64>) -> Option<u64> {
         asked.or_else(|| self.load.map(|plan| plan.epochs.saturating_add(SETTLE_EPOCHS)))
     }
 
-    /// The load of a run of this length: its last epochs only decide what was sent before.
+    /// Returns the load plan for a run of `length` epochs, shortened to leave time for pending
+    /// operations to be decided.
     #[must_use]
     pub fn load_of(&self, length: Option<u64>) -> Option<Plan> {
         let most = length.map_or(u64::MAX, |length| length.saturating_sub(SETTLE_EPOCHS).max(1));
         self.load.map(|plan| Plan { epochs: plan.epochs.min(most), ..plan })
     }
 
-    /// Whether a run of so many epochs is long enough for every assertion.
+    /// Checks that a run of `epochs` epochs is long enough for every assertion.
     ///
     /// # Errors
-    /// The first that it is too short for.
+    /// Names the first assertion that needs more epochs.
     pub fn fits(&self, epochs: u64) -> Result<(), SpecError> {
         let short = self.assertions.iter().find(|one| one.epochs.needs() > epochs);
         short.map_or(Ok(()), |one| {

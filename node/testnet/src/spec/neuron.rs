@@ -1,6 +1,7 @@
-//! What a testnet file says about external weights and Bittensor neurons.
+//! Parses a testnet file's settings for external weights and Bittensor neurons.
 //!
-//! A subnet with external weights has no workers, so there a node's [`Model::Command`] is its neuron.
+//! A subnet with external weights has no workers, so a node's [`Model::Command`] stores its
+//! neuron's command instead.
 
 use ganglion_base::document::{Field, Notes, Section, take};
 use ganglion_types::Rao;
@@ -9,28 +10,29 @@ use toml_edit::{Item, Table, TableLike, Value};
 use super::{Model, NodeSpec, Override, Spec, field};
 use crate::behaviour::Behaviour;
 
-/// The task type unless the file names one. No round ever uses it.
+/// Default task type with external weights. It is only a label, since there are no scoring rounds.
 pub(super) const TASK: &str = "external";
-/// A validator's default stake beside neurons: many miners refuse callers with less than tens of
-/// thousands of TAO.
+/// Default validator stake in a testnet with neurons. Many miners reject callers with less than
+/// tens of thousands of TAO.
 pub(super) const STAKE: Rao = Rao::new(100_000 * Rao::PER_UNIT);
 const RECORDS_PER_UID: i64 = 4;
 
 const NETUID: Field = field!("netuid", "netuid", "1 to 65535", "1", "The netuid that neurons use.");
 
-/// Where a testnet's weights come from.
+/// The source of a testnet's weights.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Weights {
-    /// From the nodes' scoring rounds.
+    /// The nodes' scoring rounds produce the weights.
     Rounds,
-    /// From programs that the user starts.
+    /// Programs that the user starts post the weights.
     Posted,
-    /// From neurons.
+    /// Bittensor neurons that the testnet starts set the weights.
     Neurons,
 }
 
 impl Weights {
-    /// Looks ahead in the file, because the answer decides the defaults of all its tables.
+    /// Detects the source of weights before the file is parsed, because it determines the defaults
+    /// of other tables.
     pub(super) fn of(file: &Table) -> Self {
         if first_neuron(file).is_some() {
             Self::Neurons
@@ -59,12 +61,12 @@ fn has_neuron(node: &Item) -> bool {
     node.get("neuron").or_else(|| node.get("process")).is_some()
 }
 
-/// The index of the first `[[node]]` with a neuron.
+/// Returns the index of the first `[[node]]` with a neuron.
 fn first_neuron(file: &Table) -> Option<usize> {
     tables(file, "node").position(has_neuron)
 }
 
-/// Refuses the fields about neurons and uids where they would have no effect.
+/// Rejects neuron and uid fields where they would have no effect.
 pub(super) fn refuse_unused(notes: &mut Notes, file: &Table) {
     const NEEDS_NEURON: (&str, &str) = ("needs a neuron", "Remove it, or give the node a neuron.");
     const NEEDS_EXTERNAL: (&str, &str) =
@@ -114,7 +116,8 @@ pub(super) fn refuse_unused(notes: &mut Notes, file: &Table) {
     }
 }
 
-/// Refuses tables that contradict external weights, and adds the values that neurons imply.
+/// Rejects tables that conflict with external weights, and adds the manifest values that neurons
+/// require.
 pub(super) fn settle_tables(notes: &mut Notes, file: &Table, overrides: &mut Vec<Override>) {
     if Weights::of(file).is_external() {
         for key in ["answer_time", "scoring_time"] {
@@ -150,7 +153,8 @@ pub(super) fn read_netuid(notes: &mut Notes, table: &mut Section<'_>) -> Option<
     table.read(notes, &NETUID, take::number("netuid", 1, u16::MAX.into()))
 }
 
-/// Checks a `[[node]]` of a subnet with external weights. `workers` are the worker fields that it has.
+/// Validates a `[[node]]` in a subnet with external weights. `workers` lists the worker fields that
+/// it sets.
 pub(super) fn check_node<'k>(
     notes: &mut Notes,
     at: &impl Fn(&str) -> String,
@@ -170,14 +174,15 @@ pub(super) fn check_node<'k>(
 }
 
 impl Spec {
-    /// Whether validators' own programs post the weights, so that there are no rounds and no workers.
+    /// Returns whether validators' own programs post the weights, in which case there are no rounds
+    /// or workers.
     pub(crate) fn has_external_weights(&self) -> bool {
         self.overrides.iter().any(|one| {
             (one.table, one.key) == ("weights", "external") && one.value.as_bool() == Some(true)
         })
     }
 
-    /// The words of a node's neuron, or of its last process.
+    /// Returns the command of a node's neuron, or of its last process.
     pub(crate) fn neuron<'n>(&self, node: &'n NodeSpec) -> Option<&'n [String]> {
         let Some(Model::Command(words)) = &node.model else { return None };
         self.has_external_weights().then_some(words)

@@ -1,4 +1,4 @@
-//! `[[node]]` tables, and the default nodes used without them.
+//! Parses `[[node]]` tables, and adds default nodes for roles that have none.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -16,23 +16,24 @@ use super::service::{ServiceSpec, take_command, take_url};
 use super::{EPOCH_MAX, MINERS_MAX, Model, Role, field};
 use crate::behaviour::Behaviour;
 
-/// Stake of all validators that were given none of their own.
+/// Total stake of the default validators, in units.
 const STAKE_UNITS: u64 = 1_000;
-/// Stake of the four default validators, in percent: any three certify, no one can halt.
+/// Stake of the four default validators, in percent. Any three form a quorum, so none can halt the
+/// subnet alone.
 const DEFAULT_SHARES: [u64; 4] = [28, 26, 24, 22];
 
-/// One node to be.
+/// The specification of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeSpec {
-    /// Unique; also the name of its directory.
+    /// The node's unique name, which also names its directory.
     pub name: String,
-    /// What it is.
+    /// The node's role.
     pub role: Role,
     /// A validator's stake, zero for others.
     pub stake: Rao,
-    /// Its worker; a validator without one runs the manifest's scorer.
+    /// The node's worker. A validator without one runs the manifest's scorer.
     pub model: Option<Model>,
-    /// What it does.
+    /// The node's behaviour.
     pub behaviour: Behaviour,
 }
 
@@ -78,7 +79,7 @@ const EQUIVOCATES: Field = field!(
 const COUNT: Field =
     field!("count", "nodes", "1 to 192", "1", "Number of nodes with these settings.");
 
-/// What a `[[node]]` says, before it is known whether it fits together.
+/// The fields of a `[[node]]` table, before they are validated against each other.
 struct Draft {
     name: Option<String>,
     role: Option<Role>,
@@ -154,7 +155,8 @@ pub(super) fn read_all(
     (nodes, entrants)
 }
 
-/// The nodes of one `[[node]]`, the `index`th of the file; none if it breaks a rule badly.
+/// Parses the `index`th `[[node]]` table into its nodes. Returns none if its name or role is
+/// invalid.
 fn read(
     notes: &mut Notes,
     mut table: Section<'_>,
@@ -206,7 +208,7 @@ fn take_worker(found: &Found<'_>) -> Result<String, String> {
     Ok(name)
 }
 
-/// Fields that only nodes of another role have.
+/// Rejects fields that do not fit the node's role or each other.
 fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft: &Draft) {
     let builtin = draft.worker.as_deref().and_then(|name| models::builtin(name).ok());
     let scores = builtin.is_some_and(|builtin| builtin.role == ganglion_worker::Role::Validator);
@@ -258,7 +260,7 @@ fn check_urls(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft
     }
 }
 
-/// A miner has a model, unless it is lazy.
+/// Checks that a miner has a model, unless its behaviour is `lazy`.
 fn check_model(
     notes: &mut Notes,
     at: &impl Fn(&str) -> String,
@@ -270,7 +272,7 @@ fn check_model(
         let rule = "a lazy miner has no model of its own".to_owned();
         notes.broken(&at("behaviour"), rule, "Remove worker and command.".into());
     }
-    // One that was refused is not lacking.
+    // Do not report a model as missing if it was already reported as invalid.
     let refused = ["worker", "command", "url"].iter().any(|key| notes.has_problem(&at(key)));
     if role == Role::Miner && !is_lazy && !has_model && !refused {
         let hint =
@@ -280,7 +282,7 @@ fn check_model(
     }
 }
 
-/// What a node does, once it is known who it is.
+/// Validates the behaviour against the node's role, and applies `from_epoch` and `equivocates`.
 fn settle_behaviour(
     notes: &mut Notes,
     at: &impl Fn(&str) -> String,
@@ -339,7 +341,8 @@ fn check_names(notes: &mut Notes, nodes: &[NodeSpec]) {
     }
 }
 
-/// Adds the default nodes of every role that has none. Without a pack its miners get no model.
+/// Adds default nodes for every role that has none. Without a pack, the default miners get no
+/// model.
 pub(super) fn fill(
     nodes: &mut Vec<NodeSpec>,
     validators: u64,
@@ -383,7 +386,8 @@ pub(super) fn fill(
     nodes.sort_by_key(|node| node.role);
 }
 
-/// Stakes in units: as the default has it for four, else as equal as whole units allow.
+/// Returns the default stakes in units: [`DEFAULT_SHARES`] for four validators, otherwise an even
+/// split.
 fn stakes(validators: u64) -> Vec<u64> {
     if validators == 4 {
         return DEFAULT_SHARES.map(|percent| STAKE_UNITS * percent / 100).to_vec();

@@ -8,10 +8,10 @@ use super::processes::Env;
 use super::{Entrants, Spec, did_you_mean, service};
 
 pub(crate) const TESTNET: &str = "testnet";
-/// The owner that stands for the process's own node.
+/// The `OWNER` in a placeholder that refers to the process's own node.
 const OWN: &str = "node";
 pub(crate) const TESTNET_FIELDS: [&str; 3] = ["netuid", "tempo", "project"];
-/// Fields of every node and reserved name that has a uid.
+/// Placeholder fields available for every node and reserved name that has a uid.
 pub(crate) const UID_FIELDS: [&str; 4] = ["name", "uid", "hotkey", "coldkey"];
 pub(crate) const NEURON_FIELDS: [&str; 7] =
     ["wallet", "wallet_hotkey", "wallet_path", "home", "endpoint", "endpoint_port", "axon_port"];
@@ -24,7 +24,7 @@ pub(super) fn is_name_char(c: char) -> bool {
     c.is_ascii_alphanumeric() || "._-".contains(c)
 }
 
-/// The owner and the field of the text between braces.
+/// Splits the text between braces into its owner and field.
 fn split(inner: &str) -> (&str, &str) {
     match inner.split_once(".port.") {
         Some((owner, _)) => (owner, FREE_PORT),
@@ -52,7 +52,8 @@ impl Scope<'_> {
         groups.iter().filter(|(has, _)| *has).flat_map(|(_, fields)| *fields).copied().collect()
     }
 
-    /// Whether the text between braces is a placeholder, or a mistaken one.
+    /// Returns whether the text between braces should be treated as a placeholder, possibly a
+    /// misspelled one.
     fn claims(self, inner: &str, is_strict: bool) -> bool {
         let (owner, field) = split(inner);
         let fields = self.fields(owner);
@@ -60,9 +61,11 @@ impl Scope<'_> {
         fields.contains(&field) || [OWN, TESTNET].contains(&owner) || (is_strict && is_near)
     }
 
-    /// Replaces each placeholder by `value("OWNER.FIELD")`, with `node` as the own node's name.
+    /// Replaces each placeholder with `value("OWNER.FIELD")`. `node` is the name of the process's
+    /// own node.
     ///
-    /// A node's own `neuron` is not strict: older files may pass words such as `{name}` to it.
+    /// `is_strict` also treats near misses as placeholders. It is off for the `neuron` field of
+    /// `[[node]]`, where older files may pass literal arguments such as `{name}`.
     pub(crate) fn expand<E>(
         self,
         text: &str,
@@ -94,7 +97,7 @@ impl Scope<'_> {
         Ok(done)
     }
 
-    /// Reports the placeholders that will have no value.
+    /// Reports undefined placeholders.
     pub(super) fn check(self, notes: &mut Notes) {
         let mut tables = BTreeSet::new();
         self.check_env(notes, "env", &self.parts.neurons.env);

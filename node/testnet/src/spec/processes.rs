@@ -1,4 +1,5 @@
-//! The processes that run beside a node: `neuron`, `[[node.process]]`, their wallet and environment.
+//! Parses the processes that run alongside a node (`neuron` and `[[node.process]]`), with their
+//! wallet and environment.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,7 +11,7 @@ use toml_edit::Value;
 
 use super::{NodeSpec, Spec, field};
 
-/// The name of the process that a node's `neuron` gives.
+/// The name of the process defined by a node's `neuron` field.
 pub(crate) const MAIN: &str = "neuron";
 const PROCESSES_MAX: usize = 32;
 
@@ -37,7 +38,7 @@ const WALLET_HOTKEY: Field =
 
 pub(crate) type Env = Vec<(String, String)>;
 
-/// What a file says about its neurons beyond [`Spec`].
+/// A testnet file's neuron settings that [`Spec`] does not contain.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct NeuronPlan {
     pub(crate) netuid: Option<u16>,
@@ -49,33 +50,33 @@ pub(crate) struct NeuronPlan {
 /// The wallet and processes of one `[[node]]`.
 #[derive(Debug, Default)]
 pub(crate) struct NodePlan {
-    /// The path of its table in the file.
+    /// The table's path in the testnet file, such as `node[0]`.
     pub(super) at: String,
     pub(crate) wallet: Option<String>,
     wallet_hotkey: Option<String>,
     pub(crate) env: Env,
-    /// In the order in which they start.
+    /// The processes, in start order.
     pub(crate) processes: Vec<ProcessSpec>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Kind {
-    /// Must not exit.
+    /// A process that must keep running.
     #[default]
     Daemon,
-    /// May exit with 0.
+    /// A process that may exit with status 0.
     Once,
-    /// Must exit with 0 before later processes start.
+    /// A process that must exit with status 0 before later ones start.
     Setup,
 }
 
 #[derive(Debug, Default)]
 pub(crate) struct ProcessSpec {
-    /// The path of its table in the file; `None` for a node's own `neuron`.
+    /// The table's path in the testnet file; `None` for the `neuron` field of `[[node]]`.
     pub(crate) at: Option<String>,
     pub(crate) name: String,
     pub(crate) words: Vec<String>,
-    /// Whether the words begin with a program, and not with a Python script or module.
+    /// Whether the command begins with an executable rather than a Python script or module.
     pub(crate) is_program: bool,
     pub(crate) kind: Kind,
     pub(crate) dir: String,
@@ -84,7 +85,8 @@ pub(crate) struct ProcessSpec {
 }
 
 impl NeuronPlan {
-    /// A node's processes. A [`Spec`] that a program built or changed has only the node's model.
+    /// Returns a node's processes. If the [`Spec`] was built or changed in code, the node's model
+    /// is its only process.
     pub(crate) fn of(&self, spec: &Spec, node: &NodeSpec) -> Option<Arc<NodePlan>> {
         let words = spec.neuron(node)?;
         let read = self.nodes.get(&node.name).filter(|plan| plan.main_words() == Some(words));
@@ -128,7 +130,7 @@ impl NodePlan {
         self.wallet_hotkey.as_deref().unwrap_or(wallet::DEFAULT_HOTKEY)
     }
 
-    /// The command that stands for the node in tables and assertions: its last one.
+    /// Returns the last process's command, which represents the node in tables and assertions.
     pub(super) fn main_words(&self) -> Option<&[String]> {
         self.processes.last().map(|one| &one.words[..])
     }
@@ -139,7 +141,8 @@ impl ProcessSpec {
         Self { name: MAIN.into(), words, dir, has_options, ..Self::default() }
     }
 
-    /// `dir` and `options` are the node's.
+    /// Parses one `[[node.process]]` table. `dir` and `options` are the defaults from its
+    /// `[[node]]`.
     fn read(
         notes: &mut Notes,
         mut table: Section<'_>,
@@ -192,7 +195,8 @@ fn take_env(found: &Found<'_>) -> Result<Env, String> {
     Ok(env)
 }
 
-/// `~` is the user's home, but `~/.bittensor` is the node's, so that no real wallet is opened.
+/// Expands `~` to the user's home. `~/.bittensor` expands into the node's home instead, so that no
+/// real wallet is opened.
 fn expand_home(word: &str) -> Result<String, String> {
     if word.contains('\0') {
         return Err("must not contain a NUL character".into());

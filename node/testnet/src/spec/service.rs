@@ -56,17 +56,17 @@ const ENTRYPOINT: Field = field!(
     "Where the image has the server."
 );
 
-/// How a service runs in a container.
+/// The container image and entry point of an exported service.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct ServiceImage {
     pub(crate) image: Option<String>,
     pub(crate) entrypoint: Option<String>,
 }
 
-/// Checks the form of an image's name, which goes into Dockerfiles and commands unquoted.
+/// Validates an image name, which is used unquoted in Dockerfiles and commands.
 ///
 /// # Errors
-/// The rule.
+/// A message that describes a valid name.
 pub fn image_name(text: &str) -> Result<String, String> {
     let is_plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "._-/:@".contains(c));
     (is_plain && text.len() <= 512 && text.starts_with(|c: char| c.is_ascii_alphanumeric()))
@@ -78,18 +78,18 @@ fn take_image(found: &Found<'_>) -> Result<String, String> {
     take::text(found).and_then(|text| if text == "." { Ok(text) } else { image_name(&text) })
 }
 
-/// A server to run.
+/// A server that runs alongside the testnet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ServiceSpec {
-    /// Unique.
+    /// The service's unique name.
     pub name: String,
     /// Program and arguments.
     pub command: Vec<String>,
-    /// Its port; chosen when the testnet starts if the file gives none.
+    /// The service's port. If the file gives none, one is allocated when the testnet starts.
     pub port: Option<u16>,
-    /// The path that must answer with a success, or `tcp` if an open port is enough.
+    /// The HTTP path of the readiness probe, or `tcp` if an open port is enough.
     pub ready: Option<String>,
-    /// Time to get ready, in milliseconds.
+    /// Startup timeout, in milliseconds.
     pub startup_ms: u64,
 }
 
@@ -98,21 +98,21 @@ impl ServiceSpec {
         self.ready.as_deref() == Some(TCP)
     }
 
-    /// Its URL. Before it has a port, a stand-in.
+    /// Returns the service's URL, with a dummy port if none is assigned yet.
     #[must_use]
     pub fn url(&self) -> String {
         format!("http://127.0.0.1:{}", self.port.unwrap_or(1))
     }
 }
 
-/// `text` with the URL of each service in place of `{NAME}`.
+/// Replaces each service's `{NAME}` in `text` with its URL.
 pub(super) fn expand(text: &str, services: &[ServiceSpec]) -> String {
     services
         .iter()
         .fold(text.to_owned(), |text, one| text.replace(&format!("{{{}}}", one.name), &one.url()))
 }
 
-/// Reads a URL, which may name a service.
+/// Parses a URL, which may contain a service's `{NAME}` placeholder.
 pub(super) fn take_url(found: &Found<'_>, services: &[ServiceSpec]) -> Result<String, String> {
     let text = take::text(found)?;
     let url = expand(&text, services);

@@ -1,4 +1,4 @@
-//! `[settings]`: how validators anchor, and how all nodes serve users.
+//! Parses `[settings]`: the validators' anchor settings, and the serving settings of all nodes.
 
 use ganglion_base::document::{Notes, Section, take};
 use ganglion_config::paths;
@@ -21,7 +21,8 @@ const FOR_ALL: [&str; 12] = [
     "history_epochs",
 ];
 
-/// The settings, which are the same in `node.toml`. `{name}` in a value stands for the node's name.
+/// Parses `[settings]`, which uses the keys of `node.toml`. `{name}` in a value is later replaced
+/// by the node's name.
 pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
     let mut section = root.table(notes, "settings");
     let mut given = Vec::new();

@@ -1,4 +1,4 @@
-//! What a file says, and what it must not say.
+//! Tests of parsing and validating testnet files.
 
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_subnet::Twice;
@@ -181,7 +181,7 @@ fn every_example_is_a_testnet_and_asserts_something() {
         super::super::setup::base_manifest(&spec).unwrap();
     }
     let spec = read("adversaries.toml", adversaries);
-    // Those that cheat users need model servers; examples/chat/cheats.py runs them.
+    // Behaviours that cheat users need model servers, so `examples/chat/cheats.py` covers them.
     let needs_none = |one: &Behaviour| {
         !matches!(one, Behaviour::TwoFaced { .. } | Behaviour::Closed) && !one.needs_marking()
     };
@@ -197,7 +197,7 @@ fn the_marking_example_enforces_factors_on_every_validator() {
     let manifest = crate::setup::base_manifest(&spec).unwrap();
     assert!(manifest.hyperparameters.active_marking().unwrap().enforce);
     let stakes = || spec.nodes.iter().map(|node| node.stake.get());
-    assert!(3 * stakes().max().unwrap() < stakes().sum(), "nobody is exempt");
+    assert!(3 * stakes().max().unwrap() < stakes().sum(), "no validator may be exempt");
 }
 
 #[test]

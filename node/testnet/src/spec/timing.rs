@@ -1,4 +1,5 @@
-//! The times of `[testnet]`: the epoch length, or the times of the workers that it is derived from.
+//! Parses the timing fields of `[testnet]`: the epoch length, or the answer and scoring times from
+//! which it is derived.
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::units::show_ms;
@@ -38,10 +39,10 @@ const BLOCK_TIME: Field =
 
 pub(crate) const DEFAULT_TEMPO: u16 = 360;
 
-/// Phases that answer time and scoring time determine.
+/// The `[manifest.phases]` fields that are derived from the answer and scoring times.
 const DERIVED: [&str; 4] = ["commit_deadline", "margin", "weights", "least_window"];
 
-/// The times that the file gives, in milliseconds.
+/// The durations that the testnet file sets, in milliseconds.
 pub(super) struct Timing {
     epoch: Option<u64>,
     answer: Option<u64>,
@@ -77,7 +78,7 @@ impl Timing {
         timing
     }
 
-    /// Derives the tempo or the epoch length.
+    /// Derives the tempo or the epoch length from the block time.
     fn apply_block_time(&mut self, block: u64) -> Result<(), String> {
         let tempo = match (self.tempo, self.epoch) {
             (None, Some(epoch)) => {
@@ -102,7 +103,8 @@ impl Timing {
         Ok(())
     }
 
-    /// Gives a competition time for all its trials, unless the file sets the times itself.
+    /// Defaults the answer time to the length of a competition's trials, unless the file sets the
+    /// schedule.
     pub(super) fn fit(&mut self, competition: Option<Competition>, overrides: &[Override]) {
         let is_derived = |one: &Override| one.table == "phases" && DERIVED.contains(&one.key);
         if self.epoch.is_none() && !overrides.iter().any(is_derived) {
@@ -110,7 +112,8 @@ impl Timing {
         }
     }
 
-    /// The epoch length in milliseconds, and the phases before `[manifest.phases]` is applied.
+    /// Returns the epoch length in milliseconds, and the phases before `[manifest.phases]` is
+    /// applied.
     pub(super) fn schedule(
         &self,
         notes: &mut Notes,

@@ -17,10 +17,10 @@ const HOTKEY: Field =
 const COLDKEY: Field =
     field!("coldkey", "an address", "SS58, beginning with 5", "", "The coldkey that neurons see.");
 
-/// A uid without a node.
+/// A reserved uid, which has no node.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reserved {
-    /// Empty, if the file gives none, until the uid is assigned.
+    /// The entry's name. If the file gives none, it is empty until the uid is assigned.
     pub(crate) name: String,
     pub(crate) uid: Option<usize>,
     pub(crate) hotkey: Option<Hotkey>,
@@ -29,18 +29,19 @@ pub(crate) struct Reserved {
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Uids {
-    /// The nodes with a `uid`, and the path of that field.
+    /// For each node with a fixed `uid`: that uid, and the field's path in the testnet file.
     pub(super) fixed: BTreeMap<String, (usize, String)>,
     pub(crate) reserved: Vec<Reserved>,
     /// The uids of nodes and reserved names.
     pub(super) by_name: BTreeMap<String, usize>,
-    /// Whether the burn uid is the testnet's default, and not the file's.
+    /// Whether the burn uid was chosen by default rather than set in the file.
     pub(crate) is_burn_implied: bool,
 }
 
 impl Uids {
-    /// Whether an epoch that burns everything through `burn_uid` starts the count of `--epochs`. It does
-    /// only for the files that 0.2.0 accepted: those that name a node's uid.
+    /// Returns whether an epoch that burns everything through `burn_uid` counts as the first of
+    /// `--epochs`. For compatibility with 0.2.0, it does if the file sets `burn_uid` to a node's
+    /// uid.
     pub(crate) fn burn_starts_count(&self, burn_uid: u16) -> bool {
         !self.is_burn_implied && self.reserved.iter().all(|one| one.uid != Some(burn_uid.into()))
     }
@@ -55,12 +56,12 @@ impl Spec {
         self.overrides.iter().find(|one| one.key == key)?.value.as_integer()?.try_into().ok()
     }
 
-    /// The validators and miners.
+    /// Returns the validators and miners.
     pub(crate) fn participants(&self) -> impl Iterator<Item = &NodeSpec> {
         self.nodes.iter().filter(|node| matches!(node.role, Role::Validator | Role::Miner))
     }
 
-    /// The burn uid, where it needs no node.
+    /// Returns the burn uid of a subnet with external weights, where it need not belong to a node.
     pub(crate) fn external_burn_uid(&self) -> Option<usize> {
         self.number("burn_uid").filter(|_| self.has_external_weights())
     }
@@ -85,7 +86,8 @@ impl Uids {
         }
     }
 
-    /// The uid of each of [`Spec::participants`]: its fixed one, or else the lowest that is free.
+    /// Returns the uid of each of [`Spec::participants`]: its fixed uid, or else the lowest free
+    /// one.
     pub(crate) fn of_nodes(&self, spec: &Spec) -> Vec<usize> {
         let reserved = self.reserved.iter().filter_map(|one| one.uid);
         let taken: BTreeSet<_> = self.fixed.values().map(|(uid, _)| *uid).chain(reserved).collect();
@@ -94,7 +96,7 @@ impl Uids {
         spec.participants().filter_map(|node| fixed(node).or_else(|| free.next())).collect()
     }
 
-    /// Gives every reserved entry a uid and a name, and reserves the burn uid if nobody has it.
+    /// Gives every reserved entry a uid and a name, and reserves the burn uid if it is unassigned.
     pub(super) fn assign(&mut self, notes: &mut Notes, spec: &Spec) {
         let names = spec.participants().map(|node| node.name.clone());
         self.by_name = names.zip(self.of_nodes(spec)).collect();
@@ -125,7 +127,8 @@ impl Uids {
         check_claims(notes, spec, &claims, self.by_name.len());
     }
 
-    /// Makes uid 0 the burn uid, as the owner's is on a chain, unless a miner has it.
+    /// Makes uid 0 the burn uid unless a miner has it. On Bittensor, uid 0 is the subnet owner's
+    /// and burns its incentive.
     pub(super) fn imply_burn(&mut self, spec: &mut Spec) {
         let mut miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
         self.is_burn_implied = miners.all(|node| self.by_name.get(&node.name) != Some(&0));
@@ -141,7 +144,7 @@ impl Uids {
 }
 
 impl Reserved {
-    /// As a miner that never starts.
+    /// Represents the reserved uid as a miner that is never started.
     pub(crate) fn as_node(&self) -> NodeSpec {
         NodeSpec {
             name: self.name.clone(),
@@ -153,7 +156,8 @@ impl Reserved {
     }
 }
 
-/// `claims` are uids, with the fields that ask for them. `count` uids are in use.
+/// Checks that requested uids are distinct and within the subnet's limit. `claims` pairs each uid
+/// with the field that requests it, and `count` is the number of uids in use.
 fn check_claims(notes: &mut Notes, spec: &Spec, claims: &[(usize, String)], count: usize) {
     let default = Hyperparameters::default().max_allowed_uids.into();
     let limit = spec.number("max_allowed_uids").unwrap_or(default).min(limits::UIDS);

@@ -1,4 +1,5 @@
-//! Under `[serving]`: has the largest validator authorise the observers as its gateways.
+//! Makes the validator with the most stake authorise the observers as its gateways, as `[serving]`
+//! requires.
 
 use std::process::Stdio;
 use std::sync::Arc;
@@ -15,7 +16,7 @@ use crate::{problems, process};
 #[derive(Debug, Default)]
 pub(super) struct Authorising {
     has_started: bool,
-    /// Gives the line to print.
+    /// The running `gateway authorise` command, which yields a line to print.
     running: JoinSet<String>,
 }
 

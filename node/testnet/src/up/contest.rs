@@ -1,4 +1,5 @@
-//! Under the leader rule: sends the testnet's submissions, follows the leaderboard, and checks the outcome.
+//! Sends the submissions of a testnet under the leader rule, polls the leaderboard and checks the
+//! outcome.
 
 use std::collections::BTreeSet;
 use std::process::Stdio;
@@ -19,19 +20,20 @@ use crate::spec::{Entry, Role};
 use crate::table::{self, name_of};
 use crate::{problems, process};
 
-/// Epochs after which the testnet stops waiting for one submission to be fetched, beside [`SUBMIT_TIME`].
+/// The timeout for validators to fetch one submission is this many epochs plus [`SUBMIT_TIME`].
 const SUBMIT_EPOCHS: u32 = 10;
 const SUBMIT_TIME: Duration = Duration::from_secs(600);
 
 pub(super) struct Contest {
     entries: Vec<Entry>,
-    /// How many of them have been started.
+    /// Number of entries whose submission has started.
     started: usize,
-    /// At most one at a time, so that the queue has the file's order. Gives the line to print.
+    /// The running `submit` command, which yields a line to print. Only one runs at a time, so that
+    /// submissions queue in file order.
     submitting: JoinSet<String>,
     asking: JoinSet<Option<Leaderboard>>,
     board: Option<Leaderboard>,
-    /// Hotkey and epoch of every verdict and lead that was printed.
+    /// Hotkey and epoch of each lost trial and change of leader that was already printed.
     told: BTreeSet<(String, u64)>,
 }
 
@@ -72,7 +74,7 @@ impl Contest {
         }
     }
 
-    /// Whether the leaderboard is known as of this epoch or a later one.
+    /// Returns whether the leaderboard was fetched at or after `epoch`.
     pub(super) fn has_seen(&self, epoch: u64) -> bool {
         self.board.as_ref().is_some_and(|board| board.epoch >= epoch)
     }
@@ -98,7 +100,7 @@ impl Contest {
         }
     }
 
-    /// The lines below the live table.
+    /// Renders the leader and challengers, for display below the live table.
     pub(super) fn standings(&self, seen: &Observation) -> String {
         let Some(board) = &self.board else { return String::new() };
         let mut text = match &board.leader {
@@ -120,7 +122,7 @@ impl Contest {
         text
     }
 
-    /// Every expectation of the file that the run did not meet.
+    /// Returns a message for each `expect` field that the run did not meet.
     pub(super) fn failures(&self, seen: &Observation) -> Vec<String> {
         let failure = |entry: &Entry| {
             let (name, expected) = (&entry.node, entry.expect.as_ref()?);
@@ -140,7 +142,7 @@ impl Contest {
     }
 }
 
-/// The miners' part of an epoch's sentence.
+/// Describes the miners' pay for an epoch's summary line.
 pub(super) fn earned(seen: &Observation, detail: &EpochDetail) -> String {
     let is_miner = |hotkey: &str| {
         seen.by_hotkey(hotkey).is_none_or(|node| node.record.role != Role::Validator)

@@ -14,82 +14,82 @@ use crate::setup::{SetupError, State};
 use crate::spec::SpecError;
 use crate::trial;
 
-/// Why there is no testnet.
+/// An error that prevents a testnet from starting.
 #[derive(Debug, thiserror::Error)]
 pub enum UpError {
-    /// It cannot be set up.
+    /// The keys, the manifest or the directories could not be set up.
     #[error(transparent)]
     Setup(#[from] SetupError),
-    /// Its file lacks something.
+    /// The testnet file is invalid or incomplete.
     #[error(transparent)]
     Spec(#[from] SpecError),
-    /// One runs there.
+    /// A testnet is already running in the directory.
     #[error("a testnet is already running in {dir}: {what}")]
     Running {
         /// The directory.
         dir: String,
-        /// Process and nodes.
+        /// A description of the running testnet's process and nodes.
         what: String,
     },
-    /// The directory is somebody else's.
+    /// The directory contains files that do not belong to a testnet.
     #[error("{dir} is not empty and is not a testnet directory")]
     Foreign {
         /// The directory.
         dir: String,
     },
-    /// A model that does not work.
+    /// A miner's model failed during the accuracy measurement.
     #[error("the miner worker {name} failed: {reason}")]
     Model {
-        /// The model.
+        /// The model's name.
         name: String,
-        /// Why not.
+        /// The worker's error.
         reason: WorkerError,
     },
-    /// A worker that does not start.
+    /// A worker failed to start.
     #[error("the worker of {node} (`{command}`) failed to start: {reason}")]
     Worker {
         /// The first node with this worker.
         node: String,
-        /// Its command, as the file has it.
+        /// The worker's command, as written in the testnet file.
         command: String,
-        /// How it failed, with its last log line.
+        /// The error, with the worker's last log line.
         reason: String,
     },
-    /// A `[[service]]` that does not get ready.
+    /// A `[[service]]` did not become ready.
     #[error("the service {name} failed to start: {reason}")]
     Service {
-        /// Its name.
+        /// The service's name.
         name: String,
-        /// How it failed, with its last log lines.
+        /// The error, with the service's last log lines.
         reason: String,
     },
     /// A run of a fixed length was stopped before its nodes started.
     #[error("{0} before the nodes were started")]
     Interrupted(&'static str),
-    /// A node that did not live to see genesis.
+    /// A node exited before genesis.
     #[error("{name} exited while the testnet was starting: {how}{log}")]
     Ended {
-        /// Its name.
+        /// The node's name.
         name: String,
-        /// How.
+        /// The exit status.
         how: String,
-        /// Its last words.
+        /// The last lines of the node's log.
         log: String,
     },
-    /// A bootnode that does not open its interface.
+    /// A bootnode's API did not respond in time.
     #[error("{name} did not respond within {seconds} s")]
     Silent {
-        /// Its name.
+        /// The bootnode's name.
         name: String,
-        /// How long it was waited for.
+        /// The timeout, in seconds.
         seconds: u64,
     },
-    /// The system.
+    /// An operating system call or a helper program failed.
     #[error("cannot {what}: {source}")]
     System {
-        /// What was tried.
+        /// The action that failed.
         what: String,
-        /// What it said.
+        /// The underlying error.
         source: io::Error,
     },
 }
@@ -170,10 +170,10 @@ impl Diagnose for UpError {
     }
 }
 
-/// What runs in the directory already.
+/// Builds the error that describes the testnet already running in the directory.
 ///
 /// # Errors
-/// When its state cannot be read.
+/// If its state file cannot be read.
 pub(super) fn running(layout: &Layout) -> Result<UpError, UpError> {
     let dir = layout.dir().display().to_string();
     let what = match State::read(layout)? {

@@ -1,4 +1,5 @@
-//! A run whose weights come from outside the nodes: the wait for the first ones, and its sentences.
+//! Waits for the first weights of a run with external weights, and formats that run's epoch
+//! summaries.
 
 use ganglion_api::types::EpochDetail;
 use ganglion_base::files::shell_word;
@@ -11,19 +12,19 @@ use crate::observe::{NodeView, Observation};
 use crate::spec::Role;
 use crate::{burn, table};
 
-/// Default time from genesis to the first weights, unless [`WAIT_EPOCHS`] take longer.
+/// Default timeout from genesis to the first weights, unless [`WAIT_EPOCHS`] epochs take longer.
 const WAIT_MS: u64 = 5 * 60_000;
 const WAIT_EPOCHS: u64 = 20;
 
 /// Keeps the epochs before the first weights from counting towards `--epochs`.
 #[derive(Debug)]
 pub(super) struct FirstWeights {
-    /// Time from genesis after which the run fails.
+    /// The run fails if no weights are certified within this time after genesis.
     limit_ms: u64,
-    /// Epochs that do not count.
+    /// Number of epochs before the first weights.
     skipped: u64,
     has_come: bool,
-    /// The burn uid. Weights for it alone are not the first weights.
+    /// The burn uid, if an incentive for it alone should not count as the first weights.
     ignored_uid: Option<u16>,
 }
 
@@ -37,17 +38,17 @@ impl FirstWeights {
         Self { ignored_uid, ..self }
     }
 
-    /// The first epoch that counts, or else the last one that was seen.
+    /// Returns the first epoch with weights, or the last observed epoch if there is none yet.
     pub(super) fn first_epoch(&self) -> u64 {
         self.skipped + u64::from(self.has_come)
     }
 
-    /// Whether an epoch has given some uid an incentive.
+    /// Returns whether some epoch has given an incentive to a uid other than the ignored one.
     pub(super) const fn has_come(&self) -> bool {
         self.has_come
     }
 
-    /// Returns how many more epochs do not count.
+    /// Scans newly certified epochs, and returns how many of them precede the first weights.
     pub(super) fn advance(&mut self, seen: &Observation) -> u64 {
         let before = self.skipped;
         while let Some(detail) = seen.epochs.get(&(self.skipped + 1)).filter(|_| !self.has_come) {
@@ -60,7 +61,7 @@ impl FirstWeights {
         self.skipped - before
     }
 
-    /// The failure of a run that has waited too long.
+    /// Returns a failure message if the wait for the first weights has timed out.
     pub(super) fn overdue(
         &self,
         seen: &Observation,
@@ -94,7 +95,8 @@ impl FirstWeights {
         ))
     }
 
-    /// The assertions of a run that ends with `last`, with their epochs counted from the first weights.
+    /// Offsets the assertions' epochs so that they count from the first weights. `last` is the
+    /// run's final epoch.
     pub(super) fn shift(&self, assertions: &[Assertion], last: u64) -> Vec<Assertion> {
         let shift = |one: &Assertion| {
             let (from, to) = one.epochs.of(last.saturating_sub(self.skipped));
@@ -111,7 +113,7 @@ fn validators(seen: &Observation) -> impl Iterator<Item = &NodeView> {
     seen.nodes.iter().filter(|node| node.record.role == Role::Validator)
 }
 
-/// How to post weights, if some validator has no neuron to do it.
+/// Returns instructions for posting weights, if some validator has no neuron to post them.
 pub(super) fn how_to_post(seen: &Observation, layout: &Layout) -> Option<String> {
     let name = &validators(seen).find(|node| node.record.model.is_none())?.record.name;
     let miner = seen.nodes.iter().find(|node| node.record.role == Role::Miner);
@@ -123,7 +125,7 @@ pub(super) fn how_to_post(seen: &Observation, layout: &Layout) -> Option<String>
     ))
 }
 
-/// The miners' part of an epoch's sentence.
+/// Describes the miners' pay for an epoch's summary line.
 pub(super) fn earned(seen: &Observation, detail: &EpochDetail) -> String {
     let burned = burn::clause(burn::share(detail));
     match burn::mining_pay(detail).max_by_key(|(_, rao)| *rao) {
@@ -151,7 +153,8 @@ mod tests {
     use crate::spec::{Flags, Spec};
     use crate::table::tests::observation;
 
-    /// A run with one epoch for each of `paid`, in which the miner has an incentive or not.
+    /// Returns a run with one epoch per element of `paid`, which says whether the miner has an
+    /// incentive.
     fn run(paid: &[bool]) -> Observation {
         let mut seen = observation();
         let template = seen.epochs[&1].clone();

@@ -17,10 +17,11 @@ use crate::summary::Summary;
 use crate::verdict::Evidence;
 use crate::{load, measure, problems, usage};
 
-/// With fewer operations than this, some kind may never have come up.
+/// Minimum number of operations for expecting every kind. With fewer, a kind may be missing by
+/// chance.
 const OPERATIONS_OF_ALL_KINDS: u64 = 400;
 
-/// Every operation there is has to have been done at least once, if there were enough.
+/// Returns a failure message if some kind of operation never succeeded, although enough were sent.
 fn load_failure(report: &load::Report) -> Option<String> {
     let never = report.never_done();
     let enough = report.total().sent >= OPERATIONS_OF_ALL_KINDS;
@@ -33,17 +34,18 @@ fn load_failure(report: &load::Report) -> Option<String> {
     })
 }
 
-/// Tracks the first start of each worker, so that epochs without it do not count towards `--epochs`.
+/// Tracks each worker's first start, so that epochs in which a worker is still loading do not count
+/// towards `--epochs`.
 #[derive(Debug, Default)]
 pub(super) struct WarmUp {
-    /// Nodes whose worker has finished its first start, well or not.
+    /// Nodes whose worker has finished its first start, successfully or not.
     settled: BTreeSet<String>,
     /// The last epoch that began while a worker was still loading.
     epochs: u64,
 }
 
 impl WarmUp {
-    /// Returns by how many epochs the warm-up has grown.
+    /// Returns the number of warm-up epochs added since the last call.
     fn advance(&mut self, seen: &Observation) -> u64 {
         let before = self.epochs;
         for node in seen.nodes.iter().filter(|node| node.record.from_genesis) {
@@ -59,7 +61,7 @@ impl WarmUp {
 }
 
 impl Run {
-    /// Makes the run longer by every epoch that begins while a worker is still loading.
+    /// Extends the run by each epoch that begins while a worker is still loading.
     pub(super) fn wait_for_workers(&mut self, screen: &mut Screen) {
         let seen = self.fleet.seen();
         let (Some(warm_up), Some(wanted)) = (&mut self.warm_up, &mut self.epochs) else { return };
@@ -75,7 +77,7 @@ impl Run {
         }
     }
 
-    /// Makes the run longer by every epoch before the first external weights.
+    /// Extends the run by each epoch before the first external weights.
     pub(super) fn wait_for_weights(&mut self, screen: &mut Screen) {
         let first = self.first_weights.as_mut().filter(|first| !first.has_come());
         let (Some(first), Some(wanted)) = (first, &mut self.epochs) else { return };
@@ -88,14 +90,15 @@ impl Run {
         }
     }
 
-    /// Why the first external weights are not waited for any longer.
+    /// Returns a failure message if a neuron exited or the timeout passed before the first external
+    /// weights.
     fn gives_up_on_weights(&self, seen: &Observation) -> Option<String> {
         let first = self.first_weights.as_ref().filter(|first| !first.has_come())?;
         let exit = self.neurons.iter().flat_map(Neurons::failures).next();
         exit.or_else(|| first.overdue(seen, &self.fleet.layout, units::now_ms()))
     }
 
-    /// Whether it is over.
+    /// Returns the reason to end the run, or `None` if it should continue.
     pub(super) fn end(&mut self) -> Option<End> {
         let was_started = |node: &NodeView| node.starts > 0 || node.record.behaviour.never_starts();
         if !self.fleet.is_alive() && self.fleet.seen().nodes.iter().all(was_started) {
@@ -141,7 +144,7 @@ impl Run {
         None
     }
 
-    /// The verdict on what was seen, before the nodes were stopped.
+    /// Evaluates the run from `seen`, the last observation before the nodes were stopped.
     pub(super) async fn report(
         &self,
         mut seen: Observation,
@@ -153,7 +156,8 @@ impl Run {
         let (wanted, assertions) = match &self.first_weights {
             None => (wanted, self.assertions.clone()),
             Some(first) if first.has_come() => (wanted, first.shift(&self.assertions, wanted)),
-            // The run never began to count, so only the epochs that all nodes have are judged.
+            // No weights ever arrived, so check only the epochs that all nodes have, and skip the
+            // assertions.
             Some(_) => {
                 let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
                 (running.map(NodeView::certified).min().unwrap_or(0), Vec::new())
@@ -196,7 +200,7 @@ impl Run {
         Ok(Some(Summary::new(report, &seen, &self.reserved, first..=wanted)))
     }
 
-    /// Sizes of the nodes' certificate logs.
+    /// Returns the size in bytes of each node's certificate log.
     fn log_bytes(&self, seen: &Observation) -> BTreeMap<String, u64> {
         let size = |name: &str| -> Option<u64> {
             let files = std::fs::read_dir(self.fleet.layout.node(name)).ok()?.flatten();
@@ -212,7 +216,7 @@ impl Run {
         names.filter_map(|name| Some((name.clone(), size(name)?))).collect()
     }
 
-    /// What learners can do now, with what they learned: their nodes are stopped.
+    /// Measures each learning miner's accuracy with its trained state. The nodes must be stopped.
     async fn measure_learners(&self, seen: &mut Observation, screen: &mut Screen) {
         let Ok(launcher) = self.fleet.launcher() else { return };
         let Some(pack) = launcher.pack() else { return };

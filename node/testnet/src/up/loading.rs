@@ -8,26 +8,25 @@ use crate::fleet::Fleet;
 use crate::load::{Load, LoadError, Plan, Report};
 use crate::screen::Screen;
 
-/// Where it stands.
+/// The state of the load generator.
 #[derive(Debug)]
 pub(super) enum Loading {
-    /// The file asks for none.
+    /// The testnet file has no `[load]` table.
     None,
-    /// It begins with the first epoch.
+    /// The generator is waiting for genesis.
     Waiting(Plan),
-    /// It runs.
+    /// The generator is running.
     Running(JoinHandle<Result<Report, LoadError>>),
-    /// It ended, with a report or the reason why not.
+    /// The generator ended with a report or an error message.
     Ended(Result<Report, String>),
 }
 
 impl Loading {
-    /// What the file asks for.
     pub(super) fn new(plan: Option<Plan>) -> Self {
         plan.map_or(Self::None, Self::Waiting)
     }
 
-    /// Begins it at genesis, and notes its end.
+    /// Starts the generator at genesis, and collects its result when it ends.
     pub(super) async fn advance(&mut self, fleet: &Arc<Fleet>, genesis: bool, screen: &mut Screen) {
         match self {
             Self::Waiting(plan) if genesis => {
@@ -51,12 +50,12 @@ impl Loading {
         }
     }
 
-    /// Whether nothing more is to come of it.
+    /// Returns whether the generator has ended or was never configured.
     pub(super) const fn is_over(&self) -> bool {
         matches!(self, Self::None | Self::Ended(_))
     }
 
-    /// Its report; or why there is none.
+    /// Returns the generator's report, or an error message if it did not complete.
     pub(super) fn report(&self) -> Result<Option<&Report>, String> {
         match self {
             Self::None => Ok(None),

@@ -48,51 +48,54 @@ use super::spec::placeholder::Scope;
 use super::spec::{Entrants, Spec};
 use super::summary::Summary;
 
-/// Orders under way at a time.
+/// Maximum number of control commands in flight.
 const ORDERS_MAX: usize = 16;
-/// Lines of a log that are shown when a node ends by itself.
+/// Number of log lines shown when a node exits unexpectedly.
 const LOG_LINES: usize = 8;
 
-/// What to do.
+/// The options of `testnet up`.
 #[derive(Debug)]
 pub struct Options {
-    /// Where.
+    /// The testnet's directory.
     pub layout: Layout,
-    /// What.
+    /// The testnet's specification.
     pub spec: Spec,
-    /// Time from the start of the nodes to the first epoch; by default as the workers need it.
+    /// Time from starting the nodes to the first epoch. By default it is estimated from the
+    /// workers' startup times.
     pub genesis_in: Option<Duration>,
-    /// End after so many certified epochs.
+    /// End the run after this many certified epochs.
     pub epochs: Option<u64>,
-    /// Where to say what.
+    /// The output mode.
     pub show: Show,
 }
 
-/// How it came to its end.
+/// The reason why a run ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum End {
-    /// The epochs asked for are certified everywhere.
+    /// All running nodes have certified the requested epochs.
     Epochs,
-    /// They are not, and will not be waited for.
+    /// The run gave up waiting for the requested epochs, with this failure message.
     Late(String),
-    /// Ctrl-C, SIGTERM or `testnet down`.
+    /// The user stopped the run with a signal or `testnet down`.
     Asked(&'static str),
-    /// No node runs any more.
+    /// No node is running any more.
     Alone,
 }
 
-/// Runs a testnet to its end, or until SIGINT, SIGTERM or SIGHUP. Returns a report if epochs were asked for.
+/// Runs a testnet until it ends, or until SIGINT, SIGTERM or SIGHUP. Returns a report if
+/// [`Options::epochs`] is set.
 ///
 /// # Errors
-/// See [`UpError`]. Whatever happens, no child is left.
+/// See [`UpError`]. All child processes are stopped, even on error.
 pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
     up_until(options, next_signal()?).await
 }
 
-/// Like [`up`], but installs no signal handlers: the testnet ends when `stop` resolves to the reason.
+/// Runs a testnet like [`up`], but installs no signal handlers. The testnet stops when `stop`
+/// resolves, and prints its output as the reason.
 ///
 /// # Errors
-/// As [`up`].
+/// See [`UpError`].
 pub async fn up_until(
     options: Options,
     stop: impl Future<Output = &'static str>,
@@ -100,10 +103,11 @@ pub async fn up_until(
     up_with_entrants(options, Entrants::default(), stop).await
 }
 
-/// Like [`up_until`], with the parts of the file that [`Entrants`] holds.
+/// Runs a testnet like [`up_until`], including the submissions, package and neuron settings in
+/// `entrants`.
 ///
 /// # Errors
-/// As [`up`].
+/// See [`UpError`].
 pub async fn up_with_entrants(
     options: Options,
     entrants: Entrants,
@@ -131,7 +135,7 @@ pub(crate) async fn run(
             false => Ok(()),
         }
     };
-    // Before the lock: it would be one more file in somebody else's directory.
+    // Check before locking, to avoid creating a lock file in an unrelated directory.
     if !layout.lock().exists() {
         foreign()?;
     }
@@ -145,10 +149,11 @@ pub(crate) async fn run(
         ));
         layout.purge()?;
     }
-    // Purging took the name of the lock's file away, and so the lock with it.
+    // Purging unlinked the lock file, so the lock must be taken again.
     drop(lock);
     let Some(_lock) = Lock::take(layout)? else { return Err(running(layout)?) };
-    // From here on the directory is known to be ours, also if we are killed while we set it up.
+    // The state file marks the directory as a testnet's, even if this process is killed during
+    // setup.
     State::empty().write(layout)?;
 
     let mut stop = std::pin::pin!(stop);
@@ -173,7 +178,7 @@ pub(crate) async fn run(
     for name in killed {
         screen.note(&format!("{name} did not stop within 5 s and was killed"));
     }
-    // Whoever finds the socket would find nobody behind it.
+    // Do not leave a stale socket behind.
     let _ = std::fs::remove_file(run.fleet.layout.socket());
     let end = ended?;
     match &end {
@@ -188,34 +193,34 @@ struct Run {
     fleet: Arc<Fleet>,
     epochs: Option<u64>,
     batch_size: u32,
-    /// Replies under way, and of whom.
+    /// The node polls in flight.
     replies: JoinSet<Reply>,
     asked: BTreeMap<String, tokio::task::AbortHandle>,
     orders: JoinSet<()>,
     narrator: Narrator,
-    /// `None` if the run is never extended for workers that load.
+    /// `None` if the run is not extended while workers load.
     warm_up: Option<WarmUp>,
-    /// With external weights.
+    /// Present only with external weights.
     first_weights: Option<FirstWeights>,
     neurons: Option<Neurons>,
-    /// The named uids without a node.
+    /// The reserved uids, which have a name but no node.
     reserved: Vec<NodeView>,
-    /// When the first node had all epochs asked for.
+    /// When the first node reached the requested number of epochs.
     first_done: Option<Instant>,
     assertions: Vec<Assertion>,
     loading: Loading,
-    /// Under `[serving]`.
+    /// Present only if `[serving]` requires authorised gateways.
     authorising: Option<Authorising>,
-    /// Under the leader rule.
+    /// Present only under the leader rule.
     contest: Option<Contest>,
-    /// Whether the behaviour of some node is to leave, and the look after it under way.
+    /// Whether any node has the `offline` behaviour.
     may_leave: bool,
     leaving: Option<tokio::task::AbortHandle>,
     services: Services,
 }
 
 impl Run {
-    /// Starts the nodes and watches them until the end.
+    /// Starts the nodes and monitors them until the run ends.
     async fn live(
         &mut self,
         listener: &UnixListener,
@@ -289,7 +294,8 @@ impl Run {
         Ok(())
     }
 
-    /// Nodes that are to be gone by now are stopped, one look at a time.
+    /// Spawns a task that stops the `offline` nodes that are due, unless the previous one is still
+    /// running.
     fn take_offline(&mut self) {
         let due = self.leaving.as_ref().is_none_or(tokio::task::AbortHandle::is_finished);
         if due && self.may_leave {

@@ -11,11 +11,11 @@ use crate::screen::Screen;
 use crate::setup::explorer_url;
 use crate::{problems, screen, table};
 
-/// Remembers what was printed already.
+/// Prints progress messages, each only once.
 #[derive(Debug, Default)]
 pub(super) struct Narrator {
     has_external_weights: bool,
-    /// The last epoch that has its sentence.
+    /// The last epoch whose summary was printed.
     epoch: u64,
     genesis_noted: bool,
     /// Node and cause of every problem that was printed.
@@ -58,9 +58,10 @@ impl Narrator {
                 screen.note(&format!("{name}: {why}"));
             }
         }
-        // One epoch late, so that a miner's own report has arrived before a validator's is used.
+        // Lag by one epoch, so that a miner's own report arrives before a validator's report about
+        // it is used.
         for problem in problems::up_to(seen, self.epoch.saturating_sub(1)) {
-            // Warnings are shown when they arrive.
+            // Endpoint warnings were already printed when they arrived.
             if problem.cause != problems::SUBTENSOR_WARNING
                 && self.problems.insert((problem.node.clone(), problem.cause.clone()))
             {

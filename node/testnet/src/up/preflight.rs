@@ -19,28 +19,30 @@ use crate::spec::{Entrants, Model, NodeSpec, Role, Spec};
 use crate::trial;
 use crate::trial::{Launcher, Trial};
 
-/// Least time from the start of the nodes to genesis, if they have workers.
+/// Minimum time from starting the nodes to genesis, if they have workers.
 const GENESIS_LEAST: Duration = Duration::from_secs(15);
-/// With `--genesis-in` the start-up time is not needed, and only quick failures are waited for.
+/// Timeout for the worker check with `--genesis-in`. The startup time is not needed then, so only
+/// early failures matter.
 const QUICK: Duration = Duration::from_secs(5);
-/// A start that takes longer may have included a download, which the next start will skip.
+/// A worker that takes longer than this to start may have downloaded files, which its next start
+/// will skip.
 const SLOW: Duration = Duration::from_secs(30);
 
-/// What the trial starts showed.
+/// The results of test-running the workers.
 #[derive(Debug, Default)]
 pub(super) struct Preflight {
     /// Accuracy of each miner's model, if the task has a pack.
     pub(super) accuracy: BTreeMap<Model, f64>,
     /// Start-up time of the slowest worker.
     slowest: Duration,
-    /// Processor time that the workers of all nodes need to start.
+    /// Estimated CPU time for starting the workers of all nodes.
     work: Duration,
     /// Whether the subnet has no workers at all.
     is_idle: bool,
 }
 
 impl Preflight {
-    /// Tries the workers; `quick` if the time of genesis is given.
+    /// Test-runs the workers. `quick` is set if the user gave the time until genesis.
     pub(super) async fn run(
         launcher: &Launcher,
         spec: &Spec,
@@ -81,7 +83,7 @@ impl Preflight {
         Ok(found)
     }
 
-    /// Probes the miners of a task with a pack, one at a time.
+    /// Measures the accuracy of each distinct miner model in turn, if the task has a pack.
     async fn measure_miners(
         &mut self,
         launcher: &Launcher,
@@ -115,7 +117,8 @@ impl Preflight {
         Ok(())
     }
 
-    /// All nodes and workers start at once and share the cores.
+    /// Estimates the time needed until genesis, given that all nodes and workers start at once and
+    /// share the cores.
     pub(super) fn time_to_genesis(&self, nodes: usize) -> Duration {
         let cores = count(std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
         let nodes = Duration::from_secs(1).saturating_mul(count(nodes)) / cores;
@@ -143,7 +146,7 @@ pub(super) async fn check_competition(
     let command = runner.map(|(_, command)| command).unwrap_or_default();
     settings.runner = split_words(&command).unwrap_or_default();
     let mut subnet = subnet_of(&"0".repeat(64), &manifest.task, &rules);
-    // A first start reads the interpreter from a cold disk.
+    // Allow extra time, because the first start loads the interpreter with a cold disk cache.
     let limits = Limits { time: SLOW, ..limits_of(&rules) };
     subnet.load_time = subnet.load_time.max(Some(SLOW));
     Sandbox::new(settings).check(&limits, &subnet).await.map_err(|fault| UpError::System {
@@ -152,13 +155,14 @@ pub(super) async fn check_competition(
     })
 }
 
-/// Time that some workers took to start together.
+/// The time that a set of workers took to start concurrently.
 struct StartTime {
     wall: Duration,
     cpu: Duration,
 }
 
-/// Starts the workers of these nodes together; `None` if some still load after `limit`.
+/// Starts these nodes' workers concurrently. Returns `None` if some are still loading after
+/// `limit`.
 async fn start_all(
     launcher: &Launcher,
     spec: &Spec,
@@ -217,10 +221,11 @@ async fn with_progress<T>(
     }
 }
 
-/// Processor time of the child processes that have ended; zero on a system without `/proc`.
+/// Returns the CPU time of exited child processes, or zero on a system without `/proc`.
 fn children_cpu() -> Duration {
     let stat = ganglion_base::files::read_system("/proc/self/stat").unwrap_or_default();
-    // After the name: state is field 3, `cutime` and `cstime` are 16 and 17, in hundredths of a second.
+    // Field 3 follows the parenthesised name. `cutime` and `cstime` are fields 16 and 17, in
+    // hundredths of a second.
     let fields = stat.rsplit(')').next().unwrap_or_default().split_whitespace();
     let ticks: u64 = fields.skip(13).take(2).filter_map(|field| field.parse::<u64>().ok()).sum();
     Duration::from_millis(ticks.saturating_mul(10))

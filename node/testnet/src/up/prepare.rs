@@ -31,7 +31,7 @@ use crate::spec::{DEFAULT_TEMPO, Entrants, Role, Spec};
 use crate::trial::Launcher;
 
 impl Run {
-    /// Everything up to the first process.
+    /// Starts the services, checks the workers and writes all files, but starts no node.
     pub(super) async fn prepare(
         options: Options,
         (entrants, launch): (Entrants, Option<Launch>),
@@ -64,7 +64,7 @@ impl Run {
         neurons.iter().for_each(|_| screen.note(&chain(&spec, &entrants)));
         explorer_url(made.iter().map(|one| &one.record)).inspect(|note| screen.note(note));
         base_url(&base, &made).inspect(|note| screen.note(note));
-        // Free for the nodes only now: until here nobody else could take them.
+        // Release the ports only now, so that no other process could take them during setup.
         drop(ports);
         let seen = observation(&base, made, &preflight);
         if is_external {
@@ -127,7 +127,7 @@ fn chain(spec: &Spec, parts: &Entrants) -> String {
     format!("an epoch has {tempo} blocks of {block}; {burn}")
 }
 
-/// The reserved uids, in the form that assertions measure.
+/// Returns a node view for each reserved uid, so that assertions can measure it.
 fn reserved(base: &ganglion_types::Manifest, parts: &Entrants) -> Vec<NodeView> {
     let views = parts.uids.reserved.iter().filter_map(|one| {
         let keys = base.participants.get(one.uid?)?;
@@ -182,7 +182,7 @@ fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> Str
     )
 }
 
-/// Where OpenAI clients reach a subnet that has a model.
+/// Returns an output line with the OpenAI base URL, if the subnet's task has an OpenAI route.
 fn base_url(manifest: &ganglion_types::Manifest, made: &[Made]) -> Option<String> {
     let task = manifest.task.task_type.as_str();
     ganglion_openai::Route::ALL.iter().find(|route| route.task() == task)?;

@@ -10,7 +10,7 @@ use crate::observe::Observation;
 use crate::screen::Screen;
 use crate::spec::Role;
 
-/// Bootnodes first, and the others once those can be found.
+/// Starts the bootnodes first, and the other nodes once the bootnodes respond.
 #[derive(Debug)]
 pub(super) struct Start {
     waiting: Vec<String>,

@@ -14,7 +14,7 @@ use crate::process;
 pub(super) const WARNING: &str = "subtensor: warning: ";
 const READ_BYTES_MAX: u64 = 1 << 20;
 
-/// A running endpoint. It ends when this is dropped, and with its standard input.
+/// A running subtensor endpoint. It exits when this is dropped or its standard input closes.
 #[derive(Debug)]
 pub(super) struct Endpoint {
     child: Child,

@@ -8,7 +8,8 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 pub(super) const WALLETS: &str = ".bittensor/wallets";
-/// The user's own pm2 daemon would run the neurons outside the testnet.
+/// The state directory of pm2. It is not linked, because the user's pm2 daemon would run the
+/// neurons outside the testnet.
 pub(super) const PM2: &str = ".pm2";
 
 #[derive(Debug)]
@@ -18,7 +19,7 @@ pub(super) struct Home {
 }
 
 impl Home {
-    /// Creates `dir`, in which the directory `wallet` is the wallet called `name`.
+    /// Creates the home directory `dir`, and links the wallet directory `wallet` into it as `name`.
     pub(super) fn create(
         dir: PathBuf,
         user: Option<&Path>,
@@ -41,7 +42,7 @@ impl Home {
 impl Drop for Home {
     fn drop(&mut self) {
         for link in self.links.iter().filter(|link| link.is_symlink()) {
-            // One that stays is removed with the testnet's directory.
+            // A link that cannot be removed now is removed with the testnet's directory.
             let _ = fs::remove_file(link);
         }
     }

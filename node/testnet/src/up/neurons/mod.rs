@@ -38,11 +38,11 @@ use crate::spec::processes::{Kind, NodePlan};
 use crate::{problems, process};
 
 const LAUNCHER: &str = "ganglion-bittensor";
-/// Epochs after which the testnet stops waiting for a link, beside [`LINK_TIME`].
+/// The timeout for linking a wallet is this many epochs plus [`LINK_TIME`].
 const LINK_EPOCHS: u32 = 10;
 const LINK_TIME: Duration = Duration::from_secs(60);
 
-/// Why neurons cannot run. It is the source of an [`UpError::System`].
+/// An error that prevents neurons from running, carried as the source of an [`UpError::System`].
 #[derive(Debug, thiserror::Error)]
 #[error("{reason}")]
 pub(super) struct NeuronFault {
@@ -54,7 +54,7 @@ fn cannot(what: String, code: Code, reason: String) -> UpError {
     UpError::System { what, source: io::Error::other(NeuronFault { code, reason }) }
 }
 
-/// How neurons are started.
+/// The launcher and working directory for starting neurons.
 #[derive(Debug)]
 pub(super) struct Launch {
     launcher: PathBuf,
@@ -63,7 +63,8 @@ pub(super) struct Launch {
 }
 
 impl Launch {
-    /// Finds the launcher and the scripts; `None` for a testnet without neurons.
+    /// Locates the launcher and checks that the scripts exist. Returns `None` for a testnet without
+    /// neurons.
     pub(super) fn find(
         Scope { spec, parts }: Scope<'_>,
         ganglion: &Path,
@@ -92,7 +93,8 @@ impl Launch {
     }
 }
 
-/// Checks the paths that depend neither on a placeholder nor on a set-up step.
+/// Returns an error message for the first missing script or directory. Skips paths that contain a
+/// placeholder, or that a setup step may create.
 fn missing_path(plan: &NodePlan, project: &Path) -> Option<String> {
     let early = plan.processes.split_inclusive(|one| one.kind == Kind::Setup).next()?;
     early.iter().filter(|one| !one.dir.contains('{')).find_map(|one| {
@@ -116,23 +118,23 @@ fn find_launcher(dirs: impl Iterator<Item = PathBuf>) -> Option<PathBuf> {
 #[derive(Debug)]
 enum Links {
     Unsent,
-    /// Each task gives an epoch by which its link was certified.
+    /// One task per wallet, each returning an epoch by which its link was certified.
     Pending(JoinSet<Result<u64, UpError>>),
     Certified,
 }
 
-/// The neurons of a testnet. Dropping this kills them and what they started.
+/// The neurons of a testnet. Dropping this kills them and their child processes.
 #[derive(Debug)]
 pub(super) struct Neurons {
     launch: Launch,
     nodes: Vec<NodeNeurons>,
     links: Links,
-    /// An epoch by which all finished links were certified.
+    /// An epoch by which every wallet link completed so far was certified.
     linked_by: u64,
 }
 
 impl Neurons {
-    /// Creates a wallet and a home, and takes ports, for every node with neurons.
+    /// Creates a wallet and a home directory, and allocates ports, for every node with neurons.
     pub(super) fn prepare(
         launch: Launch,
         scope: Scope<'_>,
@@ -179,7 +181,8 @@ impl Neurons {
         Ok(())
     }
 
-    /// Sends the links through a bootnode, because a neuron's own node may be offline on purpose.
+    /// Submits the wallet links through a bootnode, because a neuron's own node may be offline on
+    /// purpose.
     fn link(&mut self, fleet: &Fleet, screen: &mut Screen) {
         let seen = fleet.seen();
         let is_ready =
@@ -204,7 +207,8 @@ impl Neurons {
         self.links = Links::Pending(tasks);
     }
 
-    /// Kills the neurons. They go before the nodes, whose end they would log as an error.
+    /// Kills the neurons. Call this before stopping the nodes, or the neurons would log connection
+    /// errors.
     pub(super) fn stop(&mut self, fleet: &Fleet, screen: &mut Screen) {
         for node in &mut self.nodes {
             node.reap(fleet, screen);
@@ -212,13 +216,14 @@ impl Neurons {
         }
     }
 
-    /// A sentence for each node at which a process failed.
+    /// Returns a failure message for each node on which a process failed.
     pub(super) fn failures(&self) -> impl Iterator<Item = String> {
         self.nodes.iter().filter_map(|node| node.failure.clone())
     }
 }
 
-/// Runs `ganglion link`, which waits for the certificate, and returns the node's epoch after it.
+/// Runs `ganglion link`, which waits until the link is certified, and then returns the node's
+/// latest epoch.
 async fn link(mut command: Command, api: String, limit: Duration) -> Result<u64, String> {
     let output = tokio::time::timeout(limit, command.output()).await;
     let output =
@@ -234,7 +239,7 @@ async fn link(mut command: Command, api: String, limit: Duration) -> Result<u64,
     status.map(|status| status.epoch).map_err(|error| error.to_string())
 }
 
-/// The command that shows a neuron's log.
+/// Returns the command line that shows a neuron's log.
 pub(super) fn logs_command(layout: &Layout, name: &str) -> String {
     let is_default = Layout::new(Path::new("testnet")).is_ok_and(|default| default == *layout);
     let dir = format!(" --dir {}", shell_word(&layout.dir().display().to_string()));

@@ -1,4 +1,4 @@
-//! Supervises the endpoint and the processes of one node.
+//! Supervises one node's subtensor endpoint and neuron processes.
 
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
@@ -17,22 +17,23 @@ use crate::screen::Screen;
 use crate::spec::processes::{Env, Kind, MAIN};
 use crate::{problems, process};
 
-/// Enough for the end of a Python traceback.
+/// Number of log lines shown after a failure: enough for the end of a Python traceback.
 const LOG_LINES: usize = 12;
-/// What Python's `argparse` and the SDK print when a script does not fit the testnet's defaults.
+/// Messages that `argparse` and Bittensor's SDK print when a script does not fit the testnet's
+/// defaults, each with a hint.
 const HINTS: [(&str, &str); 2] = [
     ("unrecognized arguments: --", "Set options = false if it takes none of the SDK's options."),
     ("KeyFileError", "Set wallet and wallet_hotkey in [[node]] to the names that it opens."),
 ];
-/// Starts of an endpoint for one start of its node.
+/// Maximum number of times that the endpoint is started per start of its node.
 const ENDPOINT_STARTS_MAX: u32 = 4;
 
-/// A process, with its placeholders replaced.
+/// A process to run, with its placeholders expanded.
 #[derive(Debug)]
 pub(super) struct Job {
     pub(super) name: String,
     pub(super) kind: Kind,
-    /// What follows `ganglion-bittensor run`.
+    /// The arguments after `ganglion-bittensor run`.
     pub(super) arguments: Vec<String>,
     pub(super) dir: PathBuf,
     pub(super) env: Env,
@@ -40,21 +41,23 @@ pub(super) struct Job {
 
 #[derive(Debug)]
 enum State {
-    /// The group is dropped first, so that it is killed before the process is waited for.
+    /// The process is running. The group comes first, so that on drop it is killed before the child
+    /// is reaped.
     Running(Group, Box<Child>),
-    /// What the process left running, such as pm2's daemon, lives as long as its group.
+    /// The process exited successfully. Its group is kept, so that children such as pm2's daemon
+    /// keep running.
     Finished {
         _group: Group,
     },
     Failed,
 }
 
-/// What runs for one start of a node.
+/// The endpoint and processes started since the node's last start.
 #[derive(Debug, Default)]
 pub(super) struct Running {
-    /// The number of that start.
+    /// The node's start count at the time these processes were started.
     start: u32,
-    /// Of the jobs that were started so far.
+    /// The state of each job started so far.
     states: Vec<State>,
     endpoint: Option<Endpoint>,
     endpoint_starts: u32,
@@ -67,14 +70,15 @@ pub(super) struct NodeNeurons {
     pub(super) endpoint_options: Vec<String>,
     pub(super) jobs: Vec<Job>,
     pub(super) running: Running,
-    /// The first failure.
+    /// The message of the first failure.
     pub(super) failure: Option<String>,
-    /// Dropped after the processes that use it.
+    /// Declared last, so that the home directory is dropped after the processes that use it.
     pub(super) _home: Home,
 }
 
 impl NodeNeurons {
-    /// Starts what is due once the node has certified `linked_by`, and kills all when it stops.
+    /// Starts the endpoint and jobs once the node has certified epoch `linked_by`, and kills them
+    /// when the node stops.
     pub(super) fn follow(
         &mut self,
         launcher: &Path,
@@ -117,7 +121,8 @@ impl NodeNeurons {
         }
     }
 
-    /// The job that may start now.
+    /// Returns the index of the next job, if the endpoint is ready and all earlier setup steps have
+    /// finished.
     fn next_job(&self) -> Option<usize> {
         let Running { states, endpoint, .. } = &self.running;
         let blocks = |(job, state): (&Job, &State)| {
@@ -164,8 +169,8 @@ impl NodeNeurons {
     }
 
     fn warn(&self, warning: &str, fleet: &Fleet, screen: &mut Screen) {
-        // The endpoint cannot tell the processes apart. Of the set-up steps, only the last one started
-        // can have been the caller.
+        // The endpoint does not know which process caused the warning, so append it to all their
+        // logs. A setup step can be the cause only if it was the last job started.
         let started = self.jobs[..self.running.states.len()].iter().rev().enumerate();
         for (_, job) in started.filter(|(age, job)| *age == 0 || job.kind != Kind::Setup) {
             let log = process::append_to(&fleet.layout.process_log(&self.name, &job.name));
@@ -251,7 +256,7 @@ impl Job {
             .env("GANGLION_API_TOKEN_FILE", ApiToken::path(&layout.node(node)))
             .env("GANGLION_BINARY", &fleet.ganglion)
             .env("GANGLION_LOOPBACK", "1")
-            // Without this, version 10.5 of the SDK ignores the options.
+            // Without this, version 10.5 of Bittensor's SDK ignores command-line options.
             .env("BT_NO_PARSE_CLI_ARGS", "false")
             .env("PYTHONUNBUFFERED", "1")
             .envs(self.env.iter().cloned());

@@ -1,4 +1,5 @@
-//! Creates the wallets, homes and ports of neurons, and puts them into their commands.
+//! Creates the neurons' wallets and home directories, allocates their ports, and expands the
+//! placeholders in their commands.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -21,7 +22,7 @@ use crate::spec::placeholder::{
 use crate::spec::processes::{Env, NodePlan, ProcessSpec};
 
 const KEY_FILE_BYTES_MAX: u64 = 4_096;
-/// The variables of every process, unless the file sets them.
+/// Default environment variables of every process. The testnet file can override them.
 const VARIABLES: [(&str, &str); 7] = [
     ("HOME", "{node.home}"),
     ("BT_WALLET_NAME", "{node.wallet}"),
@@ -31,7 +32,7 @@ const VARIABLES: [(&str, &str); 7] = [
     ("GANGLION_SUBTENSOR_URL", "{node.endpoint}"),
     ("GANGLION_TEMPO", "{testnet.tempo}"),
 ];
-/// The options of Bittensor's SDK that are appended to a neuron, beside its log directory.
+/// Bittensor SDK options that are appended to a neuron's command, in addition to its log directory.
 const OPTIONS: [(&str, &str); 5] = [
     ("--netuid", "{testnet.netuid}"),
     ("--wallet.name", "{node.wallet}"),
@@ -60,7 +61,8 @@ fn creating(what: &str, node: &str) -> impl Fn(io::Error) -> UpError {
 }
 
 impl Preparation<'_> {
-    /// `participants` are those of the manifest.
+    /// Prepares every node that has neurons. `participants` are the manifest's genesis
+    /// participants.
     pub(super) fn run(
         mut self,
         participants: &[GenesisParticipant],
@@ -137,7 +139,7 @@ impl Preparation<'_> {
         Ok([hotkey.hotkey().to_string(), serde_json::from_value(public["ss58Address"].take())?])
     }
 
-    /// Creates a node's home, takes its ports and defines its placeholders.
+    /// Creates a node's home directory, allocates its ports and defines its placeholders.
     fn home(&mut self, node: &str, plan: &NodePlan) -> Result<Home, UpError> {
         let (layout, wallet) = (self.layout, plan.wallet.as_deref().unwrap_or(node));
         files::create_private_dir(&layout.node(node))?;
@@ -163,7 +165,8 @@ impl Preparation<'_> {
 
     fn expand(&mut self, template: &str, node: &str, is_strict: bool) -> Result<String, UpError> {
         self.scope.expand(template, (node, is_strict), |key| {
-            // The file was checked, so only a further port can be undefined.
+            // Placeholders were validated, so an undefined key must be a `port.LABEL` that needs a
+            // new port.
             if !self.values.contains_key(key) {
                 self.values.insert(key.into(), self.ports.take()?.to_string());
             }
@@ -185,7 +188,7 @@ impl Preparation<'_> {
         if let Some(option) = Some("--logging.logging_dir").filter(|option| lacks(option)) {
             arguments.extend([option.into(), text(&self.layout.node(node).join("neuron"))]);
         }
-        // `testnet logs` finds the processes by their logs.
+        // Create the log now, because `testnet logs` discovers processes by their log files.
         process::append_to(&self.layout.process_log(node, &one.name))
             .map_err(creating("log", node))?;
         let dir = self.project.join(self.expand(&one.dir, node, true)?).components().collect();
@@ -193,16 +196,18 @@ impl Preparation<'_> {
         Ok(Job { name: one.name.clone(), kind: one.kind, arguments, dir, env })
     }
 
-    /// The testnet's variables and then the `given` ones; the last of a name wins.
+    /// Returns the default environment variables followed by the `given` ones. Later entries take
+    /// precedence.
     fn env(&mut self, node: &str, given: [&Env; 3]) -> Result<Env, UpError> {
         let given = given.into_iter().flatten().map(|(name, value)| (&**name, &**value));
         let pm2 = format!("{}/{}", self.expand("{node.home}", node, true)?, home::PM2);
         let mut env = vec![("PM2_HOME".to_owned(), pm2)];
-        // Downloads outlive the testnet even if the user has no cache to link to yet.
+        // Use the user's cache directory even if it does not exist yet, so that downloads outlive
+        // the testnet.
         let user = self.user_home.as_ref().filter(|_| std::env::var_os("XDG_CACHE_HOME").is_none());
         env.extend(user.map(|home| ("XDG_CACHE_HOME".into(), text(&home.join(".cache")))));
         if given.clone().any(|(name, _)| name == "HOME") {
-            // Keeps Bittensor's SDK from creating .bittensor there.
+            // Keep Bittensor's SDK from creating `.bittensor` in the overridden home.
             env.push(("READ_ONLY".into(), "1".into()));
         }
         for (name, value) in VARIABLES.into_iter().chain(given) {

@@ -13,7 +13,7 @@ const ALICE: &str = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
 const NODES: &str =
     "[[node]]\nname = 'v1'\nrole = 'validator'\n[[node]]\nname = 'm1'\nrole = 'miner'\n";
 
-/// The neurons of a file that continues the table of the miner `m1`.
+/// Prepares the neurons of a testnet file, with `more` appended to the table of the miner `m1`.
 fn prepare(more: &str) -> (TempDir, Layout, Vec<NodeNeurons>) {
     let root = tempfile::tempdir().unwrap();
     let (layout, user) = (Layout::new(&root.path().join("net")).unwrap(), root.path().join("user"));
@@ -98,7 +98,7 @@ fn a_home_has_the_wallet_and_all_of_the_users_files_but_wallets() {
     assert!(!has(".local") && root.path().join("user/.local/lib").is_dir());
 }
 
-/// Stands in for both the endpoint and the launcher.
+/// A script that mocks both the endpoint and the launcher.
 const STAND_IN: &str = r#"#!/bin/sh
 [ $1 = run ] && shift 2 && exec "$@"
 mkdir "$0.crashed" && exit 3
@@ -114,7 +114,8 @@ async fn processes_wait_for_the_endpoint_and_for_setup_and_restart_with_their_no
          {name = 'c', kind = 'setup', command = 'false'}, {name = 'd', command = 'echo ran'}]",
     );
     let (node, program) = (&mut nodes[0], root.path().join("program"));
-    // A file that this process had open for writing may be busy in another test's child.
+    // Write the script from a subprocess. Otherwise another test's child could inherit the open
+    // file, and running it would fail with `ETXTBSY`.
     let write = ["-c", r#"printf %s "$0" > "$1"; chmod +x "$1""#, STAND_IN];
     Command::new("sh").args(write).arg(&program).status().await.unwrap();
     let seen: Observation = crate::table::tests::observation();
