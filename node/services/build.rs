@@ -12,7 +12,7 @@ fn git(args: &[&str]) -> Option<String> {
     (output.status.success() && !text.trim().is_empty()).then(|| text.trim().to_owned())
 }
 
-/// The commit, and the file that changes with it.
+/// Returns the git commit of a release build, and tells Cargo to rebuild when it changes.
 fn of_git() -> Option<String> {
     if std::env::var("PROFILE").ok()? != "release" {
         return None;
@@ -26,7 +26,7 @@ fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed=GANGLION_COMMIT");
     let said = std::env::var("GANGLION_COMMIT").ok();
-    // It becomes a label: nothing else than a commit's name may stand there.
+    // The value becomes a metric label, so accept only text that looks like a commit id.
     let name = |text: &String| text.len() <= 40 && text.chars().all(|c| c.is_ascii_alphanumeric());
     let commit = said.filter(|text| !text.is_empty()).or_else(of_git).filter(name);
     println!("cargo::rustc-env=GANGLION_COMMIT={}", commit.as_deref().unwrap_or("unknown"));

@@ -5,20 +5,20 @@ use std::time::{Duration, Instant};
 use ganglion_base::units::now_ms;
 use ganglion_subnet::Now;
 
-/// Both clocks.
+/// A source of monotonic and wall-clock time.
 #[derive(Clone, Copy, Debug)]
 pub struct Clock {
     start: Instant,
 }
 
 impl Clock {
-    /// A clock whose monotonic zero is now.
+    /// Creates a clock whose monotonic time starts at zero.
     #[must_use]
     pub fn start() -> Self {
         Self { start: Instant::now() }
     }
 
-    /// The time.
+    /// Returns the monotonic and wall-clock time, in milliseconds.
     #[must_use]
     pub fn now(&self) -> Now {
         Now {
@@ -27,15 +27,15 @@ impl Clock {
         }
     }
 
-    /// The moment of a reading of the monotonic clock.
+    /// Converts a monotonic reading in milliseconds to an instant.
     #[must_use]
     pub fn instant(&self, mono: u64) -> Instant {
         self.start + Duration::from_millis(mono)
     }
 }
 
-/// Whether a cut's time was raised to follow that of the previous cut. It then says nothing about
-/// the committee's clocks, which may have been ahead and are right again.
+/// Returns whether a cut's time was clamped to just after the previous cut's. Such a time does not
+/// reflect the committee's clocks, which may have run ahead and since been corrected.
 pub(crate) const fn is_clamped(previous: u64, time: u64) -> bool {
     time == previous.saturating_add(1)
 }

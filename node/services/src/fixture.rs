@@ -20,7 +20,7 @@ pub fn hotkey(number: u8) -> Hotkey {
     hotkey_of(&key(number))
 }
 
-/// The element of a validator's chain of task seeds that belongs to an epoch.
+/// Returns the element of a validator's seed chain for `epoch`.
 pub fn element(number: u8, epoch: u64) -> Digest {
     seed::element(&Digest::new([number; 32]), epoch).unwrap()
 }
@@ -35,12 +35,13 @@ fn participant(number: u8, role: Role, units: u64) -> GenesisParticipant {
     }
 }
 
-/// Validators 1 and 2 with 50 and 40 units, and the miner 3 unless it is left out.
+/// Returns a genesis state with validators 1 and 2 (50 and 40 units of stake), and optionally miner
+/// 3.
 pub fn genesis(with_miner: bool) -> State {
     State::genesis(Arc::new(manifest(with_miner))).unwrap()
 }
 
-/// The same, whose participants another chain registers.
+/// Returns a genesis state like [`genesis`], but with an external registry.
 pub fn following(registry: RegistrySource) -> State {
     State::genesis(Arc::new(Manifest { registry: Some(registry), ..manifest(true) })).unwrap()
 }
@@ -66,7 +67,7 @@ fn manifest(with_miner: bool) -> Manifest {
     }
 }
 
-/// Closes the next epoch twelve seconds after the last with these items.
+/// Closes the next epoch with these items, twelve seconds after the previous one.
 pub fn close(state: &State, mut items: Vec<Item>) -> Commit {
     items.sort_by_key(Item::id);
     let time = state.chain().time + 12_000;
@@ -99,7 +100,8 @@ pub fn close(state: &State, mut items: Vec<Item>) -> Commit {
     }
 }
 
-/// The same as it is reported; fetched, if it has no latency.
+/// Builds the `Certified` report for `commit`. Without a latency, the epoch counts as synced from
+/// peers.
 pub fn certified(commit: &Commit, latency_ms: Option<u64>) -> Certified {
     Certified {
         cut: commit.bundle.cut.clone(),
@@ -113,7 +115,7 @@ pub fn certified(commit: &Commit, latency_ms: Option<u64>) -> Certified {
     }
 }
 
-/// The row of a miner with all of the incentive and no payment.
+/// Returns the result row of a miner with all of the incentive and no payment.
 pub fn result_row(uid: u16) -> ResultRow {
     ResultRow {
         uid: Uid::new(uid),
@@ -135,7 +137,8 @@ pub fn result_row(uid: u16) -> ResultRow {
     }
 }
 
-/// An enforced assessment with full coverage. Agreement has standard 50,000 and floor 40,000.
+/// Returns an enforced cross-marking assessment with full coverage. Its agreement measure has a
+/// standard of 50,000 and a floor of 40,000.
 pub fn assessment(agreement: u16) -> Assessment {
     let one = u16::MAX;
     let agreement =

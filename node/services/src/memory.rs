@@ -1,10 +1,10 @@
-//! The memory that the machine and the control groups give this process and its children.
+//! Reads the memory limits that the machine and cgroups impose on this process and its children.
 
 use std::path::Path;
 
 use ganglion_base::files::read_system;
 
-/// The names that one version of control groups uses.
+/// The file and field names of one cgroup version.
 struct Names {
     dir: &'static str,
     limit: &'static str,
@@ -26,17 +26,17 @@ const V2: Names = Names {
     cache: ["active_file ", "inactive_file "],
 };
 
-/// In bytes, without swap.
+/// The memory limit and available memory in bytes, excluding swap.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Memory {
-    /// The lowest limit.
+    /// The lowest of the machine's total memory and all cgroup limits.
     pub limit: u64,
-    /// The part that is free, or holds only cached files.
+    /// Memory that is free or used only by the page cache.
     pub available: u64,
 }
 
 impl Memory {
-    /// Returns `None` on a system without `/proc/meminfo`.
+    /// Reads the current values. Returns `None` on a system without `/proc/meminfo`.
     pub fn read() -> Option<Self> {
         Self::read_from(Path::new("/proc"), Path::new("/sys/fs/cgroup"))
     }
@@ -45,14 +45,15 @@ impl Memory {
         let machine = |name| Some(number(&proc.join("meminfo"), name)?.saturating_mul(1_024));
         let mut memory =
             Self { limit: machine("MemTotal:")?, available: machine("MemAvailable:")? };
-        // Version 2 has one line, `0::/path`; version 1 one per controller.
+        // cgroup v2 has a single line, `0::/path`; v1 has one line per controller.
         for line in read_system(proc.join("self/cgroup")).unwrap_or_default().lines() {
             let (names, path) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
                 [_, "", path] => (V2, path),
                 [_, list, path] if list.split(',').any(|one| one == "memory") => (V1, path),
                 _ => continue,
             };
-            // Parents limit it too. In a container, only the root of the path may exist.
+            // The limits of ancestor cgroups apply too. In a container, only the root cgroup may be
+            // visible.
             for group in Path::new(path.trim_start_matches('/')).ancestors() {
                 memory.restrict(&groups.join(names.dir).join(group), &names);
             }
@@ -71,7 +72,7 @@ impl Memory {
     }
 }
 
-/// The number in the first line that starts with `name`.
+/// Parses the number in the first line of `file` that starts with `name`.
 fn number(file: &Path, name: &str) -> Option<u64> {
     let text = read_system(file)?;
     text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?.parse().ok()

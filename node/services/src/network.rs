@@ -5,46 +5,46 @@ use std::time::Duration;
 use ganglion_p2p as p2p;
 use ganglion_types::Hotkey;
 
-/// A peer as the network knows it.
+/// The network layer's information about a peer.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PeerSeen {
-    /// Its hotkey.
+    /// The peer's hotkey.
     pub hotkey: Hotkey,
-    /// Its libp2p peer id.
+    /// The peer's libp2p id.
     pub peer_id: String,
-    /// Where it says it can be reached.
+    /// The addresses that the peer advertises.
     pub addresses: Vec<String>,
-    /// Whether there is a connection.
+    /// Whether the peer is connected.
     pub connected: bool,
-    /// Whether only through relays.
+    /// Whether the peer is connected only through circuit relays.
     pub relayed: bool,
-    /// Gossip score, about 0 for a stranger.
+    /// The peer's gossip score, about 0 for an unregistered peer.
     pub score: f64,
-    /// Last measured round trip.
+    /// The last measured round-trip time.
     pub rtt: Option<Duration>,
-    /// What it says it runs.
+    /// The agent version that the peer reports.
     pub agent: Option<String>,
-    /// Whether it says that it keeps the items of every epoch.
+    /// Whether the peer claims to be an archive node, which keeps every epoch's items.
     pub archive: bool,
 }
 
-/// Knows the peers.
+/// Read access to the network layer's peers and addresses.
 pub trait Network: Send + Sync {
-    /// All known, connected ones first.
+    /// Returns all known peers, connected ones first.
     fn peers(&self) -> Vec<PeerSeen>;
-    /// Own libp2p peer id.
+    /// Returns this node's libp2p peer id.
     fn peer_id(&self) -> String;
-    /// Addresses listened on, and where relays take connections for it, without peer id.
+    /// Returns this node's listen and relay addresses, without the peer id.
     fn listen(&self) -> Vec<String>;
-    /// The addresses that the operator gave to advertise, without peer id.
+    /// Returns the configured external addresses, without the peer id.
     fn external(&self) -> Vec<String> {
         Vec::new()
     }
-    /// Whether others can connect to this node: `unknown`, `public` or `behind_nat`.
+    /// Returns this node's reachability: `unknown`, `public` or `behind_nat`.
     fn reach(&self) -> &'static str {
         "unknown"
     }
-    /// What the network's library counted by itself, in the text format of `OpenMetrics`; empty if it counts nothing.
+    /// Returns libp2p's own metrics in the `OpenMetrics` text format, or an empty string.
     fn metrics(&self) -> String {
         String::new()
     }

@@ -1,8 +1,8 @@
 //! Notices: lasting conditions that an operator should know about.
 //!
-//! Whoever detects a condition sets its notice and clears it again. A notice is logged when it appears
-//! or changes level, and is shown by `GET /v1/status`, `status`, `doctor`, the explorer and the metric
-//! `ganglion_notice`.
+//! The component that detects a condition both sets and clears its notice. A notice is logged when
+//! it appears or changes level, and is shown by `GET /v1/status`, `status`, `doctor`, the explorer
+//! and the metric `ganglion_notice`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -15,10 +15,10 @@ use ganglion_base::text;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::notices";
 
-/// Characters of a notice's text, which may quote other programs.
+/// Maximum length of a notice in characters, since it may quote another program's output.
 const TEXT_MAX: usize = 2_000;
 
-/// The codes that `ganglion_notice` reports, as 0 while they are not set.
+/// The notice codes that the metric `ganglion_notice` always exports, as 0 while not set.
 pub const CODES: &[&str] = &[
     "halted",
     "other_subnet",
@@ -45,7 +45,8 @@ pub const CODES: &[&str] = &[
     "reloading",
 ];
 
-/// The codes whose text states public facts only. Others may contain paths, addresses or a program's output.
+/// The notices whose text is safe to publish. Others may contain paths, addresses or a program's
+/// output.
 const PUBLIC: [&str; 11] = [
     "not_scoring",
     "vote_wanted",
@@ -62,12 +63,13 @@ const PUBLIC: [&str; 11] = [
 
 type Table = BTreeMap<&'static str, (Level, String)>;
 
-/// Most texts change with a countdown. These change only when they name another package or cut.
+/// Returns whether an update needs no new log line. Text changes are ignored because most are
+/// countdowns, except in the two notices whose text identifies a package or cut.
 fn is_repeated(code: &str, before: &(Level, String), level: Level, text: &str) -> bool {
     before.0 == level && (before.1 == text || !["upgrade_needs_consent", "jumped"].contains(&code))
 }
 
-/// The notices of one node. Clones share them.
+/// A node's active notices. Clones share the same set.
 #[derive(Clone, Debug, Default)]
 pub struct Notices(Arc<Mutex<Table>>);
 
@@ -77,7 +79,8 @@ impl Notices {
         self.put(code, level, &text, false);
     }
 
-    /// The same. With `is_news` the text is logged even if the level is unchanged.
+    /// Sets a notice like [`Self::set`]. With `is_news`, it is logged even if its level is
+    /// unchanged.
     pub(crate) fn put(&self, code: &'static str, level: Level, text: &str, is_news: bool) {
         let text: String = text::line(text).chars().take(TEXT_MAX).collect();
         let before = self.table().insert(code, (level, text.clone()));
@@ -98,7 +101,7 @@ impl Notices {
         }
     }
 
-    /// Sets the notice if there is one, and else clears it.
+    /// Sets the notice if `notice` is `Some`, and otherwise clears it.
     pub fn update(&self, code: &'static str, notice: Option<(Level, String)>) {
         match notice {
             Some((level, text)) => self.set(code, level, text),
@@ -106,7 +109,7 @@ impl Notices {
         }
     }
 
-    /// All notices, the most severe first.
+    /// Returns all notices, most severe first.
     #[must_use]
     pub fn list(&self) -> Vec<Notice> {
         let notice = |(code, (level, text)): (&&str, &(Level, String))| {
@@ -117,7 +120,7 @@ impl Notices {
         all
     }
 
-    /// The same for public callers, without texts that are meant for the operator.
+    /// Returns all notices for public callers, with operator-only texts redacted.
     #[must_use]
     pub fn list_public(&self) -> Vec<Notice> {
         let mut all = self.list();

@@ -1,12 +1,12 @@
-//! The stake that certifies an epoch, and the stake that can halt a subnet.
+//! Stake thresholds for certifying an epoch and for halting a subnet.
 
-/// The least stake whose absence leaves two thirds or less of `total`.
+/// Returns the minimum stake whose absence leaves two thirds of `total` or less.
 #[must_use]
 pub const fn stake_to_halt(total: u64) -> u64 {
     total.div_ceil(3)
 }
 
-/// The least stake that is more than two thirds of `total`.
+/// Returns the minimum stake that exceeds two thirds of `total`.
 #[must_use]
 pub fn stake_to_certify(total: u64) -> u64 {
     let quorum = u128::from(total) * 2 / 3 + 1;

@@ -2,8 +2,8 @@
 //! (`docs/spec/registry.md`).
 //!
 //! ```text
-//! view ──certified epoch──► RegistryWatcher ──newest──► a node of the chain
-//!                              └──► observation, and the snapshot of a few ──► driver
+//! view ──certified epoch──► RegistryWatcher ──newest──► the chain's RPC endpoint
+//!                              └──► observation (a few members add the snapshot) ──► driver
 //! ```
 //! It runs once per epoch and blocks nothing. If the chain is unreachable, the last snapshot stays in
 //! force.
@@ -34,28 +34,30 @@ const HEIGHT: &str = "ganglion_registry_height";
 const READS: &str = "ganglion_registry_reads_total";
 const DIFFERS: &str = "ganglion_registry_differs_total";
 
-/// How long a node of the chain may take.
+/// Timeout for reading the registry from the chain.
 const READ_LIMIT: Duration = Duration::from_secs(30);
-/// Members that show a snapshot the first time it is observed; twice as many in each epoch that does not take it.
+/// Number of members that submit the full snapshot when it is first observed. It doubles with each
+/// epoch in which the snapshot is not adopted.
 const SHOWERS: usize = 3;
-/// Doublings of that: more members than any committee has.
+/// Maximum number of times that [`SHOWERS`] doubles. The result exceeds any committee's size.
 const DOUBLINGS: u32 = 7;
 
-/// A registry of another chain that can be read.
+/// A source of registry snapshots from another chain.
 pub trait Source: Send + Sync {
-    /// The newest final snapshot that the subnet reads, or why it cannot be had.
+    /// Returns the newest finalised snapshot at a height that the subnet samples, or an error
+    /// message.
     fn newest(&self) -> BoxFuture<'_, Result<ExternalRegistry, String>>;
 }
 
-/// Shared with the API.
+/// The result of the latest registry read, shared with the API.
 pub type SharedSeen = Arc<RwLock<Seen>>;
 
-/// What is known now.
+/// Returns a copy of the latest read's result.
 pub fn seen_now(seen: &SharedSeen) -> Seen {
     seen.read().unwrap_or_else(PoisonError::into_inner).clone()
 }
 
-/// The task.
+/// The task that reads the external registry and submits this node's observations.
 pub struct RegistryWatcher {
     source: Box<dyn Source>,
     view: View,
@@ -63,11 +65,11 @@ pub struct RegistryWatcher {
     submit: Arc<dyn Submit>,
     key: KeyPair,
     seen: SharedSeen,
-    /// The snapshot that was said last, and in how many epochs.
+    /// The digest of the last reported snapshot, and how many times that report was repeated.
     said: Option<(Digest, u32)>,
 }
 
-/// Shows as 0 what has not happened yet.
+/// Initialises the counters to 0, so that they are exported before their first event.
 pub(crate) fn begin_metrics() {
     for result in ["read", "failed"] {
         counter!(READS, "result" => result).increment(0);
@@ -88,12 +90,12 @@ impl RegistryWatcher {
         Self { source, view, certified, submit, key, seen: SharedSeen::default(), said: None }
     }
 
-    /// The result of the latest read, shared with the API.
+    /// Returns a shared handle to the result of the latest read.
     pub fn seen(&self) -> SharedSeen {
         Arc::clone(&self.seen)
     }
 
-    /// Observes in every epoch until the node ends.
+    /// Reads the registry once per epoch until the node stops.
     pub async fn run(mut self) {
         loop {
             self.certified.borrow_and_update();
@@ -106,7 +108,7 @@ impl RegistryWatcher {
 
     async fn observe(&mut self) {
         let read = tokio::time::timeout(READ_LIMIT, self.source.newest()).await;
-        // The subnet goes on adopting snapshots while this node cannot read the chain.
+        // Update this gauge even if the read failed, since the subnet keeps adopting snapshots.
         if let Some(external) = self.view.state().external() {
             gauge!(HEIGHT, "of" => "taken").set(external.point.height as f64);
         }
@@ -115,7 +117,7 @@ impl RegistryWatcher {
             Ok(registry) => registry,
             Err(error) => return self.failed(error),
         };
-        // Reading takes time: what counts is the epoch that is open now.
+        // Get the state after the read, which may have lasted into a new epoch.
         let state = self.view.state();
         if let Err(reason) = state.admit_registry_size(&registry) {
             return self.failed(reason.to_string());
@@ -144,7 +146,8 @@ impl RegistryWatcher {
         }
     }
 
-    /// The observation, and if it is this member's turn the snapshot.
+    /// Submits an observation of the snapshot, and also the full snapshot if this member's rank is
+    /// low enough.
     async fn say(&mut self, state: &State, registry: ExternalRegistry, digest: Digest) {
         let me = self.key.hotkey();
         let Some(rank) = rank(state, &me, &digest) else { return };
@@ -170,7 +173,8 @@ impl RegistryWatcher {
         };
         let item = Item::sign(*state.subnet(), Body::RegistryOp(op), self.key.signing_key());
         if let Err(error) = self.submit.submit(item.to_bytes()).await {
-            // An epoch that was certified meanwhile wants a word of its own, which comes.
+            // The epoch may have been certified meanwhile. The next iteration submits a new
+            // observation.
             tracing::debug!(target: LOG, %error, name, "failed to submit a registry observation");
         }
     }
@@ -189,7 +193,8 @@ impl RegistryWatcher {
     }
 }
 
-/// A member's place among those that show a snapshot, from 0; `None` for who has no seat.
+/// Returns a member's zero-based rank for submitting the snapshot `digest`, or `None` for a
+/// non-member.
 fn rank(state: &State, me: &Hotkey, digest: &Digest) -> Option<usize> {
     let place = |hotkey: &Hotkey| {
         tagged_hash("ganglion/registry-rank", &[digest.as_bytes(), hotkey.as_bytes()])
@@ -207,10 +212,10 @@ impl Source for RegistryReader {
     }
 }
 
-/// The registry that a manifest names, by the address of a node of that chain.
+/// Opens the manifest's external registry through the chain's RPC endpoint `rpc`.
 ///
 /// # Errors
-/// An address that is none, or a program that was built without the feature.
+/// If the URL is invalid or the sampling interval is 0.
 #[cfg(feature = "substrate")]
 pub fn open(source: &ganglion_types::RegistrySource, rpc: &str) -> Result<Box<dyn Source>, String> {
     let every =
@@ -219,10 +224,10 @@ pub fn open(source: &ganglion_types::RegistrySource, rpc: &str) -> Result<Box<dy
     Ok(Box::new(reader.map_err(|error| error.to_string())?))
 }
 
-/// The registry that a manifest names, by the address of a node of that chain.
+/// Opens the manifest's external registry, which needs the `substrate` feature.
 ///
 /// # Errors
-/// This program was built without the feature.
+/// Always, because this program was built without that feature.
 #[cfg(not(feature = "substrate"))]
 pub fn open(_: &ganglion_types::RegistrySource, _: &str) -> Result<Box<dyn Source>, String> {
     Err("this program was built without the feature substrate".into())
@@ -245,7 +250,7 @@ mod tests {
     const GENESIS: Digest = Digest::new([7; 32]);
     const SOURCE: RegistrySource = RegistrySource { genesis: GENESIS, netuid: 11, every: 100 };
 
-    /// Gives each reading once.
+    /// A source that returns scripted results in order.
     struct Readings(Mutex<VecDeque<Result<ExternalRegistry, String>>>);
 
     impl Source for Readings {
@@ -255,7 +260,7 @@ mod tests {
         }
     }
 
-    /// Keeps what is submitted.
+    /// A mock driver that records submitted items.
     #[derive(Default)]
     struct Taken(Mutex<Vec<Item>>);
 
@@ -382,7 +387,8 @@ mod tests {
         observer.observe().await;
         assert_eq!(seen_now(&seen).height, Some(300));
         assert!(seen_now(&seen).error.is_some());
-        // It was not taken meanwhile, so it is said anew, and shown by more members.
+        // The snapshot was not adopted meanwhile, so it is reported again, and more members submit
+        // it in full.
         taken.drain();
         observer.observe().await;
         assert_eq!(observer.said.map(|(_, epochs)| epochs), Some(1));

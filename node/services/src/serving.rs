@@ -1,4 +1,4 @@
-//! Tells a node's users and operator that miners do not serve it (`docs/spec/serving.md`).
+//! Explains to users and the operator why miners reject this node's calls (`docs/spec/serving.md`).
 
 use ganglion_base::units::show_millionths;
 use ganglion_consensus::ledger::State;
@@ -6,7 +6,7 @@ use ganglion_types::{Hotkey, Role};
 
 use crate::notices::{Level, Notices};
 
-/// Why miners refuse this node's calls, with the remedy; `None` if they serve it.
+/// Returns why miners reject this node's calls and how to fix it, or `None` if they serve it.
 #[must_use]
 pub fn refusal(state: &State, me: &Hotkey) -> Option<String> {
     (!state.callers()?.contains_key(me)).then(|| {
@@ -20,7 +20,8 @@ pub fn refusal(state: &State, me: &Hotkey) -> Option<String> {
     })
 }
 
-/// Sets or clears `not_served`. Other nodes than validators need not be served, and get no notice.
+/// Sets or clears the notice `not_served`. Only validators get it, since other nodes need not be
+/// served.
 pub(crate) fn report(notices: &Notices, state: &State, me: &Hotkey, current: bool) {
     let own = state.uid_of(me).and_then(|uid| state.participant(uid));
     let is_member = own.is_some_and(|one| one.role == Role::Validator && one.is_member());

@@ -4,7 +4,7 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use ganglion_storage::Reader;
 
-/// Gives the reader of the open store.
+/// A cloneable handle to the current store's reader.
 #[derive(Clone, Debug)]
 pub struct SharedReader(Arc<RwLock<Option<Reader>>>);
 
@@ -13,24 +13,25 @@ pub struct SharedReader(Arc<RwLock<Option<Reader>>>);
 pub type Library = SharedReader;
 
 impl SharedReader {
-    /// A library over an open store.
+    /// Creates a handle to an open store.
     #[must_use]
     pub fn new(reader: Reader) -> Self {
         Self(Arc::new(RwLock::new(Some(reader))))
     }
 
-    /// The reader; `None` while the store is being opened anew. Whoever holds it keeps the store open: for one answer only.
+    /// Returns the reader, or `None` while the store is being reopened. A reader keeps the store
+    /// open, so hold it for one request only.
     #[must_use]
     pub fn reader(&self) -> Option<Reader> {
         self.0.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Closes it, so that the store can be closed.
+    /// Drops the shared reader, so that the store can be closed.
     pub fn close(&self) {
         self.set(None);
     }
 
-    /// Gives this reader from now on.
+    /// Installs the reader of a reopened store.
     pub fn open(&self, reader: Reader) {
         self.set(Some(reader));
     }
@@ -38,7 +39,7 @@ impl SharedReader {
     fn set(&self, reader: Option<Reader>) {
         let before =
             std::mem::replace(&mut *self.0.write().unwrap_or_else(PoisonError::into_inner), reader);
-        // Outside of the lock: the last reader closes the database.
+        // Drop outside the lock, because dropping the last reader closes the database.
         drop(before);
     }
 }

@@ -4,10 +4,10 @@ use futures::future::BoxFuture;
 use ganglion_subnet::supplied::Supplied;
 use ganglion_types::{Fork, ItemId};
 
-/// Why an operation was not taken.
+/// An error from submitting an item.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SubmitError {
-    /// A rule says no, in words for people.
+    /// The item was rejected, with a human-readable reason.
     #[error("{0}")]
     Refused(String),
     /// The node is overloaded or stopping.
@@ -15,15 +15,17 @@ pub enum SubmitError {
     Busy,
 }
 
-/// Takes operations: the driver.
+/// Accepts items from local sources. The driver's handle implements this.
 pub trait Submit: Send + Sync {
-    /// Takes the wire bytes of an item, gossips it, and says what the arrival checks said.
+    /// Validates an encoded item and gossips it. Returns its id, or the reason for its rejection.
     fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>>;
 
-    /// Takes two certified cuts of one epoch, verified: the node keeps both and freezes. False if it cannot take them now.
+    /// Reports a verified fork, which makes the node store both cuts and freeze. Returns `false` if
+    /// the driver cannot accept it now.
     fn forked(&self, fork: Fork) -> bool;
 
-    /// Offers a validator's weight vector. When this ends, the store has the vector if it was taken.
+    /// Submits a validator's external weight vector. If it is accepted, it is stored by the time
+    /// the future resolves.
     fn supply(&self, _vector: Supplied) -> BoxFuture<'_, ()> {
         Box::pin(async {})
     }

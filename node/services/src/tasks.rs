@@ -15,21 +15,21 @@ use ganglion_worker::printable;
 
 use crate::view::View;
 
-/// Bytes of the input of a task from outside, or of a sample: what one request holds.
+/// Maximum size of an external task's input or of a sample, so that it fits in one request.
 pub const INPUT_BYTES: usize = ganglion_p2p::limits::REQUEST_BYTES - 4_096;
-/// Most miners asked at once.
+/// Maximum number of miners asked concurrently.
 pub const MINERS_MAX: u16 = 16;
-/// Time beyond a call's deadline for the miner's refusal to arrive.
+/// Grace period after a call's deadline for the miner's error response to arrive.
 const REASON_TIME: Duration = Duration::from_millis(250);
-/// Pause before a running call is asked for again.
+/// Delay before polling a pending call again.
 const POLL_PAUSE: Duration = Duration::from_millis(20);
-/// Validators that are asked for a sample, one after the other, and the time of each.
+/// Maximum number of validators asked in turn for a sample task.
 const SAMPLE_VALIDATORS: usize = 3;
 const SAMPLE_TIME: Duration = Duration::from_secs(3);
 
-/// Refusal codes of the node; the network's own are below 16.
+/// Node-level error codes in peer responses. Codes below 16 belong to the network layer.
 pub mod refused {
-    /// Never sent: marks a failure of this node, for which the peer is not blamed.
+    /// A local failure, for which the peer is not blamed. This code is never sent.
     pub const OWN: u32 = 0;
     /// The node runs no worker.
     pub const NO_WORKER: u32 = 16;
@@ -41,62 +41,62 @@ pub mod refused {
     pub const UNKNOWN: u32 = 19;
     /// The task is still running: ask again with the same nonce and an empty input.
     pub const PENDING: u32 = 22;
-    /// The bundle is not held, not released yet, or not for this peer.
+    /// The bundle is not stored, not released yet, or not meant for this peer.
     pub const NO_BUNDLE: u32 = 23;
 }
 
-/// Asks miners.
+/// A client that sends external tasks to miners.
 #[derive(Clone, Debug)]
 pub struct TaskClient {
-    /// The network.
+    /// The network handle.
     pub network: p2p::Handle,
-    /// Who is best.
+    /// The node's state, used to rank miners.
     pub view: View,
-    /// The subnet.
+    /// The subnet id.
     pub subnet: SubnetId,
-    /// Its task type.
+    /// The subnet's task type.
     pub task: String,
-    /// Own hotkey, which answers are bound to.
+    /// This node's hotkey, to which miners' receipts are bound.
     pub me: Hotkey,
 }
 
-/// Why nothing can be asked.
+/// An error from sending an external task.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TaskError {
-    /// Nobody to ask.
+    /// The subnet has no miner other than this node.
     #[error(
         "the subnet has no miner other than this node; send the task through another node, or register a miner with `ganglion register`"
     )]
     NoMiners,
-    /// Nobody answered.
+    /// No miner answered.
     #[error("none of {asked} miners answered within {} ms: {}", limit.as_millis(), reasons.join("; "))]
     NoAnswer {
-        /// How many were asked.
+        /// The number of miners asked.
         asked: usize,
-        /// The time they had.
+        /// The time limit.
         limit: Duration,
-        /// What each said.
+        /// Each miner's failure reason.
         reasons: Vec<String>,
     },
 }
 
-/// Why a miner did not answer a request.
+/// A miner's failure to answer a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Unanswered {
-    /// Whether it, or this node's budget of requests to it, is at capacity.
+    /// Whether the miner is at capacity, or this node has reached its limit on requests to it.
     pub is_busy: bool,
-    /// In the miner's words, which are untrusted.
+    /// The error message, which may come from the miner and is untrusted.
     pub reason: String,
 }
 
-/// A miner's failure as the API reports it.
+/// Builds the API's report of a miner's failure, with a sanitised reason.
 #[must_use]
 pub fn failure(uid: u16, hotkey: &Hotkey, reason: &str) -> TaskFailure {
     TaskFailure { uid, hotkey: hotkey.to_string(), reason: printable(reason.as_bytes(), 300) }
 }
 
 impl TaskClient {
-    /// Sends one task to the `miners` best miners and gives their answers, best miner first.
+    /// Sends one task to the top `miners` miners and returns their answers, best miner first.
     ///
     /// A miner that fails is replaced by the next best while time is left.
     ///
@@ -146,7 +146,7 @@ impl TaskClient {
         Ok(TaskAnswers { answers, failures })
     }
 
-    /// Miners by incentive of the last epoch, then by uid.
+    /// Returns the other miners by descending incentive in the last epoch, then by uid.
     fn ranked(&self) -> Vec<(Uid, Hotkey)> {
         let view = self.view.now();
         let incentive = |uid: Uid| {
@@ -178,10 +178,10 @@ impl TaskClient {
         (rank, checked.map_err(|reason| failure(uid.get(), &hotkey, &reason)))
     }
 
-    /// Asks one miner by request, which every release supports.
+    /// Sends a task to one miner over the request-response protocol, which every release supports.
     ///
     /// # Errors
-    /// Why it did not answer.
+    /// See [`Unanswered`].
     pub async fn request(
         &self,
         miner: Hotkey,
@@ -200,7 +200,7 @@ impl TaskClient {
             };
             let request = proto::Request { request: Some(proto::request::Request::Task(call)) };
             let left = deadline.saturating_duration_since(Instant::now());
-            // A little longer than the miner has, so that its reason arrives.
+            // Wait slightly past the miner's deadline, so that its error response can arrive.
             let (is_busy, reason) = match self
                 .network
                 .ask(miner, request, left + REASON_TIME)
@@ -213,7 +213,8 @@ impl TaskClient {
                     if !left.is_zero() =>
                 {
                     sent = &[];
-                    // An honest miner holds each request for seconds.
+                    // An honest miner long-polls for seconds. The delay prevents a busy loop with
+                    // one that does not.
                     tokio::time::sleep(POLL_PAUSE).await;
                     continue;
                 }
@@ -227,7 +228,7 @@ impl TaskClient {
     /// Verifies the receipt of an answer to a task that was sent at `start`.
     ///
     /// # Errors
-    /// What is wrong with the answer.
+    /// If the receipt is missing or invalid, or the answer is not JSON.
     pub fn checked(
         &self,
         (uid, miner): (u16, Hotkey),
@@ -260,10 +261,11 @@ impl TaskClient {
         })
     }
 
-    /// One of the latest tasks of the first validator that has any.
+    /// Fetches a recent task from the first validator that has one, trying them by descending
+    /// stake.
     ///
     /// # Errors
-    /// What the validators said.
+    /// The last validator's error, if none returned a task.
     pub async fn sample(&self, number: u32) -> Result<proto::Sample, String> {
         let mut validators = self.view.state().committee();
         validators.retain(|one| one.hotkey != self.me);

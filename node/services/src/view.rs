@@ -15,13 +15,13 @@ use crate::condition::Condition;
 use crate::notices::Notices;
 use crate::rounds::RoundLog;
 
-/// Shared between the driver, which writes it, and everybody else.
+/// A cloneable handle to the node's state. The driver writes it, and other components read it.
 #[derive(Clone, Debug)]
 pub struct View {
     inner: Arc<RwLock<Snapshot>>,
     certified: Arc<tokio::sync::watch::Sender<Epoch>>,
     made: Instant,
-    /// When the driver last went round, in milliseconds since then; 0 before it began.
+    /// Time of the driver's last loop iteration, in milliseconds since `made`; 0 before the first.
     turned: Arc<AtomicU64>,
     rounds: RoundLog,
     notices: Notices,
@@ -29,75 +29,78 @@ pub struct View {
     worker: Arc<OnceLock<WorkerHandle>>,
 }
 
-/// The node at one moment.
+/// The node's state at one point in time.
 #[derive(Clone, Debug)]
 pub struct Snapshot {
     /// State after the last certified epoch.
     pub state: Arc<State>,
-    /// Result of the last certified epoch; none at genesis and before the first after a restart.
+    /// Result of the last certified epoch. `None` at genesis, and after a restart until the next
+    /// epoch is certified.
     pub result: Option<Arc<EpochResult>>,
-    /// The last few epochs that were certified while the node ran, for comparisons.
+    /// The states and results of the last [`RECENT`] epochs certified since startup, for
+    /// comparisons.
     pub recent: BTreeMap<Epoch, (Arc<State>, Arc<EpochResult>)>,
-    /// Own hotkey.
+    /// This node's hotkey.
     pub hotkey: Hotkey,
-    /// `waiting`, `window`, `lists`, `agreement` or `catching_up`.
+    /// The current phase, such as `waiting`, `window`, `lists`, `agreement` or `catching_up`.
     pub phase: &'static str,
-    /// When the window closes.
+    /// When the open epoch's window closes.
     pub deadline: Option<Instant>,
-    /// Round of agreement, once it began.
+    /// The current agreement round, once agreement has started.
     pub round: Option<u32>,
-    /// Whether this node signs.
+    /// Whether this node may sign agreement messages.
     pub signing: bool,
-    /// Why, or why not.
+    /// The reason for the value of `signing`.
     pub signing_reason: &'static str,
-    /// Best epoch a peer has shown, when past ours.
+    /// The highest epoch that a peer has reported, if it is ahead of this node.
     pub behind: Option<Epoch>,
-    /// How far catching up is, while it lasts.
+    /// Sync progress, while the node is catching up.
     pub following: Option<SyncProgress>,
-    /// How far joining by a snapshot is, while it lasts.
+    /// Progress of joining from a snapshot, while that is under way.
     pub joining: Option<Joining>,
-    /// The epoch that no peer can give, if peers are further and none can.
+    /// Set if peers are ahead, but none of them can serve the next epoch.
     pub stranded: Option<Stranded>,
-    /// Stake whose lists came in the last epoch, and all of it.
+    /// The stake whose inclusion lists arrived in the last epoch, and the committee's total stake.
     pub stake_seen: (u64, u64),
     /// Epochs that this node missed while it ran.
     pub missed: Vec<Epoch>,
-    /// Decision latency by epoch, of the last 1,000.
+    /// Decision latency in milliseconds for the last [`LATENCIES`] epochs.
     pub latencies: BTreeMap<Epoch, u64>,
-    /// What became of the items of recent cuts.
+    /// The epoch and outcome of each item in recent cuts.
     pub receipts: BTreeMap<ItemId, (Epoch, String)>,
-    /// This validator's view of the miners.
+    /// This validator's scores for each miner.
     pub scores: BTreeMap<Hotkey, ScoreView>,
-    /// Why the disk takes no writes, while it does not.
+    /// The storage error, while the disk is not writable.
     pub storage: Option<String>,
-    /// How often the participant was stopped for that, or for a jump to a snapshot.
+    /// How many times the participant was suspended for an unwritable disk or a jump to a snapshot.
     pub suspensions: u32,
     /// Why the node stopped, if it did.
     pub halted: Option<String>,
-    /// Epochs with two certified cuts, with the proof if it is whole: the node is frozen.
+    /// Epochs with two certified cuts, each with its proof if that is intact. Any entry freezes the
+    /// node.
     pub forks: BTreeMap<Epoch, Option<Arc<Fork>>>,
 }
 
-/// A validator's view of one miner.
+/// A validator's scores for one miner.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct ScoreView {
     /// Tasks scored since the node started.
     pub tasks: u64,
-    /// Mean of the last round, millionths.
+    /// Mean score in the last round, in millionths.
     pub last: i64,
-    /// Moving average, billionths.
+    /// Moving average of the scores, in billionths.
     pub average: u64,
 }
 
-/// A condition that the driver has not renewed for this long is unknown.
+/// The published [`Condition`] expires if the driver stalls for this long.
 const CONDITION_LASTS: Duration = Duration::from_secs(15);
-/// Epochs whose state is remembered.
+/// Number of epochs kept in [`Snapshot::recent`].
 pub const RECENT: usize = 4;
-/// Epochs whose latency is remembered.
+/// Number of epochs kept in [`Snapshot::latencies`].
 pub const LATENCIES: usize = 1_000;
 
 impl View {
-    /// A view of a node that has not started.
+    /// Creates the view of a node whose driver has not started.
     #[must_use]
     pub fn new(hotkey: Hotkey, state: State) -> Self {
         let snapshot = Snapshot {
@@ -137,17 +140,18 @@ impl View {
         }
     }
 
-    /// The report of the recent rounds.
+    /// Returns the records of recent rounds.
     pub const fn rounds(&self) -> &RoundLog {
         &self.rounds
     }
 
-    /// The conditions that the operator should know about.
+    /// Returns the node's notices.
     pub const fn notices(&self) -> &Notices {
         &self.notices
     }
 
-    /// Whether the node's figures are current, and who is online. Unknown while the participant does not run.
+    /// Returns whether the node is up to date and which validators are online. Both are unknown
+    /// while the participant is not running.
     #[must_use]
     pub fn condition(&self) -> Condition {
         let is_paused = |now: &Snapshot| now.storage.is_some() || now.halted.is_some();
@@ -157,27 +161,29 @@ impl View {
         self.condition.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Publishes the condition. For the driver.
+    /// Publishes the condition. Only the driver should call this.
     pub fn set_condition(&self, condition: Condition) {
         *self.condition.write().unwrap_or_else(PoisonError::into_inner) = condition;
     }
 
-    /// The node's worker, if it runs one.
+    /// Returns the node's worker, if it runs one.
     pub fn worker(&self) -> Option<&WorkerHandle> {
         self.worker.get()
     }
 
-    /// Shows the node's worker. A node has only one, so later calls change nothing.
+    /// Registers the node's worker. A node has only one, so later calls have no effect.
     pub fn set_worker(&self, worker: &WorkerHandle) {
         self.worker.get_or_init(|| worker.clone());
     }
 
-    /// The driver goes round: it does so twice a second, unless one thing takes it longer.
+    /// Records an iteration of the driver's loop, which runs at least twice a second unless one
+    /// input takes longer.
     pub fn turn(&self) {
         self.turned.store(self.age_ms().max(1), Ordering::Relaxed);
     }
 
-    /// How long the driver has been at one thing; nothing before it began. Takes no lock, which the driver may hold.
+    /// Returns the time since the driver's last loop iteration, or zero before the first. Takes no
+    /// lock, since a stalled driver may hold it.
     #[must_use]
     pub fn still(&self) -> Duration {
         match self.turned.load(Ordering::Relaxed) {
@@ -190,30 +196,30 @@ impl View {
         u64::try_from(self.made.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// The last certified epoch, for whoever waits for the next. Holds one value: who is slow misses those between.
+    /// Subscribes to the last certified epoch. A slow receiver sees only the latest value.
     #[must_use]
     pub fn certified(&self) -> tokio::sync::watch::Receiver<Epoch> {
         self.certified.subscribe()
     }
 
-    /// The node now. Cheap: the large parts are shared.
+    /// Returns a copy of the snapshot. This is cheap, because its large parts are shared.
     #[must_use]
     pub fn now(&self) -> Snapshot {
         self.read(Snapshot::clone)
     }
 
-    /// One thing of it, without a copy of all else.
+    /// Calls `read` on the snapshot under the read lock, without copying it.
     pub fn read<T>(&self, read: impl FnOnce(&Snapshot) -> T) -> T {
         read(&self.inner.read().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// The state after the last certified epoch.
+    /// Returns the state after the last certified epoch.
     #[must_use]
     pub fn state(&self) -> Arc<State> {
         self.read(|now| Arc::clone(&now.state))
     }
 
-    /// Changes the snapshot. For the driver.
+    /// Modifies the snapshot. Only the driver should call this.
     pub fn update(&self, change: impl FnOnce(&mut Snapshot)) {
         let epoch = {
             let mut snapshot = self.inner.write().unwrap_or_else(PoisonError::into_inner);
@@ -225,19 +231,19 @@ impl View {
 }
 
 impl Snapshot {
-    /// The last certified epoch and its cut.
+    /// Returns the last certified epoch and its cut id.
     #[must_use]
     pub fn head(&self) -> (Epoch, CutId) {
         (self.state.epoch(), self.state.head())
     }
 
-    /// Own uid, if registered.
+    /// Returns this node's uid, if it is registered.
     #[must_use]
     pub fn uid(&self) -> Option<Uid> {
         self.state.uid_of(&self.hotkey)
     }
 
-    /// `validator`, `miner` or `observer`.
+    /// Returns this node's role: `validator`, `miner` or `observer`.
     #[must_use]
     pub fn role(&self) -> &'static str {
         self.uid()

@@ -1,8 +1,8 @@
-//! Limits the fees that this node commits to in 24 hours.
+//! Limits the transaction fees that this node can spend in 24 hours.
 //!
-//! A transaction is charged the most that it can cost, on disk, before it is submitted. The
-//! difference is refunded once its fee is known, so a crash or an endpoint without receipts can
-//! only leave less to spend. Charges are kept per hour and expire after 24 to 25 hours.
+//! A transaction's maximum fee is charged and written to disk before it is submitted. The excess is
+//! refunded once the actual fee is known, so a crash or an endpoint without receipts cannot cause
+//! overspending. Charges are grouped by hour and expire after 24 to 25 hours.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
@@ -13,17 +13,17 @@ use ganglion_chain::{Prepared, limits};
 
 const HOUR_MS: u64 = 3_600_000;
 const HOURS: u64 = 24;
-/// Far above 25 hours' entries.
+/// Maximum size of the budget file. Its 25 hourly entries need far less.
 const FILE_BYTES_MAX: u64 = 64 << 10;
 
-/// The daily budget of one chain, in its smallest unit.
+/// The daily fee budget for one chain, in that chain's smallest unit.
 #[derive(Debug)]
 pub(super) struct Budget {
     path: PathBuf,
     limit: u128,
-    /// By hour since 1970.
+    /// Total charges, keyed by hours since the Unix epoch.
     charges: BTreeMap<u64, u128>,
-    /// The charges of this process that await a refund: transaction, hour, amount.
+    /// Charges made by this process that await a refund, as transaction id, hour and amount.
     refundable: VecDeque<([u8; 32], u64, u128)>,
 }
 
@@ -40,10 +40,11 @@ impl Budget {
         Ok(Self { path, limit, charges, refundable: VecDeque::new() })
     }
 
-    /// What may still be spent at `now`, in Unix milliseconds.
+    /// Returns the remaining budget at time `now`, which is in Unix milliseconds.
     pub(super) fn left(&mut self, now: u64) -> u128 {
         let hour = now / HOUR_MS;
-        // After the clock was set back, later charges count as made now, so that they expire.
+        // If the clock was set back, move future charges to the current hour so that they expire on
+        // time.
         let later = self.charges.split_off(&(hour + 1)).into_values();
         if let Some(later) = later.reduce(u128::saturating_add) {
             self.add(hour, later);
@@ -52,13 +53,15 @@ impl Budget {
         self.charges.values().fold(self.limit, |left, charge| left.saturating_sub(*charge))
     }
 
-    /// What `prepared` adds to the charge. Only one of it and those it replaces can be included.
+    /// Returns how far the maximum fee of `prepared` exceeds those of the transactions that it
+    /// replaces. Only one of them can be included in a block.
     pub(super) fn price(prepared: &Prepared, replaces: &[Prepared]) -> u128 {
         let charged = replaces.iter().map(|old| old.fee_max).max().unwrap_or(0);
         prepared.fee_max.saturating_sub(charged)
     }
 
-    /// Charges `price` for a transaction, durably; `false` if the budget does not allow it.
+    /// Durably charges `price` for a transaction. Returns `false` if that exceeds the remaining
+    /// budget.
     pub(super) fn charge(&mut self, now: u64, id: [u8; 32], price: u128) -> io::Result<bool> {
         if price > self.left(now) {
             return Ok(false);
@@ -69,9 +72,9 @@ impl Budget {
         self.save().map(|()| true)
     }
 
-    /// Reduces the charge for the `transactions` of one anchor to their `cost`.
+    /// Reduces the charge for one anchor's `transactions` to their actual `cost`.
     pub(super) fn refund(&mut self, transactions: &[[u8; 32]], cost: u128) -> io::Result<()> {
-        // Backends also report 0 for a fee that they cannot look up.
+        // Backends report 0 for a fee that they cannot look up, so keep the full charge.
         if cost == 0 {
             return Ok(());
         }

@@ -10,7 +10,7 @@ use ganglion_config::settings::{AnchorBackend, EvmConfig, SubstrateConfig};
 
 use super::StartError;
 
-/// How a backend is used.
+/// Options for opening a chain backend.
 #[derive(Clone, Copy, Debug)]
 pub struct Options<'a> {
     /// How long a rate-limited request is retried.
@@ -22,16 +22,17 @@ pub struct Options<'a> {
 }
 
 impl Options<'_> {
-    /// For a command that cannot try again later, and may share a rate limit with a node.
+    /// Options for a one-off command, which cannot retry later and may share a rate limit with a
+    /// node.
     pub const COMMAND: Self = Self { patience: Duration::from_secs(120), tip_floor: 0, dir: None };
-    /// For a check that should rather report a rate limit than wait.
+    /// Options for a diagnostic check, which should report a rate limit rather than wait.
     pub const CHECK: Self = Self { patience: Duration::from_secs(8), ..Self::COMMAND };
 }
 
 /// Opens the configured chain with [`Options::CHECK`].
 ///
 /// # Errors
-/// As [`open_with`].
+/// See [`open_with`].
 pub fn open(
     backend: &AnchorBackend,
     hotkey: Option<&SigningKey>,
@@ -63,7 +64,7 @@ fn index_file(dir: &Path, anchor: &dyn Anchor) -> Result<Box<super::PaperFile>, 
     Ok(Box::new(super::PaperFile::open(&super::file::path(dir, anchor.chain(), "index"))?))
 }
 
-/// What the operator should know of the way to a chain's node, if anything.
+/// Returns a warning if the connection to the chain's RPC endpoint is insecure.
 pub fn warning(backend: &AnchorBackend) -> Option<&'static str> {
     match backend {
         #[cfg(feature = "evm")]
@@ -139,7 +140,7 @@ pub fn evm(
     Ok(evm.with_index(index))
 }
 
-/// The backend of a Substrate chain. It signs with the hotkey of the node, if with any.
+/// Opens the backend of a Substrate chain. It signs with `key`, and is read-only without one.
 #[cfg(feature = "substrate")]
 fn substrate(
     config: &SubstrateConfig,
@@ -166,7 +167,8 @@ fn substrate(
     Ok(substrate.with_index(index))
 }
 
-/// What the operator should know of the way to a chain's node, if anything. Without the address: it often holds a secret.
+/// Returns a warning if `rpc` is a remote URL without TLS. The warning omits the URL, which often
+/// contains an API key.
 #[cfg(feature = "evm")]
 fn open_rpc(rpc: &str) -> Option<&'static str> {
     ganglion_chain::evm::is_open(rpc)?.then_some(

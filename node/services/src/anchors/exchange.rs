@@ -23,18 +23,18 @@ use crate::view::View;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::anchors::exchange";
 
-/// Witnesses whose logs are kept: 2.6 MiB each at most.
+/// Maximum number of witnesses whose logs are stored. Each takes at most 2.6 MiB.
 const WITNESSES: usize = 64;
-/// Pages asked of one peer in its turn.
+/// Maximum number of pages fetched from one peer before moving on to the next.
 const PAGES: u64 = 40;
-/// Pause between two peers.
+/// Delay before polling the next peer.
 const PAUSE: Duration = Duration::from_secs(5);
-/// Longest wait for an answer.
+/// Timeout for one request.
 const TIMEOUT: Duration = Duration::from_secs(8);
 const KEPT: &str = "ganglion_anchor_witnesses";
 const REWRITES: &str = "ganglion_anchor_rewrites_total";
 
-/// The copies. Clones share them.
+/// Local copies of other nodes' witness logs. Clones share the same copies.
 #[derive(Clone, Debug)]
 pub struct WitnessLogs(Arc<Mutex<Books>>);
 
@@ -51,10 +51,10 @@ struct Books {
 }
 
 impl WitnessLogs {
-    /// Opens all copies in a directory, and makes it.
+    /// Opens all log copies in `dir`, creating the directory if needed.
     ///
     /// # Errors
-    /// What the system says.
+    /// On I/O failure.
     pub(super) fn open(dir: &Path, subnet: SubnetId) -> io::Result<Self> {
         fs::create_dir_all(dir)?;
         let (dir, copies, rewrites) = (dir.to_owned(), BTreeMap::new(), BTreeMap::new());
@@ -68,7 +68,7 @@ impl WitnessLogs {
                     books.open(witness)?;
                 }
                 Some("rewrite") => {
-                    // The proof of a rewrite is two entries of a log.
+                    // A proof of a rewrite has only two log entries, so this limit is ample.
                     let proof = ganglion_base::files::read_bytes(&path, 1 << 20);
                     books.rewrites.insert(witness, proof.map_err(io::Error::other)?);
                 }
@@ -80,11 +80,12 @@ impl WitnessLogs {
     }
 
     fn books(&self) -> MutexGuard<'_, Books> {
-        // A thread that panicked meanwhile left whole entries, or an end that the next start cuts off.
+        // Poisoning is harmless: a panic leaves at most a partial last entry, which the next start
+        // truncates.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// What is known of every witness.
+    /// Returns a summary of each witness's log.
     #[must_use]
     pub fn seen(&self) -> Vec<WitnessSeen> {
         let books = self.books();
@@ -102,19 +103,19 @@ impl WitnessLogs {
         seen.collect()
     }
 
-    /// Entries of a witness's log.
+    /// Returns up to `max` entries of a witness's log, starting at number `from`.
     ///
     /// # Errors
-    /// What the disk says.
+    /// On I/O failure.
     pub fn entries(&self, witness: &Hotkey, from: u64, max: usize) -> io::Result<Vec<Entry>> {
         let books = self.books();
         books.copies.get(witness).map_or_else(|| Ok(Vec::new()), |copy| copy.entries(from, max))
     }
 
-    /// What each witness says of an epoch.
+    /// Returns every witness's entry that covers `epoch`.
     ///
     /// # Errors
-    /// What the disk says.
+    /// On I/O failure.
     pub fn covering(&self, epoch: Epoch) -> io::Result<Vec<Entry>> {
         let mut found = Vec::new();
         for copy in self.books().copies.values() {
@@ -125,7 +126,8 @@ impl WitnessLogs {
 }
 
 impl Books {
-    /// The copy of a witness's log; `None` if there are too many.
+    /// Opens or creates the copy of a witness's log. Returns `None` if the limit on witnesses is
+    /// reached.
     fn open(&mut self, witness: Hotkey) -> io::Result<Option<&mut Copy<PaperFile>>> {
         if !self.copies.contains_key(&witness) {
             if self.copies.len() >= WITNESSES {
@@ -157,7 +159,7 @@ impl Books {
     }
 }
 
-/// Asks peers for their logs.
+/// The task that fetches peers' witness logs.
 #[derive(Debug)]
 pub struct Exchange {
     network: p2p::Handle,
@@ -184,7 +186,8 @@ impl Exchange {
         }
     }
 
-    /// The next connected peer that holds a uid: whoever holds none could be anybody, any number of times.
+    /// Returns the next connected, registered peer in round-robin order. Unregistered peers are
+    /// skipped, because anyone can create any number of them.
     fn next(&self, before: Hotkey) -> Option<Hotkey> {
         let state = self.view.state();
         let peers = self.network.peers().into_iter().filter(|peer| peer.connected);
@@ -195,13 +198,13 @@ impl Exchange {
         next.copied()
     }
 
-    /// Takes what is new in a peer's log.
+    /// Fetches and stores the new entries of a peer's log.
     async fn visit(&self, peer: Hotkey) -> Result<(), String> {
         let known = self.with(peer, |copy| Ok(copy.last().map(|last| last.number)))?;
         let mut from = match known.flatten() {
             Some(last) => last,
             None => match self.ask(peer, u64::MAX).await? {
-                // It keeps no log.
+                // The peer keeps no witness log.
                 (0, _) => return Ok(()),
                 (count, _) => self.with(peer, |copy| Ok(copy.wanted(count)))?.unwrap_or(0),
             },
@@ -225,7 +228,8 @@ impl Exchange {
         Ok(())
     }
 
-    /// Looks back, page by page, for the place where a log differs from its copy.
+    /// Searches backwards, page by page, for the point where a peer's log diverges from the local
+    /// copy.
     async fn compare(&self, peer: Hotkey, last: u64) -> Result<(), String> {
         let page = u64::try_from(ENTRIES).unwrap_or(u64::MAX);
         let (mut from, mut shared, mut strange) = (last.saturating_add(1), false, false);
@@ -246,7 +250,8 @@ impl Exchange {
                 break;
             }
         }
-        // What it shows is another log altogether. One that has only become shorter stays as it was seen.
+        // Restart the copy if the peer serves an unrelated log. If its log was only truncated, keep
+        // the copy.
         if strange && !shared {
             tracing::warn!(target: LOG, witness = %peer, "a witness's anchor log differs from the one it served before");
             self.with(peer, Copy::restart)?;
@@ -254,7 +259,7 @@ impl Exchange {
         Ok(())
     }
 
-    /// Does something with the copy of a witness's log, off the threads that must not wait for a disk.
+    /// Runs `act` on the copy of a witness's log, without blocking other async tasks on disk I/O.
     fn with<T>(
         &self,
         witness: Hotkey,
@@ -264,14 +269,14 @@ impl Exchange {
             let mut books = self.shelf.books();
             let done = books.open(witness).and_then(|copy| copy.map(act).transpose());
             if done.is_err() {
-                // What is on the disk is read again next time.
+                // Drop the cached copy, so that it is reloaded from disk next time.
                 books.copies.remove(&witness);
             }
             done.map_err(|error| error.to_string())
         })
     }
 
-    /// How many entries the peer's log has, and a page of it.
+    /// Requests one page of a peer's log. Returns the log's total length and the page's entries.
     async fn ask(&self, peer: Hotkey, from: u64) -> Result<(u64, Vec<Entry>), String> {
         let request = proto::request::Request::Witness(proto::WitnessRequest { from });
         let request = proto::Request { request: Some(request) };
@@ -281,7 +286,7 @@ impl Exchange {
             return Err("the response contains no log".into());
         };
         let proto::Witness { count, entries } = told;
-        // Each entry's signature is checked.
+        // Decoding verifies each entry's signature, which is too slow for an async thread.
         let read = move || {
             let read = entries.iter().take(ENTRIES).map(|bytes| Entry::from_bytes(bytes));
             read.collect::<Option<Vec<_>>>()
@@ -291,7 +296,7 @@ impl Exchange {
     }
 }
 
-/// Shows as 0 what has not happened yet.
+/// Initialises the counter to 0, so that it is exported before its first event.
 pub(super) fn begin_metrics() {
     counter!(REWRITES).absolute(0);
 }

@@ -7,14 +7,15 @@ use std::path::{Path, PathBuf};
 
 use ganglion_chain::{ChainName, Medium};
 
-/// A file of one chain. Each chain has its own, so nothing signed for one is sent to another.
+/// Returns the path of a per-chain file. Separate files ensure that a transaction signed for one
+/// chain is never sent to another.
 pub(super) fn path(dir: &Path, chain: &ChainName, extension: &str) -> PathBuf {
     let plain = |c: char| if c.is_ascii_alphanumeric() { c } else { '-' };
     let name: String = chain.as_str().chars().map(plain).collect();
     dir.join(format!("{name}.{extension}"))
 }
 
-/// One file, for its owner only.
+/// A [`Medium`] backed by a file that only its owner can access.
 #[derive(Debug)]
 pub struct PaperFile {
     file: File,
@@ -22,10 +23,10 @@ pub struct PaperFile {
 }
 
 impl PaperFile {
-    /// Opens a file, or makes it; its name is durable then.
+    /// Opens or creates the file, and syncs its directory.
     ///
     /// # Errors
-    /// What the system says.
+    /// On I/O failure.
     pub fn open(path: &Path) -> io::Result<Self> {
         let mut options = OpenOptions::new();
         let file = options.read(true).append(true).create(true).mode(0o600).open(path)?;
@@ -90,11 +91,11 @@ mod tests {
         file.append(b"!").unwrap();
         assert_eq!(file.read(2, 99).unwrap(), b"et!");
         assert_eq!(file.read(99, 1).unwrap(), b"");
-        file.replace(b"anew").unwrap();
+        file.replace(b"long").unwrap();
         file.append(b"er").unwrap();
         let again = PaperFile::open(&path).unwrap();
-        assert_eq!((again.size().unwrap(), again.read(0, 99).unwrap()), (6, b"anewer".to_vec()));
+        assert_eq!((again.size().unwrap(), again.read(0, 99).unwrap()), (6, b"longer".to_vec()));
         let names = fs::read_dir(dir.path()).unwrap().count();
-        assert_eq!(names, 1, "nothing is left beside it");
+        assert_eq!(names, 1, "no temporary file remains");
     }
 }

@@ -10,12 +10,12 @@ use ganglion_chain::{
 use ganglion_types::{Epoch, SubnetId};
 use tokio::time::timeout;
 
-/// Longest search for an epoch of which the outbox knows an anchor.
+/// Search timeout for an epoch for which the outbox already has a final anchor.
 const KNOWN_WITHIN: Duration = Duration::from_secs(7);
-/// Longest search for any other epoch.
+/// Search timeout for an epoch without an anchor in the outbox.
 const FOUND_WITHIN: Duration = Duration::from_secs(45);
 
-/// The outbox's final anchors, oldest first. Clones share them.
+/// The outbox's finalised anchors, oldest first. Clones share the same list.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Settled(Arc<RwLock<Vec<Found>>>);
 
@@ -38,8 +38,8 @@ impl Settled {
     }
 }
 
-/// The anchors of `epoch`, newest first. The outbox's own stand in for blocks that the endpoint is
-/// too slow to serve, or no longer has.
+/// Returns the anchors of `epoch`, newest first. Falls back to the outbox's records if the endpoint
+/// is too slow or has pruned the blocks.
 pub(super) async fn find(
     anchor: &dyn Anchor,
     settled: &Settled,

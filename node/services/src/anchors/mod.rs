@@ -1,8 +1,8 @@
 //! Publishes certified epochs to the chain that the operator configured. The subnet never waits for it.
 //!
 //! ```text
-//! view ──newest epoch (one value)──► task ──► Outbox ──► file, synced
-//! HTTP ──orders 8───────────────────►  │  ◄── carry_out ──► Anchor (embedded, evm, substrate)
+//! view ──newest epoch (watch)──────► task ──► Outbox ──► file, synced
+//! HTTP ──commands (queue of 8)──────►  │  ◄── carry_out ──► Anchor (embedded, evm, substrate)
 //!                                      └──► AnchorStatus ──► HTTP, metrics
 //! ```
 //! The task owns the outbox and publishes its state as [`AnchorStatus`]. A file or chain failure stops
@@ -43,23 +43,23 @@ use crate::view::View;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::anchors";
 
-/// Orders of operators that wait.
+/// Capacity of the queue of operator commands.
 pub const ORDERS: usize = 8;
-/// Directory of the files, in the data directory.
+/// Subdirectory of the data directory for anchor files.
 const DIR: &str = "anchors";
-/// Directory of the copies in it.
+/// Subdirectory of [`DIR`] for the copies of other nodes' witness logs.
 const WITNESSES_DIR: &str = "witnesses";
 /// How long the node retries a rate-limited request before it reports the failure.
 const PATIENCE: Duration = Duration::from_secs(30);
 
-/// What an operator wants.
+/// An operator's command to the anchoring task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// Everything tried again now.
+    /// Retry all pending anchors now.
     Retry,
 }
 
-/// What the rest of the process has of anchors. Clones share it.
+/// A cloneable handle for querying and controlling anchoring.
 #[derive(Clone, Debug)]
 pub struct Anchors {
     board: Arc<RwLock<AnchorStatus>>,
@@ -71,21 +71,21 @@ pub struct Anchors {
     subnet: SubnetId,
 }
 
-/// This node's own log, and the copies of others'.
+/// This node's witness log, and its copies of other nodes' logs.
 #[derive(Clone, Debug)]
 struct Witness {
     own: Reader<PaperFile>,
     others: WitnessLogs,
 }
 
-/// Shows as 0 what has not happened yet.
+/// Initialises the counters to 0, so that they are exported before their first event.
 pub(crate) fn begin_metrics() {
     status::begin_metrics();
     exchange::begin_metrics();
 }
 
 impl Anchors {
-    /// What is known now.
+    /// Returns the current anchoring status.
     #[must_use]
     pub fn status(&self) -> AnchorStatus {
         self.board.read().unwrap_or_else(PoisonError::into_inner).clone()
@@ -103,16 +103,16 @@ impl Anchors {
         self.witness.iter().for_each(|witness| witness.own.keep(entries));
     }
 
-    /// Hands an order over; `false` if too many wait, or anchoring has ended.
+    /// Queues a command. Returns `false` if the queue is full or the anchoring task has ended.
     #[must_use]
     pub fn order(&self, order: Order) -> bool {
         self.orders.try_send(order).is_ok()
     }
 
-    /// Anchors on the chain that speak about an epoch, compared with this node's cuts.
+    /// Finds the anchors that cover `epoch`, and compares each with this node's cuts.
     ///
     /// # Errors
-    /// The chain's error, or that none was found in the blocks that have been searched so far.
+    /// If the chain fails, or an incomplete search found no anchor.
     pub async fn find(&self, epoch: Epoch) -> Result<Vec<Judged>, AnchorError> {
         let mut found =
             lookup::find(self.anchor.as_ref(), &self.settled, self.subnet, epoch).await?;
@@ -132,7 +132,8 @@ impl Anchors {
         Ok(judged.collect())
     }
 
-    /// The path of an epoch's cut in an anchor that names this node's cuts.
+    /// Returns the Merkle proof of an epoch's cut within an anchor, if that anchor matches this
+    /// node's cuts.
     #[must_use]
     pub fn path(&self, epoch: Epoch, judged: &Judged) -> Option<MerkleProof> {
         let payload = &judged.found.payload;
@@ -146,16 +147,17 @@ impl Anchors {
         range_path(&cuts, place)
     }
 
-    /// The length of this node's own log, and entries of it from number `from` on; nothing where it keeps none.
+    /// Returns the length of this node's witness log, and up to `max` entries starting at number
+    /// `from`. The result is empty if the node keeps no log.
     ///
     /// # Errors
-    /// What the disk says.
+    /// On I/O failure.
     pub fn entries(&self, from: u64, max: usize) -> std::io::Result<(u64, Vec<Entry>)> {
         let Some(Witness { own, .. }) = &self.witness else { return Ok((0, Vec::new())) };
         Ok((own.count(), own.entries(from, max)?))
     }
 
-    /// Copies of other nodes' logs, if this one keeps a log too.
+    /// Returns the copies of other nodes' witness logs. Only a node with its own log keeps copies.
     #[must_use]
     pub fn witness_logs(&self) -> Option<&WitnessLogs> {
         self.witness.as_ref().map(|witness| &witness.others)
@@ -169,7 +171,7 @@ impl Anchors {
     }
 }
 
-/// The certified cuts of the store.
+/// Reads certified cuts from the store, for building and checking anchors.
 #[derive(Clone, Debug)]
 pub struct StoredCuts(SharedReader);
 
@@ -185,30 +187,31 @@ impl Cuts for StoredCuts {
     }
 }
 
-/// Why there are no anchors.
+/// An error that prevents anchoring from starting.
 #[derive(Debug, thiserror::Error)]
 pub enum StartError {
-    /// The files.
+    /// The anchor files could not be accessed.
     #[error("cannot use the anchor files: {0}")]
     File(#[from] std::io::Error),
-    /// What is under way.
+    /// The outbox of pending anchors could not be opened.
     #[error("{0}")]
     Outbox(#[from] ganglion_chain::OutboxError),
-    /// The settings do not make a chain.
+    /// The chain settings are invalid.
     #[error("{0}")]
     Chain(#[from] AnchorError),
-    /// The key that pays.
+    /// The key that pays the fees is missing or invalid.
     #[error("{0}")]
     Key(String),
-    /// A chain that this program knows nothing of.
+    /// The program was built without the Cargo feature for this chain.
     #[error("this program was built without the feature {0}; build it with --features chains")]
     NotBuilt(&'static str),
 }
 
-/// Makes what the settings ask for; `None` where they ask for nothing. The task is for the caller to run.
+/// Sets up the configured anchor backend, or returns `None` if anchoring is off. The caller must
+/// run the returned task.
 ///
 /// # Errors
-/// [`StartError`]: the node runs without anchors then, and says so.
+/// See [`StartError`]. The node then reports the error and runs without anchors.
 pub fn start(
     (config, fees): (&AnchorConfig, &AnchorFees),
     data_dir: &Path,
@@ -221,7 +224,7 @@ pub fn start(
         AnchorBackend::None => return Ok(None),
         AnchorBackend::Embedded => {
             std::fs::create_dir_all(&dir)?;
-            // A log belongs to a hotkey, and a rotated one begins its own.
+            // Each hotkey has its own log, so rotating the key starts a new one.
             let file = PaperFile::open(&dir.join(format!("witness-{}.log", hotkey.hotkey())))?;
             let mut salt = [0; 32];
             getrandom::fill(&mut salt).map_err(|error| StartError::Key(error.to_string()))?;

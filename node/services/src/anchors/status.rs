@@ -21,14 +21,14 @@ const STRANGERS: &str = "ganglion_anchor_strangers_total";
 const SPENT: &str = "ganglion_anchor_fees_units";
 const BALANCE: &str = "ganglion_anchor_balance_units";
 
-/// Settled anchors that are shown.
+/// Number of finalised anchors listed in the status.
 pub(crate) const SHOWN: usize = 100;
-/// Anchors that the account should be able to pay, below which it is low.
+/// A warning is raised if the balance pays for fewer anchors than this.
 const LOW: u128 = 100;
 
 /// Anchoring status.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
-// The released OpenAPI document has this name.
+// The schema keeps its former name, which the released OpenAPI document uses.
 #[schema(as = Board)]
 pub struct AnchorStatus {
     /// The chain, such as `embedded:5…` or `evm:1:0x…`.
@@ -57,16 +57,18 @@ pub struct AnchorStatus {
     pub stranger: Option<String>,
     /// Height of the chain's newest block, as of the last query.
     pub height: Option<u64>,
-    /// Height of its newest final block.
+    /// Height of the chain's newest final block.
     pub finalized: Option<u64>,
     /// Account balance, in the chain's smallest unit.
     pub balance: Option<String>,
-    /// Estimated cost of the next anchor, in the same unit.
+    /// Estimated cost of the next anchor, in the chain's smallest unit.
     pub price: Option<String>,
-    /// Total cost of this node's final anchors since its anchor file was created, in the same unit.
+    /// Total cost of this node's final anchors since its anchor file was created, in the chain's
+    /// smallest unit.
     #[serde(default)]
     pub spent: String,
-    /// The rest of `anchor_daily_budget`, in the same unit; absent without a budget.
+    /// The unspent part of `anchor_daily_budget`, in the chain's smallest unit; absent without a
+    /// budget.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub budget_left: Option<String>,
     /// Whether anchoring is held because the next anchor would exceed the daily budget.
@@ -75,7 +77,7 @@ pub struct AnchorStatus {
     /// Whether requests are being spaced because the chain's endpoint limits their rate.
     #[serde(default)]
     pub rate_limited: bool,
-    /// Of that unit, once the chain was asked.
+    /// Decimal places of the chain's currency, known after the first query.
     #[serde(skip)]
     decimals: Option<u8>,
     /// A warning for the operator, if any.
@@ -97,11 +99,11 @@ pub struct FlightSeen {
     pub cut: String,
     /// `unknown`, `prepared`, `pending`, `included` or `final`.
     pub state: String,
-    /// Transactions made for it.
+    /// Number of transactions signed for the anchor.
     pub transactions: usize,
-    /// Height of its block.
+    /// Height of the block that includes the anchor.
     pub height: Option<u64>,
-    /// Hash of its transaction.
+    /// Hash of the anchor's transaction.
     pub transaction: Option<String>,
     /// The publisher, if it is not this node.
     pub by: Option<String>,
@@ -139,7 +141,7 @@ impl AnchorStatus {
         }
     }
 
-    /// Takes over where the outbox stands.
+    /// Updates the status and the gauges from the outbox.
     pub(super) fn refresh<M: Medium>(&mut self, outbox: &Outbox<M>, rank: u32) {
         (self.done, self.certified, self.rank) = (outbox.done().get(), outbox.tip().get(), rank);
         self.queued = outbox.queued().map(|(first, last)| (first.get(), last.get()));
@@ -159,7 +161,7 @@ impl AnchorStatus {
         gauge!(HELD).set(flag(self.held));
     }
 
-    /// Tells people and metrics.
+    /// Records an outbox event in the status, the log and the metrics.
     pub(super) fn report(&mut self, notice: &Notice) {
         match notice {
             Notice::Prepared(payload, prepared) => {
@@ -245,7 +247,7 @@ impl AnchorStatus {
     }
 }
 
-/// Shows as 0 what has not happened yet.
+/// Initialises the counters to 0, so that they are exported before their first event.
 pub(super) fn begin_metrics() {
     for name in [SETTLED, EPOCHS, PREPARED, UNDONE, STRANGERS] {
         counter!(name).absolute(0);
@@ -257,7 +259,7 @@ fn float(count: u64) -> f64 {
     count as f64
 }
 
-#[expect(clippy::cast_precision_loss, reason = "a gauge for people, not an account")]
+#[expect(clippy::cast_precision_loss, reason = "the value is only displayed")]
 fn units(amount: u128, decimals: u8) -> f64 {
     amount as f64 / 10_f64.powi(decimals.into())
 }

@@ -1,4 +1,4 @@
-//! The task that owns the outbox.
+//! The background task that drives the anchor outbox.
 
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -24,27 +24,30 @@ use crate::view::View;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::anchors::task";
 
-/// Between two looks at heights and balance.
+/// Interval between queries of the chain's height and the account's balance.
 const SURVEY: Duration = Duration::from_secs(60);
-/// The same at a rate-limited endpoint, which several validators may share.
+/// Interval between height and balance queries to a rate-limited endpoint, which several validators
+/// may share.
 const SURVEY_LIMITED: Duration = Duration::from_secs(300);
-/// Time after a start in which a rate-limited endpoint is used for the first anchor only.
+/// Period after startup in which a rate-limited endpoint's quota is reserved for the first anchor.
 const STARTUP: Duration = Duration::from_secs(45);
-/// Pause before a status request to a rate-limited endpoint, so that others can use the same limit.
+/// Delay before a status request to a rate-limited endpoint, which leaves quota for its other
+/// clients.
 const REST: Duration = Duration::from_secs(2);
 /// Pause between inputs while the node is syncing, so that one anchor covers many epochs.
 const SYNCING: Duration = Duration::from_secs(1);
-/// Pause after the outbox's file failed, before it is opened anew.
+/// Delay before reopening the outbox file after an I/O error.
 const REOPEN: Duration = Duration::from_secs(30);
 
-/// Everything that is needed to open the outbox once more.
+/// The parameters for opening or reopening the outbox.
 #[derive(Debug)]
 pub(super) struct Opening {
     path: std::path::PathBuf,
     chain: ganglion_chain::ChainName,
     done: Epoch,
     pace: Pace,
-    /// Whether one anchor serves all, so that nodes take turns; a witness's log is each node's own.
+    /// Whether all nodes anchor to the same chain and take turns. False for a witness log, which is
+    /// per node.
     shared: bool,
 }
 
@@ -52,11 +55,12 @@ impl Opening {
     fn open(&self) -> Result<Outbox<PaperFile>, OutboxError> {
         let mut file = PaperFile::open(&self.path)?;
         if file.size()? > ganglion_chain::limits::OUTBOX_BYTES_MAX {
-            // Not written by us. The chain knows what stands on it.
+            // This node never writes a file this large, so discard it. Published anchors can be
+            // found on the chain.
             file.replace(&[])?;
         }
         let mut seed = [0; 8];
-        // Without entropy nodes come back at the same time, which is no worse than that.
+        // The seed only adds jitter to retries, so a failure to get entropy is harmless.
         let _ = getrandom::fill(&mut seed);
         let (chain, seed) = (self.chain.clone(), u64::from_le_bytes(seed));
         let mut outbox = Outbox::open(file, chain, self.done, self.pace, seed)?;
@@ -70,8 +74,8 @@ impl Opening {
     }
 }
 
-/// The first of the epochs whose cuts are here up to the newest. The tables may lead further back than the log, which a repair
-/// cuts.
+/// Returns the first epoch of the latest contiguous run of stored cuts. The tables may reach
+/// further back than the certificate log, which a repair can truncate.
 fn first_stored(reader: &Reader) -> u64 {
     let mut first = runs(reader).last().map_or(1, |run| *run.start());
     while first > 1 && matches!(reader.cut(first - 1), Ok(Some(_))) {
@@ -80,7 +84,7 @@ fn first_stored(reader: &Reader) -> u64 {
     first
 }
 
-/// Opens the outbox of a chain. What was certified before this node's first epoch is not its business.
+/// Opens the outbox for a chain. Epochs before this node's first stored cut are not anchored.
 pub(super) fn open(
     dir: &Path,
     anchor: &dyn Anchor,
@@ -90,7 +94,7 @@ pub(super) fn open(
     let first = library.reader().map_or(1, |reader| first_stored(&reader));
     let done = Epoch::new(first.saturating_sub(1));
     let takeover = u64::try_from(config.takeover.as_millis()).unwrap_or(u64::MAX);
-    // A log of our own answers at once, and takes an entry in the moment it gets it.
+    // The local witness log accepts entries immediately, so it can be polled faster.
     let shared = config.backend != AnchorBackend::Embedded;
     let poll = if shared { Pace::default().poll } else { 50 };
     let pace = Pace { every: config.every, takeover, poll, ..Pace::default() };
@@ -115,12 +119,12 @@ pub struct Task {
     orders: mpsc::Receiver<Order>,
     began: Instant,
     rank: u32,
-    /// When the outbox wants to go on.
+    /// When the outbox must next be woken, in milliseconds since `began`.
     wake: Option<u64>,
     survey_at: Instant,
     budget: Option<Budget>,
     settled: Settled,
-    /// The first epoch after the certificate log's last gap, as last seen.
+    /// The first epoch after the certificate log's last gap, as of the previous check.
     run_start: Option<u64>,
 }
 
@@ -177,7 +181,8 @@ impl Task {
         Input::Certified { epoch, rank: self.rank }
     }
 
-    /// Waits for the first of: an epoch, an order, the outbox's time, `until`.
+    /// Waits for a certified epoch, a command, the outbox's timer or `until`, whichever comes
+    /// first.
     async fn next(&mut self, until: Instant) -> Input {
         let left = until.saturating_duration_since(Instant::now());
         let now = self.now();
@@ -185,7 +190,7 @@ impl Task {
         tokio::select! {
             changed = self.certified.changed() => match changed {
                 Ok(()) => self.newest(),
-                // The view is gone: the node ends, and so does this task.
+                // The view was dropped, so the node is shutting down and will abort this task.
                 Err(_) => std::future::pending().await,
             },
             Some(Order::Retry) = self.orders.recv() => Input::Retry,
@@ -197,12 +202,13 @@ impl Task {
         u64::try_from(self.began.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
-    /// Performs the outbox's requests until it has none.
+    /// Passes `input` to the outbox, and performs its requests until it is idle.
     async fn feed(&mut self, input: Input) -> Result<(), OutboxError> {
         let mut next = self.step(input)?;
         while let Next::Ask(request) = next {
             let reply = self.perform(request).await?;
-            // Behind a slow endpoint the outbox is never idle, so inputs cannot wait for that.
+            // With a slow endpoint the outbox may never be idle, so deliver new inputs between
+            // requests.
             if self.certified.has_changed().unwrap_or(false) {
                 let newest = self.newest();
                 self.step(newest)?;
@@ -227,7 +233,8 @@ impl Task {
         self.settled.refresh(&self.outbox, self.anchor.publisher());
         let left = self.budget.as_mut().map(|budget| budget.left(now_ms()).to_string());
         self.tell(|board| {
-            // An exhausted budget has been reported in its own words.
+            // An exhausted budget was already reported, so skip the generic notice about missing
+            // funds.
             let over_budget = board.over_budget;
             let told = |notice: &&Notice| over_budget && matches!(notice, Notice::Held(_));
             notices.iter().filter(|notice| !told(notice)).for_each(|notice| board.report(notice));
@@ -237,7 +244,7 @@ impl Task {
         Ok(next)
     }
 
-    /// After a jump to a snapshot, continues there: the node has no cuts to anchor before it.
+    /// Skips the epochs that a jump to a snapshot passed over, since the node has no cuts for them.
     fn leave_out_skipped(&mut self) -> Result<(), OutboxError> {
         let Some(reader) = self.cuts.0.reader() else { return Ok(()) };
         let run = runs(&reader).last().map(|run| *run.start());
@@ -261,14 +268,16 @@ impl Task {
                 tokio::time::sleep(REST).await;
             }
         }
-        // A later rank expects to find an anchor, and has no deadline.
+        // A backup publisher (rank above 0) expects to find an existing anchor and has no deadline,
+        // so it searches thoroughly.
         let effort = if self.rank == 0 { Effort::Quick } else { Effort::Thorough };
         let (anchor, cuts) = (self.anchor.as_ref(), &self.cuts);
         let reply = carry_out_with(anchor, cuts, self.subnet, request.clone(), effort).await;
         tokio::task::block_in_place(|| self.apply_budget(&request, reply))
     }
 
-    /// Charges a new transaction before the outbox gets it, or withholds it.
+    /// Charges a new transaction to the budget before the outbox sees it, or replaces it with an
+    /// error if over budget. Also applies refunds.
     fn apply_budget(&mut self, request: &Request, reply: Reply) -> Result<Reply, OutboxError> {
         let Some(budget) = &mut self.budget else { return Ok(reply) };
         match (request, &reply) {
@@ -281,7 +290,8 @@ impl Task {
                 }
                 self.tell(|board| board.over_budget = false);
             }
-            // The account or the fee cap holds it now, whatever the budget would allow.
+            // The balance or the fee cap now blocks the anchor, so stop reporting the budget as the
+            // cause.
             (_, Reply::Prepared(Err(error))) if !error.is_transient() => self.tell(|board| {
                 if std::mem::take(&mut board.over_budget) {
                     board.failure = Some(error.to_string());
@@ -313,8 +323,9 @@ impl Task {
         }
     }
 
-    /// Surveys the chain while the outbox is idle, and returns the next input. After a start, the
-    /// survey is postponed if it would take a limited endpoint's requests from the first anchor.
+    /// Queries the chain's height and balance while the outbox is idle, and returns the next input.
+    /// During startup, the query is postponed if it would compete with the first anchor for a rate
+    /// limit.
     async fn survey_until_input(&mut self) -> Input {
         let (anchor, startup) = (self.anchor.clone(), self.began + STARTUP);
         let mut survey = anchor.survey();
@@ -350,7 +361,8 @@ impl Task {
     }
 }
 
-/// This node's place in the committee by stake, most first, ties by hotkey; who has no seat comes after all.
+/// Returns this node's rank in the committee by descending stake, with ties broken by hotkey.
+/// Non-members rank last.
 fn rank(view: &View) -> u32 {
     let (state, me) = view.read(|now| (Arc::clone(&now.state), now.hotkey));
     let mut members: Vec<(std::cmp::Reverse<u64>, Hotkey)> = state

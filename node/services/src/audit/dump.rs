@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 const SCHEMA: &str = "ganglion/epoch/1";
 
-/// All rows behind the roots of one epoch.
+/// All rows from which one epoch's Merkle roots are computed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Dump {
@@ -32,16 +32,16 @@ pub struct DumpStage {
     pub rows: Vec<(String, String)>,
 }
 
-/// Why a file is no dump.
+/// An error from reading a dump.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DumpError {
-    /// Not JSON, or of another form.
+    /// The dump is not valid JSON, or has the wrong structure.
     #[error("{0}")]
     Form(String),
-    /// A cut that is none.
+    /// The dump's cut cannot be decoded.
     #[error("cannot decode the dump's cut: {0}")]
     Cut(DecodeError),
-    /// Rows that do not lead to the roots of the cut in it.
+    /// The dump's rows do not hash to the named root of its cut.
     #[error("the dump's rows do not match the {0} of its cut")]
     Roots(&'static str),
 }
@@ -57,7 +57,7 @@ impl Diagnose for DumpError {
 }
 
 impl Dump {
-    /// Puts an epoch into words.
+    /// Builds the dump of an epoch from its cut and stages.
     #[must_use]
     pub fn new(cut: &Cut, stages: &[Stage]) -> Self {
         let stages = stages.iter().map(|stage| DumpStage {
@@ -72,10 +72,10 @@ impl Dump {
         }
     }
 
-    /// Reads one back.
+    /// Decodes the dump's cut and stages. The roots are not checked.
     ///
     /// # Errors
-    /// See [`DumpError`]; not [`DumpError::Roots`].
+    /// [`DumpError::Form`] or [`DumpError::Cut`].
     pub fn read(&self) -> Result<(Cut, Vec<Stage>), DumpError> {
         let form = |what: &str| DumpError::Form(what.into());
         if self.schema != SCHEMA {
@@ -105,7 +105,7 @@ impl Dump {
     }
 }
 
-/// Which root of its own cut an epoch's stages miss, if any.
+/// Returns the name of the first root in `cut` that `stages` do not reproduce, if any.
 pub fn missed_root(cut: &Cut, stages: &[Stage]) -> Option<&'static str> {
     let Some(own) = roots_of(&digests(stages)) else { return Some("state root") };
     let certified = roots_in(cut);
@@ -118,7 +118,7 @@ pub fn missed_root(cut: &Cut, stages: &[Stage]) -> Option<&'static str> {
     .find_map(|(name, equal)| (!equal).then_some(name))
 }
 
-/// The first stage and row in which two epochs differ.
+/// Returns the first stage and row in which two versions of an epoch differ.
 pub fn first_difference(ours: &[Stage], theirs: &[Stage]) -> Option<StageDifference> {
     let empty = |number| Stage { number, rows: Vec::new() };
     let numbers: std::collections::BTreeSet<u32> =

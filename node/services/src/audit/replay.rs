@@ -22,59 +22,59 @@ use crate::codes::store::of_the_store;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::audit::replay";
 
-/// Rows read from the store at once.
+/// Number of rows read from the store per page.
 const PAGE: usize = 1_000;
 
-/// Why epochs cannot be executed again.
+/// An error from replaying stored epochs.
 #[derive(Debug, thiserror::Error)]
 pub enum AuditError {
     /// The store failed.
     #[error("{0}")]
     Store(#[from] StoreError),
-    /// Bytes in the store cannot be read.
+    /// A stored epoch cannot be decoded.
     #[error("cannot read epoch {epoch} from the store: {source}")]
     Stored {
         /// The epoch.
         epoch: Epoch,
-        /// What is wrong.
+        /// The decoding error.
         source: DecodeError,
     },
-    /// Not decided here.
+    /// This node has no certificate for the epoch.
     #[error("epoch {epoch} is not decided on this node, which has epochs up to {last}")]
     NotHere {
         /// The epoch.
         epoch: Epoch,
-        /// The last one.
+        /// The node's last certified epoch.
         last: Epoch,
     },
-    /// Nothing here leads to the state before it: its items or a snapshot are missing.
+    /// The state before the epoch cannot be rebuilt, because items or a snapshot are missing.
     #[error("cannot replay epoch {epoch} on this node: {}", missing(*oldest))]
     Pruned {
         /// The epoch.
         epoch: Epoch,
-        /// The oldest that can be, if any can.
+        /// The oldest epoch that can be replayed, if any.
         oldest: Option<Epoch>,
     },
-    /// The manifest makes no genesis.
+    /// The manifest does not define a valid genesis state.
     #[error("the manifest does not define a valid subnet")]
     Manifest,
-    /// The items of a cut cannot be executed on the state before.
+    /// A cut's items cannot be executed on the previous state.
     #[error("cannot execute epoch {epoch}: {source}")]
     Execute {
         /// The epoch.
         epoch: Epoch,
-        /// Why.
+        /// The execution error.
         source: ExecuteError,
     },
-    /// A stored epoch is not what its committee signed.
+    /// A stored epoch does not match what its committee signed.
     #[error("stored epoch {epoch} is not what its committee signed: {what}")]
     Unsigned {
         /// The epoch.
         epoch: Epoch,
-        /// What is wrong.
+        /// The check that failed.
         what: String,
     },
-    /// An epoch on the way gives another result than it was certified with.
+    /// A replayed epoch's result differs from its certified result.
     #[error("the result of executing epoch {epoch} differs from the certified result")]
     Diverged {
         /// The epoch.
@@ -114,10 +114,10 @@ impl Diagnose for AuditError {
     }
 }
 
-/// The cure for what is not kept here.
+/// The hint for data that this node has pruned.
 pub const ASK_AN_ARCHIVE: &str = Code::EPOCH_PRUNED.hint();
 
-/// Walks through the stored epochs, from genesis or a snapshot on.
+/// Re-executes stored epochs in order, starting from genesis or a snapshot.
 #[derive(Debug)]
 pub struct Replay<'a> {
     reader: &'a Reader,
@@ -125,35 +125,35 @@ pub struct Replay<'a> {
     committee: Option<Committee>,
 }
 
-/// One epoch, executed again.
+/// The outcome of re-executing one epoch.
 #[derive(Debug)]
 pub struct Replayed {
-    /// Its cut as stored.
+    /// The epoch's stored cut.
     pub cut: Cut,
-    /// The state after it.
+    /// The state after the epoch.
     pub state: State,
-    /// What it means.
+    /// The epoch's recomputed result.
     pub result: EpochResult,
-    /// The roots that the execution gave.
+    /// The recomputed Merkle roots.
     pub roots: Roots,
 }
 
 impl<'a> Replay<'a> {
-    /// Begins at genesis.
+    /// Starts a replay at genesis.
     ///
     /// # Errors
-    /// [`AuditError::Manifest`].
+    /// [`AuditError::Manifest`] if the manifest is invalid.
     pub fn new(reader: &'a Reader, manifest: Arc<Manifest>) -> Result<Self, AuditError> {
         let state = State::genesis(manifest).map_err(|_| AuditError::Manifest)?;
         let committee = committee_of(&state);
         Ok(Self { reader, state, committee })
     }
 
-    /// Begins as near before `epoch` as it can: with the newest snapshot here from which on all items are kept, else with
-    /// genesis.
+    /// Starts a replay as close before `epoch` as possible: at the newest local snapshot after
+    /// which all items are stored, or else at genesis.
     ///
     /// # Errors
-    /// [`AuditError::Pruned`] if neither is there; [`AuditError::Manifest`]; what the store says.
+    /// [`AuditError::Pruned`] if neither is usable, [`AuditError::Manifest`], or a store error.
     pub fn towards(
         reader: &'a Reader,
         manifest: Arc<Manifest>,
@@ -175,16 +175,17 @@ impl<'a> Replay<'a> {
         Err(AuditError::Pruned { epoch, oldest })
     }
 
-    /// The state after the last epoch executed.
+    /// Returns the state after the last executed epoch.
     #[must_use]
     pub const fn state(&self) -> &State {
         &self.state
     }
 
-    /// Executes the next epoch and goes on to it, whatever came out.
+    /// Executes the next epoch and advances to its state, without comparing its roots with the
+    /// certified ones.
     ///
     /// # Errors
-    /// See [`AuditError`]; not [`AuditError::Diverged`].
+    /// Any [`AuditError`] except [`AuditError::Diverged`].
     pub fn advance(&mut self) -> Result<Replayed, AuditError> {
         self.advance_with_receipts().map(|(replayed, _)| replayed)
     }
@@ -209,7 +210,7 @@ impl<'a> Replay<'a> {
         Ok((Replayed { cut: bundle.cut, state: self.state.clone(), result, roots }, receipts))
     }
 
-    /// Goes on to an epoch; every one on the way must give what it was certified with.
+    /// Replays up to and including `epoch`. Every earlier epoch must reproduce its certified roots.
     ///
     /// # Errors
     /// See [`AuditError`].
@@ -225,7 +226,7 @@ impl<'a> Replay<'a> {
         }
     }
 
-    /// Whether the stored epoch is the next one and its committee signed it.
+    /// Checks that `bundle` extends the current state and was signed by its committee.
     fn check(&self, bundle: &EpochBundle) -> Result<(), AuditError> {
         let (epoch, cut) = (self.state.next_epoch(), &bundle.cut);
         let unsigned = |what: &str| AuditError::Unsigned { epoch, what: what.into() };
@@ -248,7 +249,8 @@ impl<'a> Replay<'a> {
     }
 }
 
-/// The state of a snapshot here; `None` if it does not hold or is not the certified one.
+/// Loads the state from a local snapshot. Returns `None` if it is missing, invalid or not for the
+/// certified cut.
 fn snapshot_state(
     reader: &Reader,
     manifest: &Arc<Manifest>,
@@ -267,20 +269,18 @@ fn snapshot_state(
     }
 }
 
-/// What a second execution of an epoch says about the first one.
+/// The comparison of a replayed epoch with its stored and certified data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     /// The epoch.
     pub epoch: Epoch,
-    /// Its cut.
+    /// The id of the epoch's cut.
     pub cut: CutId,
-    /// By stage: name, digest of the second execution, and what the cut or the tables say it is; none
-    /// where nothing is stored to compare it with.
+    /// Each stage's recomputed digest, and its stored digest if there is one.
     pub stages: Vec<StageVerdict>,
-    /// By root of the cut: its name, certified and recomputed.
+    /// The name, certified value and recomputed value of each root in the cut.
     pub roots: Vec<(&'static str, ganglion_types::Digest, ganglion_types::Digest)>,
-    /// The first row in which the stored epoch and the second execution differ, as far as rows of it
-    /// are stored.
+    /// The first stored row that differs from the replay, if any.
     pub difference: Option<StageDifference>,
 }
 
@@ -289,16 +289,16 @@ pub struct Verdict {
 pub struct StageVerdict {
     /// Name of the stage.
     pub name: &'static str,
-    /// Rows of the second execution.
+    /// Number of rows in the recomputed stage.
     pub rows: u64,
-    /// Its digest.
+    /// The digest of the recomputed stage.
     pub digest: ganglion_types::Digest,
-    /// The digest of what is stored, if anything is.
+    /// The stage's stored digest, if any.
     pub stored: Option<ganglion_types::Digest>,
 }
 
 impl Verdict {
-    /// Whether everything that could be compared is equal.
+    /// Returns whether the replay matches all stored and certified data.
     #[must_use]
     pub fn matches(&self) -> bool {
         self.difference.is_none()
@@ -314,17 +314,18 @@ impl Verdict {
     }
 }
 
-/// Compares an epoch executed again with what is stored of it.
+/// Compares a replayed epoch with its stored data.
 ///
 /// # Errors
-/// The store failed.
+/// If the store cannot be read.
 pub fn verdict(reader: &Reader, replayed: &Replayed) -> Result<Verdict, AuditError> {
     let (cut, epoch) = (&replayed.cut, replayed.cut.epoch);
     let again = stages(&replayed.state, &replayed.result);
     let result = StoredResult::read(reader, epoch)?;
     let stored = stored_stages(reader, epoch, &result)?;
     let stored_of = |number| stored.iter().find(|stage: &&Stage| stage.number == number);
-    // Ours is what is stored, so that "here" in a difference is this node's store.
+    // The stored stage is the left operand, so that a difference labels this node's store as
+    // "here".
     let difference = again
         .iter()
         .find_map(|stage| stored_of(stage.number).and_then(|own| own.first_difference(stage)));
@@ -360,7 +361,7 @@ pub fn verdict(reader: &Reader, replayed: &Replayed) -> Result<Verdict, AuditErr
     })
 }
 
-/// What the tables hold of an epoch: its result, and the state if it is the last one.
+/// Reads an epoch's stored stages: its result, and also the state tables if it is the latest epoch.
 fn stored_stages(
     reader: &Reader,
     epoch: Epoch,
@@ -393,7 +394,7 @@ fn stored_stages(
     Ok(found)
 }
 
-/// The outcome of each item of a decided epoch, by executing it again.
+/// Replays a decided epoch and returns the outcome of each of its items.
 ///
 /// # Errors
 /// See [`AuditError`].
@@ -414,7 +415,7 @@ pub fn receipts(
     }
 }
 
-/// An epoch taken apart, executed again.
+/// Replays one certified epoch, starting from the nearest snapshot or genesis.
 ///
 /// # Errors
 /// See [`AuditError`].

@@ -4,7 +4,7 @@ use ganglion_consensus::ledger::{ExtensionRefusal, Failure, Inadmissible};
 
 use ganglion_base::diagnostics::Code;
 
-/// The code of a rule that keeps an item out of a cut.
+/// Returns the error code for an item that is not admissible in a cut.
 #[must_use]
 pub const fn inadmissible(rule: &Inadmissible) -> Code {
     match rule {
@@ -62,7 +62,7 @@ pub const fn inadmissible(rule: &Inadmissible) -> Code {
     }
 }
 
-/// The code of a rule that an operation of a cut breaks.
+/// Returns the error code for an operation that was included in a cut but failed.
 #[must_use]
 pub const fn failed(rule: &Failure) -> Code {
     match rule {
@@ -125,8 +125,8 @@ const fn extension(rule: &ExtensionRefusal) -> Code {
     }
 }
 
-/// The refusals that an operation cannot outlive once it was admissible. After any other, such as a
-/// balance below the minimum, a later cut may admit it again.
+/// Rejections that are permanent for an operation that was once admissible. After any other, such
+/// as a balance below the minimum, a later cut may still admit it.
 pub const FINAL_REFUSALS: [Code; 6] = [
     Code::RULE_NONCE,
     Code::RULE_EXPIRED,
@@ -140,7 +140,8 @@ pub const FINAL_REFUSALS: [Code; 6] = [
 mod tests {
     use super::*;
 
-    /// Variant and right side of the arms of a `match` that begin with `head`.
+    /// Extracts the variant and right-hand side of each `match` arm in `source` that begins with
+    /// `head`.
     fn arms<'a>(source: &'a str, head: &'a str) -> impl Iterator<Item = (&'a str, &'a str)> {
         let lines = source.lines().filter_map(move |line| line.trim().strip_prefix(head));
         let arms = lines.filter_map(|line| line.split_once(" => "));
@@ -166,6 +167,6 @@ mod tests {
                 seen += 1;
             }
         }
-        assert!(seen > 60, "only {seen} rules found: are they still read?");
+        assert!(seen > 60, "only {seen} rules found; has the source format changed?");
     }
 }

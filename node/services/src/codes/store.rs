@@ -8,10 +8,10 @@ use ganglion_storage::{OpenError, StoreError};
 
 use ganglion_base::diagnostics::Code;
 
-/// What the system calls a device that fails.
+/// The `errno` value for a low-level I/O error.
 const EIO: i32 = 5;
 
-/// The code of a data directory that cannot be opened.
+/// Returns the error code for a data directory that cannot be opened.
 #[must_use]
 pub fn of_opening(error: &OpenError) -> Code {
     match error {
@@ -25,7 +25,7 @@ pub fn of_opening(error: &OpenError) -> Code {
     }
 }
 
-/// The code of a store that failed.
+/// Returns the error code for a failed store operation.
 #[must_use]
 pub fn of_the_store(error: &StoreError) -> Code {
     match error {

@@ -8,12 +8,12 @@ use ganglion_p2p::internal::BootnodeFailure;
 use super::revisions::first;
 use crate::notices::{Level, Notices};
 
-/// A shorter outage may be a bootnode that is still starting.
+/// Outages shorter than this are not reported, since the bootnode may still be starting.
 const GRACE: Duration = Duration::from_secs(5);
-/// Addresses that the text names.
+/// Maximum number of addresses listed in the notice.
 const NAMED: usize = 3;
 
-/// Sets or clears `bootnode_unreachable`.
+/// Sets or clears the notice `bootnode_unreachable`.
 pub fn report_bootnodes(notices: &Notices, failures: &[BootnodeFailure], has_peers: bool) {
     let lasting = failures.iter().filter(|one| one.duration >= GRACE);
     let parts: Vec<String> = lasting.map(|one| format!("{}: {}", one.address, one.cause)).collect();

@@ -1,4 +1,4 @@
-//! Notices about peers that answer, but are not the expected nodes of this subnet.
+//! Notices about peers that respond with an unexpected subnet, protocol version or peer id.
 
 use ganglion_p2p::{Mismatch, MismatchKind};
 use ganglion_types::{PROTOCOL_VERSION, SubnetId};
@@ -6,14 +6,15 @@ use ganglion_types::{PROTOCOL_VERSION, SubnetId};
 use crate::notices::Level;
 use crate::view::View;
 
-/// Sets or clears `other_subnet` and `wrong_peer_id`. Returns whether a bootnode of another subnet explains
-/// why the node has no contact.
+/// Sets or clears the notices `other_subnet` and `wrong_peer_id`. Returns whether the node is
+/// isolated because a bootnode belongs to another subnet.
 pub fn report(view: &View, mismatches: &[Mismatch], in_contact: bool) -> bool {
     let own = *view.state().subnet();
     let notice = |wrong_id: bool| {
         let found = mismatches.iter();
         let found = found.filter(|one| matches!(one.kind, MismatchKind::PeerId(_)) == wrong_id);
-        // Anybody can connect, so other peers than bootnodes count only while there is no contact.
+        // Anyone can connect, so peers other than bootnodes are reported only while the node is
+        // isolated.
         let found = found.filter(|one| {
             one.bootnode.is_some() || (!in_contact && one.kind != MismatchKind::Program)
         });
@@ -22,7 +23,7 @@ pub fn report(view: &View, mismatches: &[Mismatch], in_contact: bool) -> bool {
         let level = if is_cause { Level::Problem } else { Level::Warning };
         Some((level, format!("{}. {}", describe(first, &own), remedy(first, in_contact))))
     };
-    // Peers that have moved to a successor are not misconfigured.
+    // Peers that have moved to a successor subnet are not misconfigured.
     let other_subnet = notice(false).filter(|_| !view.notices().is_set("successor"));
     let is_cause = other_subnet.as_ref().is_some_and(|(level, _)| *level == Level::Problem);
     view.notices().update("other_subnet", other_subnet);
@@ -30,7 +31,7 @@ pub fn report(view: &View, mismatches: &[Mismatch], in_contact: bool) -> bool {
     is_cause
 }
 
-/// One sentence, without a full stop, that names the peer, what it reports and what was expected.
+/// Describes the peer with its reported and expected values, in one sentence without a full stop.
 #[must_use]
 pub fn describe(mismatch: &Mismatch, own: &SubnetId) -> String {
     let peer = match &mismatch.bootnode {

@@ -1,7 +1,9 @@
-//! Watches whether this node's figures are current and who is online, and raises the notices for both.
+//! Tracks whether this node's state is current and which validators are online, and raises the
+//! related notices.
 //!
-//! The driver feeds a [`Monitor`], which publishes a [`Condition`] through the [`View`]. A node that is
-//! syncing or cut off cannot judge the subnet, so it reports no presence and no halt.
+//! The driver feeds a [`Monitor`], which publishes a [`Condition`] through the [`View`]. A node
+//! that is syncing or isolated cannot judge the subnet, so it reports neither missing validators
+//! nor a halt.
 
 pub(crate) mod bootnodes;
 mod mismatches;
@@ -28,18 +30,21 @@ use crate::notices::Level;
 use crate::quorum::{stake_to_certify, stake_to_halt};
 use crate::view::{Snapshot, View};
 
-/// Least and most time that lists get to arrive after the deadline; a quarter of the epoch in between.
+/// Bounds on the grace period for inclusion lists after the deadline, which is otherwise a quarter
+/// of an epoch.
 const PATIENCE_MS: (u64, u64) = (5_000, 60_000);
-/// If no signatures are lacking, an epoch is merely slow for this long, or for two epoch lengths.
+/// If no signatures are missing, a late epoch counts as a halt only after this delay or two epoch
+/// lengths, whichever is longer.
 const SLOW_MS: u64 = 30_000;
-/// Missing validators that a text names.
+/// Maximum number of validators listed in a notice.
 const NAMED: usize = 5;
-/// A clock is wrong if it differs from the committee's by this much ...
+/// Offset from the committee's time above which the local clock counts as wrong.
 const CLOCK_OFF_MS: u64 = 30_000;
-/// ... in this many epochs in a row: the epoch that ends a halt carries an old time.
+/// Consecutive epochs with a wrong clock before a notice is raised. One is not enough, because the
+/// epoch that ends a halt has an old timestamp.
 const CLOCK_EPOCHS: u32 = 3;
 
-/// What the node knows about the present.
+/// Whether this node is up to date, and which validators it sees online.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Condition {
@@ -57,19 +62,19 @@ pub struct Monitor {
     state: Arc<State>,
     attendance: Attendance,
     idleness: scoring::Idleness,
-    /// When a peer last answered a request.
+    /// When a peer last responded to a request, in monotonic milliseconds.
     answered_at: Option<u64>,
-    /// When the node last could not hear the subnet.
+    /// When the node was last syncing or isolated, in monotonic milliseconds.
     deaf_at: u64,
     clock_off_epochs: u32,
-    /// The revisions that the log has announced.
+    /// Ids of the approved revisions that were already logged.
     announced: Vec<u64>,
-    /// The same for proposals that await this validator's vote.
+    /// Ids of the proposals awaiting this validator's vote that were already logged.
     votes_announced: Vec<u64>,
 }
 
 impl Monitor {
-    /// A monitor that knows nothing yet.
+    /// Creates a monitor, and resets the view's condition to unknown.
     #[must_use]
     pub fn new(view: View) -> Self {
         let (me, state) = view.read(|now| (now.hotkey, Arc::clone(&now.state)));
@@ -90,30 +95,30 @@ impl Monitor {
         }
     }
 
-    /// A peer answered a request.
+    /// Records that a peer responded to a request.
     pub const fn answered(&mut self, now: Now) {
         self.answered_at = Some(now.mono);
     }
 
-    /// A peer connected or disconnected.
+    /// Records that a peer connected or disconnected.
     pub fn connection(&mut self, now: Now, peer: &Hotkey, connected: bool) {
         self.attendance.connection(peer, connected, now.mono);
     }
 
-    /// Takes note of who has signed what in the open epoch.
+    /// Records the agreement steps that each member has signed in the open epoch.
     pub fn listen(&mut self, now: Now, progress: &ClosingProgress) {
         for (signer, step) in &progress.steps {
             self.attendance.signed(signer, *step, now.mono);
         }
     }
 
-    /// A cut with these items was executed, and led to `state`.
+    /// Records that a cut with these items was executed and produced `state`.
     #[doc(hidden)]
     pub fn executed(&mut self, state: &State, items: &[Item]) {
         self.idleness.count(state, items);
     }
 
-    /// The open epoch was decided or fetched.
+    /// Records that the open epoch was certified, through agreement or by syncing.
     pub fn certified(&mut self, now: Now, certified: &Certified) {
         for (signer, _) in &certified.certificate.signatures {
             self.attendance.signed(signer, 0, now.mono);
@@ -125,8 +130,8 @@ impl Monitor {
         self.view.notices().clear("halted");
     }
 
-    /// Publishes the condition and its notices. `deadline` is that of the open epoch; the last two
-    /// arguments come from the network.
+    /// Publishes the current condition and its notices. `deadline` is the open epoch's deadline;
+    /// `unreachable` and `mismatches` come from the network layer.
     pub fn assess(
         &mut self,
         now: Now,
@@ -139,12 +144,14 @@ impl Monitor {
         let patience = (epoch_ms / 4).clamp(PATIENCE_MS.0, PATIENCE_MS.1);
         let overdue = now.mono > deadline.saturating_add(patience);
         let syncing = progress.catching_up || self.view.read(|view| is_syncing(view, overdue));
-        // Dead connections stay open for a while, but an overdue node asks its peers all the time.
+        // Dead connections linger, but an overdue node polls its peers constantly, so then require
+        // a recent response.
         let silence = if overdue { patience.max(epoch_ms / 4) } else { u64::MAX };
         let answered = self.answered_at.is_some_and(|at| now.mono.saturating_sub(at) <= silence);
         let in_contact = progress.peers > 0 && answered;
         let misconfigured = report_mismatches(&self.view, mismatches, in_contact);
-        // Nothing is certified without a third of the stake, so its owner is never left behind.
+        // No epoch is certified without a validator that has a third of the stake, so it cannot
+        // fall behind.
         let (own, total) = (self.attendance.stake_of(&self.me), self.attendance.total());
         let decides_alone = own >= stake_to_certify(total);
         let is_needed = own >= stake_to_halt(total) && !misconfigured;
@@ -154,7 +161,8 @@ impl Monitor {
             self.listen(now, progress);
             let due = deadline.max(self.deaf_at).saturating_add(patience);
             let stuck = self.attendance.check_stuck(now.mono, due, epoch_ms);
-            // A validator without peers waits for them before it signs.
+            // An isolated validator waits for peers before it signs, so do not report it as
+            // missing.
             let exempt = (!in_contact).then_some(&self.me);
             presence = self.attendance.presence(now.mono, unreachable, exempt);
             if stuck || now.mono > due.saturating_add(epoch_ms.saturating_mul(2).max(SLOW_MS)) {
@@ -200,7 +208,8 @@ impl Monitor {
         let own = match certified.latency_ms {
             _ if is_clamped(self.state.chain().time, committee) => committee,
             Some(latency) => now.wall.saturating_sub(latency),
-            // A fetched epoch may be old, but cannot lie in the future.
+            // A synced epoch may be old, so it shows a wrong clock only if its time is in the
+            // future.
             None if committee > now.wall => now.wall,
             None => return,
         };
@@ -221,13 +230,15 @@ impl Monitor {
     }
 }
 
-/// A node that keeps up may also fetch the latest epoch, if a peer decided it a moment earlier.
+/// Returns whether the node is behind. Being one epoch behind counts only when overdue, since a
+/// peer may have decided that epoch a moment earlier.
 fn is_syncing(view: &Snapshot, overdue: bool) -> bool {
     let is_behind = view.behind.is_some_and(|best| overdue || best > view.state.next_epoch());
     is_behind || view.stranded.is_some()
 }
 
-/// The missing validators with the most stake, as `uid 1 (HOTKEY, 25 %), uid 4 (HOTKEY, 10 %)`.
+/// Lists the missing validators with the most stake, as
+/// `uid 1 (HOTKEY, 25 %), uid 4 (HOTKEY, 10 %)`.
 #[must_use]
 pub fn missing_text(presence: &Presence) -> String {
     let total = u128::from(presence.total_rao.0.max(1));

@@ -1,11 +1,11 @@
 //! Decides which committee members are online, from the messages that they sign.
 //!
-//! Signed messages reach every node through gossip, so no connection to a member is needed. A member is
-//! missing in three cases:
+//! Signed messages reach every node through gossip, so no connection to a member is needed. A
+//! member is missing in three cases:
 //!
-//! * It signed nothing in the last epoch that closed in this node's sight.
+//! * It signed nothing in the last epoch whose agreement this node observed.
 //! * The open epoch is stuck, and it has not signed the step that the others wait for.
-//! * It disconnected, cannot be dialed, and has signed nothing since.
+//! * It disconnected, cannot be dialled, and has signed nothing since.
 //!
 //! Times are milliseconds of the monotonic clock.
 
@@ -17,37 +17,41 @@ use ganglion_types::Hotkey;
 
 use crate::quorum::stake_to_certify;
 
-/// A member that signed this recently is not missing for one list that came too late.
+/// A member that signed within this period is not reported missing because of one late inclusion
+/// list.
 const RECENT_MS: u64 = 30_000;
-/// A disconnected member has this long to restart.
+/// Grace period for a disconnected member to restart.
 const RESTART_MS: u64 = 15_000;
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Member {
     uid: u16,
     stake: u64,
-    /// Its furthest step in the open epoch, as in `ClosingProgress::steps`.
+    /// The latest step that the member signed in the open epoch, numbered as in
+    /// `ClosingProgress::steps`.
     step: Option<u64>,
     signed_at: Option<u64>,
-    /// Whether its signature was due, and has not come since.
+    /// Whether the member missed a due signature and has not signed since.
     absent: bool,
     disconnected_at: Option<u64>,
 }
 
-/// The evidence about each committee member.
+/// Tracks signatures and disconnections for each committee member.
 #[derive(Debug, Default)]
 pub(super) struct Attendance {
     members: BTreeMap<Hotkey, Member>,
-    /// Whether signatures have been due since this node began to listen.
+    /// Whether presence is known, which requires that signatures were due while this node was
+    /// listening.
     known: bool,
-    /// Whether the last epoch closed in this node's sight, so that its deadline is that of the others.
+    /// Whether this node observed the last epoch's agreement, so that its deadline is aligned with
+    /// the other nodes'.
     aligned: bool,
-    /// The furthest step that a quorum has signed, and since when.
+    /// The latest step that a quorum has signed, and when it was reached.
     reached: Option<(u64, u64)>,
 }
 
 impl Attendance {
-    /// Opens the epoch after `state`, with its committee.
+    /// Starts tracking the epoch after `state`, with that epoch's committee.
     pub(super) fn open(&mut self, state: &State) {
         let before = std::mem::take(&mut self.members);
         for (uid, one) in state.participants().filter(|(_, one)| one.is_member()) {
@@ -58,7 +62,7 @@ impl Attendance {
         self.reached = None;
     }
 
-    /// Discards all evidence, because this node cannot hear the subnet.
+    /// Discards all observations. Called while this node is syncing or isolated.
     pub(super) fn forget(&mut self) {
         for member in self.members.values_mut() {
             *member = Member { uid: member.uid, stake: member.stake, ..Member::default() };
@@ -80,7 +84,7 @@ impl Attendance {
         }
     }
 
-    /// Notes that a member has signed `step` of the open epoch.
+    /// Records that a member has signed `step` of the open epoch.
     pub(super) fn signed(&mut self, signer: &Hotkey, step: u64, now: u64) {
         if let Some(member) = self.members.get_mut(signer).filter(|one| one.step < Some(step)) {
             (member.step, member.signed_at) = (Some(step), Some(now));
@@ -88,7 +92,8 @@ impl Attendance {
         }
     }
 
-    /// The open epoch was certified, and this node had the lists of `listed` stake.
+    /// Records that the open epoch was certified. `listed` is the stake whose inclusion lists this
+    /// node received.
     pub(super) fn close(&mut self, listed: u64, now: u64) {
         let total = self.total();
         let watched = listed >= stake_to_certify(total);
@@ -98,27 +103,31 @@ impl Attendance {
             }
             self.members.values_mut().for_each(|member| member.absent = member.step.is_none());
         }
-        // Evidence outlasts one fetched epoch, which shows only some of the signers.
+        // A synced epoch shows only some signers, so earlier observations stay valid for one such
+        // epoch.
         self.known = watched || (self.known && self.aligned);
         self.aligned = watched;
     }
 
-    /// Whether the open epoch is stuck for lack of signatures. If so, those who owe them become absent.
+    /// Returns whether the open epoch is stuck for lack of signatures, and if so marks the members
+    /// that have not signed as absent.
     ///
-    /// `due` is when lists should have arrived at a node whose deadline is that of the others.
+    /// `due` is when inclusion lists should have arrived, if this node's deadline is aligned with
+    /// the others'.
     pub(super) fn check_stuck(&mut self, now: u64, due: u64, epoch_ms: u64) -> bool {
         let step = self.quorum_step();
         if step != self.reached.map(|(step, _)| step) {
             self.reached = step.map(|step| (step, now));
         }
         let due = match self.reached {
-            // No timeout of agreement is longer than an epoch.
+            // No agreement timeout is longer than an epoch.
             Some((_, since)) => due.max(since).saturating_add(epoch_ms),
             None if self.aligned => due,
-            // After a start the own window is shorter than that of the others.
+            // After a restart, this node's window ends before the other nodes' windows.
             None => due.saturating_add(epoch_ms / 2),
         };
-        // If nobody has gone further, signatures are not what is lacking.
+        // If no member is ahead of the quorum's step, the delay is not caused by missing
+        // signatures.
         let is_waiting = step.is_none() || self.members.values().any(|one| one.step > step);
         if now <= due || !is_waiting {
             return false;
@@ -130,7 +139,7 @@ impl Attendance {
         true
     }
 
-    /// The furthest step that more than two thirds of the stake has signed.
+    /// Returns the latest step that more than two thirds of the stake has signed.
     fn quorum_step(&self) -> Option<u64> {
         let mut signers: Vec<(u64, u64)> =
             self.members.values().filter_map(|one| Some((one.step?, one.stake))).collect();
@@ -142,7 +151,7 @@ impl Attendance {
         })
     }
 
-    /// The members that are missing, if that is known. `exempt` is never among them.
+    /// Returns the missing members other than `exempt`, or `None` if presence is unknown.
     pub(super) fn presence(
         &self,
         now: u64,

@@ -1,4 +1,4 @@
-//! The announcement of approved revisions that have not taken effect yet.
+//! Formats the notice about approved revisions that have not taken effect yet.
 
 use std::collections::BTreeSet;
 
@@ -8,14 +8,16 @@ use ganglion_config::parameters;
 use ganglion_consensus::ledger::{Revision, State};
 use ganglion_types::{Change, Epoch, Parameter, TaskParams};
 
-/// The task param that names the package. Its changes have the notice `upgrade_pending`.
+/// The task parameter that identifies the package. The notice `upgrade_pending` reports its changes
+/// separately.
 const PACKAGE: &str = ganglion_types::package::PARAM;
-/// Revisions that the text describes, and changes of each.
+/// Maximum number of revisions in the notice, and of changes listed per revision.
 const DESCRIBED: (usize, usize) = (3, 4);
-/// Characters shown of a task param's name or value.
+/// Maximum displayed length of a task parameter's name or value.
 const VALUE_CHARS: usize = 40;
 
-/// The ids of the approved revisions and their announcement, if there are any. `wall` is the time now.
+/// Returns the ids of the approved revisions and their notice text, if there are any. `wall` is the
+/// current Unix time in milliseconds.
 pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     let mut approved: Vec<(&u64, &Revision)> =
         state.revisions().iter().filter(|(_, one)| one.approved_at.is_some()).collect();
@@ -43,7 +45,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     (!ids.is_empty()).then_some((ids, text))
 }
 
-/// What a proposal would change, including the package.
+/// Summarises a proposal's changes, including any change of package.
 pub(super) fn summary(state: &State, revision: &Revision) -> String {
     let mut changes: Vec<String> =
         revision.changes.iter().map(|change| parameter_change(state, change)).collect();
@@ -72,7 +74,8 @@ pub(super) fn first(all: &[String], most: usize, separator: &str) -> String {
     }
 }
 
-/// When `epoch` opens, if the open epoch closes in time or else now.
+/// Formats the estimated start of `epoch`, assuming that the open epoch closes on time, or now if
+/// it is overdue.
 pub(super) fn when(state: &State, epoch: Epoch, wall: u64) -> String {
     let length = state.timing().epoch_ms;
     let closes = state.chain().time.min(wall).saturating_add(length).max(wall);

@@ -1,5 +1,5 @@
-//! The notice `not_scoring`. The leader rule advances only if most of the stake scores, and a
-//! validator that merely votes keeps its seat.
+//! Raises the notice `not_scoring` about validators that vote but do not score. They keep their
+//! seats, but the leader can change only while most of the stake scores.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,14 +14,14 @@ use ganglion_types::{Body, Hotkey, Item, Role};
 use super::NAMED;
 use crate::notices::Level;
 
-/// Epochs without a new evaluation after which a validator is named.
+/// Number of epochs without a new evaluation after which a validator is reported.
 const IDLE_EPOCHS: u64 = 6;
 
-/// For each member, the number of consecutive cuts that lacked a new evaluation by it.
+/// For each committee member, the number of consecutive cuts without a new evaluation from it.
 #[derive(Debug, Default)]
 pub(super) struct Idleness(BTreeMap<Hotkey, u64>);
 
-/// The signer of weights that come from a new evaluation, by the ledger's criteria.
+/// Returns the signer of `item` if the ledger counts its weights as a new evaluation.
 fn evaluator(item: &Item, state: &State) -> Option<Hotkey> {
     let is_marking = state.hyperparameters().active_marking().is_some();
     match item.body() {
@@ -40,7 +40,7 @@ fn evaluator(item: &Item, state: &State) -> Option<Hotkey> {
 }
 
 impl Idleness {
-    /// Counts a cut with these items, which led to `state`.
+    /// Updates the counts for a cut with these items, which produced `state`.
     pub(super) fn count(&mut self, state: &State, items: &[Item]) {
         let rules = &state.hyperparameters().extensions;
         let has_work = match rules.competition {
@@ -56,7 +56,7 @@ impl Idleness {
         self.0 = idle.map(|hotkey| (hotkey, self.0.get(&hotkey).unwrap_or(&0) + 1)).collect();
     }
 
-    /// Names the idle members that are online.
+    /// Returns the notice that lists the members that are online but not scoring, if any.
     pub(super) fn notice(&self, state: &State, presence: &Presence) -> Option<(Level, String)> {
         let rules = state.hyperparameters();
         let epochs = match rules.extensions.external_weights {

@@ -5,7 +5,8 @@ use ganglion_types::{Hotkey, Role};
 
 use crate::notices::{Level, Notices};
 
-/// Sets or clears `unseated` and `not_admitted`. A state that is not `current` raises neither.
+/// Sets or clears the notices `unseated` and `not_admitted`. Neither is raised unless the state is
+/// `current`.
 pub(super) fn report(notices: &Notices, state: &State, me: &Hotkey, current: bool) {
     let own = state.uid_of(me).and_then(|uid| Some((uid, state.participant(uid)?)));
     let own = own.filter(|(_, one)| current && one.role == Role::Validator);
@@ -13,7 +14,7 @@ pub(super) fn report(notices: &Notices, state: &State, me: &Hotkey, current: boo
     let absence = own.filter(|(_, one)| !one.stake.is_zero()).and_then(|(uid, one)| {
         let end = state.absent_from(uid)?;
         let check = "If this lasts, check that the node may sign and has peers: `ganglion doctor`";
-        // A new validator has never been heard, and gets its seat with the next cut.
+        // A new validator has no heartbeat on record yet, and gets its seat with the next cut.
         let is_new = state.seat_of(uid).is_none_or(|seat| seat.heard.is_none())
             && !state.is_founder(uid);
         if state.is_unseated(uid) && !is_new {

@@ -44,7 +44,7 @@ impl Node {
         Now { mono: self.now, wall: self.monitor.state.manifest().genesis_time + self.now }
     }
 
-    /// Lets time pass, and returns the uids that were missing at each second.
+    /// Advances time by `ms`, and returns the missing uids after each second.
     fn wait(&mut self, ms: u64) -> Vec<Option<Vec<u16>>> {
         let second = |_| {
             self.now += 1_000;
@@ -78,7 +78,7 @@ impl Node {
         self.deadline = self.now + self.epoch_ms;
     }
 
-    /// One epoch that `signers` certify on time.
+    /// Runs one epoch that `signers` certify on time.
     fn epoch(&mut self, signers: &[u8]) -> Vec<Option<Vec<u16>>> {
         let seen = self.wait(self.deadline - self.now);
         self.sign(signers, 0);

@@ -6,15 +6,16 @@ use ganglion_types::{Coldkey, Hotkey, Rao, Role, Uid};
 
 use super::revisions::{first, summary, when};
 
-/// Proposals that a text names.
+/// Maximum number of proposals listed in the notice.
 const NAMED: usize = 2;
 
-/// This node's participant, if it is in the committee.
+/// Returns this node's participant record, if it is a committee member.
 fn voter(state: &State, me: &Hotkey) -> Option<Participant> {
     state.participant(state.uid_of(me)?).filter(|one| one.is_member()).copied()
 }
 
-/// The newest comes first, because the operator may have decided against the others.
+/// Returns the proposals that `voter` has not approved. The newest comes first, because the
+/// operator may already have declined older ones.
 fn open_proposals(state: &State, voter: Participant) -> impl Iterator<Item = (&u64, &Revision)> {
     let all = state.revisions().iter().rev();
     all.filter(move |(_, one)| one.approved_at.is_none() && !approves(state, &voter, one))
@@ -31,8 +32,8 @@ fn newest_candidate(state: &State, voter: Coldkey) -> Option<(Uid, &Participant)
     candidates(state, voter).max_by_key(|(_, one)| one.registered_at)
 }
 
-/// The id of the newest proposal and the uid of the newest candidate that await this node's vote,
-/// each with the code of its notice.
+/// Returns the newest proposal id and the newest admission candidate's uid that await this node's
+/// vote, each with its notice code.
 pub(crate) fn newest(state: &State, me: &Hotkey) -> [(&'static str, Option<u64>); 2] {
     let voter = voter(state, me);
     let proposal = voter.and_then(|voter| open_proposals(state, voter).next());
@@ -47,7 +48,8 @@ fn percent(state: &State, support: Rao) -> u128 {
     u128::from(support.get()) * 100 / u128::from(state.committee_stake().get().max(1))
 }
 
-/// The ids of the open proposals that this validator has not approved, and their notice.
+/// Returns the ids of the open proposals that this validator has not approved, and their notice
+/// text.
 pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u64>, String)> {
     let voter = voter(state, me)?;
     let key = match hotkeys_vote(state) {
@@ -70,7 +72,7 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
     Some((ids, text))
 }
 
-/// The notice of the validators that wait for admission and lack this one's approval.
+/// Returns the notice text about validators whose admission this node has not approved yet.
 pub(super) fn admissions(state: &State, me: &Hotkey) -> Option<String> {
     let coldkey = voter(state, me)?.coldkey;
     let (uid, candidate) = newest_candidate(state, coldkey)?;

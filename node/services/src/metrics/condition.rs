@@ -1,6 +1,6 @@
-//! Metrics of the node's present condition.
+//! Metrics for notices, the stake online and whether the node is up to date.
 //!
-//! They bypass the recorder, which cannot remove a series, so that they are absent while unknown.
+//! These must be absent while unknown, so they bypass the recorder, which cannot remove a series.
 
 use std::collections::BTreeSet;
 
@@ -27,7 +27,8 @@ pub(super) fn write(text: &mut Text, view: &View) {
             text.sample("ganglion_validator_missing_ratio", &format!("uid=\"{uid}\""), value);
         }
     }
-    // A worker that is down gets few calls or none, so failed calls do not show it.
+    // A worker that is down gets few or no calls, so the counter of failed calls would not reveal
+    // it.
     if let Some(worker) = view.worker() {
         let is_up =
             worker.fault().is_none() && matches!(*worker.state().borrow(), WorkerState::Ready(_));

@@ -17,18 +17,18 @@ const QUARANTINED: &str = "ganglion_store_set_aside";
 const SUSPENDED: &str = "ganglion_store_suspended";
 const SUSPENSIONS: &str = "ganglion_store_suspensions_total";
 
-/// How often names and sizes are read. A directory of a year has some 50,000 files, so the pause
-/// grows until reading takes a thousandth of the time.
+/// Minimum interval between scans of the data directory. A year's data has about 50,000 files, so
+/// the interval grows, up to [`EVERY_MAX`], to keep scanning at 0.1 % of the time.
 const EVERY: Duration = Duration::from_secs(15);
 const EVERY_MAX: Duration = Duration::from_secs(60);
 
-/// Shows what has not happened yet as 0.
+/// Initialises the suspension metrics to 0.
 pub(super) fn begin() {
     counter!(SUSPENSIONS).increment(0);
     gauge!(SUSPENDED).set(0.0);
 }
 
-/// Shows whether the disk takes no writes, so that nothing is signed.
+/// Records whether signing is suspended because the disk is not writable.
 pub fn suspended(now: bool) {
     gauge!(SUSPENDED).set(if now { 1.0 } else { 0.0 });
     if now {
@@ -36,18 +36,18 @@ pub fn suspended(now: bool) {
     }
 }
 
-/// Looks at the data directory now and then, for as long as it is run.
+/// Periodically measures the data directory. Runs until it is aborted.
 pub async fn watch_disk(dir: PathBuf) {
     loop {
         let began = Instant::now();
         let dir = dir.clone();
-        // It has nothing to say; if the runtime ends, so does this.
+        // The scan has no result, and is cancelled only when the runtime shuts down.
         let _ = tokio::task::spawn_blocking(move || measure(&dir)).await;
         tokio::time::sleep((began.elapsed() * 1_000).clamp(EVERY, EVERY_MAX)).await;
     }
 }
 
-/// A disk that cannot be read keeps its last figures.
+/// Updates the disk gauges. On a read error they keep their previous values.
 fn measure(dir: &Path) {
     match sizes(dir) {
         Ok(sizes) => {
@@ -96,7 +96,7 @@ mod tests {
         }
         let free = text.lines().find_map(|line| line.strip_prefix("ganglion_store_free_bytes "));
         assert!(free.unwrap().parse::<f64>().unwrap() > 0.0);
-        // One that is gone has no room to tell of, and stops nobody.
+        // A missing directory reports no free space, and causes no panic.
         assert!(!shown(&dir.path().join("gone")).contains("ganglion_store_free_bytes"));
     }
 }

@@ -56,12 +56,12 @@ const SYNC_VERIFIED: &str = "ganglion_sync_epochs_total";
 const SCORED: &str = "ganglion_tasks_scored_total";
 const VOID: &str = "ganglion_rounds_void_total";
 
-/// Phases of an epoch, as the driver names them.
+/// The driver's names for the phases of an epoch.
 const PHASES: [&str; 5] = ["waiting", "window", "lists", "agreement", "catching_up"];
-/// Uids with metrics of their own unless the configuration says otherwise.
+/// Default limit on the number of uids with per-uid metrics.
 pub const UIDS_MAX_DEFAULT: u32 = 256;
 
-/// Shows what has not happened yet as 0.
+/// Initialises the counters to 0, so that they are exported before their first event.
 pub(super) fn begin() {
     for name in [EPOCHS, MISSED, ROUNDS, SYNC_VERIFIED, SCORED, VOID, OWN_PAID] {
         counter!(name).increment(0);
@@ -84,7 +84,8 @@ pub(super) fn begin() {
     gauge!(SYNC_LEFT).set(0.0);
 }
 
-/// What a node signs by itself; certificates are put together from what others signed.
+/// The agreement messages that a node signs itself. Certificates only aggregate existing
+/// signatures.
 const SIGNED_STEPS: [Spoken; 4] =
     [Spoken::List, Spoken::Proposal, Spoken::Prevote, Spoken::Precommit];
 const TIMERS: [TimerKind; 4] =
@@ -99,12 +100,13 @@ const fn timer_name(timer: TimerKind) -> &'static str {
     }
 }
 
-/// What the driver counts.
+/// Records the driver's metrics.
 #[derive(Debug)]
 pub struct DriverMetrics {
     uids_max: u32,
     phase: Mutex<Option<(&'static str, Instant)>>,
-    /// Uids that have metrics: one that is given back shows zeros, for no series can be taken back.
+    /// The uids with per-uid series. The recorder cannot remove a series, so a deregistered uid is
+    /// set to 0.
     shown: Mutex<BTreeSet<u16>>,
     marking: Mutex<MarkingMetrics>,
     last_cut_time: AtomicU64,
@@ -117,7 +119,7 @@ impl Default for DriverMetrics {
 }
 
 impl DriverMetrics {
-    /// At most `uids_max` uids, the lowest, get metrics of their own.
+    /// Creates the metrics. Only uids below `uids_max` get per-uid series.
     #[must_use]
     pub const fn new(uids_max: u32) -> Self {
         Self {
@@ -129,13 +131,14 @@ impl DriverMetrics {
         }
     }
 
-    /// An item arrived: its kind, if it could be read, and the reason for which it went no further.
+    /// Counts a received item by its kind, if it could be decoded, and its rejection reason, if
+    /// any.
     pub fn item(&self, kind: Option<&'static str>, rejected: Option<&'static str>) {
         let (kind, result) = (kind.unwrap_or("unknown"), rejected.unwrap_or("accepted"));
         counter!(ITEMS, "kind" => kind, "result" => result).increment(1);
     }
 
-    /// A phase of the epoch that is being closed began.
+    /// Records the start of a phase of the epoch `closing`.
     pub fn phase(&self, closing: Epoch, phase: &'static str) {
         gauge!(CLOSING).set(float64(closing.get()));
         let now = Instant::now();
@@ -151,14 +154,14 @@ impl DriverMetrics {
         }
     }
 
-    /// A round of agreement began.
+    /// Records the start of an agreement round.
     pub fn round(&self, round: u32) {
         gauge!(ROUND).set(f64::from(round));
         counter!(ROUNDS).increment(1);
     }
 
-    /// An epoch was decided, or fetched: it has no latency then. `me` is this node's hotkey, `wall` its clock in
-    /// milliseconds.
+    /// Records a certified epoch; one that was synced from peers has no latency. `me` is this
+    /// node's hotkey, and `wall` its Unix time in milliseconds.
     pub fn certified(&self, certified: &Certified, tally: &Tally, me: &Hotkey, wall: u64) {
         let Certified { cut, result, state, .. } = certified;
         self.count_certified(certified, tally, me, wall);
@@ -171,7 +174,8 @@ impl DriverMetrics {
         marking.record(&result.rows, me, self.uids_max);
     }
 
-    /// [`Self::certified`] without the gauges that the next epoch overwrites.
+    /// Records a certified epoch like [`Self::certified`], but skips the gauges that the next epoch
+    /// would overwrite.
     pub fn count_certified(&self, certified: &Certified, tally: &Tally, me: &Hotkey, wall: u64) {
         let Certified { cut, result, state, latency_ms, .. } = certified;
         counter!(EPOCHS).increment(1);
@@ -179,11 +183,12 @@ impl DriverMetrics {
         match latency_ms {
             Some(latency) => {
                 histogram!(CERTIFY_SECONDS).record(Duration::from_millis(*latency));
-                // What was done long ago is no alarm for who only fetches it.
+                // Count offences only in live epochs, so that syncing old ones raises no alert.
                 for (kind, count) in &tally.offences {
                     counter!(EQUIVOCATIONS, "kind" => *kind).increment(*count);
                 }
-                // Deadlines fall together, whatever clocks say: they follow from decisions.
+                // Deadlines derive from decisions, not from clocks, so they coincide across nodes
+                // and reveal the clock offset.
                 let is_unknown = crate::clock::is_clamped(previous, cut.time);
                 let own =
                     float64(if is_unknown { cut.time } else { wall.saturating_sub(*latency) });
@@ -199,7 +204,8 @@ impl DriverMetrics {
         super::payout::count(result, state);
     }
 
-    /// Shows a certified state. A node calls this at its start, since the next epoch may never come.
+    /// Sets the metrics of a certified state. A node also calls this at startup, since a halted
+    /// subnet certifies no further epoch.
     pub fn state(&self, state: &State) {
         gauge!(CERTIFIED).set(float64(state.epoch().get()));
         counter!(EMISSION).absolute(state.chain().emitted.get());
@@ -231,7 +237,7 @@ impl DriverMetrics {
         gauge!(UIDS_LEFT_OUT).set(float(left_out));
     }
 
-    /// Stake and the age of weights, by uid.
+    /// Sets each uid's gauges for stake and weight age.
     fn seats(&self, state: &State) {
         let mut now = BTreeSet::new();
         for (uid, one) in state.participants() {
@@ -253,7 +259,7 @@ impl DriverMetrics {
         *shown = now;
     }
 
-    /// A message of agreement arrived.
+    /// Counts a received agreement message.
     pub fn message_received(&self, step: Spoken, rejected: Option<Rejection>) {
         let result = rejected.map_or("accepted", Rejection::name);
         counter!(RECEIVED, "step" => step.name(), "result" => result).increment(1);
@@ -265,7 +271,7 @@ impl DriverMetrics {
         self.message_received(step, rejected);
     }
 
-    /// This node signed something.
+    /// Counts an agreement message that this node signed.
     pub fn message_signed(&self, step: Spoken) {
         counter!(SIGNED, "step" => step.name()).increment(1);
     }
@@ -276,22 +282,22 @@ impl DriverMetrics {
         self.message_signed(step);
     }
 
-    /// A wait of agreement ran out.
+    /// Counts an expired agreement timeout.
     pub fn timed_out(&self, timer: TimerKind) {
         counter!(TIMEOUTS, "step" => timer_name(timer)).increment(1);
     }
 
-    /// Another result than this node's was shown.
+    /// Counts a proposed, certified or claimed result that differs from this node's.
     pub fn disagreed(&self, by: Disagreement) {
         counter!(DISAGREEMENTS, "by" => by.name()).increment(1);
     }
 
-    /// An epoch was missed.
+    /// Counts a missed epoch.
     pub fn missed(&self) {
         counter!(MISSED).increment(1);
     }
 
-    /// Catching up has come this far.
+    /// Records sync progress.
     pub fn syncing(&self, following: &SyncProgress) {
         let left = following.left();
         gauge!(SYNC_LEFT).set(float64(left));
@@ -306,7 +312,7 @@ impl DriverMetrics {
         self.syncing(following);
     }
 
-    /// A round of tasks was scored.
+    /// Records a scored round of tasks.
     pub fn scored(&self, tasks: u64, void: bool) {
         counter!(SCORED).increment(tasks);
         if void {
@@ -314,17 +320,17 @@ impl DriverMetrics {
         }
     }
 
-    /// Executing a cut took this long.
+    /// Records the time taken to execute a cut.
     pub fn executed(&self, time: Duration) {
         histogram!(EXECUTE).record(time);
     }
 
-    /// Storing an epoch took this long.
+    /// Records the time taken to store an epoch.
     pub fn store_commit(&self, time: Duration) {
         histogram!(STORE_COMMIT).record(time);
     }
 
-    /// Making signed statements durable took this long.
+    /// Records the time taken to sync signed messages to disk.
     pub fn store_sync(&self, time: Duration) {
         histogram!(STORE_SYNC).record(time);
     }

@@ -11,9 +11,9 @@ const ANSWERING: &str = "ganglion_http_answering";
 const TASKS: &str = "ganglion_tasks_total";
 const TASK_SECONDS: &str = "ganglion_task_seconds";
 
-/// Shows what has not happened yet as 0.
+/// Initialises the metrics to 0, so that they are exported before their first event.
 pub(super) fn begin() {
-    // What a node that cannot read its data, or is asked for too much, answers first.
+    // These are the first error responses of a node that cannot read its data or is overloaded.
     for status in ["500", "503"] {
         counter!(REQUESTS, "route" => "/v1/status", "status" => status).increment(0);
     }
@@ -26,8 +26,8 @@ pub(super) fn begin() {
     gauge!(ANSWERING).set(0.0);
 }
 
-/// A request that is being answered. One that is let go before its end, because who asked is gone, is counted no
-/// further.
+/// A guard for an HTTP request in flight. If it is dropped early because the client disconnected,
+/// no response is counted.
 #[derive(Debug)]
 pub struct Answering {
     since: Instant,
@@ -40,7 +40,7 @@ impl Answering {
         Self { since: Instant::now() }
     }
 
-    /// Counts the answer; `rejected` says why if it is none.
+    /// Counts the response. `rejected` is the error code of an error response.
     pub fn end(self, route: String, status: u16, rejected: Option<String>) {
         histogram!(SECONDS, "route" => route.clone()).record(self.since.elapsed());
         counter!(REQUESTS, "route" => route, "status" => status.to_string()).increment(1);
@@ -56,14 +56,14 @@ impl Drop for Answering {
     }
 }
 
-/// How a task from outside ended.
+/// The outcome of an external task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Task {
     /// At least one miner answered.
     Answered,
     /// Miners were asked, and none answered.
     Unanswered,
-    /// There is nobody to ask.
+    /// The subnet has no miner to ask.
     NoMiners,
 }
 
@@ -79,7 +79,7 @@ impl Task {
     }
 }
 
-/// Counts a task from outside.
+/// Records the outcome and duration of an external task.
 pub fn task_ended(task: Task, time: Duration) {
     counter!(TASKS, "result" => task.name()).increment(1);
     histogram!(TASK_SECONDS).record(time);

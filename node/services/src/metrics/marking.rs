@@ -43,7 +43,7 @@ const BY_UID: Names = Names {
     status: "ganglion_uid_marking_status",
 };
 
-/// What a group of series describes.
+/// The entity that a group of series describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Subject {
     Subnet,
@@ -62,11 +62,12 @@ impl MarkingMetrics {
         Self { shown: BTreeSet::new() }
     }
 
-    /// Records a result. Only uids below `uids_max` get series of their own.
+    /// Records an epoch's result. Only uids below `uids_max` get per-uid series.
     pub(super) fn record(&mut self, rows: &[ResultRow], me: &Hotkey, uids_max: u32) {
         let mut now: BTreeMap<Subject, Assessment> = BTreeMap::new();
         for (row, assessment) in rows.iter().filter_map(|row| Some((row, row.marking?))) {
-            // All rows have the same standards, but warming and exempt ones do not show a suspension.
+            // Any row gives the subnet's standards, but prefer a suspended one: the statuses
+            // `WarmingUp` and `Exempt` hide a suspension.
             if now.is_empty() || assessment.status == MarkingStatus::Suspended {
                 now.insert(Subject::Subnet, assessment);
             }
@@ -140,7 +141,8 @@ mod tests {
         ResultRow { hotkey: hotkey(uid), marking, ..result_row(uid.into()) }
     }
 
-    /// The samples after these results, on the node of uid 2 with per-uid metrics for 0 and 1.
+    /// Records these results on the node of uid 2, with per-uid metrics for uids 0 and 1, and
+    /// returns the samples.
     fn samples(results: &[&[ResultRow]]) -> BTreeSet<String> {
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || {

@@ -33,25 +33,26 @@ use crate::view::{Snapshot, View};
 const BUILD_INFO: &str = "ganglion_build_info";
 const MESSAGES_LOST: &str = "ganglion_driver_mail_lost_total";
 
-/// From a disk's best to an epoch that barely closed.
+/// Default histogram buckets in seconds, ranging from a fast disk write to a very slow agreement.
 const SECONDS: [f64; 14] =
     [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0, 30.0];
-/// Phases follow the epoch length: 2 s to a day.
+/// Histogram buckets for phase durations, which scale with the epoch length of 2 s to one day.
 const PHASE_BUCKETS: [f64; 12] =
     [0.01, 0.05, 0.1, 0.5, 1.0, 2.5, 5.0, 10.0, 60.0, 300.0, 1_200.0, 86_400.0];
-/// A request reads a snapshot or a few rows; each route has its own histogram, so few have to do.
+/// Histogram buckets for HTTP requests, which mostly do short reads. They are few because each
+/// route has its own histogram.
 const HTTP_BUCKETS: [f64; 7] = [0.001, 0.005, 0.025, 0.1, 0.5, 2.5, 10.0];
-/// Histograms hold what was observed until somebody drains them.
+/// Interval for draining histograms, which otherwise buffer samples without bound.
 const UPKEEP: Duration = Duration::from_secs(5);
 
-/// Installs the recorder of this process, describes its metrics and begins its counters.
+/// Installs the global recorder, registers the help texts and initialises the counters.
 ///
 /// # Errors
-/// If the process has a recorder already.
+/// If a recorder is already installed.
 pub fn install() -> Result<PrometheusHandle, BuildError> {
     let handle = builder()?.install_recorder()?;
     describe();
-    // The clock of the uptime starts here.
+    // Start measuring uptime.
     process::started();
     begin();
     Ok(handle)
@@ -64,7 +65,7 @@ fn builder() -> Result<PrometheusBuilder, BuildError> {
         .set_buckets_for_metric(Matcher::Full(http::SECONDS.into()), &HTTP_BUCKETS)
 }
 
-/// Registers the help texts of the table.
+/// Registers each metric's help text and unit.
 fn describe() {
     for metric in table::all() {
         let (name, meaning) = (metric.name, metric.meaning);
@@ -81,8 +82,8 @@ fn describe() {
     }
 }
 
-/// Shows what has not happened yet as 0, so that the first time can raise an alarm: what comes into
-/// being with its first event has no increase.
+/// Initialises the counters to 0. A series that first appears with its first event shows no
+/// increase, so alerts would miss that event.
 fn begin() {
     let commit = env!("GANGLION_COMMIT");
     gauge!(BUILD_INFO, "version" => env!("CARGO_PKG_VERSION"), "commit" => commit).set(1.0);
@@ -99,8 +100,8 @@ fn begin() {
     crate::registry_watcher::begin_metrics();
 }
 
-/// All metrics in the text format, with what is only looked at when somebody asks: where the node stands, and what
-/// libp2p counted by itself.
+/// Renders all metrics in the Prometheus text format, including those sampled at scrape time: the
+/// node's status and libp2p's own metrics.
 pub fn scrape(
     handle: &PrometheusHandle,
     (now, ready): (&Snapshot, bool),
@@ -113,7 +114,7 @@ pub fn scrape(
     text.into_string()
 }
 
-/// Like [`scrape`], and adds the node's present condition: notices and the stake online.
+/// Renders all metrics like [`scrape`], and adds those for notices and the stake online.
 pub fn scrape_view(handle: &PrometheusHandle, view: &View, ready: bool, of_libp2p: &str) -> String {
     let mut text = Text::new(scrape(handle, (&view.now(), ready), of_libp2p));
     condition::write(&mut text, view);
@@ -128,7 +129,7 @@ fn text_of(handle: &PrometheusHandle, of_libp2p: &str) -> String {
     text.into_string()
 }
 
-/// Drains histograms, for as long as it is run.
+/// Periodically drains the histograms. Runs until it is aborted.
 pub async fn upkeep(handle: PrometheusHandle) {
     let mut ticks = tokio::time::interval(UPKEEP);
     loop {
@@ -141,8 +142,8 @@ fn float(count: usize) -> f64 {
     u32::try_from(count).map_or(f64::MAX, f64::from)
 }
 
-/// Rounds above 2^53, where a gauge needs no more digits.
-#[allow(clippy::cast_precision_loss, reason = "a gauge shows some 16 digits at most")]
+/// Converts a value for a gauge. Rounding above 2^53 is acceptable there.
+#[allow(clippy::cast_precision_loss, reason = "gauges are floats")]
 fn float64(value: u64) -> f64 {
     value as f64
 }

@@ -23,10 +23,10 @@ const TO_HALT: &str = "ganglion_stake_to_halt_rao";
 const TO_CERTIFY: &str = "ganglion_stake_to_certify_rao";
 const FORKS: &str = "ganglion_forks";
 
-/// Roles, as a snapshot names them.
+/// The role names that `Snapshot::role` returns.
 const ROLES: [&str; 3] = ["validator", "miner", "observer"];
 
-/// Shows a snapshot, and whether the node does its part.
+/// Sets the status gauges from a snapshot and the node's readiness.
 pub(super) fn record(now: &Snapshot, ready: bool) {
     let flag = |holds: bool| if holds { 1.0 } else { 0.0 };
     let state = &now.state;
@@ -37,7 +37,7 @@ pub(super) fn record(now: &Snapshot, ready: bool) {
     gauge!(SIGNING).set(flag(seated && now.signing));
     gauge!(FORKS).set(float(now.forks.len()));
     gauge!(SYNC_LEFT).set(float64(epochs_left(now)));
-    // Until it has joined, a node has only the genesis state.
+    // A joining node has only the genesis state, so the remaining gauges would be misleading.
     if now.phase == "joining" {
         return;
     }
@@ -56,13 +56,13 @@ pub(super) fn record(now: &Snapshot, ready: bool) {
     gauge!(TO_CERTIFY).set(float64(stake_to_certify(total)));
 }
 
-/// Epochs that peers are known to be ahead, also if none of them can give the next one.
+/// Returns how many epochs peers are known to be ahead, even if they have all pruned the next one.
 fn epochs_left(now: &Snapshot) -> u64 {
     let pruned = now.stranded.map(|stranded| stranded.oldest);
     now.behind.max(pruned).map_or(0, |best| best.get().saturating_sub(now.state.epoch().get()))
 }
 
-/// Epochs since a validator's last row of weights; 0 for a miner, who sets none.
+/// Returns the epochs since a validator last set weights, or 0 for a miner.
 pub(super) fn weight_age(one: &Participant, epoch: u64) -> u64 {
     if one.role == Role::Validator { epoch.saturating_sub(one.last_update.get()) } else { 0 }
 }
@@ -118,7 +118,7 @@ mod tests {
         ] {
             assert!(validator.lines().any(|found| found == line), "{line} in {validator}");
         }
-        // A miner signs nothing that is voted on, whatever it may.
+        // A miner is not in the committee, so it reports 0 even if it is allowed to sign.
         let miner = shown(3, true, false);
         for line in ["ganglion_ready 0", "ganglion_signing 0", "ganglion_own_uid 2"] {
             assert!(miner.lines().any(|found| found == line), "{line} in {miner}");

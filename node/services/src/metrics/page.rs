@@ -20,7 +20,7 @@ Regenerate it with `GANGLION_REFERENCE=1 cargo test --workspace --lib --test it 
 [OPERATING.md](OPERATING.md#monitoring) explains monitoring. Scrape configurations, alerts with runbooks, and dashboards are in `deploy/`.
 ";
 
-/// The whole page.
+/// Renders `docs/METRICS.md`.
 #[must_use]
 pub fn page() -> String {
     let mut page = HEAD.to_owned();

@@ -1,7 +1,7 @@
-//! Metrics of the burn and the leader rule.
+//! Metrics for burned pay and the leader rule.
 //!
-//! The gauges bypass the recorder, which cannot remove a series, so that they are absent while there
-//! is no leader or challenger.
+//! The gauges must be absent while there is no leader or challenger, so they bypass the recorder,
+//! which cannot remove a series.
 
 use ganglion_consensus::ledger::{EpochResult, State, SubmissionStatus};
 use ganglion_types::Hotkey;
@@ -10,7 +10,8 @@ use metrics::counter;
 use super::text::Text;
 use super::{float, float64};
 
-/// Counts an epoch. The counters appear with the first epoch that has the rule.
+/// Updates the payout counters for an epoch. They first appear in an epoch with a burn or the
+/// leader rule.
 pub(super) fn count(result: &EpochResult, state: &State) {
     let outcome = result.header.extensions;
     if state.hyperparameters().extensions.active_payout().is_some() || !outcome.burned_pay.is_zero()
@@ -22,7 +23,8 @@ pub(super) fn count(result: &EpochResult, state: &State) {
     }
 }
 
-/// Writes the gauges. `result` is that of the state's last epoch, if the node has it in memory.
+/// Writes the leader rule's gauges. `result` is the last epoch's result, if the node has it in
+/// memory.
 pub(super) fn write(text: &mut Text, state: &State, result: Option<&EpochResult>, me: &Hotkey) {
     let extensions = state.hyperparameters().extensions;
     let Some(rules) = extensions.leader_rule() else { return };

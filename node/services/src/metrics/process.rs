@@ -22,13 +22,13 @@ const WORKERS: &str = "ganglion_runtime_workers";
 const TASKS: &str = "ganglion_runtime_tasks";
 const BUSY: &str = "ganglion_runtime_busy_seconds_total";
 
-/// When this process began to count.
+/// Returns the start of the uptime measurement, which the first call sets.
 pub(super) fn started() -> Instant {
     static STARTED: OnceLock<Instant> = OnceLock::new();
     *STARTED.get_or_init(Instant::now)
 }
 
-/// Records what is a gauge.
+/// Sets the process gauges.
 pub(super) fn record() {
     gauge!(UPTIME).set(started().elapsed().as_secs_f64());
     let status = read_system("/proc/self/status").unwrap_or_default();
@@ -36,7 +36,7 @@ pub(super) fn record() {
         gauge!(MEMORY).set(bytes);
     }
     if let Ok(entries) = fs::read_dir("/proc/self/fd") {
-        // The directory itself is open while it is read.
+        // Exclude the descriptor that is used to read this directory.
         gauge!(FDS).set(float(entries.count().saturating_sub(1)));
     }
     let limits = read_system("/proc/self/limits").unwrap_or_default();
@@ -53,7 +53,8 @@ pub(super) fn record() {
     }
 }
 
-/// Writes what is a counter with a fraction: the facade counts whole numbers only.
+/// Writes the fractional counters directly, because the `metrics` crate supports only integer
+/// counters.
 pub(super) fn write(text: &mut Text) {
     let stat = read_system("/proc/self/stat").unwrap_or_default();
     if let Some(seconds) = cpu_seconds(&stat) {
@@ -66,19 +67,19 @@ pub(super) fn write(text: &mut Text) {
     }
 }
 
-/// The figure of `   1234 kB`, in bytes.
+/// Parses a value such as `1234 kB` into bytes.
 fn kib(text: &str) -> Option<f64> {
     let kib: u32 = text.trim().strip_suffix("kB")?.trim().parse().ok()?;
     Some(f64::from(kib) * 1_024.0)
 }
 
-/// The line `VmRSS:   1234 kB` of `/proc/self/status`.
+/// Parses the `VmRSS` line of `/proc/self/status` into bytes.
 fn resident_bytes(status: &str) -> Option<f64> {
     kib(status.lines().find_map(|line| line.strip_prefix("VmRSS:"))?)
 }
 
-/// User and system time of `/proc/self/stat`: fields 14 and 15, the second being a name in
-/// parentheses that may hold anything. The kernel shows them in hundredths of a second.
+/// Returns user plus system CPU time from `/proc/self/stat`: fields 14 and 15, in hundredths of a
+/// second. Field 2 is a parenthesised name that may contain any character.
 fn cpu_seconds(stat: &str) -> Option<f64> {
     let (_, after_name) = stat.rsplit_once(')')?;
     let mut fields = after_name.split_ascii_whitespace().skip(11);

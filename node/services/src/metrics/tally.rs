@@ -1,5 +1,5 @@
-//! Counts the outcomes of an epoch's items when the epoch is stored, and reports them once it is known
-//! how the epoch was closed.
+//! Counts the outcomes of an epoch's items when the epoch is stored. They are reported later, once
+//! it is known whether the epoch was decided live or synced.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,23 +7,23 @@ use ganglion_consensus::ledger::{CommitKey, Outcome, State};
 use ganglion_subnet::Commit;
 use ganglion_types::{Body, Evidence, ItemId};
 
-/// Kinds of evidence.
+/// The kinds of equivocation evidence.
 pub(super) const OFFENCES: [&str; 4] = ["vote", "proposal", "weights", "weight_commit"];
-/// What becomes of a hidden row of weights.
+/// The possible outcomes of a committed weight vector.
 pub(super) const REVEALS: [&str; 5] =
     ["applied", "superseded", "equivocated", "outdated", "expired"];
 
-/// What an epoch's items came to.
+/// Outcome counts for an epoch's evidence and weight reveals.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
     /// Evidence that took effect, by kind.
     pub offences: BTreeMap<&'static str, u64>,
-    /// Hidden rows that were shown, or not, by what became of them.
+    /// Committed weight vectors that were revealed or expired, by outcome.
     pub reveals: BTreeMap<&'static str, u64>,
 }
 
 impl Tally {
-    /// Counts an epoch; `before` is the state that it was executed on.
+    /// Counts the outcomes in an epoch. `before` is the state on which it was executed.
     #[must_use]
     pub fn of(commit: &Commit, before: &State) -> Self {
         let outcomes: BTreeMap<ItemId, &Outcome> =
@@ -64,7 +64,7 @@ fn offence(evidence: &Evidence) -> &'static str {
     OFFENCES.into_iter().find(|known| *known == name).unwrap_or("vote")
 }
 
-/// None for what only waits.
+/// Returns the label for a reveal's outcome, or `None` for outcomes that are not counted.
 const fn word(outcome: &Outcome) -> Option<&'static str> {
     match outcome {
         Outcome::Applied => Some("applied"),
@@ -149,7 +149,7 @@ mod tests {
             let (one, other) = (vote(round, 1), vote(round, 2));
             Item::evidence(*state.subnet(), Evidence::of_votes(&one, &other).unwrap())
         };
-        // Only one of two against the same key takes effect.
+        // Of two pieces of evidence against the same key, only one takes effect.
         let closed = close(&state, vec![evidence(0), evidence(1)]);
         let tally = Tally::of(&closed, &state);
         assert_eq!((tally.offences, tally.reveals.len()), ([("vote", 1)].into(), 0));

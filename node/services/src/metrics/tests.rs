@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use super::*;
 
-/// Files of Rust under a directory of the workspace.
+/// Lists the Rust files under `dir`, recursively.
 fn sources(dir: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir).unwrap() {
@@ -21,7 +21,8 @@ fn sources(dir: &Path) -> Vec<PathBuf> {
     found
 }
 
-/// Whole strings of the sources that could name a metric. The table itself is left out.
+/// Returns the string literals in the sources that look like metric names, excluding the table and
+/// tests.
 fn named() -> BTreeSet<String> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let mut names = BTreeSet::new();
@@ -41,7 +42,7 @@ fn named() -> BTreeSet<String> {
     names
 }
 
-/// Crates, in logs.
+/// Returns whether `name` is a crate name used as a log target, rather than a metric.
 fn is_crate(name: &str) -> bool {
     matches!(name, "ganglion_p2p" | "ganglion_chain")
 }
@@ -55,7 +56,7 @@ fn what_is_counted_is_in_the_table_and_the_reverse() {
     assert!(untold.is_empty(), "not in node/services/src/metrics/table: {untold:?}");
     let uncounted: Vec<&String> =
         told.difference(&counted).filter(|name| !of_libp2p.contains(name.as_str())).collect();
-    assert!(uncounted.is_empty(), "in the table, and nowhere counted: {uncounted:?}");
+    assert!(uncounted.is_empty(), "in the table, but never recorded: {uncounted:?}");
 }
 
 #[test]

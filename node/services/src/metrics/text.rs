@@ -1,43 +1,44 @@
-//! Writes the Prometheus text format for metrics that bypass the facade.
+//! Writes the Prometheus text format for metrics that bypass the `metrics` recorder.
 
 use std::fmt::Write as _;
 
 use super::table::{self, Kind, Label, Metric, Values};
 
-/// Lines of one metric that are taken over at most: the most that one has is a histogram of six topics.
+/// Maximum number of series copied per libp2p metric. The largest is a histogram over six topics.
 const SERIES_MAX: usize = 128;
 
-/// A scrape that is being written.
+/// A scrape response under construction.
 #[derive(Debug)]
 pub(super) struct Text {
     text: String,
-    /// The family that was written last.
+    /// The metric family that was written last.
     family: &'static str,
 }
 
 impl Text {
-    /// Goes on after what the exporter wrote.
+    /// Creates a response that appends to the exporter's output.
     pub(super) const fn new(text: String) -> Self {
         Self { text, family: "" }
     }
 
-    /// One sample of a metric of the table, after the head of its family; `labels` is what stands in the
-    /// braces. Samples of one family come one after the other. What the table lacks is left out.
+    /// Appends one sample, preceded by its `HELP` and `TYPE` lines if it starts a family. `labels`
+    /// is the text between the braces. Samples of one family must be consecutive. Metrics missing
+    /// from the table are ignored.
     pub(super) fn sample(&mut self, name: &str, labels: &str, value: f64) {
         let Some(metric) = table::all().find(|one| one.name == name) else { return };
         if self.family != metric.name {
             self.family = metric.name;
             self.head(metric);
         }
-        // A string takes whatever is written to it.
+        // Writing to a `String` cannot fail.
         let _ = match labels {
             "" => writeln!(self.text, "{name} {value}"),
             labels => writeln!(self.text, "{name}{{{labels}}} {value}"),
         };
     }
 
-    /// Takes over what another library wrote in the format of `OpenMetrics`, as far as the table has it: other metrics,
-    /// other labels and series past a bound stay out.
+    /// Copies the `wanted` metrics from another library's `OpenMetrics` output. Series with
+    /// unlisted labels, or beyond [`SERIES_MAX`], are dropped.
     pub(super) fn foreign(&mut self, other: &str, wanted: &[Metric]) {
         for metric in wanted {
             let mut taken = 0;
@@ -57,7 +58,7 @@ impl Text {
                 if taken == 1 {
                     self.head(metric);
                 }
-                // A string takes whatever is written to it.
+                // Writing to a `String` cannot fail.
                 let _ = match labels.as_str() {
                     "" => writeln!(self.text, "{name} {value}"),
                     labels => writeln!(self.text, "{name}{{{labels}}} {value}"),
@@ -76,7 +77,7 @@ impl Text {
     }
 }
 
-/// Whether a series of that name is a part of the metric.
+/// Returns whether the series `name` belongs to `metric`.
 fn is_of(metric: &Metric, name: &str) -> bool {
     let ends: &[&str] = match metric.kind {
         Kind::Histogram => &["_bucket", "_sum", "_count"],
@@ -85,8 +86,8 @@ fn is_of(metric: &Metric, name: &str) -> bool {
     name.strip_prefix(metric.name).is_some_and(|end| ends.contains(&end))
 }
 
-/// The labels as the table has them; none if they say what it does not allow. A topic is named by its last part, as
-/// everywhere else, where libp2p gives its full name.
+/// Rewrites libp2p's labels to match the table, or returns `None` if the table does not allow them.
+/// Full topic names are shortened to their last segment, as in the other metrics.
 fn relabelled(metric: &Metric, labels: &str) -> Option<String> {
     let mut kept: Vec<String> = Vec::new();
     for label in labels.split(',').filter(|label| !label.is_empty()) {

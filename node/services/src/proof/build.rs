@@ -18,42 +18,42 @@ use prost::Message as _;
 use crate::audit::{ASK_AN_ARCHIVE, AuditError, Replay};
 use crate::codes::store::of_the_store;
 
-/// Why there is no proof.
+/// An error from building a proof.
 #[derive(Debug, thiserror::Error)]
 pub enum BuildError {
-    /// Not decided here, or before the checkpoint.
+    /// The epoch is not certified on this node, or precedes the checkpoint.
     #[error("cannot prove epoch {epoch}: this node has epochs {first} to {last}")]
     NotHere {
         /// The epoch.
         epoch: Epoch,
-        /// The checkpoint.
+        /// The checkpoint's epoch.
         first: Epoch,
-        /// The last one.
+        /// The node's last certified epoch.
         last: Epoch,
     },
-    /// Before the first epoch here.
+    /// The checkpoint precedes the contiguous run of stored epochs.
     #[error(
         "the cuts from epoch {from} on are not all stored: this node started from a snapshot of epoch {first}"
     )]
     TooEarly {
-        /// The checkpoint.
+        /// The checkpoint's epoch.
         from: Epoch,
-        /// The first epoch here.
+        /// The first epoch of the stored run.
         first: Epoch,
     },
-    /// Too far from the checkpoint.
+    /// The epoch is too far after the checkpoint.
     #[error("there are more than {LINKS_MAX} epochs between the checkpoint and epoch {epoch}")]
     TooFar {
         /// The epoch.
         epoch: Epoch,
     },
-    /// Its rows were pruned.
+    /// The epoch's result rows were pruned.
     #[error("the rows of epoch {epoch} are no longer stored on this node")]
     Pruned {
         /// The epoch.
         epoch: Epoch,
     },
-    /// It held no uid.
+    /// The hotkey had no uid in the epoch.
     #[error("{hotkey} has no row in epoch {epoch}")]
     NoRow {
         /// The epoch.
@@ -64,21 +64,21 @@ pub enum BuildError {
     /// The store failed.
     #[error("{0}")]
     Store(#[from] StoreError),
-    /// Bytes in the store cannot be read.
+    /// A stored epoch cannot be decoded.
     #[error("cannot read epoch {epoch} from the store: {source}")]
     Stored {
         /// The epoch.
         epoch: Epoch,
-        /// What is wrong.
+        /// The decoding error.
         source: DecodeError,
     },
-    /// A committee had to be computed again, and could not.
+    /// The replay needed to recompute a committee failed.
     #[error("{0}")]
     Replay(#[from] AuditError),
 }
 
 impl BuildError {
-    /// Whether other nodes may still have what is missing.
+    /// Returns whether the data is missing only locally, so that another node may still have it.
     #[must_use]
     pub const fn is_gone(&self) -> bool {
         matches!(
@@ -124,9 +124,9 @@ impl Diagnose for BuildError {
     }
 }
 
-/// Proves the row of `hotkey` in `epoch` for whoever believes the cut of `from`.
+/// Proves the result row of `hotkey` in `epoch` to a verifier that trusts the cut of epoch `from`.
 ///
-/// Committees that were not kept are computed again, from the nearest snapshot on.
+/// Committees that are not stored are recomputed from the nearest snapshot.
 ///
 /// # Errors
 /// See [`BuildError`].
@@ -163,8 +163,8 @@ pub(super) fn stored<T: Canonical>(epoch: Epoch, bytes: Option<Vec<u8>>) -> Resu
         .map_err(|source| BuildError::Stored { epoch, source })
 }
 
-/// The epochs after the checkpoint. Certificates are left out where the committee stays, and so are
-/// committees that are those of the epoch before.
+/// Builds a link for each epoch after the checkpoint. A certificate is included only before a
+/// committee change and for the last epoch, and a committee only when it changes.
 fn links(
     reader: &Reader,
     manifest: &Arc<Manifest>,
@@ -194,7 +194,7 @@ fn links(
     Ok(links)
 }
 
-/// Finds committees by their root.
+/// Looks up past committees in the store, or recomputes them by replay.
 pub(super) struct Committees<'a> {
     pub(super) reader: &'a Reader,
     pub(super) manifest: &'a Arc<Manifest>,
@@ -202,7 +202,7 @@ pub(super) struct Committees<'a> {
 }
 
 impl Committees<'_> {
-    /// The committee that closes `epoch`.
+    /// Returns the committee that certifies `epoch`, whose digest is `root`.
     pub(super) fn before(
         &mut self,
         epoch: Epoch,
@@ -216,7 +216,8 @@ impl Committees<'_> {
             return Ok(members_of(&committee));
         }
         let mut replay = match self.replay.take() {
-            // Genesis needs no items.
+            // The first committee comes from the genesis state, which is available even if items
+            // were pruned.
             _ if epoch == Epoch::GENESIS.next() => {
                 Replay::new(self.reader, Arc::clone(self.manifest))?
             }
@@ -232,7 +233,7 @@ impl Committees<'_> {
     }
 }
 
-/// The row of a hotkey, and its place under the result root.
+/// Returns a hotkey's result row and its Merkle proof against the result root.
 fn row(
     reader: &Reader,
     epoch: Epoch,

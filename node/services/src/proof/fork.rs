@@ -12,43 +12,45 @@ use ganglion_types::{Cut, Epoch, EpochProof, Fork, Manifest};
 use super::BuildError;
 use super::build::{Committees, stored};
 
-/// Why a proof accuses nobody.
+/// The reason why a proof does not show a fork.
 #[derive(Debug, thiserror::Error)]
 pub enum ForkError {
-    /// Of another subnet.
+    /// The proof is for another subnet.
     #[error("the proof is for a different subnet")]
     Subnet,
-    /// Nothing in it is about an epoch that is here.
+    /// None of the proof's epochs is stored on this node.
     #[error(
         "none of the proof's epochs is stored on this node, which has epochs {first} to {last}"
     )]
     NotHere {
-        /// The first epoch here.
+        /// The node's first stored epoch.
         first: Epoch,
-        /// The last one.
+        /// The node's last stored epoch.
         last: Epoch,
     },
-    /// One history.
+    /// The proof's cuts match this node's.
     #[error("every cut in the proof matches this node's: there is no fork")]
     Same,
-    /// A claim.
+    /// The proof has a different cut, but no valid certificate for it.
     #[error(
         "the proof has a different cut for epoch {epoch}, but no certificate from the committee that closed it on this node"
     )]
     Unproven {
-        /// The first epoch with another cut.
+        /// The first epoch whose cut differs.
         epoch: Epoch,
     },
-    /// The store has not what it needs.
+    /// The required data could not be read from the store.
     #[error("{0}")]
     Store(#[from] BuildError),
 }
 
-/// The first epoch of the proof that is certified here with another cut, with both certificates: more than a third of the
-/// committee's stake has signed both, or has let others sign.
+/// Finds the first epoch for which the proof certifies a different cut than this node's, and
+/// returns both certificates. More than a third of the committee's stake then signed both, or had
+/// its keys used by others.
 ///
-/// Nothing of the proof is believed but the certificate, which has to be by the committee that closed this epoch here. So
-/// it need not start from anything that is known here, and a fork is found in the first epoch whose committee both histories share.
+/// Only the proof's certificates are used, and each is verified against this node's committee for
+/// that epoch. The proof therefore needs no trusted checkpoint, and a fork is found in the first
+/// differing epoch whose committee both histories share.
 ///
 /// # Errors
 /// See [`ForkError`].

@@ -8,7 +8,7 @@ use ganglion_types::{Epoch, EpochProof, MerkleProof, merkle};
 
 use super::BuildError;
 
-/// A result's header and its path to the result root.
+/// A result's header and its Merkle proof against the result root.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HeaderProof {
     pub(super) row: Vec<u8>,
@@ -16,8 +16,8 @@ pub struct HeaderProof {
 }
 
 impl HeaderProof {
-    /// Proves the header of an epoch if it has burned pay or standings. Other proofs keep the form that
-    /// earlier verifiers accept.
+    /// Proves an epoch's result header if it has burned pay or leader standings. Otherwise returns
+    /// `None`, so that older verifiers still accept the proof file.
     ///
     /// # Errors
     /// If the store fails.
@@ -31,7 +31,7 @@ impl HeaderProof {
         Ok(merkle::prove(leaves, 0).map(|merkle| Self { row, merkle }))
     }
 
-    /// Checks it against the last cut of a verified proof.
+    /// Verifies the header against the last cut of an already verified proof.
     pub(super) fn verify(&self, proof: &EpochProof) -> Result<ResultExtensions, ProofError> {
         let cut = proof.links.last().map_or(&proof.checkpoint, |link| &link.cut);
         if self.merkle.index != 0
@@ -43,7 +43,7 @@ impl HeaderProof {
     }
 }
 
-/// A header of a later release reads as one without extensions.
+/// Decodes a header's extensions. A header from a later release that cannot be decoded yields none.
 fn extensions(row: &[u8]) -> ResultExtensions {
     ResultHeader::from_bytes(row).map(|header| header.extensions).unwrap_or_default()
 }

@@ -20,53 +20,53 @@ pub use build::{BuildError, build};
 pub use fork::{ForkError, fork};
 pub use header::HeaderProof;
 
-/// The format that this page and `docs/spec/proofs.md` describe.
+/// Schema identifier of the proof format specified in `docs/spec/proofs.md`.
 pub const SCHEMA: &str = "ganglion/proof/1";
-/// Bytes of a whole file.
+/// Maximum size of a proof file.
 pub const FILE_BYTES_MAX: usize = 64 << 20;
 
-/// Why a file proves nothing.
+/// The reason why a proof file was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Refusal {
-    /// Too long to be read.
+    /// The file exceeds [`FILE_BYTES_MAX`].
     #[error("the file is larger than {FILE_BYTES_MAX} bytes")]
     Size,
-    /// Not JSON, or not of this form.
+    /// The file is not valid JSON, or has the wrong structure.
     #[error("malformed proof file: {0}")]
     Json(String),
-    /// Another format.
+    /// The file has an unsupported schema.
     #[error("unsupported proof schema {0:?}: expected {SCHEMA:?}")]
     Schema(String),
-    /// Too many epochs.
+    /// The file has too many epochs.
     #[error("the file has {links} epochs; the limit is {LINKS_MAX}")]
     Bounds {
-        /// How many it has.
+        /// The number of epochs in the file.
         links: usize,
     },
-    /// Something that should be lower-case hexadecimal of some length.
+    /// A field is not lowercase hex of the expected length.
     #[error("invalid {field}: expected lowercase hex of the correct length")]
     Hex {
-        /// Where it stands.
+        /// The field's path.
         field: String,
     },
-    /// Bytes that are not the canonical encoding of what they should be.
+    /// A field's bytes are not a canonical encoding.
     #[error("{field} is not canonical: {source}")]
     Encoding {
-        /// Where it stands.
+        /// The field's path.
         field: String,
-        /// What is wrong.
+        /// The decoding error.
         source: DecodeError,
     },
-    /// The cut in the file is not the one that it says it starts from.
+    /// The checkpoint's cut does not match the id or epoch stated in the file.
     #[error("the checkpoint's cut does not match the id or epoch stated in the file")]
     CheckpointCut,
-    /// It is read, and does not prove what it says.
+    /// The file is well-formed, but its proof is invalid.
     #[error("{0}")]
     Proof(#[from] ProofError),
 }
 
 impl Refusal {
-    /// The code that every verifier gives for this reason.
+    /// Returns the rejection code, which is the same in every verifier implementation.
     #[must_use]
     pub const fn code(&self) -> &'static str {
         match self {
@@ -94,10 +94,10 @@ struct File {
     header: Option<Header>,
 }
 
-/// A [`File`] whose links are only counted, which takes no memory.
+/// A [`File`] parsed without allocating its links, so that their number can be checked first.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
-#[allow(dead_code, reason = "the other fields must be there")]
+#[allow(dead_code, reason = "the unused fields are still required in the JSON")]
 struct Outline {
     schema: String,
     subnet: IgnoredAny,
@@ -142,22 +142,22 @@ struct Claim {
     merkle: String,
 }
 
-/// What may be left out may not be null.
+/// Deserialises an optional field that may be omitted, but must not be `null`.
 fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(from: D) -> Result<Option<T>, D::Error> {
     T::deserialize(from).map(Some)
 }
 
-/// A proof as it was read, with the checkpoint that it says it starts from.
+/// A parsed proof file that has not been verified.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ProofFile {
-    /// Where it says it starts.
+    /// The checkpoint from which the file claims to start.
     pub checkpoint: Checkpoint,
-    /// What it holds.
+    /// The decoded proof.
     pub proof: EpochProof,
 }
 
 impl ProofFile {
-    /// The JSON of a proof, with a newline at its end.
+    /// Serialises a proof as JSON with a trailing newline.
     #[must_use]
     pub fn to_json(proof: &EpochProof) -> String {
         let mut text = serde_json::to_string_pretty(&Self::to_value(proof)).unwrap_or_default();
@@ -165,13 +165,13 @@ impl ProofFile {
         text
     }
 
-    /// The same as a value.
+    /// Converts a proof to a JSON value, without a header proof.
     #[must_use]
     pub fn to_value(proof: &EpochProof) -> serde_json::Value {
         Self::to_value_with(proof, None)
     }
 
-    /// The same, with a proof of the result's header.
+    /// Converts a proof to a JSON value, with an optional proof of the result's header.
     #[must_use]
     pub fn to_value_with(proof: &EpochProof, header: Option<&HeaderProof>) -> serde_json::Value {
         let text = |bytes: Vec<u8>| hex(&bytes);
@@ -204,7 +204,7 @@ impl ProofFile {
         serde_json::to_value(file).unwrap_or_default()
     }
 
-    /// Reads a file, as far as that needs no checkpoint.
+    /// Parses a proof file without verifying it against a checkpoint.
     ///
     /// # Errors
     /// See [`Refusal`].
@@ -233,7 +233,7 @@ impl ProofFile {
     }
 }
 
-/// An object may be given as such only, never as the list of its values.
+/// Rejects structs that are encoded as JSON arrays, which serde would otherwise accept.
 fn only_objects(file: &serde_json::Value) -> Result<(), Refusal> {
     let links = file["links"].as_array().into_iter().flatten();
     let parts = [file, &file["checkpoint"], &file["claim"]]
@@ -246,7 +246,7 @@ fn only_objects(file: &serde_json::Value) -> Result<(), Refusal> {
     }
 }
 
-/// A file whose hexadecimal is read.
+/// A proof file with its hex fields decoded to bytes.
 struct Raw {
     subnet: SubnetId,
     checkpoint: Checkpoint,
@@ -256,7 +256,7 @@ struct Raw {
     hotkey: Hotkey,
     row: Vec<u8>,
     merkle: Vec<u8>,
-    /// The row and its Merkle proof.
+    /// The header row and its Merkle proof.
     header: Option<(Vec<u8>, Vec<u8>)>,
 }
 
@@ -344,18 +344,19 @@ fn canonical<T: Canonical>(field: String, bytes: &[u8]) -> Result<T, Refusal> {
         .map_err(|source| Refusal::Encoding { field, source })
 }
 
-/// Checks a file from a checkpoint on.
+/// Verifies a proof file against a trusted checkpoint.
 ///
 /// # Errors
-/// The first rule that is broken, in the order of `docs/spec/proofs.md`.
+/// The first failed check, in the order of `docs/spec/proofs.md`.
 pub fn check(bytes: &[u8], checkpoint: Checkpoint) -> Result<(EpochProof, Proven), Refusal> {
     check_with_header(bytes, checkpoint).map(|(proof, proven, _)| (proof, proven))
 }
 
-/// Like [`check`], and also returns the burned pay and the standings if the file proves them.
+/// Verifies a proof file against a trusted checkpoint. Also returns the burned pay and the leader
+/// standings if the file proves them.
 ///
 /// # Errors
-/// As for [`check`].
+/// The first failed check, in the order of `docs/spec/proofs.md`.
 pub fn check_with_header(
     bytes: &[u8],
     checkpoint: Checkpoint,

@@ -1,4 +1,4 @@
-//! The causes of lost score, and detection of those that follow from the node's current state.
+//! The causes of lost score, and a diagnosis from the node's current state.
 
 use ganglion_api::rounds::RoundProblem;
 use ganglion_base::text;
@@ -9,7 +9,7 @@ use crate::view::View;
 
 macro_rules! causes {
     ($($variant:ident $name:literal,)+) => {
-        /// Why score was lost. The names are part of the API.
+        /// A cause of lost score. The names are part of the API.
         #[derive(Clone, Copy, Debug, PartialEq, Eq)]
         pub enum Cause {
             $(#[doc = concat!("Reported as `", $name, "`.")] $variant,)+
@@ -54,7 +54,7 @@ impl Cause {
     }
 }
 
-/// Why a worker takes no calls; `None` if it does.
+/// Returns why the worker cannot accept calls, or `None` if it can.
 pub fn worker_problem(worker: Option<&WorkerHandle>) -> Option<(Cause, String)> {
     let Some(worker) = worker else {
         let message =
@@ -89,7 +89,8 @@ pub fn worker_problem(worker: Option<&WorkerHandle>) -> Option<(Cause, String)> 
     })
 }
 
-/// What keeps a node with so many connected peers from doing its work right now.
+/// Returns the problem, if any, that currently keeps the node out of rounds. `peers` is the number
+/// of connected peers.
 pub fn current_problem(view: &View, peers: usize) -> Option<(Cause, String)> {
     let (registered, alone, behind) = view.read(|now| {
         let behind = now.behind.is_some() || now.joining.is_some();
@@ -113,7 +114,7 @@ pub fn current_problem(view: &View, peers: usize) -> Option<(Cause, String)> {
             .and_then(|uid| now.state.participant(uid))
             .is_some_and(|one| one.role == Role::Miner)
     });
-    // The miners of a competition run no worker, and with external weights nobody does.
+    // A competition's miners need no worker, nor does any node with external weights.
     let is_external = view.read(|now| now.state.hyperparameters().extensions.external_weights);
     worker_problem(view.worker()).filter(|_| !(is_external || (is_miner && is_competition(view))))
 }

@@ -17,20 +17,20 @@ use crate::view::View;
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::rounds::events";
 
-/// Faultless rounds in a row after which a miner must have incentive: weights are revealed an epoch
-/// after their round.
+/// Number of consecutive problem-free rounds after which a miner is expected to have an incentive.
+/// This allows for weights being revealed an epoch after their round.
 const ROUNDS_TO_INCENTIVE: usize = 4;
 
 fn own_role(view: &View) -> Option<Role> {
     view.read(|now| Some(now.state.participant(now.uid()?)?.role))
 }
 
-/// Changes the running round.
+/// Applies `change` to the current round's record.
 fn update(view: &View, change: impl FnOnce(&mut Round)) {
     view.rounds().update(view.state().next_epoch(), change);
 }
 
-/// Takes a step of the running round.
+/// Records an event of the current round.
 pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
     match event {
         RoundEvent::Opened { epoch, at } => open(view, epoch, clock.instant(at).into()),
@@ -79,7 +79,8 @@ fn open(view: &View, epoch: Epoch, at: Instant) {
         view.rounds().open(Round::new(&state, role));
     }
     let Some(worker) = view.worker() else { return };
-    // Before the round's jobs, which therefore run with these.
+    // Configure the worker before the round's jobs start, so that they use the current task
+    // parameters.
     worker.configure(state.task_params().map(worker_params));
     match role {
         Some(Role::Validator) => worker.set_role(worker::Role::Validator),
@@ -114,7 +115,8 @@ const fn absence_text(absence: Absence) -> &'static str {
 }
 
 fn void(round: &mut Round, reason: VoidReason) {
-    // This reason protects the moving average, which the worker's own weights replace.
+    // `FewAnswers` only protects the moving average, which is unused when the worker sets the
+    // weights.
     if round.is_weighed && matches!(reason, VoidReason::FewAnswers) {
         return;
     }
@@ -131,7 +133,8 @@ fn void(round: &mut Round, reason: VoidReason) {
             "the round is void: the miners that answered hold less than half of all average scores. \
              Check that this node can reach the others",
         ),
-        // The job has said why, unless the scorer answered without a score.
+        // The scoring job has already recorded the cause, unless the scorer replied without a
+        // score.
         VoidReason::NoScores if round.has_problems() => return,
         VoidReason::NoScores => {
             (Cause::ScorerFailed, "the scorer failed: it returned no number from 0 to 1")
@@ -171,24 +174,24 @@ fn marked(round: &mut Round, outcome: MarkOutcome) {
     round.problem(Cause::NotMarked, message);
 }
 
-/// Takes a validator's mean scores.
+/// Records the mean score that this validator gave each miner.
 pub fn on_scores(view: &View, miners: &[MinerScore]) {
     update(view, |round| {
-        // These means count a pending score as 0.
+        // These means count pending scores as 0, so ignore them if the worker sets the weights.
         if !round.is_weighed {
             miners.iter().for_each(|one| round.miner_scored(&one.hotkey, one.score));
         }
     });
 }
 
-/// Notes that the network refused the item with a miner's answers for its size.
+/// Records that the network rejected this miner's answers as too large.
 pub fn on_answers_too_large(view: &View) {
     let message = "the answers to all validators together were too large for one message of round \
                    format 1. The subnet needs a smaller batch_size, or max_output_bytes";
     update(view, |round| round.problem(Cause::TooLarge, message.into()));
 }
 
-/// Ends the round of an epoch that was certified, and logs it. `peers` counts the connected peers.
+/// Finishes and logs the round of a certified epoch. `peers` returns the number of connected peers.
 pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     if view.rounds().rounds().back().is_none_or(|round| round.epoch() != epoch) {
         return;
@@ -209,7 +212,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
         finish_mining(round, unpaid == Some(true) && streak >= ROUNDS_TO_INCENTIVE);
     }
     let (summary, mut problems) = (round.summary(), round.problems());
-    // Only a node that has lost its uid is warned: a newcomer may be registering right now.
+    // Warn only if the node lost its uid, since a new node may still be registering.
     let is_expected = is_newcomer && round.has_only(Cause::NotRegistered);
     drop(rounds);
     update_notice(view);

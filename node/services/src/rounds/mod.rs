@@ -1,8 +1,8 @@
-//! The round report: what this node did in its recent rounds of tasks, and why it lost score.
+//! The round report: this node's activity in recent scoring rounds, and why it lost score.
 //!
-//! The driver opens and finishes rounds ([`events`]); jobs fill them in. The API, `/readyz`, metrics and
-//! the log all show the same [`Round`]s. A validator gives each miner its own row of them, which the miner
-//! adds to its rounds.
+//! The driver opens and finishes rounds ([`events`]), and jobs fill them in. The API, `/readyz`,
+//! metrics and the log all show the same [`Round`]s. A miner also requests its scores from
+//! validators, and adds them to its own rounds.
 
 mod cause;
 pub mod events;
@@ -22,10 +22,10 @@ pub use own_scores::{VALIDATORS_MAX, first_wanted, receive_rows, update_notice, 
 pub use round::{Outcome, Round};
 pub use rows::rows_for;
 
-/// Rounds that are kept.
+/// Number of recent rounds that are kept.
 pub const ROUNDS_MAX: usize = 32;
 
-/// The recent rounds, oldest first. Clones share them.
+/// The records of recent rounds, oldest first. Clones share the same records.
 #[derive(Clone, Debug, Default)]
 pub struct RoundLog(Arc<Mutex<VecDeque<Round>>>);
 
@@ -37,7 +37,7 @@ impl RoundLog {
     /// Starts the record of a new round.
     pub fn open(&self, round: Round) {
         let mut rounds = self.rounds();
-        // A participant that is taken up again opens its epoch a second time.
+        // A participant that resumes after a suspension opens the same epoch again.
         rounds.retain(|kept| kept.epoch() < round.epoch());
         if rounds.len() == ROUNDS_MAX {
             rounds.pop_front();
@@ -46,27 +46,27 @@ impl RoundLog {
         rounds.iter_mut().rev().skip(rows::ROUNDS_WITH_REASONS).for_each(|old| old.reasons.clear());
     }
 
-    /// Changes the round of an epoch, if there is one.
+    /// Applies `change` to the record of an epoch's round, if it exists.
     pub fn update(&self, epoch: Epoch, change: impl FnOnce(&mut Round)) {
         self.rounds().iter_mut().rfind(|round| round.epoch() == epoch).map(change);
     }
 
-    /// The newest rounds, newest first.
+    /// Returns reports for up to `limit` rounds, newest first.
     pub fn reports(&self, limit: usize) -> Vec<RoundReport> {
         self.rounds().iter().rev().take(limit).map(Round::report).collect()
     }
 
-    /// As [`Self::reports`], with the scores and their reasons.
+    /// Returns reports like [`Self::reports`], including the scores and their reasons.
     pub fn reports_with_scores(&self, limit: usize) -> Vec<RoundWithScores> {
         self.rounds().iter().rev().take(limit).map(Round::report_with_scores).collect()
     }
 
-    /// A miner's scores in the newest round that validators have reported on.
+    /// Returns this miner's scores in the newest round that validators have reported on.
     pub fn latest_scores(&self) -> Option<LatestScores> {
         own_scores::latest(&self.rounds())
     }
 
-    /// The epoch and the problems of the last finished round.
+    /// Returns the epoch and problems of the last finished round.
     pub fn last_problems(&self) -> Option<(Epoch, Vec<RoundProblem>)> {
         let rounds = self.rounds();
         rounds
@@ -76,7 +76,7 @@ impl RoundLog {
     }
 }
 
-/// Shows as 0 what has not happened yet.
+/// Initialises the counters to 0, so that they are exported before their first event.
 pub(crate) fn begin_metrics() {
     for cause in Cause::NAMES {
         metrics::counter!("ganglion_round_problems_total", "cause" => *cause).increment(0);

@@ -1,7 +1,7 @@
-//! A miner's own scores: keeps what each validator reports, and raises the notice `scored_zero`.
+//! Stores the scores that validators report to this miner, and raises the notice `scored_zero`.
 //!
-//! Reports are not signed and may be lies. Each is shown as its validator's, and conclusions follow
-//! the stake.
+//! Reports are unsigned and may be false. Each is attributed to its validator, and conclusions are
+//! weighted by stake.
 
 use std::cmp::Reverse;
 use std::collections::VecDeque;
@@ -16,23 +16,25 @@ use super::rows::{ROUNDS_WITH_REASONS, ROWS_MAX, is_past_reveal};
 use crate::notices::Level;
 use crate::view::{RECENT, View};
 
-/// The code of the notice, and the cause in the round report.
+/// Used both as the notice code and as the cause in the round report.
 const SCORED_ZERO: &str = "scored_zero";
-/// Validators whose reports are kept for one round.
+/// Maximum number of validators' reports kept per round.
 pub const VALIDATORS_MAX: usize = 64;
-/// The part of the fall that scores of 0 cause, from which a falling weight is taken for them.
+/// A weight is assumed to reflect zero scores if it decays by at least this fraction of the rate
+/// that zero scores would cause.
 const FALL_MIN: f64 = 0.8;
 const REMEDY: &str = "Check that the worker is the subnet's current version, and try it with \
                       `ganglion worker check --validator`";
 
-/// One validator's report on a round, and its stake.
+/// A validator's reported score for one round, with that validator's stake.
 #[derive(Clone, Debug)]
 pub(super) struct Reported {
     pub(super) score: ValidatorScore,
     stake: u64,
 }
 
-/// Keeps the rows that `validator` sent. Rows of rounds that cannot be revealed yet are ignored.
+/// Stores the score rows that `validator` sent. Rows for rounds whose weights cannot be revealed
+/// yet are ignored.
 pub fn receive_rows(view: &View, validator: &Hotkey, rows: &[proto::ScoreRow]) {
     let state = view.state();
     let Some(uid) = state.uid_of(validator) else { return };
@@ -52,7 +54,8 @@ pub fn receive_rows(view: &View, validator: &Hotkey, rows: &[proto::ScoreRow]) {
     }
 }
 
-/// The first epoch whose row to ask of `validator`; `None` if this node has no such round as a miner.
+/// Returns the first epoch whose scores should be requested from `validator`, or `None` if this
+/// miner lacks none.
 pub fn first_wanted(view: &View, validator: &Hotkey) -> Option<Epoch> {
     let (state, validator) = (view.state(), validator.to_string());
     let rounds = view.rounds().rounds();
@@ -68,8 +71,9 @@ fn reported_stake(round: &Round) -> u128 {
     round.reported.iter().map(|one| u128::from(one.stake)).sum()
 }
 
-/// The recent rounds with reports, newest first. One that only a little of the stake has reported on is
-/// left out, so that a dishonest validator cannot hide other reports by being first.
+/// Returns the recent rounds with reports, newest first. Rounds with at most half of the highest
+/// reporting stake are skipped, so that a dishonest validator cannot hide other reports by
+/// reporting first.
 fn reported_rounds(rounds: &VecDeque<Round>) -> impl Iterator<Item = &Round> {
     let recent = || rounds.iter().rev().take(ROUNDS_WITH_REASONS);
     let most = recent().map(reported_stake).max().unwrap_or(0);
@@ -80,7 +84,7 @@ fn with_scores(round: &Round) -> impl Iterator<Item = &Reported> {
     round.reported.iter().filter(|one| one.score.tasks > 0)
 }
 
-/// The highest mean that at least half of the reporting stake gives, as in Yuma's consensus.
+/// Returns the stake-weighted median of the reported mean scores, as in Yuma Consensus.
 fn median(round: &Round) -> Option<f64> {
     let mut reports: Vec<_> = with_scores(round).collect();
     reports.sort_by(|one, other| other.score.mean.total_cmp(&one.score.mean));
@@ -97,7 +101,7 @@ pub(super) fn latest(rounds: &VecDeque<Round>) -> Option<LatestScores> {
     Some(LatestScores::new(round.epoch().get(), median(round), round.scores()))
 }
 
-/// Who scored this miner 0 in a round, and why; `None` unless most of the reporting stake did.
+/// Describes how many validators scored this miner 0 and why, if most of the reporting stake did.
 fn zero_text(round: &Round) -> Option<String> {
     median(round).filter(|median| *median == 0.0)?;
     let zeros: Vec<_> = with_scores(round).filter(|one| one.score.mean == 0.0).collect();
@@ -117,12 +121,12 @@ fn problem(message: String) -> RoundProblem {
     RoundProblem { cause: SCORED_ZERO.into(), message }
 }
 
-/// The problem of a round in which this miner answered and scored 0.
+/// Returns a problem if this miner answered tasks in the round but scored 0.
 pub(super) fn round_problem(round: &Round) -> Option<RoundProblem> {
     zero_text(round).filter(|_| round.mined.answered > 0).map(problem)
 }
 
-/// The notice `scored_zero` as a problem of the round report, while it is set.
+/// Converts the notice `scored_zero`, if it is set, into a problem for the round report.
 pub fn zero_problem(view: &View) -> Option<RoundProblem> {
     let notice = view.notices().list().into_iter().find(|notice| notice.code == SCORED_ZERO)?;
     Some(problem(notice.text.trim_end_matches('.').replacen("This", "this", 1)))
@@ -165,19 +169,20 @@ fn diagnose(view: &View) -> Option<(Level, String)> {
     })
 }
 
-/// The consensus weight of `hotkey` in an epoch, and the highest of anybody.
+/// Returns the consensus weight of `hotkey` in an epoch, and that epoch's highest consensus weight.
 fn weight(result: &EpochResult, hotkey: &Hotkey) -> Option<(u16, u16)> {
     let own = result.rows.iter().find(|row| row.hotkey == *hotkey)?;
     Some((own.consensus, result.rows.iter().map(|row| row.consensus).max()?))
 }
 
-/// Whether a weight is 0, or falls against the highest about as fast as an average of zeros does.
+/// Returns whether a weight is 0, or decays relative to the highest weight about as fast as zero
+/// scores would make it.
 pub(super) fn is_vanishing(weights: &[(u16, u16)], task: &TaskSpec) -> bool {
     let kept = (1.0 - f64::from(task.alpha) / 1e6).powf(task.score_power.into());
     let limit = 1.0 - (1.0 - kept) * FALL_MIN;
     weights.iter().zip(weights.iter().skip(1)).all(|(&(before, best_before), &(own, best))| {
         let share = f64::from(before) / f64::from(best_before.max(1));
-        // One unit for rounding.
+        // Allow one unit of rounding error.
         f64::from(own) <= share * limit * f64::from(best) + 1.0
     })
 }

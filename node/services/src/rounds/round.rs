@@ -14,7 +14,7 @@ use ganglion_worker::reasons::Reasons;
 use super::Cause;
 use super::own_scores::{self, Reported};
 
-/// What became of a miner's task.
+/// The outcome of a miner's task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Outcome {
     /// Answered in time.
@@ -31,29 +31,30 @@ impl Outcome {
     pub(crate) const NAMES: [&str; 4] = ["answered", "late", "too_large", "failed"];
 }
 
-/// One round, as this node sees it.
+/// This node's record of one scoring round.
 #[derive(Debug)]
 pub struct Round {
     epoch: Epoch,
-    /// `None` for a node with a worker and no uid.
+    /// The node's role; `None` if it has a worker but no uid.
     pub(super) role: Option<Role>,
     pub(super) finished: bool,
     problems: Vec<(Cause, String)>,
     pub(super) mined: MinerRound,
     /// Whether the miner's answers were published.
     pub(super) sent: bool,
-    /// The validator's figures; its miners are in `miners`.
+    /// The validator's totals. Its per-miner outcomes are kept separately in `miners`.
     pub(super) validated: ValidatorRound,
     /// Whether the validator's worker sets the weights, so that no moving average is involved.
     pub(super) is_weighed: bool,
     pub(super) miners: BTreeMap<Hotkey, MinerOutcome>,
-    /// What each miner is told. Unlike its `problem`, this never quotes the scorer's errors or a probe.
+    /// The score reasons sent to each miner. Unlike `MinerOutcome::problem`, they never quote
+    /// scorer errors or probes.
     pub(super) reasons: BTreeMap<Hotkey, Vec<ScoreReason>>,
     /// Miners that earned nothing because the scorer failed on their answers.
     pub(super) unscorable: BTreeSet<Hotkey>,
-    /// How often each participant asked for its scores while this round was the newest.
+    /// Number of score requests from each participant while this round was the newest.
     pub(super) requests: BTreeMap<Hotkey, u8>,
-    /// A miner's scores, by falling stake of their validators.
+    /// The scores that validators reported to this miner, by descending stake.
     pub(super) reported: Vec<Reported>,
 }
 
@@ -62,7 +63,7 @@ fn narrow(count: usize) -> u32 {
 }
 
 impl Round {
-    /// The round of the epoch after `state`.
+    /// Creates the record for the epoch after `state`.
     pub fn new(state: &State, role: Option<Role>) -> Self {
         let contestants =
             state.hyperparameters().extensions.competition.map(|_| state.contestants());
@@ -102,12 +103,12 @@ impl Round {
         !self.problems.is_empty()
     }
 
-    /// Whether it has no problem of another cause.
+    /// Returns whether all of the round's problems, if any, have this cause.
     pub(super) fn has_only(&self, cause: Cause) -> bool {
         self.problems.iter().all(|(known, _)| *known == cause)
     }
 
-    /// Notes a problem; the first of each cause is kept.
+    /// Records a problem. Only the first of each cause is kept.
     pub fn problem(&mut self, cause: Cause, message: String) {
         if self.problems.iter().all(|(known, _)| *known != cause) {
             metrics::counter!("ganglion_round_problems_total", "cause" => cause.name())
@@ -116,13 +117,13 @@ impl Round {
         }
     }
 
-    /// Miner: a batch of tasks arrived.
+    /// Records that this miner received a batch of tasks.
     pub fn received(&mut self, tasks: usize) {
         self.mined.batches += 1;
         self.mined.tasks += narrow(tasks);
     }
 
-    /// Miner: what became of some tasks.
+    /// Records the outcome of some of this miner's tasks.
     pub fn count(&mut self, outcome: Outcome, tasks: usize) {
         let result = Outcome::NAMES[outcome as usize];
         metrics::counter!("ganglion_round_tasks_total", "result" => result).increment(tasks as u64);
@@ -134,12 +135,13 @@ impl Round {
         } += narrow(tasks);
     }
 
-    /// Miner: a batch's answers have to be fetched.
+    /// Records that this miner's answers to a batch are in a bundle, which the validator must
+    /// fetch.
     pub const fn bundled(&mut self) {
         self.mined.bundles += 1;
     }
 
-    /// Miner: a validator fetched the last part of a bundle.
+    /// Records that a validator finished fetching this miner's bundle.
     pub fn fetched_by(&mut self, validator: &Hotkey) {
         let validator = validator.to_string();
         if !self.mined.fetched_by.contains(&validator) {
@@ -147,35 +149,36 @@ impl Round {
         }
     }
 
-    /// Validator: the worker made the tasks.
+    /// Records how many tasks this validator's worker generated.
     pub const fn made(&mut self, tasks: u32) {
         self.validated.tasks = tasks;
     }
 
-    /// Validator: the worker gave scores for so many tasks.
+    /// Records how many tasks this validator's worker scored.
     pub fn scored(&mut self, tasks: usize) {
         self.validated.scored_tasks = narrow(tasks);
     }
 
-    /// Validator: how many answers of a miner are here.
+    /// Records how many answers this validator received from a miner.
     pub fn miner_answered(&mut self, miner: &Hotkey, tasks: usize) {
         self.miners.entry(*miner).and_modify(|miner| miner.answered = narrow(tasks));
     }
 
-    /// Validator: why answers or scores of a miner are missing; the first reason is kept.
+    /// Records why a miner's answers or scores are missing. Only the first reason is kept.
     pub fn miner_problem(&mut self, miner: &Hotkey, problem: String) {
         if let Some(miner) = self.miners.get_mut(miner) {
             miner.problem.get_or_insert(problem);
         }
     }
 
-    /// Validator: why the scorer rejected a miner's answer, which says more than any earlier problem.
+    /// Records why the scorer rejected a miner's answer. This replaces any earlier, less specific
+    /// problem.
     pub fn miner_rejected(&mut self, miner: &Hotkey, reason: String) {
         self.miners.entry(*miner).and_modify(|miner| miner.problem = Some(reason));
     }
 
-    /// Validator: the reasons that a miner is told, and whether it earned nothing because the scorer
-    /// failed on its answers.
+    /// Records the score reasons to send to a miner, and whether it earned nothing because the
+    /// scorer failed on its answers.
     pub fn miner_reasons(&mut self, miner: &Hotkey, reasons: &Reasons, is_unscorable: bool) {
         let reasons = reasons.most_frequent().into_iter();
         self.reasons
@@ -183,25 +186,25 @@ impl Round {
         self.unscorable.extend(is_unscorable.then_some(*miner));
     }
 
-    /// Validator: why none of a miner's answers arrived.
+    /// Records why none of a miner's answers arrived.
     pub(super) fn miner_absent(&mut self, miner: &Hotkey, why: &str) {
         self.miner_problem(miner, why.into());
         self.reasons.insert(*miner, vec![ScoreReason::new(why.into(), self.validated.tasks)]);
     }
 
-    /// Validator: a miner's service factor.
+    /// Records a miner's service factor.
     pub fn miner_service(&mut self, miner: &Hotkey, factor: f64) {
         self.miners.entry(*miner).and_modify(|miner| miner.service = Some(factor));
     }
 
-    /// Validator: a miner's mean score, in millionths.
+    /// Records a miner's mean score, in millionths.
     pub(super) fn miner_scored(&mut self, miner: &Hotkey, score: i64) {
         let score = f64::from(i32::try_from(score).unwrap_or(0)) / 1e6;
         self.miners.entry(*miner).and_modify(|miner| miner.score = Some(score));
     }
 
-    /// Validator: the worker sets the weights. Miners without a mean score, in millionths, may have
-    /// answers whose truth is still pending.
+    /// Records that the worker set the weights itself, with the mean scores in millionths. A miner
+    /// without a mean may have answers whose ground truth is not known yet.
     pub fn weighed(&mut self, means: &BTreeMap<Hotkey, i64>) {
         self.is_weighed = true;
         means.iter().for_each(|(miner, score)| self.miner_scored(miner, *score));

@@ -1,4 +1,4 @@
-//! A validator's answer to a miner that asks for its own scores.
+//! Builds a validator's response to a miner's request for its own scores.
 
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Epoch, Hotkey, Role, proto};
@@ -7,19 +7,21 @@ use super::Round;
 use super::cause::is_competition;
 use crate::view::View;
 
-/// Rounds in one answer.
+/// Maximum number of rounds in one response.
 pub(super) const ROWS_MAX: usize = 4;
-/// The newest rounds, whose reasons a validator keeps. The two newest are not revealed.
+/// Number of recent rounds for which a validator keeps score reasons. The two newest are not
+/// revealed yet.
 pub(super) const ROUNDS_WITH_REASONS: usize = 8;
-/// Requests of one miner that are answered in an epoch. Its node sends one.
+/// Maximum number of requests served per miner and epoch. An honest node sends one.
 const REQUESTS_MAX: u8 = 4;
 
-/// The rows of `miner` in the revealed rounds from `from_epoch` on; `None` if it asks too often.
+/// Returns the scores of `miner` in the revealed rounds from `from_epoch` on, or `None` if it
+/// exceeds its rate limit.
 ///
-/// The caller must have authenticated `miner`. Whoever was not a miner in a round has no row in it.
+/// The caller must have authenticated `miner`. Rounds in which it was not a miner are omitted.
 pub fn rows_for(view: &View, miner: &Hotkey, from_epoch: u64) -> Option<Vec<proto::ScoreRow>> {
     let (state, own) = view.read(|now| (now.state.clone(), now.uid()));
-    // A competition's tasks stay secret, and its authors get the reports on their submissions.
+    // A competition's tasks stay secret, and its miners get submission reports instead.
     if state.uid_of(miner).is_none() || is_competition(view) {
         return Some(Vec::new());
     }
@@ -42,17 +44,18 @@ pub fn rows_for(view: &View, miner: &Hotkey, from_epoch: u64) -> Option<Vec<prot
     Some(revealed.filter_map(|round| row(round, miner)).take(ROWS_MAX).collect())
 }
 
-/// The weights and marks of an epoch are revealed in the cut of the next one.
+/// Returns whether an epoch's weights and marks were due to be revealed, which happens in the next
+/// epoch's cut.
 pub(super) fn is_past_reveal(state: &State, epoch: Epoch) -> bool {
     epoch < state.epoch()
 }
 
-#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "0 to 1,000,000")]
+#[allow(clippy::cast_possible_truncation, clippy::cast_sign_loss, reason = "scores are 0 to 1")]
 fn row(round: &Round, miner: &Hotkey) -> Option<proto::ScoreRow> {
     let tasks = round.validated.tasks;
     let outcome =
         round.miners.get(miner).filter(|_| round.role == Some(Role::Validator) && tasks > 0)?;
-    // Answers that break the scorer earn nothing, also if that left the round without any score.
+    // Answers that make the scorer fail count as 0, even if the round then has no scores at all.
     let score = outcome.score.or(round.unscorable.contains(miner).then_some(0.0));
     let mut row = proto::ScoreRow::default();
     row.epoch = round.epoch().get();

@@ -1,4 +1,4 @@
-//! A validator's rows on their way to a miner's report and notice.
+//! Tests how a validator's scores reach a miner's round report and notices.
 
 use ganglion_subnet::{Absence, MinerScore, RoundEvent};
 use ganglion_types::{Body, Digest, Item, Role, TaskSpec, WeightCommit, proto};
@@ -12,7 +12,7 @@ use crate::view::View;
 
 const MINER: u8 = 3;
 
-/// A node in the round of epoch 1. The validators 1 and 2 have 50 and 40 units of stake.
+/// Returns a node in the round of epoch 1. Validators 1 and 2 have 50 and 40 units of stake.
 fn node(number: u8) -> View {
     let view = View::new(hotkey(number), genesis(true));
     open(&view);
@@ -65,7 +65,7 @@ fn row(epoch: u64, mean: u32, reasons: &[&str]) -> proto::ScoreRow {
     row
 }
 
-/// A miner that has certified epoch 5.
+/// Returns a miner whose last certified epoch is 5.
 fn miner() -> View {
     let miner = node(MINER);
     (0..5).for_each(|_| certify(&miner, Vec::new()));
@@ -132,7 +132,8 @@ fn the_notice_follows_the_stake_rises_if_it_lasts_and_ends_with_a_score() {
     assert!(text.contains(r#"validator uid 0 says: "expected an object""#), "{text}");
     assert_eq!(first_wanted(&miner, &hotkey(1)), Some(Epoch::new(3)));
     assert_eq!(notice(&miner, 1, row(3, 0, &[])).unwrap().0, Level::Problem);
-    // A validator with less stake cannot end it, neither early nor with a round that is still secret.
+    // A smaller validator cannot clear the notice by reporting first, nor can a report on an
+    // unrevealed round.
     assert!(notice(&miner, 2, row(3, 1_000_000, &[])).is_some());
     assert!(notice(&miner, 2, row(4, 1_000_000, &[])).is_some());
     assert!(notice(&miner, 1, row(5, 1_000_000, &[])).is_some());

@@ -18,36 +18,37 @@ const LOG: &str = "ganglion::telemetry::limit";
 
 const WITHHELD: &str = "ganglion_log_lines_withheld_total";
 
-/// Lines of one kind that are written at once.
+/// Number of lines that one call site may log in a burst.
 const BURST: u32 = 100;
-/// One more per this time: of lines of 200 bytes, 17 MB a day.
+/// Time to regain one line of the burst. At 200 bytes per line, a call site can log 17 MB a day.
 const REFILL: Duration = Duration::from_secs(1);
 
-/// How often is said what was withheld.
+/// Interval between reports of dropped lines.
 const REPORT_EVERY: Duration = Duration::from_secs(60);
 
-/// One place in the code that logs.
+/// The rate limit of one logging call site.
 #[derive(Debug)]
 struct Kind {
     metadata: &'static Metadata<'static>,
     bucket: Bucket,
 }
 
-/// There is one entry for each place in the code, so that nothing from the network makes the table grow.
+/// The rate limits, keyed by call site so that network input cannot grow the map.
 type Kinds = Arc<Mutex<HashMap<Identifier, Kind>>>;
 
-/// Withholds lines of a kind of which there are too many. Whoever asks for `debug` or `trace` gets all of that.
+/// A layer that drops lines from call sites that log too often. `debug` and `trace` events are
+/// never dropped.
 #[derive(Debug)]
 pub(super) struct Limit {
     clock: fn() -> Instant,
     kinds: Kinds,
 }
 
-/// What was withheld, for as long as there is a log.
+/// Counts the log lines that were dropped.
 #[derive(Debug)]
 pub struct Withheld {
     kinds: Kinds,
-    /// Lines that found no room in front of a writer that is held up.
+    /// Lines dropped because the writer was blocked and its queue was full.
     held_up: ErrorCounter,
 }
 
@@ -79,7 +80,7 @@ impl<S: Subscriber> Layer<S> for Limit {
 }
 
 impl Withheld {
-    /// Says once a minute what was withheld, for as long as it is run.
+    /// Logs the number of dropped lines once a minute. Runs until it is aborted.
     pub async fn report(self) {
         let mut ticks = tokio::time::interval(REPORT_EVERY);
         let mut told = 0;
@@ -114,7 +115,7 @@ impl Withheld {
     }
 }
 
-/// Begins the counter.
+/// Initialises the counter to 0, so that it is exported before its first event.
 pub(crate) fn begin_metrics() {
     counter!(WITHHELD).increment(0);
 }
@@ -149,7 +150,7 @@ mod tests {
         }
     }
 
-    /// Moves only when it is told to.
+    /// The mock clock's time, which the test advances.
     static SECONDS: Mutex<u64> = Mutex::new(0);
 
     fn clock() -> Instant {

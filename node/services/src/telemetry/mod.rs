@@ -1,4 +1,4 @@
-//! Logging of this process.
+//! Sets up logging for this process.
 
 mod escape;
 mod limit;
@@ -18,17 +18,16 @@ pub use self::limit::Withheld;
 pub(crate) use self::limit::begin_metrics;
 
 const BFT_CORE: &str = "arc_malachitebft_core_consensus";
-/// Lines that wait to be written: some MB.
+/// Capacity of the log queue in lines, which amounts to a few MB.
 const LINES_MAX: usize = 8_192;
 
-/// Sends logs to standard error as the configuration says, and gives what tells of lines that are withheld. Only the first call of a process counts,
-/// so that several nodes of a test share one log.
+/// Starts logging to standard error, and returns the reporter of dropped lines and the writer's
+/// guard. Only the first call in a process takes effect, so several nodes in a test share one log.
 ///
-/// A thread of its own writes them: a terminal that is held, or a reader that has paused, must not stop whoever logs. The guard
-/// has to live until the process ends, for dropping it writes the last lines.
+/// A dedicated thread writes the lines, so that a paused terminal or a full pipe cannot block
+/// callers. Keep the guard until the process exits; dropping it flushes the remaining lines.
 pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
-    // The BFT core speaks of every vote at `info`; what is said of it here goes last and counts only
-    // if the setting does not name it.
+    // The BFT library logs every vote at `info`, so limit it to `warn` unless `log_level` names it.
     let mut directives = config.log_level.clone();
     if !directives.contains(BFT_CORE) {
         directives = format!("{directives},{BFT_CORE}=warn");
@@ -44,10 +43,10 @@ pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
         .with_env_filter(filter)
         .with_writer(writer)
         .with_ansi(std::io::stderr().is_terminal())
-        // A line that cannot be written is lost. It would be told to the same standard error, by a macro that panics where that
-        // fails: on the thread that just logged, which may be the database's own.
+        // Drop lines that cannot be written. The failure would be reported with `eprintln!`, which
+        // panics if standard error is broken, possibly on one of the database's threads.
         .log_internal_errors(false);
-    // An error means that there is a log already.
+    // This fails only if a subscriber is already installed.
     let _ = match config.log_format {
         LogFormat::Pretty => lines.fmt_fields(EscapedFields).finish().with(limit).try_init(),
         LogFormat::Json => {

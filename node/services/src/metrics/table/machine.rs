@@ -22,7 +22,7 @@ const METHOD: Label = words(
 );
 const ROUTE: Label =
     at_most("route", 64, "the paths of [API.md](API.md), and `none` for unknown ones");
-/// Where the kernel shows it.
+/// Availability of the metrics that are read from `/proc`.
 const LINUX: Since = Since::Where("Linux");
 
 pub(super) const NODE: Section = Section {

@@ -12,19 +12,19 @@ mod network;
 mod payout;
 mod subnet;
 
-/// What a metric is to Prometheus.
+/// A Prometheus metric type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Rises from 0, its name ends in `_total`.
+    /// A value that only increases, with a name ending in `_total`.
     Counter,
-    /// Rises and falls.
+    /// A value that can increase and decrease.
     Gauge,
-    /// Comes as `_bucket`, `_sum` and `_count`.
+    /// A distribution, exported as `_bucket`, `_sum` and `_count`.
     Histogram,
 }
 
 impl Kind {
-    /// The word for it.
+    /// Returns the type's name in the Prometheus text format.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -35,27 +35,27 @@ impl Kind {
     }
 }
 
-/// What a number counts.
+/// The unit of a metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// Time.
+    /// A duration in seconds.
     Seconds,
-    /// Memory, disk, traffic.
+    /// A size in bytes.
     Bytes,
-    /// Stake and payments.
+    /// A token amount in rao.
     Rao,
-    /// A part of a whole, 0 to 1.
+    /// A fraction from 0 to 1.
     Ratio,
     /// 1 for yes, 0 for no.
     Flag,
-    /// Seconds since 1970.
+    /// A Unix timestamp in seconds.
     Time,
-    /// Things, which the word names.
+    /// A count of the named things, such as `peers`.
     Of(&'static str),
 }
 
 impl Unit {
-    /// The word for it.
+    /// Returns the unit's name in `docs/METRICS.md`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -70,39 +70,39 @@ impl Unit {
     }
 }
 
-/// What a label may say. Never a key, never a peer.
+/// The values that a label may have. Keys and peer ids are never used.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Values {
-    /// One of these words.
+    /// A fixed set of values.
     Of(&'static [&'static str]),
-    /// What is said here, and so many at most.
+    /// An open set of values, given by its maximum size and a description.
     AtMost(usize, &'static str),
 }
 
-/// A label.
+/// A metric label.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Label {
-    /// Its name.
+    /// The label's name.
     pub name: &'static str,
-    /// What it may say.
+    /// The label's possible values.
     pub values: Values,
 }
 
-/// From when on a metric shows.
+/// When a metric first appears in a scrape.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Since {
-    /// From the first scrape on.
+    /// At startup.
     Start,
-    /// From the first certified epoch on.
+    /// After the first certified epoch.
     Epoch,
-    /// From the first event on that it counts.
+    /// After the first event that the metric records.
     Event,
-    /// From the first event on, where what is said here holds.
+    /// Only under the described condition.
     Where(&'static str),
 }
 
 impl Since {
-    /// The word for it.
+    /// Returns the text for the *since* column of `docs/METRICS.md`.
     #[must_use]
     pub const fn name(self) -> &'static str {
         match self {
@@ -114,37 +114,37 @@ impl Since {
     }
 }
 
-/// One metric.
+/// The description of one metric.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Metric {
-    /// Its name.
+    /// The metric's name.
     pub name: &'static str,
-    /// What it is to Prometheus.
+    /// The Prometheus metric type.
     pub kind: Kind,
-    /// What it counts.
+    /// The metric's unit.
     pub unit: Unit,
-    /// Its labels.
+    /// The metric's labels.
     pub labels: &'static [Label],
-    /// From when on it shows.
+    /// When the metric first appears.
     pub since: Since,
-    /// What it means: its help text.
+    /// The metric's help text.
     pub meaning: &'static str,
-    /// What the page adds, with links.
+    /// Additional Markdown for `docs/METRICS.md`.
     pub note: &'static str,
 }
 
-/// A part of the page.
+/// A section of `docs/METRICS.md`.
 #[derive(Clone, Copy, Debug)]
 pub struct Section {
-    /// Its heading.
+    /// The section's heading.
     pub title: &'static str,
-    /// What stands under it; may be empty.
+    /// The section's introduction, which may be empty.
     pub text: &'static str,
-    /// In the order of the page.
+    /// The section's metrics, in page order.
     pub metrics: &'static [Metric],
 }
 
-/// All of them, in the order of the page.
+/// All sections, in page order.
 pub const SECTIONS: [&Section; 15] = [
     &subnet::EPOCHS,
     &subnet::AGREEMENT,
@@ -163,12 +163,12 @@ pub const SECTIONS: [&Section; 15] = [
     &libp2p::LIBP2P,
 ];
 
-/// Every metric.
+/// Returns every metric.
 pub fn all() -> impl Iterator<Item = &'static Metric> {
     SECTIONS.into_iter().flat_map(|section| section.metrics)
 }
 
-/// Metrics that libp2p counts itself: what is not here is not shown.
+/// Returns the allowlist of libp2p's own metrics. Others are not exported.
 pub(super) const fn of_libp2p() -> &'static [Metric] {
     libp2p::LIBP2P.metrics
 }
@@ -181,7 +181,7 @@ const fn gauge(name: &'static str, unit: Unit, meaning: &'static str) -> Metric 
     Metric::new(name, Kind::Gauge, unit, meaning)
 }
 
-/// Shows once something was measured.
+/// Describes a histogram, which appears only after its first sample.
 const fn histogram(name: &'static str, unit: Unit, meaning: &'static str) -> Metric {
     Metric::new(name, Kind::Histogram, unit, meaning).since(Since::Event)
 }
@@ -256,7 +256,7 @@ mod tests {
         }
     }
 
-    /// The words of a label.
+    /// Returns the fixed values of a metric's label.
     fn words_of(metric: &str, label: &str) -> Vec<&'static str> {
         let metric = all().find(|one| one.name == metric).unwrap();
         let label = metric.labels.iter().find(|one| one.name == label).unwrap();

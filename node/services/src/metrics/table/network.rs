@@ -4,7 +4,7 @@ use super::{Label, Section, Since, Unit, counter, gauge, words};
 
 pub(super) const TOPIC: Label =
     words("topic", &["tasks", "outputs", "weights", "ops", "agreement", "peers"]);
-/// Requests between peers, and what could not be read as one.
+/// Label for the kind of peer request; `unread` if it could not be decoded.
 const REQUEST: Label = words(
     "kind",
     &[

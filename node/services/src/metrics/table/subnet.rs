@@ -2,7 +2,7 @@
 
 use super::{Label, Section, Since, Unit, at_most, counter, gauge, histogram, words};
 
-/// Kinds of items, and what could not be read.
+/// Label for the kind of item; `unknown` if it could not be decoded.
 const KINDS: Label = words(
     "kind",
     &[
@@ -23,7 +23,7 @@ const KINDS: Label = words(
         "unknown",
     ],
 );
-/// Taken, or the arrival check that refused.
+/// Label for the validation result: `accepted`, or the check that rejected the message.
 const RESULTS: Label = words(
     "result",
     &[
@@ -48,7 +48,7 @@ const RESULTS: Label = words(
 const PHASE: Label = words("phase", &["waiting", "window", "lists", "agreement", "catching_up"]);
 pub(super) const UID: &[Label] =
     &[at_most("uid", 4_096, "uids below the setting `metrics_uids`, 256 by default")];
-/// Where a chain is set.
+/// Availability of the metrics that need an anchor backend.
 const ANCHORED: Since = Since::Where("with anchors");
 
 pub(super) const EPOCHS: Section = Section {
