@@ -13,7 +13,7 @@ fn git(args: &[&str]) -> Option<String> {
 }
 
 /// Returns the git commit of a release build, and tells Cargo to rebuild when it changes.
-fn of_git() -> Option<String> {
+fn git_commit() -> Option<String> {
     if std::env::var("PROFILE").ok()? != "release" {
         return None;
     }
@@ -25,9 +25,10 @@ fn of_git() -> Option<String> {
 fn main() {
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rerun-if-env-changed=GANGLION_COMMIT");
-    let said = std::env::var("GANGLION_COMMIT").ok();
+    let from_env = std::env::var("GANGLION_COMMIT").ok();
     // The value becomes a metric label, so accept only text that looks like a commit id.
-    let name = |text: &String| text.len() <= 40 && text.chars().all(|c| c.is_ascii_alphanumeric());
-    let commit = said.filter(|text| !text.is_empty()).or_else(of_git).filter(name);
+    let is_commit_id =
+        |text: &String| text.len() <= 40 && text.chars().all(|c| c.is_ascii_alphanumeric());
+    let commit = from_env.filter(|text| !text.is_empty()).or_else(git_commit).filter(is_commit_id);
     println!("cargo::rustc-env=GANGLION_COMMIT={}", commit.as_deref().unwrap_or("unknown"));
 }

@@ -140,14 +140,14 @@ pub fn result_row(uid: u16) -> ResultRow {
 /// Returns an enforced cross-marking assessment with full coverage. Its agreement measure has a
 /// standard of 50,000 and a floor of 40,000.
 pub fn assessment(agreement: u16) -> Assessment {
-    let one = u16::MAX;
+    let full = u16::MAX;
     let agreement =
         Measure { as_author: None, as_marker: Some(agreement), standard: 50_000, floor: 40_000 };
     Assessment {
         status: MarkingStatus::Enforced,
         factor: agreement.factor(),
-        completion: one,
+        completion: full,
         agreement,
-        coverage: Measure { as_author: Some(one), as_marker: None, standard: one, floor: 49_151 },
+        coverage: Measure { as_author: Some(full), as_marker: None, standard: full, floor: 49_151 },
     }
 }

@@ -49,7 +49,9 @@ impl Memory {
         for line in read_system(proc.join("self/cgroup")).unwrap_or_default().lines() {
             let (names, path) = match line.splitn(3, ':').collect::<Vec<_>>()[..] {
                 [_, "", path] => (V2, path),
-                [_, list, path] if list.split(',').any(|one| one == "memory") => (V1, path),
+                [_, list, path] if list.split(',').any(|controller| controller == "memory") => {
+                    (V1, path)
+                }
                 _ => continue,
             };
             // The limits of ancestor cgroups apply too. In a container, only the root cgroup may be
@@ -66,7 +68,7 @@ impl Memory {
         let cache = names.cache.iter().filter_map(|name| number(&group.join("memory.stat"), name));
         let used = read(names.usage).unwrap_or(0).saturating_sub(cache.sum());
         let [limit, throttled] =
-            [names.limit, "memory.high"].map(|one| read(one).unwrap_or(u64::MAX));
+            [names.limit, "memory.high"].map(|file| read(file).unwrap_or(u64::MAX));
         self.limit = self.limit.min(limit);
         self.available = self.available.min(limit.min(throttled).saturating_sub(used));
     }
@@ -83,7 +85,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_narrowest_group_limits_the_memory() {
+    fn strictest_cgroup_limit_applies() {
         let dir = tempfile::tempdir().unwrap();
         assert_eq!(Memory::read_from(dir.path(), dir.path()), None);
         for (file, text, limit, available) in [

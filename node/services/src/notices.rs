@@ -79,12 +79,12 @@ impl Notices {
         self.put(code, level, &text, false);
     }
 
-    /// Sets a notice like [`Self::set`]. With `is_news`, it is logged even if its level is
+    /// Sets a notice like [`Self::set`]. With `force_log`, it is logged even if its level is
     /// unchanged.
-    pub(crate) fn put(&self, code: &'static str, level: Level, text: &str, is_news: bool) {
+    pub(crate) fn put(&self, code: &'static str, level: Level, text: &str, force_log: bool) {
         let text: String = text::line(text).chars().take(TEXT_MAX).collect();
         let before = self.table().insert(code, (level, text.clone()));
-        if !is_news && before.is_some_and(|before| is_repeated(code, &before, level, &text)) {
+        if !force_log && before.is_some_and(|before| is_repeated(code, &before, level, &text)) {
             return;
         }
         match level {
@@ -150,14 +150,14 @@ mod tests {
         notices.set("revision_pending", Level::Info, "first".into());
         notices.set("unseated", Level::Problem, "second".into());
         notices.set("revision_pending", Level::Warning, "third".into());
-        let texts = || notices.list().into_iter().map(|one| one.text).collect::<Vec<_>>();
+        let texts = || notices.list().into_iter().map(|notice| notice.text).collect::<Vec<_>>();
         assert_eq!(texts(), ["second", "third"]);
         notices.clear("unseated");
         assert_eq!(texts(), ["third"]);
     }
 
     #[test]
-    fn another_package_is_logged_again_and_a_countdown_is_not() {
+    fn logs_a_changed_package_but_not_a_countdown() {
         let repeats = |code, text| is_repeated(code, &(Level::Info, "a".into()), Level::Info, text);
         assert!(repeats("upgrade_pending", "b") && repeats("upgrade_needs_consent", "a"));
         assert!(!repeats("upgrade_needs_consent", "b"));

@@ -35,12 +35,12 @@ const READS: &str = "ganglion_registry_reads_total";
 const DIFFERS: &str = "ganglion_registry_differs_total";
 
 /// Timeout for reading the registry from the chain.
-const READ_LIMIT: Duration = Duration::from_secs(30);
+const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// Number of members that submit the full snapshot when it is first observed. It doubles with each
 /// epoch in which the snapshot is not adopted.
-const SHOWERS: usize = 3;
-/// Maximum number of times that [`SHOWERS`] doubles. The result exceeds any committee's size.
-const DOUBLINGS: u32 = 7;
+const PROVIDERS: usize = 3;
+/// Maximum number of times that [`PROVIDERS`] doubles. The result exceeds any committee's size.
+const DOUBLINGS_MAX: u32 = 7;
 
 /// A source of registry snapshots from another chain.
 pub trait Source: Send + Sync {
@@ -66,7 +66,7 @@ pub struct RegistryWatcher {
     key: KeyPair,
     seen: SharedSeen,
     /// The digest of the last reported snapshot, and how many times that report was repeated.
-    said: Option<(Digest, u32)>,
+    reported: Option<(Digest, u32)>,
 }
 
 /// Initialises the counters to 0, so that they are exported before their first event.
@@ -87,7 +87,7 @@ impl RegistryWatcher {
     /// Creates the task; [`Self::run`] starts it.
     pub fn new(source: Box<dyn Source>, view: View, submit: Arc<dyn Submit>, key: KeyPair) -> Self {
         let certified = view.certified();
-        Self { source, view, certified, submit, key, seen: SharedSeen::default(), said: None }
+        Self { source, view, certified, submit, key, seen: SharedSeen::default(), reported: None }
     }
 
     /// Returns a shared handle to the result of the latest read.
@@ -107,7 +107,7 @@ impl RegistryWatcher {
     }
 
     async fn observe(&mut self) {
-        let read = tokio::time::timeout(READ_LIMIT, self.source.newest()).await;
+        let read = tokio::time::timeout(READ_TIMEOUT, self.source.newest()).await;
         // Update this gauge even if the read failed, since the subnet keeps adopting snapshots.
         if let Some(external) = self.view.state().external() {
             gauge!(HEIGHT, "of" => "taken").set(external.point.height as f64);
@@ -125,13 +125,13 @@ impl RegistryWatcher {
         counter!(READS, "result" => "read").increment(1);
         gauge!(HEIGHT, "of" => "read").set(registry.height() as f64);
         let digest = registry.digest();
-        self.show(Seen {
+        self.publish(Seen {
             height: Some(registry.height()),
             digest: Some(digest.to_hex()),
             error: None,
         });
-        let taken = state.external().map(|external| external.point);
-        if let Some(point) = taken
+        let adopted = state.external().map(|external| external.point);
+        if let Some(point) = adopted
             && point.height == registry.height()
             && point.digest != digest
         {
@@ -141,24 +141,24 @@ impl RegistryWatcher {
                 "the registry that the subnet adopted differs from what this node reads at that block"
             );
         }
-        if taken.is_none_or(|point| registry.height() > point.height) {
-            self.say(&state, registry, digest).await;
+        if adopted.is_none_or(|point| registry.height() > point.height) {
+            self.report(&state, registry, digest).await;
         }
     }
 
     /// Submits an observation of the snapshot, and also the full snapshot if this member's rank is
     /// low enough.
-    async fn say(&mut self, state: &State, registry: ExternalRegistry, digest: Digest) {
+    async fn report(&mut self, state: &State, registry: ExternalRegistry, digest: Digest) {
         let me = self.key.hotkey();
         let Some(rank) = rank(state, &me, &digest) else { return };
-        let epochs = match self.said {
-            Some((said, epochs)) if said == digest => epochs.saturating_add(1),
+        let epochs = match self.reported {
+            Some((reported, epochs)) if reported == digest => epochs.saturating_add(1),
             _ => 0,
         };
-        self.said = Some((digest, epochs));
+        self.reported = Some((digest, epochs));
         let point = registry.point();
         self.submit(state, Operation::ObserveRegistry { point }).await;
-        if rank < SHOWERS << epochs.min(DOUBLINGS) {
+        if rank < PROVIDERS << epochs.min(DOUBLINGS_MAX) {
             self.submit(state, Operation::ProvideRegistry { registry }).await;
         }
     }
@@ -185,10 +185,10 @@ impl RegistryWatcher {
         if before.error.as_ref() != Some(&error) {
             tracing::warn!(target: LOG, %error, "cannot read the chain that registers participants");
         }
-        self.show(Seen { error: Some(error), ..before });
+        self.publish(Seen { error: Some(error), ..before });
     }
 
-    fn show(&self, seen: Seen) {
+    fn publish(&self, seen: Seen) {
         *self.seen.write().unwrap_or_else(PoisonError::into_inner) = seen;
     }
 }
@@ -196,13 +196,13 @@ impl RegistryWatcher {
 /// Returns a member's zero-based rank for submitting the snapshot `digest`, or `None` for a
 /// non-member.
 fn rank(state: &State, me: &Hotkey, digest: &Digest) -> Option<usize> {
-    let place = |hotkey: &Hotkey| {
+    let sort_key = |hotkey: &Hotkey| {
         tagged_hash("ganglion/registry-rank", &[digest.as_bytes(), hotkey.as_bytes()])
     };
     let committee = state.committee();
     committee.iter().find(|member| member.hotkey == *me)?;
-    let own = place(me);
-    Some(committee.iter().filter(|member| place(&member.hotkey) < own).count())
+    let own = sort_key(me);
+    Some(committee.iter().filter(|member| sort_key(&member.hotkey) < own).count())
 }
 
 #[cfg(feature = "substrate")]
@@ -262,9 +262,9 @@ mod tests {
 
     /// A mock driver that records submitted items.
     #[derive(Default)]
-    struct Taken(Mutex<Vec<Item>>);
+    struct MockDriver(Mutex<Vec<Item>>);
 
-    impl Submit for Taken {
+    impl Submit for MockDriver {
         fn submit(&self, item: Vec<u8>) -> BoxFuture<'_, Result<ItemId, SubmitError>> {
             let item = Item::from_bytes(&item, limits::ITEM_BYTES).unwrap();
             assert!(item.verify());
@@ -278,7 +278,7 @@ mod tests {
         }
     }
 
-    impl Taken {
+    impl MockDriver {
         fn drain(&self) -> Vec<Item> {
             std::mem::take(&mut *self.0.lock().unwrap())
         }
@@ -297,16 +297,16 @@ mod tests {
         ExternalRegistry::new(GENESIS, (height, Digest::new([2; 32])), 11, members).unwrap()
     }
 
-    fn observer(
-        who: u8,
+    fn watcher(
+        number: u8,
         state: &State,
         readings: Vec<Result<ExternalRegistry, String>>,
-    ) -> (RegistryWatcher, Arc<Taken>) {
-        let taken = Arc::new(Taken::default());
-        let view = View::new(hotkey(who), state.clone());
+    ) -> (RegistryWatcher, Arc<MockDriver>) {
+        let driver = Arc::new(MockDriver::default());
+        let view = View::new(hotkey(number), state.clone());
         let source = Box::new(Readings(Mutex::new(readings.into())));
-        let key = KeyPair::from_seed(&key(who).to_bytes());
-        (RegistryWatcher::new(source, view, Arc::clone(&taken) as Arc<dyn Submit>, key), taken)
+        let key = KeyPair::from_seed(&key(number).to_bytes());
+        (RegistryWatcher::new(source, view, Arc::clone(&driver) as Arc<dyn Submit>, key), driver)
     }
 
     fn names(items: &[Item]) -> Vec<&'static str> {
@@ -318,30 +318,30 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn what_members_say_is_taken_by_the_next_cut_and_said_no_more() {
+    async fn adopted_snapshot_is_not_reported_again() {
         let state = following(SOURCE);
         let snapshot = registry(300, [60, 40]);
-        let mut said = Vec::new();
-        for who in [1, 2] {
-            let (mut observer, taken) = observer(who, &state, vec![Ok(snapshot.clone())]);
-            observer.observe().await;
-            let items = taken.drain();
+        let mut reported = Vec::new();
+        for number in [1, 2] {
+            let (mut watcher, driver) = watcher(number, &state, vec![Ok(snapshot.clone())]);
+            watcher.observe().await;
+            let items = driver.drain();
             assert_eq!(names(&items), ["observe_registry", "provide_registry"]);
-            said.extend(items);
+            reported.extend(items);
         }
-        let commit = close(&state, said);
+        let commit = close(&state, reported);
         assert_eq!(commit.state.registry_digest(), snapshot.digest());
         let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
         let _recording = metrics::set_default_local_recorder(&recorder);
-        observer(1, &commit.state, vec![Err("connection refused".into())]).0.observe().await;
+        watcher(1, &commit.state, vec![Err("connection refused".into())]).0.observe().await;
         assert!(recorder.handle().render().contains(r#"height{of="taken"} 300"#));
         let later = vec![Ok(snapshot), Ok(registry(200, [1, 1])), Ok(registry(400, [1, 1]))];
-        let (mut observer, taken) = observer(1, &commit.state, later);
-        observer.observe().await;
-        observer.observe().await;
-        assert_eq!(taken.drain(), []);
-        observer.observe().await;
-        assert_eq!(names(&taken.drain()).len(), 2);
+        let (mut watcher, driver) = watcher(1, &commit.state, later);
+        watcher.observe().await;
+        watcher.observe().await;
+        assert_eq!(driver.drain(), []);
+        watcher.observe().await;
+        assert_eq!(names(&driver.drain()).len(), 2);
     }
 
     #[tokio::test]
@@ -353,53 +353,54 @@ mod tests {
         };
         let members = (0..1_025).map(member).collect();
         let large = ExternalRegistry::new(GENESIS, (300, Digest::ZERO), 11, members).unwrap();
-        let (mut observer, taken) = observer(1, &following(SOURCE), vec![Ok(large)]);
-        observer.observe().await;
-        assert_eq!(taken.drain(), []);
-        let error = seen_now(&observer.seen()).error.unwrap();
+        let (mut watcher, driver) = watcher(1, &following(SOURCE), vec![Ok(large)]);
+        watcher.observe().await;
+        assert_eq!(driver.drain(), []);
+        let error = seen_now(&watcher.seen()).error.unwrap();
         assert!(error.contains("1025 uids") && error.contains("registry.max_uids"), "{error}");
     }
 
     #[tokio::test]
-    async fn who_has_no_seat_only_looks() {
+    async fn non_member_reads_but_submits_nothing() {
         let state = following(SOURCE);
         let snapshot = registry(300, [60, 40]);
-        let (mut observer, taken) = observer(3, &state, vec![Ok(snapshot.clone())]);
-        observer.observe().await;
-        assert_eq!(taken.drain(), []);
-        let seen = seen_now(&observer.seen());
+        let (mut watcher, driver) = watcher(3, &state, vec![Ok(snapshot.clone())]);
+        watcher.observe().await;
+        assert_eq!(driver.drain(), []);
+        let seen = seen_now(&watcher.seen());
         assert_eq!(seen.height, Some(300));
         assert_eq!(seen.digest, Some(snapshot.digest().to_hex()));
     }
 
     #[tokio::test]
-    async fn a_chain_that_is_away_is_shown_and_what_was_read_before_stays() {
+    async fn read_error_is_reported_and_keeps_the_last_result() {
         let state = following(SOURCE);
-        let away = || Err("connection refused".to_owned());
-        let readings = vec![away(), Ok(registry(300, [1, 1])), away(), Ok(registry(300, [1, 1]))];
-        let (mut observer, taken) = observer(1, &state, readings);
-        let seen = observer.seen();
-        observer.observe().await;
+        let refused = || Err("connection refused".to_owned());
+        let readings =
+            vec![refused(), Ok(registry(300, [1, 1])), refused(), Ok(registry(300, [1, 1]))];
+        let (mut watcher, driver) = watcher(1, &state, readings);
+        let seen = watcher.seen();
+        watcher.observe().await;
         assert_eq!(seen_now(&seen).error.as_deref(), Some("connection refused"));
-        assert_eq!((seen_now(&seen).height, taken.drain().len()), (None, 0));
-        observer.observe().await;
+        assert_eq!((seen_now(&seen).height, driver.drain().len()), (None, 0));
+        watcher.observe().await;
         assert_eq!((seen_now(&seen).height, seen_now(&seen).error), (Some(300), None));
-        observer.observe().await;
+        watcher.observe().await;
         assert_eq!(seen_now(&seen).height, Some(300));
         assert!(seen_now(&seen).error.is_some());
         // The snapshot was not adopted meanwhile, so it is reported again, and more members submit
         // it in full.
-        taken.drain();
-        observer.observe().await;
-        assert_eq!(observer.said.map(|(_, epochs)| epochs), Some(1));
-        assert_eq!(names(&taken.drain()), ["observe_registry", "provide_registry"]);
+        driver.drain();
+        watcher.observe().await;
+        assert_eq!(watcher.reported.map(|(_, epochs)| epochs), Some(1));
+        assert_eq!(names(&driver.drain()), ["observe_registry", "provide_registry"]);
     }
 
     #[test]
-    fn every_member_has_a_place_of_its_own_that_the_snapshot_decides() {
+    fn ranks_are_distinct_and_depend_on_the_snapshot() {
         let state = following(SOURCE);
-        let places = |digest: Digest| [1, 2].map(|who| rank(&state, &hotkey(who), &digest));
-        let mut seen: Vec<_> = (0..32).map(|byte| places(Digest::new([byte; 32]))).collect();
+        let ranks = |digest: Digest| [1, 2].map(|number| rank(&state, &hotkey(number), &digest));
+        let mut seen: Vec<_> = (0..32).map(|byte| ranks(Digest::new([byte; 32]))).collect();
         seen.sort_unstable();
         seen.dedup();
         assert_eq!(seen, [[Some(0), Some(1)], [Some(1), Some(0)]]);

@@ -24,7 +24,8 @@ pub fn refusal(state: &State, me: &Hotkey) -> Option<String> {
 /// served.
 pub(crate) fn report(notices: &Notices, state: &State, me: &Hotkey, current: bool) {
     let own = state.uid_of(me).and_then(|uid| state.participant(uid));
-    let is_member = own.is_some_and(|one| one.role == Role::Validator && one.is_member());
+    let is_member = own
+        .is_some_and(|participant| participant.role == Role::Validator && participant.is_member());
     let is_refused = current && is_member && refusal(state, me).is_some();
     let notice = is_refused.then(|| {
         let text = format!(

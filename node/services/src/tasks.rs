@@ -20,12 +20,12 @@ pub const INPUT_BYTES: usize = ganglion_p2p::limits::REQUEST_BYTES - 4_096;
 /// Maximum number of miners asked concurrently.
 pub const MINERS_MAX: u16 = 16;
 /// Grace period after a call's deadline for the miner's error response to arrive.
-const REASON_TIME: Duration = Duration::from_millis(250);
+const ERROR_GRACE: Duration = Duration::from_millis(250);
 /// Delay before polling a pending call again.
 const POLL_PAUSE: Duration = Duration::from_millis(20);
 /// Maximum number of validators asked in turn for a sample task.
 const SAMPLE_VALIDATORS: usize = 3;
-const SAMPLE_TIME: Duration = Duration::from_secs(3);
+const SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// Node-level error codes in peer responses. Codes below 16 belong to the network layer.
 pub mod refused {
@@ -203,9 +203,9 @@ impl TaskClient {
             // Wait slightly past the miner's deadline, so that its error response can arrive.
             let (is_busy, reason) = match self
                 .network
-                .ask(miner, request, left + REASON_TIME)
+                .ask(miner, request, left + ERROR_GRACE)
                 .await
-                .map(|one| one.response)
+                .map(|reply| reply.response)
             {
                 Ok(Some(proto::response::Response::Task(answer))) => return Ok(answer),
                 Ok(_) => (false, "unexpected response type".into()),
@@ -268,23 +268,23 @@ impl TaskClient {
     /// The last validator's error, if none returned a task.
     pub async fn sample(&self, number: u32) -> Result<proto::Sample, String> {
         let mut validators = self.view.state().committee();
-        validators.retain(|one| one.hotkey != self.me);
-        validators.sort_by_key(|one| std::cmp::Reverse(one.stake));
+        validators.retain(|member| member.hotkey != self.me);
+        validators.sort_by_key(|member| std::cmp::Reverse(member.stake));
         let mut reason = "there is no other validator".to_owned();
         for validator in validators.iter().take(SAMPLE_VALIDATORS) {
             let request = proto::request::Request::Sample(proto::SampleRequest { number });
             let request = proto::Request { request: Some(request) };
             match self
                 .network
-                .ask(validator.hotkey, request, SAMPLE_TIME)
+                .ask(validator.hotkey, request, SAMPLE_TIMEOUT)
                 .await
-                .map(|one| one.response)
+                .map(|reply| reply.response)
             {
                 Ok(Some(proto::response::Response::Sample(sample))) if sample.count > 0 => {
                     return Ok(sample);
                 }
                 Ok(_) => reason = "unexpected response type".into(),
-                Err(p2p::RequestError::Refused { reason: said, .. }) => reason = said,
+                Err(p2p::RequestError::Refused { reason: message, .. }) => reason = message,
                 Err(error) => reason = error.to_string(),
             }
         }

@@ -20,9 +20,9 @@ use crate::rounds::RoundLog;
 pub struct View {
     inner: Arc<RwLock<Snapshot>>,
     certified: Arc<tokio::sync::watch::Sender<Epoch>>,
-    made: Instant,
-    /// Time of the driver's last loop iteration, in milliseconds since `made`; 0 before the first.
-    turned: Arc<AtomicU64>,
+    created: Instant,
+    /// Time of the driver's last loop iteration, in milliseconds since `created`; 0 before the first.
+    last_iteration_ms: Arc<AtomicU64>,
     rounds: RoundLog,
     notices: Notices,
     condition: Arc<RwLock<Condition>>,
@@ -93,7 +93,7 @@ pub struct ScoreView {
 }
 
 /// The published [`Condition`] expires if the driver stalls for this long.
-const CONDITION_LASTS: Duration = Duration::from_secs(15);
+const CONDITION_TTL: Duration = Duration::from_secs(15);
 /// Number of epochs kept in [`Snapshot::recent`].
 pub const RECENT: usize = 4;
 /// Number of epochs kept in [`Snapshot::latencies`].
@@ -131,8 +131,8 @@ impl View {
         Self {
             inner: Arc::new(RwLock::new(snapshot)),
             certified: Arc::new(certified),
-            made: Instant::now(),
-            turned: Arc::default(),
+            created: Instant::now(),
+            last_iteration_ms: Arc::default(),
             rounds: RoundLog::default(),
             notices: Notices::default(),
             condition: Arc::default(),
@@ -155,7 +155,7 @@ impl View {
     #[must_use]
     pub fn condition(&self) -> Condition {
         let is_paused = |now: &Snapshot| now.storage.is_some() || now.halted.is_some();
-        if self.still() >= CONDITION_LASTS || self.read(is_paused) {
+        if self.still() >= CONDITION_TTL || self.read(is_paused) {
             return Condition::default();
         }
         self.condition.read().unwrap_or_else(PoisonError::into_inner).clone()
@@ -179,21 +179,23 @@ impl View {
     /// Records an iteration of the driver's loop, which runs at least twice a second unless one
     /// input takes longer.
     pub fn turn(&self) {
-        self.turned.store(self.age_ms().max(1), Ordering::Relaxed);
+        self.last_iteration_ms.store(self.age_ms().max(1), Ordering::Relaxed);
     }
 
     /// Returns the time since the driver's last loop iteration, or zero before the first. Takes no
     /// lock, since a stalled driver may hold it.
     #[must_use]
     pub fn still(&self) -> Duration {
-        match self.turned.load(Ordering::Relaxed) {
+        match self.last_iteration_ms.load(Ordering::Relaxed) {
             0 => Duration::ZERO,
-            turned => Duration::from_millis(self.age_ms().saturating_sub(turned)),
+            last_iteration_ms => {
+                Duration::from_millis(self.age_ms().saturating_sub(last_iteration_ms))
+            }
         }
     }
 
     fn age_ms(&self) -> u64 {
-        u64::try_from(self.made.elapsed().as_millis()).unwrap_or(u64::MAX)
+        u64::try_from(self.created.elapsed().as_millis()).unwrap_or(u64::MAX)
     }
 
     /// Subscribes to the last certified epoch. A slow receiver sees only the latest value.

@@ -114,7 +114,7 @@ impl Behaviour {
     /// Looks up a behaviour by name.
     #[must_use]
     pub fn named(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|one| one.name() == word)
+        Self::ALL.into_iter().find(|behaviour| behaviour.name() == word)
     }
 
     /// Reads the `behaviour` of a node: a name, or `framer@UID`.
@@ -241,7 +241,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_behaviour_has_a_name_of_its_own() {
+    fn behaviour_names_round_trip() {
         for behaviour in Behaviour::ALL {
             assert_eq!(Behaviour::named(behaviour.name()), Some(behaviour));
         }
@@ -249,7 +249,7 @@ mod tests {
     }
 
     #[test]
-    fn who_goes_offline_is_away_for_the_whole_epoch_named() {
+    fn offline_node_stops_before_its_from_epoch() {
         let offline = |from_epoch| Behaviour::Offline { from_epoch };
         assert!(offline(1).never_starts() && !offline(2).never_starts());
         assert!(!offline(5).stops_after(3));
@@ -258,7 +258,7 @@ mod tests {
     }
 
     #[test]
-    fn only_what_begins_can_begin_later() {
+    fn only_some_behaviours_accept_a_start_epoch() {
         for behaviour in Behaviour::ALL {
             let later = behaviour.starting(7);
             let begins = matches!(behaviour.name(), "equivocator" | "damaged" | "offline");

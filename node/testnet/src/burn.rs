@@ -53,7 +53,7 @@ pub(crate) mod tests {
     }
 
     #[test]
-    fn a_full_burn_through_a_reserved_uid_does_not_start_the_count() {
+    fn full_burn_through_reserved_uid_does_not_count_as_first_weights() {
         for (uid, starts) in [(0, true), (59, false)] {
             let text = format!("weights.external = true\npayout.burn_uid = {uid}");
             let (_, parts) = Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
@@ -71,8 +71,8 @@ pub(crate) mod tests {
         // A rounding error from 16-bit weights must not make `==` fail.
         seen.epochs.get_mut(&1).unwrap().summary.emitted_rao.0 += 200_000;
         let reserved = [seen.nodes.remove(1)];
-        for one in Spec::parse("t.toml", text, &Flags::default()).unwrap().assertions {
-            assert_eq!(crate::measure::judge_one(&seen, &reserved, &one, 1).failure(), None);
+        for assertion in Spec::parse("t.toml", text, &Flags::default()).unwrap().assertions {
+            assert_eq!(crate::measure::evaluate(&seen, &reserved, &assertion, 1).failure(), None);
         }
     }
 

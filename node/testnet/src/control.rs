@@ -19,7 +19,7 @@ use super::layout::Layout;
 /// Maximum size of a response in bytes. The status of 100 nodes is far smaller.
 const LINE_BYTES_MAX: u64 = 32 << 20;
 /// Timeout for a client to send its request after connecting.
-const ASK: Duration = Duration::from_secs(5);
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A command sent to a running testnet.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -183,7 +183,7 @@ impl Orderer {
         let mut line = String::new();
         let read =
             async { BufReader::new((&mut stream).take(64 << 10)).read_line(&mut line).await };
-        tokio::time::timeout(ASK, read).await??;
+        tokio::time::timeout(REQUEST_TIMEOUT, read).await??;
         let order = serde_json::from_str(&line)?;
         Ok((Self(stream), order))
     }
@@ -207,7 +207,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn an_order_is_answered_with_notes_and_an_end() {
+    async fn command_returns_progress_and_then_a_result() {
         let dir = tempfile::tempdir().unwrap();
         let layout = Layout::new(dir.path()).unwrap();
         let order = Order::Stop { name: "v1".into(), kill: true };
@@ -222,10 +222,10 @@ mod tests {
                 Line::Failed { sentence: "no".into(), cure: None, input: true },
             ] {
                 let (stream, _) = listener.accept().await.unwrap();
-                let (mut orderer, order) = Orderer::meet(stream).await.unwrap();
+                let (mut client, order) = Orderer::meet(stream).await.unwrap();
                 assert_eq!(order, expected);
-                orderer.send_line(&Line::Note("on my way".into())).await;
-                orderer.send_line(&end).await;
+                client.send_line(&Line::Note("on my way".into())).await;
+                client.send_line(&end).await;
             }
         });
         let mut notes = Vec::new();

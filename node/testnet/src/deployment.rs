@@ -145,15 +145,15 @@ impl Diagnose for DeploymentError {
 ///
 /// # Errors
 /// See [`DeploymentError`]. Input is validated as far as possible before any key is created.
-pub fn hand_out(handout: &DeploymentBundle) -> Result<Handed, DeploymentError> {
-    write(handout, &Entrants::default())
+pub fn hand_out(bundle: &DeploymentBundle) -> Result<Handed, DeploymentError> {
+    write(bundle, &Entrants::default())
 }
 
 pub(crate) fn write(
-    handout: &DeploymentBundle,
+    bundle: &DeploymentBundle,
     parts: &Entrants,
 ) -> Result<Handed, DeploymentError> {
-    let DeploymentBundle { spec, dir, genesis_ms, uid } = handout;
+    let DeploymentBundle { spec, dir, genesis_ms, uid } = bundle;
     if let Some(node) = spec.nodes.iter().find(|node| node.behaviour != Behaviour::Honest) {
         let (name, behaviour) = (node.name.clone(), node.behaviour);
         return Err(DeploymentError::Dishonest { name, behaviour });
@@ -166,24 +166,24 @@ pub(crate) fn write(
     for node in &spec.nodes {
         let keys = setup::make_keys(&home, node)?;
         if node.role == Role::Bootnode {
-            bootnodes.push(address(&node.name, &keys.hotkey));
+            bootnodes.push(dns_address(&node.name, &keys.hotkey));
         }
         manifest.participants.extend(keys.participant);
     }
-    manifest.participants = setup::arrange(spec, parts, manifest.participants)?;
+    manifest.participants = setup::arrange_by_uid(spec, parts, manifest.participants)?;
     manifest.genesis_time = *genesis_ms;
     let uid = owner(&dir, *uid)?;
     for name in home.key_names(KeyKind::Hotkey).map_err(SetupError::from)? {
         let path = home.key_file(KeyKind::Hotkey, &name).map_err(SetupError::from)?;
-        give(&path, uid)?;
+        set_owner(&path, uid)?;
     }
     let shared = |name: &str, text: &str| {
         files::write_atomic(&dir.join(name), text.as_bytes(), Access::Shared, false)
     };
-    let told = format!("GANGLION_BOOTNODES={}\n", bootnodes.join(","));
-    let compose = format!("GANGLION_NET={}\nGANGLION_UID={uid}\n{told}", dir.display());
+    let bootnodes_env = format!("GANGLION_BOOTNODES={}\n", bootnodes.join(","));
+    let compose = format!("GANGLION_NET={}\nGANGLION_UID={uid}\n{bootnodes_env}", dir.display());
     shared(MANIFEST_NAME, &manifest::render(&manifest))?;
-    shared("bootnodes.env", &told)?;
+    shared("bootnodes.env", &bootnodes_env)?;
     shared("compose.env", &compose)?;
     write_workers(spec, &dir.join("workers"))?;
     let nodes = spec.nodes.iter().map(|node| (node.role, node.name.clone())).collect();
@@ -220,7 +220,7 @@ fn write_workers(spec: &Spec, dir: &Path) -> Result<(), FileError> {
 }
 
 /// Returns a node's multiaddress, using its name as the host name of its service or container.
-pub(crate) fn address(name: &str, hotkey: &ganglion_types::Hotkey) -> String {
+pub(crate) fn dns_address(name: &str, hotkey: &ganglion_types::Hotkey) -> String {
     format!("/dns4/{name}/tcp/{PORT}/p2p/{}", peer_id(hotkey))
 }
 
@@ -249,7 +249,7 @@ pub(crate) fn owner(dir: &Path, wanted: Option<u32>) -> Result<u32, DeploymentEr
     })
 }
 
-pub(crate) fn give(path: &Path, uid: u32) -> Result<(), DeploymentError> {
+pub(crate) fn set_owner(path: &Path, uid: u32) -> Result<(), DeploymentError> {
     use std::os::unix::fs::MetadataExt as _;
     let refused = |source| DeploymentError::Owner { path: path.into(), uid, source };
     if std::fs::metadata(path).map_err(refused)?.uid() == uid {
@@ -273,73 +273,74 @@ mod tests {
     use super::*;
     use crate::spec::Flags;
 
-    fn handout(dir: &Path, text: &str) -> DeploymentBundle {
+    fn bundle(dir: &Path, text: &str) -> DeploymentBundle {
         let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
         DeploymentBundle { spec, dir: dir.join("net"), genesis_ms: 1_900_000_000_000, uid: None }
     }
 
     #[test]
-    fn every_node_gets_a_key_that_fits_the_manifest_and_the_address() {
+    fn keys_match_the_manifest_and_bootnode_address() {
         let dir = tempfile::tempdir().unwrap();
-        let handout = handout(dir.path(), "");
-        let handed = hand_out(&handout).unwrap();
-        let manifest = manifest::load(&handout.dir.join(MANIFEST_NAME)).unwrap();
-        assert_eq!(manifest.subnet_id().to_hex(), handed.subnet);
+        let bundle = bundle(dir.path(), "");
+        let written = hand_out(&bundle).unwrap();
+        let manifest = manifest::load(&bundle.dir.join(MANIFEST_NAME)).unwrap();
+        assert_eq!(manifest.subnet_id().to_hex(), written.subnet);
         assert_eq!(manifest.genesis_time, 1_900_000_000_000);
-        let home = Home::new(Some(handout.dir.clone()));
+        let home = Home::new(Some(bundle.dir.clone()));
         let hotkey = |name: &str| {
             let path = home.key_file(KeyKind::Hotkey, name).unwrap();
             let password = PasswordSource::Ask(Prompt::OnTerminal);
             KeyFile::load(&path, KeyKind::Hotkey, &password).unwrap().hotkey()
         };
-        let of_nodes: BTreeSet<_> = handed
+        let of_nodes: BTreeSet<_> = written
             .nodes
             .iter()
             .filter(|(role, _)| matches!(role, Role::Validator | Role::Miner))
             .map(|(_, name)| hotkey(name))
             .collect();
         assert_eq!(of_nodes.len(), 9);
-        let of_manifest = manifest.participants.iter().map(|one| one.hotkey).collect();
+        let of_manifest =
+            manifest.participants.iter().map(|participant| participant.hotkey).collect();
         assert_eq!(of_nodes, of_manifest);
-        let address = format!("/dns4/bootnode/tcp/7800/p2p/{}", peer_id(&hotkey("bootnode")));
-        assert_eq!(handed.bootnodes, std::slice::from_ref(&address));
-        let read = |name: &str| std::fs::read_to_string(handout.dir.join(name)).unwrap();
-        assert_eq!(read("bootnodes.env"), format!("GANGLION_BOOTNODES={address}\n"));
+        let dns_address = format!("/dns4/bootnode/tcp/7800/p2p/{}", peer_id(&hotkey("bootnode")));
+        assert_eq!(written.bootnodes, std::slice::from_ref(&dns_address));
+        let read = |name: &str| std::fs::read_to_string(bundle.dir.join(name)).unwrap();
+        assert_eq!(read("bootnodes.env"), format!("GANGLION_BOOTNODES={dns_address}\n"));
         let compose = read("compose.env");
-        assert!(compose.contains(&format!("GANGLION_UID={}\n", handed.uid)), "{compose}");
+        assert!(compose.contains(&format!("GANGLION_UID={}\n", written.uid)), "{compose}");
         assert!(compose.contains("GANGLION_NET=/"), "{compose}");
-        assert!(handed.uid != 0, "nodes must not run as root");
+        assert!(written.uid != 0, "nodes must not run as root");
     }
 
     #[test]
-    fn commands_are_handed_out_as_written() {
+    fn writes_worker_commands_verbatim() {
         let dir = tempfile::tempdir().unwrap();
         let text = "[manifest.task]\ntype = 'echo'\n\
                     [[node]]\nname = 'v'\nrole = 'validator'\ncommand = ['python3', 'my $v.py']\n";
-        let handout = handout(dir.path(), text);
-        hand_out(&handout).unwrap();
-        let written = std::fs::read_to_string(handout.dir.join("workers/v.env")).unwrap();
+        let bundle = bundle(dir.path(), text);
+        hand_out(&bundle).unwrap();
+        let written = std::fs::read_to_string(bundle.dir.join("workers/v.env")).unwrap();
         assert_eq!(written, "GANGLION_WORKER_COMMAND=\"python3 'my \\$v.py'\"\n");
-        let manifest = manifest::load(&handout.dir.join(MANIFEST_NAME)).unwrap();
+        let manifest = manifest::load(&bundle.dir.join(MANIFEST_NAME)).unwrap();
         assert_eq!(manifest.task, ganglion_packs::default_task("echo"));
     }
 
     #[test]
     fn keys_are_never_replaced() {
         let dir = tempfile::tempdir().unwrap();
-        let handout = handout(dir.path(), "");
-        hand_out(&handout).unwrap();
-        let again = hand_out(&handout);
+        let bundle = bundle(dir.path(), "");
+        hand_out(&bundle).unwrap();
+        let again = hand_out(&bundle);
         assert!(matches!(again, Err(DeploymentError::NotEmpty { .. })), "{again:?}");
     }
 
     #[test]
-    fn who_breaks_rules_gets_no_keys() {
+    fn rejects_dishonest_nodes_before_creating_keys() {
         let dir = tempfile::tempdir().unwrap();
         let text = "[[node]]\nname = \"m\"\nrole = \"miner\"\nbehaviour = \"lazy\"\n";
-        let handout = handout(dir.path(), text);
-        let refused = hand_out(&handout);
+        let bundle = bundle(dir.path(), text);
+        let refused = hand_out(&bundle);
         assert!(matches!(refused, Err(DeploymentError::Dishonest { .. })), "{refused:?}");
-        assert!(!handout.dir.exists());
+        assert!(!bundle.dir.exists());
     }
 }

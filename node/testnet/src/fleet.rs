@@ -27,14 +27,14 @@ use super::trial::{self, Launcher};
 const LOG: &str = "ganglion::testnet::fleet";
 
 /// Polling interval while waiting for a condition.
-const LOOK: Duration = Duration::from_millis(200);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// Timeout for a registration. Its proof of work takes seconds at the default difficulty, and
 /// minutes at a high one.
-const REGISTER: Duration = Duration::from_secs(600);
+const REGISTER_TIMEOUT: Duration = Duration::from_secs(600);
 /// Interval between progress messages while a worker loads.
-const PROGRESS_EVERY: Duration = Duration::from_secs(10);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// Timeout for a starting node's API to respond.
-const OPEN: Duration = Duration::from_secs(60);
+const API_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// The node processes of a testnet and their observed state. Blocking mutexes are never held across
 /// an await.
@@ -123,19 +123,19 @@ impl Fleet {
 
     /// Returns the name and exit status of each node that exited on its own since the last call.
     pub fn reap(&self) -> Vec<(String, String)> {
-        let mut gone = Vec::new();
+        let mut stopped = Vec::new();
         self.processes().retain(|name, process| {
             let ended = process.ended();
-            gone.extend(ended.map(|status| (name.clone(), process::how(status))));
+            stopped.extend(ended.map(|status| (name.clone(), process::how(status))));
             ended.is_none()
         });
         let mut seen = self.seen();
-        for (name, how) in &gone {
+        for (name, how) in &stopped {
             if let Some(node) = seen.node_mut(name) {
                 node.end_life(Life::Ended { how: how.clone() });
             }
         }
-        gone
+        stopped
     }
 
     /// Returns whether any node process is running.
@@ -183,12 +183,12 @@ impl Fleet {
     }
 
     /// Executes a control command and sends its response.
-    pub async fn serve(&self, mut orderer: Orderer, order: Order) {
+    pub async fn serve(&self, mut client: Orderer, order: Order) {
         let done = match order {
             Order::Status => self.status(),
             Order::Stop { name, kill } => self.stop(&name, kill).await,
             Order::Start { name } => self.start(&name).await,
-            Order::AddMiner { command, name } => self.add_miner(&mut orderer, command, name).await,
+            Order::AddMiner { command, name } => self.add_miner(&mut client, command, name).await,
             Order::Down => {
                 self.down.notify_one();
                 Ok(json!({"pid": std::process::id()}))
@@ -203,7 +203,7 @@ impl Fleet {
                 Line::Failed { sentence: other.to_string(), cure: Some(other.hint()), input: false }
             }
         };
-        orderer.send_line(&line).await;
+        client.send_line(&line).await;
     }
 
     fn status(&self) -> Result<serde_json::Value, ControlError> {
@@ -238,19 +238,19 @@ impl Fleet {
         if let Some(node) = self.seen().node_mut(name) {
             node.end_life(Life::Stopped);
         }
-        let in_order = if kill {
+        let is_clean = if kill {
             process.kill().await;
             false
         } else {
             process.stop().await
         };
         self.save();
-        Ok(json!({"name": name, "in_order": in_order}))
+        Ok(json!({"name": name, "in_order": is_clean}))
     }
 
     /// Stops the `offline` nodes that must be absent from the next epoch.
     pub async fn take_offline(&self) {
-        let gone: Vec<String> = {
+        let stopped: Vec<String> = {
             let seen = self.seen();
             let newest = seen.newest();
             let is_due = |node: &&NodeView| {
@@ -258,7 +258,7 @@ impl Fleet {
             };
             seen.nodes.iter().filter(is_due).map(|node| node.record.name.clone()).collect()
         };
-        for name in gone {
+        for name in stopped {
             // A control command may have stopped the node already.
             let _ = self.stop(&name, false).await;
         }
@@ -270,30 +270,31 @@ impl Fleet {
             let hint = format!("Stop it with `ganglion testnet stop {name}`.");
             return Err(refused(format!("{name} is already running"), hint));
         }
-        self.launch_for(name).await
+        self.launch_and_wait(name).await
     }
 
     /// Starts a node and waits until its API responds.
-    async fn launch_for(&self, name: &str) -> Result<serde_json::Value, ControlError> {
+    async fn launch_and_wait(&self, name: &str) -> Result<serde_json::Value, ControlError> {
         let launched = self.launch(name);
         launched.map_err(|error| failed(format!("cannot start {name}: {error}"), None))?;
         self.save();
-        self.until(OPEN, name, |seen| seen.node(name)?.status.as_ref().map(|_| ())).await?;
+        self.wait_until(API_TIMEOUT, name, |seen| seen.node(name)?.status.as_ref().map(|_| ()))
+            .await?;
         let pid = self.seen().node(name).and_then(|node| node.record.pid);
         Ok(json!({"name": name, "pid": pid}))
     }
 
-    /// Polls `look` until it returns a value. Fails if the node exits or `limit` elapses.
-    async fn until<T>(
+    /// Polls `condition` until it returns a value. Fails if the node exits or `limit` elapses.
+    async fn wait_until<T>(
         &self,
         limit: Duration,
         name: &str,
-        look: impl Fn(&Observation) -> Option<T>,
+        condition: impl Fn(&Observation) -> Option<T>,
     ) -> Result<T, ControlError> {
         let logs = || Some(format!("Read its log with `ganglion testnet logs {name}`."));
         let deadline = Instant::now() + limit;
         loop {
-            if let Some(found) = look(&self.seen()) {
+            if let Some(found) = condition(&self.seen()) {
                 return Ok(found);
             }
             if let Life::Ended { how } = self.life(name)? {
@@ -303,13 +304,13 @@ impl Fleet {
                 let seconds = limit.as_secs();
                 return Err(failed(format!("{name} is not ready after {seconds} s"), logs()));
             }
-            sleep(LOOK).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
     async fn add_miner(
         &self,
-        orderer: &mut Orderer,
+        client: &mut Orderer,
         command: Vec<String>,
         name: Option<String>,
     ) -> Result<serde_json::Value, ControlError> {
@@ -329,23 +330,23 @@ impl Fleet {
         self.free_name(name.clone())?;
         let model = Model::Command(command);
         // Loading the model may take minutes, so the lock is taken afterwards.
-        let accuracy = self.try_miner(orderer, &model).await?;
+        let accuracy = self.check_miner(client, &model).await?;
         let change = self.changes.lock().await;
         let name = self.free_name(name)?;
         let record = self.add_node(&name, model)?;
         if let Some(node) = self.seen().node_mut(&name) {
             node.accuracy = accuracy;
         }
-        self.launch_for(&name).await?;
+        self.launch_and_wait(&name).await?;
         // Registration takes several epochs, and must not block stop commands.
         drop(change);
-        orderer
+        client
             .send_line(&Line::Note(format!(
                 "{name} is running; computing the proof of work for its registration"
             )))
             .await;
         self.register(&record).await?;
-        orderer
+        client
             .send_line(&Line::Note("registration sent; it takes effect with the next cut".into()))
             .await;
         let epoch = Duration::from_millis(self.seen().epoch_ms);
@@ -353,7 +354,7 @@ impl Fleet {
             let rows = &seen.metagraph.as_ref()?.rows;
             rows.iter().find(|row| row.hotkey == record.hotkey).map(|row| row.uid)
         };
-        let uid = self.until(epoch * 10 + OPEN, &name, live).await?;
+        let uid = self.wait_until(epoch * 10 + API_TIMEOUT, &name, live).await?;
         Ok(json!({
             "name": name,
             "uid": uid,
@@ -364,9 +365,9 @@ impl Fleet {
     }
 
     /// Starts a miner's worker once, and measures its accuracy if the task has a pack.
-    async fn try_miner(
+    async fn check_miner(
         &self,
-        orderer: &mut Orderer,
+        client: &mut Orderer,
         model: &Model,
     ) -> Result<Option<f64>, ControlError> {
         let launcher = self.launcher().map_err(|error| failed(error.to_string(), None))?;
@@ -379,21 +380,21 @@ impl Fleet {
             refused(format!("the miner's worker failed: {reason}"), hint)
         };
         let verb = if launcher.pack().is_some() { "measuring" } else { "checking" };
-        orderer.send_line(&Line::Note(format!("{verb} {}", model.name()))).await;
+        client.send_line(&Line::Note(format!("{verb} {}", model.name()))).await;
         let trial = launcher.start(worker::Role::Miner, model, None).map_err(broken)?;
         let ready = loop {
-            if let Ok(ready) = timeout(PROGRESS_EVERY, trial.ready()).await {
+            if let Ok(ready) = timeout(PROGRESS_INTERVAL, trial.ready()).await {
                 break ready;
             }
             if let Some(progress) = trial.progress() {
-                orderer.send_line(&Line::Note(progress)).await;
+                client.send_line(&Line::Note(progress)).await;
             }
         };
         ready.map_err(broken)?;
         let mut accuracy = None;
         if let Some(pack) = launcher.pack() {
             let measured = trial.measure(pack).await.map_err(broken)?.accuracy;
-            orderer
+            client
                 .send_line(&Line::Note(format!(
                     "the miner correctly answers {measured} {}",
                     pack.inputs()
@@ -444,8 +445,8 @@ impl Fleet {
         let mut seen = self.seen();
         let known = seen.nodes.iter().flat_map(|node| [node.record.p2p_port, node.record.api_port]);
         let mut ports = Ports::except(known);
-        let wrong = |error: setup::SetupError| failed(error.to_string(), Some(error.hint()));
-        let made = setup::make_node(&self.layout, &spec, &mut ports).map_err(wrong)?;
+        let setup_error = |error: setup::SetupError| failed(error.to_string(), Some(error.hint()));
+        let made = setup::make_node(&self.layout, &spec, &mut ports).map_err(setup_error)?;
         drop(ports);
         let record = NodeRecord { from_genesis: false, ..made.record };
         // Use running nodes as bootnodes, because the original bootnode may be stopped.
@@ -453,7 +454,7 @@ impl Fleet {
         let bootnodes: Vec<&NodeRecord> = running.map(|node| &node.record).take(8).collect();
         let settings = spec::startup_setting(self.worker_startup_ms).into_iter().collect();
         setup::write_node(&self.layout, &record, &bootnodes, &self.manifest, &settings)
-            .map_err(wrong)?;
+            .map_err(setup_error)?;
         seen.nodes.push(NodeView::new(record.clone()));
         Ok(record)
     }
@@ -466,7 +467,7 @@ impl Fleet {
             .args(["--coldkey", &record.coldkey, "--role", "miner"])
             .stdin(std::process::Stdio::null())
             .kill_on_drop(true);
-        let again = Some(format!(
+        let retry_hint = Some(format!(
             "Try it by hand: ganglion --home {} register --api {} --hotkey {} --coldkey {} --role \
              miner",
             shell_word(&self.layout.dir().display().to_string()),
@@ -474,20 +475,20 @@ impl Fleet {
             record.name,
             record.coldkey,
         ));
-        let output = match timeout(REGISTER, command.output()).await {
-            Ok(output) => output.map_err(|error| failed(error.to_string(), again.clone()))?,
+        let output = match timeout(REGISTER_TIMEOUT, command.output()).await {
+            Ok(output) => output.map_err(|error| failed(error.to_string(), retry_hint.clone()))?,
             Err(_) => {
-                let minutes = REGISTER.as_secs() / 60;
+                let minutes = REGISTER_TIMEOUT.as_secs() / 60;
                 return Err(failed(
                     format!("the registration did not complete within {minutes} minutes"),
-                    again,
+                    retry_hint,
                 ));
             }
         };
         if output.status.success() {
             return Ok(());
         }
-        let said = String::from_utf8_lossy(&output.stderr).trim().replace('\n', " ");
-        Err(failed(format!("the registration failed: {said}"), again))
+        let stderr = String::from_utf8_lossy(&output.stderr).trim().replace('\n', " ");
+        Err(failed(format!("the registration failed: {stderr}"), retry_hint))
     }
 }

@@ -230,7 +230,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_second_lock_waits_for_the_first_to_go() {
+    fn lock_is_exclusive_until_dropped() {
         let dir = tempfile::tempdir().unwrap();
         let layout = Layout::new(dir.path()).unwrap();
         let first = Lock::take(&layout).unwrap();
@@ -250,7 +250,7 @@ mod tests {
     }
 
     #[test]
-    fn purging_leaves_what_others_put_there() {
+    fn purge_keeps_unrelated_files() {
         let dir = tempfile::tempdir().unwrap();
         let layout = Layout::new(&dir.path().join("net")).unwrap();
         drop(Lock::take(&layout).unwrap());

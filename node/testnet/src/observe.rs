@@ -122,7 +122,7 @@ impl NodeView {
     /// Returns the worker's last log line, sanitised for printing.
     #[must_use]
     pub fn worker_log(&self) -> Option<String> {
-        self.status.as_ref()?.worker_log.as_deref().map(problems::plain)
+        self.status.as_ref()?.worker_log.as_deref().map(problems::sanitise)
     }
 
     /// Records a start of the node's process. Clears its epochs, so that they are fetched and
@@ -194,9 +194,9 @@ pub type Standing = ValidatorSummary;
 impl ValidatorSummary {
     fn of(metagraph: &Metagraph) -> BTreeMap<String, Self> {
         let validators = metagraph.rows.iter().filter(|row| row.role == "validator");
-        let standing =
+        let summary =
             |row: &MetagraphRow| Self { stake_rao: row.stake_rao, last_update: row.last_update };
-        validators.map(|row| (row.hotkey.clone(), standing(row))).collect()
+        validators.map(|row| (row.hotkey.clone(), summary(row))).collect()
     }
 }
 
@@ -349,7 +349,7 @@ impl Observation {
                 .entry(metagraph.epoch)
                 .or_insert_with(|| ValidatorSummary::of(metagraph));
         }
-        if let Some(metagraph) = reply.metagraph.filter(|one| one.epoch >= known) {
+        if let Some(metagraph) = reply.metagraph.filter(|metagraph| metagraph.epoch >= known) {
             self.metagraph = Some(metagraph);
         }
     }

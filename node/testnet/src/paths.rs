@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_words_that_name_something_in_the_directory_are_changed() {
+    fn resolves_only_paths_that_exist_in_the_directory() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::create_dir(dir.path().join("model")).unwrap();
         for name in ["miner.py", "run", "model/w.bin"] {

@@ -14,7 +14,7 @@ const FIRST: u16 = 10_000;
 /// The start of the ephemeral port range on most systems.
 const EPHEMERAL: u16 = 32_768;
 /// If fewer ports than this lie below the ephemeral range, ephemeral ports are used too.
-const ENOUGH: u16 = 2_000;
+const RANGE_LEN_MIN: u16 = 2_000;
 /// Distance between the first ports tried by processes with consecutive pids.
 const PER_PROCESS: u32 = 101;
 
@@ -29,7 +29,7 @@ static TRIED: AtomicU32 = AtomicU32::new(0);
 /// other processes start their search at other offsets.
 #[derive(Debug, Default)]
 pub struct Ports {
-    held: Vec<TcpListener>,
+    listeners: Vec<TcpListener>,
     known: BTreeSet<u16>,
 }
 
@@ -37,7 +37,7 @@ impl Ports {
     /// Creates an allocator that skips the `known` ports, even if they are currently unbound.
     #[must_use]
     pub fn except(known: impl IntoIterator<Item = u16>) -> Self {
-        Self { held: Vec::new(), known: known.into_iter().collect() }
+        Self { listeners: Vec::new(), known: known.into_iter().collect() }
     }
 
     /// Allocates a free port.
@@ -46,10 +46,10 @@ impl Ports {
     /// If no port is free.
     pub fn take(&mut self) -> Result<u16, SetupError> {
         let limits = ganglion_base::files::read_system("/proc/sys/net/ipv4/ip_local_port_range");
-        self.look(&before(limits.as_deref()), &TRIED)
+        self.find_free(&non_ephemeral_range(limits.as_deref()), &TRIED)
     }
 
-    fn look(&mut self, range: &Range<u16>, tried: &AtomicU32) -> Result<u16, SetupError> {
+    fn find_free(&mut self, range: &Range<u16>, tried: &AtomicU32) -> Result<u16, SetupError> {
         let mut last = io::ErrorKind::AddrInUse.into();
         for _ in range.clone() {
             let port = nth(range, process::id(), tried.fetch_add(1, Relaxed));
@@ -58,7 +58,7 @@ impl Ports {
             }
             match TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
                 Ok(socket) => {
-                    self.held.push(socket);
+                    self.listeners.push(socket);
                     self.known.insert(port);
                     return Ok(port);
                 }
@@ -71,16 +71,16 @@ impl Ports {
 
 /// Returns the usable ports below the ephemeral range. `limits` is the content of Linux's
 /// `ip_local_port_range`.
-fn before(limits: Option<&str>) -> Range<u16> {
+fn non_ephemeral_range(limits: Option<&str>) -> Range<u16> {
     let first = limits.and_then(|text| text.split_whitespace().next()?.parse().ok());
-    let end = first.filter(|first| *first >= FIRST + ENOUGH).unwrap_or(EPHEMERAL);
+    let end = first.filter(|first| *first >= FIRST + RANGE_LEN_MIN).unwrap_or(EPHEMERAL);
     FIRST..end
 }
 
 /// Returns the port that a process tries after `tried` earlier attempts.
 fn nth(range: &Range<u16>, process: u32, tried: u32) -> u16 {
-    let place = process.wrapping_mul(PER_PROCESS).wrapping_add(tried) % range.len() as u32;
-    range.start + place as u16
+    let offset = process.wrapping_mul(PER_PROCESS).wrapping_add(tried) % range.len() as u32;
+    range.start + offset as u16
 }
 
 #[cfg(test)]
@@ -88,7 +88,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn ports_are_free_differ_and_are_not_given_to_connections_that_go_out() {
+    fn allocates_distinct_non_ephemeral_ports() {
         let mut ports = Ports::default();
         let taken: BTreeSet<u16> = (0..20).map(|_| ports.take().unwrap()).collect();
         assert_eq!(taken.len(), 20);
@@ -101,31 +101,31 @@ mod tests {
     }
 
     #[test]
-    fn a_port_that_somebody_listens_to_or_that_is_known_is_left_out() {
+    fn skips_bound_and_excluded_ports() {
         let mut ports = Ports::default();
         let base = ports.take().unwrap();
         let range = base..base + 3;
         let mut more = Ports::except([base + 1]);
         let tried = AtomicU32::new(0);
-        let found: Vec<u16> = (0..3).filter_map(|_| more.look(&range, &tried).ok()).collect();
+        let found: Vec<u16> = (0..3).filter_map(|_| more.find_free(&range, &tried).ok()).collect();
         assert!(found.is_empty() || found == [base + 2], "{found:?} of {range:?}");
         drop((ports, more));
-        let known = Ports::except(range.clone()).look(&range, &tried);
+        let known = Ports::except(range.clone()).find_free(&range, &tried);
         assert!(matches!(known, Err(SetupError::Port(_))), "{known:?}");
     }
 
     #[test]
-    fn the_range_ends_where_connections_that_go_out_begin() {
-        assert_eq!(before(Some("32768\t60999\n")), 10_000..32_768);
-        assert_eq!(before(Some("20000 60999")), 10_000..20_000);
+    fn range_ends_at_the_first_ephemeral_port() {
+        assert_eq!(non_ephemeral_range(Some("32768\t60999\n")), 10_000..32_768);
+        assert_eq!(non_ephemeral_range(Some("20000 60999")), 10_000..20_000);
         for limits in [None, Some(""), Some("x"), Some("1024 65535"), Some("99999 100000")] {
-            assert_eq!(before(limits), 10_000..32_768);
+            assert_eq!(non_ephemeral_range(limits), 10_000..32_768);
         }
     }
 
     #[test]
-    fn processes_look_in_different_places() {
-        let range = before(None);
+    fn processes_start_at_different_offsets() {
+        let range = non_ephemeral_range(None);
         assert_eq!(nth(&range, 0, 3), 10_003);
         assert_eq!(nth(&range, 1, 0), 10_101);
         assert_eq!(nth(&range, 0, u32::from(range.end - range.start)), 10_000);

@@ -59,7 +59,7 @@ impl NodeProblem {
 }
 
 /// Removes control characters from a worker's or node's text, and truncates it.
-pub(super) fn plain(text: &str) -> String {
+pub(super) fn sanitise(text: &str) -> String {
     let spaced = text.chars().map(|c| if c.is_whitespace() { ' ' } else { c });
     spaced.filter(|c| !ganglion_base::text::is_unsafe(*c)).take(MESSAGE_CHARS_MAX).collect()
 }
@@ -67,7 +67,7 @@ pub(super) fn plain(text: &str) -> String {
 /// Records the current problem and the finished rounds that the node `name` reports.
 pub(super) fn record(seen: &mut Observation, name: &str, rounds: &Rounds) {
     if let Some(node) = seen.node_mut(name) {
-        node.obstacle = rounds.problem.as_ref().map(|problem| plain(&problem.message));
+        node.obstacle = rounds.problem.as_ref().map(|problem| sanitise(&problem.message));
     }
     for round in rounds.rounds.iter().rev().filter(|round| round.finished) {
         // Skip zero scores here: the validators' reports show them sooner, and identify the
@@ -98,7 +98,7 @@ fn record_miners(seen: &mut Observation, validator: &str, round: &RoundReport) {
 }
 
 fn add(node: &mut NodeView, epoch: u64, cause: &str, message: &str) {
-    let (cause, message) = (plain(cause), plain(message));
+    let (cause, message) = (sanitise(cause), sanitise(message));
     if let Some(known) = node.problems.iter_mut().find(|known| known.cause == cause) {
         known.message = message;
         known.epochs.insert(epoch);
@@ -111,17 +111,19 @@ fn add(node: &mut NodeView, epoch: u64, cause: &str, message: &str) {
 /// Records a warning of a node's endpoint. Returns the text to show, unless it is a repeat.
 pub(crate) fn add_warning(seen: &mut Observation, name: &str, warning: &str) -> Option<String> {
     // Ignore parenthesised text when comparing, since the numbers in it change every epoch.
-    fn gist(text: &str) -> impl Iterator<Item = &str> {
+    fn without_parentheses(text: &str) -> impl Iterator<Item = &str> {
         text.split(['(', ')']).step_by(2)
     }
-    let (epoch, mut message) = (seen.newest() + 1, plain(warning));
+    let (epoch, mut message) = (seen.newest() + 1, sanitise(warning));
     let all = &mut seen.node_mut(name)?.problems;
     let find = |text: &str| {
-        all.iter()
-            .position(|one| one.cause == SUBTENSOR_WARNING && gist(&one.message).eq(gist(text)))
+        all.iter().position(|problem| {
+            problem.cause == SUBTENSOR_WARNING
+                && without_parentheses(&problem.message).eq(without_parentheses(text))
+        })
     };
     let similar =
-        all.iter().filter(|one| one.message.split(' ').next() == message.split(' ').next());
+        all.iter().filter(|problem| problem.message.split(' ').next() == message.split(' ').next());
     let is_full = similar.count() >= SIMILAR_WARNINGS_MAX || all.len() >= WARNINGS_MAX;
     if is_full && find(&message).is_none() {
         message = MORE_WARNINGS.into();
@@ -158,7 +160,8 @@ pub fn up_to(seen: &Observation, last: u64) -> Vec<NodeProblem> {
     let mut all = Vec::new();
     for node in &seen.nodes {
         let own = node.problems.iter().filter(|problem| !is_second_hand(problem));
-        let explained: BTreeSet<u64> = own.flat_map(|one| one.epochs.iter().copied()).collect();
+        let explained: BTreeSet<u64> =
+            own.flat_map(|problem| problem.epochs.iter().copied()).collect();
         let is_honest = matches!(node.record.behaviour, Behaviour::Honest | Behaviour::Clone);
         for problem in &node.problems {
             let last = if problem.cause == SUBTENSOR_WARNING { u64::MAX } else { last };
@@ -217,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn a_miner_explains_itself_and_validators_explain_the_rest() {
+    fn prefers_miner_reports_to_validator_reports() {
         let mut seen = observation();
         let problem = RoundProblem { cause: "late".into(), message: "too\n\x1b[2Jslow".into() };
         let own = RoundReport { problems: vec![problem], ..RoundReport::default() };

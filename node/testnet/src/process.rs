@@ -15,7 +15,7 @@ use tokio::process::{Child, ChildStdin, Command};
 use super::layout::Layout;
 
 /// Grace period for a clean shutdown, after which a node is killed.
-const STOP: Duration = Duration::from_secs(5);
+const STOP_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A running node.
 #[derive(Debug)]
@@ -70,7 +70,7 @@ impl Process {
     /// in time.
     pub async fn stop(mut self) -> bool {
         drop(self.stdin.take());
-        let in_time = tokio::time::timeout(STOP, self.child.wait()).await.is_ok();
+        let in_time = tokio::time::timeout(STOP_TIMEOUT, self.child.wait()).await.is_ok();
         if !in_time {
             self.kill().await;
         }
@@ -155,7 +155,7 @@ mod tests {
     }
 
     #[test]
-    fn the_tail_is_the_last_lines() {
+    fn tail_returns_the_last_lines() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("log");
         assert!(tail(&path, 5).is_empty());

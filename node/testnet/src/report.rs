@@ -254,7 +254,7 @@ impl Report {
         let rows = self.metagraph.iter().filter(is_shown);
         text.push_str(&table::plain(
             &["uid", "name", "model", quality, "incentive", "dividends", "paid, units"],
-            rows.map(|row| row_words(row, measured)),
+            rows.map(|row| row_cells(row, measured)),
         ));
         let others = self.metagraph.iter().filter(|row| !is_shown(row)).count();
         if others > 0 {
@@ -268,21 +268,21 @@ impl Report {
             text.push('\n');
             text.push_str(&table::plain(
                 &["uid", "validator", "behaviour", "last factor", "cross-marking"],
-                self.metagraph.iter().filter_map(factor_words),
+                self.metagraph.iter().filter_map(factor_cells),
             ));
         }
         if self.behaviours.iter().any(|group| group.behaviour != "honest") {
             text.push('\n');
             text.push_str(&table::plain(
                 &["behaviour", "role", "nodes", "incentive", "dividends per stake", "paid, units"],
-                self.behaviours.iter().map(group_words),
+                self.behaviours.iter().map(group_cells),
             ));
         }
         if !self.assertions.is_empty() {
             text.push('\n');
             text.push_str(&table::plain(
                 &["assertion", "metric", "of", "epochs", "measured", "", "against", ""],
-                self.assertions.iter().map(outcome_words),
+                self.assertions.iter().map(outcome_cells),
             ));
         }
         if let Some(load) = &self.load {
@@ -292,7 +292,7 @@ impl Report {
         text.push('\n');
         text.push_str(&table::plain(
             &["role", "nodes", "memory, MiB", "in, KiB/epoch", "out, KiB/epoch", "log, KiB/epoch"],
-            self.usage.iter().map(usage_words),
+            self.usage.iter().map(usage_cells),
         ));
         text.push('\n');
         text + &self.problem_lists()
@@ -301,8 +301,10 @@ impl Report {
     fn problem_lists(&self) -> String {
         let list = |title: &str, is_warning: bool| {
             let all = self.problems.iter();
-            let listed = all.filter(|one| (one.cause == problems::SUBTENSOR_WARNING) == is_warning);
-            let lines: String = listed.map(|one| format!("  {}\n", one.sentence())).collect();
+            let listed =
+                all.filter(|problem| (problem.cause == problems::SUBTENSOR_WARNING) == is_warning);
+            let lines: String =
+                listed.map(|problem| format!("  {}\n", problem.sentence())).collect();
             if lines.is_empty() { lines } else { format!("{title}:\n{lines}\n") }
         };
         list("Problems in rounds", false) + &list("Warnings of the subtensor endpoints", true)
@@ -320,10 +322,10 @@ impl Report {
             ));
         }
         if let Some(state) = &self.state {
-            let (balanced, looks) = state.balanced;
+            let (balanced, samples) = state.balanced;
             text.push_str(&format!(
                 "The state has {} rows, {:.1} KiB. The supply is {} units; in {balanced} of \
-                 {looks} checks it exactly matched the genesis supply plus emission, minus \
+                 {samples} checks it exactly matched the genesis supply plus emission, minus \
                  burned and slashed amounts.\n",
                 state.rows,
                 kib(state.bytes),
@@ -360,13 +362,14 @@ fn longest_gap(seen: &Observation, wanted: u64) -> u64 {
 
 fn offences(seen: &Observation, wanted: u64) -> Vec<OffenceReport> {
     let cuts = seen.epochs.range(1..=wanted);
-    let all = cuts.flat_map(|(cut, detail)| detail.evidence.iter().map(move |one| (*cut, one)));
-    let report = |(cut, one): (u64, &Offence)| OffenceReport {
+    let all =
+        cuts.flat_map(|(cut, detail)| detail.evidence.iter().map(move |offence| (*cut, offence)));
+    let report = |(cut, offence): (u64, &Offence)| OffenceReport {
         offender: seen
-            .by_hotkey(&one.offender)
-            .map_or_else(|| one.offender.clone(), |node| node.record.name.clone()),
-        kind: one.kind.clone(),
-        epoch: one.epoch,
+            .by_hotkey(&offence.offender)
+            .map_or_else(|| offence.offender.clone(), |node| node.record.name.clone()),
+        kind: offence.kind.clone(),
+        epoch: offence.epoch,
         proven_in: cut,
     };
     all.map(report).collect()
@@ -376,18 +379,18 @@ fn offences(seen: &Observation, wanted: u64) -> Vec<OffenceReport> {
 fn state(seen: &Observation) -> Option<StateReport> {
     let last = seen.nodes.iter().filter_map(|node| node.usage.last_key_value());
     let (_, usage) = last.max_by_key(|(epoch, _)| **epoch)?;
-    let looks: usize = seen.nodes.iter().map(|node| node.usage.len()).sum();
+    let samples: usize = seen.nodes.iter().map(|node| node.usage.len()).sum();
     let unbalanced: usize = seen.nodes.iter().map(|node| node.unbalanced.len()).sum();
-    let count = |looks: usize| u64::try_from(looks).unwrap_or(u64::MAX);
+    let count = |samples: usize| u64::try_from(samples).unwrap_or(u64::MAX);
     Some(StateReport {
         rows: usage.rows,
         bytes: usage.state_bytes,
         supply_rao: usage.supply_rao,
-        balanced: (count(looks.saturating_sub(unbalanced)), count(looks)),
+        balanced: (count(samples.saturating_sub(unbalanced)), count(samples)),
     })
 }
 
-fn usage_words(usage: &RoleUsage) -> Vec<String> {
+fn usage_cells(usage: &RoleUsage) -> Vec<String> {
     let [incoming, outgoing, log] = [usage.bytes_in, usage.bytes_out, usage.log_bytes]
         .map(|bytes| format!("{:.1}", kib(bytes)));
     let memory = format!("{:.1}", kib(usage.resident_bytes) / 1_024.0);
@@ -403,8 +406,8 @@ fn seconds_of(ms: u64) -> f64 {
     u32::try_from(ms).map_or(f64::MAX, |ms| f64::from(ms) / 1_000.0)
 }
 
-fn row_words(row: &RowReport, measured: bool) -> Vec<String> {
-    let model = row.model.as_deref().map(|model| table::short(model, 60));
+fn row_cells(row: &RowReport, measured: bool) -> Vec<String> {
+    let model = row.model.as_deref().map(|model| table::elide(model, 60));
     let percent = |share: f64| format!("{:.1} %", share * 100.0);
     vec![
         row.uid.to_string(),
@@ -424,7 +427,7 @@ fn row_words(row: &RowReport, measured: bool) -> Vec<String> {
     ]
 }
 
-fn factor_words(row: &RowReport) -> Option<Vec<String>> {
+fn factor_cells(row: &RowReport) -> Option<Vec<String>> {
     Some(vec![
         row.uid.to_string(),
         row.name.clone().unwrap_or_default(),
@@ -434,29 +437,29 @@ fn factor_words(row: &RowReport) -> Option<Vec<String>> {
     ])
 }
 
-fn group_words(group: &Group) -> Vec<String> {
-    let figure = |figure: Option<f64>| figure.map(measure::show).unwrap_or_default();
+fn group_cells(group: &Group) -> Vec<String> {
+    let value = |value: Option<f64>| value.map(measure::show).unwrap_or_default();
     vec![
         group.behaviour.clone(),
         group.role.name().into(),
         group.nodes.to_string(),
-        figure(group.incentive),
-        figure(group.dividends_per_stake),
-        figure(group.paid),
+        value(group.incentive),
+        value(group.dividends_per_stake),
+        value(group.paid),
     ]
 }
 
-fn outcome_words(outcome: &Outcome) -> Vec<String> {
-    let figure = |figure: Option<f64>| figure.map_or_else(|| "unknown".into(), measure::show);
+fn outcome_cells(outcome: &Outcome) -> Vec<String> {
+    let value = |value: Option<f64>| value.map_or_else(|| "unknown".into(), measure::show);
     let (first, last) = outcome.epochs;
     vec![
         outcome.name.clone(),
         outcome.metric.clone(),
         outcome.subject.clone(),
         format!("{first}..{last}"),
-        figure(outcome.measured),
+        value(outcome.measured),
         outcome.comparison.clone(),
-        figure(outcome.against),
+        value(outcome.against),
         if outcome.held { "passed" } else { "FAILED" }.into(),
     ]
 }
@@ -471,10 +474,10 @@ pub fn seconds(seen: &Observation, epoch: u64) -> Option<f64> {
 }
 
 fn node_report(node: &NodeView, wanted: u64) -> NodeReport {
-    let epochs = node.held.range(1..=wanted).map(|(epoch, one)| NodeEpoch {
+    let epochs = node.held.range(1..=wanted).map(|(epoch, summary)| NodeEpoch {
         epoch: *epoch,
-        cut: one.cut.clone(),
-        result_root: one.result_root.clone(),
+        cut: summary.cut.clone(),
+        result_root: summary.result_root.clone(),
     });
     NodeReport {
         name: node.record.name.clone(),
@@ -525,7 +528,7 @@ epochs = \"last\"
     }
 
     #[test]
-    fn every_assertion_is_shown_with_its_figure() {
+    fn shows_each_assertion_with_its_value() {
         let spec = Spec::parse("t.toml", FILE, &Flags::default()).unwrap();
         let seen = observation();
         let outcomes = measure::judge(&seen, &spec.assertions, 1);

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 use ganglion_base::text;
 
 /// Interval between progress messages when output goes to a file or pipe.
-const PROGRESS_EVERY: Duration = Duration::from_secs(10);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// The output mode.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -74,7 +74,7 @@ impl Screen {
     pub fn note(&mut self, line: &str) {
         let line = &text::lines(line);
         match self.show {
-            Show::Live => self.above(line),
+            Show::Live => self.print_above_table(line),
             Show::Lines | Show::Quiet => drop(writeln!(self.progress, "{line}")),
         }
     }
@@ -90,7 +90,7 @@ impl Screen {
     pub fn progress(&mut self, lines: &str) {
         if self.is_live() {
             self.table(lines);
-        } else if self.reported.elapsed() >= PROGRESS_EVERY {
+        } else if self.reported.elapsed() >= PROGRESS_INTERVAL {
             self.reported = Instant::now();
             let _ = write!(self.progress, "{}", text::lines(lines));
         }
@@ -100,7 +100,7 @@ impl Screen {
     pub fn sentence(&mut self, line: &str) {
         let line = &text::lines(line);
         match self.show {
-            Show::Live => self.above(line),
+            Show::Live => self.print_above_table(line),
             Show::Lines => {
                 let _ = writeln!(self.data, "{line}").and_then(|()| self.data.flush());
             }
@@ -122,7 +122,7 @@ impl Screen {
             .take(height.saturating_sub(2).max(1))
             .map(|line| line.chars().take(width).collect())
             .collect();
-        let up = self.back();
+        let up = self.erase_table();
         let _ = writeln!(self.data, "{up}{}", lines.join("\n")).and_then(|()| self.data.flush());
         self.drawn = lines.len();
     }
@@ -132,14 +132,14 @@ impl Screen {
         self.drawn = 0;
     }
 
-    fn above(&mut self, line: &str) {
-        let up = self.back();
+    fn print_above_table(&mut self, line: &str) {
+        let up = self.erase_table();
         let _ = writeln!(self.data, "{up}{line}").and_then(|()| self.data.flush());
         self.drawn = 0;
     }
 
     /// Returns the escape sequence that moves the cursor to the start of the table and erases it.
-    fn back(&self) -> String {
+    fn erase_table(&self) -> String {
         match self.drawn {
             0 => String::new(),
             lines => format!("\x1b[{lines}A\x1b[J"),
@@ -187,14 +187,14 @@ mod tests {
     }
 
     #[test]
-    fn on_a_terminal_the_table_is_redrawn_below_the_sentences() {
+    fn live_mode_redraws_the_table_below_summaries() {
         let (data, progress) = shown(Show::Live);
         assert_eq!(data, "note\na\nb\n\x1b[2A\x1b[Jsentence\nc\nend\n");
         assert_eq!(progress, "");
     }
 
     #[test]
-    fn elsewhere_there_are_only_lines_and_with_json_none_on_standard_output() {
+    fn line_mode_omits_the_table_and_quiet_mode_leaves_stdout_empty() {
         assert_eq!(shown(Show::Lines), ("sentence\n".into(), "note\nend\n".into()));
         assert_eq!(shown(Show::Quiet), (String::new(), "note\nsentence\nend\n".into()));
     }

@@ -19,8 +19,8 @@ use crate::screen::Screen;
 use crate::spec::{ServiceSpec, Spec};
 use crate::up::UpError;
 
-const POLL: Duration = Duration::from_millis(100);
-const POLL_TIME: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 const LOG_LINES: usize = 8;
 
 #[derive(Debug)]
@@ -149,7 +149,7 @@ impl Service {
             if let Ok(Some(status)) = self.process.try_wait() {
                 return Err(format!("it exited with {}", process::how(status)));
             }
-            let state = match timeout(POLL_TIME, self.probe(server.as_ref())).await {
+            let state = match timeout(PROBE_TIMEOUT, self.probe(server.as_ref())).await {
                 Ok(Ok(())) => return Ok(()),
                 Ok(Err(state)) => state,
                 Err(_) => "the server does not answer".into(),
@@ -167,7 +167,7 @@ impl Service {
                     began.elapsed().as_secs()
                 ));
             }
-            sleep(POLL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 }

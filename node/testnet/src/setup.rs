@@ -12,7 +12,7 @@ use ganglion_config::{manifest, settings};
 use ganglion_runtime::node::NodeError;
 use ganglion_storage::Store;
 use ganglion_types::{
-    Coldkey, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Rao, Role as Part,
+    Coldkey, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Rao, Role as LedgerRole,
 };
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
@@ -82,7 +82,7 @@ impl NodeRecord {
     #[must_use]
     pub fn does(&self) -> String {
         let model = self.model.as_ref().map(Model::name);
-        let behaviour = Some(self.behaviour).filter(|one| *one != Behaviour::Honest);
+        let behaviour = Some(self.behaviour).filter(|behaviour| *behaviour != Behaviour::Honest);
         match (behaviour, model) {
             (None, model) => model.unwrap_or_default(),
             (Some(behaviour), None) => behaviour.name().into(),
@@ -244,7 +244,7 @@ impl Diagnose for SetupError {
 pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
-    let stand_in = KeyPair::from_seed(&[1; 32]);
+    let placeholder = KeyPair::from_seed(&[1; 32]);
     let mut base = Manifest {
         name: "testnet".into(),
         salt,
@@ -255,11 +255,11 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         hyperparameters: Hyperparameters::default(),
         // A placeholder, so that the manifest can be validated before keys are generated.
         participants: vec![GenesisParticipant {
-            hotkey: stand_in.hotkey(),
-            coldkey: stand_in.coldkey(),
-            role: Part::Validator,
+            hotkey: placeholder.hotkey(),
+            coldkey: placeholder.coldkey(),
+            role: LedgerRole::Validator,
             stake: Rao::new(Rao::PER_UNIT),
-            seed_tail: Some(stand_in.seed_chain_start(0)),
+            seed_tail: Some(placeholder.seed_chain_start(0)),
         }],
         accounts: Vec::new(),
         owner: None,
@@ -268,34 +268,35 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         registry: None,
     };
     // Add placeholder miners, because the burn uid must belong to a participant.
-    if spec.overrides.iter().any(|one| one.key == "burn_uid") {
+    if spec.overrides.iter().any(|entry| entry.key == "burn_uid") {
         let count =
             spec.participants().count().max(spec.external_burn_uid().map_or(0, |uid| uid + 1));
-        base.participants.extend((1..count).map(stand_in_miner));
+        base.participants.extend((1..count).map(placeholder_miner));
     }
     let mut document: toml_edit::DocumentMut =
         manifest::render(&base).parse().expect("a rendered manifest is TOML");
     if spec.marking_line.is_some() {
         document[marking::TABLE] = toml_edit::table();
     }
-    for one in &spec.overrides {
-        let table = match one.table {
+    for entry in &spec.overrides {
+        let table = match entry.table {
             "" => document.as_item_mut(),
             name => document.entry(name).or_insert_with(toml_edit::table),
         };
-        table[one.key] = toml_edit::Item::Value(one.value.clone());
+        table[entry.key] = toml_edit::Item::Value(entry.value.clone());
     }
     let file = spec.file.clone().unwrap_or_else(|| "testnet".into());
     manifest::parse(&file, &document.to_string()).map_err(|problems| {
         // The default scorer is named after the task, so a bad task name would be reported twice.
-        let is_given = spec.overrides.iter().any(|one| one.key == "scorer");
-        let list = problems.list.into_iter().filter(|one| is_given || one.field != "task.scorer");
-        let list = list.map(|problem| as_written(spec, problem)).collect();
+        let is_given = spec.overrides.iter().any(|entry| entry.key == "scorer");
+        let list =
+            problems.list.into_iter().filter(|problem| is_given || problem.field != "task.scorer");
+        let list = list.map(|problem| locate_in_file(spec, problem)).collect();
         SetupError::Manifest(Problems { file, list })
     })
 }
 
-fn stand_in_miner(uid: usize) -> GenesisParticipant {
+fn placeholder_miner(uid: usize) -> GenesisParticipant {
     let seed = ganglion_types::sign::tagged_hash("stand-in", &[&uid.to_be_bytes()]);
     miner(&KeyPair::from_seed(seed.as_bytes()))
 }
@@ -307,13 +308,13 @@ pub(crate) fn keyless_miner() -> Result<GenesisParticipant, KeyError> {
 }
 
 /// Orders the genesis participants by uid, filling reserved uids and gaps with keyless miners.
-pub(crate) fn arrange(
+pub(crate) fn arrange_by_uid(
     spec: &Spec,
     parts: &Entrants,
     of_nodes: impl IntoIterator<Item = GenesisParticipant>,
 ) -> Result<Vec<GenesisParticipant>, SetupError> {
     let mut nodes: BTreeMap<_, _> = parts.uids.of_nodes(spec).into_iter().zip(of_nodes).collect();
-    let reserved = parts.uids.reserved.iter().filter_map(|one| one.uid);
+    let reserved = parts.uids.reserved.iter().filter_map(|entry| entry.uid);
     let last = nodes.keys().copied().chain(reserved).chain(spec.external_burn_uid()).max();
     let all = (0..=last.unwrap_or(0)).map(|uid| nodes.remove(&uid).map_or_else(keyless_miner, Ok));
     Ok(all.collect::<Result<_, _>>()?)
@@ -321,17 +322,24 @@ pub(crate) fn arrange(
 
 fn miner(key: &KeyPair) -> GenesisParticipant {
     let (hotkey, coldkey) = (key.hotkey(), key.coldkey());
-    GenesisParticipant { hotkey, coldkey, role: Part::Miner, stake: Rao::ZERO, seed_tail: None }
+    GenesisParticipant {
+        hotkey,
+        coldkey,
+        role: LedgerRole::Miner,
+        stake: Rao::ZERO,
+        seed_tail: None,
+    }
 }
 
 /// Maps a manifest validation error to the field and line of the testnet file that caused it.
-fn as_written(spec: &Spec, problem: Problem) -> Problem {
+fn locate_in_file(spec: &Spec, problem: Problem) -> Problem {
     let field = problem.field.clone();
-    let cause = spec.overrides.iter().find(|one| field == format!("{}.{}", one.table, one.key));
+    let cause =
+        spec.overrides.iter().find(|entry| field == format!("{}.{}", entry.table, entry.key));
     // If a default value conflicts with cross-marking, report the line of `[marking]`.
     let is_marking = |text: &str| text.contains(marking::TABLE);
     let table = spec.marking_line.filter(|_| is_marking(&field) || is_marking(&problem.rule));
-    let line = cause.map(|one| one.line).or(table).unwrap_or(1);
+    let line = cause.map(|entry| entry.line).or(table).unwrap_or(1);
     let is_top_level = is_marking(&field) || competition::is_extension(&field);
     let is_nested = (cause.is_some() || table.is_some()) && !is_top_level;
     let field = if is_nested { format!("manifest.{field}") } else { field };
@@ -371,17 +379,17 @@ pub fn make_keys(home: &Home, spec: &NodeSpec) -> Result<NodeKeys, SetupError> {
         KeyFile::seal(kind, pair, &Password::none())?
             .write(&home.key_file(kind, &spec.name)?, false)?;
     }
-    let part = match spec.role {
-        Role::Validator => Some(Part::Validator),
-        Role::Miner => Some(Part::Miner),
+    let ledger_role = match spec.role {
+        Role::Validator => Some(LedgerRole::Validator),
+        Role::Miner => Some(LedgerRole::Miner),
         Role::Bootnode | Role::Observer => None,
     };
-    let participant = part.map(|role| GenesisParticipant {
+    let participant = ledger_role.map(|role| GenesisParticipant {
         hotkey: hotkey.hotkey(),
         coldkey: coldkey.coldkey(),
         role,
         stake: spec.stake,
-        seed_tail: (role == Part::Validator).then(|| hotkey.seed_chain_tail(0)),
+        seed_tail: (role == LedgerRole::Validator).then(|| hotkey.seed_chain_tail(0)),
     });
     Ok(NodeKeys { hotkey: hotkey.hotkey(), coldkey: coldkey.coldkey(), participant })
 }
@@ -417,7 +425,10 @@ pub fn write_node(
 ) -> Result<(), SetupError> {
     let dir = layout.node(&node.name);
     files::create_private_dir(&dir)?;
-    let bootnodes = bootnodes.iter().filter(|one| one.name != node.name).map(|one| address(one));
+    let bootnodes = bootnodes
+        .iter()
+        .filter(|bootnode| bootnode.name != node.name)
+        .map(|bootnode| address(bootnode));
     let mut given = vec![
         ("manifest", vec![settings::MANIFEST_NAME.to_owned()]),
         ("hotkey", vec![format!("../../keys/hotkeys/{}.json", node.name)]),
@@ -436,7 +447,8 @@ pub fn write_node(
     let settings = settings.iter().filter(|(key, _)| applies(key));
     for (key, text) in settings {
         let text = text.replace("{name}", &node.name);
-        let is_list = settings::SETTINGS.iter().any(|one| one.many && one.field.key == *key);
+        let is_list =
+            settings::SETTINGS.iter().any(|setting| setting.many && setting.field.key == *key);
         given.push((
             key,
             if is_list { text.split_terminator(',').map(Into::into).collect() } else { vec![text] },
@@ -478,7 +490,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_what_a_node_reads() {
+    fn node_can_load_its_generated_settings() {
         let dir = tempfile::tempdir().unwrap();
         let layout = Layout::new(dir.path()).unwrap();
         let text =
@@ -488,10 +500,10 @@ mod tests {
         let mut ports = Ports::default();
         let made: Vec<Made> =
             spec.nodes.iter().map(|node| make_node(&layout, node, &mut ports).unwrap()).collect();
-        manifest.participants = made.iter().filter_map(|one| one.participant.clone()).collect();
+        manifest.participants = made.iter().filter_map(|node| node.participant.clone()).collect();
         assert_eq!(manifest.violations(), []);
         let boot = &made[0].record;
-        let miner = &made.iter().find(|one| one.record.name == "m").unwrap().record;
+        let miner = &made.iter().find(|node| node.record.name == "m").unwrap().record;
         let rendered = manifest::render(&manifest);
         for node in [boot, miner] {
             write_node(&layout, node, &[boot], &rendered, &Vec::new()).unwrap();
@@ -550,7 +562,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_override_is_named_where_the_user_wrote_it() {
+    fn reports_invalid_override_at_its_line() {
         let text = "[manifest.hyperparameters]\nkappa = 32767\nbonds_moving_avg = 980000\n";
         let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
         let error = base_manifest(&spec).unwrap_err();

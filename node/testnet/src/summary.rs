@@ -27,8 +27,8 @@ impl Summary {
         epochs: RangeInclusive<u64>,
     ) -> Self {
         for row in report.metagraph.iter_mut().filter(|row| row.name.is_none()) {
-            let holder = reserved.iter().find(|one| one.record.hotkey == row.hotkey);
-            row.name = holder.map(|one| one.record.name.clone());
+            let holder = reserved.iter().find(|node| node.record.hotkey == row.hotkey);
+            row.name = holder.map(|node| node.record.name.clone());
         }
         let details = epochs.filter_map(|epoch| seen.epochs.get(&epoch));
         let shares: Vec<_> = details.map(burn::share).collect();

@@ -30,7 +30,8 @@ const COMMAND_CHARS_MAX: usize = 32;
 const LOADING_LINES_MAX: usize = 4;
 
 /// Columns that are hidden on a narrow terminal, least important first.
-const SPARE: [&str; 6] = ["role", "paid last", "stake/score", "paid total", "uid", "model"];
+const OPTIONAL_COLUMNS: [&str; 6] =
+    ["role", "paid last", "stake/score", "paid total", "uid", "model"];
 
 /// Renders the testnet's status at `now_ms`, without control characters. Columns are hidden if the
 /// table is wider than `width`.
@@ -80,18 +81,20 @@ pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
     if seen.nodes.iter().all(|node| node.accuracy.is_none()) {
         hide(&mut table, "accuracy");
     }
-    for spare in SPARE {
+    for optional in OPTIONAL_COLUMNS {
         if table.lines().all(|line| line.trim_end().chars().count() <= width) {
             break;
         }
-        hide(&mut table, spare);
+        hide(&mut table, optional);
     }
     for line in table.to_string().lines() {
         text.push_str(line.trim_end());
         text.push('\n');
     }
     if let Some((epoch, detail)) = seen.epochs.last_key_value() {
-        text.extend(burn::clause(burn::share(detail)).map(|it| format!("{it} in epoch {epoch}\n")));
+        text.extend(
+            burn::clause(burn::share(detail)).map(|clause| format!("{clause} in epoch {epoch}\n")),
+        );
     }
     text.push_str(&agreement(seen));
     text + &loading(seen)
@@ -193,7 +196,7 @@ fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<S
         Role::Bootnode | Role::Observer => String::new(),
     };
     let total = seen.paid(&record.hotkey, u64::MAX);
-    let has_exited = node.problems.iter().any(|one| one.cause == problems::NEURON_EXITED);
+    let has_exited = node.problems.iter().any(|problem| problem.cause == problems::NEURON_EXITED);
     let state = match (&node.life, &node.status) {
         (Life::Running, None) => "starting".to_owned(),
         (Life::Running, Some(status)) if status.halted.is_some() => "HALTED".into(),
@@ -208,7 +211,7 @@ fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<S
         row.map(|row| row.uid.to_string()).unwrap_or_default(),
         record.name.clone(),
         record.role.name().into(),
-        short(&record.does(), COMMAND_CHARS_MAX),
+        elide(&record.does(), COMMAND_CHARS_MAX),
         node.accuracy.map(|share| format!("{:.1} %", share * 100.0)).unwrap_or_default(),
         weight,
         row.map(|row| share(row.incentive)).unwrap_or_default(),
@@ -224,14 +227,14 @@ fn units_short(rao: u64) -> String {
     format!("{}.{}", tenths / 10, tenths % 10)
 }
 
-/// Shortens `text` to `most` characters by eliding its middle, since commands differ at their start
+/// Shortens `text` to `max_chars` characters by eliding its middle, since commands differ at their start
 /// or end.
-pub(super) fn short(text: &str, most: usize) -> String {
-    let chars: Vec<char> = problems::plain(text).chars().collect();
-    if chars.len() <= most {
+pub(super) fn elide(text: &str, max_chars: usize) -> String {
+    let chars: Vec<char> = problems::sanitise(text).chars().collect();
+    if chars.len() <= max_chars {
         return chars.into_iter().collect();
     }
-    let (head, tail) = (most / 3, most - most / 3 - 3);
+    let (head, tail) = (max_chars / 3, max_chars - max_chars / 3 - 3);
     chars[..head].iter().chain(&['.'; 3]).chain(&chars[chars.len() - tail..]).collect()
 }
 
@@ -291,7 +294,8 @@ pub(crate) fn sentence_with(seen: &Observation, detail: &EpochDetail, earned: &s
     let operations = match detail.operations.len() {
         0 => String::new(),
         all => {
-            let done = detail.operations.iter().filter(|one| one.outcome == "done").count();
+            let done =
+                detail.operations.iter().filter(|operation| operation.outcome == "done").count();
             format!(" Of {all} operations, {done} succeeded.")
         }
     };
@@ -302,7 +306,7 @@ fn earned(seen: &Observation, detail: &EpochDetail, row: &ResultRow) -> String {
     let node = seen.by_hotkey(&row.hotkey);
     let model = node.and_then(|node| node.record.model.as_ref());
     let model = model
-        .map(|model| format!(" ({})", short(&model.name(), COMMAND_CHARS_MAX)))
+        .map(|model| format!(" ({})", elide(&model.name(), COMMAND_CHARS_MAX)))
         .unwrap_or_default();
     let accuracy = node.and_then(|node| node.accuracy);
     let right = accuracy
@@ -335,7 +339,7 @@ pub fn name_of(seen: &Observation, hotkey: &str) -> String {
 fn list(names: &[String]) -> String {
     match names {
         [] => "unknown validators".into(),
-        [one] => one.clone(),
+        [only] => only.clone(),
         [all @ .., last] => format!("{} and {last}", all.join(", ")),
     }
 }
@@ -493,7 +497,7 @@ pub(super) mod tests {
     }
 
     #[test]
-    fn the_table_shows_everybody_and_how_far_they_agree() {
+    fn table_shows_all_nodes_and_their_agreement() {
         let text = render(&observation(), 1, 120);
         let expected = "\
 subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
@@ -507,7 +511,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
     }
 
     #[test]
-    fn a_narrow_table_keeps_what_each_earns_and_whether_it_runs() {
+    fn narrow_table_keeps_earnings_and_state() {
         let text = render(&observation(), 1, 79);
         assert!(text.lines().all(|line| line.len() <= 79), "{text}");
         let header = text.lines().nth(1).unwrap();
@@ -515,7 +519,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
     }
 
     #[test]
-    fn before_genesis_it_counts_down_and_says_who_is_ready() {
+    fn shows_countdown_and_readiness_before_genesis() {
         let mut seen = observation();
         seen.genesis_ms = 5_000;
         let text = render(&seen, 1_500, 120);
@@ -527,7 +531,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
     }
 
     #[test]
-    fn without_workers_it_shows_neurons_and_which_of_them_exited() {
+    fn shows_neurons_and_their_exits() {
         let mut seen = observation();
         seen.genesis_ms = 5_000;
         seen.nodes[0].status.as_mut().unwrap().worker = "none".into();
@@ -539,7 +543,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
     }
 
     #[test]
-    fn a_fork_is_shouted() {
+    fn highlights_a_fork() {
         let mut seen = observation();
         seen.nodes[2].held.get_mut(&1).unwrap().cut = "ffffffffff".into();
         let text = agreement(&seen);
@@ -549,7 +553,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
     }
 
     #[test]
-    fn an_epoch_is_told_in_one_sentence() {
+    fn summarises_an_epoch_in_one_line() {
         let mut seen = observation();
         let detail = seen.epochs[&1].clone();
         assert_eq!(

@@ -38,13 +38,13 @@ pub fn ask(client: &Client) -> Option<(u64, Usage)> {
 
 impl Usage {
     fn of(ledger: &Ledger, metrics: &str) -> Self {
-        let owned = ledger.genesis_rao.0.saturating_add(ledger.emitted_rao.0);
-        let gone = ledger.burned_rao.0.saturating_add(ledger.slashed_rao.0);
+        let created = ledger.genesis_rao.0.saturating_add(ledger.emitted_rao.0);
+        let destroyed = ledger.burned_rao.0.saturating_add(ledger.slashed_rao.0);
         Self {
             rows: ledger.rows,
             state_bytes: ledger.bytes,
             supply_rao: ledger.supply_rao,
-            expected_rao: Amount(owned.saturating_sub(gone)),
+            expected_rao: Amount(created.saturating_sub(destroyed)),
             resident_bytes: sample(metrics, "ganglion_process_resident_memory_bytes"),
             bytes_in: sample(metrics, "ganglion_p2p_bytes_total{direction=\"in\"}"),
             bytes_out: sample(metrics, "ganglion_p2p_bytes_total{direction=\"out\"}"),
@@ -88,14 +88,14 @@ pub fn by_role(seen: &Observation, log_bytes: &BTreeMap<String, u64>) -> Vec<Rol
     let of_role = |role: Role| {
         let nodes: Vec<&NodeView> =
             seen.nodes.iter().filter(|node| node.record.role == role).collect();
-        let figure = |of: &dyn Fn(&NodeView) -> Option<u64>| {
-            let mut figures: Vec<u64> = nodes.iter().filter_map(|node| of(node)).collect();
-            figures.sort_unstable();
-            figures.get(figures.len() / 2).copied().unwrap_or(0)
+        let median = |of: &dyn Fn(&NodeView) -> Option<u64>| {
+            let mut values: Vec<u64> = nodes.iter().filter_map(|node| of(node)).collect();
+            values.sort_unstable();
+            values.get(values.len() / 2).copied().unwrap_or(0)
         };
         let last = |node: &NodeView| node.usage.last_key_value().map(|(_, usage)| *usage);
         let per_epoch = |of: fn(&Usage) -> u64| {
-            figure(&move |node| {
+            median(&move |node| {
                 let (first, before) = node.usage.first_key_value()?;
                 let (last, after) = node.usage.last_key_value()?;
                 of(after).checked_sub(of(before))?.checked_div(last - first)
@@ -104,10 +104,10 @@ pub fn by_role(seen: &Observation, log_bytes: &BTreeMap<String, u64>) -> Vec<Rol
         (!nodes.is_empty()).then(|| RoleUsage {
             role,
             nodes: nodes.len(),
-            resident_bytes: figure(&|node| Some(last(node)?.resident_bytes)),
+            resident_bytes: median(&|node| Some(last(node)?.resident_bytes)),
             bytes_in: per_epoch(|usage| usage.bytes_in),
             bytes_out: per_epoch(|usage| usage.bytes_out),
-            log_bytes: figure(&|node| {
+            log_bytes: median(&|node| {
                 let bytes = log_bytes.get(&node.record.name)?;
                 bytes.checked_div(node.held.last_key_value().map_or(0, |(epoch, _)| *epoch))
             }),
@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn use_per_epoch_is_the_median_of_what_was_added_between_two_looks() {
+    fn usage_per_epoch_is_the_increase_between_samples() {
         let mut seen = observation();
         let usage = |bytes: u64| Usage {
             rows: 1,
@@ -146,8 +146,11 @@ mod tests {
         seen.nodes[0].usage = [(2, usage(1_000)), (12, usage(3_000))].into();
         let log_bytes = [(seen.nodes[0].record.name.clone(), 500)].into();
         let roles = by_role(&seen, &log_bytes);
-        let one = roles.iter().find(|one| one.role == Role::Validator).unwrap();
-        assert_eq!((one.bytes_in, one.bytes_out, one.resident_bytes), (200, 400, 3_000));
-        assert_eq!(one.log_bytes, 500);
+        let validators = roles.iter().find(|usage| usage.role == Role::Validator).unwrap();
+        assert_eq!(
+            (validators.bytes_in, validators.bytes_out, validators.resident_bytes),
+            (200, 400, 3_000)
+        );
+        assert_eq!(validators.log_bytes, 500);
     }
 }

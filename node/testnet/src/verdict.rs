@@ -7,11 +7,11 @@ use super::observe::{Life, Observation};
 use super::spec::{Model, Role};
 
 /// Miners whose accuracies differ by at most this much may be ranked in either order.
-const SWAP: f64 = 0.03;
+const ACCURACY_TOLERANCE: f64 = 0.03;
 /// Minimum ratio of the best miner's pay to that of the majority-class baseline.
 const BEST_TO_MAJORITY: u64 = 3;
 /// Minimum number of epochs for checking the miners' ranking. Shorter runs are too noisy.
-const RANKED_FROM: u64 = 8;
+const RANKING_EPOCHS_MIN: u64 = 8;
 /// Minimum number of scored tasks per 256 drawn.
 const SCORED_OF_256: u64 = 200;
 
@@ -131,12 +131,12 @@ impl Evidence {
                     scored: seen.scored(&record.hotkey),
                 });
             }
-            let held = node.held.range(..=wanted).map(|(_, one)| StoredEpoch {
-                epoch: one.epoch,
-                cut: one.cut.clone(),
-                result_root: one.result_root.clone(),
-                state_root: one.state_root.clone(),
-                emitted_rao: one.emitted_rao.0,
+            let held = node.held.range(..=wanted).map(|(_, summary)| StoredEpoch {
+                epoch: summary.epoch,
+                cut: summary.cut.clone(),
+                result_root: summary.result_root.clone(),
+                state_root: summary.state_root.clone(),
+                emitted_rao: summary.emitted_rao.0,
             });
             evidence.nodes.push(NodeEvidence {
                 name: record.name.clone(),
@@ -153,7 +153,7 @@ impl Evidence {
                 unbalanced: node
                     .unbalanced
                     .range(..=wanted)
-                    .map(|(epoch, one)| (*epoch, (one.supply_rao.0, one.expected_rao.0)))
+                    .map(|(epoch, usage)| (*epoch, (usage.supply_rao.0, usage.expected_rao.0)))
                     .collect(),
             });
         }
@@ -171,7 +171,7 @@ impl Evidence {
         self.check_balance(&mut failures);
         if self.digits {
             self.check_scored(&mut failures);
-            self.check_merit(&mut failures);
+            self.check_ranking(&mut failures);
         }
         failures
     }
@@ -197,16 +197,16 @@ impl Evidence {
                     node.name
                 ));
             }
-            let held: BTreeSet<u64> = node.held.iter().map(|one| one.epoch).collect();
-            let lacking: Vec<String> = (1..=self.wanted)
+            let held: BTreeSet<u64> = node.held.iter().map(|stored| stored.epoch).collect();
+            let missing: Vec<String> = (1..=self.wanted)
                 .filter(|epoch| !held.contains(epoch))
                 .map(|epoch| epoch.to_string())
                 .collect();
-            if !lacking.is_empty() {
+            if !missing.is_empty() {
                 failures.push(format!(
                     "epochs are missing on a running node: {} lacks {}",
                     node.name,
-                    lacking.join(", ")
+                    missing.join(", ")
                 ));
             }
         }
@@ -228,7 +228,9 @@ impl Evidence {
         for epoch in 1..=self.wanted {
             let mut first: Option<(&str, &StoredEpoch)> = None;
             for node in &self.nodes {
-                let Some(held) = node.held.iter().find(|one| one.epoch == epoch) else { continue };
+                let Some(held) = node.held.iter().find(|stored| stored.epoch == epoch) else {
+                    continue;
+                };
                 let Some((other, expected)) = first else {
                     first = Some((&node.name, held));
                     continue;
@@ -253,11 +255,11 @@ impl Evidence {
     fn check_emission(&self, failures: &mut Vec<String>) {
         for epoch in 1..=self.wanted {
             let mut held = self.nodes.iter().flat_map(|node| &node.held);
-            let Some(one) = held.find(|one| one.epoch == epoch) else { continue };
-            if one.emitted_rao != self.budget_rao {
+            let Some(stored) = held.find(|stored| stored.epoch == epoch) else { continue };
+            if stored.emitted_rao != self.budget_rao {
                 failures.push(format!(
                     "emission differs from the budget: epoch {epoch} paid {} of {} rao",
-                    one.emitted_rao, self.budget_rao
+                    stored.emitted_rao, self.budget_rao
                 ));
             }
         }
@@ -288,7 +290,7 @@ impl Evidence {
         }
     }
 
-    fn check_merit(&self, failures: &mut Vec<String>) {
+    fn check_ranking(&self, failures: &mut Vec<String>) {
         // Skip learning miners: their accuracy is measured once, but their rewards cover the whole
         // run.
         let is_learner = |miner: &&MinerEvidence| miner.model.as_ref().is_some_and(Model::learns);
@@ -298,10 +300,10 @@ impl Evidence {
             .filter(|miner| miner.throughout && !is_learner(miner))
             .filter_map(|miner| miner.accuracy.map(|accuracy| (miner, accuracy)))
             .collect();
-        if self.wanted >= RANKED_FROM {
+        if self.wanted >= RANKING_EPOCHS_MIN {
             for (better, high) in &rated {
                 for (worse, low) in &rated {
-                    if high - low > SWAP && better.incentive <= worse.incentive {
+                    if high - low > ACCURACY_TOLERANCE && better.incentive <= worse.incentive {
                         failures.push(format!(
                             "incentives do not follow accuracy: {} has {:.1} % accuracy and \
                              incentive {}, {} has {:.1} % and incentive {}",
@@ -318,15 +320,15 @@ impl Evidence {
         }
         let is_baseline =
             |miner: &MinerEvidence| miner.model.as_ref().is_some_and(Model::is_baseline);
-        let floor = rated.iter().find(|(miner, _)| is_baseline(miner));
+        let baseline = rated.iter().find(|(miner, _)| is_baseline(miner));
         let best = rated.iter().max_by_key(|(miner, _)| miner.paid_rao);
-        if let Some(((floor, _), (best, _))) = floor.zip(best) {
+        if let Some(((baseline, _), (best, _))) = baseline.zip(best) {
             let others = rated.iter().any(|(miner, _)| !is_baseline(miner));
-            if others && best.paid_rao < floor.paid_rao.saturating_mul(BEST_TO_MAJORITY).max(1) {
+            if others && best.paid_rao < baseline.paid_rao.saturating_mul(BEST_TO_MAJORITY).max(1) {
                 failures.push(format!(
                     "the best miner earned less than {BEST_TO_MAJORITY} times as much as the \
                      majority-class miner: {} was paid {} rao, {} {} rao",
-                    best.name, best.paid_rao, floor.name, floor.paid_rao
+                    best.name, best.paid_rao, baseline.name, baseline.paid_rao
                 ));
             }
         }
@@ -388,7 +390,7 @@ mod tests {
     }
 
     #[test]
-    fn a_good_run_holds() {
+    fn healthy_run_passes() {
         assert_eq!(good().failures(), [""; 0]);
     }
 
@@ -403,7 +405,7 @@ mod tests {
     }
 
     #[test]
-    fn a_damaged_node_has_to_stop_by_itself_with_its_own_exit_code() {
+    fn damaged_node_must_exit_with_the_divergence_code() {
         let mut run = good();
         run.nodes[1].damaged = Some((4, false));
         let [failure] = &run.failures()[..] else { panic!("{:?}", run.failures()) };
@@ -420,7 +422,7 @@ mod tests {
     }
 
     #[test]
-    fn every_broken_rule_is_named_with_epoch_and_node() {
+    fn failures_name_the_epoch_and_node() {
         type Break = fn(&mut Evidence);
         let cases: [(&str, Break); 15] = [
             ("v2 lacks 8", |run| drop(run.nodes[2].held.pop())),
@@ -458,16 +460,19 @@ mod tests {
             ("nothing was certified", |run| run.wanted = 0),
             ("nothing was certified", |run| run.nodes.truncate(1)),
         ];
-        for (part, spoil) in cases {
+        for (part, corrupt) in cases {
             let mut run = good();
-            spoil(&mut run);
+            corrupt(&mut run);
             let failures = run.failures();
-            assert!(failures.iter().any(|one| one.contains(part)), "{failures:?} lack {part:?}");
+            assert!(
+                failures.iter().any(|failure| failure.contains(part)),
+                "{failures:?} lack {part:?}"
+            );
         }
     }
 
     #[test]
-    fn close_pairs_late_comers_and_learners_are_not_ranked() {
+    fn ranking_ignores_near_ties_late_joiners_and_learners() {
         let mut run = good();
         run.miners[1].accuracy = Some(0.955);
         assert_eq!(run.failures(), [""; 0], "within three points");

@@ -126,8 +126,8 @@ mod tests {
         let mut budget = Budget::open(dir.path().join("budget"), 1_000).unwrap();
         let bid = |id, fee_max| Prepared { id, nonce: 0, expires: None, fee_max, bytes: vec![] };
         let bids = [bid([1; 32], 100), bid([2; 32], 120)];
-        for (at, one) in bids.iter().enumerate() {
-            assert!(budget.charge(NOW, one.id, Budget::price(one, &bids[..at])).unwrap());
+        for (at, bid) in bids.iter().enumerate() {
+            assert!(budget.charge(NOW, bid.id, Budget::price(bid, &bids[..at])).unwrap());
         }
         budget.refund(&[[1; 32], [2; 32]], 0).unwrap();
         assert_eq!(budget.left(NOW), 880);

@@ -51,8 +51,8 @@ pub fn open_with(
     options: Options<'_>,
 ) -> Result<Arc<dyn Anchor>, StartError> {
     match backend {
-        AnchorBackend::Evm(config) => on_evm(config, options),
-        AnchorBackend::Substrate(config) => on_substrate(config, hotkey, options),
+        AnchorBackend::Evm(config) => open_evm(config, options),
+        AnchorBackend::Substrate(config) => open_substrate(config, hotkey, options),
         AnchorBackend::None | AnchorBackend::Embedded => {
             Err(StartError::Key("no chain is configured".into()))
         }
@@ -68,23 +68,23 @@ fn index_file(dir: &Path, anchor: &dyn Anchor) -> Result<Box<super::PaperFile>, 
 pub fn warning(backend: &AnchorBackend) -> Option<&'static str> {
     match backend {
         #[cfg(feature = "evm")]
-        AnchorBackend::Evm(config) => open_rpc(&config.rpc),
+        AnchorBackend::Evm(config) => plaintext_warning(&config.rpc),
         _ => None,
     }
 }
 
 #[cfg(feature = "evm")]
-fn on_evm(config: &EvmConfig, options: Options<'_>) -> Result<Arc<dyn Anchor>, StartError> {
+fn open_evm(config: &EvmConfig, options: Options<'_>) -> Result<Arc<dyn Anchor>, StartError> {
     Ok(Arc::new(evm(config, options)?))
 }
 
 #[cfg(not(feature = "evm"))]
-const fn on_evm(_: &EvmConfig, _: Options<'_>) -> Result<Arc<dyn Anchor>, StartError> {
+const fn open_evm(_: &EvmConfig, _: Options<'_>) -> Result<Arc<dyn Anchor>, StartError> {
     Err(StartError::NotBuilt("evm"))
 }
 
 #[cfg(feature = "substrate")]
-fn on_substrate(
+fn open_substrate(
     config: &SubstrateConfig,
     hotkey: Option<&SigningKey>,
     options: Options<'_>,
@@ -93,7 +93,7 @@ fn on_substrate(
 }
 
 #[cfg(not(feature = "substrate"))]
-const fn on_substrate(
+const fn open_substrate(
     _: &SubstrateConfig,
     _: Option<&SigningKey>,
     _: Options<'_>,
@@ -170,7 +170,7 @@ fn substrate(
 /// Returns a warning if `rpc` is a remote URL without TLS. The warning omits the URL, which often
 /// contains an API key.
 #[cfg(feature = "evm")]
-fn open_rpc(rpc: &str) -> Option<&'static str> {
+fn plaintext_warning(rpc: &str) -> Option<&'static str> {
     ganglion_chain::evm::is_open(rpc)?.then_some(
         "the connection to the remote chain node is not encrypted: anyone on the network path can read and change its responses; use an https:// address",
     )

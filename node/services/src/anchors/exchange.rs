@@ -24,26 +24,26 @@ use crate::view::View;
 const LOG: &str = "ganglion::anchors::exchange";
 
 /// Maximum number of witnesses whose logs are stored. Each takes at most 2.6 MiB.
-const WITNESSES: usize = 64;
+const WITNESSES_MAX: usize = 64;
 /// Maximum number of pages fetched from one peer before moving on to the next.
-const PAGES: u64 = 40;
+const PAGES_MAX: u64 = 40;
 /// Delay before polling the next peer.
 const PAUSE: Duration = Duration::from_secs(5);
 /// Timeout for one request.
 const TIMEOUT: Duration = Duration::from_secs(8);
-const KEPT: &str = "ganglion_anchor_witnesses";
+const WITNESS_COUNT: &str = "ganglion_anchor_witnesses";
 const REWRITES: &str = "ganglion_anchor_rewrites_total";
 
 /// Local copies of other nodes' witness logs. Clones share the same copies.
 #[derive(Clone, Debug)]
-pub struct WitnessLogs(Arc<Mutex<Books>>);
+pub struct WitnessLogs(Arc<Mutex<LogStore>>);
 
 /// Former name of [`WitnessLogs`].
 #[deprecated(note = "renamed to `WitnessLogs`")]
 pub type Shelf = WitnessLogs;
 
 #[derive(Debug)]
-struct Books {
+struct LogStore {
     dir: PathBuf,
     subnet: SubnetId,
     copies: BTreeMap<Hotkey, Copy<PaperFile>>,
@@ -58,28 +58,28 @@ impl WitnessLogs {
     pub(super) fn open(dir: &Path, subnet: SubnetId) -> io::Result<Self> {
         fs::create_dir_all(dir)?;
         let (dir, copies, rewrites) = (dir.to_owned(), BTreeMap::new(), BTreeMap::new());
-        let mut books = Books { dir: dir.clone(), subnet, copies, rewrites };
+        let mut store = LogStore { dir: dir.clone(), subnet, copies, rewrites };
         for entry in fs::read_dir(&dir)? {
             let path = entry?.path();
             let name = path.file_stem().and_then(|name| name.to_str()).unwrap_or_default();
             let Ok(witness) = name.parse::<Hotkey>() else { continue };
             match path.extension().and_then(|kind| kind.to_str()) {
-                Some("log") if books.copies.len() < WITNESSES => {
-                    books.open(witness)?;
+                Some("log") if store.copies.len() < WITNESSES_MAX => {
+                    store.open(witness)?;
                 }
                 Some("rewrite") => {
                     // A proof of a rewrite has only two log entries, so this limit is ample.
                     let proof = ganglion_base::files::read_bytes(&path, 1 << 20);
-                    books.rewrites.insert(witness, proof.map_err(io::Error::other)?);
+                    store.rewrites.insert(witness, proof.map_err(io::Error::other)?);
                 }
                 _ => {}
             }
         }
-        gauge!(KEPT).set(u32::try_from(books.copies.len()).unwrap_or(u32::MAX));
-        Ok(Self(Arc::new(Mutex::new(books))))
+        gauge!(WITNESS_COUNT).set(u32::try_from(store.copies.len()).unwrap_or(u32::MAX));
+        Ok(Self(Arc::new(Mutex::new(store))))
     }
 
-    fn books(&self) -> MutexGuard<'_, Books> {
+    fn store(&self) -> MutexGuard<'_, LogStore> {
         // Poisoning is harmless: a panic leaves at most a partial last entry, which the next start
         // truncates.
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
@@ -88,8 +88,8 @@ impl WitnessLogs {
     /// Returns a summary of each witness's log.
     #[must_use]
     pub fn seen(&self) -> Vec<WitnessSeen> {
-        let books = self.books();
-        let seen = books.copies.iter().filter_map(|(witness, copy)| {
+        let store = self.store();
+        let seen = store.copies.iter().filter_map(|(witness, copy)| {
             let last = copy.last()?;
             Some(WitnessSeen {
                 hotkey: witness.to_string(),
@@ -97,7 +97,7 @@ impl WitnessLogs {
                 last: last.number,
                 epoch: last.payload.last().get(),
                 time: last.time,
-                rewrite: books.rewrites.get(witness).map(|proof| hex(proof)),
+                rewrite: store.rewrites.get(witness).map(|proof| hex(proof)),
             })
         });
         seen.collect()
@@ -108,8 +108,8 @@ impl WitnessLogs {
     /// # Errors
     /// On I/O failure.
     pub fn entries(&self, witness: &Hotkey, from: u64, max: usize) -> io::Result<Vec<Entry>> {
-        let books = self.books();
-        books.copies.get(witness).map_or_else(|| Ok(Vec::new()), |copy| copy.entries(from, max))
+        let store = self.store();
+        store.copies.get(witness).map_or_else(|| Ok(Vec::new()), |copy| copy.entries(from, max))
     }
 
     /// Returns every witness's entry that covers `epoch`.
@@ -118,29 +118,29 @@ impl WitnessLogs {
     /// On I/O failure.
     pub fn covering(&self, epoch: Epoch) -> io::Result<Vec<Entry>> {
         let mut found = Vec::new();
-        for copy in self.books().copies.values() {
+        for copy in self.store().copies.values() {
             found.extend(copy.covering(epoch)?);
         }
         Ok(found)
     }
 }
 
-impl Books {
+impl LogStore {
     /// Opens or creates the copy of a witness's log. Returns `None` if the limit on witnesses is
     /// reached.
     fn open(&mut self, witness: Hotkey) -> io::Result<Option<&mut Copy<PaperFile>>> {
         if !self.copies.contains_key(&witness) {
-            if self.copies.len() >= WITNESSES {
+            if self.copies.len() >= WITNESSES_MAX {
                 return Ok(None);
             }
             let file = PaperFile::open(&self.dir.join(format!("{witness}.log")))?;
             self.copies.insert(witness, Copy::open(file, witness, self.subnet)?);
-            gauge!(KEPT).set(u32::try_from(self.copies.len()).unwrap_or(u32::MAX));
+            gauge!(WITNESS_COUNT).set(u32::try_from(self.copies.len()).unwrap_or(u32::MAX));
         }
         Ok(self.copies.get_mut(&witness))
     }
 
-    fn accuse(&mut self, rewrite: &Rewrite) {
+    fn record_rewrite(&mut self, rewrite: &Rewrite) {
         let witness = rewrite.one.hotkey;
         if self.rewrites.contains_key(&witness) {
             return;
@@ -164,13 +164,13 @@ impl Books {
 pub struct Exchange {
     network: p2p::Handle,
     view: View,
-    shelf: WitnessLogs,
+    logs: WitnessLogs,
 }
 
 impl Exchange {
     /// Creates the task; [`Self::run`] starts it.
-    pub const fn new(network: p2p::Handle, view: View, shelf: WitnessLogs) -> Self {
-        Self { network, view, shelf }
+    pub const fn new(network: p2p::Handle, view: View, logs: WitnessLogs) -> Self {
+        Self { network, view, logs }
     }
 
     /// Runs until it is aborted, which is safe at any point.
@@ -180,7 +180,7 @@ impl Exchange {
             tokio::time::sleep(PAUSE).await;
             let Some(peer) = self.next(before) else { continue };
             before = peer;
-            if let Err(error) = self.visit(peer).await {
+            if let Err(error) = self.sync_peer(peer).await {
                 tracing::debug!(target: LOG, %peer, %error, "cannot read a witness's log");
             }
         }
@@ -199,22 +199,22 @@ impl Exchange {
     }
 
     /// Fetches and stores the new entries of a peer's log.
-    async fn visit(&self, peer: Hotkey) -> Result<(), String> {
-        let known = self.with(peer, |copy| Ok(copy.last().map(|last| last.number)))?;
+    async fn sync_peer(&self, peer: Hotkey) -> Result<(), String> {
+        let known = self.with_copy(peer, |copy| Ok(copy.last().map(|last| last.number)))?;
         let mut from = match known.flatten() {
             Some(last) => last,
-            None => match self.ask(peer, u64::MAX).await? {
+            None => match self.fetch_page(peer, u64::MAX).await? {
                 // The peer keeps no witness log.
                 (0, _) => return Ok(()),
-                (count, _) => self.with(peer, |copy| Ok(copy.wanted(count)))?.unwrap_or(0),
+                (count, _) => self.with_copy(peer, |copy| Ok(copy.wanted(count)))?.unwrap_or(0),
             },
         };
-        for _ in 0..PAGES {
-            let (count, entries) = self.ask(peer, from).await?;
+        for _ in 0..PAGES_MAX {
+            let (count, entries) = self.fetch_page(peer, from).await?;
             if count == 0 {
                 return Ok(());
             }
-            match self.with(peer, |copy| copy.take(&entries))? {
+            match self.with_copy(peer, |copy| copy.take(&entries))? {
                 Some(Taken::Added(_)) if entries.len() >= ENTRIES => {
                     from = entries.last().map_or(from, |last| last.number);
                 }
@@ -232,60 +232,60 @@ impl Exchange {
     /// copy.
     async fn compare(&self, peer: Hotkey, last: u64) -> Result<(), String> {
         let page = u64::try_from(ENTRIES).unwrap_or(u64::MAX);
-        let (mut from, mut shared, mut strange) = (last.saturating_add(1), false, false);
-        for _ in 0..PAGES {
+        let (mut from, mut shared, mut unrelated) = (last.saturating_add(1), false, false);
+        for _ in 0..PAGES_MAX {
             from = from.saturating_sub(page);
-            let (_, entries) = self.ask(peer, from).await?;
-            match self.with(peer, |copy| copy.compare(&entries))? {
+            let (_, entries) = self.fetch_page(peer, from).await?;
+            match self.with_copy(peer, |copy| copy.compare(&entries))? {
                 Some(Compared::Rewritten(rewrite)) => {
-                    self.shelf.books().accuse(&rewrite);
+                    self.logs.store().record_rewrite(&rewrite);
                     return Ok(());
                 }
                 Some(Compared::Shared) => shared = true,
-                Some(Compared::Strange) => strange |= !entries.is_empty(),
+                Some(Compared::Strange) => unrelated |= !entries.is_empty(),
                 None => return Ok(()),
             }
-            let first = self.with(peer, |copy| Ok(copy.first()))?.flatten();
+            let first = self.with_copy(peer, |copy| Ok(copy.first()))?.flatten();
             if shared || from == 0 || first.is_none_or(|first| from <= first) {
                 break;
             }
         }
         // Restart the copy if the peer serves an unrelated log. If its log was only truncated, keep
         // the copy.
-        if strange && !shared {
+        if unrelated && !shared {
             tracing::warn!(target: LOG, witness = %peer, "a witness's anchor log differs from the one it served before");
-            self.with(peer, Copy::restart)?;
+            self.with_copy(peer, Copy::restart)?;
         }
         Ok(())
     }
 
     /// Runs `act` on the copy of a witness's log, without blocking other async tasks on disk I/O.
-    fn with<T>(
+    fn with_copy<T>(
         &self,
         witness: Hotkey,
         act: impl FnOnce(&mut Copy<PaperFile>) -> io::Result<T>,
     ) -> Result<Option<T>, String> {
         tokio::task::block_in_place(|| {
-            let mut books = self.shelf.books();
-            let done = books.open(witness).and_then(|copy| copy.map(act).transpose());
+            let mut store = self.logs.store();
+            let done = store.open(witness).and_then(|copy| copy.map(act).transpose());
             if done.is_err() {
                 // Drop the cached copy, so that it is reloaded from disk next time.
-                books.copies.remove(&witness);
+                store.copies.remove(&witness);
             }
             done.map_err(|error| error.to_string())
         })
     }
 
     /// Requests one page of a peer's log. Returns the log's total length and the page's entries.
-    async fn ask(&self, peer: Hotkey, from: u64) -> Result<(u64, Vec<Entry>), String> {
+    async fn fetch_page(&self, peer: Hotkey, from: u64) -> Result<(u64, Vec<Entry>), String> {
         let request = proto::request::Request::Witness(proto::WitnessRequest { from });
         let request = proto::Request { request: Some(request) };
         let answer = self.network.ask(peer, request, TIMEOUT).await;
         let answer = answer.map_err(|error| error.to_string())?;
-        let Some(proto::response::Response::Witness(told)) = answer.response else {
+        let Some(proto::response::Response::Witness(page)) = answer.response else {
             return Err("the response contains no log".into());
         };
-        let proto::Witness { count, entries } = told;
+        let proto::Witness { count, entries } = page;
         // Decoding verifies each entry's signature, which is too slow for an async thread.
         let read = move || {
             let read = entries.iter().take(ENTRIES).map(|bytes| Entry::from_bytes(bytes));

@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_appended_cut_and_replaced_is_there_again() {
+    fn append_truncate_and_replace_persist() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("file");
         let mut file = PaperFile::open(&path).unwrap();

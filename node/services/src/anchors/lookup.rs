@@ -11,9 +11,9 @@ use ganglion_types::{Epoch, SubnetId};
 use tokio::time::timeout;
 
 /// Search timeout for an epoch for which the outbox already has a final anchor.
-const KNOWN_WITHIN: Duration = Duration::from_secs(7);
+const KNOWN_EPOCH_TIMEOUT: Duration = Duration::from_secs(7);
 /// Search timeout for an epoch without an anchor in the outbox.
-const FOUND_WITHIN: Duration = Duration::from_secs(45);
+const SEARCH_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// The outbox's finalised anchors, oldest first. Clones share the same list.
 #[derive(Clone, Debug, Default)]
@@ -54,7 +54,7 @@ pub(super) async fn find(
         }
         anchor.search(subnet, epoch..=epoch, Effort::Thorough).await
     };
-    let within = if known.is_empty() { FOUND_WITHIN } else { KNOWN_WITHIN };
+    let within = if known.is_empty() { SEARCH_TIMEOUT } else { KNOWN_EPOCH_TIMEOUT };
     let Searched { mut found, complete } = match timeout(within, search).await {
         Ok(Ok(searched)) => searched,
         Ok(Err(error)) if known.is_empty() || !error.is_transient() => return Err(error),

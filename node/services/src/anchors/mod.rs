@@ -50,7 +50,7 @@ const DIR: &str = "anchors";
 /// Subdirectory of [`DIR`] for the copies of other nodes' witness logs.
 const WITNESSES_DIR: &str = "witnesses";
 /// How long the node retries a rate-limited request before it reports the failure.
-const PATIENCE: Duration = Duration::from_secs(30);
+const RATE_LIMIT_TIMEOUT: Duration = Duration::from_secs(30);
 
 /// An operator's command to the anchoring task.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,7 +62,7 @@ pub enum Order {
 /// A cloneable handle for querying and controlling anchoring.
 #[derive(Clone, Debug)]
 pub struct Anchors {
-    board: Arc<RwLock<AnchorStatus>>,
+    status: Arc<RwLock<AnchorStatus>>,
     orders: mpsc::Sender<Order>,
     anchor: Arc<dyn Anchor>,
     settled: lookup::Settled,
@@ -88,7 +88,7 @@ impl Anchors {
     /// Returns the current anchoring status.
     #[must_use]
     pub fn status(&self) -> AnchorStatus {
-        self.board.read().unwrap_or_else(PoisonError::into_inner).clone()
+        self.status.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
     /// Former name of [`Self::status`].
@@ -116,8 +116,8 @@ impl Anchors {
     pub async fn find(&self, epoch: Epoch) -> Result<Vec<Judged>, AnchorError> {
         let mut found =
             lookup::find(self.anchor.as_ref(), &self.settled, self.subnet, epoch).await?;
-        if let Some(shelf) = self.witness_logs() {
-            let others = tokio::task::block_in_place(|| shelf.covering(epoch));
+        if let Some(logs) = self.witness_logs() {
+            let others = tokio::task::block_in_place(|| logs.covering(epoch));
             let others = others.map_err(|error| {
                 AnchorError::Unreachable(Reason::new(format!(
                     "cannot read the copy of a witness log: {error}"
@@ -143,8 +143,8 @@ impl Anchors {
         let epochs = payload.first().get()..=payload.last().get();
         let cuts = epochs.map(|epoch| self.cuts.head(Epoch::new(epoch)).map(|head| head.cut));
         let cuts: Vec<CutId> = cuts.collect::<Option<_>>()?;
-        let place = usize::try_from(epoch.get().checked_sub(payload.first().get())?).ok()?;
-        range_path(&cuts, place)
+        let position = usize::try_from(epoch.get().checked_sub(payload.first().get())?).ok()?;
+        range_path(&cuts, position)
     }
 
     /// Returns the length of this node's witness log, and up to `max` entries starting at number
@@ -216,7 +216,7 @@ pub fn start(
     (config, fees): (&AnchorConfig, &AnchorFees),
     data_dir: &Path,
     hotkey: &KeyPair,
-    (subnet, library, view): (SubnetId, SharedReader, View),
+    (subnet, store, view): (SubnetId, SharedReader, View),
 ) -> Result<Option<(Anchors, Task)>, StartError> {
     let dir = data_dir.join(DIR);
     let mut budget = None;
@@ -234,14 +234,17 @@ pub fn start(
             let others = WitnessLogs::open(&dir.join(WITNESSES_DIR), subnet)?;
             (Arc::new(log), Some(Witness { own: reader, others }))
         }
-        outside => {
-            if let Some(warning) = chains::warning(outside) {
+        external => {
+            if let Some(warning) = chains::warning(external) {
                 tracing::warn!(target: LOG, "{warning}");
             }
             std::fs::create_dir_all(&dir)?;
-            let options =
-                chains::Options { patience: PATIENCE, tip_floor: fees.tip_floor, dir: Some(&dir) };
-            let anchor = chains::open_with(outside, Some(hotkey.signing_key()), options)?;
+            let options = chains::Options {
+                patience: RATE_LIMIT_TIMEOUT,
+                tip_floor: fees.tip_floor,
+                dir: Some(&dir),
+            };
+            let anchor = chains::open_with(external, Some(hotkey.signing_key()), options)?;
             if let Some(limit) = fees.daily_budget {
                 let path = file::path(&dir, anchor.chain(), "budget");
                 budget = Some(budget::Budget::open(path, limit)?);
@@ -249,12 +252,12 @@ pub fn start(
             (anchor, None)
         }
     };
-    let cuts = StoredCuts(library.clone());
-    let (orders, orders_out) = mpsc::channel(ORDERS);
-    let board = Arc::new(RwLock::new(AnchorStatus::of(anchor.as_ref())));
-    let outbox = task::open(&dir, anchor.as_ref(), &library, config)?;
+    let cuts = StoredCuts(store.clone());
+    let (orders, receiver) = mpsc::channel(ORDERS);
+    let status = Arc::new(RwLock::new(AnchorStatus::of(anchor.as_ref())));
+    let outbox = task::open(&dir, anchor.as_ref(), &store, config)?;
     let settled = lookup::Settled::default();
-    let anchors = Anchors { board, orders, anchor, settled, witness, cuts, subnet };
-    let task = Task::new(outbox, budget, &anchors, (view, orders_out));
+    let anchors = Anchors { status, orders, anchor, settled, witness, cuts, subnet };
+    let task = Task::new(outbox, budget, &anchors, (view, receiver));
     Ok(Some((anchors, task)))
 }

@@ -17,14 +17,14 @@ const UNDONE: &str = "ganglion_anchor_undone_total";
 const FAILED: &str = "ganglion_anchor_failed_total";
 const PARKED: &str = "ganglion_anchor_parked";
 const HELD: &str = "ganglion_anchor_held";
-const STRANGERS: &str = "ganglion_anchor_strangers_total";
+const CONFLICTING: &str = "ganglion_anchor_strangers_total";
 const SPENT: &str = "ganglion_anchor_fees_units";
 const BALANCE: &str = "ganglion_anchor_balance_units";
 
 /// Number of finalised anchors listed in the status.
-pub(crate) const SHOWN: usize = 100;
+pub(crate) const SETTLED_SHOWN_MAX: usize = 100;
 /// A warning is raised if the balance pays for fewer anchors than this.
-const LOW: u128 = 100;
+const LOW_BALANCE_ANCHORS: u128 = 100;
 
 /// Anchoring status.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, utoipa::ToSchema)]
@@ -147,7 +147,8 @@ impl AnchorStatus {
         self.queued = outbox.queued().map(|(first, last)| (first.get(), last.get()));
         self.under_way = outbox.flights().iter().map(FlightSeen::of).collect();
         let history: Vec<_> = outbox.history().collect();
-        self.settled = history.into_iter().rev().take(SHOWN).map(FlightSeen::of).collect();
+        self.settled =
+            history.into_iter().rev().take(SETTLED_SHOWN_MAX).map(FlightSeen::of).collect();
         self.parked = outbox.parked().map(|(_, reason)| reason.to_string());
         self.held = outbox.needs_funds();
         self.spent = outbox.spent().to_string();
@@ -202,7 +203,7 @@ impl AnchorStatus {
                 tracing::error!(target: LOG, %error, "anchoring is parked: fix the cause, then run `ganglion anchor retry`");
             }
             Notice::Stranger(found) => {
-                counter!(STRANGERS).increment(1);
+                counter!(CONFLICTING).increment(1);
                 let text = format!(
                     "{} anchored different cuts for epochs {} to {}",
                     found.publisher,
@@ -234,8 +235,12 @@ impl AnchorStatus {
         self.decimals = Some(survey.unit.1);
         self.balance = survey.balance.map(|balance| balance.to_string());
         self.price = Some(survey.price.to_string());
-        let low = survey.balance.filter(|balance| *balance < survey.price.saturating_mul(LOW));
-        let low = low.map(|_| format!("the account can pay for fewer than {LOW} more anchors"));
+        let low = survey
+            .balance
+            .filter(|balance| *balance < survey.price.saturating_mul(LOW_BALANCE_ANCHORS));
+        let low = low.map(|_| {
+            format!("the account can pay for fewer than {LOW_BALANCE_ANCHORS} more anchors")
+        });
         let warning = survey.warning.as_ref().map(ToString::to_string).or(low);
         if let Some(warning) = warning.as_ref().filter(|text| self.warning.as_ref() != Some(text)) {
             tracing::warn!(target: LOG, "{warning}");
@@ -249,7 +254,7 @@ impl AnchorStatus {
 
 /// Initialises the counters to 0, so that they are exported before their first event.
 pub(super) fn begin_metrics() {
-    for name in [SETTLED, EPOCHS, PREPARED, UNDONE, STRANGERS] {
+    for name in [SETTLED, EPOCHS, PREPARED, UNDONE, CONFLICTING] {
         counter!(name).absolute(0);
     }
 }

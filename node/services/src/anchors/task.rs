@@ -25,23 +25,23 @@ use crate::view::View;
 const LOG: &str = "ganglion::anchors::task";
 
 /// Interval between queries of the chain's height and the account's balance.
-const SURVEY: Duration = Duration::from_secs(60);
+const SURVEY_INTERVAL: Duration = Duration::from_secs(60);
 /// Interval between height and balance queries to a rate-limited endpoint, which several validators
 /// may share.
-const SURVEY_LIMITED: Duration = Duration::from_secs(300);
+const SURVEY_INTERVAL_LIMITED: Duration = Duration::from_secs(300);
 /// Period after startup in which a rate-limited endpoint's quota is reserved for the first anchor.
 const STARTUP: Duration = Duration::from_secs(45);
 /// Delay before a status request to a rate-limited endpoint, which leaves quota for its other
 /// clients.
-const REST: Duration = Duration::from_secs(2);
+const RATE_LIMIT_DELAY: Duration = Duration::from_secs(2);
 /// Pause between inputs while the node is syncing, so that one anchor covers many epochs.
-const SYNCING: Duration = Duration::from_secs(1);
+const SYNC_DELAY: Duration = Duration::from_secs(1);
 /// Delay before reopening the outbox file after an I/O error.
-const REOPEN: Duration = Duration::from_secs(30);
+const REOPEN_DELAY: Duration = Duration::from_secs(30);
 
 /// The parameters for opening or reopening the outbox.
 #[derive(Debug)]
-pub(super) struct Opening {
+pub(super) struct OutboxConfig {
     path: std::path::PathBuf,
     chain: ganglion_chain::ChainName,
     done: Epoch,
@@ -51,7 +51,7 @@ pub(super) struct Opening {
     shared: bool,
 }
 
-impl Opening {
+impl OutboxConfig {
     fn open(&self) -> Result<Outbox<PaperFile>, OutboxError> {
         let mut file = PaperFile::open(&self.path)?;
         if file.size()? > ganglion_chain::limits::OUTBOX_BYTES_MAX {
@@ -88,10 +88,10 @@ fn first_stored(reader: &Reader) -> u64 {
 pub(super) fn open(
     dir: &Path,
     anchor: &dyn Anchor,
-    library: &SharedReader,
+    store: &SharedReader,
     config: &AnchorConfig,
-) -> Result<(Opening, Outbox<PaperFile>), StartError> {
-    let first = library.reader().map_or(1, |reader| first_stored(&reader));
+) -> Result<(OutboxConfig, Outbox<PaperFile>), StartError> {
+    let first = store.reader().map_or(1, |reader| first_stored(&reader));
     let done = Epoch::new(first.saturating_sub(1));
     let takeover = u64::try_from(config.takeover.as_millis()).unwrap_or(u64::MAX);
     // The local witness log accepts entries immediately, so it can be polled faster.
@@ -99,23 +99,23 @@ pub(super) fn open(
     let poll = if shared { Pace::default().poll } else { 50 };
     let pace = Pace { every: config.every, takeover, poll, ..Pace::default() };
     let chain = anchor.chain().clone();
-    let opening =
-        Opening { path: super::file::path(dir, &chain, "outbox"), chain, done, pace, shared };
-    let outbox = opening.open()?;
-    Ok((opening, outbox))
+    let outbox_config =
+        OutboxConfig { path: super::file::path(dir, &chain, "outbox"), chain, done, pace, shared };
+    let outbox = outbox_config.open()?;
+    Ok((outbox_config, outbox))
 }
 
 /// The task that owns the outbox and publishes anchors.
 #[derive(Debug)]
 pub struct Task {
-    opening: Opening,
+    outbox_config: OutboxConfig,
     outbox: Outbox<PaperFile>,
     anchor: Arc<dyn Anchor>,
     cuts: StoredCuts,
     subnet: SubnetId,
     view: View,
     certified: watch::Receiver<Epoch>,
-    board: Arc<RwLock<AnchorStatus>>,
+    status: Arc<RwLock<AnchorStatus>>,
     orders: mpsc::Receiver<Order>,
     began: Instant,
     rank: u32,
@@ -130,21 +130,21 @@ pub struct Task {
 
 impl Task {
     pub(super) fn new(
-        (opening, outbox): (Opening, Outbox<PaperFile>),
+        (outbox_config, outbox): (OutboxConfig, Outbox<PaperFile>),
         budget: Option<Budget>,
         anchors: &Anchors,
         (view, orders): (View, mpsc::Receiver<Order>),
     ) -> Self {
         let (certified, began) = (view.certified(), Instant::now());
         Self {
-            opening,
+            outbox_config,
             outbox,
             anchor: anchors.anchor.clone(),
             cuts: anchors.cuts.clone(),
             subnet: anchors.subnet,
             view,
             certified,
-            board: anchors.board.clone(),
+            status: anchors.status.clone(),
             orders,
             began,
             rank: 0,
@@ -162,11 +162,11 @@ impl Task {
         loop {
             if let Err(error) = self.feed(input).await {
                 tracing::error!(target: LOG, %error, "the anchor file failed; it will be reopened after a delay");
-                self.tell(|board| board.failure = Some(error.to_string()));
+                self.update_status(|status| status.failure = Some(error.to_string()));
                 self.reopen().await;
             }
             if self.view.read(|now| now.behind.is_some()) {
-                tokio::time::sleep(SYNCING).await;
+                tokio::time::sleep(SYNC_DELAY).await;
             }
             input = match self.survey_at <= Instant::now() {
                 true => self.survey_until_input().await,
@@ -177,7 +177,7 @@ impl Task {
 
     fn newest(&mut self) -> Input {
         let epoch = *self.certified.borrow_and_update();
-        self.rank = if self.opening.shared { rank(&self.view) } else { 0 };
+        self.rank = if self.outbox_config.shared { rank(&self.view) } else { 0 };
         Input::Certified { epoch, rank: self.rank }
     }
 
@@ -224,7 +224,7 @@ impl Task {
     fn step(&mut self, input: Input) -> Result<Next, OutboxError> {
         let now = self.now();
         if matches!(input, Input::Certified { .. }) {
-            tokio::task::block_in_place(|| self.leave_out_skipped())?;
+            tokio::task::block_in_place(|| self.skip_jumped_epochs())?;
         }
         let (notices, next) = tokio::task::block_in_place(|| self.outbox.step(now, input))?;
         if let Next::Sleep(until) = next {
@@ -232,27 +232,30 @@ impl Task {
         }
         self.settled.refresh(&self.outbox, self.anchor.publisher());
         let left = self.budget.as_mut().map(|budget| budget.left(now_ms()).to_string());
-        self.tell(|board| {
+        self.update_status(|status| {
             // An exhausted budget was already reported, so skip the generic notice about missing
             // funds.
-            let over_budget = board.over_budget;
-            let told = |notice: &&Notice| over_budget && matches!(notice, Notice::Held(_));
-            notices.iter().filter(|notice| !told(notice)).for_each(|notice| board.report(notice));
-            board.refresh(&self.outbox, self.rank);
-            (board.budget_left, board.rate_limited) = (left, self.anchor.is_rate_limited());
+            let over_budget = status.over_budget;
+            let is_reported = |notice: &&Notice| over_budget && matches!(notice, Notice::Held(_));
+            notices
+                .iter()
+                .filter(|notice| !is_reported(notice))
+                .for_each(|notice| status.report(notice));
+            status.refresh(&self.outbox, self.rank);
+            (status.budget_left, status.rate_limited) = (left, self.anchor.is_rate_limited());
         });
         Ok(next)
     }
 
     /// Skips the epochs that a jump to a snapshot passed over, since the node has no cuts for them.
-    fn leave_out_skipped(&mut self) -> Result<(), OutboxError> {
+    fn skip_jumped_epochs(&mut self) -> Result<(), OutboxError> {
         let Some(reader) = self.cuts.0.reader() else { return Ok(()) };
         let run = runs(&reader).last().map(|run| *run.start());
         if std::mem::replace(&mut self.run_start, run) == run {
             return Ok(());
         }
         let done = Epoch::new(first_stored(&reader).saturating_sub(1));
-        self.opening.done = self.opening.done.max(done);
+        self.outbox_config.done = self.outbox_config.done.max(done);
         self.outbox.leave_out(done).map(drop)
     }
 
@@ -265,7 +268,7 @@ impl Task {
                 self.surveyed(survey);
             }
             if self.anchor.is_rate_limited() {
-                tokio::time::sleep(REST).await;
+                tokio::time::sleep(RATE_LIMIT_DELAY).await;
             }
         }
         // A backup publisher (rank above 0) expects to find an existing anchor and has no deadline,
@@ -285,18 +288,20 @@ impl Task {
                 let (now, need) = (now_ms(), Budget::price(prepared, replaces));
                 if !budget.charge(now, prepared.id, need)? {
                     let have = budget.left(now);
-                    self.tell(|board| board.report_over_budget(have, need));
+                    self.update_status(|status| status.report_over_budget(have, need));
                     return Ok(Reply::Prepared(Err(AnchorError::Funds { have, need })));
                 }
-                self.tell(|board| board.over_budget = false);
+                self.update_status(|status| status.over_budget = false);
             }
             // The balance or the fee cap now blocks the anchor, so stop reporting the budget as the
             // cause.
-            (_, Reply::Prepared(Err(error))) if !error.is_transient() => self.tell(|board| {
-                if std::mem::take(&mut board.over_budget) {
-                    board.failure = Some(error.to_string());
-                }
-            }),
+            (_, Reply::Prepared(Err(error))) if !error.is_transient() => {
+                self.update_status(|status| {
+                    if std::mem::take(&mut status.over_budget) {
+                        status.failure = Some(error.to_string());
+                    }
+                })
+            }
             (Request::Cost { transactions }, Reply::Cost(Ok(cost))) => {
                 budget.refund(transactions, *cost)?;
             }
@@ -307,8 +312,8 @@ impl Task {
 
     async fn reopen(&mut self) {
         loop {
-            tokio::time::sleep(REOPEN).await;
-            match self.opening.open() {
+            tokio::time::sleep(REOPEN_DELAY).await;
+            match self.outbox_config.open() {
                 Ok(outbox) => {
                     self.outbox = outbox;
                     let input = self.newest();
@@ -348,16 +353,17 @@ impl Task {
     }
 
     fn surveyed(&mut self, survey: Result<Survey, AnchorError>) {
-        let rare = survey.is_ok() && self.anchor.is_rate_limited();
-        self.survey_at = Instant::now() + if rare { SURVEY_LIMITED } else { SURVEY };
+        let is_limited = survey.is_ok() && self.anchor.is_rate_limited();
+        self.survey_at =
+            Instant::now() + if is_limited { SURVEY_INTERVAL_LIMITED } else { SURVEY_INTERVAL };
         match survey {
-            Ok(survey) => self.tell(|board| board.surveyed(&survey)),
-            Err(error) => self.tell(|board| board.warning = Some(error.to_string())),
+            Ok(survey) => self.update_status(|status| status.surveyed(&survey)),
+            Err(error) => self.update_status(|status| status.warning = Some(error.to_string())),
         }
     }
 
-    fn tell(&self, change: impl FnOnce(&mut AnchorStatus)) {
-        change(&mut self.board.write().unwrap_or_else(PoisonError::into_inner));
+    fn update_status(&self, change: impl FnOnce(&mut AnchorStatus)) {
+        change(&mut self.status.write().unwrap_or_else(PoisonError::into_inner));
     }
 }
 
@@ -371,8 +377,8 @@ fn rank(view: &View) -> u32 {
         .map(|member| (std::cmp::Reverse(member.stake.get()), member.hotkey))
         .collect();
     members.sort_unstable();
-    let place = members.iter().position(|(_, hotkey)| *hotkey == me);
-    u32::try_from(place.unwrap_or(members.len())).unwrap_or(u32::MAX)
+    let position = members.iter().position(|(_, hotkey)| *hotkey == me);
+    u32::try_from(position.unwrap_or(members.len())).unwrap_or(u32::MAX)
 }
 
 #[cfg(test)]
@@ -384,7 +390,7 @@ mod tests {
     const SUBNET: [u8; 32] = [7; 32];
 
     #[test]
-    fn a_repaired_log_leaves_out_no_epoch_whose_cut_is_in_the_tables() {
+    fn first_stored_includes_cuts_dropped_by_a_log_repair() {
         let dir = tempfile::tempdir().unwrap();
         Store::init(dir.path(), SUBNET).unwrap();
         let (mut store, _) = Store::open(dir.path(), SUBNET).unwrap();

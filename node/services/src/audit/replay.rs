@@ -160,9 +160,10 @@ impl<'a> Replay<'a> {
         epoch: Epoch,
     ) -> Result<Self, AuditError> {
         let from = reader.complete_from().unwrap_or(1);
-        let leads = |snapshot: &u64| snapshot.saturating_add(1) >= from;
-        let snapshots: Vec<u64> = reader.snapshots().epochs()?.into_iter().filter(leads).collect();
-        for snapshot in snapshots.iter().rev().filter(|one| **one < epoch.get()) {
+        let is_usable = |snapshot: &u64| snapshot.saturating_add(1) >= from;
+        let snapshots: Vec<u64> =
+            reader.snapshots().epochs()?.into_iter().filter(is_usable).collect();
+        for snapshot in snapshots.iter().rev().filter(|snapshot| **snapshot < epoch.get()) {
             if let Some(state) = snapshot_state(reader, &manifest, *snapshot)? {
                 let committee = committee_of(&state);
                 return Ok(Self { reader, state, committee });
@@ -303,7 +304,10 @@ impl Verdict {
     pub fn matches(&self) -> bool {
         self.difference.is_none()
             && self.roots.iter().all(|(_, certified, own)| certified == own)
-            && self.stages.iter().all(|stage| stage.stored.is_none_or(|one| one == stage.digest))
+            && self
+                .stages
+                .iter()
+                .all(|stage| stage.stored.is_none_or(|stored| stored == stage.digest))
     }
 
     /// Former name of [`Self::matches`].
@@ -320,18 +324,18 @@ impl Verdict {
 /// If the store cannot be read.
 pub fn verdict(reader: &Reader, replayed: &Replayed) -> Result<Verdict, AuditError> {
     let (cut, epoch) = (&replayed.cut, replayed.cut.epoch);
-    let again = stages(&replayed.state, &replayed.result);
+    let recomputed = stages(&replayed.state, &replayed.result);
     let result = StoredResult::read(reader, epoch)?;
     let stored = stored_stages(reader, epoch, &result)?;
     let stored_of = |number| stored.iter().find(|stage: &&Stage| stage.number == number);
     // The stored stage is the left operand, so that a difference labels this node's store as
     // "here".
-    let difference = again
+    let difference = recomputed
         .iter()
         .find_map(|stage| stored_of(stage.number).and_then(|own| own.first_difference(stage)));
     let certified = roots_in(cut);
-    let own = roots_of(&digests(&again)).unwrap_or(replayed.roots);
-    let stages = again
+    let own = roots_of(&digests(&recomputed)).unwrap_or(replayed.roots);
+    let stages = recomputed
         .iter()
         .map(|stage| {
             let (digest, number) = (stage.digest(), stage.number);
@@ -382,7 +386,9 @@ fn stored_stages(
             found.push(Stage { number: table.number().into(), rows });
         }
         let has_rows = |table: Table| {
-            found.iter().any(|one| one.number == u32::from(table.number()) && !one.rows.is_empty())
+            found
+                .iter()
+                .any(|stage| stage.number == u32::from(table.number()) && !stage.rows.is_empty())
         };
         found.truncate(Table::staged(has_rows).len());
     }

@@ -151,7 +151,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rule_and_its_code_have_one_name() {
+    fn rule_names_match_their_error_codes() {
         let here = include_str!("rules.rs");
         let admission = include_str!("../../../../consensus/src/ledger/admission/mod.rs");
         let receipt = include_str!("../../../../consensus/src/ledger/receipt.rs");

@@ -21,7 +21,7 @@ pub fn of_opening(error: &OpenError) -> Code {
         OpenError::OtherSubnet { .. } => Code::OTHER_SUBNET,
         OpenError::Newer { .. } => Code::NEWER_FORMAT,
         OpenError::Damaged { .. } => Code::DAMAGED,
-        OpenError::Io { source, .. } | OpenError::NoCopy { source, .. } => of_the_system(source),
+        OpenError::Io { source, .. } | OpenError::NoCopy { source, .. } => io_error_code(source),
     }
 }
 
@@ -31,16 +31,16 @@ pub fn of_the_store(error: &StoreError) -> Code {
     match error {
         StoreError::Damaged { .. } => Code::DAMAGED,
         _ if error.is_full() => Code::NO_ROOM,
-        StoreError::Io { source, .. } => of_the_system(source),
+        StoreError::Io { source, .. } => io_error_code(source),
         StoreError::Database { .. } | StoreError::Poisoned { .. } => {
             system_error(&error.to_string())
-                .map_or(Code::DISK_FAILING, |source| of_the_system(&source))
+                .map_or(Code::DISK_FAILING, |source| io_error_code(&source))
         }
         _ => Code::STORE_FAILED,
     }
 }
 
-fn of_the_system(source: &io::Error) -> Code {
+fn io_error_code(source: &io::Error) -> Code {
     if takes_no_writes(source) {
         Code::NO_ROOM
     } else if source.raw_os_error() == Some(EIO) {

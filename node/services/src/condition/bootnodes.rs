@@ -5,20 +5,21 @@ use std::time::Duration;
 use ganglion_base::internal::hint_for_exhaustion;
 use ganglion_p2p::internal::BootnodeFailure;
 
-use super::revisions::first;
+use super::revisions::join_truncated;
 use crate::notices::{Level, Notices};
 
 /// Outages shorter than this are not reported, since the bootnode may still be starting.
 const GRACE: Duration = Duration::from_secs(5);
 /// Maximum number of addresses listed in the notice.
-const NAMED: usize = 3;
+const LISTED_MAX: usize = 3;
 
 /// Sets or clears the notice `bootnode_unreachable`.
 pub fn report_bootnodes(notices: &Notices, failures: &[BootnodeFailure], has_peers: bool) {
-    let lasting = failures.iter().filter(|one| one.duration >= GRACE);
-    let parts: Vec<String> = lasting.map(|one| format!("{}: {}", one.address, one.cause)).collect();
+    let lasting = failures.iter().filter(|failure| failure.duration >= GRACE);
+    let parts: Vec<String> =
+        lasting.map(|failure| format!("{}: {}", failure.address, failure.cause)).collect();
     let notice = (!parts.is_empty()).then(|| {
-        let causes = first(&parts, NAMED, "; ");
+        let causes = join_truncated(&parts, LISTED_MAX, "; ");
         let (level, remedy) = match has_peers {
             true => (Level::Info, "The node has other peers; if that one is gone for good, replace it in `bootnodes`."),
             false => (

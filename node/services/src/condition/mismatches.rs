@@ -12,13 +12,14 @@ pub fn report(view: &View, mismatches: &[Mismatch], in_contact: bool) -> bool {
     let own = *view.state().subnet();
     let notice = |wrong_id: bool| {
         let found = mismatches.iter();
-        let found = found.filter(|one| matches!(one.kind, MismatchKind::PeerId(_)) == wrong_id);
+        let found =
+            found.filter(|mismatch| matches!(mismatch.kind, MismatchKind::PeerId(_)) == wrong_id);
         // Anyone can connect, so peers other than bootnodes are reported only while the node is
         // isolated.
-        let found = found.filter(|one| {
-            one.bootnode.is_some() || (!in_contact && one.kind != MismatchKind::Program)
+        let found = found.filter(|mismatch| {
+            mismatch.bootnode.is_some() || (!in_contact && mismatch.kind != MismatchKind::Program)
         });
-        let first = found.max_by_key(|one| one.bootnode.is_some())?;
+        let first = found.max_by_key(|mismatch| mismatch.bootnode.is_some())?;
         let is_cause = first.bootnode.is_some() && !in_contact;
         let level = if is_cause { Level::Problem } else { Level::Warning };
         Some((level, format!("{}. {}", describe(first, &own), remedy(first, in_contact))))

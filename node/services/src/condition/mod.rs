@@ -24,7 +24,7 @@ use ganglion_subnet::{Certified, Now};
 use ganglion_types::{Hotkey, Item};
 
 pub use self::mismatches::{describe as describe_mismatch, report as report_mismatches};
-use self::presence::Attendance;
+use self::presence::PresenceTracker;
 use crate::clock::is_clamped;
 use crate::notices::Level;
 use crate::quorum::{stake_to_certify, stake_to_halt};
@@ -32,12 +32,12 @@ use crate::view::{Snapshot, View};
 
 /// Bounds on the grace period for inclusion lists after the deadline, which is otherwise a quarter
 /// of an epoch.
-const PATIENCE_MS: (u64, u64) = (5_000, 60_000);
+const GRACE_MS: (u64, u64) = (5_000, 60_000);
 /// If no signatures are missing, a late epoch counts as a halt only after this delay or two epoch
 /// lengths, whichever is longer.
 const SLOW_MS: u64 = 30_000;
 /// Maximum number of validators listed in a notice.
-const NAMED: usize = 5;
+const LISTED_MAX: usize = 5;
 /// Offset from the committee's time above which the local clock counts as wrong.
 const CLOCK_OFF_MS: u64 = 30_000;
 /// Consecutive epochs with a wrong clock before a notice is raised. One is not enough, because the
@@ -60,12 +60,12 @@ pub struct Monitor {
     view: View,
     me: Hotkey,
     state: Arc<State>,
-    attendance: Attendance,
+    tracker: PresenceTracker,
     idleness: scoring::Idleness,
     /// When a peer last responded to a request, in monotonic milliseconds.
     answered_at: Option<u64>,
     /// When the node was last syncing or isolated, in monotonic milliseconds.
-    deaf_at: u64,
+    out_of_contact_at: u64,
     clock_off_epochs: u32,
     /// Ids of the approved revisions that were already logged.
     announced: Vec<u64>,
@@ -78,17 +78,17 @@ impl Monitor {
     #[must_use]
     pub fn new(view: View) -> Self {
         let (me, state) = view.read(|now| (now.hotkey, Arc::clone(&now.state)));
-        let mut attendance = Attendance::default();
-        attendance.open(&state);
+        let mut tracker = PresenceTracker::default();
+        tracker.open(&state);
         view.set_condition(Condition::default());
         Self {
             view,
             me,
             state,
-            attendance,
+            tracker,
             idleness: scoring::Idleness::default(),
             answered_at: None,
-            deaf_at: 0,
+            out_of_contact_at: 0,
             clock_off_epochs: 0,
             announced: Vec::new(),
             votes_announced: Vec::new(),
@@ -102,13 +102,13 @@ impl Monitor {
 
     /// Records that a peer connected or disconnected.
     pub fn connection(&mut self, now: Now, peer: &Hotkey, connected: bool) {
-        self.attendance.connection(peer, connected, now.mono);
+        self.tracker.connection(peer, connected, now.mono);
     }
 
     /// Records the agreement steps that each member has signed in the open epoch.
     pub fn listen(&mut self, now: Now, progress: &ClosingProgress) {
         for (signer, step) in &progress.steps {
-            self.attendance.signed(signer, *step, now.mono);
+            self.tracker.signed(signer, *step, now.mono);
         }
     }
 
@@ -121,12 +121,12 @@ impl Monitor {
     /// Records that the open epoch was certified, through agreement or by syncing.
     pub fn certified(&mut self, now: Now, certified: &Certified) {
         for (signer, _) in &certified.certificate.signatures {
-            self.attendance.signed(signer, 0, now.mono);
+            self.tracker.signed(signer, 0, now.mono);
         }
-        self.attendance.close(certified.stake_seen.0, now.mono);
+        self.tracker.close(certified.stake_seen.0, now.mono);
         self.check_clock(now, certified);
         self.state = Arc::clone(&certified.state);
-        self.attendance.open(&self.state);
+        self.tracker.open(&self.state);
         self.view.notices().clear("halted");
     }
 
@@ -141,39 +141,39 @@ impl Monitor {
         mismatches: &[Mismatch],
     ) {
         let epoch_ms = self.state.timing().epoch_ms;
-        let patience = (epoch_ms / 4).clamp(PATIENCE_MS.0, PATIENCE_MS.1);
-        let overdue = now.mono > deadline.saturating_add(patience);
+        let grace = (epoch_ms / 4).clamp(GRACE_MS.0, GRACE_MS.1);
+        let overdue = now.mono > deadline.saturating_add(grace);
         let syncing = progress.catching_up || self.view.read(|view| is_syncing(view, overdue));
         // Dead connections linger, but an overdue node polls its peers constantly, so then require
         // a recent response.
-        let silence = if overdue { patience.max(epoch_ms / 4) } else { u64::MAX };
+        let silence = if overdue { grace.max(epoch_ms / 4) } else { u64::MAX };
         let answered = self.answered_at.is_some_and(|at| now.mono.saturating_sub(at) <= silence);
         let in_contact = progress.peers > 0 && answered;
         let misconfigured = report_mismatches(&self.view, mismatches, in_contact);
         // No epoch is certified without a validator that has a third of the stake, so it cannot
         // fall behind.
-        let (own, total) = (self.attendance.stake_of(&self.me), self.attendance.total());
+        let (own, total) = (self.tracker.stake_of(&self.me), self.tracker.total());
         let decides_alone = own >= stake_to_certify(total);
         let is_needed = own >= stake_to_halt(total) && !misconfigured;
-        let hears = !syncing && (in_contact || decides_alone || is_needed);
+        let can_observe = !syncing && (in_contact || decides_alone || is_needed);
         let (mut presence, mut halt) = (None, None);
-        if hears {
+        if can_observe {
             self.listen(now, progress);
-            let due = deadline.max(self.deaf_at).saturating_add(patience);
-            let stuck = self.attendance.check_stuck(now.mono, due, epoch_ms);
+            let due = deadline.max(self.out_of_contact_at).saturating_add(grace);
+            let stuck = self.tracker.check_stuck(now.mono, due, epoch_ms);
             // An isolated validator waits for peers before it signs, so do not report it as
             // missing.
             let exempt = (!in_contact).then_some(&self.me);
-            presence = self.attendance.presence(now.mono, unreachable, exempt);
+            presence = self.tracker.presence(now.mono, unreachable, exempt);
             if stuck || now.mono > due.saturating_add(epoch_ms.saturating_mul(2).max(SLOW_MS)) {
                 let text = halt_text(&self.state, presence.as_ref(), in_contact || decides_alone);
                 halt = Some((Level::Problem, text));
             }
         } else {
-            self.attendance.forget();
-            self.deaf_at = now.mono;
+            self.tracker.reset();
+            self.out_of_contact_at = now.mono;
         }
-        let current = hears && (decides_alone || self.answered_at.is_some());
+        let current = can_observe && (decides_alone || self.answered_at.is_some());
         let idle =
             presence.as_ref().and_then(|presence| self.idleness.notice(&self.state, presence));
         self.view.notices().update("not_scoring", idle);
@@ -242,12 +242,12 @@ fn is_syncing(view: &Snapshot, overdue: bool) -> bool {
 #[must_use]
 pub fn missing_text(presence: &Presence) -> String {
     let total = u128::from(presence.total_rao.0.max(1));
-    let named = presence.missing.iter().take(NAMED).map(|one| {
-        let percent = u128::from(one.stake_rao.0) * 100 / total;
-        format!("uid {} ({}, {percent} %)", one.uid, one.hotkey)
+    let named = presence.missing.iter().take(LISTED_MAX).map(|validator| {
+        let percent = u128::from(validator.stake_rao.0) * 100 / total;
+        format!("uid {} ({}, {percent} %)", validator.uid, validator.hotkey)
     });
     let named = named.collect::<Vec<_>>().join(", ");
-    match presence.missing.len().saturating_sub(NAMED) {
+    match presence.missing.len().saturating_sub(LISTED_MAX) {
         0 => named,
         more => format!("{named} and {more} more"),
     }

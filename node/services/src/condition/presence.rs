@@ -38,7 +38,7 @@ struct Member {
 
 /// Tracks signatures and disconnections for each committee member.
 #[derive(Debug, Default)]
-pub(super) struct Attendance {
+pub(super) struct PresenceTracker {
     members: BTreeMap<Hotkey, Member>,
     /// Whether presence is known, which requires that signatures were due while this node was
     /// listening.
@@ -50,20 +50,23 @@ pub(super) struct Attendance {
     reached: Option<(u64, u64)>,
 }
 
-impl Attendance {
+impl PresenceTracker {
     /// Starts tracking the epoch after `state`, with that epoch's committee.
     pub(super) fn open(&mut self, state: &State) {
         let before = std::mem::take(&mut self.members);
-        for (uid, one) in state.participants().filter(|(_, one)| one.is_member()) {
-            let member = before.get(&one.hotkey).copied().unwrap_or_default();
-            let member = Member { uid: uid.get(), stake: one.stake.get(), step: None, ..member };
-            self.members.insert(one.hotkey, member);
+        for (uid, participant) in
+            state.participants().filter(|(_, participant)| participant.is_member())
+        {
+            let member = before.get(&participant.hotkey).copied().unwrap_or_default();
+            let member =
+                Member { uid: uid.get(), stake: participant.stake.get(), step: None, ..member };
+            self.members.insert(participant.hotkey, member);
         }
         self.reached = None;
     }
 
     /// Discards all observations. Called while this node is syncing or isolated.
-    pub(super) fn forget(&mut self) {
+    pub(super) fn reset(&mut self) {
         for member in self.members.values_mut() {
             *member = Member { uid: member.uid, stake: member.stake, ..Member::default() };
         }
@@ -71,7 +74,7 @@ impl Attendance {
     }
 
     pub(super) fn total(&self) -> u64 {
-        self.members.values().fold(0, |sum, one| sum.saturating_add(one.stake))
+        self.members.values().fold(0, |sum, member| sum.saturating_add(member.stake))
     }
 
     pub(super) fn stake_of(&self, hotkey: &Hotkey) -> u64 {
@@ -86,7 +89,8 @@ impl Attendance {
 
     /// Records that a member has signed `step` of the open epoch.
     pub(super) fn signed(&mut self, signer: &Hotkey, step: u64, now: u64) {
-        if let Some(member) = self.members.get_mut(signer).filter(|one| one.step < Some(step)) {
+        if let Some(member) = self.members.get_mut(signer).filter(|member| member.step < Some(step))
+        {
             (member.step, member.signed_at) = (Some(step), Some(now));
             (member.absent, member.disconnected_at) = (false, None);
         }
@@ -128,11 +132,11 @@ impl Attendance {
         };
         // If no member is ahead of the quorum's step, the delay is not caused by missing
         // signatures.
-        let is_waiting = step.is_none() || self.members.values().any(|one| one.step > step);
+        let is_waiting = step.is_none() || self.members.values().any(|member| member.step > step);
         if now <= due || !is_waiting {
             return false;
         }
-        for member in self.members.values_mut().filter(|one| one.step <= step) {
+        for member in self.members.values_mut().filter(|member| member.step <= step) {
             (member.absent, member.signed_at) = (true, None);
         }
         self.known = true;
@@ -142,7 +146,7 @@ impl Attendance {
     /// Returns the latest step that more than two thirds of the stake has signed.
     fn quorum_step(&self) -> Option<u64> {
         let mut signers: Vec<(u64, u64)> =
-            self.members.values().filter_map(|one| Some((one.step?, one.stake))).collect();
+            self.members.values().filter_map(|member| Some((member.step?, member.stake))).collect();
         signers.sort_unstable();
         let (quorum, mut stake) = (stake_to_certify(self.total()), 0_u64);
         signers.into_iter().rev().find_map(|(step, more)| {
@@ -159,15 +163,16 @@ impl Attendance {
         exempt: Option<&Hotkey>,
     ) -> Option<Presence> {
         let older = |at: u64, age: u64| now.saturating_sub(at) > age;
-        let is_missing = |(hotkey, one): &(&Hotkey, &Member)| {
-            let silent = one.absent && one.signed_at.is_none_or(|at| older(at, RECENT_MS));
-            let gone = one.disconnected_at.is_some_and(|at| older(at, RESTART_MS))
+        let is_missing = |(hotkey, member): &(&Hotkey, &Member)| {
+            let silent = member.absent && member.signed_at.is_none_or(|at| older(at, RECENT_MS));
+            let gone = member.disconnected_at.is_some_and(|at| older(at, RESTART_MS))
                 && unreachable.contains(hotkey);
             (silent || gone) && exempt != Some(*hotkey)
         };
         let missing = self.members.iter().filter(is_missing);
-        let missing = missing
-            .map(|(hotkey, one)| MissingValidator::new(hotkey.to_string(), one.uid, one.stake));
+        let missing = missing.map(|(hotkey, member)| {
+            MissingValidator::new(hotkey.to_string(), member.uid, member.stake)
+        });
         self.known.then(|| Presence::new(self.total(), missing.collect()))
     }
 }

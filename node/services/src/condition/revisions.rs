@@ -12,7 +12,7 @@ use ganglion_types::{Change, Epoch, Parameter, TaskParams};
 /// separately.
 const PACKAGE: &str = ganglion_types::package::PARAM;
 /// Maximum number of revisions in the notice, and of changes listed per revision.
-const DESCRIBED: (usize, usize) = (3, 4);
+const LISTED_MAX: (usize, usize) = (3, 4);
 /// Maximum displayed length of a task parameter's name or value.
 const VALUE_CHARS: usize = 40;
 
@@ -20,8 +20,8 @@ const VALUE_CHARS: usize = 40;
 /// current Unix time in milliseconds.
 pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     let mut approved: Vec<(&u64, &Revision)> =
-        state.revisions().iter().filter(|(_, one)| one.approved_at.is_some()).collect();
-    approved.sort_by_key(|(id, one)| (one.effective, **id));
+        state.revisions().iter().filter(|(_, revision)| revision.approved_at.is_some()).collect();
+    approved.sort_by_key(|(id, revision)| (revision.effective, **id));
     let (mut ids, mut parts) = (Vec::new(), Vec::new());
     let mut params = state.task_params();
     for (id, revision) in approved {
@@ -31,8 +31,9 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
             changes.extend(task_changes(params.replace(new), new));
         }
         if !changes.is_empty() {
-            let (epoch, when) = (revision.effective, when(state, revision.effective, wall));
-            let changes = first(&changes, DESCRIBED.1, ", ");
+            let (epoch, when) =
+                (revision.effective, estimate_start(state, revision.effective, wall));
+            let changes = join_truncated(&changes, LISTED_MAX.1, ", ");
             parts.push(format!("revision {id} takes effect in epoch {epoch}, {when}: {changes}"));
             ids.push(*id);
         }
@@ -40,7 +41,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     let text = format!(
         "Approved {}. Check that this node and its worker suit the new values; `ganglion subnet revisions` \
          shows them all.",
-        first(&parts, DESCRIBED.0, "; ")
+        join_truncated(&parts, LISTED_MAX.0, "; ")
     );
     (!ids.is_empty()).then_some((ids, text))
 }
@@ -54,21 +55,25 @@ pub(super) fn summary(state: &State, revision: &Revision) -> String {
         if old.and_then(|old| old.0.get(PACKAGE)) != new.0.get(PACKAGE) {
             changes.push("another package".into());
         }
-        let replaces = |one: &Revision| {
-            let package = one.task_params.as_ref().map(|params| params.0.get(PACKAGE));
-            one.approved_at.is_some() && package.is_some_and(|own| own != new.0.get(PACKAGE))
+        let replaces = |other: &Revision| {
+            let package = other.task_params.as_ref().map(|params| params.0.get(PACKAGE));
+            other.approved_at.is_some() && package.is_some_and(|own| own != new.0.get(PACKAGE))
         };
-        if let Some((id, _)) = state.revisions().iter().find(|(_, one)| replaces(one)) {
+        if let Some((id, _)) = state.revisions().iter().find(|(_, other)| replaces(other)) {
             changes.push(format!("not the package of approved revision {id}"));
         }
         changes.extend(task_changes(old, new));
     }
-    if changes.is_empty() { "no change".into() } else { first(&changes, DESCRIBED.1, ", ") }
+    if changes.is_empty() {
+        "no change".into()
+    } else {
+        join_truncated(&changes, LISTED_MAX.1, ", ")
+    }
 }
 
-pub(super) fn first(all: &[String], most: usize, separator: &str) -> String {
-    let shown = all[..all.len().min(most)].join(separator);
-    match all.len().saturating_sub(most) {
+pub(super) fn join_truncated(all: &[String], limit: usize, separator: &str) -> String {
+    let shown = all[..all.len().min(limit)].join(separator);
+    match all.len().saturating_sub(limit) {
         0 => shown,
         more => format!("{shown}{separator}and {more} more"),
     }
@@ -76,7 +81,7 @@ pub(super) fn first(all: &[String], most: usize, separator: &str) -> String {
 
 /// Formats the estimated start of `epoch`, assuming that the open epoch closes on time, or now if
 /// it is overdue.
-pub(super) fn when(state: &State, epoch: Epoch, wall: u64) -> String {
+pub(super) fn estimate_start(state: &State, epoch: Epoch, wall: u64) -> String {
     let length = state.timing().epoch_ms;
     let closes = state.chain().time.min(wall).saturating_add(length).max(wall);
     let between = epoch.get().saturating_sub(state.next_epoch().next().get());

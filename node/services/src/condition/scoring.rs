@@ -11,7 +11,7 @@ use ganglion_types::marking::Sheet;
 use ganglion_types::weights::score_root;
 use ganglion_types::{Body, Hotkey, Item, Role};
 
-use super::NAMED;
+use super::LISTED_MAX;
 use crate::notices::Level;
 
 /// Number of epochs without a new evaluation after which a validator is reported.
@@ -45,14 +45,15 @@ impl Idleness {
         let rules = &state.hyperparameters().extensions;
         let has_work = match rules.competition {
             Some(_) => !state.contestants().is_empty(),
-            None => state.participants().any(|(_, one)| one.role == Role::Miner),
+            None => state.participants().any(|(_, participant)| participant.role == Role::Miner),
         };
         if rules.leader_rule().is_none() || !has_work {
             return self.0.clear();
         }
         let scored: BTreeSet<_> = items.iter().filter_map(|item| evaluator(item, state)).collect();
-        let members = state.participants().filter(|(_, one)| one.is_member());
-        let idle = members.map(|(_, one)| one.hotkey).filter(|hotkey| !scored.contains(hotkey));
+        let members = state.participants().filter(|(_, participant)| participant.is_member());
+        let idle =
+            members.map(|(_, member)| member.hotkey).filter(|hotkey| !scored.contains(hotkey));
         self.0 = idle.map(|hotkey| (hotkey, self.0.get(&hotkey).unwrap_or(&0) + 1)).collect();
     }
 
@@ -63,18 +64,21 @@ impl Idleness {
             true => rules.activity_cutoff,
             false => IDLE_EPOCHS,
         };
-        let idle = state.participants().filter(|(uid, one)| {
-            self.0.get(&one.hotkey).is_some_and(|idle| *idle >= epochs)
+        let idle = state.participants().filter(|(uid, member)| {
+            self.0.get(&member.hotkey).is_some_and(|idle| *idle >= epochs)
                 && presence.missing.iter().all(|missing| missing.uid != uid.get())
         });
-        let mut idle: Vec<_> =
-            idle.map(|(uid, one)| (uid, one.hotkey, u128::from(one.stake.get()))).collect();
+        let mut idle: Vec<_> = idle
+            .map(|(uid, member)| (uid, member.hotkey, u128::from(member.stake.get())))
+            .collect();
         idle.sort_by_key(|(.., stake)| Reverse(*stake));
         let total = u128::from(state.committee_stake().get()).max(1);
         let percent = idle.iter().map(|(.., stake)| stake).sum::<u128>() * 100 / total;
-        let named = idle.iter().take(NAMED).map(|(uid, hotkey, _)| format!("uid {uid} ({hotkey})"));
-        let more = (idle.len() > NAMED).then(|| format!("and {} more", idle.len() - NAMED));
-        let named = named.chain(more).reduce(|all, one| format!("{all}, {one}"))?;
+        let named =
+            idle.iter().take(LISTED_MAX).map(|(uid, hotkey, _)| format!("uid {uid} ({hotkey})"));
+        let more =
+            (idle.len() > LISTED_MAX).then(|| format!("and {} more", idle.len() - LISTED_MAX));
+        let named = named.chain(more).reduce(|all, name| format!("{all}, {name}"))?;
         let text = format!(
             "Validators with {percent} % of the stake vote, but have scored nothing for {epochs} \
              epochs: {named}. The leader can change only while over half of the stake scores; ask \

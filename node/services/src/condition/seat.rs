@@ -9,9 +9,9 @@ use crate::notices::{Level, Notices};
 /// `current`.
 pub(super) fn report(notices: &Notices, state: &State, me: &Hotkey, current: bool) {
     let own = state.uid_of(me).and_then(|uid| Some((uid, state.participant(uid)?)));
-    let own = own.filter(|(_, one)| current && one.role == Role::Validator);
+    let own = own.filter(|(_, participant)| current && participant.role == Role::Validator);
     let period = u64::from(state.hyperparameters().extensions.committee.absence_epochs);
-    let absence = own.filter(|(_, one)| !one.stake.is_zero()).and_then(|(uid, one)| {
+    let absence = own.filter(|(_, participant)| !participant.stake.is_zero()).and_then(|(uid, participant)| {
         let end = state.absent_from(uid)?;
         let check = "If this lasts, check that the node may sign and has peers: `ganglion doctor`";
         // A new validator has no heartbeat on record yet, and gets its seat with the next cut.
@@ -28,7 +28,7 @@ pub(super) fn report(notices: &Notices, state: &State, me: &Hotkey, current: boo
         let text = || {
             format!("This validator's heartbeat is overdue: it loses its seat in epoch {end}. {check}.")
         };
-        (one.is_member() && is_near).then(|| (Level::Warning, text()))
+        (participant.is_member() && is_near).then(|| (Level::Warning, text()))
     });
     notices.update("unseated", absence);
     let waiting = own.filter(|(uid, _)| !state.is_admitted(*uid)).map(|_| {

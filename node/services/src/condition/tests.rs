@@ -59,7 +59,9 @@ impl Node {
     }
 
     fn missing(&self) -> Option<Vec<u16>> {
-        Some(self.view.condition().presence?.missing.iter().map(|one| one.uid).collect())
+        Some(
+            self.view.condition().presence?.missing.iter().map(|validator| validator.uid).collect(),
+        )
     }
 
     fn sign(&mut self, signers: &[u8], step: u64) {
@@ -87,7 +89,12 @@ impl Node {
     }
 
     fn notice(&self, code: &str) -> Option<String> {
-        self.view.notices().list().into_iter().find(|one| one.code == code).map(|one| one.text)
+        self.view
+            .notices()
+            .list()
+            .into_iter()
+            .find(|notice| notice.code == code)
+            .map(|notice| notice.text)
     }
 }
 
@@ -105,7 +112,7 @@ fn presence_is_unknown_at_first_and_then_steady_with_short_and_long_epochs() {
 }
 
 #[test]
-fn one_late_list_does_not_count_but_lasting_silence_does() {
+fn member_is_missing_after_prolonged_silence_but_not_one_late_list() {
     let mut node = Node::new(1, 4, 12_000);
     node.epoch(&ALL);
     node.epoch(&[1, 2, 3]);
@@ -201,7 +208,7 @@ fn within_a_long_epoch_only_a_member_that_cannot_be_dialed_again_is_missing() {
 }
 
 #[test]
-fn a_node_that_is_cut_off_or_syncing_does_not_blame_the_subnet() {
+fn isolated_or_syncing_node_reports_no_halt() {
     let stranded = Some(Stranded { next: Epoch::new(2), oldest: Epoch::new(50) });
     let outages: [&dyn Fn(&mut Node); 4] = [
         &|node| node.progress.peers = 0,
@@ -219,7 +226,7 @@ fn a_node_that_is_cut_off_or_syncing_does_not_blame_the_subnet() {
 }
 
 #[test]
-fn a_validator_without_which_nothing_is_certified_reports_a_halt_even_without_peers() {
+fn validator_with_blocking_stake_reports_a_halt_without_peers() {
     let mut node = Node::new(1, 2, 12_000);
     node.epoch(&[1, 2]);
     (node.progress.peers, node.peers_answer) = (0, false);
@@ -266,7 +273,7 @@ fn a_revision_is_announced_from_its_approval_until_it_takes_effect() {
 }
 
 #[test]
-fn no_clock_is_blamed_while_the_subnet_time_waits_for_the_clocks() {
+fn clamped_cut_time_raises_no_clock_notice() {
     let mut node = Node::new(OBSERVER, 4, 3_600_000);
     for _ in 0..2 * CLOCK_EPOCHS {
         node.now += node.epoch_ms;
@@ -289,7 +296,11 @@ fn only_a_validator_that_has_not_approved_is_asked_to_vote() {
     let notice = |state: &State, me| {
         let view = View::new(hotkey(me), state.clone());
         Monitor::new(view.clone()).announce(Now { mono: 0, wall: state.chain().time }, false);
-        view.notices().list().into_iter().find(|one| one.code == "vote_wanted").map(|one| one.text)
+        view.notices()
+            .list()
+            .into_iter()
+            .find(|notice| notice.code == "vote_wanted")
+            .map(|notice| notice.text)
     };
     let changes =
         vec![Change { parameter: Parameter::named("kappa").unwrap().number, value: 40_000 }];
@@ -308,7 +319,7 @@ fn only_a_validator_that_has_not_approved_is_asked_to_vote() {
 }
 
 #[test]
-fn beside_a_chain_the_node_key_is_asked_to_vote_until_it_has() {
+fn vote_notice_names_the_hotkey_with_an_external_registry() {
     let mut manifest = Manifest::clone(genesis(true).manifest());
     manifest.hyperparameters.extensions.rules = Rules::V2;
     manifest.registry = Some(RegistrySource { genesis: Digest::new([7; 32]), netuid: 2, every: 1 });
@@ -329,7 +340,7 @@ fn beside_a_chain_the_node_key_is_asked_to_vote_until_it_has() {
 }
 
 #[test]
-fn members_are_told_of_a_validator_that_waits_for_admission() {
+fn notifies_members_of_pending_admissions() {
     let mut manifest = Manifest::clone(genesis(true).manifest());
     manifest.hyperparameters.extensions.committee.approval = true;
     let state = State::genesis(Arc::new(manifest)).unwrap();
@@ -349,7 +360,7 @@ fn members_are_told_of_a_validator_that_waits_for_admission() {
 }
 
 #[test]
-fn validators_that_vote_but_only_repeat_old_weights_are_named() {
+fn reports_validators_that_only_repeat_old_weights() {
     use ganglion_types::weights::score_root;
     use ganglion_types::{Digest, PayoutRules, WeightReveal};
 

@@ -4,32 +4,34 @@ use ganglion_consensus::internal::{approves, hotkeys_vote};
 use ganglion_consensus::ledger::{Participant, Revision, State};
 use ganglion_types::{Coldkey, Hotkey, Rao, Role, Uid};
 
-use super::revisions::{first, summary, when};
+use super::revisions::{estimate_start, join_truncated, summary};
 
 /// Maximum number of proposals listed in the notice.
-const NAMED: usize = 2;
+const LISTED_MAX: usize = 2;
 
 /// Returns this node's participant record, if it is a committee member.
 fn voter(state: &State, me: &Hotkey) -> Option<Participant> {
-    state.participant(state.uid_of(me)?).filter(|one| one.is_member()).copied()
+    state.participant(state.uid_of(me)?).filter(|participant| participant.is_member()).copied()
 }
 
 /// Returns the proposals that `voter` has not approved. The newest comes first, because the
 /// operator may already have declined older ones.
 fn open_proposals(state: &State, voter: Participant) -> impl Iterator<Item = (&u64, &Revision)> {
     let all = state.revisions().iter().rev();
-    all.filter(move |(_, one)| one.approved_at.is_none() && !approves(state, &voter, one))
+    all.filter(move |(_, revision)| {
+        revision.approved_at.is_none() && !approves(state, &voter, revision)
+    })
 }
 
 fn candidates(state: &State, voter: Coldkey) -> impl Iterator<Item = (Uid, &Participant)> {
-    state.participants().filter(move |(uid, one)| {
+    state.participants().filter(move |(uid, participant)| {
         let is_approved = state.seat_of(*uid).is_some_and(|seat| seat.approvals.contains(&voter));
-        one.role == Role::Validator && !is_approved && !state.is_admitted(*uid)
+        participant.role == Role::Validator && !is_approved && !state.is_admitted(*uid)
     })
 }
 
 fn newest_candidate(state: &State, voter: Coldkey) -> Option<(Uid, &Participant)> {
-    candidates(state, voter).max_by_key(|(_, one)| one.registered_at)
+    candidates(state, voter).max_by_key(|(_, candidate)| candidate.registered_at)
 }
 
 /// Returns the newest proposal id and the newest admission candidate's uid that await this node's
@@ -57,16 +59,17 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
         false => format!("--coldkey {}", voter.coldkey),
     };
     let open = open_proposals(state, voter);
-    let described = open.map(|(id, one)| {
-        let (changes, support) = (summary(state, one), percent(state, state.support(one)));
-        let lapses = when(state, state.revision_gone_from(one), wall);
+    let described = open.map(|(id, revision)| {
+        let (changes, support) =
+            (summary(state, revision), percent(state, state.support(revision)));
+        let lapses = estimate_start(state, state.revision_gone_from(revision), wall);
         (*id, format!("proposal {id} ({changes}) has {support} % of the stake and lapses {lapses}"))
     });
     let (ids, parts): (Vec<u64>, Vec<String>) = described.unzip();
     let text = format!(
         "This validator's vote is wanted: {}. Read `ganglion subnet revisions`, and if you agree, run \
          `ganglion subnet approve {} {key}`.",
-        first(&parts, NAMED, "; "),
+        join_truncated(&parts, LISTED_MAX, "; "),
         ids.first()?
     );
     Some((ids, text))

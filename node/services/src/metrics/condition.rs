@@ -21,9 +21,9 @@ pub(super) fn write(text: &mut Text, view: &View) {
     if let Some(presence) = condition.presence {
         let share = |stake: u64| float64(stake) / float64(presence.total_rao.0.max(1));
         text.sample("ganglion_stake_online_ratio", "", share(presence.online_rao.0));
-        for (uid, _) in state.participants().filter(|(_, one)| one.is_member()) {
-            let missing = presence.missing.iter().find(|one| one.uid == uid.get());
-            let value = missing.map_or(0.0, |one| share(one.stake_rao.0));
+        for (uid, _) in state.participants().filter(|(_, participant)| participant.is_member()) {
+            let missing = presence.missing.iter().find(|validator| validator.uid == uid.get());
+            let value = missing.map_or(0.0, |validator| share(validator.stake_rao.0));
             text.sample("ganglion_validator_missing_ratio", &format!("uid=\"{uid}\""), value);
         }
     }

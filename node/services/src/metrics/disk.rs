@@ -18,9 +18,9 @@ const SUSPENDED: &str = "ganglion_store_suspended";
 const SUSPENSIONS: &str = "ganglion_store_suspensions_total";
 
 /// Minimum interval between scans of the data directory. A year's data has about 50,000 files, so
-/// the interval grows, up to [`EVERY_MAX`], to keep scanning at 0.1 % of the time.
-const EVERY: Duration = Duration::from_secs(15);
-const EVERY_MAX: Duration = Duration::from_secs(60);
+/// the interval grows, up to [`INTERVAL_MAX`], to keep scanning at 0.1 % of the time.
+const INTERVAL_MIN: Duration = Duration::from_secs(15);
+const INTERVAL_MAX: Duration = Duration::from_secs(60);
 
 /// Initialises the suspension metrics to 0.
 pub(super) fn begin() {
@@ -43,7 +43,7 @@ pub async fn watch_disk(dir: PathBuf) {
         let dir = dir.clone();
         // The scan has no result, and is cancelled only when the runtime shuts down.
         let _ = tokio::task::spawn_blocking(move || measure(&dir)).await;
-        tokio::time::sleep((began.elapsed() * 1_000).clamp(EVERY, EVERY_MAX)).await;
+        tokio::time::sleep((began.elapsed() * 1_000).clamp(INTERVAL_MIN, INTERVAL_MAX)).await;
     }
 }
 
@@ -75,18 +75,18 @@ mod tests {
     use super::*;
     use crate::metrics::builder;
 
-    fn shown(dir: &Path) -> String {
+    fn exported(dir: &Path) -> String {
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || measure(dir));
         recorder.handle().render()
     }
 
     #[test]
-    fn every_part_is_measured_and_what_is_put_aside_is_counted() {
+    fn measures_each_part_and_counts_quarantined_files() {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("certificates-00000000.log"), [1; 300]).unwrap();
         std::fs::create_dir(dir.path().join("state.corrupt-1")).unwrap();
-        let text = shown(dir.path());
+        let text = exported(dir.path());
         for line in [
             "ganglion_store_bytes{part=\"certificate_log\"} 300",
             "ganglion_store_bytes{part=\"tables\"} 0",
@@ -97,6 +97,6 @@ mod tests {
         let free = text.lines().find_map(|line| line.strip_prefix("ganglion_store_free_bytes "));
         assert!(free.unwrap().parse::<f64>().unwrap() > 0.0);
         // A missing directory reports no free space, and causes no panic.
-        assert!(!shown(&dir.path().join("gone")).contains("ganglion_store_free_bytes"));
+        assert!(!exported(&dir.path().join("gone")).contains("ganglion_store_free_bytes"));
     }
 }

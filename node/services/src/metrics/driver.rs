@@ -107,7 +107,7 @@ pub struct DriverMetrics {
     phase: Mutex<Option<(&'static str, Instant)>>,
     /// The uids with per-uid series. The recorder cannot remove a series, so a deregistered uid is
     /// set to 0.
-    shown: Mutex<BTreeSet<u16>>,
+    exported: Mutex<BTreeSet<u16>>,
     marking: Mutex<MarkingMetrics>,
     last_cut_time: AtomicU64,
 }
@@ -125,7 +125,7 @@ impl DriverMetrics {
         Self {
             uids_max,
             phase: Mutex::new(None),
-            shown: Mutex::new(BTreeSet::new()),
+            exported: Mutex::new(BTreeSet::new()),
             marking: Mutex::new(MarkingMetrics::new()),
             last_cut_time: AtomicU64::new(0),
         }
@@ -211,10 +211,11 @@ impl DriverMetrics {
         counter!(EMISSION).absolute(state.chain().emitted.get());
         counter!(SLASHED).absolute(state.chain().slashed.get());
         for role in [Role::Validator, Role::Miner] {
-            let many = state.participants().filter(|(_, one)| one.role == role).count();
-            gauge!(PARTICIPANTS, "role" => role.name()).set(float(many));
+            let count =
+                state.participants().filter(|(_, participant)| participant.role == role).count();
+            gauge!(PARTICIPANTS, "role" => role.name()).set(float(count));
         }
-        self.seats(state);
+        self.stake_and_weight_age(state);
     }
 
     fn rows(&self, rows: &[ResultRow]) {
@@ -238,25 +239,25 @@ impl DriverMetrics {
     }
 
     /// Sets each uid's gauges for stake and weight age.
-    fn seats(&self, state: &State) {
+    fn stake_and_weight_age(&self, state: &State) {
         let mut now = BTreeSet::new();
-        for (uid, one) in state.participants() {
+        for (uid, participant) in state.participants() {
             if u32::from(uid.get()) >= self.uids_max {
                 continue;
             }
             now.insert(uid.get());
-            let age = weight_age(one, state.epoch().get());
+            let age = weight_age(participant, state.epoch().get());
             let uid = uid.to_string();
-            gauge!(UID_STAKE, "uid" => uid.clone()).set(float64(one.stake.get()));
+            gauge!(UID_STAKE, "uid" => uid.clone()).set(float64(participant.stake.get()));
             gauge!(WEIGHT_AGE, "uid" => uid).set(float64(age));
         }
-        let mut shown = self.shown.lock().unwrap_or_else(PoisonError::into_inner);
-        for gone in shown.difference(&now) {
+        let mut exported = self.exported.lock().unwrap_or_else(PoisonError::into_inner);
+        for gone in exported.difference(&now) {
             for name in [INCENTIVE, DIVIDENDS, CONSENSUS, TRUST, UID_STAKE, WEIGHT_AGE] {
                 gauge!(name, "uid" => gone.to_string()).set(0.0);
             }
         }
-        *shown = now;
+        *exported = now;
     }
 
     /// Counts a received agreement message.
@@ -347,7 +348,7 @@ mod tests {
     use crate::metrics::builder;
 
     #[test]
-    fn uids_past_the_bound_are_counted_and_have_no_metrics() {
+    fn uids_above_the_limit_are_counted_but_have_no_series() {
         let recorder = builder().unwrap().build_recorder();
         let rows: Vec<ResultRow> = (0..10).map(result_row).collect();
         metrics::with_local_recorder(&recorder, || DriverMetrics::new(3).rows(&rows));
@@ -358,7 +359,7 @@ mod tests {
     }
 
     #[test]
-    fn one_phase_is_on_and_the_last_one_is_timed() {
+    fn flags_the_current_phase_and_times_the_previous_one() {
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || {
             let driver = DriverMetrics::default();
@@ -382,7 +383,7 @@ mod tests {
     }
 
     #[test]
-    fn an_epoch_tells_pay_stake_and_clock_and_a_fetched_one_no_clock_and_no_offence() {
+    fn records_clock_offset_and_offences_only_for_live_epochs() {
         let recorder = builder().unwrap().build_recorder();
         let (state, me) = (genesis(true), hotkey(2));
         let closed = close(&state, Vec::new());
@@ -420,13 +421,13 @@ mod tests {
     }
 
     #[test]
-    fn a_uid_that_is_given_back_shows_zeros() {
+    fn deregistered_uid_is_set_to_zero() {
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || {
             let driver = DriverMetrics::default();
             driver.rows(&[result_row(2)]);
-            driver.seats(&genesis(true));
-            driver.seats(&genesis(false));
+            driver.stake_and_weight_age(&genesis(true));
+            driver.stake_and_weight_age(&genesis(false));
         });
         let text = recorder.handle().render();
         assert!(text.contains("ganglion_uid_incentive{uid=\"2\"} 0\n"), "{text}");

@@ -7,7 +7,7 @@ use metrics::{counter, gauge, histogram};
 const REQUESTS: &str = "ganglion_http_requests_total";
 pub(super) const SECONDS: &str = "ganglion_http_request_seconds";
 const REJECTED: &str = "ganglion_http_rejected_total";
-const ANSWERING: &str = "ganglion_http_answering";
+const IN_FLIGHT: &str = "ganglion_http_answering";
 const TASKS: &str = "ganglion_tasks_total";
 const TASK_SECONDS: &str = "ganglion_task_seconds";
 
@@ -23,7 +23,7 @@ pub(super) fn begin() {
     for result in Task::ALL {
         counter!(TASKS, "result" => result.name()).increment(0);
     }
-    gauge!(ANSWERING).set(0.0);
+    gauge!(IN_FLIGHT).set(0.0);
 }
 
 /// A guard for an HTTP request in flight. If it is dropped early because the client disconnected,
@@ -36,7 +36,7 @@ pub struct Answering {
 impl Answering {
     /// Starts timing a request.
     pub fn begin() -> Self {
-        gauge!(ANSWERING).increment(1.0);
+        gauge!(IN_FLIGHT).increment(1.0);
         Self { since: Instant::now() }
     }
 
@@ -52,7 +52,7 @@ impl Answering {
 
 impl Drop for Answering {
     fn drop(&mut self) {
-        gauge!(ANSWERING).decrement(1.0);
+        gauge!(IN_FLIGHT).decrement(1.0);
     }
 }
 
@@ -91,7 +91,7 @@ mod tests {
     use crate::metrics::builder;
 
     #[test]
-    fn requests_are_timed_and_one_that_is_dropped_is_answered_no_more() {
+    fn requests_are_timed_and_dropped_ones_leave_the_in_flight_gauge() {
         let recorder = builder().unwrap().build_recorder();
         metrics::with_local_recorder(&recorder, || {
             let open = Answering::begin();

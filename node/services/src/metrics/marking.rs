@@ -54,12 +54,12 @@ enum Subject {
 /// Remembers which series had values after the last epoch.
 #[derive(Debug)]
 pub(super) struct MarkingMetrics {
-    shown: BTreeSet<Subject>,
+    exported: BTreeSet<Subject>,
 }
 
 impl MarkingMetrics {
     pub(super) const fn new() -> Self {
-        Self { shown: BTreeSet::new() }
+        Self { exported: BTreeSet::new() }
     }
 
     /// Records an epoch's result. Only uids below `uids_max` get per-uid series.
@@ -78,8 +78,8 @@ impl MarkingMetrics {
                 now.insert(Subject::Uid(row.uid.get()), assessment);
             }
         }
-        let before = std::mem::replace(&mut self.shown, now.keys().copied().collect());
-        for subject in before.union(&self.shown) {
+        let before = std::mem::replace(&mut self.exported, now.keys().copied().collect());
+        for subject in before.union(&self.exported) {
             let assessment = now.get(subject).copied();
             match subject {
                 Subject::Subnet => subnet(assessment),
@@ -94,10 +94,11 @@ impl MarkingMetrics {
 
 fn subnet(assessment: Option<Assessment>) {
     gauge!(SUSPENDED).set(has_status(assessment, MarkingStatus::Suspended));
-    let measures = [assessment.map(|one| one.agreement), assessment.map(|one| one.coverage)];
+    let measures =
+        [assessment.map(|marking| marking.agreement), assessment.map(|marking| marking.coverage)];
     for (name, measure) in MEASURES.into_iter().zip(measures) {
-        gauge!(STANDARD, "measure" => name).set(ratio(measure.map(|one| one.standard)));
-        gauge!(FLOOR, "measure" => name).set(ratio(measure.map(|one| one.floor)));
+        gauge!(STANDARD, "measure" => name).set(ratio(measure.map(|measure| measure.standard)));
+        gauge!(FLOOR, "measure" => name).set(ratio(measure.map(|measure| measure.floor)));
     }
 }
 
@@ -106,14 +107,15 @@ fn validator(names: &Names, labels: &[Label], assessment: Option<Assessment>) {
         let labels: Vec<Label> = labels.iter().cloned().chain(more).collect();
         gauge!(name, labels).set(value);
     };
-    set(names.factor, None, ratio(assessment.map(|one| one.applied_factor())));
-    set(names.measured_factor, None, ratio(assessment.map(|one| one.measured_factor())));
-    set(names.completion, None, ratio(assessment.map(|one| one.completion)));
-    let headroom = assessment.map_or(f64::NAN, |one| MarkingReport::from(one).headroom());
+    set(names.factor, None, ratio(assessment.map(|marking| marking.applied_factor())));
+    set(names.measured_factor, None, ratio(assessment.map(|marking| marking.measured_factor())));
+    set(names.completion, None, ratio(assessment.map(|marking| marking.completion)));
+    let headroom = assessment.map_or(f64::NAN, |marking| MarkingReport::from(marking).headroom());
     set(names.headroom, None, headroom);
-    let measures = [assessment.map(|one| one.agreement), assessment.map(|one| one.coverage)];
+    let measures =
+        [assessment.map(|marking| marking.agreement), assessment.map(|marking| marking.coverage)];
     for (name, measure) in MEASURES.into_iter().zip(measures) {
-        let standing = ratio(measure.and_then(|one| one.standing()));
+        let standing = ratio(measure.and_then(|measure| measure.standing()));
         set(names.standing, Some(Label::new("measure", name)), standing);
     }
     for status in MarkingStatus::ALL {
@@ -127,7 +129,7 @@ fn ratio(value: Option<u16>) -> f64 {
 }
 
 fn has_status(assessment: Option<Assessment>, status: MarkingStatus) -> f64 {
-    assessment.map_or(f64::NAN, |one| f64::from(one.status == status))
+    assessment.map_or(f64::NAN, |marking| f64::from(marking.status == status))
 }
 
 #[cfg(test)]
@@ -187,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn without_marking_there_is_no_series_and_an_earlier_one_has_no_value() {
+    fn series_are_absent_or_nan_without_marking() {
         let off = [result_row(0), result_row(2)];
         assert_eq!(samples(&[&off]), BTreeSet::new());
         let on = [row(0, MarkingStatus::Enforced, 0), row(2, MarkingStatus::Suspended, 0)];

@@ -105,27 +105,32 @@ fn begin() {
 pub fn scrape(
     handle: &PrometheusHandle,
     (now, ready): (&Snapshot, bool),
-    of_libp2p: &str,
+    libp2p_metrics: &str,
 ) -> String {
     node_status::record(now, ready);
-    let mut text = Text::new(text_of(handle, of_libp2p));
+    let mut text = Text::new(render(handle, libp2p_metrics));
     let result = now.result.as_deref().filter(|result| result.header.epoch == now.state.epoch());
     payout::write(&mut text, &now.state, result, &now.hotkey);
     text.into_string()
 }
 
 /// Renders all metrics like [`scrape`], and adds those for notices and the stake online.
-pub fn scrape_view(handle: &PrometheusHandle, view: &View, ready: bool, of_libp2p: &str) -> String {
-    let mut text = Text::new(scrape(handle, (&view.now(), ready), of_libp2p));
+pub fn scrape_view(
+    handle: &PrometheusHandle,
+    view: &View,
+    ready: bool,
+    libp2p_metrics: &str,
+) -> String {
+    let mut text = Text::new(scrape(handle, (&view.now(), ready), libp2p_metrics));
     condition::write(&mut text, view);
     text.into_string()
 }
 
-fn text_of(handle: &PrometheusHandle, of_libp2p: &str) -> String {
+fn render(handle: &PrometheusHandle, libp2p_metrics: &str) -> String {
     process::record();
     let mut text = Text::new(handle.render());
     process::write(&mut text);
-    text.foreign(of_libp2p, table::of_libp2p());
+    text.import(libp2p_metrics, table::libp2p_metrics());
     text.into_string()
 }
 

@@ -28,11 +28,11 @@ const ROLES: [&str; 3] = ["validator", "miner", "observer"];
 
 /// Sets the status gauges from a snapshot and the node's readiness.
 pub(super) fn record(now: &Snapshot, ready: bool) {
-    let flag = |holds: bool| if holds { 1.0 } else { 0.0 };
+    let flag = |is_set: bool| if is_set { 1.0 } else { 0.0 };
     let state = &now.state;
     let committee = state.committee();
-    let total = committee.iter().fold(0_u64, |sum, one| sum.saturating_add(one.stake.get()));
-    let seated = committee.iter().any(|one| one.hotkey == now.hotkey);
+    let total = committee.iter().fold(0_u64, |sum, member| sum.saturating_add(member.stake.get()));
+    let seated = committee.iter().any(|member| member.hotkey == now.hotkey);
     gauge!(READY).set(flag(ready));
     gauge!(SIGNING).set(flag(seated && now.signing));
     gauge!(FORKS).set(float(now.forks.len()));
@@ -46,8 +46,8 @@ pub(super) fn record(now: &Snapshot, ready: bool) {
     }
     gauge!(OWN_UID).set(now.uid().map_or(-1.0, |uid| f64::from(uid.get())));
     let own = now.uid().and_then(|uid| state.participant(uid));
-    gauge!(OWN_STAKE).set(own.map_or(0.0, |one| float64(one.stake.get())));
-    gauge!(OWN_AGE).set(own.map_or(0.0, |one| float64(weight_age(one, state.epoch().get()))));
+    gauge!(OWN_STAKE).set(own.map_or(0.0, |own| float64(own.stake.get())));
+    gauge!(OWN_AGE).set(own.map_or(0.0, |own| float64(weight_age(own, state.epoch().get()))));
     gauge!(LENGTH).set(float64(state.timing().epoch_ms) / 1_000.0);
     gauge!(CERTIFIED_AT).set(float64(state.chain().time) / 1_000.0);
     gauge!(CUTOFF).set(float64(state.hyperparameters().activity_cutoff));
@@ -63,8 +63,12 @@ fn epochs_left(now: &Snapshot) -> u64 {
 }
 
 /// Returns the epochs since a validator last set weights, or 0 for a miner.
-pub(super) fn weight_age(one: &Participant, epoch: u64) -> u64 {
-    if one.role == Role::Validator { epoch.saturating_sub(one.last_update.get()) } else { 0 }
+pub(super) fn weight_age(participant: &Participant, epoch: u64) -> u64 {
+    if participant.role == Role::Validator {
+        epoch.saturating_sub(participant.last_update.get())
+    } else {
+        0
+    }
 }
 
 #[cfg(test)]
@@ -78,7 +82,7 @@ mod tests {
     use crate::metrics::builder;
     use crate::view::View;
 
-    fn shown(number: u8, signing: bool, ready: bool) -> String {
+    fn exported(number: u8, signing: bool, ready: bool) -> String {
         let view = View::new(hotkey(number), genesis(true));
         view.update(|view| view.signing = signing);
         let recorder = builder().unwrap().build_recorder();
@@ -87,7 +91,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stranded_node_has_epochs_left_and_a_joining_one_no_stake() {
+    fn reports_epochs_left_when_stranded_and_no_stake_while_joining() {
         let view = View::new(hotkey(1), genesis(true));
         let stranded = Stranded { next: Epoch::new(1), oldest: Epoch::new(40) };
         view.update(|view| (view.stranded, view.phase) = (Some(stranded), "joining"));
@@ -101,8 +105,8 @@ mod tests {
     }
 
     #[test]
-    fn a_validator_a_miner_and_an_observer_are_told_apart() {
-        let validator = shown(2, true, true);
+    fn gauges_reflect_the_node_role() {
+        let validator = exported(2, true, true);
         for line in [
             "ganglion_ready 1",
             "ganglion_signing 1",
@@ -119,11 +123,11 @@ mod tests {
             assert!(validator.lines().any(|found| found == line), "{line} in {validator}");
         }
         // A miner is not in the committee, so it reports 0 even if it is allowed to sign.
-        let miner = shown(3, true, false);
+        let miner = exported(3, true, false);
         for line in ["ganglion_ready 0", "ganglion_signing 0", "ganglion_own_uid 2"] {
             assert!(miner.lines().any(|found| found == line), "{line} in {miner}");
         }
-        let observer = shown(9, false, true);
+        let observer = exported(9, false, true);
         for line in ["ganglion_role{role=\"observer\"} 1", "ganglion_own_uid -1"] {
             assert!(observer.lines().any(|found| found == line), "{line} in {observer}");
         }

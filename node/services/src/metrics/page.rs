@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn every_metric_has_a_row_and_no_row_is_cut_short() {
+    fn every_metric_has_a_complete_row() {
         let page = page();
         let rows: Vec<&str> = page.lines().filter(|line| line.starts_with("| `")).collect();
         assert_eq!(rows.len(), crate::metrics::table::all().count());

@@ -32,21 +32,32 @@ pub(super) fn write(text: &mut Text, state: &State, result: Option<&EpochResult>
     let leader = state.leader();
     let age = leader.map(|reign| state.next_epoch().get().saturating_sub(reign.since.get()));
     let challenger = result.and_then(|result| result.header.extensions.standings?.challenger);
-    let lead = challenger.filter(|_| leader.is_some()).map(|one| fraction(one.lead.into()));
+    let lead =
+        challenger.filter(|_| leader.is_some()).map(|challenger| fraction(challenger.lead.into()));
     let own = state.uid_of(me);
     let own_epochs = own.and_then(|uid| {
-        let trial =
-            state.submissions().get(&uid).filter(|one| one.status == SubmissionStatus::OnTrial);
-        trial.map(|one| one.epochs).or_else(|| Some(state.streaks().get(&uid)?.epochs))
+        let trial = state
+            .submissions()
+            .get(&uid)
+            .filter(|submission| submission.status == SubmissionStatus::OnTrial);
+        trial
+            .map(|submission| submission.epochs)
+            .or_else(|| Some(state.streaks().get(&uid)?.epochs))
     });
     for (name, value) in [
         ("ganglion_payout_leader_uid", state.leader_uid().map(|uid| uid.get().into())),
         ("ganglion_payout_leader_epochs", age.map(float64)),
         ("ganglion_payout_margin_ratio", leader.map(|_| fraction(state.margin().into()))),
         ("ganglion_payout_hold_epochs", Some(rules.hold.into())),
-        ("ganglion_payout_challenger_uid", challenger.map(|one| one.uid.get().into())),
+        (
+            "ganglion_payout_challenger_uid",
+            challenger.map(|challenger| challenger.uid.get().into()),
+        ),
         ("ganglion_payout_challenger_lead", lead),
-        ("ganglion_payout_challenger_epochs", challenger.map(|one| float64(one.epochs))),
+        (
+            "ganglion_payout_challenger_epochs",
+            challenger.map(|challenger| float64(challenger.epochs)),
+        ),
         (
             "ganglion_payout_queue_length",
             extensions.competition.map(|_| float(state.queue().len())),
@@ -71,7 +82,7 @@ mod tests {
     use crate::metrics::builder;
 
     #[test]
-    fn only_a_subnet_with_the_rule_counts_burned_pay_and_idle_epochs() {
+    fn payout_counters_appear_only_with_payout_rules() {
         let recorder = builder().unwrap().build_recorder();
         let record = |state: &State| {
             let closed = close(state, Vec::new());

@@ -92,7 +92,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_kernel_s_figures_are_read() {
+    fn parses_proc_status_and_stat() {
         assert_eq!(resident_bytes("VmPeak: 9 kB\nVmRSS:\t   1234 kB\n"), Some(1_263_616.0));
         assert_eq!(resident_bytes("VmRSS: many kB"), None);
         let stat = "12 (a ) b) S 1 2 3 4 5 6 7 8 9 10 150 50 0 0 20 0";
@@ -102,10 +102,10 @@ mod tests {
 
     #[cfg(target_os = "linux")]
     #[test]
-    fn this_process_has_memory_and_files() {
+    fn reports_memory_descriptors_and_cpu_time() {
         let recorder = super::super::builder().unwrap().build_recorder();
         let handle = recorder.handle();
-        let text = metrics::with_local_recorder(&recorder, || super::super::text_of(&handle, ""));
+        let text = metrics::with_local_recorder(&recorder, || super::super::render(&handle, ""));
         let value = |name: &str| -> f64 {
             let line = text.lines().find_map(|line| line.strip_prefix(name)).expect(name);
             line.trim().parse().unwrap()

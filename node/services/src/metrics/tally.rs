@@ -29,7 +29,7 @@ impl Tally {
         let outcomes: BTreeMap<ItemId, &Outcome> =
             commit.receipts.iter().map(|receipt| (receipt.item, &receipt.outcome)).collect();
         let mut tally = Self::default();
-        let mut shown: BTreeSet<CommitKey> = BTreeSet::new();
+        let mut revealed: BTreeSet<CommitKey> = BTreeSet::new();
         for item in &commit.bundle.items {
             match item.body() {
                 Body::Evidence(evidence)
@@ -39,21 +39,27 @@ impl Tally {
                 }
                 Body::WeightReveal(reveal) => {
                     if let Some(uid) = before.uid_of(&reveal.signer) {
-                        shown.insert(CommitKey { uid, mechid: reveal.mechid, epoch: reveal.epoch });
+                        revealed.insert(CommitKey {
+                            uid,
+                            mechid: reveal.mechid,
+                            epoch: reveal.epoch,
+                        });
                     }
-                    if let Some(word) = outcomes.get(&item.id()).and_then(|found| word(found)) {
-                        *tally.reveals.entry(word).or_default() += 1;
+                    if let Some(outcome_label) =
+                        outcomes.get(&item.id()).and_then(|found| outcome_label(found))
+                    {
+                        *tally.reveals.entry(outcome_label).or_default() += 1;
                     }
                 }
                 _ => {}
             }
         }
-        let gone = before
+        let expired = before
             .commits()
-            .filter(|(key, _)| commit.state.commit(key).is_none() && !shown.contains(key));
-        let gone = u64::try_from(gone.count()).unwrap_or(u64::MAX);
-        if gone > 0 {
-            tally.reveals.insert("expired", gone);
+            .filter(|(key, _)| commit.state.commit(key).is_none() && !revealed.contains(key));
+        let expired = u64::try_from(expired.count()).unwrap_or(u64::MAX);
+        if expired > 0 {
+            tally.reveals.insert("expired", expired);
         }
         tally
     }
@@ -65,7 +71,7 @@ fn offence(evidence: &Evidence) -> &'static str {
 }
 
 /// Returns the label for a reveal's outcome, or `None` for outcomes that are not counted.
-const fn word(outcome: &Outcome) -> Option<&'static str> {
+const fn outcome_label(outcome: &Outcome) -> Option<&'static str> {
     match outcome {
         Outcome::Applied => Some("applied"),
         Outcome::Superseded { .. } => Some("superseded"),
@@ -116,13 +122,13 @@ mod tests {
     }
 
     #[test]
-    fn a_row_that_is_shown_is_applied_and_one_that_never_is_expires() {
+    fn counts_applied_reveals_and_expired_commits() {
         let mut state = genesis(true);
         let first = close(&state, vec![commit(&state, 1, 1), commit(&state, 2, 1)]);
         assert_eq!(Tally::of(&first, &state), Tally::default());
         state = (*first.state).clone();
-        let shown = Body::WeightReveal(reveal(&state, 1, 1));
-        let second = close(&state, vec![Item::sign(*state.subnet(), shown, &key(1))]);
+        let revealed = Body::WeightReveal(reveal(&state, 1, 1));
+        let second = close(&state, vec![Item::sign(*state.subnet(), revealed, &key(1))]);
         let tally = Tally::of(&second, &state);
         assert_eq!(tally.reveals, [("applied", 1)].into());
         state = (*second.state).clone();
@@ -146,8 +152,8 @@ mod tests {
             Vote::sign(state.subnet(), VoteType::Prevote, epoch, round, cut, &key(2))
         };
         let evidence = |round: u32| {
-            let (one, other) = (vote(round, 1), vote(round, 2));
-            Item::evidence(*state.subnet(), Evidence::of_votes(&one, &other).unwrap())
+            let (first, other) = (vote(round, 1), vote(round, 2));
+            Item::evidence(*state.subnet(), Evidence::of_votes(&first, &other).unwrap())
         };
         // Of two pieces of evidence against the same key, only one takes effect.
         let closed = close(&state, vec![evidence(0), evidence(1)]);

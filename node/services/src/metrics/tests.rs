@@ -48,19 +48,22 @@ fn is_crate(name: &str) -> bool {
 }
 
 #[test]
-fn what_is_counted_is_in_the_table_and_the_reverse() {
-    let of_libp2p: BTreeSet<&str> = table::of_libp2p().iter().map(|one| one.name).collect();
-    let told: BTreeSet<String> = table::all().map(|one| one.name.to_owned()).collect();
+fn table_lists_exactly_the_recorded_metrics() {
+    let libp2p_metrics: BTreeSet<&str> =
+        table::libp2p_metrics().iter().map(|metric| metric.name).collect();
+    let listed: BTreeSet<String> = table::all().map(|metric| metric.name.to_owned()).collect();
     let counted: BTreeSet<String> = named().into_iter().filter(|name| !is_crate(name)).collect();
-    let untold: Vec<&String> = counted.difference(&told).collect();
-    assert!(untold.is_empty(), "not in node/services/src/metrics/table: {untold:?}");
-    let uncounted: Vec<&String> =
-        told.difference(&counted).filter(|name| !of_libp2p.contains(name.as_str())).collect();
+    let unlisted: Vec<&String> = counted.difference(&listed).collect();
+    assert!(unlisted.is_empty(), "not in node/services/src/metrics/table: {unlisted:?}");
+    let uncounted: Vec<&String> = listed
+        .difference(&counted)
+        .filter(|name| !libp2p_metrics.contains(name.as_str()))
+        .collect();
     assert!(uncounted.is_empty(), "in the table, but never recorded: {uncounted:?}");
 }
 
 #[test]
-fn every_metric_has_a_help_text_and_what_has_not_happened_is_zero() {
+fn metrics_have_help_text_and_counters_start_at_zero() {
     let recorder = builder().unwrap().build_recorder();
     metrics::with_local_recorder(&recorder, || {
         describe();

@@ -25,7 +25,7 @@ impl Text {
     /// is the text between the braces. Samples of one family must be consecutive. Metrics missing
     /// from the table are ignored.
     pub(super) fn sample(&mut self, name: &str, labels: &str, value: f64) {
-        let Some(metric) = table::all().find(|one| one.name == name) else { return };
+        let Some(metric) = table::all().find(|metric| metric.name == name) else { return };
         if self.family != metric.name {
             self.family = metric.name;
             self.head(metric);
@@ -39,23 +39,23 @@ impl Text {
 
     /// Copies the `wanted` metrics from another library's `OpenMetrics` output. Series with
     /// unlisted labels, or beyond [`SERIES_MAX`], are dropped.
-    pub(super) fn foreign(&mut self, other: &str, wanted: &[Metric]) {
+    pub(super) fn import(&mut self, other: &str, wanted: &[Metric]) {
         for metric in wanted {
-            let mut taken = 0;
+            let mut imported = 0;
             for line in other.lines().filter(|line| line.starts_with(metric.name)) {
                 let Some((series, value)) = line.rsplit_once(' ') else { continue };
                 let (name, labels) = series.split_once('{').unwrap_or((series, ""));
-                if !is_of(metric, name) {
+                if !belongs_to(metric, name) {
                     continue;
                 }
                 let Some(labels) = relabelled(metric, labels.trim_end_matches('}')) else {
                     continue;
                 };
-                taken += 1;
-                if taken > SERIES_MAX {
+                imported += 1;
+                if imported > SERIES_MAX {
                     break;
                 }
-                if taken == 1 {
+                if imported == 1 {
                     self.head(metric);
                 }
                 // Writing to a `String` cannot fail.
@@ -78,7 +78,7 @@ impl Text {
 }
 
 /// Returns whether the series `name` belongs to `metric`.
-fn is_of(metric: &Metric, name: &str) -> bool {
+fn belongs_to(metric: &Metric, name: &str) -> bool {
     let ends: &[&str] = match metric.kind {
         Kind::Histogram => &["_bucket", "_sum", "_count"],
         _ => &[""],
@@ -108,7 +108,7 @@ fn relabelled(metric: &Metric, labels: &str) -> Option<String> {
         }
     }
     let complete = metric.labels.iter().all(|label| {
-        kept.iter().any(|held| held.split_once('=').is_some_and(|(name, _)| name == label.name))
+        kept.iter().any(|pair| pair.split_once('=').is_some_and(|(name, _)| name == label.name))
     });
     complete.then(|| kept.join(","))
 }
@@ -129,18 +129,18 @@ mod tests {
         note: "",
     };
 
-    fn taken(other: &str) -> String {
+    fn imported(other: &str) -> String {
         let mut text = Text::new(String::new());
-        text.foreign(other, &[METRIC]);
+        text.import(other, &[METRIC]);
         text.into_string()
     }
 
     #[test]
-    fn what_the_table_has_is_taken_over_under_its_own_head() {
+    fn imports_listed_metrics_with_our_help_text() {
         let other = "# HELP ganglion_libp2p_test What.\n# TYPE ganglion_libp2p_test counter\n\
                      ganglion_libp2p_test_total{hash=\"/ganglion/1/ab/ops\"} 3\n";
         assert_eq!(
-            taken(other),
+            imported(other),
             "# HELP ganglion_libp2p_test_total What is tested\n\
              # TYPE ganglion_libp2p_test_total counter\n\
              ganglion_libp2p_test_total{topic=\"ops\"} 3\n"
@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn other_names_labels_and_words_stay_out() {
+    fn drops_unlisted_names_labels_and_values() {
         for line in [
             "ganglion_libp2p_test_totals{topic=\"ops\"} 1",
             "ganglion_libp2p_test_total{topic=\"12D3KooW\"} 1",
@@ -156,15 +156,15 @@ mod tests {
             "ganglion_libp2p_test_total 1",
             "ganglion_libp2p_other_total{topic=\"ops\"} 1",
         ] {
-            assert_eq!(taken(line), "", "{line}");
+            assert_eq!(imported(line), "", "{line}");
         }
     }
 
     #[test]
-    fn series_past_the_bound_stay_out() {
-        let many: String = (0..500)
+    fn drops_series_above_the_limit() {
+        let count: String = (0..500)
             .map(|at| format!("ganglion_libp2p_test_total{{topic=\"ops\"}} {at}\n"))
             .collect();
-        assert_eq!(taken(&many).lines().count(), 2 + SERIES_MAX);
+        assert_eq!(imported(&count).lines().count(), 2 + SERIES_MAX);
     }
 }

@@ -172,17 +172,17 @@ fn links(
     last: Epoch,
 ) -> Result<Vec<EpochLink>, BuildError> {
     let mut links: Vec<EpochLink> = Vec::new();
-    let (mut root, mut told) = (checkpoint.next_committee_root, None);
+    let (mut root, mut included_root) = (checkpoint.next_committee_root, None);
     let mut committees = Committees { reader, manifest, replay: None };
     let mut epoch = checkpoint.epoch;
     while epoch < last {
         epoch = epoch.next();
         let cut: Cut = stored(epoch, reader.cut(epoch.get())?)?;
-        let committee = match told == Some(root) {
+        let committee = match included_root == Some(root) {
             true => None,
             false => Some(committees.before(epoch, root)?),
         };
-        told = Some(root);
+        included_root = Some(root);
         let needed = epoch == last || cut.next_committee_root != root;
         let certificate: Option<Certificate> = match needed {
             true => Some(stored(epoch, reader.certificate(epoch.get())?)?),

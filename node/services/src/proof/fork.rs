@@ -81,7 +81,9 @@ pub fn fork(
             continue;
         }
         other.get_or_insert(epoch);
-        let Some(certificate) = link.certificate.as_ref().filter(|one| one.cut == id) else {
+        let Some(certificate) =
+            link.certificate.as_ref().filter(|certificate| certificate.cut == id)
+        else {
             continue;
         };
         let before = epoch.get().saturating_sub(1);

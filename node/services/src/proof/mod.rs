@@ -90,7 +90,7 @@ struct File {
     checkpoint: Start,
     links: Vec<Link>,
     claim: Claim,
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "non_null")]
     header: Option<Header>,
 }
 
@@ -127,9 +127,9 @@ struct Start {
 #[serde(deny_unknown_fields)]
 struct Link {
     cut: String,
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "non_null")]
     certificate: Option<String>,
-    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "present")]
+    #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "non_null")]
     committee: Option<String>,
 }
 
@@ -143,7 +143,9 @@ struct Claim {
 }
 
 /// Deserialises an optional field that may be omitted, but must not be `null`.
-fn present<'de, D: Deserializer<'de>, T: Deserialize<'de>>(from: D) -> Result<Option<T>, D::Error> {
+fn non_null<'de, D: Deserializer<'de>, T: Deserialize<'de>>(
+    from: D,
+) -> Result<Option<T>, D::Error> {
     T::deserialize(from).map(Some)
 }
 
@@ -188,8 +190,11 @@ impl ProofFile {
                 .iter()
                 .map(|link| Link {
                     cut: text(link.cut.to_bytes()),
-                    certificate: link.certificate.as_ref().map(|one| text(one.to_bytes())),
-                    committee: link.committee.as_ref().map(|one| text(one.to_bytes())),
+                    certificate: link
+                        .certificate
+                        .as_ref()
+                        .map(|certificate| text(certificate.to_bytes())),
+                    committee: link.committee.as_ref().map(|committee| text(committee.to_bytes())),
                 })
                 .collect(),
             claim: Claim {
@@ -198,8 +203,10 @@ impl ProofFile {
                 row: hex(&proof.row),
                 merkle: text(proof.merkle.to_bytes()),
             },
-            header: header
-                .map(|one| Header { row: hex(&one.row), merkle: text(one.merkle.to_bytes()) }),
+            header: header.map(|header| Header {
+                row: hex(&header.row),
+                merkle: text(header.merkle.to_bytes()),
+            }),
         };
         serde_json::to_value(file).unwrap_or_default()
     }
@@ -302,9 +309,10 @@ impl Raw {
             row: unhex("claim.row", &file.claim.row)?,
             merkle: unhex("claim.merkle", &file.claim.merkle)?,
             header: match file.header {
-                Some(one) => {
-                    Some((unhex("header.row", &one.row)?, unhex("header.merkle", &one.merkle)?))
-                }
+                Some(header) => Some((
+                    unhex("header.row", &header.row)?,
+                    unhex("header.merkle", &header.merkle)?,
+                )),
                 None => None,
             },
         })
@@ -315,8 +323,8 @@ impl Raw {
             let field = |name| format!("links[{at}].{name}");
             Ok(EpochLink {
                 cut: canonical(field("cut"), &link.cut)?,
-                certificate: maybe(field("certificate"), link.certificate.as_deref())?,
-                committee: maybe(field("committee"), link.committee.as_deref())?,
+                certificate: optional_canonical(field("certificate"), link.certificate.as_deref())?,
+                committee: optional_canonical(field("committee"), link.committee.as_deref())?,
             })
         });
         let proof = EpochProof {
@@ -335,7 +343,10 @@ impl Raw {
     }
 }
 
-fn maybe<T: Canonical>(field: String, bytes: Option<&[u8]>) -> Result<Option<T>, Refusal> {
+fn optional_canonical<T: Canonical>(
+    field: String,
+    bytes: Option<&[u8]>,
+) -> Result<Option<T>, Refusal> {
     bytes.map(|bytes| canonical(field, bytes)).transpose()
 }
 
@@ -361,12 +372,12 @@ pub fn check_with_header(
     bytes: &[u8],
     checkpoint: Checkpoint,
 ) -> Result<(EpochProof, Proven, Option<ResultExtensions>), Refusal> {
-    let (ProofFile { checkpoint: said, proof }, header) = ProofFile::parse_with_header(bytes)?;
-    if said != checkpoint {
-        let Checkpoint { epoch, cut } = said;
+    let (ProofFile { checkpoint: claimed, proof }, header) = ProofFile::parse_with_header(bytes)?;
+    if claimed != checkpoint {
+        let Checkpoint { epoch, cut } = claimed;
         return Err(ProofError::Checkpoint { epoch, cut }.into());
     }
-    if proof.checkpoint.epoch != said.epoch || proof.checkpoint.id() != said.cut {
+    if proof.checkpoint.epoch != claimed.epoch || proof.checkpoint.id() != claimed.cut {
         return Err(Refusal::CheckpointCut);
     }
     let proven = proof::verify(&proof, checkpoint)?;

@@ -112,7 +112,7 @@ pub fn current_problem(view: &View, peers: usize) -> Option<(Cause, String)> {
     let is_miner = view.read(|now| {
         now.uid()
             .and_then(|uid| now.state.participant(uid))
-            .is_some_and(|one| one.role == Role::Miner)
+            .is_some_and(|participant| participant.role == Role::Miner)
     });
     // A competition's miners need no worker, nor does any node with external weights.
     let is_external = view.read(|now| now.state.hyperparameters().extensions.external_weights);

@@ -179,7 +179,7 @@ pub fn on_scores(view: &View, miners: &[MinerScore]) {
     update(view, |round| {
         // These means count pending scores as 0, so ignore them if the worker sets the weights.
         if !round.is_weighed {
-            miners.iter().for_each(|one| round.miner_scored(&one.hotkey, one.score));
+            miners.iter().for_each(|miner| round.miner_scored(&miner.hotkey, miner.score));
         }
     });
 }
@@ -220,7 +220,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     if problems.is_empty() {
         tracing::info!(target: LOG, %epoch, "round: {summary}");
     } else {
-        let problems: Vec<String> = problems.into_iter().map(|one| one.message).collect();
+        let problems: Vec<String> = problems.into_iter().map(|problem| problem.message).collect();
         let line = format!("round: {summary}; {}", problems.join("; "));
         if is_expected {
             tracing::info!(target: LOG, %epoch, "{line}");

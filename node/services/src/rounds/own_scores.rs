@@ -22,7 +22,7 @@ const SCORED_ZERO: &str = "scored_zero";
 pub const VALIDATORS_MAX: usize = 64;
 /// A weight is assumed to reflect zero scores if it decays by at least this fraction of the rate
 /// that zero scores would cause.
-const FALL_MIN: f64 = 0.8;
+const DECAY_MIN: f64 = 0.8;
 const REMEDY: &str = "Check that the worker is the subnet's current version, and try it with \
                       `ganglion worker check --validator`";
 
@@ -38,17 +38,18 @@ pub(super) struct Reported {
 pub fn receive_rows(view: &View, validator: &Hotkey, rows: &[proto::ScoreRow]) {
     let state = view.state();
     let Some(uid) = state.uid_of(validator) else { return };
-    let stake = state.participant(uid).map_or(0, |one| one.stake_weight());
+    let stake = state.participant(uid).map_or(0, |participant| participant.stake_weight());
     let rows = rows.iter().take(ROWS_MAX);
     for row in rows.filter(|row| is_past_reveal(&state, Epoch::new(row.epoch))) {
-        let reason = |one: &proto::ScoreReason| ScoreReason::new(shortened(&one.text), one.count);
+        let reason =
+            |reason: &proto::ScoreReason| ScoreReason::new(shortened(&reason.text), reason.count);
         let mut score = ValidatorScore::new(validator.to_string(), uid.get());
         (score.mean, score.tasks) = (f64::from(row.mean.min(1_000_000)) / 1e6, row.tasks);
         score.reasons = row.reasons.iter().take(REASONS_MAX).map(reason).collect();
         view.rounds().update(Epoch::new(row.epoch), |round| {
             round.reported.retain(|known| known.score.uid != score.uid);
             round.reported.push(Reported { score, stake });
-            round.reported.sort_by_key(|one| (Reverse(one.stake), one.score.uid));
+            round.reported.sort_by_key(|report| (Reverse(report.stake), report.score.uid));
             round.reported.truncate(VALIDATORS_MAX);
         });
     }
@@ -60,7 +61,7 @@ pub fn first_wanted(view: &View, validator: &Hotkey) -> Option<Epoch> {
     let (state, validator) = (view.state(), validator.to_string());
     let rounds = view.rounds().rounds();
     let is_missing =
-        |round: &&Round| round.reported.iter().all(|one| one.score.validator != validator);
+        |round: &&Round| round.reported.iter().all(|report| report.score.validator != validator);
     let missing = rounds.iter().rev().take(ROUNDS_WITH_REASONS).take_while(is_missing);
     let due =
         |round: &&Round| round.role == Some(Role::Miner) && is_past_reveal(&state, round.epoch());
@@ -68,7 +69,7 @@ pub fn first_wanted(view: &View, validator: &Hotkey) -> Option<Epoch> {
 }
 
 fn reported_stake(round: &Round) -> u128 {
-    round.reported.iter().map(|one| u128::from(one.stake)).sum()
+    round.reported.iter().map(|report| u128::from(report.stake)).sum()
 }
 
 /// Returns the recent rounds with reports, newest first. Rounds with at most half of the highest
@@ -81,19 +82,19 @@ fn reported_rounds(rounds: &VecDeque<Round>) -> impl Iterator<Item = &Round> {
 }
 
 fn with_scores(round: &Round) -> impl Iterator<Item = &Reported> {
-    round.reported.iter().filter(|one| one.score.tasks > 0)
+    round.reported.iter().filter(|report| report.score.tasks > 0)
 }
 
 /// Returns the stake-weighted median of the reported mean scores, as in Yuma Consensus.
 fn median(round: &Round) -> Option<f64> {
     let mut reports: Vec<_> = with_scores(round).collect();
-    reports.sort_by(|one, other| other.score.mean.total_cmp(&one.score.mean));
-    let (total, mut sum) = (reports.iter().map(|one| u128::from(one.stake)).sum::<u128>(), 0);
-    let reaches_half = |one: &&Reported| {
-        sum += u128::from(one.stake);
+    reports.sort_by(|report, other| other.score.mean.total_cmp(&report.score.mean));
+    let (total, mut sum) = (reports.iter().map(|report| u128::from(report.stake)).sum::<u128>(), 0);
+    let reaches_half = |report: &&Reported| {
+        sum += u128::from(report.stake);
         sum * 2 >= total
     };
-    reports.into_iter().find(reaches_half).map(|one| one.score.mean)
+    reports.into_iter().find(reaches_half).map(|report| report.score.mean)
 }
 
 pub(super) fn latest(rounds: &VecDeque<Round>) -> Option<LatestScores> {
@@ -104,9 +105,10 @@ pub(super) fn latest(rounds: &VecDeque<Round>) -> Option<LatestScores> {
 /// Describes how many validators scored this miner 0 and why, if most of the reporting stake did.
 fn zero_text(round: &Round) -> Option<String> {
     median(round).filter(|median| *median == 0.0)?;
-    let zeros: Vec<_> = with_scores(round).filter(|one| one.score.mean == 0.0).collect();
+    let zeros: Vec<_> = with_scores(round).filter(|report| report.score.mean == 0.0).collect();
     let (epoch, all) = (round.epoch(), with_scores(round).count());
-    let quoted = zeros.iter().find_map(|one| Some((one.score.uid, one.score.reasons.first()?)));
+    let quoted =
+        zeros.iter().find_map(|report| Some((report.score.uid, report.score.reasons.first()?)));
     let why = quoted.map_or_else(
         || "none gave a reason".into(),
         |(uid, reason)| format!("validator uid {uid} says: \"{}\"", reason.text),
@@ -144,14 +146,14 @@ fn diagnose(view: &View) -> Option<(Level, String)> {
         let weights = now.recent.values().filter_map(|(_, result)| weight(result, &now.hotkey));
         (now.state.clone(), weights.collect::<Vec<_>>())
     });
-    let members = state.participants().filter(|(_, one)| one.is_member());
-    let total: u128 = members.map(|(_, one)| u128::from(one.stake_weight())).sum();
+    let members = state.participants().filter(|(_, participant)| participant.is_member());
+    let total: u128 = members.map(|(_, member)| u128::from(member.stake_weight())).sum();
     let rounds = view.rounds().rounds();
     rounds.back().filter(|round| round.role == Some(Role::Miner))?;
     let mut reported = reported_rounds(&rounds);
     if let Some(round) = reported.next() {
         let is_majority =
-            with_scores(round).map(|one| u128::from(one.stake)).sum::<u128>() * 2 > total;
+            with_scores(round).map(|report| u128::from(report.stake)).sum::<u128>() * 2 > total;
         if let Some(RoundProblem { message, .. }) = round_problem(round) {
             let is_lasting = is_majority && reported.next().and_then(round_problem).is_some();
             return Some((if is_lasting { Level::Problem } else { Level::Warning }, message));
@@ -179,7 +181,7 @@ fn weight(result: &EpochResult, hotkey: &Hotkey) -> Option<(u16, u16)> {
 /// scores would make it.
 pub(super) fn is_vanishing(weights: &[(u16, u16)], task: &TaskSpec) -> bool {
     let kept = (1.0 - f64::from(task.alpha) / 1e6).powf(task.score_power.into());
-    let limit = 1.0 - (1.0 - kept) * FALL_MIN;
+    let limit = 1.0 - (1.0 - kept) * DECAY_MIN;
     weights.iter().zip(weights.iter().skip(1)).all(|(&(before, best_before), &(own, best))| {
         let share = f64::from(before) / f64::from(best_before.max(1));
         // Allow one unit of rounding error.

@@ -68,11 +68,12 @@ impl Round {
         let contestants =
             state.hyperparameters().extensions.competition.map(|_| state.contestants());
         let is_asked = |uid| contestants.as_ref().is_none_or(|uids| uids.contains(&uid));
-        let miners =
-            state.participants().filter(|(uid, one)| one.role == Role::Miner && is_asked(*uid));
-        let miners = miners.filter(|_| role == Some(Role::Validator)).map(|(uid, one)| {
-            let (uid, hotkey) = (uid.get(), one.hotkey.to_string());
-            (one.hotkey, MinerOutcome { uid, hotkey, ..MinerOutcome::default() })
+        let miners = state
+            .participants()
+            .filter(|(uid, participant)| participant.role == Role::Miner && is_asked(*uid));
+        let miners = miners.filter(|_| role == Some(Role::Validator)).map(|(uid, miner)| {
+            let (uid, hotkey) = (uid.get(), miner.hotkey.to_string());
+            (miner.hotkey, MinerOutcome { uid, hotkey, ..MinerOutcome::default() })
         });
         Self {
             epoch: state.next_epoch(),
@@ -236,19 +237,19 @@ impl Round {
     }
 
     pub(super) fn scores(&self) -> Vec<ValidatorScore> {
-        self.reported.iter().map(|one| one.score.clone()).collect()
+        self.reported.iter().map(|report| report.score.clone()).collect()
     }
 
     pub(super) fn report_with_scores(&self) -> RoundWithScores {
         let of_miner = |(hotkey, reasons): (&Hotkey, &Vec<ScoreReason>)| {
-            let mut one = MinerReasons::default();
-            (one.uid, one.reasons) = (self.miners.get(hotkey)?.uid, reasons.clone());
-            (!reasons.is_empty()).then_some(one)
+            let mut entry = MinerReasons::default();
+            (entry.uid, entry.reasons) = (self.miners.get(hotkey)?.uid, reasons.clone());
+            (!reasons.is_empty()).then_some(entry)
         };
         let mut round = RoundWithScores::default();
         (round.report, round.scores) = (self.report(), self.scores());
         round.miner_reasons = self.reasons.iter().filter_map(of_miner).collect();
-        round.miner_reasons.sort_by_key(|one| one.uid);
+        round.miner_reasons.sort_by_key(|entry| entry.uid);
         round
     }
 

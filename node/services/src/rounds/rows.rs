@@ -66,7 +66,7 @@ fn row(round: &Round, miner: &Hotkey) -> Option<proto::ScoreRow> {
         reason
     };
     let reasons = round.reasons.get(miner).into_iter().flatten();
-    row.reasons = reasons.map(|one| reason(&one.text, one.count)).collect();
+    row.reasons = reasons.map(|stored| reason(&stored.text, stored.count)).collect();
     if score.is_none() && row.reasons.is_empty() {
         let text = match round.is_weighed {
             true => "the scorer gave no score yet, and may judge the answers later",

@@ -79,7 +79,7 @@ fn notice(miner: &View, validator: u8, row: proto::ScoreRow) -> Option<(Level, S
 }
 
 #[test]
-fn a_row_is_given_only_after_the_cut_that_reveals_its_weights() {
+fn serves_scores_only_after_the_weights_are_revealed() {
     let validator = node(1);
     score(&validator, 250_000, "too short");
     for _ in 0..2 {
@@ -91,7 +91,7 @@ fn a_row_is_given_only_after_the_cut_that_reveals_its_weights() {
 }
 
 #[test]
-fn a_row_stays_secret_while_its_commit_is_open() {
+fn withholds_scores_while_the_commit_is_unrevealed() {
     let validator = node(1);
     score(&validator, 250_000, "too short");
     let (epoch, mechid) = (Epoch::new(1), 0);
@@ -105,7 +105,7 @@ fn a_row_stays_secret_while_its_commit_is_open() {
 }
 
 #[test]
-fn others_get_no_row_and_a_miner_only_a_few_answers_in_an_epoch() {
+fn serves_scores_only_to_miners_and_rate_limits_them() {
     let validator = node(1);
     let absent = RoundEvent::Absent(vec![(hotkey(MINER), Absence::Mismatch)]);
     events::on_event(&validator, Clock::start(), absent);
@@ -122,7 +122,7 @@ fn others_get_no_row_and_a_miner_only_a_few_answers_in_an_epoch() {
 }
 
 #[test]
-fn the_notice_follows_the_stake_rises_if_it_lasts_and_ends_with_a_score() {
+fn zero_score_notice_is_stake_weighted_escalates_and_clears() {
     let miner = miner();
     assert_eq!(first_wanted(&miner, &hotkey(1)), Some(Epoch::new(1)));
     assert_eq!(notice(&miner, 1, row(1, 900_000, &[])), None);
@@ -140,14 +140,14 @@ fn the_notice_follows_the_stake_rises_if_it_lasts_and_ends_with_a_score() {
     assert_eq!(zero_problem(&miner).unwrap().cause, "scored_zero");
     let rounds = miner.rounds().reports_with_scores(ROUNDS_MAX);
     let shown = |epoch| rounds.iter().find(|round| round.report.epoch == epoch).unwrap();
-    assert_eq!(shown(3).scores.iter().map(|one| one.mean).collect::<Vec<_>>(), [0.0, 1.0]);
+    assert_eq!(shown(3).scores.iter().map(|score| score.mean).collect::<Vec<_>>(), [0.0, 1.0]);
     assert_eq!(shown(3).report.problems[0].cause, "scored_zero");
     assert!(shown(1).report.problems.is_empty() && shown(5).scores.is_empty());
     assert_eq!(notice(&miner, 1, row(4, 1, &[])), None);
 }
 
 #[test]
-fn a_hostile_row_stays_short_text() {
+fn sanitises_and_truncates_malicious_reasons() {
     let miner = miner();
     let hostile = format!("\u{1b}[2J\r\n\u{202e}<b>{}", "é".repeat(1 << 18));
     let (_, text) = notice(&miner, 1, row(1, 0, &[hostile.as_str(); 9])).unwrap();
@@ -160,7 +160,7 @@ fn a_hostile_row_stays_short_text() {
 }
 
 #[test]
-fn a_weight_that_is_zero_or_decays_shows_scores_of_zero() {
+fn infers_zero_scores_from_a_zero_or_decaying_weight() {
     let vanishes = |own: [u16; 4], best| {
         own_scores::is_vanishing(&own.map(|own| (own, best)), &TaskSpec::default())
     };

@@ -28,34 +28,34 @@ const REPORT_EVERY: Duration = Duration::from_secs(60);
 
 /// The rate limit of one logging call site.
 #[derive(Debug)]
-struct Kind {
+struct CallSite {
     metadata: &'static Metadata<'static>,
     bucket: Bucket,
 }
 
 /// The rate limits, keyed by call site so that network input cannot grow the map.
-type Kinds = Arc<Mutex<HashMap<Identifier, Kind>>>;
+type CallSites = Arc<Mutex<HashMap<Identifier, CallSite>>>;
 
 /// A layer that drops lines from call sites that log too often. `debug` and `trace` events are
 /// never dropped.
 #[derive(Debug)]
 pub(super) struct Limit {
     clock: fn() -> Instant,
-    kinds: Kinds,
+    sites: CallSites,
 }
 
 /// Counts the log lines that were dropped.
 #[derive(Debug)]
 pub struct Withheld {
-    kinds: Kinds,
+    sites: CallSites,
     /// Lines dropped because the writer was blocked and its queue was full.
-    held_up: ErrorCounter,
+    overflowed: ErrorCounter,
 }
 
 impl Limit {
-    pub(super) fn new(clock: fn() -> Instant, held_up: ErrorCounter) -> (Self, Withheld) {
-        let kinds = Kinds::default();
-        (Self { clock, kinds: Arc::clone(&kinds) }, Withheld { kinds, held_up })
+    pub(super) fn new(clock: fn() -> Instant, overflowed: ErrorCounter) -> (Self, Withheld) {
+        let sites = CallSites::default();
+        (Self { clock, sites: Arc::clone(&sites) }, Withheld { sites, overflowed })
     }
 }
 
@@ -66,12 +66,12 @@ impl<S: Subscriber> Layer<S> for Limit {
             return true;
         }
         let now = (self.clock)();
-        let mut kinds = self.kinds.lock().unwrap_or_else(PoisonError::into_inner);
-        let kind = kinds
+        let mut sites = self.sites.lock().unwrap_or_else(PoisonError::into_inner);
+        let site = sites
             .entry(metadata.callsite())
-            .or_insert_with(|| Kind { metadata, bucket: Bucket::new(BURST, REFILL, now) });
-        let admitted = kind.bucket.admit(now);
-        drop(kinds);
+            .or_insert_with(|| CallSite { metadata, bucket: Bucket::new(BURST, REFILL, now) });
+        let admitted = site.bucket.admit(now);
+        drop(sites);
         if !admitted {
             counter!(WITHHELD).increment(1);
         }
@@ -83,12 +83,12 @@ impl Withheld {
     /// Logs the number of dropped lines once a minute. Runs until it is aborted.
     pub async fn report(self) {
         let mut ticks = tokio::time::interval(REPORT_EVERY);
-        let mut told = 0;
+        let mut reported = 0;
         loop {
             ticks.tick().await;
-            let lines = self.held_up.dropped_lines().saturating_sub(told);
+            let lines = self.overflowed.dropped_lines().saturating_sub(reported);
             if lines > 0 {
-                told += lines;
+                reported += lines;
                 counter!(WITHHELD).increment(u64::try_from(lines).unwrap_or(u64::MAX));
                 tracing::warn!(target: LOG, lines, "log lines dropped because the log output was blocked");
             }
@@ -109,8 +109,8 @@ impl Withheld {
     }
 
     fn take(&self) -> Vec<(&'static Metadata<'static>, u64)> {
-        let mut kinds = self.kinds.lock().unwrap_or_else(PoisonError::into_inner);
-        let taken = kinds.values_mut().map(|kind| (kind.metadata, kind.bucket.take_withheld()));
+        let mut sites = self.sites.lock().unwrap_or_else(PoisonError::into_inner);
+        let taken = sites.values_mut().map(|site| (site.metadata, site.bucket.take_withheld()));
         taken.filter(|(_, lines)| *lines > 0).collect()
     }
 }
@@ -133,7 +133,7 @@ mod tests {
     struct Lines(Arc<Mutex<Vec<u8>>>);
 
     impl Lines {
-        fn having(&self, text: &str) -> usize {
+        fn count_containing(&self, text: &str) -> usize {
             let bytes = self.0.lock().unwrap();
             String::from_utf8_lossy(&bytes).lines().filter(|line| line.contains(text)).count()
         }
@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn a_flood_of_one_kind_is_cut_and_hides_no_other() {
+    fn limits_each_call_site_independently() {
         let lines = Lines::default();
         let writer = lines.clone();
         let (writing, _guard) = tracing_appender::non_blocking(io::sink());
@@ -174,15 +174,15 @@ mod tests {
             flood(1_000);
             tracing::error!("the disk fails");
             (0..1_000).for_each(|n| tracing::debug!(n, "what was asked for"));
-            assert_eq!(lines.having("a peer misbehaves"), 100);
-            assert_eq!(lines.having("the disk fails"), 1);
-            assert_eq!(lines.having("what was asked for"), 1_000);
-            let [(kind, 900)] = withheld.take()[..] else { panic!("{withheld:?}") };
-            assert_eq!(kind.file(), Some(file!()));
+            assert_eq!(lines.count_containing("a peer misbehaves"), 100);
+            assert_eq!(lines.count_containing("the disk fails"), 1);
+            assert_eq!(lines.count_containing("what was asked for"), 1_000);
+            let [(site, 900)] = withheld.take()[..] else { panic!("{withheld:?}") };
+            assert_eq!(site.file(), Some(file!()));
             assert!(withheld.take().is_empty());
             *SECONDS.lock().unwrap() += 2;
             flood(10);
-            assert_eq!(lines.having("a peer misbehaves"), 102);
+            assert_eq!(lines.count_containing("a peer misbehaves"), 102);
         });
     }
 }

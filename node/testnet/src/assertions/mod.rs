@@ -66,7 +66,8 @@ impl Subject {
     /// Returns whether a node with these properties is selected.
     #[must_use]
     pub fn selects(&self, name: &str, role: Role, behaviour: Behaviour, model: &str) -> bool {
-        let word = |wanted: &Option<String>, is: &str| wanted.as_ref().is_none_or(|it| it == is);
+        let word =
+            |wanted: &Option<String>, is: &str| wanted.as_ref().is_none_or(|text| text == is);
         self.role.is_none_or(|wanted| wanted == role)
             && word(&self.node, name)
             && word(&self.behaviour, behaviour.name())
@@ -77,7 +78,7 @@ impl Subject {
         self.node.as_deref() == Some(BURN_RECIPIENT)
     }
 
-    fn is_everybody(&self) -> bool {
+    fn selects_all(&self) -> bool {
         self.is_burn() || Self { of: Of::Mean, ..self.clone() } == Self::default()
     }
 }
@@ -91,7 +92,7 @@ impl fmt::Display for Subject {
             self.role.map(Role::name),
         ];
         let words: Vec<&str> = words.into_iter().flatten().collect();
-        match (self.of, self.is_everybody()) {
+        match (self.of, self.selects_all()) {
             (Of::Mean, true) => f.write_str("all"),
             (Of::Mean, false) => f.write_str(&words.join(" ")),
             (of, true) => f.write_str(of.name()),
@@ -165,32 +166,32 @@ impl Comparison {
         }
     }
 
-    /// Returns whether `figure` passes the comparison with `against`.
+    /// Returns whether `value` passes the comparison with `against`.
     #[must_use]
-    pub fn passes(self, figure: f64, against: f64) -> bool {
+    pub fn passes(self, value: f64, against: f64) -> bool {
         match self {
-            Self::AtLeast => figure >= against,
-            Self::AtMost => figure <= against,
-            Self::Above => figure > against,
-            Self::Below => figure < against,
-            Self::Equal => self.distance(figure, against) <= 1e-9 * against.abs().max(1.0),
+            Self::AtLeast => value >= against,
+            Self::AtMost => value <= against,
+            Self::Above => value > against,
+            Self::Below => value < against,
+            Self::Equal => self.distance(value, against) <= 1e-9 * against.abs().max(1.0),
         }
     }
 
     /// Former name of [`Self::passes`].
     #[deprecated(note = "renamed to `passes`")]
     #[must_use]
-    pub fn holds(self, figure: f64, against: f64) -> bool {
-        self.passes(figure, against)
+    pub fn holds(self, value: f64, against: f64) -> bool {
+        self.passes(value, against)
     }
 
-    /// Returns the margin by which `figure` fails the comparison. Larger is worse.
+    /// Returns the margin by which `value` fails the comparison. Larger is worse.
     #[must_use]
-    pub fn distance(self, figure: f64, against: f64) -> f64 {
+    pub fn distance(self, value: f64, against: f64) -> f64 {
         match self {
-            Self::AtLeast | Self::Above => against - figure,
-            Self::AtMost | Self::Below => figure - against,
-            Self::Equal => (figure - against).abs(),
+            Self::AtLeast | Self::Above => against - value,
+            Self::AtMost | Self::Below => value - against,
+            Self::Equal => (value - against).abs(),
         }
     }
 }
@@ -284,10 +285,10 @@ pub fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Assertion> {
     for (index, (_, table)) in root.tables(notes, "assert").into_iter().enumerate() {
         all.extend(read_one(notes, table, index));
     }
-    for (index, one) in all.iter().enumerate() {
-        if all.iter().take(index).any(|earlier: &Assertion| earlier.name == one.name) {
-            let rule = format!("duplicate assertion name {:?}", one.name);
-            notes.problem(one.line, "assert", None, rule, "Choose another name.".into());
+    for (index, assertion) in all.iter().enumerate() {
+        if all.iter().take(index).any(|earlier: &Assertion| earlier.name == assertion.name) {
+            let rule = format!("duplicate assertion name {:?}", assertion.name);
+            notes.problem(assertion.line, "assert", None, rule, "Choose another name.".into());
         }
     }
     if all.len() > ASSERTIONS_MAX {
@@ -316,12 +317,12 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
         .unzip();
     let comparison = table.require(notes, &COMPARISON, |found| {
         let sign = take::text(found)?;
-        let known = Comparison::ALL.into_iter().find(|one| one.sign() == sign);
+        let known = Comparison::ALL.into_iter().find(|comparison| comparison.sign() == sign);
         known.ok_or_else(|| "must be >=, <=, >, < or ==".to_owned())
     });
     let mut subject = read_subject(notes, &mut table, metric);
     if is_burn == Some(true) {
-        if !subject.is_everybody() {
+        if !subject.selects_all() {
             let rule = "is a metric of the whole subnet".into();
             notes.broken(&format!("assert[{index}].metric"), rule, REMOVE_SELECTION.into());
         }
@@ -333,7 +334,7 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
         let factor = other.read(notes, &FACTOR, read_number).unwrap_or(1.0);
         other.finish(notes);
         let at = format!("assert[{index}].against");
-        if subject.is_everybody() {
+        if subject.selects_all() {
             let rule = "selects no nodes to compare with".to_owned();
             let hint = "Add role, node, behaviour or model, or write a number.".to_owned();
             notes.broken(&at, rule, hint);
@@ -355,11 +356,11 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
 
 fn read_metric(found: &Found<'_>) -> Result<Metric, String> {
     let word = take::text(found)?;
-    let known = Metric::ALL.into_iter().find(|one| one.name() == word);
+    let known = Metric::ALL.into_iter().find(|metric| metric.name() == word);
     known.ok_or_else(|| {
         let names = || Metric::ALL.into_iter().map(Metric::name).chain([BURNED]);
         match nearest(&word, names()) {
-            Some(meant) => format!("unknown metric; did you mean {meant}?"),
+            Some(closest) => format!("unknown metric; did you mean {closest}?"),
             None => format!(
                 "unknown metric; expected one of {}",
                 names().collect::<Vec<_>>().join(", ")
@@ -379,7 +380,7 @@ fn read_subject(notes: &mut Notes, table: &mut Section<'_>, metric: Option<Metri
     let model = table.read(notes, &MODEL, take::text);
     let of = table.read(notes, &OF, |found| {
         let word = take::text(found)?;
-        let known = Of::ALL.into_iter().find(|one| one.name() == word);
+        let known = Of::ALL.into_iter().find(|of| of.name() == word);
         known.ok_or_else(|| "must be mean, each, any, sum, min or max".to_owned())
     });
     let of = of.unwrap_or_else(|| metric.map_or(Of::Mean, Metric::usual_of));
@@ -415,30 +416,30 @@ fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
 
 /// Checks that every assertion selects at least one node to which its metric applies.
 pub fn check(notes: &mut Notes, assertions: &[Assertion], nodes: &[NodeSpec]) {
-    check_with(notes, assertions, nodes, &[]);
+    check_selections(notes, assertions, nodes, &[]);
 }
 
 /// Checks that every assertion selects at least one node to which its metric applies. The
 /// `reserved` uids can be selected only by name.
-pub(crate) fn check_with(
+pub(crate) fn check_selections(
     notes: &mut Notes,
     assertions: &[Assertion],
     nodes: &[NodeSpec],
     reserved: &[NodeSpec],
 ) {
     let all = [nodes, reserved].concat();
-    for one in assertions {
+    for assertion in assertions {
         let mut check = |subject: &Subject, at| {
             check_subject(
                 notes,
-                one,
+                assertion,
                 subject,
                 at,
                 if subject.node.is_some() { &all } else { nodes },
             );
         };
-        check(&one.subject, "");
-        if let Against::Other { subject, .. } = &one.against {
+        check(&assertion.subject, "");
+        if let Against::Other { subject, .. } = &assertion.against {
             check(subject, "against.");
         }
     }
@@ -446,46 +447,54 @@ pub(crate) fn check_with(
 
 fn check_subject(
     notes: &mut Notes,
-    one: &Assertion,
+    assertion: &Assertion,
     subject: &Subject,
     at: &str,
     nodes: &[NodeSpec],
 ) {
-    let mut wrong = |key: &str, rule: String, hint: String| {
-        notes.problem(one.line, &format!("assert {:?}: {at}{key}", one.name), None, rule, hint);
+    let mut report = |key: &str, rule: String, hint: String| {
+        notes.problem(
+            assertion.line,
+            &format!("assert {:?}: {at}{key}", assertion.name),
+            None,
+            rule,
+            hint,
+        );
     };
-    let scope = one.metric.scope();
+    let scope = assertion.metric.scope();
     if scope == Scope::Subnet {
-        if !subject.is_everybody() {
-            let rule = format!("{} is a metric of the whole subnet", one.metric_name());
-            wrong("metric", rule, REMOVE_SELECTION.into());
+        if !subject.selects_all() {
+            let rule = format!("{} is a metric of the whole subnet", assertion.metric_name());
+            report("metric", rule, REMOVE_SELECTION.into());
         }
         return;
     }
     let names = || nodes.iter().map(|node| node.name.as_str());
-    if let Some(name) = subject.node.as_deref().filter(|name| !names().any(|one| one == *name)) {
-        return wrong("node", format!("there is no node {name:?}"), did_you_mean(name, names()));
+    if let Some(name) = subject.node.as_deref().filter(|name| !names().any(|known| known == *name))
+    {
+        return report("node", format!("there is no node {name:?}"), did_you_mean(name, names()));
     }
     let models =
         || nodes.iter().filter_map(|node| node.model.as_ref().map(super::spec::Model::name));
-    if let Some(model) = subject.model.as_deref().filter(|model| !models().any(|one| one == *model))
+    if let Some(model) =
+        subject.model.as_deref().filter(|model| !models().any(|known| known == *model))
     {
         let known: Vec<String> = models().collect();
         let hint = did_you_mean(model, known.iter().map(String::as_str));
-        return wrong("model", format!("no miner runs {model:?}"), hint);
+        return report("model", format!("no miner runs {model:?}"), hint);
     }
-    let is_meant = |node: &&NodeSpec| {
+    let is_selected = |node: &&NodeSpec| {
         let model = node.model.as_ref().map(super::spec::Model::name).unwrap_or_default();
         subject.selects(&node.name, node.role, node.behaviour, &model)
     };
-    let meant: Vec<&NodeSpec> = nodes.iter().filter(is_meant).collect();
-    if meant.is_empty() {
+    let selected: Vec<&NodeSpec> = nodes.iter().filter(is_selected).collect();
+    if selected.is_empty() {
         let rule = format!("no node matches {subject}");
-        wrong("behaviour", rule, "Add a matching node, or change the selection.".into());
-    } else if !meant.iter().any(|node| scope.includes(node.role)) {
-        let rule = format!("{} is a metric of {}", one.metric.name(), scope.name());
-        let what = meant.first().map_or("", |node| node.role.name());
-        wrong("metric", rule, format!("Select such nodes; the current selection is a {what}."));
+        report("behaviour", rule, "Add a matching node, or change the selection.".into());
+    } else if !selected.iter().any(|node| scope.includes(node.role)) {
+        let rule = format!("{} is a metric of {}", assertion.metric.name(), scope.name());
+        let what = selected.first().map_or("", |node| node.role.name());
+        report("metric", rule, format!("Select such nodes; the current selection is a {what}."));
     }
 }
 

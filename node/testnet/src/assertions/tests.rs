@@ -10,13 +10,13 @@ fn parse(body: &str) -> Result<Vec<Assertion>, Vec<String>> {
         Err(error) => Err(error
             .diagnostics()
             .into_iter()
-            .map(|one| format!("{} | {}", one.sentence, one.cure))
+            .map(|diagnostic| format!("{} | {}", diagnostic.sentence, diagnostic.cure))
             .collect()),
     }
 }
 
 #[test]
-fn an_assertion_says_what_of_whom_compares_how_with_what() {
+fn parses_every_assertion_field() {
     let all = parse(
         "name = \"a\"\nmetric = \"incentive\"\nrole = \"miner\"\nmodel = \"digits-mlp\"\n\
          of = \"min\"\ncomparison = \">=\"\nepochs = \"5..8\"\n\
@@ -52,7 +52,7 @@ fn an_assertion_says_what_of_whom_compares_how_with_what() {
 }
 
 #[test]
-fn what_cannot_be_measured_is_refused_with_line_rule_and_cure() {
+fn rejects_invalid_assertions_with_line_and_hint() {
     let with = |more: &str| {
         format!("name = \"a\"\nmetric = \"incentive\"\ncomparison = \">\"\nagainst = 0\n{more}\n")
     };
@@ -114,16 +114,16 @@ fn what_cannot_be_measured_is_refused_with_line_rule_and_cure() {
     ] {
         let problems = parse(&body).unwrap_err();
         assert!(
-            problems.iter().any(|one| parts.iter().all(|part| one.contains(part))),
+            problems.iter().any(|problem| parts.iter().all(|part| problem.contains(part))),
             "{problems:#?} lack {parts:?}"
         );
     }
 }
 
 #[test]
-fn two_assertions_of_one_name_are_refused() {
-    let one = "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = 0\n";
-    let problems = parse(&format!("{one}[[assert]]\n{one}")).unwrap_err();
+fn rejects_duplicate_assertion_names() {
+    let table = "name = \"a\"\nmetric = \"paid\"\ncomparison = \">=\"\nagainst = 0\n";
+    let problems = parse(&format!("{table}[[assert]]\n{table}")).unwrap_err();
     assert!(
         problems[0].starts_with("t.toml:6: assert: duplicate assertion name \"a\""),
         "{problems:?}"
@@ -131,7 +131,7 @@ fn two_assertions_of_one_name_are_refused() {
 }
 
 #[test]
-fn comparisons_are_strict_where_they_say_so() {
+fn only_strict_comparisons_fail_on_equality() {
     for (comparison, below, equal, above) in [
         (Comparison::AtLeast, false, true, true),
         (Comparison::AtMost, true, true, false),

@@ -14,10 +14,12 @@ const SANDBOX_OPTIONS: [&str; 3] =
 
 pub(super) fn write(out: &Output, name: &str, containers: &[Container]) -> Result<(), Failure> {
     let uid = out.uid.unwrap_or(CONTAINER_UID);
-    let services: Map<_, _> =
-        containers.iter().map(|one| (one.host.clone(), service(one, uid))).collect();
-    let with_data = containers.iter().filter(|one| one.data.is_some());
-    let volumes: Map<_, _> = with_data.map(|one| (volume(one), json!({}))).collect();
+    let services: Map<_, _> = containers
+        .iter()
+        .map(|container| (container.host.clone(), service(container, uid)))
+        .collect();
+    let with_data = containers.iter().filter(|container| container.data.is_some());
+    let volumes: Map<_, _> = with_data.map(|container| (volume(container), json!({}))).collect();
     let file =
         json!({"services": services, "volumes": volumes, "networks": {"default": {"name": name}}});
     // Compose names a project after its directory by default, so a later export would reuse this
@@ -28,33 +30,34 @@ pub(super) fn write(out: &Output, name: &str, containers: &[Container]) -> Resul
 
 /// Returns the name of a container's data volume. The suffix keeps Compose from parsing a
 /// one-letter name as a Windows drive.
-fn volume(one: &Container) -> String {
-    format!("{}-data", one.host)
+fn volume(container: &Container) -> String {
+    format!("{}-data", container.host)
 }
 
-fn service(one: &Container, uid: u32) -> Value {
-    let (host, is_known) = (&one.host, one.profile != Profile::Foreign);
+fn service(container: &Container, uid: u32) -> Value {
+    let (host, is_known) = (&container.host, container.profile != Profile::Foreign);
     let mut mounts: Vec<_> =
-        one.configs.iter().map(|(group, at)| format!("./config/{group}:{at}:ro,z")).collect();
-    mounts.extend(one.is_node().then(|| format!("./secrets/{host}:{SECRETS_DIR}:ro,z")));
-    mounts.extend(one.data.map(|at| format!("{}:{at}", volume(one))));
+        container.configs.iter().map(|(group, at)| format!("./config/{group}:{at}:ro,z")).collect();
+    mounts.extend(container.is_node().then(|| format!("./secrets/{host}:{SECRETS_DIR}:ro,z")));
+    mounts.extend(container.data.map(|at| format!("{}:{at}", volume(container))));
     let mut options = vec!["no-new-privileges:true"];
-    options.extend(SANDBOX_OPTIONS.iter().filter(|_| one.profile == Profile::SandboxHost));
+    options.extend(SANDBOX_OPTIONS.iter().filter(|_| container.profile == Profile::SandboxHost));
     let environment: Map<_, _> =
-        one.env.iter().map(|(name, value)| (name.clone(), literal(value).into())).collect();
-    let image = match one.profile {
-        Profile::User(_) => format!("${{{}_IMAGE:-{}}}", host.to_uppercase(), one.image),
-        _ => one.image.clone(),
+        container.env.iter().map(|(name, value)| (name.clone(), literal(value).into())).collect();
+    let image = match container.profile {
+        Profile::User(_) => format!("${{{}_IMAGE:-{}}}", host.to_uppercase(), container.image),
+        _ => container.image.clone(),
     };
-    let published =
-        one.published.map(|(variable, port)| [format!("127.0.0.1:${{{variable}:-{port}}}:{port}")]);
+    let published = container
+        .published
+        .map(|(variable, port)| [format!("127.0.0.1:${{{variable}:-{port}}}:{port}")]);
     json!({
         "image": image,
-        "build": one.dockerfile.as_ref().map(|file| json!({"context": "image", "dockerfile": file})),
-        "entrypoint": literals(&one.entrypoint),
-        "command": literals(&one.args),
+        "build": container.dockerfile.as_ref().map(|file| json!({"context": "image", "dockerfile": file})),
+        "entrypoint": literals(&container.entrypoint),
+        "command": literals(&container.args),
         "environment": environment,
-        "user": one.is_node().then(|| format!("{uid}:{CONTAINER_UID}")),
+        "user": container.is_node().then(|| format!("{uid}:{CONTAINER_UID}")),
         "ports": published,
         "volumes": mounts,
         // The image's built-in health check may not match the service's command or port.

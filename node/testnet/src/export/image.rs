@@ -12,7 +12,7 @@ use serde_json::json;
 
 use super::output::Output;
 use super::project::{PROJECT_DIR, Project};
-use super::{Export, refusal};
+use super::{Export, unsupported};
 
 const DOCKERFILE: &str = include_str!("../../../../deploy/join/Dockerfile");
 const ENTRYPOINT: &str = include_str!("../../../../deploy/join/entrypoint.sh");
@@ -30,9 +30,10 @@ pub(super) fn write(
     for file in &project.listing.files {
         out.copy(&source_of(project.dir.join(file)), &format!("image/project/{file}"))?;
     }
-    let python =
-        package.and_then(|one| one.project.python).filter(|one| !one.accepts(PYTHON_MINOR));
-    let minor = python.map_or(PYTHON_MINOR, |one| one.minor);
+    let python = package
+        .and_then(|packed| packed.project.python)
+        .filter(|version| !version.accepts(PYTHON_MINOR));
+    let minor = python.map_or(PYTHON_MINOR, |version| version.minor);
     let base = export
         .base_image
         .clone()
@@ -68,7 +69,7 @@ fn installation(
         .parts
         .package
         .as_ref()
-        .zip(package.and_then(|one| one.project.requirements.as_deref()));
+        .zip(package.and_then(|packed| packed.project.requirements.as_deref()));
     let beside =
         project.dir.join("requirements.txt").exists().then_some((&project.dir, "requirements.txt"));
     let mut steps = Vec::new();
@@ -83,7 +84,7 @@ fn installation(
         out.public(&format!("image/project/{name}"), &(lines.join("\n") + "\n"))?;
         let copy = out.path().join("image/project").join(&base);
         for path in local_paths(&copy, file)
-            .map_err(|error| refusal("the requirements", &error.to_string()))?
+            .map_err(|error| unsupported("the requirements", &error.to_string()))?
         {
             project.relative(&dir.join(path), file)?;
         }

@@ -13,16 +13,21 @@ use crate::deployment::{CONTAINER_UID, PORT};
 
 pub(super) fn write(out: &Output, name: &str, containers: &[Container]) -> Result<(), Failure> {
     let mut resources = vec![namespace(name, containers), network_policy()];
-    resources.extend(containers.iter().flat_map(|one| [service(one), stateful_set(one)]));
+    resources.extend(
+        containers.iter().flat_map(|container| [service(container), stateful_set(container)]),
+    );
     out.public("resources.yaml", &resources.iter().map(yaml::document).collect::<String>())?;
     let generator = |dir: &str, name: &str| json!({"name": name, "files": out.files_in(&format!("{dir}/{name}"))});
-    let groups: BTreeSet<_> =
-        containers.iter().flat_map(|one| &one.configs).map(|(group, _)| *group).collect();
+    let groups: BTreeSet<_> = containers
+        .iter()
+        .flat_map(|container| &container.configs)
+        .map(|(group, _)| *group)
+        .collect();
     let configs: Vec<_> = groups.iter().map(|group| generator("config", group)).collect();
     let secrets: Vec<_> = containers
         .iter()
-        .filter(|one| one.is_node())
-        .map(|one| generator("secrets", &one.host))
+        .filter(|container| container.is_node())
+        .map(|container| generator("secrets", &container.host))
         .collect();
     let file = json!({
         "apiVersion": "kustomize.config.k8s.io/v1beta1",
@@ -37,7 +42,7 @@ pub(super) fn write(out: &Output, name: &str, containers: &[Container]) -> Resul
 
 /// Returns the namespace, which enforces the strictest Pod Security level that all containers meet.
 fn namespace(name: &str, containers: &[Container]) -> Value {
-    let has = |profile| containers.iter().any(|one| one.profile == profile);
+    let has = |profile| containers.iter().any(|container| container.profile == profile);
     let level = match (has(Profile::SandboxHost), has(Profile::Foreign)) {
         (true, _) => "privileged",
         (_, true) => "baseline",
@@ -60,28 +65,28 @@ fn network_policy() -> Value {
     })
 }
 
-fn labels(one: &Container) -> Value {
-    json!({"app.kubernetes.io/part-of": "ganglion-testnet", "app.kubernetes.io/instance": one.host})
+fn labels(container: &Container) -> Value {
+    json!({"app.kubernetes.io/part-of": "ganglion-testnet", "app.kubernetes.io/instance": container.host})
 }
 
-fn service(one: &Container) -> Value {
+fn service(container: &Container) -> Value {
     let ports: Vec<_> =
-        one.ports.iter().map(|(name, port)| json!({"name": name, "port": port})).collect();
+        container.ports.iter().map(|(name, port)| json!({"name": name, "port": port})).collect();
     json!({
         "apiVersion": "v1",
         "kind": "Service",
-        "metadata": {"name": one.host},
+        "metadata": {"name": container.host},
         "spec": {
             "clusterIP": "None",
             // A node needs peers to become ready, so its name must resolve before then.
-            "publishNotReadyAddresses": one.is_node(),
-            "selector": labels(one),
+            "publishNotReadyAddresses": container.is_node(),
+            "selector": labels(container),
             "ports": ports,
         },
     })
 }
 
-fn stateful_set(one: &Container) -> Value {
+fn stateful_set(container: &Container) -> Value {
     let claim = json!({
         "metadata": {"name": "data"},
         "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "10Gi"}}},
@@ -89,34 +94,34 @@ fn stateful_set(one: &Container) -> Value {
     json!({
         "apiVersion": "apps/v1",
         "kind": "StatefulSet",
-        "metadata": {"name": one.host},
+        "metadata": {"name": container.host},
         "spec": {
             "replicas": 1,
-            "serviceName": one.host,
-            "selector": {"matchLabels": labels(one)},
-            "template": {"metadata": {"labels": labels(one)}, "spec": pod(one)},
-            "volumeClaimTemplates": one.data.map(|_| [claim]),
+            "serviceName": container.host,
+            "selector": {"matchLabels": labels(container)},
+            "template": {"metadata": {"labels": labels(container)}, "spec": pod(container)},
+            "volumeClaimTemplates": container.data.map(|_| [claim]),
         },
     })
 }
 
-fn pod(one: &Container) -> Value {
-    let uid = match one.profile {
+fn pod(container: &Container) -> Value {
+    let uid = match container.profile {
         Profile::Node | Profile::SandboxHost => Some(CONTAINER_UID),
         Profile::User(uid) => Some(uid),
         Profile::Foreign => None,
     };
     let (mut volumes, mut mounts) = (Vec::new(), Vec::new());
-    for (group, at) in &one.configs {
+    for (group, at) in &container.configs {
         volumes.push(json!({"name": group, "configMap": {"name": group}}));
         mounts.push(json!({"name": group, "mountPath": at, "readOnly": true}));
     }
-    if one.is_node() {
-        let secret = json!({"secretName": one.host, "defaultMode": 0o440});
+    if container.is_node() {
+        let secret = json!({"secretName": container.host, "defaultMode": 0o440});
         volumes.push(json!({"name": "secrets", "secret": secret}));
         mounts.push(json!({"name": "secrets", "mountPath": SECRETS_DIR, "readOnly": true}));
     }
-    if let Some(at) = one.data {
+    if let Some(at) = container.data {
         volumes.push(json!({"name": "tmp", "emptyDir": {"sizeLimit": "256Mi"}}));
         mounts.extend(
             [("data", at), ("tmp", "/tmp")]
@@ -128,7 +133,7 @@ fn pod(one: &Container) -> Value {
         "enableServiceLinks": false,
         "terminationGracePeriodSeconds": 30,
         // Kubernetes unmasks /proc only in a pod with a user namespace.
-        "hostUsers": (one.profile == Profile::SandboxHost).then_some(false),
+        "hostUsers": (container.profile == Profile::SandboxHost).then_some(false),
         "securityContext": {
             "runAsNonRoot": uid.map(|_| true),
             "runAsUser": uid,
@@ -137,32 +142,35 @@ fn pod(one: &Container) -> Value {
             "fsGroupChangePolicy": uid.map(|_| "OnRootMismatch"),
             "seccompProfile": {"type": "RuntimeDefault"},
         },
-        "containers": [container(one, &mounts)],
+        "containers": [container_spec(container, &mounts)],
         "volumes": volumes,
     })
 }
 
-fn container(one: &Container, mounts: &[Value]) -> Value {
-    let env: Vec<_> = one
+fn container_spec(container: &Container, mounts: &[Value]) -> Value {
+    let env: Vec<_> = container
         .env
         .iter()
         .map(|(name, value)| json!({"name": name, "value": literal(value)}))
         .collect();
-    let ports: Vec<_> =
-        one.ports.iter().map(|(name, port)| json!({"name": name, "containerPort": port})).collect();
+    let ports: Vec<_> = container
+        .ports
+        .iter()
+        .map(|(name, port)| json!({"name": name, "containerPort": port}))
+        .collect();
     let probe = |path: &str, failures: u32| {
-        let get = json!({"path": path, "port": one.ports.last().map(|(name, _)| name)});
+        let get = json!({"path": path, "port": container.ports.last().map(|(name, _)| name)});
         json!({"httpGet": get, "periodSeconds": 5, "timeoutSeconds": 5, "failureThreshold": failures})
     };
     let (is_known, has_sandbox) =
-        (one.profile != Profile::Foreign, one.profile == Profile::SandboxHost);
+        (container.profile != Profile::Foreign, container.profile == Profile::SandboxHost);
     let unconfined = has_sandbox.then(|| json!({"type": "Unconfined"}));
     json!({
         "name": "main",
-        "image": one.image,
+        "image": container.image,
         "imagePullPolicy": "IfNotPresent",
-        "command": literals(&one.entrypoint),
-        "args": literals(&one.args),
+        "command": literals(&container.entrypoint),
+        "args": literals(&container.args),
         "env": env,
         "ports": ports,
         // No resource limits are set, because the worker's needs are unknown.
@@ -175,9 +183,9 @@ fn container(one: &Container, mounts: &[Value]) -> Value {
             "seccompProfile": unconfined,
             "appArmorProfile": unconfined,
         },
-        "startupProbe": one.is_node().then(|| probe("/healthz", 360)),
-        "livenessProbe": one.is_node().then(|| probe("/healthz", 12)),
-        "readinessProbe": one.ready.as_deref().map(|path| probe(path, 3)),
+        "startupProbe": container.is_node().then(|| probe("/healthz", 360)),
+        "livenessProbe": container.is_node().then(|| probe("/healthz", 12)),
+        "readinessProbe": container.ready.as_deref().map(|path| probe(path, 3)),
         "volumeMounts": mounts,
     })
 }

@@ -92,7 +92,7 @@ pub struct Exported {
     pub warnings: Vec<String>,
 }
 
-fn refusal(what: &str, why: &str) -> Failure {
+fn unsupported(what: &str, why: &str) -> Failure {
     Failure::input(Code::EXPORT_UNSUPPORTED, format!("cannot export {what}: {why}"))
 }
 
@@ -109,22 +109,25 @@ impl Export {
             self.parts.package.as_ref().map(|source| Packed::of(&source.dir)).transpose()?;
         package
             .iter()
-            .for_each(|one| one.id().put_into(manifest.task.params.get_or_insert_default()));
+            .for_each(|packed| packed.id().put_into(manifest.task.params.get_or_insert_default()));
         let mut project = Project::read(self)?;
         let out = Output::begin(&self.dir, self.target)?;
         let nodes = Nodes::with_new_keys(self, &out)?;
-        manifest.participants = setup::arrange(&self.spec, &self.parts, nodes.participants())?;
+        manifest.participants =
+            setup::arrange_by_uid(&self.spec, &self.parts, nodes.participants())?;
         manifest.genesis_time = self.genesis_ms;
         out.config("subnet", "subnet.toml", &manifest::render(&manifest))?;
         let subnet = manifest.subnet_id().to_hex();
         let (name, tag) =
             (format!("ganglion-{subnet:.8}"), format!("{}:{subnet:.8}", self.repository));
         let mut containers = nodes.containers(&manifest, &tag, &mut project)?;
-        let watchers = monitoring::containers(&out, &containers)?;
-        let explorer =
-            containers.iter().find(|one| one.published.is_some()).map(|one| one.host.clone());
+        let monitors = monitoring::containers(&out, &containers)?;
+        let explorer = containers
+            .iter()
+            .find(|container| container.published.is_some())
+            .map(|container| container.host.clone());
         containers.extend(services::containers(self, &out, &tag, &mut project)?);
-        containers.extend(watchers);
+        containers.extend(monitors);
         image::write(self, &out, &project, package.as_ref())?;
         match self.target {
             Target::Compose => compose::write(&out, &name, &containers)?,
@@ -135,7 +138,7 @@ impl Export {
         out.finish()?;
         let Project { listing, mut warnings, .. } = project;
         if !self.spec.assertions.is_empty()
-            || self.parts.entries.iter().any(|one| one.expect.is_some())
+            || self.parts.entries.iter().any(|entry| entry.expect.is_some())
         {
             warnings.insert("only `testnet up --epochs` checks [[assert]] and `expect`".into());
         }
@@ -143,14 +146,15 @@ impl Export {
             warnings
                 .insert(format!("stop_when_fetched is ignored: node {} keeps running", entry.node));
         }
-        let images =
-            containers.iter().filter_map(|one| Some((one.image.clone(), one.dockerfile.clone()?)));
+        let images = containers
+            .iter()
+            .filter_map(|container| Some((container.image.clone(), container.dockerfile.clone()?)));
         Ok(Exported {
             subnet,
             name,
             invitation,
             images: images.collect(),
-            containers: containers.into_iter().map(|one| one.host).collect(),
+            containers: containers.into_iter().map(|container| container.host).collect(),
             explorer: explorer.unwrap_or_default(),
             files: listing.files,
             left_out: listing.left_out,
@@ -164,14 +168,14 @@ impl Export {
         for node in &spec.nodes {
             if node.behaviour != Behaviour::Honest {
                 let what = format!("the behaviour {} of node {}", node.behaviour.name(), node.name);
-                return Err(refusal(&what, only_up));
+                return Err(unsupported(&what, only_up));
             }
             if spec.neuron(node).is_some() {
-                return Err(refusal(&format!("the neuron of node {}", node.name), only_up));
+                return Err(unsupported(&format!("the neuron of node {}", node.name), only_up));
             }
         }
         if spec.load.is_some() {
-            return Err(refusal("[load]", only_up));
+            return Err(unsupported("[load]", only_up));
         }
         let mut hosts: Vec<String> =
             ["prometheus", "grafana", "localhost"].map(String::from).into();
@@ -180,7 +184,7 @@ impl Export {
             spec.nodes.iter().map(|node| (&node.name, host_name(&node.name))).chain(services)
         {
             if hosts.contains(&host) {
-                return Err(refusal(
+                return Err(unsupported(
                     &format!("the name {name}"),
                     &format!("its host name {host} is taken"),
                 ));

@@ -15,8 +15,8 @@ use ganglion_types::{GenesisParticipant, Manifest};
 use super::container::{API_PORT, Container, METRICS_PORT, Profile, host_name};
 use super::output::Output;
 use super::project::{PROJECT_DIR, Project};
-use super::{Export, refusal};
-use crate::deployment::{PORT, address};
+use super::{Export, unsupported};
+use crate::deployment::{PORT, dns_address};
 use crate::serving::{AUDIT_GATEWAYS_MAX, audit_token};
 use crate::setup::{self, NodeKeys};
 use crate::spec::competition::RUNNER_SETTING;
@@ -107,8 +107,8 @@ impl<'a> Nodes<'a> {
         let addresses = self.all.iter().take(2).map(at).collect::<Result<_, _>>();
         let invitation = addresses.and_then(|all| Invitation::new(manifest.subnet_id(), all, None));
         invitation
-            .map(|one| one.to_string())
-            .map_err(|error| refusal("an invitation", &error.to_string()))
+            .map(|invitation| invitation.to_string())
+            .map_err(|error| unsupported("an invitation", &error.to_string()))
     }
 
     pub(super) fn containers(
@@ -199,8 +199,9 @@ impl<'a> Nodes<'a> {
         let (host, role) = (&node.host, node.spec.role);
         let key =
             Home::new(Some(self.out.path().into())).key_file(KeyKind::Hotkey, &node.spec.name)?;
-        let bootnodes = self.of_role(Role::Bootnode).filter(|one| one.host != *host);
-        let bootnodes: Vec<_> = bootnodes.map(|one| address(&one.host, &one.keys.hotkey)).collect();
+        let bootnodes = self.of_role(Role::Bootnode).filter(|bootnode| bootnode.host != *host);
+        let bootnodes: Vec<_> =
+            bootnodes.map(|bootnode| dns_address(&bootnode.host, &bootnode.keys.hotkey)).collect();
         let names = settings.remove("api_hosts").filter(|names| !names.is_empty());
         settings.extend([
             ("manifest", "/etc/ganglion/subnet.toml".into()),
@@ -225,7 +226,7 @@ impl<'a> Nodes<'a> {
         settings
             .insert("audit_token_file", self.out.secret(host, "audit.token", token.as_bytes())?);
         let gateways: Vec<_> =
-            self.gateways().map(|one| format!("http://{}:{API_PORT}", one.host)).collect();
+            self.gateways().map(|gateway| format!("http://{}:{API_PORT}", gateway.host)).collect();
         settings.extend((role == Role::Validator).then(|| ("audit_gateways", gateways.join(","))));
         Ok(())
     }
@@ -268,37 +269,39 @@ impl<'a> Nodes<'a> {
         container: &mut Container,
     ) -> Result<(), Failure> {
         let entries = &self.export.parts.entries;
-        let Some(place) = entries.iter().position(|entry| entry.node == node.spec.name) else {
+        let Some(position) = entries.iter().position(|entry| entry.node == node.spec.name) else {
             return Ok(());
         };
-        let (entry, what) = (&entries[place], format!("the submission of node {}", node.spec.name));
+        let (entry, what) =
+            (&entries[position], format!("the submission of node {}", node.spec.name));
         let path = format!("{PROJECT_DIR}/{}", project.relative(&entry.path, &what)?);
-        let most =
+        let max_bytes =
             manifest.hyperparameters.extensions.competition.map_or(0, |rules| rules.max_bytes);
-        archive::pack(&entry.path, std::io::sink(), most)
-            .map_err(|error| refusal(&what, &error.to_string()))?;
+        archive::pack(&entry.path, std::io::sink(), max_bytes)
+            .map_err(|error| unsupported(&what, &error.to_string()))?;
         container.args.extend(["submit".into(), "--no-wait".into(), path]);
         container
             .env
             .insert("TESTNET_AFTER_EPOCH".into(), (entry.submit_at.max(2) - 1).to_string());
-        let before = entries[..place]
+        let before = entries[..position]
             .last()
-            .and_then(|entry| self.all.iter().find(|one| one.spec.name == entry.node));
-        container
-            .env
-            .extend(before.map(|one| ("TESTNET_AFTER_MINER".into(), one.keys.hotkey.to_string())));
+            .and_then(|entry| self.all.iter().find(|miner| miner.spec.name == entry.node));
+        container.env.extend(
+            before.map(|miner| ("TESTNET_AFTER_MINER".into(), miner.keys.hotkey.to_string())),
+        );
         Ok(())
     }
 
     /// Makes the validator with the most stake authorise the observers as its gateways, if
     /// `[serving]` requires that.
     fn add_authorisation(&self, node: &Node<'_>, manifest: &Manifest, container: &mut Container) {
-        let largest = self.of_role(Role::Validator).rev().max_by_key(|one| one.spec.stake);
+        let largest =
+            self.of_role(Role::Validator).rev().max_by_key(|validator| validator.spec.stake);
         let is_needed =
             manifest.hyperparameters.extensions.least_stake > 0 && self.gateways().next().is_some();
-        if is_needed && largest.is_some_and(|one| one.host == node.host) {
+        if is_needed && largest.is_some_and(|validator| validator.host == node.host) {
             container.args.extend(["gateway".into(), "authorise".into()]);
-            container.args.extend(self.gateways().map(|one| one.keys.hotkey.to_string()));
+            container.args.extend(self.gateways().map(|gateway| gateway.keys.hotkey.to_string()));
         }
     }
 }

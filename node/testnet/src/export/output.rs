@@ -21,7 +21,7 @@ pub(super) struct Output {
     pub(super) uid: Option<u32>,
 }
 
-fn unwritten(path: PathBuf) -> impl FnOnce(io::Error) -> Failure {
+fn write_error(path: PathBuf) -> impl FnOnce(io::Error) -> Failure {
     |source| FileError::Io { verb: "write", path, source }.into()
 }
 
@@ -31,11 +31,11 @@ impl Output {
             return Err(Failure::from(FileError::Exists { path: dir.into() })
                 .with_hint("Choose a new directory; keys are never overwritten."));
         }
-        let absolute = std::path::absolute(dir).map_err(unwritten(dir.into()))?;
+        let absolute = std::path::absolute(dir).map_err(write_error(dir.into()))?;
         let above = absolute.ancestors().find(|above| above.exists()).unwrap_or(&absolute);
         let mut builder = tempfile::Builder::new();
         builder.prefix(".export-").permissions(Permissions::from_mode(0o700));
-        let staging = builder.tempdir_in(above).map_err(unwritten(dir.into()))?;
+        let staging = builder.tempdir_in(above).map_err(write_error(dir.into()))?;
         let uid = (target == Target::Compose)
             .then(|| deployment::owner(staging.path(), None))
             .transpose()?;
@@ -65,7 +65,7 @@ impl Output {
             fill(&path)?;
             fs::set_permissions(&path, Permissions::from_mode(mode))
         };
-        write().map_err(unwritten(self.dir.join(name)))
+        write().map_err(write_error(self.dir.join(name)))
     }
 
     pub(super) fn public(
@@ -91,7 +91,7 @@ impl Output {
     pub(super) fn secret(&self, host: &str, name: &str, content: &[u8]) -> Result<String, Failure> {
         let file = format!("secrets/{host}/{name}");
         self.create(&file, 0o600, |path| fs::write(path, content))?;
-        self.uid.map(|uid| deployment::give(&self.path().join(file), uid)).transpose()?;
+        self.uid.map(|uid| deployment::set_owner(&self.path().join(file), uid)).transpose()?;
         Ok(format!("{}/{name}", super::container::SECRETS_DIR))
     }
 
@@ -99,7 +99,7 @@ impl Output {
     pub(super) fn files_in(&self, dir: &str) -> Vec<String> {
         let entries = fs::read_dir(self.path().join(dir)).into_iter().flatten().flatten();
         let mut files: Vec<_> =
-            entries.map(|one| format!("{dir}/{}", one.file_name().display())).collect();
+            entries.map(|entry| format!("{dir}/{}", entry.file_name().display())).collect();
         files.sort();
         files
     }
@@ -110,6 +110,6 @@ impl Output {
             .parent()
             .map_or(Ok(()), fs::create_dir_all)
             .and_then(|()| fs::rename(self.path(), &self.dir));
-        moved.map_err(unwritten(self.dir))
+        moved.map_err(write_error(self.dir))
     }
 }

@@ -11,7 +11,7 @@ use ganglion_base::internal::{
     Listing, SelectError, is_secret, matches_pattern, select_files, source_of,
 };
 
-use super::{Export, nodes, refusal, services};
+use super::{Export, nodes, services, unsupported};
 use crate::spec::Model;
 
 /// The project's location inside the images.
@@ -69,9 +69,11 @@ impl Project {
     pub(super) fn read(export: &Export) -> Result<Self, Failure> {
         let Export { spec, parts, .. } = export;
         let file = Path::new(spec.file.as_deref().unwrap_or("testnet.toml"));
-        let unread = |path, source| Failure::from(FileError::Io { verb: "read", path, source });
-        let dir =
-            file.with_file_name(".").canonicalize().map_err(|error| unread(file.into(), error))?;
+        let read_error = |path, source| Failure::from(FileError::Io { verb: "read", path, source });
+        let dir = file
+            .with_file_name(".")
+            .canonicalize()
+            .map_err(|error| read_error(file.into(), error))?;
         let mut private = nodes::secret_files(spec);
         // Exclude the testnet file, whose URLs and commands may contain credentials.
         private.extend(file.canonicalize());
@@ -91,26 +93,26 @@ impl Project {
         };
         let is_used_by_nodes = spec.is_competition()
             || spec.nodes.iter().any(|node| matches!(node.model, Some(Model::Command(_))))
-            || parts.images.iter().any(|one| one.image.as_deref() == Some("."));
+            || parts.images.iter().any(|service| service.image.as_deref() == Some("."));
         let names_files = spec
             .services
             .iter()
-            .any(|one| crate::paths::resolve(&one.command, &dir) != one.command);
+            .any(|service| crate::paths::resolve(&service.command, &dir) != service.command);
         let listing =
             (is_used_by_nodes || names_files).then(|| select_files(&dir, FILES_MAX, &is_wanted));
         let listing = listing.transpose().map_err(|error| match error {
-            SelectError::Io(path, source) => unread(path, source),
+            SelectError::Io(path, source) => read_error(path, source),
             SelectError::Secret(name) | SelectError::Name(name) => {
-                refusal(&name, "it is a secret, or its name is not UTF-8")
+                unsupported(&name, "it is a secret, or its name is not UTF-8")
             }
             SelectError::TooMany => {
-                refusal(&dir.to_string_lossy(), &format!("it has more than {FILES_MAX} files"))
+                unsupported(&dir.to_string_lossy(), &format!("it has more than {FILES_MAX} files"))
             }
         })?;
         let urls = spec
             .services
             .iter()
-            .map(|one| (format!("{{{}}}", one.name), services::url(one)))
+            .map(|service| (format!("{{{}}}", service.name), services::url(service)))
             .collect();
         Ok(Self {
             dir,
@@ -146,7 +148,7 @@ impl Project {
             }
             None => "is outside the directory of the testnet file",
         };
-        Err(refusal(what, &format!("{} {why}", path.display())))
+        Err(unsupported(what, &format!("{} {why}", path.display())))
     }
 
     /// Replaces service placeholders in `text` with their URLs. Fails if `text` contains a loopback
@@ -156,7 +158,7 @@ impl Project {
             part == "localhost" || part.parse::<IpAddr>().is_ok_and(|ip| ip.is_loopback())
         };
         if text.contains("[::1]") || text.split(['/', ':', '=', '@', ' ']).any(is_local) {
-            return Err(refusal(what, "it has a loopback address, which no other container shares")
+            return Err(unsupported(what, "it has a loopback address, which no other container shares")
                 .with_hint("Make the server a [[service]] with an image, let it listen on {host}, and write its URL as {NAME}."));
         }
         Ok(self.urls.iter().fold(text.into(), |text, (name, url)| text.replace(name, url)))
@@ -165,7 +167,8 @@ impl Project {
     /// Rewrites a command's paths and service placeholders for use in a container.
     pub(super) fn command(&mut self, words: &[String], what: &str) -> Result<Vec<String>, Failure> {
         let values = words.iter().filter_map(|word| word.rsplit('=').next());
-        for path in values.filter(|one| is_relative_file(one) && !self.dir.join(one).exists()) {
+        for path in values.filter(|value| is_relative_file(value) && !self.dir.join(value).exists())
+        {
             self.warnings.insert(format!(
                 "{what} may not start: {path} does not exist in {}",
                 self.dir.display()
@@ -195,7 +198,7 @@ impl Project {
         let words = self.command(words, what)?;
         let program = words.iter().find(|word| *word != "env" && !word.contains('='));
         if let Some(program) =
-            program.filter(|one| !one.contains('/') && !PROGRAMS.contains(&one.as_str()))
+            program.filter(|name| !name.contains('/') && !PROGRAMS.contains(&name.as_str()))
         {
             self.warnings.insert(format!(
                 "the image has `{program}` only if the requirements or --base-image provide it"

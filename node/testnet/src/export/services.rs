@@ -6,7 +6,7 @@ use ganglion_base::text::redact_command;
 use super::container::{Container, host_name};
 use super::output::Output;
 use super::project::{PROJECT_DIR, Project};
-use super::{Export, refusal};
+use super::{Export, unsupported};
 use crate::spec::ServiceSpec;
 
 const DEFAULT_PORT: u16 = 8_000;
@@ -33,11 +33,11 @@ pub(super) fn containers(
         let (host, port) = (host(service), service.port.unwrap_or(DEFAULT_PORT));
         let what = format!("the service {}", service.name);
         let image = given.image.as_deref().ok_or_else(|| {
-            refusal(&what, "it names no image").with_hint("Add image = \"NAME\" to it, or image = \".\" for the nodes' image with Python and the project.")
+            unsupported(&what, "it names no image").with_hint("Add image = \"NAME\" to it, or image = \".\" for the nodes' image with Python and the project.")
         })?;
         let mut words = service.command.clone();
         if has_secret(&words) {
-            return Err(refusal(
+            return Err(unsupported(
                 &what,
                 "its command has a password, key or token, which the manifests would show",
             ));

@@ -88,7 +88,7 @@ fn secrets_reach_only_the_node_that_needs_them() {
 }
 
 #[test]
-fn names_and_commands_stay_text() {
+fn escapes_names_and_commands() {
     let dir = tempfile::tempdir().unwrap();
     let rest = r#"url = "{m}/v1"
         [[service]]
@@ -115,7 +115,7 @@ fn names_and_commands_stay_text() {
 }
 
 #[test]
-fn what_cannot_be_exported_is_named_and_nothing_is_left() {
+fn rejects_unsupported_features_and_leaves_no_files() {
     let service = "url = \"{m}\"\n[[service]]\nname = \"m\"\nport = 1\n";
     for (rest, named) in [
         ("behaviour = \"lazy\"", "behaviour lazy of node no"),
@@ -143,6 +143,6 @@ fn a_missing_file_gets_a_warning() {
     let rest =
         r#"command = ["sh", "--model=models/m.gguf", "org/model-0.5B", "./requirements.txt"]"#;
     let mut warnings = export(dir.path(), rest, Target::Compose).unwrap().warnings;
-    warnings.retain(|one| one.contains("does not exist"));
+    warnings.retain(|warning| warning.contains("does not exist"));
     assert!(warnings.len() == 1 && warnings[0].contains("models/m.gguf"), "{warnings:?}");
 }

@@ -4,7 +4,7 @@
 //! running node, and queries the outcomes an epoch later. The draw is determined by a seed; the
 //! outcomes depend on timing. No operation takes a testnet node out of service.
 
-mod draw;
+mod generator;
 mod report;
 
 use std::time::Duration;
@@ -17,7 +17,7 @@ use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_config::keys::{KeyError, KeyFile, KeyKind, Password};
 use ganglion_types::{Canonical as _, Coldkey, CutId, Rao, SubnetId};
 
-use self::draw::{Draw, Member, Random, Sight, Wallet};
+use self::generator::{Generator, LedgerView, Member, Random, Wallet};
 pub use self::report::{Counts, Report};
 use super::layout::Layout;
 use super::setup::{NodeRecord, State};
@@ -32,9 +32,9 @@ pub const SETTLE_EPOCHS: u64 = 3;
 /// Maximum number of pending nonces per account.
 const ACCOUNT_WINDOW: u64 = 16;
 /// The default minimum holdings, in rao, that an account needs to send operations.
-const HOLDINGS_LEAST: u64 = Rao::PER_UNIT / 1_000;
+const HOLDINGS_MIN: u64 = Rao::PER_UNIT / 1_000;
 /// Polling interval while waiting for an epoch to end.
-const LOOK: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The parameters of a load run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -94,7 +94,7 @@ impl Diagnose for LoadError {
 }
 
 /// An operation that a node accepted, and whose outcome is not known yet.
-struct Open {
+struct PendingOperation {
     id: String,
     kind: &'static str,
 }
@@ -104,10 +104,10 @@ pub struct Load {
     nodes: Vec<Client>,
     /// Each validator's hotkey, with the index of its owner's wallet.
     validators: Vec<(String, usize)>,
-    draw: Draw,
+    generator: Generator,
     /// Picks the node that receives each operation.
     choice: Random,
-    open: Vec<Open>,
+    open: Vec<PendingOperation>,
     report: Report,
 }
 
@@ -141,11 +141,11 @@ impl Load {
             let path = home.key_file(KeyKind::Coldkey, &node.name)?;
             wallets.push(Wallet::new(KeyFile::read(&path)?.open(&path, &Password::none())?));
         }
-        let sight = Sight { epoch: status.closing, ..Sight::default() };
+        let ledger = LedgerView { epoch: status.closing, ..LedgerView::default() };
         Ok(Self {
             nodes,
             validators,
-            draw: Draw::new(subnet, sight, wallets, Random::new(plan.seed)),
+            generator: Generator::new(subnet, ledger, wallets, Random::new(plan.seed)),
             choice: Random::new(plan.seed.wrapping_add(1)),
             open: Vec::new(),
             report: Report::new(plan.seed),
@@ -157,21 +157,21 @@ impl Load {
     /// # Errors
     /// See [`LoadError`].
     pub fn run(mut self, plan: Plan, mut note: impl FnMut(&str)) -> Result<Report, LoadError> {
-        let first = self.draw.sight.epoch;
+        let first = self.generator.ledger.epoch;
         self.report.epochs = (first, first.saturating_add(plan.epochs).saturating_sub(1));
         for _ in 0..plan.epochs {
-            self.look()?;
+            self.refresh_ledger()?;
             let before = self.open.len();
             let sent = self.send(plan.operations)?;
-            let (epoch, taken) = (self.draw.sight.epoch, self.open.len() - before);
-            note(&format!("load: {sent} operations sent in epoch {epoch}, {taken} accepted"));
+            let (epoch, accepted) = (self.generator.ledger.epoch, self.open.len() - before);
+            note(&format!("load: {sent} operations sent in epoch {epoch}, {accepted} accepted"));
             self.next_epoch()?;
-            self.settle()?;
+            self.collect_outcomes()?;
         }
         for _ in 1..SETTLE_EPOCHS {
             if !self.open.is_empty() {
                 self.next_epoch()?;
-                self.settle()?;
+                self.collect_outcomes()?;
             }
         }
         for open in &self.open {
@@ -181,7 +181,7 @@ impl Load {
     }
 
     /// Refreshes the generator's view of the ledger.
-    fn look(&mut self) -> Result<(), LoadError> {
+    fn refresh_ledger(&mut self) -> Result<(), LoadError> {
         let client = &self.nodes[0];
         let status: Status = client.get("/v1/status")?;
         let registration: Registration = client.get("/v1/registration")?;
@@ -193,30 +193,32 @@ impl Load {
             let hotkey = hotkey.parse().ok()?;
             Some(Member { hotkey, owner: *owner, stake: row.own_stake().0 })
         });
-        let waiting = revisions.revisions.iter().filter(|one| one.decided_at.is_none());
-        let sight = Sight {
+        let waiting = revisions.revisions.iter().filter(|revision| revision.decided_at.is_none());
+        let ledger = LedgerView {
             epoch: status.closing,
             cut: CutId::from_hex(&status.cut).unwrap_or_default(),
             difficulty: status.difficulty,
             burn_price: registration.burn_price_rao.0,
             members: members.collect(),
             revisions: waiting
-                .map(|one| {
-                    let by = one.approvals.iter();
-                    let by = by.filter_map(|one| one.coldkey.parse::<Coldkey>().ok());
-                    (one.id, by.collect())
+                .map(|revision| {
+                    let by = revision.approvals.iter();
+                    let by = by.filter_map(|approval| approval.coldkey.parse::<Coldkey>().ok());
+                    (revision.id, by.collect())
                 })
                 .collect(),
         };
-        for newcomer in &mut self.draw.newcomers {
+        for newcomer in &mut self.generator.newcomers {
             newcomer.nonce = row(&newcomer.pair.hotkey().to_string()).map(|row| row.nonce);
         }
-        let epoch = sight.epoch;
-        self.draw.newcomers.retain(|one| one.nonce.is_some() || one.until >= epoch);
-        for wallet in &mut self.draw.wallets {
-            look_at(client, wallet)?;
+        let epoch = ledger.epoch;
+        self.generator
+            .newcomers
+            .retain(|newcomer| newcomer.nonce.is_some() || newcomer.until >= epoch);
+        for wallet in &mut self.generator.wallets {
+            refresh_wallet(client, wallet)?;
         }
-        self.draw.sight = sight;
+        self.generator.ledger = ledger;
         Ok(())
     }
 
@@ -224,14 +226,16 @@ impl Load {
     /// number sent.
     fn send(&mut self, operations: u32) -> Result<u32, LoadError> {
         for sent in 0..operations {
-            let Some(drawn) = self.draw.next() else { return Ok(sent) };
+            let Some(drawn) = self.generator.next() else { return Ok(sent) };
             self.report.sent(drawn.kind);
             let item = SubmitOp { item: ganglion_types::hex(&drawn.item.to_bytes()) };
             let node = self.choice.index(self.nodes.len()).unwrap_or(0);
             match self.nodes[node].post::<SubmittedOp>("/v1/ops", &item, None) {
-                Ok(submitted) => self.open.push(Open { id: submitted.id, kind: drawn.kind }),
+                Ok(submitted) => {
+                    self.open.push(PendingOperation { id: submitted.id, kind: drawn.kind })
+                }
                 Err(ApiError::Refused { message, .. }) => {
-                    self.draw.refused(drawn.signer);
+                    self.generator.refused(drawn.signer);
                     self.report.refused(drawn.kind, &message);
                 }
                 Err(error) => return Err(error.into()),
@@ -241,23 +245,20 @@ impl Load {
     }
 
     /// Waits until the current epoch is certified.
-    #[expect(
-        clippy::disallowed_methods,
-        reason = "the API must be polled for the end of an epoch"
-    )]
+    #[expect(clippy::disallowed_methods, reason = "the API must be polled for the end of an epoch")]
     fn next_epoch(&mut self) -> Result<(), LoadError> {
         loop {
             let status: Status = self.nodes[0].get("/v1/status")?;
-            if status.closing > self.draw.sight.epoch {
-                self.draw.sight.epoch = status.closing;
+            if status.closing > self.generator.ledger.epoch {
+                self.generator.ledger.epoch = status.closing;
                 return Ok(());
             }
-            std::thread::sleep(LOOK);
+            std::thread::sleep(POLL_INTERVAL);
         }
     }
 
     /// Records the outcomes of decided operations. Undecided operations stay pending.
-    fn settle(&mut self) -> Result<(), LoadError> {
+    fn collect_outcomes(&mut self) -> Result<(), LoadError> {
         for open in std::mem::take(&mut self.open) {
             let status: OpStatus = self.nodes[0].get(&format!("/v1/ops/{}", open.id))?;
             match status.outcome.filter(|_| status.state == "decided") {
@@ -270,21 +271,21 @@ impl Load {
 }
 
 /// Refreshes a wallet's balance and the range of nonces that it may use in this epoch.
-fn look_at(client: &Client, wallet: &mut Wallet) -> Result<(), LoadError> {
+fn refresh_wallet(client: &Client, wallet: &mut Wallet) -> Result<(), LoadError> {
     let account = client.get::<Account>(&format!("/v1/accounts/{}", wallet.pair.coldkey()));
     match account {
         // An account below the minimum holdings cannot send operations, so skip it this epoch.
-        Ok(account) if account.total_rao.0 < HOLDINGS_LEAST => wallet.end = wallet.next,
+        Ok(account) if account.total_rao.0 < HOLDINGS_MIN => wallet.nonce_limit = wallet.next,
         Ok(account) => {
             wallet.balance = account.balance_rao.0;
             // If the nonce did not advance despite pending operations, one was lost. Reuse its
             // nonce to fill the gap.
-            let stuck = account.nonce == wallet.seen && wallet.next > account.nonce;
+            let stuck = account.nonce == wallet.ledger_nonce && wallet.next > account.nonce;
             wallet.next = if stuck { account.nonce } else { wallet.next.max(account.nonce) };
-            wallet.seen = account.nonce;
-            wallet.end = account.nonce + ACCOUNT_WINDOW;
+            wallet.ledger_nonce = account.nonce;
+            wallet.nonce_limit = account.nonce + ACCOUNT_WINDOW;
         }
-        Err(error) if error.status() == Some(404) => wallet.end = wallet.next,
+        Err(error) if error.status() == Some(404) => wallet.nonce_limit = wallet.next,
         Err(error) => return Err(error.into()),
     }
     Ok(())
@@ -300,11 +301,11 @@ mod tests {
     use super::*;
 
     /// Returns a generator for four validators and three miners, all with large balances.
-    fn draw(seed: u64) -> Draw {
+    fn generator(seed: u64) -> Generator {
         let wallets: Vec<Wallet> = (1..8u8)
             .map(|byte| Wallet {
                 balance: 50_000_000_000,
-                end: u64::MAX,
+                nonce_limit: u64::MAX,
                 ..Wallet::new(KeyPair::from_seed(&[byte; 32]))
             })
             .collect();
@@ -313,7 +314,7 @@ mod tests {
             .map(|owner| Member { hotkey: hotkey(owner), owner, stake: 1_000_000_000 })
             .collect();
         let revisions = vec![(1, BTreeSet::new())];
-        let sight = Sight {
+        let ledger = LedgerView {
             epoch: 5,
             difficulty: 2,
             burn_price: 1,
@@ -321,44 +322,51 @@ mod tests {
             revisions,
             cut: CutId::default(),
         };
-        Draw::new(SubnetId::new([1; 32]), sight, wallets, Random::new(seed))
+        Generator::new(SubnetId::new([1; 32]), ledger, wallets, Random::new(seed))
     }
 
     /// Counts generated operations by kind, treating new hotkeys as registered immediately.
     fn drawn(seed: u64, operations: usize) -> BTreeMap<&'static str, u64> {
-        let mut draw = draw(seed);
+        let mut generator = generator(seed);
         let mut kinds = BTreeMap::new();
         for _ in 0..operations {
-            *kinds.entry(draw.next().unwrap().kind).or_default() += 1;
-            draw.newcomers.iter_mut().for_each(|one| one.nonce = one.nonce.or(Some(0)));
-            draw.sight.revisions = vec![(1, BTreeSet::new())];
+            *kinds.entry(generator.next().unwrap().kind).or_default() += 1;
+            generator
+                .newcomers
+                .iter_mut()
+                .for_each(|newcomer| newcomer.nonce = newcomer.nonce.or(Some(0)));
+            generator.ledger.revisions = vec![(1, BTreeSet::new())];
         }
         kinds
     }
 
     #[test]
-    fn a_seed_gives_one_draw_of_all_thirteen_operations() {
-        let one = drawn(1, 400);
-        assert_eq!(one, drawn(1, 400));
-        assert_ne!(one, drawn(2, 400));
-        assert_eq!(one.keys().copied().collect::<Vec<_>>(), report::OPERATIONS);
-        assert_eq!(one.values().sum::<u64>(), 400);
+    fn generates_all_operation_kinds_deterministically() {
+        let counts = drawn(1, 400);
+        assert_eq!(counts, drawn(1, 400));
+        assert_ne!(counts, drawn(2, 400));
+        assert_eq!(counts.keys().copied().collect::<Vec<_>>(), report::OPERATIONS);
+        assert_eq!(counts.values().sum::<u64>(), 400);
     }
 
     #[test]
-    fn no_stake_is_put_on_newcomers_who_do_not_run() {
-        let mut draw = draw(3);
-        let members: BTreeSet<_> = draw.sight.members.iter().map(|one| one.hotkey).collect();
+    fn stakes_only_on_testnet_validators_and_never_removes_them() {
+        let mut generator = generator(3);
+        let members: BTreeSet<_> =
+            generator.ledger.members.iter().map(|member| member.hotkey).collect();
         for _ in 0..400 {
-            let drawn = draw.next().unwrap();
-            draw.newcomers.iter_mut().for_each(|one| one.nonce = one.nonce.or(Some(0)));
+            let drawn = generator.next().unwrap();
+            generator
+                .newcomers
+                .iter_mut()
+                .for_each(|newcomer| newcomer.nonce = newcomer.nonce.or(Some(0)));
             let Body::RegistryOp(op) = drawn.item.body() else { panic!("no operation") };
             match &op.operation {
                 Operation::Stake { hotkey, .. } | Operation::Delegate { hotkey, .. } => {
                     assert!(members.contains(hotkey));
                 }
                 Operation::Deregister | Operation::Serve { .. } => {
-                    assert!(!members.iter().any(|one| one.as_bytes() == &op.signer));
+                    assert!(!members.iter().any(|member| member.as_bytes() == &op.signer));
                 }
                 Operation::RotateHotkey { from, .. } => assert!(!members.contains(from)),
                 _ => {}
@@ -367,20 +375,20 @@ mod tests {
     }
 
     #[test]
-    fn without_room_nothing_is_drawn_and_a_refusal_frees_the_nonce() {
-        let mut draw = draw(4);
+    fn rejection_frees_the_nonce_and_generation_needs_a_free_one() {
+        let mut generator = generator(4);
         let drawn = loop {
-            let drawn = draw.next().unwrap();
-            if let draw::Signer::Wallet(at) = drawn.signer {
+            let drawn = generator.next().unwrap();
+            if let generator::Signer::Wallet(at) = drawn.signer {
                 break (at, drawn);
             }
         };
-        let before = draw.wallets[drawn.0].next;
-        draw.refused(drawn.1.signer);
-        assert_eq!(draw.wallets[drawn.0].next, before - 1);
-        draw.wallets.iter_mut().for_each(|wallet| wallet.end = wallet.next);
-        draw.newcomers.clear();
-        draw.sight.difficulty = u64::MAX;
-        assert!(draw.next().is_none());
+        let before = generator.wallets[drawn.0].next;
+        generator.refused(drawn.1.signer);
+        assert_eq!(generator.wallets[drawn.0].next, before - 1);
+        generator.wallets.iter_mut().for_each(|wallet| wallet.nonce_limit = wallet.next);
+        generator.newcomers.clear();
+        generator.ledger.difficulty = u64::MAX;
+        assert!(generator.next().is_none());
     }
 }

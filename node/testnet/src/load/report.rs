@@ -120,8 +120,9 @@ impl Report {
     /// Renders a table of counts by kind, followed by the reasons for failures and rejections.
     #[must_use]
     pub fn text(&self) -> String {
-        let row = |kind: &str, one: Counts| {
-            let numbers = [one.sent, one.done, one.failed, one.refused, one.undecided];
+        let row = |kind: &str, counts: Counts| {
+            let numbers =
+                [counts.sent, counts.done, counts.failed, counts.refused, counts.undecided];
             let shown = numbers.map(|number| match number {
                 0 => String::new(),
                 number => number.to_string(),
@@ -149,12 +150,12 @@ impl Report {
 
 fn count(reasons: &mut BTreeMap<String, BTreeMap<String, u64>>, kind: &str, reason: &str) {
     let reasons = reasons.entry(kind.to_owned()).or_default();
-    *reasons.entry(short(reason)).or_default() += 1;
+    *reasons.entry(normalise_reason(reason)).or_default() += 1;
 }
 
 /// Replaces numbers and ids in a reason with an ellipsis, so that similar reasons are counted
 /// together.
-fn short(text: &str) -> String {
+fn normalise_reason(text: &str) -> String {
     let words = text.split_whitespace().map(|word| {
         let special = word.chars().any(|c| c.is_ascii_digit()) || word.len() > 24;
         if special { "…" } else { word }
@@ -167,7 +168,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn reasons_are_counted_together() {
+    fn groups_reasons_that_differ_only_in_numbers() {
         let mut report = Report::new(1);
         for (kind, outcome) in [
             ("transfer", "done"),

@@ -209,27 +209,27 @@ impl Outcome {
         let (first, last) = self.epochs;
         let only_look_equal =
             self.measured != self.against && self.measured.map(show) == self.against.map(show);
-        let figure = |figure: Option<f64>| match figure {
+        let value = |value: Option<f64>| match value {
             None => "unknown".into(),
-            Some(figure) if only_look_equal => figure.to_string(),
-            Some(figure) => show(figure),
+            Some(value) if only_look_equal => value.to_string(),
+            Some(value) => show(value),
         };
         Some(format!(
             "{}: {} of {} in epochs {first} to {last} is {}, expected {} {}",
             self.name,
             self.metric,
             self.subject,
-            figure(self.measured),
+            value(self.measured),
             self.comparison,
-            figure(self.against)
+            value(self.against)
         ))
     }
 }
 
 /// Formats a value with up to four decimals.
 #[must_use]
-pub fn show(figure: f64) -> String {
-    let text = format!("{figure:.4}");
+pub fn show(value: f64) -> String {
+    let text = format!("{value:.4}");
     let text = text.trim_end_matches('0').trim_end_matches('.');
     if text == "-0" { "0".into() } else { text.to_owned() }
 }
@@ -237,61 +237,61 @@ pub fn show(figure: f64) -> String {
 /// Evaluates every assertion against a run of `wanted` epochs.
 #[must_use]
 pub fn judge(seen: &Observation, assertions: &[Assertion], wanted: u64) -> Vec<Outcome> {
-    assertions.iter().map(|one| judge_one(seen, &[], one, wanted)).collect()
+    assertions.iter().map(|assertion| evaluate(seen, &[], assertion, wanted)).collect()
 }
 
 /// Evaluates one assertion. `reserved` lists the reserved uids, which have no running node.
-pub(crate) fn judge_one(
+pub(crate) fn evaluate(
     seen: &Observation,
     reserved: &[NodeView],
-    one: &Assertion,
+    assertion: &Assertion,
     wanted: u64,
 ) -> Outcome {
-    let span = one.epochs.of(wanted);
-    let measured = figures_with(seen, reserved, one.metric, &one.subject, span);
-    let against = match &one.against {
+    let span = assertion.epochs.of(wanted);
+    let measured = figures_with(seen, reserved, assertion.metric, &assertion.subject, span);
+    let against = match &assertion.against {
         Against::Number(number) => Some(*number),
         Against::Other { subject, factor } => {
-            let other = figures_with(seen, reserved, one.metric, subject, span);
-            other.and_then(|figures| reduce(&figures, subject.of)).map(|figure| figure * factor)
+            let other = figures_with(seen, reserved, assertion.metric, subject, span);
+            other.and_then(|figures| aggregate(&figures, subject.of)).map(|value| value * factor)
         }
     };
     let figures = measured.unwrap_or_default();
-    let figure = match one.subject.of {
+    let value = match assertion.subject.of {
         of @ (Of::Each | Of::Any) => {
-            against.and_then(|against| decisive(&figures, of, one.comparison, against))
+            against.and_then(|against| deciding_value(&figures, of, assertion.comparison, against))
         }
-        of => reduce(&figures, of),
+        of => aggregate(&figures, of),
     };
-    let holds = |(figure, against)| one.comparison.passes(figure, against);
+    let passes = |(value, against)| assertion.comparison.passes(value, against);
     Outcome {
-        name: one.name.clone(),
-        metric: one.metric_name().into(),
-        subject: one.subject.to_string(),
+        name: assertion.name.clone(),
+        metric: assertion.metric_name().into(),
+        subject: assertion.subject.to_string(),
         epochs: span,
-        measured: figure,
-        held: figure.zip(against).is_some_and(holds),
+        measured: value,
+        held: value.zip(against).is_some_and(passes),
         figures,
-        comparison: one.comparison.sign().into(),
+        comparison: assertion.comparison.sign().into(),
         against,
     }
 }
 
 /// Returns the value that decides the comparison: the worst for `each`, the best for `any`.
-fn decisive(
+fn deciding_value(
     figures: &BTreeMap<String, f64>,
     of: Of,
     comparison: Comparison,
     against: f64,
 ) -> Option<f64> {
-    let far = |figure: &f64| comparison.distance(*figure, against);
-    let order = |a: &f64, b: &f64| far(a).total_cmp(&far(b));
+    let distance = |value: &f64| comparison.distance(*value, against);
+    let order = |a: &f64, b: &f64| distance(a).total_cmp(&distance(b));
     let all = figures.values().copied();
     if of == Of::Each { all.max_by(order) } else { all.min_by(order) }
 }
 
 /// Aggregates the values, or returns `None` if there are none.
-fn reduce(figures: &BTreeMap<String, f64>, of: Of) -> Option<f64> {
+fn aggregate(figures: &BTreeMap<String, f64>, of: Of) -> Option<f64> {
     let all = || figures.values().copied();
     let sum = all().sum::<f64>();
     let count = u32::try_from(figures.len()).ok().filter(|count| *count > 0)?;
@@ -326,22 +326,22 @@ fn figures_with(
         // Weights have 16 bits, so a burn of 30 % is never exactly 0.3.
         let share = |epoch| (crate::burn::share(epoch) * 1e4).round() / 1e4;
         let epochs = seen.epochs.range(view.epochs());
-        return Some(epochs.map(|(epoch, one)| (epoch.to_string(), share(one))).collect());
+        return Some(epochs.map(|(epoch, detail)| (epoch.to_string(), share(detail))).collect());
     }
     if metric.scope() == Scope::Subnet {
         let epochs = view.epochs();
         return epochs
-            .map(|epoch| Some((epoch.to_string(), view.of_epoch(metric, epoch)?)))
+            .map(|epoch| Some((epoch.to_string(), view.epoch_value(metric, epoch)?)))
             .collect();
     }
     let named = reserved.iter().filter(|_| subject.node.is_some());
-    let meant = seen.nodes.iter().chain(named).filter(|node| {
+    let selected = seen.nodes.iter().chain(named).filter(|node| {
         let record = &node.record;
         let model = record.model.as_ref().map(Model::name).unwrap_or_default();
         metric.scope().includes(record.role)
             && subject.selects(&record.name, record.role, record.behaviour, &model)
     });
-    meant.map(|node| Some((node.record.name.clone(), view.of_node(metric, node)?))).collect()
+    selected.map(|node| Some((node.record.name.clone(), view.node_value(metric, node)?))).collect()
 }
 
 /// A range of epochs that were all observed.
@@ -365,7 +365,7 @@ impl<'s> Span<'s> {
         u32::try_from(self.epochs().count()).map_or(f64::NAN, f64::from)
     }
 
-    fn of_epoch(&self, metric: Metric, epoch: u64) -> Option<f64> {
+    fn epoch_value(&self, metric: Metric, epoch: u64) -> Option<f64> {
         let summary = &self.seen.epochs.get(&epoch)?.summary;
         Some(match metric {
             Metric::Rounds => f64::from(summary.round) + 1.0,
@@ -373,17 +373,17 @@ impl<'s> Span<'s> {
             Metric::Slashed => units(summary.slashed_rao.0),
             Metric::Agreement => {
                 let held = || self.seen.nodes.iter().filter_map(|node| node.held.get(&epoch));
-                let id = |one: &'s ganglion_api::types::EpochSummary| {
-                    (&one.cut, &one.result_root, &one.state_root)
+                let id = |summary: &'s ganglion_api::types::EpochSummary| {
+                    (&summary.cut, &summary.result_root, &summary.state_root)
                 };
                 let first = held().next().map(id)?;
-                if held().all(|one| id(one) == first) { 1.0 } else { 0.0 }
+                if held().all(|summary| id(summary) == first) { 1.0 } else { 0.0 }
             }
             _ => return None,
         })
     }
 
-    fn of_node(&self, metric: Metric, node: &NodeView) -> Option<f64> {
+    fn node_value(&self, metric: Metric, node: &NodeView) -> Option<f64> {
         let hotkey = node.record.hotkey.as_str();
         let share = |of: fn(&ResultRow) -> u16| {
             self.sum_of_rows(hotkey, |row| f64::from(of(row)) / ONE) / self.count()
@@ -404,8 +404,8 @@ impl<'s> Span<'s> {
             Metric::Missed => count(node.missed.range(self.epochs()).count()),
             Metric::Certified => count(node.held.range(self.epochs()).count()),
             Metric::Stake => {
-                let standings = self.seen.validators_at(self.last)?;
-                standings.get(hotkey).map_or(0.0, |one| units(one.stake_rao.0))
+                let validators = self.seen.validators_at(self.last)?;
+                validators.get(hotkey).map_or(0.0, |validator| units(validator.stake_rao.0))
             }
             Metric::WeightAge => self.weight_age(hotkey)?,
             Metric::Rounds | Metric::Slashed | Metric::Emitted | Metric::Agreement => return None,
@@ -447,9 +447,9 @@ impl<'s> Span<'s> {
     fn per_stake(&self, hotkey: &str, shares: f64) -> Option<f64> {
         let mut stake = 0.0;
         for epoch in self.epochs() {
-            let standings = self.seen.validators_at(epoch)?;
-            let all: f64 = standings.values().map(|one| units(one.stake_rao.0)).sum();
-            let own = standings.get(hotkey).map_or(0.0, |one| units(one.stake_rao.0));
+            let validators = self.seen.validators_at(epoch)?;
+            let all: f64 = validators.values().map(|validator| units(validator.stake_rao.0)).sum();
+            let own = validators.get(hotkey).map_or(0.0, |validator| units(validator.stake_rao.0));
             stake += if all > 0.0 { own / all } else { 0.0 };
         }
         Some(if stake > 0.0 { shares / stake } else { 0.0 })
@@ -458,7 +458,8 @@ impl<'s> Span<'s> {
     fn weight_age(&self, hotkey: &str) -> Option<f64> {
         let mut ages = 0.0;
         for epoch in self.epochs() {
-            let updated = self.seen.validators_at(epoch)?.get(hotkey).map(|one| one.last_update);
+            let updated =
+                self.seen.validators_at(epoch)?.get(hotkey).map(|validator| validator.last_update);
             let age = epoch.saturating_sub(updated.unwrap_or(0));
             ages += f64::from(u32::try_from(age).unwrap_or(u32::MAX));
         }
@@ -500,10 +501,10 @@ pub fn groups(seen: &Observation, wanted: u64) -> Vec<Group> {
     let mut groups = Vec::new();
     for role in [Role::Validator, Role::Miner] {
         for behaviour in Behaviour::ALL.map(Behaviour::name) {
-            let is_one = |node: &&NodeView| {
+            let is_in_group = |node: &&NodeView| {
                 node.record.role == role && node.record.behaviour.name() == behaviour
             };
-            let nodes = seen.nodes.iter().filter(is_one).count();
+            let nodes = seen.nodes.iter().filter(is_in_group).count();
             if nodes == 0 {
                 continue;
             }
@@ -512,17 +513,17 @@ pub fn groups(seen: &Observation, wanted: u64) -> Vec<Group> {
                 behaviour: Some(behaviour.into()),
                 ..Subject::default()
             };
-            let figure = |metric: Metric, of: Of| {
+            let value = |metric: Metric, of: Of| {
                 let figures = figures(seen, metric, &subject, (1, wanted))?;
-                reduce(&figures, of)
+                aggregate(&figures, of)
             };
             groups.push(Group {
                 behaviour: behaviour.into(),
                 role,
                 nodes,
-                incentive: figure(Metric::Incentive, Of::Mean),
-                dividends_per_stake: figure(Metric::DividendsPerStake, Of::Mean),
-                paid: figure(Metric::Paid, Of::Sum),
+                incentive: value(Metric::Incentive, Of::Mean),
+                dividends_per_stake: value(Metric::DividendsPerStake, Of::Mean),
+                paid: value(Metric::Paid, Of::Sum),
             });
         }
     }

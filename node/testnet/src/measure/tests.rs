@@ -44,17 +44,17 @@ fn run() -> Observation {
             node.held.insert(epoch, detail.summary.clone());
         }
         seen.epochs.insert(epoch, detail);
-        let standing = |stake: u64, last_update| ValidatorSummary {
+        let validator = |stake: u64, last_update| ValidatorSummary {
             stake_rao: Amount(stake * 1_000_000_000),
             last_update,
         };
-        let rows = [("5v1".to_owned(), standing(75, epoch)), ("5v2".into(), standing(25, 0))];
+        let rows = [("5v1".to_owned(), validator(75, epoch)), ("5v2".into(), validator(25, 0))];
         seen.standings.insert(epoch, rows.into());
     }
     seen
 }
 
-fn one(metric: Metric, subject: Subject, epochs: Epochs) -> Assertion {
+fn assertion(metric: Metric, subject: Subject, epochs: Epochs) -> Assertion {
     Assertion {
         name: "a".into(),
         metric,
@@ -71,11 +71,11 @@ fn node(name: &str) -> Subject {
 }
 
 fn measure(metric: Metric, subject: Subject, epochs: Epochs) -> Option<f64> {
-    judge_one(&run(), &[], &one(metric, subject, epochs), 4).measured
+    evaluate(&run(), &[], &assertion(metric, subject, epochs), 4).measured
 }
 
 #[test]
-fn every_metric_is_what_it_says() {
+fn computes_every_metric() {
     let all = Epochs::All;
     for (metric, subject, epochs, expected) in [
         (Metric::Incentive, node("m1"), all, 0.75),
@@ -114,7 +114,7 @@ fn every_metric_is_what_it_says() {
 
 /// Parses an assertion from TOML and evaluates it. Returns whether it passed, and its failure
 /// message.
-fn judged(metric: Metric, sign: &str, against: f64) -> (bool, Option<String>) {
+fn evaluate_toml(metric: Metric, sign: &str, against: f64) -> (bool, Option<String>) {
     // Declare the nodes of `run`, so that the assertion can select them.
     let nodes = "[[node]]\nname = \"v1\"\nrole = \"validator\"\n\
                  [[node]]\nname = \"v2\"\nrole = \"validator\"\nbehaviour = \"copier\"\n\
@@ -132,42 +132,46 @@ fn judged(metric: Metric, sign: &str, against: f64) -> (bool, Option<String>) {
 }
 
 #[test]
-fn every_metric_fails_every_comparison_that_its_figure_breaks() {
+fn every_comparison_can_pass_and_fail_for_every_metric() {
     for metric in Metric::ALL {
         let name = metric.name();
         let subject = Subject { of: metric.usual_of(), ..Subject::default() };
-        let outcome = judge_one(&run(), &[], &one(metric, subject, Epochs::All), 4);
-        let figure = outcome.measured.unwrap_or_else(|| panic!("{name} is not measured"));
-        let (below, above) = (figure - 0.5, figure + 0.5);
-        for (sign, kept, broken) in [
-            (">=", figure, above),
-            ("<=", figure, below),
-            (">", below, figure),
-            ("<", above, figure),
-            ("==", figure, above),
-            ("==", figure, below),
+        let outcome = evaluate(&run(), &[], &assertion(metric, subject, Epochs::All), 4);
+        let value = outcome.measured.unwrap_or_else(|| panic!("{name} is not measured"));
+        let (below, above) = (value - 0.5, value + 0.5);
+        for (sign, passing, failing) in [
+            (">=", value, above),
+            ("<=", value, below),
+            (">", below, value),
+            ("<", above, value),
+            ("==", value, above),
+            ("==", value, below),
         ] {
-            assert_eq!(judged(metric, sign, kept), (true, None), "{name} {sign} {kept}");
-            let (held, failure) = judged(metric, sign, broken);
-            let failure = failure.unwrap_or_else(|| panic!("{name} {sign} {broken} holds"));
+            assert_eq!(
+                evaluate_toml(metric, sign, passing),
+                (true, None),
+                "{name} {sign} {passing}"
+            );
+            let (held, failure) = evaluate_toml(metric, sign, failing);
+            let failure = failure.unwrap_or_else(|| panic!("{name} {sign} {failing} holds"));
             assert!(!held);
-            let seen = format!("in epochs 1 to 4 is {}", show(figure));
-            let expected = format!("expected {sign} {}", show(broken));
-            for said in [&format!("claim: {name} of "), &seen, &expected] {
-                assert!(failure.contains(said), "{said} in {failure}");
+            let seen = format!("in epochs 1 to 4 is {}", show(value));
+            let expected = format!("expected {sign} {}", show(failing));
+            for part in [&format!("claim: {name} of "), &seen, &expected] {
+                assert!(failure.contains(part), "{part} in {failure}");
             }
         }
     }
 }
 
 #[test]
-fn figures_that_only_look_equal_are_shown_in_full() {
-    let failure = judged(Metric::PaidPerStake, "==", 0.8889).1.unwrap();
+fn shows_full_precision_if_rounded_values_are_equal() {
+    let failure = evaluate_toml(Metric::PaidPerStake, "==", 0.8889).1.unwrap();
     assert!(failure.ends_with("is 0.8888888888888888, expected == 0.8889"), "{failure}");
 }
 
 #[test]
-fn several_figures_become_one_as_asked() {
+fn aggregates_values() {
     let of = |of| {
         let subject = Subject { role: Some(Role::Validator), of, ..Subject::default() };
         measure(Metric::Stake, subject, Epochs::Last)
@@ -178,36 +182,36 @@ fn several_figures_become_one_as_asked() {
 }
 
 #[test]
-fn each_fails_by_one_and_any_holds_by_one() {
+fn each_needs_all_values_to_pass_and_any_needs_one() {
     let judge = |of, against: f64| {
         let subject = Subject { role: Some(Role::Validator), of, ..Subject::default() };
-        let mut one = one(Metric::Stake, subject, Epochs::Last);
-        one.against = Against::Number(against);
-        judge_one(&run(), &[], &one, 4).held
+        let mut assertion = assertion(Metric::Stake, subject, Epochs::Last);
+        assertion.against = Against::Number(against);
+        evaluate(&run(), &[], &assertion, 4).held
     };
     assert_eq!([20.0, 50.0, 80.0].map(|against| judge(Of::Each, against)), [true, false, false]);
     assert_eq!([20.0, 50.0, 80.0].map(|against| judge(Of::Any, against)), [true, true, false]);
 }
 
 #[test]
-fn a_figure_is_compared_with_others_times_a_factor() {
+fn compares_with_other_nodes_times_a_factor() {
     let subject = Subject { behaviour: Some("copier".into()), ..Subject::default() };
-    let mut one = one(Metric::Dividends, subject, Epochs::All);
+    let mut assertion = assertion(Metric::Dividends, subject, Epochs::All);
     let honest = Subject { behaviour: Some("honest".into()), ..Subject::default() };
-    one.against = Against::Other { subject: honest, factor: 0.4 };
-    let outcome = judge_one(&run(), &[], &one, 4);
+    assertion.against = Against::Other { subject: honest, factor: 0.4 };
+    let outcome = evaluate(&run(), &[], &assertion, 4);
     assert!(outcome.held, "{outcome:?}");
     assert!((outcome.against.unwrap() - 0.8 / 3.0).abs() < 1e-4, "{outcome:?}");
-    one.against = Against::Other { subject: node("v1"), factor: 0.6 };
-    let failure = judge_one(&run(), &[], &one, 4).failure().unwrap();
+    assertion.against = Against::Other { subject: node("v1"), factor: 0.6 };
+    let failure = evaluate(&run(), &[], &assertion, 4).failure().unwrap();
     assert_eq!(failure, "a: dividends of copier in epochs 1 to 4 is 0.3333, expected >= 0.4");
 }
 
 #[test]
-fn what_was_not_seen_does_not_hold() {
+fn assertion_fails_if_its_value_is_unknown() {
     let mut seen = run();
     seen.epochs.remove(&3);
-    let outcome = judge_one(&seen, &[], &one(Metric::Paid, node("m1"), Epochs::All), 4);
+    let outcome = evaluate(&seen, &[], &assertion(Metric::Paid, node("m1"), Epochs::All), 4);
     assert_eq!((outcome.measured, outcome.held), (None, false));
     assert!(outcome.failure().unwrap().contains("is unknown, expected >= 0"), "{outcome:?}");
     seen.epochs.get_mut(&1).unwrap().rows[0].marking = None;
@@ -217,24 +221,24 @@ fn what_was_not_seen_does_not_hold() {
 }
 
 #[test]
-fn one_node_with_another_root_ends_agreement() {
+fn agreement_is_zero_if_one_root_differs() {
     let mut seen = run();
     seen.nodes[2].held.get_mut(&2).unwrap().state_root = "x".into();
     let subject = Subject { of: Of::Min, ..Subject::default() };
-    let mut one = one(Metric::Agreement, subject, Epochs::All);
-    one.comparison = Comparison::Equal;
-    one.against = Against::Number(1.0);
-    let outcome = judge_one(&seen, &[], &one, 4);
+    let mut assertion = assertion(Metric::Agreement, subject, Epochs::All);
+    assertion.comparison = Comparison::Equal;
+    assertion.against = Against::Number(1.0);
+    let outcome = evaluate(&seen, &[], &assertion, 4);
     assert_eq!((outcome.held, outcome.measured), (false, Some(0.0)));
-    one.epochs = Epochs::Range(3, 4);
-    assert!(judge_one(&seen, &[], &one, 4).held);
+    assertion.epochs = Epochs::Range(3, 4);
+    assert!(evaluate(&seen, &[], &assertion, 4).held);
 }
 
 #[test]
-fn each_behaviour_is_told_by_role() {
+fn groups_results_by_role_and_behaviour() {
     let groups = groups(&run(), 4);
     let names: Vec<_> =
-        groups.iter().map(|one| (one.behaviour.as_str(), one.role, one.nodes)).collect();
+        groups.iter().map(|group| (group.behaviour.as_str(), group.role, group.nodes)).collect();
     assert_eq!(
         names,
         [
@@ -248,8 +252,8 @@ fn each_behaviour_is_told_by_role() {
 }
 
 #[test]
-fn figures_are_short_for_people() {
-    for (figure, text) in [(1.0, "1"), (0.33333, "0.3333"), (-0.00001, "0"), (100.5, "100.5")] {
-        assert_eq!(show(figure), text);
+fn formats_values_with_up_to_four_decimals() {
+    for (value, text) in [(1.0, "1"), (0.33333, "0.3333"), (-0.00001, "0"), (100.5, "100.5")] {
+        assert_eq!(show(value), text);
     }
 }

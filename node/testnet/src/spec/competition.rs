@@ -79,7 +79,7 @@ pub(crate) struct Entry {
 }
 
 /// The competition fields of one `[[node]]`.
-pub(super) struct Part {
+pub(super) struct CompetitionFields {
     submission: Option<String>,
     submit_at: Option<u64>,
     stop_when_fetched: Option<bool>,
@@ -87,7 +87,7 @@ pub(super) struct Part {
     host_leader: Option<bool>,
 }
 
-impl Part {
+impl CompetitionFields {
     pub(super) fn read(notes: &mut Notes, table: &mut Section<'_>) -> Self {
         let status = |found: &Found<'_>| {
             let word = Some(take::text(found)?).filter(|word| STATUSES.contains(&word.as_str()));
@@ -119,13 +119,13 @@ impl Part {
             let rule = format!("is for miners, and the role here is {}", role.name());
             notes.broken(&at(SUBMISSION.key), rule, "Remove it, or set role = \"miner\".".into());
         }
-        let is_lacking = self.submission.is_none() && !notes.has_problem(&at(SUBMISSION.key));
+        let is_missing = self.submission.is_none() && !notes.has_problem(&at(SUBMISSION.key));
         for (field, is_given) in [
             (SUBMIT_AT, self.submit_at.is_some()),
             (STOP_WHEN_FETCHED, self.stop_when_fetched.is_some()),
             (EXPECT, self.expect.is_some()),
         ] {
-            if is_given && is_lacking {
+            if is_given && is_missing {
                 let hint = "Add `submission = \"PATH\"`, or remove it.".into();
                 notes.broken(&at(field.key), "needs a submission".into(), hint);
             }
@@ -134,14 +134,14 @@ impl Part {
 }
 
 impl Entrants {
-    pub(super) fn add(&mut self, node: &str, part: &Part) {
-        self.hosts.extend((part.host_leader == Some(true)).then(|| node.to_owned()));
-        self.entries.extend(part.submission.as_ref().map(|path| Entry {
+    pub(super) fn add(&mut self, node: &str, fields: &CompetitionFields) {
+        self.hosts.extend((fields.host_leader == Some(true)).then(|| node.to_owned()));
+        self.entries.extend(fields.submission.as_ref().map(|path| Entry {
             node: node.to_owned(),
             path: path.into(),
-            submit_at: part.submit_at.unwrap_or(1),
-            stop_when_fetched: part.stop_when_fetched.unwrap_or(false),
-            expect: part.expect.clone(),
+            submit_at: fields.submit_at.unwrap_or(1),
+            stop_when_fetched: fields.stop_when_fetched.unwrap_or(false),
+            expect: fields.expect.clone(),
         }));
     }
 
@@ -181,8 +181,8 @@ pub(super) fn read_tables(
 /// Returns whether a manifest field belongs to an optional table. A testnet file has those at its
 /// top level, not under `[manifest]`.
 pub(crate) fn is_extension(field: &str) -> bool {
-    let optional = DECLARATIONS.iter().filter(|one| one.is_in_optional_table());
-    let mut tables = optional.map(|one| one.table).chain(["weights"]);
+    let optional = DECLARATIONS.iter().filter(|declaration| declaration.is_in_optional_table());
+    let mut tables = optional.map(|declaration| declaration.table).chain(["weights"]);
     tables.any(|table| field.split('.').next() == Some(table))
 }
 
@@ -241,13 +241,14 @@ mod tests {
         let extensions = manifest.hyperparameters.extensions;
         assert_eq!(extensions.competition.unwrap().round_ms(), 8_000);
         assert!(extensions.leader_rule().is_some() && manifest.epoch_ms < 20_000);
-        let entries: Vec<_> = entrants.entries.iter().map(|one| (&*one.node, &*one.path)).collect();
+        let entries: Vec<_> =
+            entrants.entries.iter().map(|entry| (&*entry.node, &*entry.path)).collect();
         assert_eq!(entries, [("a-1", Path::new("/dir/a.py")), ("a-2", Path::new("/dir/a.py"))]);
         assert_eq!(entrants.hosts, ["idle"]);
     }
 
     #[test]
-    fn fields_that_do_not_fit_together_are_refused() {
+    fn rejects_conflicting_fields() {
         for (from, to, rule) in [
             ("runner = 'python3 runner.py'\n", "", "needs a runner"),
             ("[competition]\ntime_limit = '2s'\n", "", "needs a competition"),
@@ -262,7 +263,7 @@ mod tests {
     }
 
     #[test]
-    fn a_broken_rule_of_the_manifest_is_reported_at_its_line() {
+    fn reports_manifest_violation_at_its_line() {
         let (spec, _) = parse(&format!("{FILE}[testnet]\nepoch_length = '10s'\n")).unwrap();
         let error = base_manifest(&spec).unwrap_err().to_string();
         assert!(error.contains("t.toml:3: competition.time_limit"), "{error}");

@@ -119,7 +119,7 @@ impl Diagnose for SpecError {
 #[must_use]
 pub fn did_you_mean<'n>(wrong: &str, names: impl Iterator<Item = &'n str> + Clone) -> String {
     match nearest(wrong, names.clone()) {
-        Some(meant) => format!("Did you mean {meant}?"),
+        Some(suggestion) => format!("Did you mean {suggestion}?"),
         None => format!("Choose one of {}.", names.collect::<Vec<_>>().join(", ")),
     }
 }

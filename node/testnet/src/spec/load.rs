@@ -23,14 +23,14 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<Plan> {
     if !table.is_there() {
         return None;
     }
-    let usual = Plan::default();
+    let default = Plan::default();
     let operations = take::number::<u32>("operations", 1, OPERATIONS_MAX.into());
     let epochs = take::number::<u64>("epochs", 1, EPOCH_MAX);
     let seed = take::number::<u64>("number", 0, i64::MAX.unsigned_abs());
     let plan = Plan {
-        operations: table.read(notes, &OPERATIONS, operations).unwrap_or(usual.operations),
-        epochs: table.read(notes, &EPOCHS, epochs).unwrap_or(usual.epochs),
-        seed: table.read(notes, &SEED, seed).unwrap_or(usual.seed),
+        operations: table.read(notes, &OPERATIONS, operations).unwrap_or(default.operations),
+        epochs: table.read(notes, &EPOCHS, epochs).unwrap_or(default.epochs),
+        seed: table.read(notes, &SEED, seed).unwrap_or(default.seed),
     };
     table.finish(notes);
     Some(plan)

@@ -47,11 +47,11 @@ pub(super) fn check_behaviours(notes: &mut Notes, groups: &[Vec<NodeSpec>], has_
 }
 
 /// Reports an error for each assertion that needs the missing `[marking]` table.
-pub(super) fn refuse_assertions(notes: &mut Notes, assertions: &[Assertion]) {
-    for one in assertions.iter().filter(|one| one.metric == Metric::Factor) {
-        let field = format!("assert {:?}: metric", one.name);
+pub(super) fn reject_assertions(notes: &mut Notes, assertions: &[Assertion]) {
+    for assertion in assertions.iter().filter(|assertion| assertion.metric == Metric::Factor) {
+        let field = format!("assert {:?}: metric", assertion.name);
         notes.problem(
-            one.line,
+            assertion.line,
             &field,
             None,
             "factor needs cross-marking".into(),

@@ -272,12 +272,12 @@ impl Spec {
         let contest = competition::read_tables(&mut notes, &mut root, &mut overrides);
         let tables = (marking_line.is_some(), contest.is_some(), weights);
         let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
-        neuron::settle_tables(&mut notes, &document, &mut overrides);
+        neuron::apply_implied_tables(&mut notes, &document, &mut overrides);
         (entrants.package, entrants.images) = (PackageSource::read(&mut notes, &mut root), images);
         (entrants.neurons.netuid, entrants.neurons.tempo) = (netuid, timing.tempo);
         entrants.neurons.env = processes::read_env(&mut notes, &mut root);
         entrants.uids.read_reserved(&mut notes, &mut root);
-        neuron::refuse_unused(&mut notes, &document);
+        neuron::reject_unused(&mut notes, &document);
         entrants.locate(Path::new(file));
         timing.fit(contest, &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
@@ -290,7 +290,7 @@ impl Spec {
         root.finish(&mut notes);
         check_counts(&mut notes, (validators, miners), &nodes);
         if marking_line.is_none() {
-            marking::refuse_assertions(&mut notes, &assertions);
+            marking::reject_assertions(&mut notes, &assertions);
         }
         if !notes.is_clean() {
             return Err(notes.into_problems(file).into());
@@ -327,11 +327,11 @@ impl Spec {
         }
         placeholder::Scope { spec: self, parts }.check(notes);
         let reserved: Vec<_> = parts.uids.reserved.iter().map(uids::Reserved::as_node).collect();
-        assertions::check_with(notes, &self.assertions, &self.nodes, &reserved);
+        assertions::check_selections(notes, &self.assertions, &self.nodes, &reserved);
     }
 
     pub(crate) fn is_competition(&self) -> bool {
-        self.overrides.iter().any(|one| one.table == "competition")
+        self.overrides.iter().any(|entry| entry.table == "competition")
     }
 
     /// Returns whether the task is the default, `digits`.
@@ -455,8 +455,9 @@ fn read_manifest(
         section.finish(notes);
     }
     parent.finish(notes);
-    let named =
-        |key| overrides.iter().find(|one| (one.table, one.key) == ("task", key))?.value.as_str();
+    let named = |key| {
+        overrides.iter().find(|entry| (entry.table, entry.key) == ("task", key))?.value.as_str()
+    };
     let default = if weights.is_external() { neuron::TASK } else { models::DEFAULT_PACK.task() };
     let mut task = models::default_task_with(named("type").unwrap_or(default), named("scorer"));
     if let Some(given) = given {
@@ -515,7 +516,8 @@ fn check_counts(notes: &mut Notes, counts: (Option<u64>, Option<u64>), nodes: &[
 /// Returns `task` with an input limit if any size limit is overridden. Size limits change the round
 /// format, which affects the schedule.
 fn with_limits(task: &TaskSpec, overrides: &[Override]) -> TaskSpec {
-    let is_limit = |one: &Override| fields::TASK_LIMITS.iter().any(|field| field.key == one.key);
+    let is_limit =
+        |entry: &Override| fields::TASK_LIMITS.iter().any(|field| field.key == entry.key);
     let limit = overrides.iter().any(is_limit).then(|| task.input_limit());
     TaskSpec { max_input_bytes: task.max_input_bytes.or(limit), ..task.clone() }
 }
@@ -541,13 +543,13 @@ impl Spec {
     /// # Errors
     /// Names the first assertion that needs more epochs.
     pub fn fits(&self, epochs: u64) -> Result<(), SpecError> {
-        let short = self.assertions.iter().find(|one| one.epochs.needs() > epochs);
-        short.map_or(Ok(()), |one| {
+        let short = self.assertions.iter().find(|assertion| assertion.epochs.needs() > epochs);
+        short.map_or(Ok(()), |assertion| {
             Err(SpecError::Short {
                 file: self.file.clone().unwrap_or_default(),
-                line: one.line,
-                name: one.name.clone(),
-                needs: one.epochs.needs(),
+                line: assertion.line,
+                name: assertion.name.clone(),
+                needs: assertion.epochs.needs(),
                 epochs,
             })
         })

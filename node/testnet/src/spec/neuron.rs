@@ -67,7 +67,7 @@ fn first_neuron(file: &Table) -> Option<usize> {
 }
 
 /// Rejects neuron and uid fields where they would have no effect.
-pub(super) fn refuse_unused(notes: &mut Notes, file: &Table) {
+pub(super) fn reject_unused(notes: &mut Notes, file: &Table) {
     const NEEDS_NEURON: (&str, &str) = ("needs a neuron", "Remove it, or give the node a neuron.");
     const NEEDS_EXTERNAL: (&str, &str) =
         ("needs neurons or external weights", "Remove it, or give a node a neuron.");
@@ -106,10 +106,10 @@ pub(super) fn refuse_unused(notes: &mut Notes, file: &Table) {
     if weights == Weights::Rounds {
         return refuse("", Some(file), &["reserved"], NEEDS_EXTERNAL);
     }
-    for (index, one) in tables(file, "reserved").enumerate() {
+    for (index, entry) in tables(file, "reserved").enumerate() {
         refuse(
             &format!("reserved[{index}]."),
-            one.as_table_like(),
+            entry.as_table_like(),
             &["hotkey", "coldkey"],
             needs_neuron,
         );
@@ -118,7 +118,7 @@ pub(super) fn refuse_unused(notes: &mut Notes, file: &Table) {
 
 /// Rejects tables that conflict with external weights, and adds the manifest values that neurons
 /// require.
-pub(super) fn settle_tables(notes: &mut Notes, file: &Table, overrides: &mut Vec<Override>) {
+pub(super) fn apply_implied_tables(notes: &mut Notes, file: &Table, overrides: &mut Vec<Override>) {
     if Weights::of(file).is_external() {
         for key in ["answer_time", "scoring_time"] {
             if given(file, "testnet", key).is_some() {
@@ -177,8 +177,9 @@ impl Spec {
     /// Returns whether validators' own programs post the weights, in which case there are no rounds
     /// or workers.
     pub(crate) fn has_external_weights(&self) -> bool {
-        self.overrides.iter().any(|one| {
-            (one.table, one.key) == ("weights", "external") && one.value.as_bool() == Some(true)
+        self.overrides.iter().any(|entry| {
+            (entry.table, entry.key) == ("weights", "external")
+                && entry.value.as_bool() == Some(true)
         })
     }
 
@@ -218,7 +219,7 @@ mod tests {
     }
 
     #[test]
-    fn the_file_goes_before_what_is_implied() {
+    fn explicit_values_override_implied_ones() {
         for per_uid in [0, 7] {
             let text = format!("{FILE}[weights]\nexternal = true\n[records]\nper_uid = {per_uid}");
             let manifest = base_manifest(&parse(&text).unwrap()).unwrap();
@@ -317,7 +318,7 @@ mod tests {
     }
 
     #[test]
-    fn contradictions_and_mistakes_are_refused() {
+    fn rejects_invalid_neuron_settings() {
         for (more, problem) in [
             ("[testnet]\nepoch_length = '6s'\nblock_time = '12s'", "must divide epoch_length"),
             (
@@ -348,7 +349,7 @@ mod tests {
     }
 
     #[test]
-    fn what_needs_rounds_is_refused() {
+    fn rejects_features_that_need_scoring_rounds() {
         for (more, problem) in [
             ("[weights]\nexternal = false", "11: weights.external = false: must be true"),
             ("[links]\nenabled = false", "11: links.enabled = false: must be true"),

@@ -9,7 +9,7 @@ use ganglion_packs::Pack;
 use ganglion_subnet::Twice;
 use ganglion_types::Rao;
 
-use super::competition::{Entrants, Part};
+use super::competition::{CompetitionFields, Entrants};
 use super::neuron::{self, Weights};
 use super::processes::NodePlan;
 use super::service::{ServiceSpec, take_command, take_url};
@@ -80,7 +80,7 @@ const COUNT: Field =
     field!("count", "nodes", "1 to 192", "1", "Number of nodes with these settings.");
 
 /// The fields of a `[[node]]` table, before they are validated against each other.
-struct Draft {
+struct NodeFields {
     name: Option<String>,
     role: Option<Role>,
     stake: Option<Rao>,
@@ -94,7 +94,7 @@ struct Draft {
     count: Option<u64>,
 }
 
-impl Draft {
+impl NodeFields {
     fn read(notes: &mut Notes, table: &mut Section<'_>, services: &[ServiceSpec]) -> Self {
         let behaviour = |found: &Found<'_>| Behaviour::parse(&take::text(found)?);
         Self {
@@ -131,7 +131,7 @@ pub(super) fn read_all(
     let tables = root.tables(notes, "node").into_iter().enumerate();
     let mut groups = Vec::new();
     for (index, (_, mut table)) in tables {
-        let part = Part::read(notes, &mut table);
+        let fields = CompetitionFields::read(notes, &mut table);
         let plan = Arc::new(NodePlan::read(notes, &mut table, format!("node[{index}]")));
         let uid = super::uids::read_uid(notes, &mut table);
         let group =
@@ -144,9 +144,9 @@ pub(super) fn read_all(
             }
         }
         if let Some(node) = group.first() {
-            part.check(notes, &|key| format!("node[{index}].{key}"), node.role, is_competition);
+            fields.check(notes, &|key| format!("node[{index}].{key}"), node.role, is_competition);
         }
-        group.iter().for_each(|node| entrants.add(&node.name, &part));
+        group.iter().for_each(|node| entrants.add(&node.name, &fields));
         groups.push(group);
     }
     super::marking::check_behaviours(notes, &groups, has_marking);
@@ -165,10 +165,10 @@ fn read(
     (is_competition, weights): (bool, Weights),
 ) -> Vec<NodeSpec> {
     let at = |key: &str| format!("node[{index}].{key}");
-    let draft = Draft::read(notes, &mut table, services);
+    let draft = NodeFields::read(notes, &mut table, services);
     table.finish(notes);
     let Some((name, role)) = draft.name.clone().zip(draft.role) else { return Vec::new() };
-    let behaviour = settle_behaviour(notes, &at, role, &draft);
+    let behaviour = resolve_behaviour(notes, &at, role, &draft);
     check_role(notes, &at, role, &draft);
     if weights.is_external() {
         let workers = [
@@ -195,10 +195,10 @@ fn read(
     let given =
         if weights == Weights::Neurons { neuron::STAKE } else { Rao::new(100 * Rao::PER_UNIT) };
     let stake = if role == Role::Validator { draft.stake.unwrap_or(given) } else { Rao::ZERO };
-    let one = NodeSpec { name, role, stake, model, behaviour };
-    let Some(count) = draft.count else { return vec![one] };
+    let node = NodeSpec { name, role, stake, model, behaviour };
+    let Some(count) = draft.count else { return vec![node] };
     (1..=count)
-        .map(|number| NodeSpec { name: format!("{}-{number}", one.name), ..one.clone() })
+        .map(|number| NodeSpec { name: format!("{}-{number}", node.name), ..node.clone() })
         .collect()
 }
 
@@ -209,16 +209,16 @@ fn take_worker(found: &Found<'_>) -> Result<String, String> {
 }
 
 /// Rejects fields that do not fit the node's role or each other.
-fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft: &Draft) {
+fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft: &NodeFields) {
     let builtin = draft.worker.as_deref().and_then(|name| models::builtin(name).ok());
     let scores = builtin.is_some_and(|builtin| builtin.role == ganglion_worker::Role::Validator);
-    for (key, given, others) in [
+    for (key, given, required) in [
         ("stake", draft.stake.is_some(), Role::Validator),
         ("worker", builtin.is_some(), if scores { Role::Validator } else { Role::Miner }),
     ] {
-        if given && role != others {
-            let rule = format!("is for {}s, and this is a {}", others.name(), role.name());
-            let hint = format!("Remove it, or set role = \"{}\".", others.name());
+        if given && role != required {
+            let rule = format!("is for {}s, and this is a {}", required.name(), role.name());
+            let hint = format!("Remove it, or set role = \"{}\".", required.name());
             notes.broken(&at(key), rule, hint);
         }
     }
@@ -235,7 +235,7 @@ fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft
     }
 }
 
-fn check_urls(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft: &Draft) {
+fn check_urls(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft: &NodeFields) {
     if draft.url.is_some() && !matches!(role, Role::Miner | Role::Validator) {
         let rule = format!("is for miners and validators, and the role here is {}", role.name());
         notes.broken(&at("url"), rule, "Remove it, or change the role.".into());
@@ -283,18 +283,18 @@ fn check_model(
 }
 
 /// Validates the behaviour against the node's role, and applies `from_epoch` and `equivocates`.
-fn settle_behaviour(
+fn resolve_behaviour(
     notes: &mut Notes,
     at: &impl Fn(&str) -> String,
     role: Role,
-    draft: &Draft,
+    draft: &NodeFields,
 ) -> Behaviour {
     let mut behaviour = draft.behaviour;
     let name = behaviour.name();
-    if let Some(others) = behaviour.role().filter(|others| *others != role) {
-        let (others, is) = (others.name(), role.name());
-        let hint = format!("Remove it, or set role = \"{others}\".");
-        notes.broken(&at("behaviour"), format!("is for a {others}, and this is a {is}"), hint);
+    if let Some(required) = behaviour.role().filter(|required| *required != role) {
+        let (required, is) = (required.name(), role.name());
+        let hint = format!("Remove it, or set role = \"{required}\".");
+        notes.broken(&at("behaviour"), format!("is for a {required}, and this is a {is}"), hint);
     }
     if role == Role::Bootnode && behaviour != Behaviour::Honest {
         let rule = "a bootnode must be honest, because other nodes discover each other through it"

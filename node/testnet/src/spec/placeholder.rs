@@ -47,14 +47,14 @@ impl Scope<'_> {
             (has_neuron || self.parts.uids.by_name.contains_key(owner), &UID_FIELDS),
             (has_neuron, &NEURON_FIELDS),
             (has_neuron, &[FREE_PORT]),
-            (self.spec.services.iter().any(|one| one.name == owner), &[SERVICE_PORT]),
+            (self.spec.services.iter().any(|service| service.name == owner), &[SERVICE_PORT]),
         ];
         groups.iter().filter(|(has, _)| *has).flat_map(|(_, fields)| *fields).copied().collect()
     }
 
     /// Returns whether the text between braces should be treated as a placeholder, possibly a
     /// misspelled one.
-    fn claims(self, inner: &str, is_strict: bool) -> bool {
+    fn is_placeholder(self, inner: &str, is_strict: bool) -> bool {
         let (owner, field) = split(inner);
         let fields = self.fields(owner);
         let is_near = !fields.is_empty() || ALL_FIELDS.iter().any(|all| all.contains(&field));
@@ -79,7 +79,7 @@ impl Scope<'_> {
             let found = piece.split_once('}').filter(|(inner, _)| {
                 inner.chars().all(is_name_char)
                     && !done.ends_with('$')
-                    && self.claims(inner, is_strict)
+                    && self.is_placeholder(inner, is_strict)
             });
             match found {
                 None => done.extend(["{", piece]),
@@ -103,14 +103,14 @@ impl Scope<'_> {
         self.check_env(notes, "env", &self.parts.neurons.env);
         for plan in self.parts.neurons.nodes.values().filter(|plan| tables.insert(&plan.at)) {
             self.check_env(notes, &format!("{}.env", plan.at), &plan.env);
-            for one in &plan.processes {
-                let at = one.at.as_ref().unwrap_or(&plan.at);
-                let key = if one.is_program { "command" } else { "neuron" };
-                for word in &one.words {
-                    self.check_text(notes, &format!("{at}.{key}"), word, one.at.is_some());
+            for process in &plan.processes {
+                let at = process.at.as_ref().unwrap_or(&plan.at);
+                let key = if process.is_program { "command" } else { "neuron" };
+                for word in &process.words {
+                    self.check_text(notes, &format!("{at}.{key}"), word, process.at.is_some());
                 }
-                self.check_text(notes, &format!("{at}.dir"), &one.dir, true);
-                self.check_env(notes, &format!("{at}.env"), &one.env);
+                self.check_text(notes, &format!("{at}.dir"), &process.dir, true);
+                self.check_env(notes, &format!("{at}.env"), &process.env);
             }
         }
     }
@@ -129,18 +129,18 @@ impl Scope<'_> {
         let Err(key) = self.expand(text, (OWN, is_strict), known) else { return };
         let (owner, field) = split(&key);
         let fields = self.fields(owner);
-        let meant = match owner {
+        let suggestion = match owner {
             "" if TESTNET_FIELDS.contains(&field) => format!("Did you mean {{testnet.{field}}}?"),
             "" if field == SERVICE_PORT => "Did you mean {node.axon_port}?".into(),
             "" => format!("Did you mean {{node.{field}}}?"),
             _ if fields.is_empty() => {
-                let services = self.spec.services.iter().map(|one| &one.name);
+                let services = self.spec.services.iter().map(|service| &service.name);
                 let names = services.chain(self.parts.uids.by_name.keys()).map(String::as_str);
                 did_you_mean(owner, [OWN, TESTNET].into_iter().chain(names).take(64))
             }
             _ => did_you_mean(field, fields.into_iter()),
         };
-        let hint = format!("{meant} To pass the text itself, double its braces.");
+        let hint = format!("{suggestion} To pass the text itself, double its braces.");
         notes.broken(at, format!("has the unknown placeholder {{{key}}}"), hint);
     }
 }

@@ -110,14 +110,15 @@ impl NodePlan {
                 break;
             }
             let at = format!("{at}.process[{index}]");
-            let one = ProcessSpec::read(notes, table, &at, (&dir, options));
-            let is_same = |other: &ProcessSpec| other.name.eq_ignore_ascii_case(&one.name);
-            let is_taken = processes.iter().any(is_same) || (one.name == MAIN && neuron.is_some());
+            let process = ProcessSpec::read(notes, table, &at, (&dir, options));
+            let is_same = |other: &ProcessSpec| other.name.eq_ignore_ascii_case(&process.name);
+            let is_taken =
+                processes.iter().any(is_same) || (process.name == MAIN && neuron.is_some());
             if is_taken && !notes.has_problem(&format!("{at}.name")) {
                 let rule = "must differ from the names of the node's other processes".into();
                 notes.broken(&format!("{at}.name"), rule, "Give each process a name.".into());
             }
-            processes.push(one);
+            processes.push(process);
         }
         processes
             .extend(neuron.map(|words| ProcessSpec::main(words, dir, options.unwrap_or(true))));
@@ -132,7 +133,7 @@ impl NodePlan {
 
     /// Returns the last process's command, which represents the node in tables and assertions.
     pub(super) fn main_words(&self) -> Option<&[String]> {
-        self.processes.last().map(|one| &one.words[..])
+        self.processes.last().map(|process| &process.words[..])
     }
 }
 

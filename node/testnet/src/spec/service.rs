@@ -107,9 +107,9 @@ impl ServiceSpec {
 
 /// Replaces each service's `{NAME}` in `text` with its URL.
 pub(super) fn expand(text: &str, services: &[ServiceSpec]) -> String {
-    services
-        .iter()
-        .fold(text.to_owned(), |text, one| text.replace(&format!("{{{}}}", one.name), &one.url()))
+    services.iter().fold(text.to_owned(), |text, service| {
+        text.replace(&format!("{{{}}}", service.name), &service.url())
+    })
 }
 
 /// Parses a URL, which may contain a service's `{NAME}` placeholder.

@@ -14,7 +14,7 @@ fn named(spec: &Spec) -> Vec<(&str, u64, String)> {
 }
 
 #[test]
-fn without_a_file_it_is_the_default_testnet() {
+fn empty_file_gives_the_default_testnet() {
     let spec = Spec::parse("", "", &Flags::default()).unwrap();
     assert_eq!(spec.epoch_ms, 10_000);
     assert!(spec.is_digits());
@@ -41,7 +41,7 @@ fn without_a_file_it_is_the_default_testnet() {
 }
 
 #[test]
-fn flags_count_and_models_take_turns() {
+fn flags_set_node_counts_and_models_rotate() {
     let flags =
         Flags { validators: Some(3), miners: Some(7), epoch_ms: Some(5_000), learner: true };
     let spec = Spec::parse("", "", &flags).unwrap();
@@ -53,7 +53,7 @@ fn flags_count_and_models_take_turns() {
 }
 
 #[test]
-fn a_file_lists_some_roles_and_the_others_are_filled() {
+fn unlisted_roles_get_default_nodes() {
     let text = "[[node]]\nname = \"mine\"\nrole = \"miner\"\ncommand = [\"python3\", \"m.py\"]\n\
                 [manifest.hyperparameters]\nkappa = 40000\n";
     let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
@@ -66,7 +66,7 @@ fn a_file_lists_some_roles_and_the_others_are_filled() {
 }
 
 #[test]
-fn every_problem_of_a_file_is_named_with_its_line() {
+fn reports_each_error_with_its_line() {
     let node = |rest: &str| format!("[[node]]\nname = \"a\"\nrole = {rest}\n");
     for (text, sentence) in [
         ("[testnet]\nminers = 193\n".to_owned(), "t.toml:2: testnet.miners = 193: must be"),
@@ -120,16 +120,16 @@ fn every_problem_of_a_file_is_named_with_its_line() {
     ] {
         let error = Spec::parse("t.toml", &text, &Flags::default()).unwrap_err();
         let sentences: Vec<String> =
-            error.diagnostics().into_iter().map(|one| one.sentence).collect();
+            error.diagnostics().into_iter().map(|diagnostic| diagnostic.sentence).collect();
         assert!(
-            sentences.iter().any(|one| one.contains(sentence)),
+            sentences.iter().any(|message| message.contains(sentence)),
             "{sentences:?} lack {sentence:?}"
         );
     }
 }
 
 #[test]
-fn behaviours_begin_when_the_file_says_and_clones_are_many() {
+fn parses_behaviour_options_and_expands_clones() {
     let text = "[[node]]\nname = \"pack\"\nrole = \"miner\"\nworker = \"digits-knn\"\n\
                 behaviour = \"clone\"\ncount = 3\n\
                 [[node]]\nname = \"v\"\nrole = \"validator\"\n\
@@ -154,7 +154,7 @@ fn behaviours_begin_when_the_file_says_and_clones_are_many() {
 }
 
 #[test]
-fn a_run_that_is_too_short_for_an_assertion_does_not_begin() {
+fn rejects_run_too_short_for_an_assertion() {
     let text = "[[assert]]\nname = \"a\"\nmetric = \"rounds\"\ncomparison = \"<\"\n\
                 against = 2\nepochs = \"5..30\"\n";
     let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
@@ -165,7 +165,7 @@ fn a_run_that_is_too_short_for_an_assertion_does_not_begin() {
 }
 
 #[test]
-fn every_example_is_a_testnet_and_asserts_something() {
+fn examples_parse_and_have_assertions() {
     let read = |file: &str, text: &str| Spec::parse(file, text, &Flags::default()).unwrap();
     let adversaries = include_str!("../../../../examples/adversaries.toml");
     let changing = include_str!("../../../../examples/changing.toml");
@@ -182,8 +182,9 @@ fn every_example_is_a_testnet_and_asserts_something() {
     }
     let spec = read("adversaries.toml", adversaries);
     // Behaviours that cheat users need model servers, so `examples/chat/cheats.py` covers them.
-    let needs_none = |one: &Behaviour| {
-        !matches!(one, Behaviour::TwoFaced { .. } | Behaviour::Closed) && !one.needs_marking()
+    let needs_none = |behaviour: &Behaviour| {
+        !matches!(behaviour, Behaviour::TwoFaced { .. } | Behaviour::Closed)
+            && !behaviour.needs_marking()
     };
     for behaviour in Behaviour::ALL.into_iter().filter(needs_none).map(Behaviour::name) {
         assert!(spec.nodes.iter().any(|node| node.behaviour.name() == behaviour), "{behaviour}");
@@ -201,7 +202,7 @@ fn the_marking_example_enforces_factors_on_every_validator() {
 }
 
 #[test]
-fn behaviours_that_cheat_on_sheets_need_the_marking_table() {
+fn marking_behaviours_need_the_marking_table() {
     let file = |behaviour: &str, table: &str| {
         let text = format!(
             "[[node]]\nname = \"cheat\"\nrole = \"validator\"\nbehaviour = \"{behaviour}\"\n\
@@ -229,7 +230,7 @@ fn behaviours_that_cheat_on_sheets_need_the_marking_table() {
 }
 
 #[test]
-fn the_page_about_testnets_names_every_metric_and_behaviour() {
+fn docs_list_every_metric_and_behaviour() {
     let page = include_str!("../../../../docs/TESTNET.md");
     let metrics = crate::measure::Metric::ALL.map(|metric| metric.name());
     for name in metrics.into_iter().chain(Behaviour::ALL.map(Behaviour::name)) {
@@ -238,14 +239,14 @@ fn the_page_about_testnets_names_every_metric_and_behaviour() {
 }
 
 #[test]
-fn the_example_is_a_testnet() {
+fn example_with_a_command_worker_parses() {
     let text = include_str!("../../../../examples/testnet.toml");
     let spec = Spec::parse("examples/testnet.toml", text, &Flags::default()).unwrap();
     assert!(spec.nodes.iter().any(|node| matches!(node.model, Some(Model::Command(_)))));
 }
 
 #[test]
-fn a_load_gives_the_run_its_length_and_a_shorter_run_a_shorter_load() {
+fn load_sets_default_run_length_and_shrinks_to_fit() {
     let text = "[load]\noperations = 50\nepochs = 100\nseed = 7\n";
     let spec = Spec::parse("t.toml", text, &Flags::default()).unwrap();
     let plan = Plan { operations: 50, epochs: 100, seed: 7 };
@@ -275,7 +276,7 @@ fn answer_time_and_scoring_time_determine_the_schedule_in_either_round_format() 
 }
 
 #[test]
-fn bad_times_and_params_are_named_with_their_line() {
+fn reports_invalid_times_and_params_with_their_line() {
     for (text, sentence) in [
         ("[testnet]\nanswer_time = '0s'", "2: testnet.answer_time = '0s': must be 1ms to 24h"),
         ("[testnet]\nscoring_time = '20h'", "2: testnet.scoring_time = '20h': the answer time and"),

@@ -106,7 +106,7 @@ impl Timing {
     /// Defaults the answer time to the length of a competition's trials, unless the file sets the
     /// schedule.
     pub(super) fn fit(&mut self, competition: Option<Competition>, overrides: &[Override]) {
-        let is_derived = |one: &Override| one.table == "phases" && DERIVED.contains(&one.key);
+        let is_derived = |entry: &Override| entry.table == "phases" && DERIVED.contains(&entry.key);
         if self.epoch.is_none() && !overrides.iter().any(is_derived) {
             self.answer = self.answer.or(competition.map(|rules| rules.round_ms()));
         }
@@ -126,10 +126,10 @@ impl Timing {
             (Some(_), _) => ANSWER_TIME.key,
             (None, Some(_)) => SCORING_TIME.key,
         };
-        let phases = overrides.iter().filter(|one| one.table == "phases");
-        let phases = phases.filter(|one| DERIVED.contains(&one.key));
+        let phases = overrides.iter().filter(|entry| entry.table == "phases");
+        let phases = phases.filter(|entry| DERIVED.contains(&entry.key));
         let conflicts = phases
-            .map(|one| format!("manifest.phases.{}", one.key))
+            .map(|entry| format!("manifest.phases.{}", entry.key))
             .chain(self.epoch.map(|_| "testnet.epoch_length".to_owned()));
         for field in conflicts {
             let rule = format!("cannot be combined with testnet.{key}, which determines it");

@@ -43,7 +43,8 @@ impl Uids {
     /// `--epochs`. For compatibility with 0.2.0, it does if the file sets `burn_uid` to a node's
     /// uid.
     pub(crate) fn burn_starts_count(&self, burn_uid: u16) -> bool {
-        !self.is_burn_implied && self.reserved.iter().all(|one| one.uid != Some(burn_uid.into()))
+        !self.is_burn_implied
+            && self.reserved.iter().all(|entry| entry.uid != Some(burn_uid.into()))
     }
 }
 
@@ -53,7 +54,7 @@ pub(super) fn read_uid(notes: &mut Notes, table: &mut Section<'_>) -> Option<usi
 
 impl Spec {
     fn number(&self, key: &str) -> Option<usize> {
-        self.overrides.iter().find(|one| one.key == key)?.value.as_integer()?.try_into().ok()
+        self.overrides.iter().find(|entry| entry.key == key)?.value.as_integer()?.try_into().ok()
     }
 
     /// Returns the validators and miners.
@@ -71,25 +72,25 @@ impl Uids {
     pub(super) fn read_reserved(&mut self, notes: &mut Notes, root: &mut Section<'_>) {
         let mut hotkeys = BTreeSet::new();
         for (index, (_, mut table)) in root.tables(notes, "reserved").into_iter().enumerate() {
-            let one = Reserved {
+            let entry = Reserved {
                 name: table.read(notes, &NAME, take_name).unwrap_or_default(),
                 uid: read_uid(notes, &mut table),
                 hotkey: table.read(notes, &HOTKEY, take::parsed),
                 coldkey: table.read(notes, &COLDKEY, take::parsed),
             };
             table.finish(notes);
-            if one.hotkey.is_some_and(|hotkey| !hotkeys.insert(hotkey)) {
+            if entry.hotkey.is_some_and(|hotkey| !hotkeys.insert(hotkey)) {
                 let (at, hint) = (format!("reserved[{index}].hotkey"), "Remove one of the two.");
                 notes.broken(&at, "is already reserved".into(), hint.into());
             }
-            self.reserved.push(one);
+            self.reserved.push(entry);
         }
     }
 
     /// Returns the uid of each of [`Spec::participants`]: its fixed uid, or else the lowest free
     /// one.
     pub(crate) fn of_nodes(&self, spec: &Spec) -> Vec<usize> {
-        let reserved = self.reserved.iter().filter_map(|one| one.uid);
+        let reserved = self.reserved.iter().filter_map(|entry| entry.uid);
         let taken: BTreeSet<_> = self.fixed.values().map(|(uid, _)| *uid).chain(reserved).collect();
         let mut free = (0..).filter(|uid| !taken.contains(uid));
         let fixed = |node: &NodeSpec| self.fixed.get(&node.name).map(|(uid, _)| *uid);
@@ -100,7 +101,7 @@ impl Uids {
     pub(super) fn assign(&mut self, notes: &mut Notes, spec: &Spec) {
         let names = spec.participants().map(|node| node.name.clone());
         self.by_name = names.zip(self.of_nodes(spec)).collect();
-        let reserved = self.reserved.iter().filter_map(|one| one.uid);
+        let reserved = self.reserved.iter().filter_map(|entry| entry.uid);
         let mut taken: BTreeSet<_> = self.by_name.values().copied().chain(reserved).collect();
         let burn = spec.external_burn_uid().filter(|uid| taken.insert(*uid));
         let mut free = (0..).filter(|uid| !taken.contains(uid));
@@ -108,18 +109,18 @@ impl Uids {
         let listed = self.reserved.len();
         self.reserved.extend(burn.map(|uid| Reserved { uid: Some(uid), ..Reserved::default() }));
         let mut names: BTreeSet<_> = spec.nodes.iter().map(|node| node.name.clone()).collect();
-        for (index, one) in self.reserved.iter_mut().enumerate() {
+        for (index, entry) in self.reserved.iter_mut().enumerate() {
             let at = |key| match index < listed {
                 true => format!("reserved[{index}].{key}"),
                 false => "payout.burn_uid".into(),
             };
-            let uid = *one.uid.get_or_insert_with(|| free.next().unwrap_or_default());
-            if one.name.is_empty() {
-                one.name = format!("uid-{uid}");
+            let uid = *entry.uid.get_or_insert_with(|| free.next().unwrap_or_default());
+            if entry.name.is_empty() {
+                entry.name = format!("uid-{uid}");
             }
-            let is_repeat = self.by_name.insert(one.name.clone(), uid) == Some(uid);
-            if !names.insert(one.name.clone()) && !is_repeat {
-                let rule = format!("the name {} is already used", one.name);
+            let is_repeat = self.by_name.insert(entry.name.clone(), uid) == Some(uid);
+            if !names.insert(entry.name.clone()) && !is_repeat {
+                let rule = format!("the name {} is already used", entry.name);
                 notes.broken(&at("name"), rule, "Choose another name.".into());
             }
             claims.push((uid, at("uid")));

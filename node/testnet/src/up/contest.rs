@@ -31,16 +31,16 @@ pub(super) struct Contest {
     /// The running `submit` command, which yields a line to print. Only one runs at a time, so that
     /// submissions queue in file order.
     submitting: JoinSet<String>,
-    asking: JoinSet<Option<Leaderboard>>,
+    polling: JoinSet<Option<Leaderboard>>,
     board: Option<Leaderboard>,
     /// Hotkey and epoch of each lost trial and change of leader that was already printed.
-    told: BTreeSet<(String, u64)>,
+    printed: BTreeSet<(String, u64)>,
 }
 
 impl Contest {
     pub(super) fn new(entries: Vec<Entry>) -> Self {
-        let (submitting, asking) = (JoinSet::new(), JoinSet::new());
-        Self { entries, started: 0, submitting, asking, board: None, told: BTreeSet::new() }
+        let (submitting, polling) = (JoinSet::new(), JoinSet::new());
+        Self { entries, started: 0, submitting, polling, board: None, printed: BTreeSet::new() }
     }
 
     pub(super) fn advance(&mut self, fleet: &Arc<Fleet>, screen: &mut Screen) {
@@ -48,8 +48,8 @@ impl Contest {
             screen.note(&line);
         }
         let seen = fleet.seen();
-        if let Some(Ok(Some(board))) = self.asking.try_join_next() {
-            self.tell(&board, &seen, screen);
+        if let Some(Ok(Some(board))) = self.polling.try_join_next() {
+            self.print_changes(&board, &seen, screen);
             self.board = Some(board);
         }
         let is_due = |entry: &&Entry| {
@@ -68,9 +68,10 @@ impl Contest {
         let newest = seen.newest();
         let mut running = seen.nodes.iter().filter(|node| node.life == Life::Running);
         let source = running.find(|node| node.held.contains_key(&newest));
-        if let Some(node) = source.filter(|_| self.asking.is_empty() && !self.has_seen(newest)) {
+        if let Some(node) = source.filter(|_| self.polling.is_empty() && !self.has_seen(newest)) {
             let api = node.record.api();
-            self.asking.spawn_blocking(move || Client::new(&api).ok()?.get("/v1/competition").ok());
+            self.polling
+                .spawn_blocking(move || Client::new(&api).ok()?.get("/v1/competition").ok());
         }
     }
 
@@ -79,9 +80,9 @@ impl Contest {
         self.board.as_ref().is_some_and(|board| board.epoch >= epoch)
     }
 
-    fn tell(&mut self, board: &Leaderboard, seen: &Observation, screen: &mut Screen) {
+    fn print_changes(&mut self, board: &Leaderboard, seen: &Observation, screen: &mut Screen) {
         if let Some(leader) = &board.leader
-            && self.told.insert((leader.hotkey.clone(), leader.since))
+            && self.printed.insert((leader.hotkey.clone(), leader.since))
         {
             let lead = show_true_lead(leader.scores.as_ref(), leader.lead_ppm, board.margin_ppm);
             let by = format!(", ahead by {lead}");
@@ -89,8 +90,8 @@ impl Contest {
             let name = name_of(seen, &leader.hotkey);
             screen.note(&format!("{name} took the lead in epoch {}{by}", leader.since));
         }
-        for lost in board.decided.iter().filter(|one| one.status == "lost") {
-            if self.told.insert((lost.hotkey.clone(), lost.decided_at)) {
+        for lost in board.decided.iter().filter(|submission| submission.status == "lost") {
+            if self.printed.insert((lost.hotkey.clone(), lost.decided_at)) {
                 let lead = show_true_lead(lost.scores.as_ref(), lost.lead_ppm, board.margin_ppm);
                 let (name, epoch) = (name_of(seen, &lost.hotkey), lost.decided_at);
                 screen.note(&format!(
@@ -112,12 +113,17 @@ impl Contest {
             ),
             None => "leader: none yet, so the miners' pay is burned\n".to_owned(),
         };
-        for one in board.challengers.iter().take(3) {
-            let lead = show_true_lead(one.scores.as_ref(), one.lead_ppm, board.margin_ppm);
+        for challenger in board.challengers.iter().take(3) {
+            let lead =
+                show_true_lead(challenger.scores.as_ref(), challenger.lead_ppm, board.margin_ppm);
             let lead = format!(", lead {lead}");
-            let lead = if one.epochs > 0 && board.leader.is_some() { lead.as_str() } else { "" };
-            let name = name_of(seen, &one.hotkey);
-            text += &format!("challenger: {name}, {} of {} epochs{lead}\n", one.epochs, one.hold);
+            let lead =
+                if challenger.epochs > 0 && board.leader.is_some() { lead.as_str() } else { "" };
+            let name = name_of(seen, &challenger.hotkey);
+            text += &format!(
+                "challenger: {name}, {} of {} epochs{lead}\n",
+                challenger.epochs, challenger.hold
+            );
         }
         text
     }
@@ -128,8 +134,8 @@ impl Contest {
             let (name, expected) = (&entry.node, entry.expect.as_ref()?);
             let hotkey = &seen.node(name)?.record.hotkey;
             let mut decided = self.board.iter().flat_map(|board| &board.decided);
-            let verdict = decided.find(|one| one.hotkey == *hotkey);
-            let status = verdict.map_or("undecided", |one| &one.status);
+            let verdict = decided.find(|submission| submission.hotkey == *hotkey);
+            let status = verdict.map_or("undecided", |submission| &submission.status);
             let paid = seen.paid(hotkey, u64::MAX);
             if status != expected {
                 Some(format!("the submission of {name} is {status}, but should be {expected}"))
@@ -170,8 +176,8 @@ async fn submit(fleet: Arc<Fleet>, entry: Entry) -> String {
             return format!("the validators have the submission of {name}{stopped}");
         }
         Ok(Ok(output)) => {
-            let said = String::from_utf8_lossy(&output.stderr);
-            problems::plain(said.find("error").map_or(&*said, |at| &said[at..]).trim())
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            problems::sanitise(stderr.find("error").map_or(&*stderr, |at| &stderr[at..]).trim())
         }
         Ok(Err(error)) => error.to_string(),
         Err(_) => format!("it was not fetched within {} s", limit.as_secs()),

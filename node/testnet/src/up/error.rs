@@ -8,7 +8,7 @@ use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
 
-use super::neurons::NeuronFault;
+use super::neurons::NeuronError;
 use crate::layout::Layout;
 use crate::setup::{SetupError, State};
 use crate::spec::SpecError;
@@ -115,7 +115,7 @@ impl Diagnose for UpError {
             Self::Silent { .. } => Code::TESTNET_NODE_SILENT,
             Self::System { source, .. } => {
                 let fault = source.get_ref().and_then(|inner| inner.downcast_ref::<MachineFault>());
-                let neuron = source.get_ref().and_then(|inner| inner.downcast_ref::<NeuronFault>());
+                let neuron = source.get_ref().and_then(|inner| inner.downcast_ref::<NeuronError>());
                 let code = fault.map(MachineFault::code).or(neuron.map(|fault| fault.code));
                 code.unwrap_or(Code::TESTNET_SYSTEM)
             }

@@ -23,7 +23,7 @@ pub(super) struct FirstWeights {
     limit_ms: u64,
     /// Number of epochs before the first weights.
     skipped: u64,
-    has_come: bool,
+    has_arrived: bool,
     /// The burn uid, if an incentive for it alone should not count as the first weights.
     ignored_uid: Option<u16>,
 }
@@ -31,7 +31,7 @@ pub(super) struct FirstWeights {
 impl FirstWeights {
     pub(super) fn new(limit_ms: Option<u64>, epoch_ms: u64) -> Self {
         let limit_ms = limit_ms.unwrap_or(WAIT_MS.max(epoch_ms.saturating_mul(WAIT_EPOCHS)));
-        Self { limit_ms, skipped: 0, has_come: false, ignored_uid: None }
+        Self { limit_ms, skipped: 0, has_arrived: false, ignored_uid: None }
     }
 
     pub(super) const fn ignoring(self, ignored_uid: Option<u16>) -> Self {
@@ -40,23 +40,24 @@ impl FirstWeights {
 
     /// Returns the first epoch with weights, or the last observed epoch if there is none yet.
     pub(super) fn first_epoch(&self) -> u64 {
-        self.skipped + u64::from(self.has_come)
+        self.skipped + u64::from(self.has_arrived)
     }
 
     /// Returns whether some epoch has given an incentive to a uid other than the ignored one.
-    pub(super) const fn has_come(&self) -> bool {
-        self.has_come
+    pub(super) const fn has_arrived(&self) -> bool {
+        self.has_arrived
     }
 
     /// Scans newly certified epochs, and returns how many of them precede the first weights.
     pub(super) fn advance(&mut self, seen: &Observation) -> u64 {
         let before = self.skipped;
-        while let Some(detail) = seen.epochs.get(&(self.skipped + 1)).filter(|_| !self.has_come) {
-            self.has_come = detail
+        while let Some(detail) = seen.epochs.get(&(self.skipped + 1)).filter(|_| !self.has_arrived)
+        {
+            self.has_arrived = detail
                 .rows
                 .iter()
                 .any(|row| row.incentive > 0 && Some(row.uid) != self.ignored_uid);
-            self.skipped += u64::from(!self.has_come);
+            self.skipped += u64::from(!self.has_arrived);
         }
         self.skipped - before
     }
@@ -68,7 +69,7 @@ impl FirstWeights {
         layout: &Layout,
         now_ms: u64,
     ) -> Option<String> {
-        if self.has_come || now_ms.saturating_sub(seen.genesis_ms) <= self.limit_ms {
+        if self.has_arrived || now_ms.saturating_sub(seen.genesis_ms) <= self.limit_ms {
             return None;
         }
         let limit = units::show_ms(self.limit_ms);
@@ -98,11 +99,11 @@ impl FirstWeights {
     /// Offsets the assertions' epochs so that they count from the first weights. `last` is the
     /// run's final epoch.
     pub(super) fn shift(&self, assertions: &[Assertion], last: u64) -> Vec<Assertion> {
-        let shift = |one: &Assertion| {
-            let (from, to) = one.epochs.of(last.saturating_sub(self.skipped));
+        let shift = |assertion: &Assertion| {
+            let (from, to) = assertion.epochs.of(last.saturating_sub(self.skipped));
             Assertion {
                 epochs: Epochs::Range(from + self.skipped, to + self.skipped),
-                ..one.clone()
+                ..assertion.clone()
             }
         };
         assertions.iter().map(shift).collect()
@@ -167,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn a_full_burn_is_named_and_starts_the_count_unless_its_uid_is_ignored() {
+    fn full_burn_counts_as_first_weights_unless_its_uid_is_ignored() {
         let (seen, layout) = (burn::tests::burning(100), Layout::new(Path::new("/no")).unwrap());
         assert_eq!(earned(&seen, &seen.epochs[&1]), "all of the miners' part was burned");
         assert_eq!(FirstWeights::new(None, 1).advance(&seen), 0);
@@ -180,9 +181,9 @@ mod tests {
     fn only_epochs_before_the_first_weights_are_skipped() {
         let paid = [false, false, false, true, false];
         let mut first = FirstWeights::new(None, 1);
-        let looks =
-            [1, 1, 3, 4, 5].map(|len| (first.advance(&run(&paid[..len])), first.has_come()));
-        assert_eq!(looks, [(1, false), (0, false), (2, false), (0, true), (0, true)]);
+        let samples =
+            [1, 1, 3, 4, 5].map(|len| (first.advance(&run(&paid[..len])), first.has_arrived()));
+        assert_eq!(samples, [(1, false), (0, false), (2, false), (0, true), (0, true)]);
 
         let assertion = |epochs| {
             format!(
@@ -191,8 +192,11 @@ mod tests {
         };
         let text = ["all", "last", "2..3"].map(assertion).concat();
         let spec = Spec::parse("t.toml", &text, &Flags::default()).unwrap();
-        let spans: Vec<_> =
-            first.shift(&spec.assertions, 7).iter().map(|one| one.epochs.of(7)).collect();
+        let spans: Vec<_> = first
+            .shift(&spec.assertions, 7)
+            .iter()
+            .map(|assertion| assertion.epochs.of(7))
+            .collect();
         assert_eq!(spans, [(4, 7), (7, 7), (5, 6)]);
     }
 

@@ -1,16 +1,16 @@
 //! `ganglion testnet up`: checks workers, sets up and starts nodes, monitors them, evaluates the
 //! run and shuts down.
 
-mod authorising;
+mod authorisation;
 mod contest;
 mod error;
 mod external;
-mod judge;
-mod loading;
-mod narrate;
+mod load_state;
 mod neurons;
+mod outcome;
 mod preflight;
 mod prepare;
+mod progress;
 mod start;
 
 use std::collections::BTreeMap;
@@ -24,15 +24,15 @@ use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
-use self::authorising::Authorising;
+use self::authorisation::GatewayAuthorisation;
 use self::contest::Contest;
 pub use self::error::UpError;
 use self::error::running;
 use self::external::FirstWeights;
-use self::judge::WarmUp;
-use self::loading::Loading;
-use self::narrate::Narrator;
+use self::load_state::LoadState;
 use self::neurons::{Launch, Neurons};
+use self::outcome::WarmUp;
+use self::progress::ProgressReporter;
 use self::start::Start;
 use super::assertions::Assertion;
 use super::control::{self, Orderer};
@@ -49,7 +49,7 @@ use super::spec::{Entrants, Spec};
 use super::summary::Summary;
 
 /// Maximum number of control commands in flight.
-const ORDERS_MAX: usize = 16;
+const COMMANDS_MAX: usize = 16;
 /// Number of log lines shown when a node exits unexpectedly.
 const LOG_LINES: usize = 8;
 
@@ -75,11 +75,11 @@ enum End {
     /// All running nodes have certified the requested epochs.
     Epochs,
     /// The run gave up waiting for the requested epochs, with this failure message.
-    Late(String),
+    TimedOut(String),
     /// The user stopped the run with a signal or `testnet down`.
-    Asked(&'static str),
+    Stopped(&'static str),
     /// No node is running any more.
-    Alone,
+    AllExited,
 }
 
 /// Runs a testnet until it ends, or until SIGINT, SIGTERM or SIGHUP. Returns a report if
@@ -92,7 +92,7 @@ pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
 }
 
 /// Runs a testnet like [`up`], but installs no signal handlers. The testnet stops when `stop`
-/// resolves, and prints its output as the reason.
+/// resolves, and logs the returned text as the reason.
 ///
 /// # Errors
 /// See [`UpError`].
@@ -168,7 +168,7 @@ pub(crate) async fn run(
         what: "listen on the control socket".into(),
         source,
     })?;
-    let ended = run.live(&listener, stop, &mut screen).await;
+    let ended = run.supervise(&listener, stop, &mut screen).await;
     screen.leave();
     if let Some(neurons) = &mut run.neurons {
         neurons.stop(&run.fleet, &mut screen);
@@ -182,9 +182,9 @@ pub(crate) async fn run(
     let _ = std::fs::remove_file(run.fleet.layout.socket());
     let end = ended?;
     match &end {
-        End::Asked(how) => screen.note(&format!("{how}: all nodes stopped")),
-        End::Alone => screen.note("no node is running any more"),
-        End::Epochs | End::Late(_) => screen.note("all nodes stopped"),
+        End::Stopped(how) => screen.note(&format!("{how}: all nodes stopped")),
+        End::AllExited => screen.note("no node is running any more"),
+        End::Epochs | End::TimedOut(_) => screen.note("all nodes stopped"),
     }
     run.report(seen, &end, &mut screen).await
 }
@@ -195,9 +195,9 @@ struct Run {
     batch_size: u32,
     /// The node polls in flight.
     replies: JoinSet<Reply>,
-    asked: BTreeMap<String, tokio::task::AbortHandle>,
-    orders: JoinSet<()>,
-    narrator: Narrator,
+    polls: BTreeMap<String, tokio::task::AbortHandle>,
+    commands: JoinSet<()>,
+    progress: ProgressReporter,
     /// `None` if the run is not extended while workers load.
     warm_up: Option<WarmUp>,
     /// Present only with external weights.
@@ -208,20 +208,20 @@ struct Run {
     /// When the first node reached the requested number of epochs.
     first_done: Option<Instant>,
     assertions: Vec<Assertion>,
-    loading: Loading,
+    load_state: LoadState,
     /// Present only if `[serving]` requires authorised gateways.
-    authorising: Option<Authorising>,
+    authorisation: Option<GatewayAuthorisation>,
     /// Present only under the leader rule.
     contest: Option<Contest>,
     /// Whether any node has the `offline` behaviour.
-    may_leave: bool,
-    leaving: Option<tokio::task::AbortHandle>,
+    has_offline_nodes: bool,
+    offline_task: Option<tokio::task::AbortHandle>,
     services: Services,
 }
 
 impl Run {
     /// Starts the nodes and monitors them until the run ends.
-    async fn live(
+    async fn supervise(
         &mut self,
         listener: &UnixListener,
         mut stop: Pin<&mut impl Future<Output = &'static str>>,
@@ -240,13 +240,13 @@ impl Run {
                     start.advance(&fleet, screen)?;
                     self.take_offline();
                     self.load(screen).await;
-                    self.ask();
-                    self.narrator.tell(&fleet.seen(), self.contest.as_ref(), screen);
+                    self.poll_nodes();
+                    self.progress.print(&fleet.seen(), self.contest.as_ref(), screen);
                     if let Some(contest) = &mut self.contest {
                         contest.advance(&fleet, screen);
                     }
-                    if let Some(authorising) = &mut self.authorising {
-                        authorising.advance(&fleet, screen);
+                    if let Some(authorisation) = &mut self.authorisation {
+                        authorisation.advance(&fleet, screen);
                     }
                     if let Some(neurons) = &mut self.neurons {
                         neurons.advance(&fleet, screen)?;
@@ -257,20 +257,20 @@ impl Run {
                         return Ok(end);
                     }
                 }
-                Some(reply) = self.replies.join_next() => self.take(reply),
-                Some(_) = self.orders.join_next() => {}
-                connection = listener.accept(), if self.orders.len() < ORDERS_MAX => {
+                Some(reply) = self.replies.join_next() => self.merge_reply(reply),
+                Some(_) = self.commands.join_next() => {}
+                connection = listener.accept(), if self.commands.len() < COMMANDS_MAX => {
                     if let Ok((stream, _)) = connection {
                         let fleet = Arc::clone(&fleet);
-                        self.orders.spawn(async move {
-                            if let Ok((orderer, order)) = Orderer::meet(stream).await {
-                                fleet.serve(orderer, order).await;
+                        self.commands.spawn(async move {
+                            if let Ok((client, order)) = Orderer::meet(stream).await {
+                                fleet.serve(client, order).await;
                             }
                         });
                     }
                 }
-                () = fleet.down() => return Ok(End::Asked("requested by `testnet down`")),
-                how = &mut stop => return Ok(End::Asked(how)),
+                () = fleet.down() => return Ok(End::Stopped("requested by `testnet down`")),
+                how = &mut stop => return Ok(End::Stopped(how)),
             }
         }
     }
@@ -278,7 +278,7 @@ impl Run {
     async fn load(&mut self, screen: &mut Screen) {
         let genesis = units::now_ms() >= self.fleet.seen().genesis_ms;
         let fleet = Arc::clone(&self.fleet);
-        self.loading.advance(&fleet, genesis, screen).await;
+        self.load_state.advance(&fleet, genesis, screen).await;
     }
 
     fn reap(&self, screen: &mut Screen) -> Result<(), UpError> {
@@ -297,25 +297,26 @@ impl Run {
     /// Spawns a task that stops the `offline` nodes that are due, unless the previous one is still
     /// running.
     fn take_offline(&mut self) {
-        let due = self.leaving.as_ref().is_none_or(tokio::task::AbortHandle::is_finished);
-        if due && self.may_leave {
+        let due = self.offline_task.as_ref().is_none_or(tokio::task::AbortHandle::is_finished);
+        if due && self.has_offline_nodes {
             let fleet = Arc::clone(&self.fleet);
-            self.leaving = Some(self.orders.spawn(async move { fleet.take_offline().await }));
+            self.offline_task =
+                Some(self.commands.spawn(async move { fleet.take_offline().await }));
         }
     }
 
-    fn ask(&mut self) {
+    fn poll_nodes(&mut self) {
         for question in self.fleet.seen().questions() {
-            let under_way = self.asked.get(&question.name).is_some_and(|task| !task.is_finished());
-            if !under_way {
+            let in_flight = self.polls.get(&question.name).is_some_and(|task| !task.is_finished());
+            if !in_flight {
                 let name = question.name.clone();
                 let task = self.replies.spawn_blocking(move || observe::ask(&question));
-                self.asked.insert(name, task);
+                self.polls.insert(name, task);
             }
         }
     }
 
-    fn take(&self, reply: Result<Reply, tokio::task::JoinError>) {
+    fn merge_reply(&self, reply: Result<Reply, tokio::task::JoinError>) {
         if let Ok(reply) = reply {
             self.fleet.seen().take(reply);
         }
@@ -349,7 +350,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_second_start_says_what_runs_and_how_to_stop_it() {
+    fn already_running_error_lists_nodes_and_how_to_stop() {
         let dir = tempfile::tempdir().unwrap();
         let layout = Layout::new(dir.path()).unwrap();
         let held = Lock::take(&layout).unwrap();

@@ -20,13 +20,13 @@ use crate::trial;
 use crate::trial::{Launcher, Trial};
 
 /// Minimum time from starting the nodes to genesis, if they have workers.
-const GENESIS_LEAST: Duration = Duration::from_secs(15);
+const GENESIS_DELAY_MIN: Duration = Duration::from_secs(15);
 /// Timeout for the worker check with `--genesis-in`. The startup time is not needed then, so only
 /// early failures matter.
-const QUICK: Duration = Duration::from_secs(5);
+const QUICK_CHECK_TIMEOUT: Duration = Duration::from_secs(5);
 /// A worker that takes longer than this to start may have downloaded files, which its next start
 /// will skip.
-const SLOW: Duration = Duration::from_secs(30);
+const SLOW_START: Duration = Duration::from_secs(30);
 
 /// The results of test-running the workers.
 #[derive(Debug, Default)]
@@ -38,7 +38,7 @@ pub(super) struct Preflight {
     /// Estimated CPU time for starting the workers of all nodes.
     work: Duration,
     /// Whether the subnet has no workers at all.
-    is_idle: bool,
+    has_no_workers: bool,
 }
 
 impl Preflight {
@@ -50,7 +50,7 @@ impl Preflight {
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
         if spec.has_external_weights() {
-            return Ok(Self { is_idle: true, ..Self::default() });
+            return Ok(Self { has_no_workers: true, ..Self::default() });
         }
         let mut found = Self::default();
         found.measure_miners(launcher, spec, screen).await?;
@@ -68,12 +68,12 @@ impl Preflight {
             return Ok(found);
         }
         screen.note("starting each worker once, to check it");
-        let limit = if quick { QUICK } else { Duration::MAX };
+        let limit = if quick { QUICK_CHECK_TIMEOUT } else { Duration::MAX };
         let Some(mut start) = start_all(launcher, spec, &distinct, limit, screen).await? else {
             return Ok(found);
         };
         screen.note(&format!("all workers were ready after {:.1} s", start.wall.as_secs_f64()));
-        if start.wall > SLOW {
+        if start.wall > SLOW_START {
             screen.note("starting them again, to see whether they load faster from their caches");
             let again = start_all(launcher, spec, &distinct, start.wall / 3, screen).await?;
             start = again.unwrap_or(start);
@@ -123,7 +123,7 @@ impl Preflight {
         let cores = count(std::thread::available_parallelism().map_or(1, std::num::NonZero::get));
         let nodes = Duration::from_secs(1).saturating_mul(count(nodes)) / cores;
         let workers = (self.work.saturating_mul(2) / cores).max(self.slowest + self.slowest / 8);
-        let least = if self.is_idle { Duration::ZERO } else { GENESIS_LEAST };
+        let least = if self.has_no_workers { Duration::ZERO } else { GENESIS_DELAY_MIN };
         (Duration::from_secs(5) + nodes + workers).max(least)
     }
 }
@@ -147,8 +147,8 @@ pub(super) async fn check_competition(
     settings.runner = split_words(&command).unwrap_or_default();
     let mut subnet = subnet_of(&"0".repeat(64), &manifest.task, &rules);
     // Allow extra time, because the first start loads the interpreter with a cold disk cache.
-    let limits = Limits { time: SLOW, ..limits_of(&rules) };
-    subnet.load_time = subnet.load_time.max(Some(SLOW));
+    let limits = Limits { time: SLOW_START, ..limits_of(&rules) };
+    subnet.load_time = subnet.load_time.max(Some(SLOW_START));
     Sandbox::new(settings).check(&limits, &subnet).await.map_err(|fault| UpError::System {
         what: "run submissions".into(),
         source: std::io::Error::other(fault),
@@ -241,9 +241,9 @@ mod tests {
 
     #[test]
     fn genesis_waits_for_slow_workers() {
-        assert_eq!(Preflight::default().time_to_genesis(2), GENESIS_LEAST);
+        assert_eq!(Preflight::default().time_to_genesis(2), GENESIS_DELAY_MIN);
         let busy = Preflight { work: Duration::from_secs(40_000), ..Preflight::default() };
-        assert!(busy.time_to_genesis(11) > GENESIS_LEAST);
+        assert!(busy.time_to_genesis(11) > GENESIS_DELAY_MIN);
         // More cores do not help a worker that waits for a disk or a server.
         let waiting = Preflight { slowest: Duration::from_secs(90), ..Preflight::default() };
         assert!(waiting.time_to_genesis(2) > Duration::from_secs(100));

@@ -8,14 +8,14 @@ use ganglion_base::units;
 use ganglion_config::manifest;
 use tokio::task::JoinSet;
 
-use super::authorising::Authorising;
+use super::authorisation::GatewayAuthorisation;
 use super::contest::Contest;
 use super::external::{self, FirstWeights};
-use super::judge::WarmUp;
-use super::loading::Loading;
-use super::narrate::Narrator;
+use super::load_state::LoadState;
 use super::neurons::{Launch, Neurons};
+use super::outcome::WarmUp;
 use super::preflight::{self, Preflight};
+use super::progress::ProgressReporter;
 use super::{Options, Run, UpError};
 use crate::fleet::Fleet;
 use crate::layout::Layout;
@@ -40,7 +40,7 @@ impl Run {
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
         let Options { layout, mut spec, genesis_in, epochs, .. } = options;
-        entrants.package.iter().try_for_each(|one| one.publish(&spec, &layout, &mut base))?;
+        entrants.package.iter().try_for_each(|source| source.publish(&spec, &layout, &mut base))?;
         let services = Services::start(&mut spec, &layout, screen).await?;
         let launcher = Launcher::before_genesis(ganglion, base.task.clone(), &spec);
         let is_external = spec.has_external_weights();
@@ -51,10 +51,11 @@ impl Run {
         let mut ports = Ports::default();
         let made = spec.nodes.iter().map(|node| setup::make_node(&layout, node, &mut ports));
         let made: Vec<Made> = made.collect::<Result<_, _>>()?;
-        let of_nodes = made.iter().filter_map(|one| one.participant.clone());
-        base.participants = setup::arrange(&spec, &entrants, of_nodes)?;
+        let of_nodes = made.iter().filter_map(|node| node.participant.clone());
+        base.participants = setup::arrange_by_uid(&spec, &entrants, of_nodes)?;
         let scope = Scope { spec: &spec, parts: &entrants };
-        let prepare = |it| Neurons::prepare(it, scope, &base.participants, (&layout, &mut ports));
+        let prepare =
+            |launch| Neurons::prepare(launch, scope, &base.participants, (&layout, &mut ports));
         let neurons = launch.map(prepare).transpose()?;
         let wait = genesis_in.unwrap_or_else(|| preflight.time_to_genesis(made.len()));
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
@@ -62,7 +63,7 @@ impl Run {
         write(&layout, &made, &text, (&spec, &entrants))?;
         screen.note(&schedule(&base, wait.as_secs()));
         neurons.iter().for_each(|_| screen.note(&chain(&spec, &entrants)));
-        explorer_url(made.iter().map(|one| &one.record)).inspect(|note| screen.note(note));
+        explorer_url(made.iter().map(|node| &node.record)).inspect(|note| screen.note(note));
         base_url(&base, &made).inspect(|note| screen.note(note));
         // Release the ports only now, so that no other process could take them during setup.
         drop(ports);
@@ -80,9 +81,9 @@ impl Run {
             epochs,
             batch_size: base.task.batch_size,
             replies: JoinSet::new(),
-            asked: BTreeMap::new(),
-            orders: JoinSet::new(),
-            narrator: Narrator::new(is_external),
+            polls: BTreeMap::new(),
+            commands: JoinSet::new(),
+            progress: ProgressReporter::new(is_external),
             warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
             first_weights: is_external.then(|| {
                 FirstWeights::new(spec.worker_startup_ms, base.epoch_ms).ignoring(ignored_uid)
@@ -90,17 +91,17 @@ impl Run {
             neurons,
             reserved: reserved(&base, &entrants),
             first_done: None,
-            loading: Loading::new(spec.load_of(epochs)),
-            authorising: (base.hyperparameters.extensions.least_stake > 0)
-                .then(Authorising::default),
+            load_state: LoadState::new(spec.load_of(epochs)),
+            authorisation: (base.hyperparameters.extensions.least_stake > 0)
+                .then(GatewayAuthorisation::default),
             contest: base
                 .hyperparameters
                 .extensions
                 .leader_rule()
                 .map(|_| Contest::new(entrants.entries)),
             assertions: spec.assertions,
-            may_leave: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
-            leaving: None,
+            has_offline_nodes: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
+            offline_task: None,
             services,
         })
     }
@@ -129,9 +130,9 @@ fn chain(spec: &Spec, parts: &Entrants) -> String {
 
 /// Returns a node view for each reserved uid, so that assertions can measure it.
 fn reserved(base: &ganglion_types::Manifest, parts: &Entrants) -> Vec<NodeView> {
-    let views = parts.uids.reserved.iter().filter_map(|one| {
-        let keys = base.participants.get(one.uid?)?;
-        Some(NodeView::new(NodeRecord::new(&one.as_node(), keys.hotkey, keys.coldkey)))
+    let views = parts.uids.reserved.iter().filter_map(|entry| {
+        let keys = base.participants.get(entry.uid?)?;
+        Some(NodeView::new(NodeRecord::new(&entry.as_node(), keys.hotkey, keys.coldkey)))
     });
     views.collect()
 }
@@ -141,10 +142,10 @@ fn observation(
     made: Vec<Made>,
     preflight: &Preflight,
 ) -> Observation {
-    let nodes = made.into_iter().map(|one| {
-        let model = one.record.model.as_ref().filter(|_| one.record.role == Role::Miner);
+    let nodes = made.into_iter().map(|node| {
+        let model = node.record.model.as_ref().filter(|_| node.record.role == Role::Miner);
         let accuracy = model.and_then(|model| preflight.accuracy.get(model).copied());
-        NodeView { accuracy, ..NodeView::new(one.record) }
+        NodeView { accuracy, ..NodeView::new(node.record) }
     });
     Observation {
         subnet: base.subnet_id().to_hex(),
@@ -186,7 +187,7 @@ fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> Str
 fn base_url(manifest: &ganglion_types::Manifest, made: &[Made]) -> Option<String> {
     let task = manifest.task.task_type.as_str();
     ganglion_openai::Route::ALL.iter().find(|route| route.task() == task)?;
-    let observer = made.iter().find(|one| one.record.role == Role::Observer)?;
+    let observer = made.iter().find(|node| node.record.role == Role::Observer)?;
     let params = manifest.task.params.as_ref().map(ganglion_api::params_json).unwrap_or_default();
     Some(format!(
         "OpenAI base URL: {}/v1, model {:?}",
@@ -202,7 +203,8 @@ fn write(
     (spec, entrants): (&Spec, &Entrants),
 ) -> Result<(), UpError> {
     let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
-    let bootnodes: Vec<&NodeRecord> = made.iter().map(|one| &one.record).filter(is_boot).collect();
+    let bootnodes: Vec<&NodeRecord> =
+        made.iter().map(|node| &node.record).filter(is_boot).collect();
     ganglion_base::files::write_atomic(
         &layout.manifest(),
         text.as_bytes(),
@@ -210,11 +212,11 @@ fn write(
         true,
     )?;
     let has_probes = spec.pack().is_some_and(ganglion_packs::Pack::has_probes);
-    let audit = has_probes.then(|| Audit::new(made.iter().map(|one| &one.record))).transpose()?;
-    for one in made {
-        let worker = one.record.model.as_ref().filter(|_| !spec.has_external_weights());
+    let audit = has_probes.then(|| Audit::new(made.iter().map(|node| &node.record))).transpose()?;
+    for node in made {
+        let worker = node.record.model.as_ref().filter(|_| !spec.has_external_weights());
         let model = worker.map(|model| spec.resolve(model));
-        let record = NodeRecord { model, ..one.record.clone() };
+        let record = NodeRecord { model, ..node.record.clone() };
         let mut settings = spec.node_settings();
         if entrants.hosts.contains(&record.name) {
             settings.push(("host_leader", "true".into()));

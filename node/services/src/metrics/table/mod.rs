@@ -169,7 +169,7 @@ pub fn all() -> impl Iterator<Item = &'static Metric> {
 }
 
 /// Returns the allowlist of libp2p's own metrics. Others are not exported.
-pub(super) const fn of_libp2p() -> &'static [Metric] {
+pub(super) const fn libp2p_metrics() -> &'static [Metric] {
     libp2p::LIBP2P.metrics
 }
 
@@ -226,7 +226,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_are_ours_unlike_and_tell_kind_and_unit() {
+    fn names_are_unique_and_follow_prometheus_conventions() {
         let mut names = BTreeSet::new();
         for metric in all() {
             let name = metric.name;
@@ -257,9 +257,9 @@ mod tests {
     }
 
     /// Returns the fixed values of a metric's label.
-    fn words_of(metric: &str, label: &str) -> Vec<&'static str> {
-        let metric = all().find(|one| one.name == metric).unwrap();
-        let label = metric.labels.iter().find(|one| one.name == label).unwrap();
+    fn label_values(metric: &str, label: &str) -> Vec<&'static str> {
+        let metric = all().find(|entry| entry.name == metric).unwrap();
+        let label = metric.labels.iter().find(|entry| entry.name == label).unwrap();
         match label.values {
             Values::Of(words) => words.to_vec(),
             Values::AtMost(..) => panic!("{label:?}"),
@@ -267,16 +267,16 @@ mod tests {
     }
 
     #[test]
-    fn words_of_labels_are_those_of_the_code() {
+    fn label_values_match_their_enums() {
         let mut kinds = ItemKind::ALL.map(ItemKind::name).to_vec();
         kinds.push("unknown");
-        assert_eq!(words_of("ganglion_items_total", "kind"), kinds);
+        assert_eq!(label_values("ganglion_items_total", "kind"), kinds);
         let mut results = vec!["accepted"];
         results.extend(Rejection::ALL.map(Rejection::name));
-        assert_eq!(words_of("ganglion_items_total", "result"), results);
+        assert_eq!(label_values("ganglion_items_total", "result"), results);
         let statuses = MarkingStatus::ALL.map(MarkingStatus::name);
-        assert_eq!(words_of("ganglion_own_marking_status", "status"), statuses);
+        assert_eq!(label_values("ganglion_own_marking_status", "status"), statuses);
         let topics = ganglion_p2p::Topic::ALL.map(ganglion_p2p::Topic::name);
-        assert_eq!(words_of("ganglion_p2p_gossip_messages_total", "topic"), topics);
+        assert_eq!(label_values("ganglion_p2p_gossip_messages_total", "topic"), topics);
     }
 }

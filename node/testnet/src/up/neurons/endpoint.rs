@@ -58,7 +58,8 @@ impl Endpoint {
         self.log.seek(io::SeekFrom::Start(start + bytes.len() as u64))?;
         let text = String::from_utf8_lossy(&bytes);
         let has_url = |line| {
-            serde_json::from_str::<serde_json::Value>(line).is_ok_and(|one| one["url"].is_string())
+            serde_json::from_str::<serde_json::Value>(line)
+                .is_ok_and(|json| json["url"].is_string())
         };
         self.is_ready = self.is_ready || text.lines().any(has_url);
         Ok(text.lines().filter_map(|line| line.strip_prefix(WARNING)).map(Into::into).collect())

@@ -45,13 +45,13 @@ const LINK_TIME: Duration = Duration::from_secs(60);
 /// An error that prevents neurons from running, carried as the source of an [`UpError::System`].
 #[derive(Debug, thiserror::Error)]
 #[error("{reason}")]
-pub(super) struct NeuronFault {
+pub(super) struct NeuronError {
     pub(super) code: Code,
     reason: String,
 }
 
-fn cannot(what: String, code: Code, reason: String) -> UpError {
-    UpError::System { what, source: io::Error::other(NeuronFault { code, reason }) }
+fn neuron_error(what: String, code: Code, reason: String) -> UpError {
+    UpError::System { what, source: io::Error::other(NeuronError { code, reason }) }
 }
 
 /// The launcher and working directory for starting neurons.
@@ -79,7 +79,7 @@ impl Launch {
         for (node, plan) in neurons() {
             if let Some(reason) = missing_path(&plan, &dir) {
                 let what = format!("run the neuron of {}", node.name);
-                return Err(cannot(what, Code::TESTNET_SCRIPT, reason));
+                return Err(neuron_error(what, Code::TESTNET_SCRIPT, reason));
             }
         }
         let path = ganglion_worker::search_path().or_else(|| std::env::var_os("PATH"));
@@ -87,7 +87,7 @@ impl Launch {
         let launcher = find_launcher(dirs.chain(ganglion.parent().map(Into::into)));
         let launcher = launcher.ok_or_else(|| {
             let reason = format!("the launcher {LAUNCHER} is not on PATH");
-            cannot("run neurons".into(), Code::TESTNET_LAUNCHER, reason)
+            neuron_error("run neurons".into(), Code::TESTNET_LAUNCHER, reason)
         })?;
         Ok(Some(Self { launcher, dir }))
     }
@@ -96,13 +96,13 @@ impl Launch {
 /// Returns an error message for the first missing script or directory. Skips paths that contain a
 /// placeholder, or that a setup step may create.
 fn missing_path(plan: &NodePlan, project: &Path) -> Option<String> {
-    let early = plan.processes.split_inclusive(|one| one.kind == Kind::Setup).next()?;
-    early.iter().filter(|one| !one.dir.contains('{')).find_map(|one| {
-        let (dir, first) = (project.join(&one.dir), one.words.first()?);
-        if !one.dir.is_empty() && !dir.is_dir() {
+    let early = plan.processes.split_inclusive(|process| process.kind == Kind::Setup).next()?;
+    early.iter().filter(|process| !process.dir.contains('{')).find_map(|process| {
+        let (dir, first) = (project.join(&process.dir), process.words.first()?);
+        if !process.dir.is_empty() && !dir.is_dir() {
             return Some(format!("there is no directory {}", dir.display()));
         }
-        let is_path = if one.is_program { first.contains('/') } else { first != "-m" };
+        let is_path = if process.is_program { first.contains('/') } else { first != "-m" };
         (is_path && !first.contains('{') && !dir.join(first).is_file())
             .then(|| format!("there is no file {}", dir.join(first).display()))
     })
@@ -174,7 +174,7 @@ impl Neurons {
             Links::Certified => {
                 for node in &mut self.nodes {
                     node.reap(fleet, screen);
-                    node.follow(&self.launch.launcher, self.linked_by, fleet, screen);
+                    node.supervise(&self.launch.launcher, self.linked_by, fleet, screen);
                 }
             }
         }
@@ -201,7 +201,7 @@ impl Neurons {
             let (what, api) = (format!("link the wallet of {name}"), api.clone());
             tasks.spawn(async move {
                 let linked = link(command, api, limit).await;
-                linked.map_err(|reason| cannot(what, Code::TESTNET_LINK, reason))
+                linked.map_err(|reason| neuron_error(what, Code::TESTNET_LINK, reason))
             });
         }
         self.links = Links::Pending(tasks);
@@ -230,8 +230,10 @@ async fn link(mut command: Command, api: String, limit: Duration) -> Result<u64,
         output.map_err(|_| format!("it was not certified within {} s", limit.as_secs()))?;
     let output = output.map_err(|error| error.to_string())?;
     if !output.status.success() {
-        let said = String::from_utf8_lossy(&output.stderr);
-        return Err(problems::plain(said.find("error").map_or(&*said, |at| &said[at..]).trim()));
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        return Err(problems::sanitise(
+            stderr.find("error").map_or(&*stderr, |at| &stderr[at..]).trim(),
+        ));
     }
     let status =
         tokio::task::spawn_blocking(move || Client::new(&api)?.get::<Status>("/v1/status"));

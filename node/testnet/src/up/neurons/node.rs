@@ -79,7 +79,7 @@ pub(super) struct NodeNeurons {
 impl NodeNeurons {
     /// Starts the endpoint and jobs once the node has certified epoch `linked_by`, and kills them
     /// when the node stops.
-    pub(super) fn follow(
+    pub(super) fn supervise(
         &mut self,
         launcher: &Path,
         linked_by: u64,

@@ -88,16 +88,17 @@ impl Preparation<'_> {
             }
             self.define(name, UID_FIELDS, [name.clone(), uid.to_string(), hotkey, coldkey]);
         }
-        for (one, uid) in parts.uids.reserved.iter().filter_map(|one| Some((one, one.uid?))) {
+        for (entry, uid) in parts.uids.reserved.iter().filter_map(|entry| Some((entry, entry.uid?)))
+        {
             let given =
-                [one.hotkey.map(|key| key.to_string()), one.coldkey.map(|key| key.to_string())];
+                [entry.hotkey.map(|key| key.to_string()), entry.coldkey.map(|key| key.to_string())];
             aliases
                 .extend(keys(uid).into_iter().zip(given).filter_map(|(key, to)| Some((key, to?))));
             let [hotkey, coldkey] = keys(uid).map(|key| aliases.get(&key).cloned().unwrap_or(key));
             self.define(
-                &one.name,
+                &entry.name,
                 UID_FIELDS,
-                [one.name.clone(), uid.to_string(), hotkey, coldkey],
+                [entry.name.clone(), uid.to_string(), hotkey, coldkey],
             );
         }
         files::create_private_dir(&self.layout.aliases().with_file_name(""))?;
@@ -109,7 +110,7 @@ impl Preparation<'_> {
             let mut endpoint_options = vec![listen, format!("--tempo={tempo}")];
             // Without a netuid in the file, a neuron may choose its own.
             endpoint_options.extend(netuid.map(|netuid| format!("--netuid={netuid}")));
-            let jobs = plan.processes.iter().map(|one| self.job(name, &plan, one));
+            let jobs = plan.processes.iter().map(|spec| self.job(name, &plan, spec));
             all.push(NodeNeurons {
                 name: name.clone(),
                 wallet_hotkey: plan.wallet_hotkey().into(),
@@ -174,13 +175,14 @@ impl Preparation<'_> {
         })
     }
 
-    fn job(&mut self, node: &str, plan: &NodePlan, one: &ProcessSpec) -> Result<Job, UpError> {
-        let mut arguments = Vec::from_iter(one.is_program.then(|| "--exec".to_owned()));
-        for word in &one.words {
-            arguments.push(self.expand(word, node, one.at.is_some())?);
+    fn job(&mut self, node: &str, plan: &NodePlan, spec: &ProcessSpec) -> Result<Job, UpError> {
+        let mut arguments = Vec::from_iter(spec.is_program.then(|| "--exec".to_owned()));
+        for word in &spec.words {
+            arguments.push(self.expand(word, node, spec.at.is_some())?);
         }
         let lacks = |option: &str| {
-            one.has_options && !one.words.iter().any(|word| word.split('=').next() == Some(option))
+            spec.has_options
+                && !spec.words.iter().any(|word| word.split('=').next() == Some(option))
         };
         for (option, value) in OPTIONS.into_iter().filter(|(option, _)| lacks(option)) {
             arguments.extend([option.into(), self.expand(value, node, true)?]);
@@ -189,11 +191,11 @@ impl Preparation<'_> {
             arguments.extend([option.into(), text(&self.layout.node(node).join("neuron"))]);
         }
         // Create the log now, because `testnet logs` discovers processes by their log files.
-        process::append_to(&self.layout.process_log(node, &one.name))
+        process::append_to(&self.layout.process_log(node, &spec.name))
             .map_err(creating("log", node))?;
-        let dir = self.project.join(self.expand(&one.dir, node, true)?).components().collect();
-        let env = self.env(node, [&self.scope.parts.neurons.env, &plan.env, &one.env])?;
-        Ok(Job { name: one.name.clone(), kind: one.kind, arguments, dir, env })
+        let dir = self.project.join(self.expand(&spec.dir, node, true)?).components().collect();
+        let env = self.env(node, [&self.scope.parts.neurons.env, &plan.env, &spec.env])?;
+        Ok(Job { name: spec.name.clone(), kind: spec.kind, arguments, dir, env })
     }
 
     /// Returns the default environment variables followed by the `given` ones. Later entries take

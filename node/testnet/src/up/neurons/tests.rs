@@ -23,7 +23,7 @@ fn prepare(more: &str) -> (TempDir, Layout, Vec<NodeNeurons>) {
     let text = format!("{NODES}{more}");
     let (spec, parts) = Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
     let keys = spec.participants().map(|_| setup::keyless_miner().unwrap());
-    let participants = setup::arrange(&spec, &parts, keys).unwrap();
+    let participants = setup::arrange_by_uid(&spec, &parts, keys).unwrap();
     let preparation = Preparation {
         scope: Scope { spec: &spec, parts: &parts },
         layout: &layout,
@@ -88,7 +88,7 @@ fn placeholders_and_variables_reach_every_process() {
 }
 
 #[test]
-fn a_home_has_the_wallet_and_all_of_the_users_files_but_wallets() {
+fn home_links_user_files_except_real_wallets() {
     let file = "neuron = 'm.py ~/.bittensor/wallets'\nwallet = 'w'\nwallet_hotkey = 'h'";
     let (root, layout, nodes) = prepare(file);
     let has = |path| layout.node("m1").join(".home").join(path).exists();
@@ -99,7 +99,7 @@ fn a_home_has_the_wallet_and_all_of_the_users_files_but_wallets() {
 }
 
 /// A script that mocks both the endpoint and the launcher.
-const STAND_IN: &str = r#"#!/bin/sh
+const MOCK_PROGRAM: &str = r#"#!/bin/sh
 [ $1 = run ] && shift 2 && exec "$@"
 mkdir "$0.crashed" && exit 3
 echo '{"url": ""}'
@@ -116,7 +116,7 @@ async fn processes_wait_for_the_endpoint_and_for_setup_and_restart_with_their_no
     let (node, program) = (&mut nodes[0], root.path().join("program"));
     // Write the script from a subprocess. Otherwise another test's child could inherit the open
     // file, and running it would fail with `ETXTBSY`.
-    let write = ["-c", r#"printf %s "$0" > "$1"; chmod +x "$1""#, STAND_IN];
+    let write = ["-c", r#"printf %s "$0" > "$1"; chmod +x "$1""#, MOCK_PROGRAM];
     Command::new("sh").args(write).arg(&program).status().await.unwrap();
     let seen: Observation = crate::table::tests::observation();
     let status = seen.nodes[1].status.clone();
@@ -125,7 +125,7 @@ async fn processes_wait_for_the_endpoint_and_for_setup_and_restart_with_their_no
     for _ in 0..2 {
         while node.failure.is_none() {
             node.reap(&fleet, screen);
-            node.follow(&program, 1, &fleet, screen);
+            node.supervise(&program, 1, &fleet, screen);
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
         let failure = node.failure.take().unwrap();
@@ -142,12 +142,12 @@ async fn processes_wait_for_the_endpoint_and_for_setup_and_restart_with_their_no
     let once = ["made\n", "subtensor: warning: dropped\n", ""];
     assert_eq!(["b", "c", "d"].map(log), once.map(|text| text.repeat(2)));
     let warnings: Vec<_> =
-        problems::up_to(&fleet.seen(), 0).into_iter().map(|one| one.message).collect();
+        problems::up_to(&fleet.seen(), 0).into_iter().map(|problem| problem.message).collect();
     assert_eq!(warnings, ["the endpoint exited (exit code 3) and was restarted", "dropped"]);
 }
 
 #[test]
-fn the_launcher_is_the_first_that_can_be_executed() {
+fn finds_the_first_executable_launcher() {
     let root = tempfile::tempdir().unwrap();
     let dirs = ["none", "plain", "first", "second"].map(|name| root.path().join(name));
     assert_eq!(find_launcher(dirs.iter().cloned()), None);
@@ -160,7 +160,7 @@ fn the_launcher_is_the_first_that_can_be_executed() {
 }
 
 #[test]
-fn a_script_is_looked_for_beside_the_testnet_file() {
+fn resolves_scripts_relative_to_the_testnet_file() {
     let text = "[[node]]\nname = 'm'\nrole = 'miner'\nneuron = 'm.py'\n";
     let spec = Spec::parse("/no/t.toml", text, &Flags::default()).unwrap();
     let error =

@@ -10,7 +10,7 @@ use crate::screen::Screen;
 
 /// The state of the load generator.
 #[derive(Debug)]
-pub(super) enum Loading {
+pub(super) enum LoadState {
     /// The testnet file has no `[load]` table.
     None,
     /// The generator is waiting for genesis.
@@ -21,7 +21,7 @@ pub(super) enum Loading {
     Ended(Result<Report, String>),
 }
 
-impl Loading {
+impl LoadState {
     pub(super) fn new(plan: Option<Plan>) -> Self {
         plan.map_or(Self::None, Self::Waiting)
     }

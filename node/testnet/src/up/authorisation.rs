@@ -14,13 +14,13 @@ use crate::spec::Role;
 use crate::{problems, process};
 
 #[derive(Debug, Default)]
-pub(super) struct Authorising {
+pub(super) struct GatewayAuthorisation {
     has_started: bool,
     /// The running `gateway authorise` command, which yields a line to print.
     running: JoinSet<String>,
 }
 
-impl Authorising {
+impl GatewayAuthorisation {
     pub(super) fn advance(&mut self, fleet: &Arc<Fleet>, screen: &mut Screen) {
         if let Some(Ok(line)) = self.running.try_join_next() {
             screen.note(&line);
@@ -53,7 +53,7 @@ impl Authorising {
                 Ok(output) if output.status.success() => {
                     return format!("miners now serve {names}");
                 }
-                Ok(output) => problems::plain(String::from_utf8_lossy(&output.stderr).trim()),
+                Ok(output) => problems::sanitise(String::from_utf8_lossy(&output.stderr).trim()),
                 Err(error) => error.to_string(),
             };
             format!("{name} could not authorise {names}: {why}")

@@ -79,11 +79,11 @@ impl Run {
 
     /// Extends the run by each epoch before the first external weights.
     pub(super) fn wait_for_weights(&mut self, screen: &mut Screen) {
-        let first = self.first_weights.as_mut().filter(|first| !first.has_come());
+        let first = self.first_weights.as_mut().filter(|first| !first.has_arrived());
         let (Some(first), Some(wanted)) = (first, &mut self.epochs) else { return };
         *wanted += first.advance(&self.fleet.seen());
         self.first_done = None;
-        if first.has_come() {
+        if first.has_arrived() {
             screen.note(&format!(
                 "the first weights are certified: the run ends with epoch {wanted}"
             ));
@@ -92,8 +92,8 @@ impl Run {
 
     /// Returns a failure message if a neuron exited or the timeout passed before the first external
     /// weights.
-    fn gives_up_on_weights(&self, seen: &Observation) -> Option<String> {
-        let first = self.first_weights.as_ref().filter(|first| !first.has_come())?;
+    fn first_weights_failure(&self, seen: &Observation) -> Option<String> {
+        let first = self.first_weights.as_ref().filter(|first| !first.has_arrived())?;
         let exit = self.neurons.iter().flat_map(Neurons::failures).next();
         exit.or_else(|| first.overdue(seen, &self.fleet.layout, units::now_ms()))
     }
@@ -102,7 +102,7 @@ impl Run {
     pub(super) fn end(&mut self) -> Option<End> {
         let was_started = |node: &NodeView| node.starts > 0 || node.record.behaviour.never_starts();
         if !self.fleet.is_alive() && self.fleet.seen().nodes.iter().all(was_started) {
-            return Some(End::Alone);
+            return Some(End::AllExited);
         }
         let wanted = self.epochs?;
         let seen = self.fleet.seen();
@@ -111,11 +111,11 @@ impl Run {
         let known = seen.epochs.range(1..=wanted).count() as u64 == wanted
             && seen.metagraph.as_ref().is_some_and(|metagraph| metagraph.epoch >= wanted);
         let known = known && self.contest.as_ref().is_none_or(|contest| contest.has_seen(wanted));
-        if everywhere && known && self.loading.is_over() {
+        if everywhere && known && self.load_state.is_over() {
             return Some(End::Epochs);
         }
-        if let Some(sentence) = self.gives_up_on_weights(&seen) {
-            return Some(End::Late(sentence));
+        if let Some(sentence) = self.first_weights_failure(&seen) {
+            return Some(End::TimedOut(sentence));
         }
         let epoch = Duration::from_millis(seen.epoch_ms);
         if seen.newest() >= wanted {
@@ -125,7 +125,7 @@ impl Run {
                     .filter(|node| node.certified() < wanted)
                     .map(|node| node.record.name.as_str())
                     .collect();
-                return Some(End::Late(format!(
+                return Some(End::TimedOut(format!(
                     "nodes fell behind: {} did not catch up within {} s",
                     late.join(", "),
                     first.elapsed().as_secs()
@@ -135,7 +135,7 @@ impl Run {
         let since_genesis = units::now_ms().saturating_sub(seen.genesis_ms);
         let limit = (wanted + 2).saturating_mul(2).saturating_mul(seen.epoch_ms) + 60_000;
         if since_genesis > limit {
-            return Some(End::Late(format!(
+            return Some(End::TimedOut(format!(
                 "timed out waiting for {wanted} epochs: {} certified in {}",
                 seen.newest(),
                 units::show_ms(since_genesis / 1_000 * 1_000)
@@ -155,7 +155,7 @@ impl Run {
         let Some(wanted) = self.epochs else { return Ok(None) };
         let (wanted, assertions) = match &self.first_weights {
             None => (wanted, self.assertions.clone()),
-            Some(first) if first.has_come() => (wanted, first.shift(&self.assertions, wanted)),
+            Some(first) if first.has_arrived() => (wanted, first.shift(&self.assertions, wanted)),
             // No weights ever arrived, so check only the epochs that all nodes have, and skip the
             // assertions.
             Some(_) => {
@@ -167,15 +167,15 @@ impl Run {
         let mut failures = evidence.failures();
         match end {
             End::Epochs => {}
-            End::Late(sentence) => failures.insert(0, sentence.clone()),
-            End::Asked(how) => failures.insert(
+            End::TimedOut(sentence) => failures.insert(0, sentence.clone()),
+            End::Stopped(how) => failures.insert(
                 0,
                 format!(
                     "the run was stopped early: {how}, with {} epochs certified",
                     seen.newest()
                 ),
             ),
-            End::Alone => failures.insert(0, "all nodes exited before the run ended".into()),
+            End::AllExited => failures.insert(0, "all nodes exited before the run ended".into()),
         }
         for exit in self.neurons.iter().flat_map(Neurons::failures) {
             if !failures.contains(&exit) {
@@ -186,10 +186,10 @@ impl Run {
             failures.extend(problems::nobody_scored(&seen, wanted));
         }
         failures.extend(self.contest.iter().flat_map(|contest| contest.failures(&seen)));
-        let judge = |one| measure::judge_one(&seen, &self.reserved, one, wanted);
+        let judge = |assertion| measure::evaluate(&seen, &self.reserved, assertion, wanted);
         let outcomes: Vec<_> = assertions.iter().map(judge).collect();
         failures.extend(outcomes.iter().filter_map(Outcome::failure));
-        let load = self.loading.report();
+        let load = self.load_state.report();
         failures.extend(load.as_ref().err().map(|why| format!("the load did not complete: {why}")));
         let load = load.ok().flatten();
         failures.extend(load.and_then(load_failure));
@@ -256,13 +256,13 @@ mod tests {
     #[test]
     fn only_the_first_start_of_a_worker_extends_the_run() {
         let (mut seen, mut warm_up) = (observation(), WarmUp::default());
-        let mut look = |worker: &str, closing| {
+        let mut observe = |worker: &str, closing| {
             let status = seen.nodes[1].status.as_mut().unwrap();
             (status.worker, status.closing) = (worker.into(), closing);
             warm_up.advance(&seen)
         };
-        let looks =
+        let samples =
             [("starting", 1), ("starting", 1), ("starting", 3), ("failing", 4), ("starting", 5)];
-        assert_eq!(looks.map(|(worker, closing)| look(worker, closing)), [1, 0, 2, 0, 0]);
+        assert_eq!(samples.map(|(worker, closing)| observe(worker, closing)), [1, 0, 2, 0, 0]);
     }
 }

@@ -19,7 +19,7 @@ const WALLETS_MAX: usize = 64;
 /// Highest proof-of-work difficulty to attempt, in hashes. This takes less than a second.
 const WORK_MAX: u64 = 2_000_000;
 /// Minimum balance, in rao, for a wallet to be chosen to spend.
-const BALANCE_LEAST: u64 = Rao::PER_UNIT / 50;
+const BALANCE_MIN: u64 = Rao::PER_UNIT / 50;
 /// Attempts to find an eligible signer for the chosen kind of operation.
 const TRIES: usize = 8;
 /// The parameter that generated revisions change. No testnet result depends on it.
@@ -70,18 +70,18 @@ pub(super) struct Wallet {
     /// The nonce for the wallet's next operation.
     pub(super) next: u64,
     /// Exclusive upper bound on the nonces that may be used in this epoch.
-    pub(super) end: u64,
+    pub(super) nonce_limit: u64,
     /// The account's nonce in the ledger at the last poll.
-    pub(super) seen: u64,
+    pub(super) ledger_nonce: u64,
 }
 
 impl Wallet {
     pub(super) const fn new(pair: KeyPair) -> Self {
-        Self { pair, balance: 0, next: 0, end: 0, seen: 0 }
+        Self { pair, balance: 0, next: 0, nonce_limit: 0, ledger_nonce: 0 }
     }
 
-    const fn has_room(&self) -> bool {
-        self.next < self.end
+    const fn has_free_nonce(&self) -> bool {
+        self.next < self.nonce_limit
     }
 }
 
@@ -106,7 +106,7 @@ pub(super) struct Member {
 
 /// The ledger state at the last poll.
 #[derive(Default)]
-pub(super) struct Sight {
+pub(super) struct LedgerView {
     /// The epoch being closed.
     pub(super) epoch: u64,
     pub(super) cut: CutId,
@@ -126,16 +126,16 @@ pub(super) enum Signer {
 }
 
 /// A signed operation.
-pub(super) struct Drawn {
+pub(super) struct SignedOperation {
     pub(super) kind: &'static str,
     pub(super) item: Item,
     pub(super) signer: Signer,
 }
 
 /// A generator of random signed operations.
-pub(super) struct Draw {
+pub(super) struct Generator {
     pub(super) subnet: SubnetId,
-    pub(super) sight: Sight,
+    pub(super) ledger: LedgerView,
     pub(super) wallets: Vec<Wallet>,
     pub(super) newcomers: Vec<Newcomer>,
     pub(super) random: Random,
@@ -143,23 +143,23 @@ pub(super) struct Draw {
     delegations: Vec<(usize, Hotkey)>,
 }
 
-impl Draw {
+impl Generator {
     pub(super) const fn new(
         subnet: SubnetId,
-        sight: Sight,
+        ledger: LedgerView,
         wallets: Vec<Wallet>,
         random: Random,
     ) -> Self {
-        Self { subnet, sight, wallets, newcomers: Vec::new(), random, delegations: Vec::new() }
+        Self { subnet, ledger, wallets, newcomers: Vec::new(), random, delegations: Vec::new() }
     }
 
     /// Generates the next operation. Returns `None` if no signer is available before the next
     /// epoch.
-    pub(super) fn next(&mut self) -> Option<Drawn> {
+    pub(super) fn next(&mut self) -> Option<SignedOperation> {
         let kind = self.kind();
         for kind in [kind, Kind::Transfer, Kind::TransferTooMuch] {
             for _ in 0..TRIES {
-                if let Some(drawn) = self.try_draw(kind) {
+                if let Some(drawn) = self.try_generate(kind) {
                     return Some(drawn);
                 }
             }
@@ -168,17 +168,17 @@ impl Draw {
     }
 
     fn kind(&mut self) -> Kind {
-        let mut left = self.random.below(KINDS.iter().map(|(_, often)| often).sum());
-        for (kind, often) in KINDS {
-            if left < often {
+        let mut left = self.random.below(KINDS.iter().map(|(_, weight)| weight).sum());
+        for (kind, weight) in KINDS {
+            if left < weight {
                 return kind;
             }
-            left -= often;
+            left -= weight;
         }
         Kind::Transfer
     }
 
-    fn try_draw(&mut self, kind: Kind) -> Option<Drawn> {
+    fn try_generate(&mut self, kind: Kind) -> Option<SignedOperation> {
         match kind {
             Kind::Register => self.register(),
             Kind::Deregister | Kind::Serve => self.by_hotkey(kind),
@@ -197,25 +197,25 @@ impl Draw {
     fn wallet(&mut self, paying: bool) -> Option<usize> {
         let at = self.random.index(self.wallets.len())?;
         let wallet = &self.wallets[at];
-        (wallet.has_room() && (!paying || wallet.balance >= BALANCE_LEAST)).then_some(at)
+        (wallet.has_free_nonce() && (!paying || wallet.balance >= BALANCE_MIN)).then_some(at)
     }
 
     /// Returns a random amount between 1 rao and about 2 % of `of`.
-    fn part(&mut self, of: u64) -> Rao {
+    fn small_amount(&mut self, of: u64) -> Rao {
         Rao::new(1 + self.random.below(of / 50 + 1))
     }
 
-    fn by_member(&mut self, kind: Kind) -> Option<Drawn> {
-        let member = &self.sight.members[self.random.index(self.sight.members.len())?];
+    fn by_member(&mut self, kind: Kind) -> Option<SignedOperation> {
+        let member = &self.ledger.members[self.random.index(self.ledger.members.len())?];
         let (hotkey, at, stake) = (member.hotkey, member.owner, member.stake);
-        if !self.wallets[at].has_room() {
+        if !self.wallets[at].has_free_nonce() {
             return None;
         }
         let balance = self.wallets[at].balance;
         let operation = match kind {
-            Kind::Stake if balance < BALANCE_LEAST => return None,
-            Kind::Stake => Operation::Stake { hotkey, amount: self.part(balance) },
-            Kind::Unstake => Operation::Unstake { hotkey, amount: self.part(stake) },
+            Kind::Stake if balance < BALANCE_MIN => return None,
+            Kind::Stake => Operation::Stake { hotkey, amount: self.small_amount(balance) },
+            Kind::Unstake => Operation::Unstake { hotkey, amount: self.small_amount(stake) },
             Kind::SetTake => {
                 let take = u16::try_from(self.random.below(11_797)).unwrap_or(0);
                 Operation::SetTake { hotkey, take }
@@ -223,7 +223,7 @@ impl Draw {
             Kind::Revise => self.revision()?,
             Kind::Approve => {
                 let coldkey = self.wallets[at].pair.coldkey();
-                let mut waiting = self.sight.revisions.iter_mut();
+                let mut waiting = self.ledger.revisions.iter_mut();
                 let (revision, by) = waiting.find(|(_, by)| !by.contains(&coldkey))?;
                 by.insert(coldkey);
                 Operation::Approve { revision: *revision }
@@ -234,33 +234,34 @@ impl Draw {
     }
 
     fn revision(&mut self) -> Option<Operation> {
-        let parameter = ganglion_types::Parameter::ALL.iter().find(|one| one.name == REVISED)?;
+        let parameter =
+            ganglion_types::Parameter::ALL.iter().find(|parameter| parameter.name == REVISED)?;
         let change = Change { parameter: parameter.number, value: 10 + self.random.below(20) };
-        let effective = Epoch::new(self.sight.epoch + 2);
+        let effective = Epoch::new(self.ledger.epoch + 2);
         Some(Operation::Revise { effective, changes: vec![change] })
     }
 
-    fn delegation(&mut self, kind: Kind) -> Option<Drawn> {
+    fn delegation(&mut self, kind: Kind) -> Option<SignedOperation> {
         if kind == Kind::Undelegate {
             let (at, hotkey) = self.delegations[self.random.index(self.delegations.len())?];
-            let amount = self.part(Rao::PER_UNIT);
-            let free = self.wallets[at].has_room();
+            let amount = self.small_amount(Rao::PER_UNIT);
+            let free = self.wallets[at].has_free_nonce();
             return free.then(|| self.sign_as_wallet(at, Operation::Undelegate { hotkey, amount }));
         }
         let at = self.wallet(true)?;
-        let member = &self.sight.members[self.random.index(self.sight.members.len())?];
+        let member = &self.ledger.members[self.random.index(self.ledger.members.len())?];
         if member.owner == at {
             return None;
         }
         let hotkey = member.hotkey;
-        let amount = self.part(self.wallets[at].balance);
+        let amount = self.small_amount(self.wallets[at].balance);
         if !self.delegations.contains(&(at, hotkey)) {
             self.delegations.push((at, hotkey));
         }
         Some(self.sign_as_wallet(at, Operation::Delegate { hotkey, amount }))
     }
 
-    fn transfer(&mut self, kind: Kind) -> Option<Drawn> {
+    fn transfer(&mut self, kind: Kind) -> Option<SignedOperation> {
         let at = self.wallet(kind == Kind::Transfer)?;
         let balance = self.wallets[at].balance;
         let operation = if kind == Kind::TransferTooMuch {
@@ -275,7 +276,7 @@ impl Draw {
         } else {
             let to = self.random.index(self.wallets.len())?;
             let to = self.wallets[to].pair.coldkey();
-            Operation::Transfer { to, amount: self.part(balance) }
+            Operation::Transfer { to, amount: self.small_amount(balance) }
         };
         Some(self.sign_as_wallet(at, operation))
     }
@@ -287,26 +288,26 @@ impl Draw {
         let (coldkey, hotkey) = (self.wallets[owner].pair.coldkey(), pair.hotkey());
         let hash = consent_hash(&self.subnet, &coldkey, &hotkey);
         let consent = sign::sign(pair.signing_key(), hash.as_bytes());
-        let until = self.sight.epoch + VALID_EPOCHS + 1;
+        let until = self.ledger.epoch + VALID_EPOCHS + 1;
         self.newcomers.push(Newcomer { pair, owner, nonce: None, until });
         (hotkey, consent)
     }
 
-    fn burn_register(&mut self) -> Option<Drawn> {
+    fn burn_register(&mut self) -> Option<SignedOperation> {
         let at = self.wallet(true)?;
-        if self.wallets[at].balance < self.sight.burn_price {
+        if self.wallets[at].balance < self.ledger.burn_price {
             return None;
         }
         let (hotkey, consent) = self.newcomer(at);
-        let max_price = Rao::new(self.sight.burn_price.saturating_mul(3));
+        let max_price = Rao::new(self.ledger.burn_price.saturating_mul(3));
         let role = Role::Miner;
         let operation =
             Operation::BurnRegister { hotkey, role, seed_tail: None, max_price, consent };
         Some(self.sign_as_wallet(at, operation))
     }
 
-    fn register(&mut self) -> Option<Drawn> {
-        let (cut, difficulty) = (self.sight.cut, self.sight.difficulty);
+    fn register(&mut self) -> Option<SignedOperation> {
+        let (cut, difficulty) = (self.ledger.cut, self.ledger.difficulty);
         if difficulty > WORK_MAX {
             return None;
         }
@@ -314,8 +315,9 @@ impl Draw {
         let coldkey = self.wallets[owner].pair.coldkey();
         let (hotkey, _) = self.newcomer(owner);
         let challenge = PowChallenge::new(&self.subnet, &cut, &hotkey, &coldkey, Role::Miner, None);
-        let going_on = |_| ControlFlow::<()>::Continue(());
-        let Search::Found(pow_nonce) = pow::search(&challenge, difficulty, 0, 1, going_on) else {
+        let keep_searching = |_| ControlFlow::<()>::Continue(());
+        let Search::Found(pow_nonce) = pow::search(&challenge, difficulty, 0, 1, keep_searching)
+        else {
             return None;
         };
         let role = Role::Miner;
@@ -331,7 +333,7 @@ impl Draw {
         Some((at, self.newcomers[at].nonce?))
     }
 
-    fn by_hotkey(&mut self, kind: Kind) -> Option<Drawn> {
+    fn by_hotkey(&mut self, kind: Kind) -> Option<SignedOperation> {
         let (at, nonce) = self.registered()?;
         let operation = if kind == Kind::Deregister {
             // Treat the hotkey as deregistered for the rest of this epoch.
@@ -350,10 +352,10 @@ impl Draw {
         Some(self.sign_as_hotkey(&self.newcomers[at].pair, nonce, operation))
     }
 
-    fn rotate(&mut self) -> Option<Drawn> {
+    fn rotate(&mut self) -> Option<SignedOperation> {
         let (at, _) = self.registered()?;
         let (from, owner) = (self.newcomers[at].pair.hotkey(), self.newcomers[at].owner);
-        if !self.wallets[owner].has_room() {
+        if !self.wallets[owner].has_free_nonce() {
             return None;
         }
         self.newcomers[at].nonce = None;
@@ -361,31 +363,31 @@ impl Draw {
         Some(self.sign_as_wallet(owner, Operation::RotateHotkey { from, to, consent }))
     }
 
-    fn sign_as_wallet(&mut self, at: usize, operation: Operation) -> Drawn {
+    fn sign_as_wallet(&mut self, at: usize, operation: Operation) -> SignedOperation {
         let wallet = &mut self.wallets[at];
         let op = RegistryOp {
             signer: *wallet.pair.coldkey().as_bytes(),
             nonce: wallet.next,
-            valid_until: Epoch::new(self.sight.epoch + VALID_EPOCHS),
+            valid_until: Epoch::new(self.ledger.epoch + VALID_EPOCHS),
             operation,
         };
         wallet.next += 1;
         let kind = op.operation.name();
         let item = Item::sign(self.subnet, Body::RegistryOp(op), wallet.pair.signing_key());
-        Drawn { kind, item, signer: Signer::Wallet(at) }
+        SignedOperation { kind, item, signer: Signer::Wallet(at) }
     }
 
-    fn sign_as_hotkey(&self, pair: &KeyPair, nonce: u64, operation: Operation) -> Drawn {
+    fn sign_as_hotkey(&self, pair: &KeyPair, nonce: u64, operation: Operation) -> SignedOperation {
         let hotkey = pair.hotkey();
         let op = RegistryOp {
             signer: *hotkey.as_bytes(),
             nonce,
-            valid_until: Epoch::new(self.sight.epoch + VALID_EPOCHS),
+            valid_until: Epoch::new(self.ledger.epoch + VALID_EPOCHS),
             operation,
         };
         let kind = op.operation.name();
         let item = Item::sign(self.subnet, Body::RegistryOp(op), pair.signing_key());
-        Drawn { kind, item, signer: Signer::Newcomer(hotkey) }
+        SignedOperation { kind, item, signer: Signer::Newcomer(hotkey) }
     }
 
     /// Handles a rejected operation: frees its nonce, and pauses the signer until the next epoch.
@@ -394,10 +396,11 @@ impl Draw {
             Signer::Wallet(at) => {
                 let wallet = &mut self.wallets[at];
                 wallet.next = wallet.next.saturating_sub(1);
-                wallet.end = wallet.next;
+                wallet.nonce_limit = wallet.next;
             }
             Signer::Newcomer(hotkey) => {
-                let newcomer = self.newcomers.iter_mut().find(|one| one.pair.hotkey() == hotkey);
+                let newcomer =
+                    self.newcomers.iter_mut().find(|newcomer| newcomer.pair.hotkey() == hotkey);
                 if let Some(newcomer) = newcomer {
                     newcomer.nonce = None;
                 }

@@ -13,7 +13,7 @@ use crate::{problems, screen, table};
 
 /// Prints progress messages, each only once.
 #[derive(Debug, Default)]
-pub(super) struct Narrator {
+pub(super) struct ProgressReporter {
     has_external_weights: bool,
     /// The last epoch whose summary was printed.
     epoch: u64,
@@ -22,12 +22,12 @@ pub(super) struct Narrator {
     problems: BTreeSet<(String, String)>,
 }
 
-impl Narrator {
+impl ProgressReporter {
     pub(super) fn new(has_external_weights: bool) -> Self {
         Self { has_external_weights, ..Self::default() }
     }
 
-    pub(super) fn tell(
+    pub(super) fn print(
         &mut self,
         seen: &Observation,
         contest: Option<&Contest>,
