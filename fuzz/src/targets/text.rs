@@ -121,7 +121,7 @@ pub(super) fn proof_file(bytes: &[u8]) {
         let text = proof::ProofFile::to_json(&file.proof);
         let again = proof::ProofFile::parse(text.as_bytes());
         assert!(again.is_ok_and(|again| again.proof == file.proof));
-        let _ = proof::check(bytes, file.checkpoint);
+        let _ = proof::check_with_header(bytes, file.checkpoint);
     }
 }
 

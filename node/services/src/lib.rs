@@ -9,6 +9,7 @@ pub mod anchors;
 pub mod audit;
 pub mod clock;
 pub mod codes;
+mod compat;
 pub mod condition;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;

@@ -4,13 +4,12 @@ use std::sync::{Arc, PoisonError, RwLock};
 
 use ganglion_storage::Reader;
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Library;
+
 /// A cloneable handle to the current store's reader.
 #[derive(Clone, Debug)]
 pub struct SharedReader(Arc<RwLock<Option<Reader>>>);
-
-/// Former name of [`SharedReader`].
-#[deprecated(note = "renamed to `SharedReader`")]
-pub type Library = SharedReader;
 
 impl SharedReader {
     /// Creates a handle to an open store.

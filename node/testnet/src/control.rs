@@ -194,12 +194,6 @@ impl Orderer {
         let text = serde_json::to_string(line).expect("the type serialises to JSON") + "\n";
         let _ = self.0.write_all(text.as_bytes()).await;
     }
-
-    /// Former name of [`Self::send_line`].
-    #[deprecated(note = "renamed to `send_line`")]
-    pub async fn say(&mut self, line: &Line) {
-        self.send_line(line).await;
-    }
 }
 
 #[cfg(test)]

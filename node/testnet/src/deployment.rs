@@ -44,10 +44,6 @@ pub struct DeploymentBundle {
     pub uid: Option<u32>,
 }
 
-/// Former name of [`DeploymentBundle`].
-#[deprecated(note = "renamed to `DeploymentBundle`")]
-pub type Handout = DeploymentBundle;
-
 /// A summary of a written deployment bundle.
 #[derive(Debug)]
 pub struct Handed {
@@ -102,6 +98,10 @@ pub enum DeploymentError {
 #[deprecated(note = "renamed to `DeploymentError`")]
 pub use DeploymentError as HandoutError;
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Handout;
+pub use crate::compat::hand_out;
+
 impl From<FileError> for DeploymentError {
     fn from(error: FileError) -> Self {
         Self::Setup(error.into())
@@ -141,14 +141,7 @@ impl Diagnose for DeploymentError {
     }
 }
 
-/// Creates keys for every node, and writes the manifest and the bootnode addresses.
-///
-/// # Errors
-/// See [`DeploymentError`]. Input is validated as far as possible before any key is created.
-pub fn hand_out(bundle: &DeploymentBundle) -> Result<Handed, DeploymentError> {
-    write(bundle, &Entrants::default())
-}
-
+/// Creates keys for every node, and writes the bundle with the fixed and reserved uids in `parts`.
 pub(crate) fn write(
     bundle: &DeploymentBundle,
     parts: &Entrants,

@@ -37,8 +37,8 @@ pub fn write_bundle(
     crate::deployment::write(bundle, parts)
 }
 
-/// Runs a testnet like [`crate::up::up_with_entrants`], and also reports the burned share of the
-/// emission.
+/// Runs a testnet until it ends or `stop` resolves. Returns a summary if [`Options::epochs`] is
+/// set.
 ///
 /// # Errors
 /// See [`UpError`].

@@ -17,6 +17,8 @@ use super::problems::{self, NodeProblem};
 use super::setup::NodeRecord;
 use super::spec::Role;
 use super::usage::{self, Usage};
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Standing;
 
 /// Epochs per request, which is the API's maximum page size.
 const PAGE: u64 = 100;
@@ -186,10 +188,6 @@ pub struct ValidatorSummary {
     /// The epoch in which the validator last set weights.
     pub last_update: u64,
 }
-
-/// Former name of [`ValidatorSummary`].
-#[deprecated(note = "renamed to `ValidatorSummary`")]
-pub type Standing = ValidatorSummary;
 
 impl ValidatorSummary {
     fn of(metagraph: &Metagraph) -> BTreeMap<String, Self> {
@@ -368,13 +366,6 @@ impl Observation {
         let before = self.standings.range(..=epoch).next_back();
         let nearest = before.or_else(|| self.standings.range(epoch..).next());
         nearest.map(|(_, standings)| standings)
-    }
-
-    /// Former name of [`Self::validators_at`].
-    #[deprecated(note = "renamed to `validators_at`")]
-    #[must_use]
-    pub fn standings_at(&self, epoch: u64) -> Option<&BTreeMap<String, ValidatorSummary>> {
-        self.validators_at(epoch)
     }
 
     /// Returns the total rao paid to a hotkey up to and including epoch `up_to`.

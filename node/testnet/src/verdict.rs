@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::behaviour::Behaviour;
 use super::observe::{Life, Observation};
 use super::spec::{Model, Role};
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::Held;
 
 /// Miners whose accuracies differ by at most this much may be ranked in either order.
 const ACCURACY_TOLERANCE: f64 = 0.03;
@@ -32,10 +34,6 @@ pub struct StoredEpoch {
     /// The epoch's emission.
     pub emitted_rao: u64,
 }
-
-/// Former name of [`StoredEpoch`].
-#[deprecated(note = "renamed to `StoredEpoch`")]
-pub type Held = StoredEpoch;
 
 /// The observations of one node that the verdict uses.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -9,6 +9,7 @@ use ganglion_chain::Anchor;
 use ganglion_config::settings::{AnchorBackend, EvmConfig, SubstrateConfig};
 
 use super::StartError;
+pub use crate::compat::open;
 
 /// Options for opening a chain backend.
 #[derive(Clone, Copy, Debug)]
@@ -27,17 +28,6 @@ impl Options<'_> {
     pub const COMMAND: Self = Self { patience: Duration::from_secs(120), tip_floor: 0, dir: None };
     /// Options for a diagnostic check, which should report a rate limit rather than wait.
     pub const CHECK: Self = Self { patience: Duration::from_secs(8), ..Self::COMMAND };
-}
-
-/// Opens the configured chain with [`Options::CHECK`].
-///
-/// # Errors
-/// See [`open_with`].
-pub fn open(
-    backend: &AnchorBackend,
-    hotkey: Option<&SigningKey>,
-) -> Result<Arc<dyn Anchor>, StartError> {
-    open_with(backend, hotkey, Options::CHECK)
 }
 
 /// Opens the configured chain without sending a request. `hotkey` signs on a Substrate chain;

@@ -38,10 +38,6 @@ const REWRITES: &str = "ganglion_anchor_rewrites_total";
 #[derive(Clone, Debug)]
 pub struct WitnessLogs(Arc<Mutex<LogStore>>);
 
-/// Former name of [`WitnessLogs`].
-#[deprecated(note = "renamed to `WitnessLogs`")]
-pub type Shelf = WitnessLogs;
-
 #[derive(Debug)]
 struct LogStore {
     dir: PathBuf,

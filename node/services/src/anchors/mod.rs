@@ -20,10 +20,7 @@ use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
-pub use exchange::Exchange;
-#[allow(deprecated, reason = "released name")]
-pub use exchange::Shelf;
-pub use exchange::WitnessLogs;
+pub use exchange::{Exchange, WitnessLogs};
 pub use file::PaperFile;
 use ganglion_chain::embedded::{Embedded, Entry, Reader};
 use ganglion_chain::outbox::{Cuts, Judged, Truth, judge};
@@ -31,12 +28,12 @@ use ganglion_chain::{Anchor, AnchorError, CutHead, Reason, range_path};
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{AnchorBackend, AnchorConfig, AnchorFees};
 use ganglion_types::{Canonical as _, Cut, CutId, Digest, Epoch, MerkleProof, SubnetId, limits};
-#[allow(deprecated, reason = "released name")]
-pub use status::Board;
 pub use status::{AnchorStatus, FlightSeen};
 pub use task::Task;
 use tokio::sync::mpsc;
 
+#[allow(deprecated, reason = "released name")]
+pub use crate::compat::{Board, LibraryCuts, Shelf};
 use crate::shared_reader::SharedReader;
 use crate::view::View;
 
@@ -89,13 +86,6 @@ impl Anchors {
     #[must_use]
     pub fn status(&self) -> AnchorStatus {
         self.status.read().unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    /// Former name of [`Self::status`].
-    #[deprecated(note = "renamed to `status`")]
-    #[must_use]
-    pub fn board(&self) -> AnchorStatus {
-        self.status()
     }
 
     /// Limits this node's own witness log to about its latest `entries`; `None` keeps all.
@@ -162,22 +152,11 @@ impl Anchors {
     pub fn witness_logs(&self) -> Option<&WitnessLogs> {
         self.witness.as_ref().map(|witness| &witness.others)
     }
-
-    /// Former name of [`Self::witness_logs`].
-    #[deprecated(note = "renamed to `witness_logs`")]
-    #[must_use]
-    pub fn shelf(&self) -> Option<&WitnessLogs> {
-        self.witness_logs()
-    }
 }
 
 /// Reads certified cuts from the store, for building and checking anchors.
 #[derive(Clone, Debug)]
 pub struct StoredCuts(SharedReader);
-
-/// Former name of [`StoredCuts`].
-#[deprecated(note = "renamed to `StoredCuts`")]
-pub type LibraryCuts = StoredCuts;
 
 impl Cuts for StoredCuts {
     fn head(&self, epoch: Epoch) -> Option<CutHead> {

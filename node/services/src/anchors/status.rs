@@ -84,10 +84,6 @@ pub struct AnchorStatus {
     pub warning: Option<String>,
 }
 
-/// Former name of [`AnchorStatus`].
-#[deprecated(note = "renamed to `AnchorStatus`")]
-pub type Board = AnchorStatus;
-
 /// One anchor.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct FlightSeen {

@@ -309,13 +309,6 @@ impl Verdict {
                 .iter()
                 .all(|stage| stage.stored.is_none_or(|stored| stored == stage.digest))
     }
-
-    /// Former name of [`Self::matches`].
-    #[deprecated(note = "renamed to `matches`")]
-    #[must_use]
-    pub fn holds(&self) -> bool {
-        self.matches()
-    }
 }
 
 /// Compares a replayed epoch with its stored data.

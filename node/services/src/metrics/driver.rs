@@ -266,21 +266,9 @@ impl DriverMetrics {
         counter!(RECEIVED, "step" => step.name(), "result" => result).increment(1);
     }
 
-    /// Former name of [`Self::message_received`].
-    #[deprecated(note = "renamed to `message_received`")]
-    pub fn heard(&self, step: Spoken, rejected: Option<Rejection>) {
-        self.message_received(step, rejected);
-    }
-
     /// Counts an agreement message that this node signed.
     pub fn message_signed(&self, step: Spoken) {
         counter!(SIGNED, "step" => step.name()).increment(1);
-    }
-
-    /// Former name of [`Self::message_signed`].
-    #[deprecated(note = "renamed to `message_signed`")]
-    pub fn said(&self, step: Spoken) {
-        self.message_signed(step);
     }
 
     /// Counts an expired agreement timeout.
@@ -299,18 +287,12 @@ impl DriverMetrics {
     }
 
     /// Records sync progress.
-    pub fn syncing(&self, following: &SyncProgress) {
-        let left = following.left();
+    pub fn syncing(&self, progress: &SyncProgress) {
+        let left = progress.left();
         gauge!(SYNC_LEFT).set(float64(left));
-        let rate = following.per_kilosecond.filter(|_| left > 0).unwrap_or(0);
+        let rate = progress.per_kilosecond.filter(|_| left > 0).unwrap_or(0);
         gauge!(SYNC_RATE).set(float64(rate) / 1_000.0);
-        gauge!(SYNC_ETA).set(float64(following.eta_ms().unwrap_or(0)) / 1_000.0);
-    }
-
-    /// Former name of [`Self::syncing`].
-    #[deprecated(note = "renamed to `syncing`")]
-    pub fn following(&self, following: &SyncProgress) {
-        self.syncing(following);
+        gauge!(SYNC_ETA).set(float64(progress.eta_ms().unwrap_or(0)) / 1_000.0);
     }
 
     /// Records a scored round of tasks.

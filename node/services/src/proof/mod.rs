@@ -1,7 +1,8 @@
 //! Proof files, which let anyone verify one row of one epoch without a node or keys
 //! (`docs/spec/proofs.md`).
 //!
-//! Start with [`check`]: it takes bytes and a checkpoint, and returns the proven row or a [`Refusal`].
+//! Start with [`check_with_header`]: it takes bytes and a checkpoint, and returns the proven row or
+//! a [`Refusal`].
 
 mod build;
 mod fork;
@@ -19,6 +20,8 @@ use serde::{Deserialize, Deserializer, Serialize};
 pub use build::{BuildError, build};
 pub use fork::{ForkError, fork};
 pub use header::HeaderProof;
+
+pub use crate::compat::check;
 
 /// Schema identifier of the proof format specified in `docs/spec/proofs.md`.
 pub const SCHEMA: &str = "ganglion/proof/1";
@@ -162,15 +165,10 @@ impl ProofFile {
     /// Serialises a proof as JSON with a trailing newline.
     #[must_use]
     pub fn to_json(proof: &EpochProof) -> String {
-        let mut text = serde_json::to_string_pretty(&Self::to_value(proof)).unwrap_or_default();
+        let mut text =
+            serde_json::to_string_pretty(&Self::to_value_with(proof, None)).unwrap_or_default();
         text.push('\n');
         text
-    }
-
-    /// Converts a proof to a JSON value, without a header proof.
-    #[must_use]
-    pub fn to_value(proof: &EpochProof) -> serde_json::Value {
-        Self::to_value_with(proof, None)
     }
 
     /// Converts a proof to a JSON value, with an optional proof of the result's header.
@@ -353,14 +351,6 @@ fn optional_canonical<T: Canonical>(
 fn canonical<T: Canonical>(field: String, bytes: &[u8]) -> Result<T, Refusal> {
     T::from_bytes(bytes, limits::AGREEMENT_BYTES)
         .map_err(|source| Refusal::Encoding { field, source })
-}
-
-/// Verifies a proof file against a trusted checkpoint.
-///
-/// # Errors
-/// The first failed check, in the order of `docs/spec/proofs.md`.
-pub fn check(bytes: &[u8], checkpoint: Checkpoint) -> Result<(EpochProof, Proven), Refusal> {
-    check_with_header(bytes, checkpoint).map(|(proof, proven, _)| (proof, proven))
 }
 
 /// Verifies a proof file against a trusted checkpoint. Also returns the burned pay and the leader

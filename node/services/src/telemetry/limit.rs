@@ -102,12 +102,6 @@ impl Withheld {
         }
     }
 
-    /// Former name of [`Self::report`].
-    #[deprecated(note = "renamed to `report`")]
-    pub async fn tell(self) {
-        self.report().await;
-    }
-
     fn take(&self) -> Vec<(&'static Metadata<'static>, u64)> {
         let mut sites = self.sites.lock().unwrap_or_else(PoisonError::into_inner);
         let taken = sites.values_mut().map(|site| (site.metadata, site.bucket.take_withheld()));

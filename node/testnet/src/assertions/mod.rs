@@ -11,6 +11,7 @@ use toml_edit::Value;
 use super::behaviour::Behaviour;
 use super::measure::{Metric, Scope};
 use super::spec::{NodeSpec, Role, did_you_mean, field};
+pub use crate::compat::check;
 
 /// Maximum number of assertions in one file.
 const ASSERTIONS_MAX: usize = 200;
@@ -176,13 +177,6 @@ impl Comparison {
             Self::Below => value < against,
             Self::Equal => self.distance(value, against) <= 1e-9 * against.abs().max(1.0),
         }
-    }
-
-    /// Former name of [`Self::passes`].
-    #[deprecated(note = "renamed to `passes`")]
-    #[must_use]
-    pub fn holds(self, value: f64, against: f64) -> bool {
-        self.passes(value, against)
     }
 
     /// Returns the margin by which `value` fails the comparison. Larger is worse.
@@ -412,11 +406,6 @@ fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
             Ok(Epochs::Range(first, last))
         }
     }
-}
-
-/// Checks that every assertion selects at least one node to which its metric applies.
-pub fn check(notes: &mut Notes, assertions: &[Assertion], nodes: &[NodeSpec]) {
-    check_selections(notes, assertions, nodes, &[]);
 }
 
 /// Checks that every assertion selects at least one node to which its metric applies. The

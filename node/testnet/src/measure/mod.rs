@@ -9,6 +9,7 @@ use super::assertions::{Against, Assertion, Comparison, Of, Subject};
 use super::behaviour::Behaviour;
 use super::observe::{NodeView, Observation};
 use super::spec::{Model, Role};
+pub use crate::compat::{figures, judge};
 
 /// Rao per unit.
 const UNIT: f64 = 1e9;
@@ -234,12 +235,6 @@ pub fn show(value: f64) -> String {
     if text == "-0" { "0".into() } else { text.to_owned() }
 }
 
-/// Evaluates every assertion against a run of `wanted` epochs.
-#[must_use]
-pub fn judge(seen: &Observation, assertions: &[Assertion], wanted: u64) -> Vec<Outcome> {
-    assertions.iter().map(|assertion| evaluate(seen, &[], assertion, wanted)).collect()
-}
-
 /// Evaluates one assertion. `reserved` lists the reserved uids, which have no running node.
 pub(crate) fn evaluate(
     seen: &Observation,
@@ -248,11 +243,11 @@ pub(crate) fn evaluate(
     wanted: u64,
 ) -> Outcome {
     let span = assertion.epochs.of(wanted);
-    let measured = figures_with(seen, reserved, assertion.metric, &assertion.subject, span);
+    let measured = selected_values(seen, reserved, assertion.metric, &assertion.subject, span);
     let against = match &assertion.against {
         Against::Number(number) => Some(*number),
         Against::Other { subject, factor } => {
-            let other = figures_with(seen, reserved, assertion.metric, subject, span);
+            let other = selected_values(seen, reserved, assertion.metric, subject, span);
             other.and_then(|figures| aggregate(&figures, subject.of)).map(|value| value * factor)
         }
     };
@@ -304,17 +299,7 @@ fn aggregate(figures: &BTreeMap<String, f64>, of: Of) -> Option<f64> {
 }
 
 /// Returns the selected values, keyed by node or epoch, or `None` if any of them is unknown.
-#[must_use]
-pub fn figures(
-    seen: &Observation,
-    metric: Metric,
-    subject: &Subject,
-    span: (u64, u64),
-) -> Option<BTreeMap<String, f64>> {
-    figures_with(seen, &[], metric, subject, span)
-}
-
-fn figures_with(
+pub(crate) fn selected_values(
     seen: &Observation,
     reserved: &[NodeView],
     metric: Metric,
@@ -514,7 +499,7 @@ pub fn groups(seen: &Observation, wanted: u64) -> Vec<Group> {
                 ..Subject::default()
             };
             let value = |metric: Metric, of: Of| {
-                let figures = figures(seen, metric, &subject, (1, wanted))?;
+                let figures = selected_values(seen, &[], metric, &subject, (1, wanted))?;
                 aggregate(&figures, of)
             };
             groups.push(Group {

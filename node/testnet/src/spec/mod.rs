@@ -216,15 +216,6 @@ const MINERS: Field =
     field!("miners", "nodes", "0 to 192", "5", "Number of miners, if no [[node]] is a miner.");
 
 impl Spec {
-    /// Reads a testnet file like [`Self::load_with_entrants`], but discards its submissions,
-    /// package, neuron processes and fixed uids.
-    ///
-    /// # Errors
-    /// See [`SpecError`].
-    pub fn load(path: Option<&Path>, flags: &Flags) -> Result<Self, SpecError> {
-        Self::load_with_entrants(path, flags).map(|(spec, _)| spec)
-    }
-
     /// Reads the testnet file at `path`, if given, and applies the flags and defaults.
     ///
     /// # Errors

@@ -20,7 +20,6 @@ use std::time::Duration;
 
 use ganglion_base::units;
 use tokio::net::UnixListener;
-use tokio::signal::unix::{SignalKind, signal};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
@@ -40,13 +39,13 @@ use super::fleet::Fleet;
 use super::layout::{Layout, Lock};
 use super::observe::{self, NodeView, Reply};
 use super::process;
-use super::report::Report;
 use super::screen::{Screen, Show};
 use super::services::Services;
 use super::setup::{self, State};
 use super::spec::placeholder::Scope;
 use super::spec::{Entrants, Spec};
 use super::summary::Summary;
+pub use crate::compat::{up, up_until, up_with_entrants};
 
 /// Maximum number of control commands in flight.
 const COMMANDS_MAX: usize = 16;
@@ -82,40 +81,8 @@ enum End {
     AllExited,
 }
 
-/// Runs a testnet until it ends, or until SIGINT, SIGTERM or SIGHUP. Returns a report if
-/// [`Options::epochs`] is set.
-///
-/// # Errors
-/// See [`UpError`]. All child processes are stopped, even on error.
-pub async fn up(options: Options) -> Result<Option<Report>, UpError> {
-    up_until(options, next_signal()?).await
-}
-
-/// Runs a testnet like [`up`], but installs no signal handlers. The testnet stops when `stop`
-/// resolves, and logs the returned text as the reason.
-///
-/// # Errors
-/// See [`UpError`].
-pub async fn up_until(
-    options: Options,
-    stop: impl Future<Output = &'static str>,
-) -> Result<Option<Report>, UpError> {
-    up_with_entrants(options, Entrants::default(), stop).await
-}
-
-/// Runs a testnet like [`up_until`], including the submissions, package and neuron settings in
-/// `entrants`.
-///
-/// # Errors
-/// See [`UpError`].
-pub async fn up_with_entrants(
-    options: Options,
-    entrants: Entrants,
-    stop: impl Future<Output = &'static str>,
-) -> Result<Option<Report>, UpError> {
-    Ok(Box::pin(run(options, entrants, stop)).await?.map(|summary| summary.report))
-}
-
+/// Runs a testnet until it ends or `stop` resolves, and stops all its processes. Returns a summary
+/// if [`Options::epochs`] is set.
 pub(crate) async fn run(
     options: Options,
     entrants: Entrants,
@@ -321,24 +288,6 @@ impl Run {
             self.fleet.seen().take(reply);
         }
     }
-}
-
-/// Installs the signal handlers now; the future resolves to a description of the first signal.
-fn next_signal() -> Result<impl Future<Output = &'static str>, UpError> {
-    let handler = |kind| {
-        signal(kind)
-            .map_err(|source| UpError::System { what: "install signal handlers".into(), source })
-    };
-    let mut interrupt = handler(SignalKind::interrupt())?;
-    let mut terminate = handler(SignalKind::terminate())?;
-    let mut hangup = handler(SignalKind::hangup())?;
-    Ok(async move {
-        tokio::select! {
-            _ = interrupt.recv() => "interrupted",
-            _ = terminate.recv() => "terminated",
-            _ = hangup.recv() => "terminal closed",
-        }
-    })
 }
 
 #[cfg(test)]

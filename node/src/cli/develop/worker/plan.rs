@@ -146,7 +146,7 @@ impl Plan {
             return Ok(Some(manifest));
         }
         let Some(path) = &args.testnet else { return Ok(None) };
-        let spec = spec::Spec::load(Some(path), &spec::Flags::default())?;
+        let (spec, _) = spec::Spec::load_with_entrants(Some(path), &spec::Flags::default())?;
         let count = |role| spec.nodes.iter().filter(|node| node.role == role).count();
         self.validators = at_least_one(count(spec::Role::Validator));
         self.miners = at_least_one(count(spec::Role::Miner));
