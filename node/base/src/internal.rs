@@ -5,3 +5,7 @@ pub use crate::publishing::{
     Listing, SelectError, is_secret, matches_pattern, select_files, source_of,
 };
 pub use crate::settings_lock::lock_settings;
+
+/// The documented prefix of each warning that `ganglion subtensor` prints. The testnet uses it to
+/// find warnings in an endpoint's log.
+pub const SUBTENSOR_WARNING_PREFIX: &str = "subtensor: warning: ";

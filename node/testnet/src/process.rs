@@ -107,10 +107,21 @@ pub(crate) fn append_to(log: &Path) -> io::Result<File> {
 pub fn how(status: ExitStatus) -> String {
     use std::os::unix::process::ExitStatusExt as _;
     match (status.code(), status.signal()) {
-        (Some(code), _) => format!("exit code {code}"),
+        (Some(code), _) => describe_exit_code(code),
         (None, Some(signal)) => format!("signal {signal}"),
         (None, None) => "for an unknown reason".into(),
     }
+}
+
+pub(crate) fn describe_exit_code(code: i32) -> String {
+    format!("exit code {code}")
+}
+
+/// Returns a failed `ganglion` command's output from its `error[CODE]` tag on, which drops earlier
+/// progress messages. Output without the tag is kept.
+pub(crate) fn error_text(stderr: &[u8]) -> String {
+    let text = String::from_utf8_lossy(stderr);
+    crate::problems::sanitise(text[text.find("error[").unwrap_or(0)..].trim())
 }
 
 /// Returns the last lines of a log, oldest first. A missing log has no lines.
@@ -147,7 +158,18 @@ pub fn uncoloured(line: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_base::diagnostics::Code;
+    use ganglion_base::exit::Failure;
+
     use super::*;
+
+    #[test]
+    fn error_text_starts_at_the_error_code() {
+        let failure = Failure::input(Code::USAGE, "too large").with_hint("Shrink it.");
+        let stderr = format!("packing errors.py\n{}", failure.render());
+        assert_eq!(error_text(stderr.as_bytes()), "error[usage]: too large   help: Shrink it.");
+        assert_eq!(error_text(b"killed\n"), "killed");
+    }
 
     #[test]
     fn only_colours_are_removed() {

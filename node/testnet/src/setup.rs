@@ -291,7 +291,10 @@ pub fn base_manifest(spec: &Spec) -> Result<Manifest, SetupError> {
         let is_given = spec.overrides.iter().any(|entry| entry.key == "scorer");
         let list =
             problems.list.into_iter().filter(|problem| is_given || problem.field != "task.scorer");
-        let list = list.map(|problem| locate_in_file(spec, problem)).collect();
+        document.remove(marking::TABLE);
+        let unmarked = manifest::parse(&file, &document.to_string()).err();
+        let unmarked = unmarked.map(|problems| problems.list).unwrap_or_default();
+        let list = list.map(|problem| locate_in_file(spec, problem, &unmarked)).collect();
         SetupError::Manifest(Problems { file, list })
     })
 }
@@ -332,15 +335,16 @@ fn miner(key: &KeyPair) -> GenesisParticipant {
 }
 
 /// Maps a manifest validation error to the field and line of the testnet file that caused it.
-fn locate_in_file(spec: &Spec, problem: Problem) -> Problem {
+/// `unmarked` lists the errors that remain without the `[marking]` table.
+fn locate_in_file(spec: &Spec, problem: Problem, unmarked: &[Problem]) -> Problem {
     let field = problem.field.clone();
     let cause =
         spec.overrides.iter().find(|entry| field == format!("{}.{}", entry.table, entry.key));
     // If a default value conflicts with cross-marking, report the line of `[marking]`.
-    let is_marking = |text: &str| text.contains(marking::TABLE);
-    let table = spec.marking_line.filter(|_| is_marking(&field) || is_marking(&problem.rule));
+    let remains = unmarked.iter().any(|other| other.field == field && other.rule == problem.rule);
+    let table = spec.marking_line.filter(|_| !remains);
     let line = cause.map(|entry| entry.line).or(table).unwrap_or(1);
-    let is_top_level = is_marking(&field) || competition::is_extension(&field);
+    let is_top_level = field.contains(marking::TABLE) || competition::is_extension(&field);
     let is_nested = (cause.is_some() || table.is_some()) && !is_top_level;
     let field = if is_nested { format!("manifest.{field}") } else { field };
     Problem { line, field, ..problem }

@@ -17,8 +17,8 @@ const RANKING_EPOCHS_MIN: u64 = 8;
 /// Minimum number of scored tasks per 256 drawn.
 const SCORED_OF_256: u64 = 200;
 
-/// The exit status of a node that cannot reproduce a certified result.
-const DIVERGED: &str = "exit code 4";
+/// The exit code of a node that cannot reproduce a certified result.
+const DIVERGED: i32 = 4;
 
 /// A certified epoch as stored by one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -178,10 +178,11 @@ impl Evidence {
         if self.wanted == 0 || !self.nodes.iter().any(|node| node.role == Role::Validator) {
             failures.push("nothing was certified: the run has no epochs or no validators".into());
         }
+        let diverged = crate::process::describe_exit_code(DIVERGED);
         for node in &self.nodes {
             match &node.life {
                 Life::Stopped => continue,
-                Life::Ended { how } if node.damaged.is_some() && how == DIVERGED => continue,
+                Life::Ended { how } if node.damaged.is_some() && *how == diverged => continue,
                 Life::Ended { how } => {
                     failures.push(format!("{} exited unexpectedly: {how}", node.name));
                     continue;
@@ -408,7 +409,7 @@ mod tests {
         run.nodes[1].damaged = Some((4, false));
         let [failure] = &run.failures()[..] else { panic!("{:?}", run.failures()) };
         assert!(failure.starts_with("state damage went undetected: the state of v1"), "{failure}");
-        run.nodes[1].life = Life::Ended { how: DIVERGED.into() };
+        run.nodes[1].life = Life::Ended { how: "exit code 4".into() };
         run.nodes[1].held.truncate(3);
         assert_eq!(run.failures(), [""; 0]);
         run.nodes[1].life = Life::Ended { how: "exit code 3".into() };

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_base::internal::SUBTENSOR_WARNING_PREFIX;
 use ganglion_subtensor::internal::{Endpoint, Node, Options, serve};
 use ganglion_types::{ExtensionOp, Hotkey, Operation, SubnetId};
 use serde_json::{Value, json};
@@ -103,7 +104,7 @@ impl Node for LocalNode {
     }
 
     fn warn(&self, text: &str) {
-        output::note(&format!("subtensor: warning: {text}"));
+        output::note(&format!("{SUBTENSOR_WARNING_PREFIX}{text}"));
     }
 }
 

@@ -15,10 +15,10 @@ use tokio::task::JoinSet;
 
 use crate::fleet::Fleet;
 use crate::observe::{Life, Observation};
+use crate::process;
 use crate::screen::Screen;
 use crate::spec::{Entry, Role};
 use crate::table::{self, name_of};
-use crate::{problems, process};
 
 /// The timeout for validators to fetch one submission is this many epochs plus [`SUBMIT_TIME`].
 const SUBMIT_EPOCHS: u32 = 10;
@@ -175,10 +175,7 @@ async fn submit(fleet: Arc<Fleet>, entry: Entry) -> String {
             let stopped = if has_stopped { "; its node is stopped" } else { "" };
             return format!("the validators have the submission of {name}{stopped}");
         }
-        Ok(Ok(output)) => {
-            let stderr = String::from_utf8_lossy(&output.stderr);
-            problems::sanitise(stderr.find("error").map_or(&*stderr, |at| &stderr[at..]).trim())
-        }
+        Ok(Ok(output)) => process::error_text(&output.stderr),
         Ok(Err(error)) => error.to_string(),
         Err(_) => format!("it was not fetched within {} s", limit.as_secs()),
     };

@@ -5,13 +5,12 @@ use std::io::{self, Read as _, Seek as _};
 use std::process::{ExitStatus, Stdio};
 
 use ganglion_api::ApiToken;
+use ganglion_base::internal::SUBTENSOR_WARNING_PREFIX;
 use tokio::process::Child;
 
 use crate::fleet::Fleet;
 use crate::process;
 
-/// The endpoint's documented prefix of a warning.
-pub(super) const WARNING: &str = "subtensor: warning: ";
 const READ_BYTES_MAX: u64 = 1 << 20;
 
 /// A running subtensor endpoint. It exits when this is dropped or its standard input closes.
@@ -62,6 +61,10 @@ impl Endpoint {
                 .is_ok_and(|json| json["url"].is_string())
         };
         self.is_ready = self.is_ready || text.lines().any(has_url);
-        Ok(text.lines().filter_map(|line| line.strip_prefix(WARNING)).map(Into::into).collect())
+        Ok(text
+            .lines()
+            .filter_map(|line| line.strip_prefix(SUBTENSOR_WARNING_PREFIX))
+            .map(Into::into)
+            .collect())
     }
 }

@@ -31,11 +31,11 @@ use crate::fleet::Fleet;
 use crate::layout::Layout;
 use crate::observe::NodeView;
 use crate::ports::Ports;
+use crate::process;
 use crate::screen::Screen;
 use crate::spec::Role;
 use crate::spec::placeholder::Scope;
 use crate::spec::processes::{Kind, NodePlan};
-use crate::{problems, process};
 
 const LAUNCHER: &str = "ganglion-bittensor";
 /// The timeout for linking a wallet is this many epochs plus [`LINK_TIME`].
@@ -230,10 +230,7 @@ async fn link(mut command: Command, api: String, limit: Duration) -> Result<u64,
         output.map_err(|_| format!("it was not certified within {} s", limit.as_secs()))?;
     let output = output.map_err(|error| error.to_string())?;
     if !output.status.success() {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        return Err(problems::sanitise(
-            stderr.find("error").map_or(&*stderr, |at| &stderr[at..]).trim(),
-        ));
+        return Err(process::error_text(&output.stderr));
     }
     let status =
         tokio::task::spawn_blocking(move || Client::new(&api)?.get::<Status>("/v1/status"));

@@ -5,10 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
 use ganglion_api::ApiToken;
+use ganglion_base::internal::SUBTENSOR_WARNING_PREFIX;
 use ganglion_worker::{Group, printable};
 use tokio::process::Child;
 
-use super::endpoint::{Endpoint, WARNING};
+use super::endpoint::Endpoint;
 use super::home::Home;
 use super::logs_command;
 use crate::fleet::Fleet;
@@ -169,14 +170,14 @@ impl NodeNeurons {
     }
 
     fn warn(&self, warning: &str, fleet: &Fleet, screen: &mut Screen) {
+        let line = format!("{SUBTENSOR_WARNING_PREFIX}{warning}\n");
         // The endpoint does not know which process caused the warning, so append it to all their
         // logs. A setup step can be the cause only if it was the last job started.
         let started = self.jobs[..self.running.states.len()].iter().rev().enumerate();
         for (_, job) in started.filter(|(age, job)| *age == 0 || job.kind != Kind::Setup) {
             let log = process::append_to(&fleet.layout.process_log(&self.name, &job.name));
             // If this fails, the screen and the report still have the warning.
-            let _ =
-                log.and_then(|mut log| log.write_all(format!("{WARNING}{warning}\n").as_bytes()));
+            let _ = log.and_then(|mut log| log.write_all(line.as_bytes()));
         }
         if let Some(new) = problems::add_warning(&mut fleet.seen(), &self.name, warning) {
             screen.note(&format!("warning: {}: {new}", self.name));

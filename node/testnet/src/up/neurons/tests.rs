@@ -5,6 +5,7 @@ use tempfile::TempDir;
 
 use super::*;
 use crate::observe::{Life, Observation};
+use crate::problems;
 use crate::screen::Show;
 use crate::setup;
 use crate::spec::{Entrants, Flags, Spec};
