@@ -33,6 +33,7 @@ pub mod measure;
 pub mod observe;
 mod package;
 pub mod paths;
+mod plural;
 pub mod ports;
 pub mod problems;
 pub mod process;

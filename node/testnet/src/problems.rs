@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::behaviour::Behaviour;
 use super::observe::{NodeView, Observation};
+use super::plural::counted;
 use super::spec::Role;
 
 /// Maximum number of causes kept per node. This exceeds the number of causes that nodes define.
@@ -194,7 +195,7 @@ pub fn nobody_scored(seen: &Observation, last: u64) -> Option<String> {
     }
     let longest = up_to(seen, last).into_iter().rev().max_by_key(|problem| problem.epochs.len());
     let why = longest.map(|problem| format!(" ({})", problem.sentence())).unwrap_or_default();
-    Some(format!("no miner scored above zero in {last} epochs{why}"))
+    Some(format!("no miner scored above zero in {}{why}", counted(last, "epoch")))
 }
 
 #[cfg(test)]

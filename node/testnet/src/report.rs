@@ -260,9 +260,8 @@ impl Report {
         if others > 0 {
             let paid = self.metagraph.iter().filter(|row| !is_shown(row)).map(|row| row.paid_rao.0);
             let paid = table::units(paid.fold(0, u64::saturating_add));
-            text.push_str(&format!(
-                " and {others} uids that belong to no testnet node, paid {paid} units\n"
-            ));
+            let uids = if others == 1 { "uid that belongs" } else { "uids that belong" };
+            text.push_str(&format!(" and {others} {uids} to no testnet node, paid {paid} units\n"));
         }
         if self.metagraph.iter().any(|row| row.factor.is_some()) {
             text.push('\n');
@@ -335,11 +334,18 @@ impl Report {
         let certified = self.epochs.len();
         let budget = Rao::new(self.budget_rao.0);
         let slowest = self.epochs.iter().filter_map(|epoch| epoch.seconds).fold(0.0, f64::max);
-        text.push_str(&format!(
-            "{certified} epochs certified, {budget} units paid in each; the slowest was decided \
-             {slowest:.1} s after its deadline, and the longest time between two was {:.1} s.\n",
-            seconds_of(self.longest_gap_ms)
-        ));
+        text.push_str(&match certified {
+            1 => format!(
+                "1 epoch certified, {budget} units paid; it was decided {slowest:.1} s after its \
+                 deadline.\n"
+            ),
+            _ => format!(
+                "{certified} epochs certified, {budget} units paid in each; the slowest was \
+                 decided {slowest:.1} s after its deadline, and the longest time between two was \
+                 {:.1} s.\n",
+                seconds_of(self.longest_gap_ms)
+            ),
+        });
         for failure in &self.failures {
             text.push_str(&format!("FAILED: {failure}\n"));
         }

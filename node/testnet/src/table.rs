@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
 
 use super::observe::{Life, NodeView, Observation};
+use super::plural::counted;
 use super::spec::Role;
 use super::{burn, problems, report};
 
@@ -296,7 +297,7 @@ pub(crate) fn sentence_with(seen: &Observation, detail: &EpochDetail, earned: &s
         all => {
             let done =
                 detail.operations.iter().filter(|operation| operation.outcome == "done").count();
-            format!(" Of {all} operations, {done} succeeded.")
+            format!(" Of {}, {done} succeeded.", counted(all as u64, "operation"))
         }
     };
     format!("Epoch {}: {earned}; {who}.{operations}", summary.epoch)

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::behaviour::Behaviour;
 use super::observe::{Life, Observation};
+use super::plural::counted;
 use super::spec::{Model, Role};
 #[allow(deprecated, reason = "released name")]
 pub use crate::compat::Held;
@@ -281,9 +282,12 @@ impl Evidence {
         for miner in self.miners.iter().filter(|miner| miner.throughout) {
             if miner.scored < least {
                 failures.push(format!(
-                    "too few tasks were scored: {} was scored on {} tasks in {} epochs, \
+                    "too few tasks were scored: {} was scored on {} in {}, \
                      expected at least {least} of {}",
-                    miner.name, miner.scored, self.wanted, self.drawn
+                    miner.name,
+                    counted(miner.scored, "task"),
+                    counted(self.wanted, "epoch"),
+                    self.drawn
                 ));
             }
         }

@@ -20,6 +20,7 @@ use ganglion_types::{Canonical as _, Coldkey, CutId, Rao, SubnetId};
 use self::generator::{Generator, LedgerView, Member, Random, Wallet};
 pub use self::report::{Counts, Report};
 use super::layout::Layout;
+use super::plural::counted;
 use super::setup::{NodeRecord, State};
 use super::spec::Role;
 
@@ -164,7 +165,8 @@ impl Load {
             let before = self.open.len();
             let sent = self.send(plan.operations)?;
             let (epoch, accepted) = (self.generator.ledger.epoch, self.open.len() - before);
-            note(&format!("load: {sent} operations sent in epoch {epoch}, {accepted} accepted"));
+            let sent = counted(sent.into(), "operation");
+            note(&format!("load: {sent} sent in epoch {epoch}, {accepted} accepted"));
             self.next_epoch()?;
             self.collect_outcomes()?;
         }

@@ -15,6 +15,7 @@ use tokio::task::JoinSet;
 
 use crate::fleet::Fleet;
 use crate::observe::{Life, Observation};
+use crate::plural::counted;
 use crate::process;
 use crate::screen::Screen;
 use crate::spec::{Entry, Role};
@@ -121,8 +122,9 @@ impl Contest {
                 if challenger.epochs > 0 && board.leader.is_some() { lead.as_str() } else { "" };
             let name = name_of(seen, &challenger.hotkey);
             text += &format!(
-                "challenger: {name}, {} of {} epochs{lead}\n",
-                challenger.epochs, challenger.hold
+                "challenger: {name}, {} of {}{lead}\n",
+                challenger.epochs,
+                counted(challenger.hold.into(), "epoch")
             );
         }
         text

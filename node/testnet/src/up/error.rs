@@ -10,6 +10,7 @@ use ganglion_worker::WorkerError;
 
 use super::neurons::NeuronError;
 use crate::layout::Layout;
+use crate::plural::counted;
 use crate::setup::{SetupError, State};
 use crate::spec::SpecError;
 use crate::trial;
@@ -181,10 +182,10 @@ pub(super) fn running(layout: &Layout) -> Result<UpError, UpError> {
             let runs = state.nodes.iter().filter(|node| node.pid.is_some());
             let names: Vec<&str> = runs.map(|node| node.name.as_str()).collect();
             format!(
-                "process {}, since {}, with {} nodes: {}",
+                "process {}, since {}, with {}: {}",
                 state.pid,
                 units::show_time(state.started_ms),
-                names.len(),
+                counted(names.len() as u64, "node"),
                 names.join(", ")
             )
         }

@@ -6,6 +6,7 @@ use tokio::task::JoinHandle;
 
 use crate::fleet::Fleet;
 use crate::load::{Load, LoadError, Plan, Report};
+use crate::plural::counted;
 use crate::screen::Screen;
 
 /// The state of the load generator.
@@ -32,8 +33,11 @@ impl LoadState {
             Self::Waiting(plan) if genesis => {
                 let plan = *plan;
                 let Plan { operations, epochs, seed } = plan;
+                let each = if epochs == 1 { "in " } else { "in each of " };
                 screen.note(&format!(
-                    "load: {operations} operations in each of {epochs} epochs, seed {seed}"
+                    "load: {} {each}{}, seed {seed}",
+                    counted(operations.into(), "operation"),
+                    counted(epochs, "epoch")
                 ));
                 let (layout, state) = (fleet.layout.clone(), fleet.state());
                 let work = move || Load::new(&layout, &state, plan)?.run(plan, |_| {});

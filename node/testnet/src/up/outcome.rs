@@ -11,6 +11,7 @@ use super::neurons::Neurons;
 use super::{End, Run, UpError};
 use crate::measure::Outcome;
 use crate::observe::{Life, NodeView, Observation};
+use crate::plural::counted;
 use crate::report::Report;
 use crate::screen::Screen;
 use crate::summary::Summary;
@@ -136,7 +137,8 @@ impl Run {
         let limit = (wanted + 2).saturating_mul(2).saturating_mul(seen.epoch_ms) + 60_000;
         if since_genesis > limit {
             return Some(End::TimedOut(format!(
-                "timed out waiting for {wanted} epochs: {} certified in {}",
+                "timed out waiting for {}: {} certified in {}",
+                counted(wanted, "epoch"),
                 seen.newest(),
                 units::show_ms(since_genesis / 1_000 * 1_000)
             )));
@@ -171,8 +173,8 @@ impl Run {
             End::Stopped(how) => failures.insert(
                 0,
                 format!(
-                    "the run was stopped early: {how}, with {} epochs certified",
-                    seen.newest()
+                    "the run was stopped early: {how}, with {} certified",
+                    counted(seen.newest(), "epoch")
                 ),
             ),
             End::AllExited => failures.insert(0, "all nodes exited before the run ended".into()),
