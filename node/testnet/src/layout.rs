@@ -3,6 +3,7 @@
 //! ```text
 //! testnet/             a ganglion home: `ganglion --home testnet keys list` works
 //! ├── testnet.json     the nodes and their process ids
+//! ├── .gitignore       keeps the keys out of version control
 //! ├── lock             locked while `testnet up` runs
 //! ├── control.sock     the control socket
 //! ├── subnet.toml      the manifest
@@ -17,13 +18,15 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use ganglion_base::files;
-use ganglion_base::files::FileError;
+use ganglion_base::files::{Access, FileError};
 use ganglion_config::home::Home;
 
 use crate::spec::processes::MAIN;
 
 /// Maximum portable length of a Unix socket path in bytes, excluding the terminating NUL.
 const SOCKET_PATH_MAX: usize = 100;
+pub(crate) const GITIGNORE: &str = ".gitignore";
+pub(crate) const GITIGNORE_TEXT: &str = "# This directory has unencrypted keys.\n*\n";
 
 /// The directory of one testnet, as an absolute path.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -143,6 +146,15 @@ impl Layout {
         if fits { path } else { Path::new("/tmp").join(relative) }
     }
 
+    /// Makes git ignore the directory, unless it already has a `.gitignore`.
+    pub(crate) fn write_gitignore(&self) -> Result<(), FileError> {
+        let path = self.0.join(GITIGNORE);
+        match files::write_atomic(&path, GITIGNORE_TEXT.as_bytes(), Access::Shared, false) {
+            Err(FileError::Exists { .. }) => Ok(()),
+            result => result,
+        }
+    }
+
     /// Removes only the files that a testnet creates, and then the directory if it is empty.
     ///
     /// # Errors
@@ -153,6 +165,11 @@ impl Layout {
         }
         for path in [self.manifest(), self.socket(), self.state(), self.lock()] {
             remove(&path, |path| std::fs::remove_file(path))?;
+        }
+        // Keep a `.gitignore` that the user wrote or edited.
+        let gitignore = self.0.join(GITIGNORE);
+        if files::read_text(&gitignore, 1_024).is_ok_and(|text| text == GITIGNORE_TEXT) {
+            remove(&gitignore, |path| std::fs::remove_file(path))?;
         }
         // This fails if the user has other files there, which is not an error.
         let _ = std::fs::remove_dir(&self.0);
@@ -174,7 +191,8 @@ impl Layout {
                 let mut foreign = false;
                 for entry in entries.map_err(io)? {
                     let entry = entry.map_err(io)?;
-                    foreign |= entry.file_name() != "lock" && !has_only_sdk(&entry.path());
+                    let name = entry.file_name();
+                    foreign |= name != "lock" && name != GITIGNORE && !has_only_sdk(&entry.path());
                 }
                 Ok(foreign)
             }
@@ -274,6 +292,28 @@ mod tests {
         std::fs::remove_file(mine).unwrap();
         layout.purge().unwrap();
         assert!(!layout.dir().exists());
+    }
+
+    #[test]
+    fn gitignore_ignores_everything_and_is_purged() {
+        let dir = tempfile::tempdir().unwrap();
+        let layout = Layout::new(dir.path()).unwrap();
+        layout.write_gitignore().unwrap();
+        let text = std::fs::read_to_string(dir.path().join(".gitignore")).unwrap();
+        assert_eq!(text.lines().last(), Some("*"));
+        layout.purge().unwrap();
+        assert!(!layout.dir().exists());
+    }
+
+    #[test]
+    fn existing_gitignore_is_kept_and_does_not_block_a_testnet() {
+        let dir = tempfile::tempdir().unwrap();
+        let (layout, path) = (Layout::new(dir.path()).unwrap(), dir.path().join(".gitignore"));
+        std::fs::write(&path, "keys\n").unwrap();
+        layout.write_gitignore().unwrap();
+        layout.purge().unwrap();
+        assert_eq!(std::fs::read_to_string(path).unwrap(), "keys\n");
+        assert!(!layout.is_foreign().unwrap());
     }
 
     #[test]

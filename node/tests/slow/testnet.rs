@@ -184,6 +184,7 @@ fn a_small_testnet_certifies_and_every_node_agrees() {
         }
     }
     // Nothing is left running, and the directory can be cleared.
+    assert!(std::path::Path::new(&dir).join(".gitignore").is_file());
     let down = ganglion.run(&["testnet", "down", "--purge", "--dir", &dir]);
     assert_eq!(down.code, 0, "{down:?}");
     assert!(!ganglion.path("net").exists());

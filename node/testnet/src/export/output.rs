@@ -12,6 +12,7 @@ use tempfile::TempDir;
 
 use super::Target;
 use crate::deployment;
+use crate::layout::{GITIGNORE, GITIGNORE_TEXT};
 
 #[derive(Debug)]
 pub(super) struct Output {
@@ -40,7 +41,7 @@ impl Output {
             .then(|| deployment::owner(staging.path(), None))
             .transpose()?;
         let output = Self { staging, dir: absolute, uid };
-        output.public(".gitignore", "# This directory has unencrypted keys.\n*\n")?;
+        output.public(GITIGNORE, GITIGNORE_TEXT)?;
         Ok(output)
     }
 

@@ -122,6 +122,7 @@ pub(crate) async fn run(
     // The state file marks the directory as a testnet's, even if this process is killed during
     // setup.
     State::empty().write(layout)?;
+    layout.write_gitignore()?;
 
     let mut stop = std::pin::pin!(stop);
     let has_end = options.epochs.is_some();
