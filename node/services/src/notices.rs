@@ -70,6 +70,16 @@ fn is_repeated(code: &str, before: &(Level, String), level: Level, text: &str) -
 }
 
 /// A node's active notices. Clones share the same set.
+///
+/// ```
+/// use ganglion_services::notices::{Level, Notices};
+///
+/// let notices = Notices::default();
+/// notices.set("clock_wrong", Level::Warning, "The clock is 2m ahead. Enable NTP.".into());
+/// assert_eq!(notices.list()[0].code, "clock_wrong");
+/// notices.clear("clock_wrong");
+/// assert!(notices.list().is_empty());
+/// ```
 #[derive(Clone, Debug, Default)]
 pub struct Notices(Arc<Mutex<Table>>);
 

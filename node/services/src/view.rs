@@ -16,6 +16,18 @@ use crate::notices::Notices;
 use crate::rounds::RoundLog;
 
 /// A cloneable handle to the node's state. The driver writes it, and other components read it.
+///
+/// ```
+/// use ganglion_services::view::View;
+///
+/// async fn print_new_epochs(view: View) {
+///     let mut certified = view.certified();
+///     while certified.changed().await.is_ok() {
+///         let state = view.state();
+///         println!("epoch {}: {} uids", state.epoch(), state.participants().count());
+///     }
+/// }
+/// ```
 #[derive(Clone, Debug)]
 pub struct View {
     inner: Arc<RwLock<Snapshot>>,

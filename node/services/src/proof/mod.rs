@@ -3,6 +3,18 @@
 //!
 //! Start with [`check_with_header`]: it takes bytes and a checkpoint, and returns the proven row or
 //! a [`Refusal`].
+//!
+//! ```
+//! use ganglion_consensus::proof::Checkpoint;
+//! use ganglion_services::proof::{Refusal, check_with_header};
+//!
+//! // The checkpoint must come from a source that you trust, not from the file.
+//! fn print_claim(file: &[u8], trusted: Checkpoint) -> Result<(), Refusal> {
+//!     let (proof, proven, _) = check_with_header(file, trusted)?;
+//!     println!("{} had uid {} in epoch {}", proof.hotkey, proven.uid, proven.epoch);
+//!     Ok(())
+//! }
+//! ```
 
 mod build;
 mod fork;
