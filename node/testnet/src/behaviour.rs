@@ -60,7 +60,7 @@ pub enum Behaviour {
     /// A copier that colludes with the other `ring` validators, so that their invented scores and
     /// marks agree.
     Ring,
-    /// A validator that omits or inverts its marks of another validator.
+    /// A validator that omits or inverts its cross-marking scores for another validator.
     Framer {
         /// The uid of the targeted validator.
         victim: u16,

@@ -16,7 +16,7 @@ const EPHEMERAL: u16 = 32_768;
 /// If fewer ports than this lie below the ephemeral range, ephemeral ports are used too.
 const RANGE_LEN_MIN: u16 = 2_000;
 /// Distance between the first ports tried by processes with consecutive pids.
-const PER_PROCESS: u32 = 101;
+const PID_STRIDE: u32 = 101;
 
 /// How many ports this process has tried.
 static TRIED: AtomicU32 = AtomicU32::new(0);
@@ -79,7 +79,7 @@ fn non_ephemeral_range(limits: Option<&str>) -> Range<u16> {
 
 /// Returns the port that a process tries after `tried` earlier attempts.
 fn nth(range: &Range<u16>, process: u32, tried: u32) -> u16 {
-    let offset = process.wrapping_mul(PER_PROCESS).wrapping_add(tried) % range.len() as u32;
+    let offset = process.wrapping_mul(PID_STRIDE).wrapping_add(tried) % range.len() as u32;
     range.start + offset as u16
 }
 

@@ -38,7 +38,7 @@ const OPTIONAL_COLUMNS: [&str; 6] =
 /// table is wider than `width`.
 #[must_use]
 pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
-    let mut text = head(seen, now_ms);
+    let mut text = status_line(seen, now_ms);
     let header = [
         "uid",
         "name",
@@ -147,7 +147,7 @@ fn has_no_workers(seen: &Observation) -> bool {
     statuses.peek().is_some() && statuses.all(|status| status.worker == "none")
 }
 
-fn head(seen: &Observation, now_ms: u64) -> String {
+fn status_line(seen: &Observation, now_ms: u64) -> String {
     let subnet = seen.subnet.get(..8).unwrap_or(&seen.subnet);
     if let Some(ahead) = seen.genesis_ms.checked_sub(now_ms) {
         let (seconds, ready) = (ahead.div_ceil(1_000), ready(seen));
@@ -235,8 +235,8 @@ pub(super) fn elide(text: &str, max_chars: usize) -> String {
     if chars.len() <= max_chars {
         return chars.into_iter().collect();
     }
-    let (head, tail) = (max_chars / 3, max_chars - max_chars / 3 - 3);
-    chars[..head].iter().chain(&['.'; 3]).chain(&chars[chars.len() - tail..]).collect()
+    let (status_line, tail) = (max_chars / 3, max_chars - max_chars / 3 - 3);
+    chars[..status_line].iter().chain(&['.'; 3]).chain(&chars[chars.len() - tail..]).collect()
 }
 
 /// Renders how many running nodes have each cut of a recent epoch.
@@ -563,10 +563,10 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
              its answers highest; its share is 100.0 % of miner rewards, and it scores 96.1 % on \
              an independent test; v1 decided in the first round 0.4 s after its deadline."
         );
-        let nobody = EpochDetail { rows: vec![result("v1", 50, 0)], ..detail };
+        let unpaid = EpochDetail { rows: vec![result("v1", 50, 0)], ..detail };
         seen.nodes[0].held.clear();
         assert_eq!(
-            sentence(&seen, &nobody),
+            sentence(&seen, &unpaid),
             "Epoch 1: no miner earned, because no validator has set weights yet; v1 decided in the \
              first round."
         );

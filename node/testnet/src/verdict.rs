@@ -373,7 +373,7 @@ mod tests {
         }
     }
 
-    fn good() -> Evidence {
+    fn passing_run() -> Evidence {
         Evidence {
             wanted: 8,
             budget_rao: 100,
@@ -394,12 +394,12 @@ mod tests {
 
     #[test]
     fn healthy_run_passes() {
-        assert_eq!(good().failures(), [""; 0]);
+        assert_eq!(passing_run().failures(), [""; 0]);
     }
 
     #[test]
     fn a_node_stopped_by_request_may_lack_epochs() {
-        let mut run = good();
+        let mut run = passing_run();
         run.nodes[0].life = Life::Stopped;
         run.nodes[0].held.truncate(2);
         assert_eq!(run.failures(), [""; 0]);
@@ -409,7 +409,7 @@ mod tests {
 
     #[test]
     fn damaged_node_must_exit_with_the_divergence_code() {
-        let mut run = good();
+        let mut run = passing_run();
         run.nodes[1].damaged = Some((4, false));
         let [failure] = &run.failures()[..] else { panic!("{:?}", run.failures()) };
         assert!(failure.starts_with("state damage went undetected: the state of v1"), "{failure}");
@@ -464,7 +464,7 @@ mod tests {
             ("nothing was certified", |run| run.nodes.truncate(1)),
         ];
         for (part, corrupt) in cases {
-            let mut run = good();
+            let mut run = passing_run();
             corrupt(&mut run);
             let failures = run.failures();
             assert!(
@@ -476,7 +476,7 @@ mod tests {
 
     #[test]
     fn ranking_ignores_near_ties_late_joiners_and_learners() {
-        let mut run = good();
+        let mut run = passing_run();
         run.miners[1].accuracy = Some(0.955);
         assert_eq!(run.failures(), [""; 0], "within three points");
         run.miners[1].accuracy = Some(0.97);

@@ -41,7 +41,7 @@ pub struct AnchorStatus {
     pub certified: u64,
     /// This node's rank among the publishers, starting at 0.
     pub rank: u32,
-    /// First and last epoch that have no anchor in progress.
+    /// The range of certified epochs that still wait for an anchor to be started.
     pub queued: Option<(u64, u64)>,
     /// Anchors in progress.
     pub under_way: Vec<FlightSeen>,
@@ -84,12 +84,12 @@ pub struct AnchorStatus {
     pub warning: Option<String>,
 }
 
-/// One anchor.
+/// The status of one anchor.
 #[derive(Clone, Debug, Serialize, Deserialize, utoipa::ToSchema)]
 pub struct FlightSeen {
-    /// First epoch.
+    /// The first epoch that the anchor covers.
     pub first: u64,
-    /// Last epoch.
+    /// The last epoch that the anchor covers.
     pub last: u64,
     /// The anchored cut.
     pub cut: String,

@@ -22,7 +22,7 @@ pub struct Dump {
     pub stages: Vec<DumpStage>,
 }
 
-/// One stage of a [`Dump`].
+/// The rows of one stage: a state table, the result or the next committee.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, utoipa::ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DumpStage {

@@ -285,7 +285,7 @@ pub struct Verdict {
     pub difference: Option<StageDifference>,
 }
 
-/// One stage of a [`Verdict`].
+/// The comparison of one stage: a state table, the result or the next committee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StageVerdict {
     /// Name of the stage.

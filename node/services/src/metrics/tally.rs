@@ -16,7 +16,7 @@ pub(super) const REVEALS: [&str; 5] =
 /// Outcome counts for an epoch's evidence and weight reveals.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Tally {
-    /// Evidence that took effect, by kind.
+    /// Equivocation evidence that took effect, by kind.
     pub offences: BTreeMap<&'static str, u64>,
     /// Committed weight vectors that were revealed or expired, by outcome.
     pub reveals: BTreeMap<&'static str, u64>,

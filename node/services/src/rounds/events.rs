@@ -155,7 +155,7 @@ fn marked(round: &mut Round, outcome: MarkOutcome) {
                  answers, or this scorer is too slow"
             )
         }
-        // The ledger expects no marks for a validator without tasks.
+        // A validator that sent no tasks needs no cross-marking.
         MarkOutcome::NoTasks => return,
         MarkOutcome::NoSeed { author } => format!(
             "uid {author} was not marked: its seed did not arrive. If this happens with all \

@@ -58,7 +58,7 @@ pub struct Round {
     pub(super) reported: Vec<Reported>,
 }
 
-fn narrow(count: usize) -> u32 {
+fn saturating_u32(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
 
@@ -121,7 +121,7 @@ impl Round {
     /// Records that this miner received a batch of tasks.
     pub fn received(&mut self, tasks: usize) {
         self.mined.batches += 1;
-        self.mined.tasks += narrow(tasks);
+        self.mined.tasks += saturating_u32(tasks);
     }
 
     /// Records the outcome of some of this miner's tasks.
@@ -133,7 +133,7 @@ impl Round {
             Outcome::Late => &mut self.mined.late,
             Outcome::TooLarge => &mut self.mined.too_large,
             Outcome::Failed => &mut self.mined.failed,
-        } += narrow(tasks);
+        } += saturating_u32(tasks);
     }
 
     /// Records that this miner's answers to a batch are in a bundle, which the validator must
@@ -157,12 +157,12 @@ impl Round {
 
     /// Records how many tasks this validator's worker scored.
     pub fn scored(&mut self, tasks: usize) {
-        self.validated.scored_tasks = narrow(tasks);
+        self.validated.scored_tasks = saturating_u32(tasks);
     }
 
     /// Records how many answers this validator received from a miner.
     pub fn miner_answered(&mut self, miner: &Hotkey, tasks: usize) {
-        self.miners.entry(*miner).and_modify(|miner| miner.answered = narrow(tasks));
+        self.miners.entry(*miner).and_modify(|miner| miner.answered = saturating_u32(tasks));
     }
 
     /// Records why a miner's answers or scores are missing. Only the first reason is kept.

@@ -21,7 +21,7 @@ pub(super) enum Profile {
     SandboxHost,
     /// A monitoring image that runs with this user id.
     User(u32),
-    /// A service's image, with its own user and a writable file system.
+    /// A `[[service]]` container, with its image's default user and a writable file system.
     #[default]
     Foreign,
 }

@@ -26,7 +26,7 @@ const SYSTEM_PATHS: [&str; 6] = ["/bin/sh", "/bin/bash", "/usr/bin/env", "/dev/n
 pub(super) struct Project {
     pub(super) dir: PathBuf,
     pub(super) listing: Listing,
-    /// Whether the nodes' image needs the files.
+    /// Whether the nodes' image needs the project files.
     pub(super) is_used_by_nodes: bool,
     pub(super) warnings: BTreeSet<String>,
     /// Each service's placeholder and its URL.

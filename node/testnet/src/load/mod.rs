@@ -125,15 +125,15 @@ impl Load {
     /// See [`LoadError`].
     pub fn new(layout: &Layout, state: &State, plan: Plan) -> Result<Self, LoadError> {
         let home = layout.home();
-        let nobody = || LoadError::Nobody(layout.dir().display().to_string());
+        let not_running = || LoadError::Nobody(layout.dir().display().to_string());
         let running = state.nodes.iter().filter(|node| node.pid.is_some());
         let client = |node: &NodeRecord| {
             let token = ApiToken::read(&ApiToken::path(&layout.node(&node.name))).ok();
             Ok::<_, ApiError>(Client::new(&node.api())?.with_token(token))
         };
         let nodes: Vec<Client> = running.map(client).collect::<Result<_, _>>()?;
-        let status: Status = nodes.first().ok_or_else(nobody)?.get("/v1/status")?;
-        let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(nobody)?;
+        let status: Status = nodes.first().ok_or_else(not_running)?.get("/v1/status")?;
+        let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(not_running)?;
         let (mut wallets, mut validators) = (Vec::new(), Vec::new());
         for node in &state.nodes {
             if node.role == Role::Validator {

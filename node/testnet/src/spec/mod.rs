@@ -163,7 +163,7 @@ pub struct Flags {
 pub struct Spec {
     /// Epoch length in milliseconds.
     pub epoch_ms: u64,
-    /// The phases before `overrides` are applied.
+    /// The epoch's phase timings, before `overrides` are applied.
     pub phases: Phases,
     /// The task's defaults and the file's parameters, before `overrides` are applied.
     pub task: TaskSpec,

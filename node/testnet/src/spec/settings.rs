@@ -6,7 +6,7 @@ use ganglion_config::settings::SETTINGS;
 
 use super::Settings;
 
-const FOR_ALL: [&str; 12] = [
+const ALL_NODE_SETTINGS: [&str; 12] = [
     "worker_api_key_file",
     "worker_model",
     "worker_concurrency",
@@ -27,7 +27,7 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
     let mut section = root.table(notes, "settings");
     let mut given = Vec::new();
     for setting in SETTINGS.iter().filter(|setting| {
-        setting.field.key.starts_with("anchor") || FOR_ALL.contains(&setting.field.key)
+        setting.field.key.starts_with("anchor") || ALL_NODE_SETTINGS.contains(&setting.field.key)
     }) {
         let text = section.read(notes, &setting.field, |found| {
             match (found.as_integer(), found.is_array() && setting.many) {

@@ -151,7 +151,7 @@ impl Contest {
 }
 
 /// Describes the miners' pay for an epoch's summary line.
-pub(super) fn earned(seen: &Observation, detail: &EpochDetail) -> String {
+pub(super) fn describe_pay(seen: &Observation, detail: &EpochDetail) -> String {
     let is_miner = |hotkey: &str| {
         seen.by_hotkey(hotkey).is_none_or(|node| node.record.role != Role::Validator)
     };

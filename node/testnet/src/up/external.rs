@@ -127,7 +127,7 @@ pub(super) fn how_to_post(seen: &Observation, layout: &Layout) -> Option<String>
 }
 
 /// Describes the miners' pay for an epoch's summary line.
-pub(super) fn earned(seen: &Observation, detail: &EpochDetail) -> String {
+pub(super) fn describe_pay(seen: &Observation, detail: &EpochDetail) -> String {
     let burned = burn::clause(burn::share(detail));
     match burn::mining_pay(detail).max_by_key(|(_, rao)| *rao) {
         Some((row, rao)) => format!(
@@ -170,7 +170,7 @@ mod tests {
     #[test]
     fn full_burn_counts_as_first_weights_unless_its_uid_is_ignored() {
         let (seen, layout) = (burn::tests::burning(100), Layout::new(Path::new("/no")).unwrap());
-        assert_eq!(earned(&seen, &seen.epochs[&1]), "all of the miners' part was burned");
+        assert_eq!(describe_pay(&seen, &seen.epochs[&1]), "all of the miners' part was burned");
         assert_eq!(FirstWeights::new(None, 1).advance(&seen), 0);
         let mut first = FirstWeights::new(None, 1).ignoring(Some(0));
         assert_eq!(first.advance(&seen), 1);

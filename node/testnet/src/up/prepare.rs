@@ -61,8 +61,8 @@ impl Run {
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
         let text = manifest::render(&base);
         write(&layout, &made, &text, (&spec, &entrants))?;
-        screen.note(&schedule(&base, wait.as_secs()));
-        neurons.iter().for_each(|_| screen.note(&chain(&spec, &entrants)));
+        screen.note(&describe_schedule(&base, wait.as_secs()));
+        neurons.iter().for_each(|_| screen.note(&describe_chain(&spec, &entrants)));
         explorer_url(made.iter().map(|node| &node.record)).inspect(|note| screen.note(note));
         base_url(&base, &made).inspect(|note| screen.note(note));
         // Release the ports only now, so that no other process could take them during setup.
@@ -118,7 +118,7 @@ fn announce(spec: &Spec, layout: &Layout, has_end: bool, screen: &mut Screen) {
 }
 
 /// Describes the chain that neurons see.
-fn chain(spec: &Spec, parts: &Entrants) -> String {
+fn describe_chain(spec: &Spec, parts: &Entrants) -> String {
     let tempo = parts.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
     let block = units::show_ms((spec.epoch_ms / u64::from(tempo)).max(1));
     let burn = spec.external_burn_uid().map_or_else(
@@ -157,7 +157,7 @@ fn observation(
     }
 }
 
-fn schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> String {
+fn describe_schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> String {
     let times =
         manifest::round::RoundTimes::of(manifest.epoch_ms, &manifest.phases, &manifest.task);
     let [epoch, answer, scoring] =

@@ -36,9 +36,9 @@ impl ProgressReporter {
         let now = units::now_ms();
         for (epoch, detail) in seen.epochs.range(self.epoch + 1..) {
             screen.sentence(&match contest {
-                Some(_) => table::sentence_with(seen, detail, &contest::earned(seen, detail)),
+                Some(_) => table::sentence_with(seen, detail, &contest::describe_pay(seen, detail)),
                 None if self.has_external_weights => {
-                    table::sentence_with(seen, detail, &external::earned(seen, detail))
+                    table::sentence_with(seen, detail, &external::describe_pay(seen, detail))
                 }
                 None => table::sentence(seen, detail),
             });

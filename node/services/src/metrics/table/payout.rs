@@ -1,4 +1,4 @@
-//! Metrics for the burn and the leader rule.
+//! Metrics for burned pay and the leader rule.
 
 use super::{Metric, Section, Since, Unit, counter, gauge};
 

@@ -56,7 +56,7 @@ fn text(path: &Path) -> String {
     path.display().to_string()
 }
 
-fn creating(what: &str, node: &str) -> impl Fn(io::Error) -> UpError {
+fn creation_error(what: &str, node: &str) -> impl Fn(io::Error) -> UpError {
     move |source| UpError::System { what: format!("create the {what} of {node}"), source }
 }
 
@@ -82,7 +82,8 @@ impl Preparation<'_> {
         for (node, uid) in spec.participants().zip(parts.uids.of_nodes(spec)) {
             let (name, [mut hotkey, mut coldkey]) = (&node.name, keys(uid));
             if let Some(plan) = parts.neurons.of(spec, node) {
-                [hotkey, coldkey] = self.wallet(name, &plan).map_err(creating("wallet", name))?;
+                [hotkey, coldkey] =
+                    self.wallet(name, &plan).map_err(creation_error("wallet", name))?;
                 aliases.insert(participants[uid].coldkey.to_string(), coldkey.clone());
                 homes.push((name, self.home(name, &plan)?, plan));
             }
@@ -146,7 +147,7 @@ impl Preparation<'_> {
         files::create_private_dir(&layout.node(node))?;
         let (dir, stored) = (layout.node(node).join(".home"), layout.wallets().join(node));
         let home = Home::create(dir, self.user_home.as_deref(), (wallet, &stored));
-        let home = home.map_err(creating("home directory", node))?;
+        let home = home.map_err(creation_error("home directory", node))?;
         let wallets = if wallet == node { layout.wallets() } else { home.dir.join(home::WALLETS) };
         let (port, axon_port) = (self.ports.take()?, self.ports.take()?);
         let url = format!("ws://127.0.0.1:{port}");
@@ -192,7 +193,7 @@ impl Preparation<'_> {
         }
         // Create the log now, because `testnet logs` discovers processes by their log files.
         process::append_to(&self.layout.process_log(node, &spec.name))
-            .map_err(creating("log", node))?;
+            .map_err(creation_error("log", node))?;
         let dir = self.project.join(self.expand(&spec.dir, node, true)?).components().collect();
         let env = self.env(node, [&self.scope.parts.neurons.env, &plan.env, &spec.env])?;
         Ok(Job { name: spec.name.clone(), kind: spec.kind, arguments, dir, env })
