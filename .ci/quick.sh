@@ -44,7 +44,7 @@ step_ruff() {
     run sdk/python/check.sh "$TOOLS" lint
 }
 
-# Type-checks all Python source that ruff lints, except tests and the files of the step "bittensor".
+# Type-checks all Python source that ruff lints, except untyped tests and the files of the step "bittensor".
 # Each directory is checked as a separate program.
 step_mypy() {
     venv "$TOOLS"
