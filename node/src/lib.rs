@@ -22,7 +22,7 @@
 //!     if let [_, command, name] = arguments.as_slice()
 //!         && command == "worker"
 //!     {
-//!         return Ok(ganglion::models::run(name)?);
+//!         return Ok(ganglion::models::run_with(name, None, None)?);
 //!     }
 //!
 //!     let flags = ConfigArgs { data_dir: Some("data".into()), ..ConfigArgs::default() };
