@@ -152,6 +152,7 @@ pub enum Failure {
     NotReady,
     #[error("this node runs no model")]
     NoWorker,
+    // Released nodes report `Invalid` and `Throttled` only by these messages, so keep them unchanged.
     #[error("the input does not fit the task")]
     Invalid,
     #[error("the input does not fit the model's context")]

@@ -250,14 +250,11 @@ pub fn stranded_text(stranded: &Stranded) -> String {
 }
 
 fn not_signing(now: &Snapshot) -> String {
-    let reason = now.signing_reason;
-    // The released `Report::Voting` carries the reason only as text.
-    let hint = if reason.starts_with("mute") || reason.starts_with("listening") {
-        "This prevents double signing; it ends by itself once epochs are certified without this node"
-    } else {
-        "Signing starts automatically; if it does not, see the log"
-    };
-    format!("signs nothing: {reason}. {hint}")
+    format!(
+        "signs nothing: {}. This prevents double signing, and normally ends by itself once epochs \
+         are certified without this node; if it does not, see the log",
+        now.signing_reason
+    )
 }
 
 fn ledger_warnings(now: &Snapshot) -> Vec<String> {
