@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_api::Client;
+use ganglion_api::history::Payouts;
 use ganglion_api::rounds::Rounds;
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Metagraph, MetagraphRow, Score, Status,
@@ -167,7 +168,7 @@ pub struct Observation {
     pub genesis_ms: u64,
     /// Epoch length in milliseconds.
     pub epoch_ms: u64,
-    /// Emission per epoch, in rao.
+    /// The latest emission per epoch, in rao.
     pub budget_rao: u64,
     /// The nodes in the order in which they were set up.
     pub nodes: Vec<NodeView>,
@@ -223,6 +224,8 @@ pub struct Reply {
     status: Option<Status>,
     held: Vec<EpochSummary>,
     details: Vec<EpochDetail>,
+    /// The emission budget of each epoch in `details`, in rao.
+    pub(crate) budgets: BTreeMap<u64, u64>,
     metagraph: Option<Metagraph>,
     scores: Option<Vec<Score>>,
     usage: Option<(u64, Usage)>,
@@ -238,6 +241,7 @@ pub fn ask(question: &Question) -> Reply {
         status: None,
         held: Vec::new(),
         details: Vec::new(),
+        budgets: BTreeMap::new(),
         metagraph: None,
         scores: None,
         usage: None,
@@ -253,7 +257,11 @@ pub fn ask(question: &Question) -> Reply {
     // of the others.
     for epoch in (question.detail_from..=status.epoch).take(4) {
         let Ok(detail) = client.get(&format!("/v1/epochs/{epoch}")) else { break };
+        let Ok(payouts) = client.get::<Payouts>(&format!("/v1/epochs/{epoch}/payouts")) else {
+            break;
+        };
         reply.details.push(detail);
+        reply.budgets.insert(epoch, payouts.budget_rao.0);
     }
     if !reply.held.is_empty() {
         reply.metagraph = client.get("/v1/metagraph").ok();

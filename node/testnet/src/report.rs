@@ -332,15 +332,15 @@ impl Report {
             ));
         }
         let certified = self.epochs.len();
-        let budget = Rao::new(self.budget_rao.0);
+        let paid = self.paid_per_epoch();
         let slowest = self.epochs.iter().filter_map(|epoch| epoch.seconds).fold(0.0, f64::max);
         text.push_str(&match certified {
             1 => format!(
-                "1 epoch certified, {budget} units paid; it was decided {slowest:.1} s after its \
+                "1 epoch certified, {paid} units paid; it was decided {slowest:.1} s after its \
                  deadline.\n"
             ),
             _ => format!(
-                "{certified} epochs certified, {budget} units paid in each; the slowest was \
+                "{certified} epochs certified, {paid} units paid in each; the slowest was \
                  decided {slowest:.1} s after its deadline, and the longest time between two was \
                  {:.1} s.\n",
                 seconds_of(self.longest_gap_ms)
@@ -353,6 +353,13 @@ impl Report {
             text.push_str("All nodes have the same cuts and the same results: the run passed.\n");
         }
         text
+    }
+
+    /// Formats the units paid per epoch, as a range if they varied.
+    fn paid_per_epoch(&self) -> String {
+        let paid = || self.epochs.iter().map(|epoch| epoch.emitted_rao.0);
+        let [least, most] = [paid().min(), paid().max()].map(|rao| Rao::new(rao.unwrap_or(0)));
+        if least == most { most.to_string() } else { format!("{least} to {most}") }
     }
 }
 
@@ -558,5 +565,13 @@ epochs = \"last\"
         assert_eq!(json["assertions"][1]["measured"], 1.0);
         assert_eq!(json["assertions"][1]["figures"]["m1"], 1.0);
         assert_eq!(json["behaviours"][0]["behaviour"], "honest");
+    }
+
+    #[test]
+    fn varying_emission_is_shown_as_a_range() {
+        let mut report = Report::of(&observation(), 1, Vec::new(), Vec::new());
+        report.epochs.push(EpochReport { emitted_rao: Amount(50), ..report.epochs[0].clone() });
+        let range = format!("{} to {} units paid", Rao::new(50), Rao::new(100));
+        assert!(report.text().contains(&range), "{}", report.text());
     }
 }

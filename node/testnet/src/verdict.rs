@@ -162,11 +162,17 @@ impl Evidence {
     /// Returns a message for each failed check, naming the epoch and node concerned.
     #[must_use]
     pub fn failures(&self) -> Vec<String> {
+        self.failures_with(&BTreeMap::new())
+    }
+
+    /// Returns the failures of a run whose emission may change through halvings or revisions.
+    /// `budgets` overrides [`Self::budget_rao`] for the epochs that it lists.
+    pub(crate) fn failures_with(&self, budgets: &BTreeMap<u64, u64>) -> Vec<String> {
         let mut failures = Vec::new();
         self.check_certified(&mut failures);
         self.check_missed(&mut failures);
         self.check_equal(&mut failures);
-        self.check_emission(&mut failures);
+        self.check_emission(budgets, &mut failures);
         self.check_balance(&mut failures);
         if self.digits {
             self.check_scored(&mut failures);
@@ -252,14 +258,15 @@ impl Evidence {
         }
     }
 
-    fn check_emission(&self, failures: &mut Vec<String>) {
+    fn check_emission(&self, budgets: &BTreeMap<u64, u64>, failures: &mut Vec<String>) {
         for epoch in 1..=self.wanted {
             let mut held = self.nodes.iter().flat_map(|node| &node.held);
             let Some(stored) = held.find(|stored| stored.epoch == epoch) else { continue };
-            if stored.emitted_rao != self.budget_rao {
+            let budget = budgets.get(&epoch).copied().unwrap_or(self.budget_rao);
+            if stored.emitted_rao != budget {
                 failures.push(format!(
-                    "emission differs from the budget: epoch {epoch} paid {} of {} rao",
-                    stored.emitted_rao, self.budget_rao
+                    "emission differs from the budget: epoch {epoch} paid {} of {budget} rao",
+                    stored.emitted_rao
                 ));
             }
         }
@@ -486,5 +493,17 @@ mod tests {
         run.miners[1].throughout = true;
         run.miners[1].model = Some(Model::Builtin(LEARNER.into()));
         assert_eq!(run.failures(), [""; 0]);
+    }
+
+    #[test]
+    fn each_epoch_is_compared_with_its_own_budget() {
+        let mut run = passing_run();
+        run.budget_rao = 50;
+        let budgets = (1..=7).map(|epoch| (epoch, 100)).chain([(8, 50)]).collect();
+        assert!(run.failures_with(&budgets)[0].ends_with("epoch 8 paid 100 of 50 rao"));
+        for node in &mut run.nodes {
+            node.held[7].emitted_rao = 50;
+        }
+        assert_eq!(run.failures_with(&budgets), [""; 0]);
     }
 }

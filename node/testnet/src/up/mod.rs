@@ -161,6 +161,8 @@ struct Run {
     fleet: Arc<Fleet>,
     epochs: Option<u64>,
     batch_size: u32,
+    /// The emission budget of each certified epoch, in rao.
+    budgets: BTreeMap<u64, u64>,
     /// The node polls in flight.
     replies: JoinSet<Reply>,
     polls: BTreeMap<String, tokio::task::AbortHandle>,
@@ -284,8 +286,9 @@ impl Run {
         }
     }
 
-    fn merge_reply(&self, reply: Result<Reply, tokio::task::JoinError>) {
+    fn merge_reply(&mut self, reply: Result<Reply, tokio::task::JoinError>) {
         if let Ok(reply) = reply {
+            self.budgets.extend(&reply.budgets);
             self.fleet.seen().take(reply);
         }
     }

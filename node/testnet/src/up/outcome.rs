@@ -166,7 +166,7 @@ impl Run {
             }
         };
         let evidence = Evidence::of(&seen, wanted, self.batch_size, self.fleet.digits);
-        let mut failures = evidence.failures();
+        let mut failures = evidence.failures_with(&self.budgets);
         match end {
             End::Epochs => {}
             End::TimedOut(sentence) => failures.insert(0, sentence.clone()),

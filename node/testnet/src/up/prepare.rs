@@ -81,6 +81,7 @@ impl Run {
             epochs,
             batch_size: base.task.batch_size,
             replies: JoinSet::new(),
+            budgets: BTreeMap::new(),
             polls: BTreeMap::new(),
             commands: JoinSet::new(),
             progress: ProgressReporter::new(is_external),
