@@ -52,6 +52,8 @@ pub struct Fleet {
     pub worker_startup_ms: Option<u64>,
     /// Start time, in Unix milliseconds.
     pub started_ms: u64,
+    /// The testnet file's node settings, which added miners also get.
+    pub(crate) settings: spec::Settings,
     seen: Mutex<Observation>,
     processes: Mutex<BTreeMap<String, Process>>,
     /// Serialises the operations that start, stop and add nodes.
@@ -85,6 +87,7 @@ impl Fleet {
             digits,
             worker_startup_ms: None,
             started_ms: ganglion_base::units::now_ms(),
+            settings: Vec::new(),
             seen: Mutex::new(seen),
             processes: Mutex::default(),
             changes: tokio::sync::Mutex::default(),
@@ -452,7 +455,9 @@ impl Fleet {
         // Use running nodes as bootnodes, because the original bootnode may be stopped.
         let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
         let bootnodes: Vec<&NodeRecord> = running.map(|node| &node.record).take(8).collect();
-        let settings = spec::startup_setting(self.worker_startup_ms).into_iter().collect();
+        let mut settings = self.settings.clone();
+        let startup = spec::startup_setting(self.worker_startup_ms);
+        settings.extend(startup.filter(|setting| !self.settings.contains(setting)));
         setup::write_node(&self.layout, &record, &bootnodes, &self.manifest, &settings)
             .map_err(setup_error)?;
         seen.nodes.push(NodeView::new(record.clone()));
@@ -490,5 +495,22 @@ impl Fleet {
         }
         let stderr = String::from_utf8_lossy(&output.stderr).trim().replace('\n', " ");
         Err(failed(format!("the registration failed: {stderr}"), retry_hint))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn added_miner_gets_the_settings_of_the_testnet_file() {
+        let dir = tempfile::tempdir().unwrap();
+        let layout = Layout::new(dir.path()).unwrap();
+        let mut fleet =
+            Fleet::new(layout, PathBuf::new(), String::new(), false, Observation::default());
+        fleet.settings = vec![("api_hosts", "{name}.example".into())];
+        fleet.add_node("late", Model::Command(vec!["model".into()])).unwrap();
+        let text = std::fs::read_to_string(fleet.layout.node("late").join("node.toml")).unwrap();
+        assert!(text.contains("late.example"), "{text}");
     }
 }

@@ -73,6 +73,7 @@ impl Run {
         }
         let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
         fleet.worker_startup_ms = spec.worker_startup_ms;
+        fleet.settings = spec.node_settings();
         fleet.save();
         let burn_uid = base.hyperparameters.extensions.burn_uid().map(|uid| uid.get());
         let ignored_uid = burn_uid.filter(|uid| !entrants.uids.burn_starts_count(*uid));
