@@ -150,9 +150,8 @@ pub(super) fn read_all(
         groups.push(group);
     }
     super::marking::check_behaviours(notes, &groups, has_marking);
-    let nodes = groups.concat();
-    check_names(notes, &nodes);
-    (nodes, entrants)
+    check_names(notes, &groups);
+    (groups.concat(), entrants)
 }
 
 /// Parses the `index`th `[[node]]` table into its nodes. Returns none if its name or role is
@@ -217,7 +216,7 @@ fn check_role(notes: &mut Notes, at: &impl Fn(&str) -> String, role: Role, draft
         ("worker", builtin.is_some(), if scores { Role::Validator } else { Role::Miner }),
     ] {
         if given && role != required {
-            let rule = format!("is for {}s, and this is a {}", required.name(), role.name());
+            let rule = format!("is for {}s, and the role here is {}", required.name(), role.name());
             let hint = format!("Remove it, or set role = \"{}\".", required.name());
             notes.broken(&at(key), rule, hint);
         }
@@ -294,7 +293,11 @@ fn resolve_behaviour(
     if let Some(required) = behaviour.role().filter(|required| *required != role) {
         let (required, is) = (required.name(), role.name());
         let hint = format!("Remove it, or set role = \"{required}\".");
-        notes.broken(&at("behaviour"), format!("is for a {required}, and this is a {is}"), hint);
+        notes.broken(
+            &at("behaviour"),
+            format!("is for {required}s, and the role here is {is}"),
+            hint,
+        );
     }
     if role == Role::Bootnode && behaviour != Behaviour::Honest {
         let rule = "a bootnode must be honest, because other nodes discover each other through it"
@@ -331,10 +334,13 @@ fn resolve_behaviour(
     behaviour
 }
 
-fn check_names(notes: &mut Notes, nodes: &[NodeSpec]) {
+/// Reports each `[[node]]` table that repeats a name. `groups` has the nodes of each table.
+fn check_names(notes: &mut Notes, groups: &[Vec<NodeSpec>]) {
     let mut seen = BTreeSet::new();
-    for (index, node) in nodes.iter().enumerate() {
-        if !seen.insert(node.name.as_str()) {
+    for (index, group) in groups.iter().enumerate() {
+        let expected = seen.len() + group.len();
+        seen.extend(group.iter().map(|node| node.name.as_str()));
+        if seen.len() < expected {
             let rule = "is already used by another node".to_owned();
             notes.broken(&format!("node[{index}].name"), rule, "Choose another name.".into());
         }

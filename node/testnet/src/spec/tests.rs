@@ -78,14 +78,17 @@ fn reports_each_error_with_its_line() {
             "t.toml:4: node[0].worker = \"digits-scorer\": is for validators",
         ),
         (node("\"miner\"\nworker = \"x\""), "there is no built-in worker"),
-        (node("\"observer\"\nworker = \"digits-knn\""), "is for miners, and this is a observer"),
+        (
+            node("\"observer\"\nworker = \"digits-knn\""),
+            "is for miners, and the role here is observer",
+        ),
         (
             node("\"miner\"\nstake = \"5\"\nworker = \"digits-knn\""),
             "t.toml:4: node[0].stake = \"5\": is for validators",
         ),
         (
             node("\"validator\"\nbehaviour = \"lazy\""),
-            "t.toml:4: node[0].behaviour = \"lazy\": is for a miner, and this is a validator",
+            "t.toml:4: node[0].behaviour = \"lazy\": is for miners, and the role here is validator",
         ),
         (
             node("\"validator\"\nbehaviour = \"thief\""),
@@ -306,4 +309,12 @@ fn a_validator_takes_a_built_in_scorer_only_for_its_task() {
     };
     assert_eq!(check("digits"), Ok(()));
     assert_eq!(check("echo"), Err("v has no worker for the task \"echo\"".into()));
+}
+
+#[test]
+fn duplicate_name_after_a_count_is_reported_at_its_table() {
+    let text = "[[node]]\nname = 'o'\nrole = 'observer'\ncount = 3\n\
+                [[node]]\nname = 'o-2'\nrole = 'observer'\n";
+    let error = Spec::parse("t.toml", text, &Flags::default()).unwrap_err().to_string();
+    assert!(error.starts_with("t.toml:6: node[1].name"), "{error}");
 }
