@@ -4,6 +4,7 @@
 //! DIR/                 mode 0700
 //! ├── subnet.toml      the manifest, for every node
 //! ├── keys/{hotkeys,coldkeys}/NAME.json    mode 0600, not encrypted
+//! ├── keys/.gitignore  keeps the keys out of version control
 //! ├── workers/NAME.env the worker settings of each node that has a command or URL
 //! ├── bootnodes.env    GANGLION_BOOTNODES, for every node but the bootnodes
 //! └── compose.env      GANGLION_BOOTNODES, DIR, and the user who owns the hotkeys
@@ -21,6 +22,7 @@ use ganglion_config::manifest;
 use ganglion_config::settings::MANIFEST_NAME;
 
 use super::behaviour::Behaviour;
+use super::layout::{GITIGNORE, GITIGNORE_TEXT};
 use super::setup::{self, SetupError};
 use super::spec::competition::RUNNER_SETTING;
 use super::spec::{Entrants, Model, Role, Spec};
@@ -154,6 +156,14 @@ pub(crate) fn write(
     let mut manifest = setup::base_manifest(spec)?;
     let dir = empty_dir(dir)?;
     let home = Home::new(Some(dir.clone()));
+    let keys_dir = dir.join("keys");
+    files::create_private_dir(&keys_dir)?;
+    files::write_atomic(
+        &keys_dir.join(GITIGNORE),
+        GITIGNORE_TEXT.as_bytes(),
+        Access::Shared,
+        false,
+    )?;
     let mut bootnodes = Vec::new();
     manifest.participants.clear();
     for node in &spec.nodes {
@@ -335,5 +345,15 @@ mod tests {
         let refused = hand_out(&bundle);
         assert!(matches!(refused, Err(DeploymentError::Dishonest { .. })), "{refused:?}");
         assert!(!bundle.dir.exists());
+    }
+
+    #[test]
+    fn git_ignores_only_the_keys() {
+        let dir = tempfile::tempdir().unwrap();
+        let bundle = bundle(dir.path(), "");
+        write(&bundle, &Entrants::default()).unwrap();
+        let text = std::fs::read_to_string(bundle.dir.join("keys/.gitignore")).unwrap();
+        assert_eq!(text, GITIGNORE_TEXT);
+        assert!(!bundle.dir.join(GITIGNORE).exists());
     }
 }
