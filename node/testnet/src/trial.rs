@@ -136,6 +136,9 @@ pub(crate) fn reason(error: WorkerError) -> String {
 }
 
 /// Returns a hint for a worker that failed to start with the message `reason`.
+///
+/// This matches on text, because [`WorkerState::BackOff`] has no typed cause, and most causes are
+/// known only from the output of the worker's process.
 pub fn start_hint(reason: &str) -> &'static str {
     if reason.contains("No module named 'ganglion_sdk'") {
         "Install the package ganglion-sdk for the Python that the command runs, or activate the \
