@@ -309,7 +309,25 @@ fn flag_name(key: &str) -> String {
             | "explorer_hosts"
             | "cors_origins"
             | "audit_gateways"
+            | "package_paths"
             | "runner_paths"
     );
     key.strip_suffix('s').filter(|_| is_list).unwrap_or(key).replace('_', "-")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_setting_with_a_flag_is_shown_with_that_flag() {
+        use clap::Args as _;
+        let command = ConfigArgs::augment_args(clap::Command::new("test"));
+        let command = CompetitionArgs::augment_args(command);
+        let flags: Vec<_> = command.get_arguments().filter_map(clap::Arg::get_long).collect();
+        for key in SETTINGS.iter().map(|setting| setting.field.key) {
+            let has_flag = !key.starts_with("anchor") && key != "registry_rpc";
+            assert_eq!(flags.contains(&flag_name(key).as_str()), has_flag, "{key}");
+        }
+    }
 }
