@@ -48,6 +48,15 @@ impl Guard {
         let (requests, tasks) = (Semaphore::new(REQUESTS_MAX), Semaphore::new(TASK_CALLS_MAX));
         Self { hosts, requests, tasks, task_body_bytes, gateway }
     }
+
+    /// Returns the maximum body size of a request to `path`, in bytes.
+    fn body_limit(&self, path: &str) -> usize {
+        match path {
+            "/v1/tasks" => self.task_body_bytes,
+            "/v1/weights" => crate::v1::weights::BODY_BYTES,
+            _ => BODY_BYTES_MAX,
+        }
+    }
 }
 
 /// Checks a request's access, passes it to the gateway or the API, and records metrics.
@@ -117,7 +126,7 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
         return next.run(request).await;
     }
     let is_task = request.uri().path() == "/v1/tasks";
-    let body_bytes = if is_task { guard.task_body_bytes } else { BODY_BYTES_MAX };
+    let body_bytes = guard.body_limit(request.uri().path());
     let request =
         match tokio::time::timeout(DEFAULT_TIMEOUT, buffer_body(request, body_bytes)).await {
             Ok(Ok(request)) => request,
@@ -267,6 +276,19 @@ mod tests {
             let mut response = String::new();
             stream.read_to_string(&mut response).await.unwrap();
             assert!(response.starts_with(&format!("HTTP/1.1 {status}")), "{route}: {response}");
+        }
+    }
+
+    #[tokio::test]
+    async fn body_without_a_declared_length_gets_the_limit_of_its_route() {
+        let guard = Guard::new(Hosts::new(&[], &Default::default()), BODY_BYTES_MAX, None);
+        for (path, limit) in [("/v1/weights", 512 << 10), ("/v1/ops", 256 << 10)] {
+            for bytes in [limit, limit + 1] {
+                let request =
+                    axum::http::Request::post(path).body(Body::from(" ".repeat(bytes))).unwrap();
+                let buffered = buffer_body(request, guard.body_limit(path)).await;
+                assert_eq!(buffered.is_ok(), bytes == limit, "{path}: {bytes}");
+            }
         }
     }
 }

@@ -17,7 +17,7 @@ use crate::guard::read_json;
 use crate::{ApiError, App, Shared};
 
 /// Maximum body size; enough for 4,096 hotkeys in indented JSON.
-const BODY_BYTES: usize = 512 << 10;
+pub(crate) const BODY_BYTES: usize = 512 << 10;
 const VALID_FOR_MAX: u64 = 1_000_000;
 const DAY_MS: u64 = 86_400_000;
 
