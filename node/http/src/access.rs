@@ -11,7 +11,9 @@ use crate::error::ApiError;
 /// The `GET` routes of the published explorer. A new route is private until it is listed here.
 ///
 /// Metrics, scores, weights and round reports are excluded, because they would show a validator's
-/// weights before it reveals them. So are routes that replay epochs or query a chain on demand.
+/// weights before it reveals them. So are the replay, stages and dump routes, and routes that query
+/// a chain on demand. Proofs and `/v1/ops/{id}`, which may replay epochs, are public and share the
+/// single audit permit, so visitors can make the operator's audits fail with 503.
 const PUBLIC: &[&str] = &[
     "/healthz",
     "/v1/accounts/{coldkey}",
