@@ -91,10 +91,10 @@ struct Measurements {
 /// Runs `--count` rounds of four epochs each, cycling through the cases.
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let Some(library) = LIBRARY.iter().find(|path| PathBuf::from(path).exists()) else {
-        bail!("there is no libfaketime: on Debian, apt-get install libfaketime");
+        bail!("libfaketime is not installed; on Debian, apt-get install libfaketime");
     };
     let rounds = options.rounds(QUICK, 4 * CASES.len());
-    let mut report = Report::new("Wrong clocks under real nodes");
+    let mut report = Report::new("Clock faults on real nodes");
     let mut cluster = Cluster::new(options, "clocks", Size::SMALL)?;
     for at in 0..cluster.nodes.len() {
         set(&cluster, at, Clock::CORRECT)?;
@@ -130,7 +130,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
         report.figure(
             name,
             format!(
-                "{} epochs meanwhile; set right to the next epoch everywhere: {}; {readiness}",
+                "{} epochs during the fault; from correction to the next epoch on all nodes: {}; {readiness}",
                 measured.epochs,
                 spread(&measured.healed)
             ),
@@ -170,7 +170,7 @@ fn run_round(
         pause(POLL_INTERVAL * 10);
     }
     report.require(unconfirmed.is_empty(), || {
-        format!("round {round}, {name}: no line in the logs of {unconfirmed:?} has such a clock")
+        format!("round {round}, {name}: the logs of {unconfirmed:?} do not show the clock fault")
     });
     history.poll(cluster);
     let count = history.newest();

@@ -129,7 +129,7 @@ impl Cluster {
             }
         };
         if dir.exists() {
-            bail!("{} is there already; remove it or choose another --dir", dir.display());
+            bail!("{} already exists; remove it or choose another --dir", dir.display());
         }
         files::create_private_dir(&dir)?;
         let layout = Layout::new(&dir)?;
@@ -285,11 +285,11 @@ impl Cluster {
     /// Stops a node with SIGTERM, or with SIGKILL after 30 s. Returns the time taken and the exit
     /// status.
     pub(crate) fn stop(&mut self, at: usize) -> anyhow::Result<(Duration, ExitStatus)> {
-        let mut child = self.nodes[at].process.take().context("it does not run")?;
+        let mut child = self.nodes[at].process.take().context("the node is not running")?;
         let asked = Instant::now();
         let sent = Command::new("kill").args(["-TERM", &child.id().to_string()]).status()?;
         if !sent.success() {
-            bail!("cannot ask process {} to end: {sent}", child.id());
+            bail!("cannot signal process {} to stop: {sent}", child.id());
         }
         loop {
             if let Some(status) = child.try_wait()? {
@@ -340,12 +340,19 @@ impl Cluster {
         let began = Instant::now();
         while !condition(&client) {
             if let Some(how) = self.exit_status(at) {
-                bail!("{} ended by itself: {how}\n{}", self.nodes[at].record.name, self.tail(at));
+                bail!(
+                    "{} exited unexpectedly: {how}\n{}",
+                    self.nodes[at].record.name,
+                    self.tail(at)
+                );
             }
             if began.elapsed() > limit {
                 let ready = self.readiness(at).map(|ready| ready.reasons.join("; "));
                 let (name, limit) = (&self.nodes[at].record.name, limit.as_secs());
-                bail!("{what} did not come to {name} in {limit} s: {ready:?}\n{}", self.tail(at));
+                bail!(
+                    "timed out waiting for {what} on {name} after {limit} s: {ready:?}\n{}",
+                    self.tail(at)
+                );
             }
             pause(POLL_INTERVAL);
         }

@@ -26,7 +26,7 @@ const MEMORY_MIB: u64 = 256;
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     let peers = options.rounds(12, 50).max(VALIDATORS);
     let watched = Duration::from_secs(if options.long { 60 } else { 10 });
-    let mut report = Report::new("What a validator takes while nobody asks anything of it");
+    let mut report = Report::new("Resource use of an idle validator");
     let few = measure(options, &mut report, 6, watched)?;
     drop(few);
     let mut cluster = measure(options, &mut report, peers, watched)?;
@@ -56,7 +56,7 @@ fn measure(
     cluster.wait(at, limit, &format!("epoch {settled}"), |client| {
         client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch >= settled)
     })?;
-    let pid = cluster.pid(at).context("it does not run")?;
+    let pid = cluster.pid(at).context("the node is not running")?;
     note(&format!("{peers} peers, now watched for {} s", watched.as_secs()));
     let (before, began) = (cpu_ms(pid), Instant::now());
     pause(watched);

@@ -148,7 +148,7 @@ impl History {
             match detail {
                 Ok(detail) => found.extend(detail.evidence.iter().map(|offence| {
                     format!(
-                        "the cut of epoch {epoch} proves that {} said two things of one slot ({}, epoch {})",
+                        "the cut of epoch {epoch} proves that {} equivocated ({}, epoch {})",
                         offence.offender, offence.kind, offence.epoch
                     )
                 })),

@@ -126,7 +126,7 @@ enum Trial {
     Disk,
     /// One file of a data directory is damaged: bits, pages, lengths, names, older copies
     Corruption,
-    /// Power is lost at any write that a node really made, with any un-synced part gone
+    /// Power is lost at any write recorded from a node, and unsynced data may be lost
     PowerLoss,
     /// Unregistered peers flood one validator: junk, useless items, sybils, slow readers
     Floods,
@@ -134,7 +134,7 @@ enum Trial {
     Restarts,
     /// No faults: measure a validator's memory and CPU use with few and with many peers
     Footprint,
-    /// Twenty minutes of absences, newcomers and an upgrade, in which nobody repairs anything
+    /// Twenty minutes of absences, newcomers and an upgrade, without manual repair
     Endurance,
     /// Run every trial except `footprint` and `endurance`
     All,
@@ -256,7 +256,7 @@ fn run_all(jobs: NonZero<usize>) -> anyhow::Result<bool> {
     }
     note(&format!("{:4} s  all", began.elapsed().as_secs()));
     if done.len() < Trial::EACH.len() {
-        bail!("a trial ended this program's thread");
+        bail!("a trial's thread panicked");
     }
     done.into_iter().try_fold(true, |passed, (_, ended)| Ok(ended?.0 && passed))
 }
@@ -273,7 +273,7 @@ fn run_in_child(trial: Trial) -> anyhow::Result<(bool, u64)> {
     std::io::stdout().write_all(&output.stdout)?;
     match output.status.code() {
         Some(code @ (0 | 1)) => Ok((code == 0, began.elapsed().as_secs())),
-        _ => bail!("{} could not be tried", trial.name()),
+        _ => bail!("{} could not run", trial.name()),
     }
 }
 

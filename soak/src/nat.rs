@@ -29,7 +29,7 @@ const PIXELS: [u8; 64] = [0; 64];
 pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     namespaces::enter(Isolation::Network)?;
     let tasks = options.rounds(10, 200);
-    let mut report = Report::new("Nodes behind routers that let nobody in");
+    let mut report = Report::new("Nodes behind NAT routers");
     let mut cluster = Cluster::behind_routers(options, "nat", SIZE, positions)?;
     let validator = *cluster.all(Role::Validator).last().context("a validator")?;
     let miners = cluster.all(Role::Miner);
@@ -74,17 +74,17 @@ fn await_nat_detection(
     let mut times = Vec::new();
     for at in 0..cluster.nodes.len() {
         let state = if hidden.contains(&at) { "behind_nat" } else { "public" };
-        cluster.wait(at, LIMIT, &format!("the insight that it is {state}"), |client| {
+        cluster.wait(at, LIMIT, &format!("the reachability {state}"), |client| {
             figure(client, &format!("ganglion_p2p_reach{{state=\"{state}\"}}")) == Some(1.0)
         })?;
     }
     for at in hidden {
-        cluster.wait(*at, LIMIT, "a slot at a relay", |client| {
+        cluster.wait(*at, LIMIT, "a relay reservation", |client| {
             figure(client, "ganglion_p2p_relay_slots").is_some_and(|slots| slots >= 1.0)
         })?;
         times.push(millis(cluster.age(*at)));
     }
-    note("those behind routers know it, and have slots at relays");
+    note("the nodes behind routers detected NAT and have relay reservations");
     report.figure("public nodes, nodes behind routers", {
         format!("{}, {}", cluster.nodes.len() - hidden.len(), hidden.len())
     });

@@ -62,8 +62,8 @@ impl Report {
     /// directories if anything failed.
     pub(crate) fn end(mut self, history: Option<History>, cluster: &mut Cluster) -> Self {
         if let Some(history) = history {
-            self.require(history.newest() > 0, || "no epoch was to be seen".into());
-            self.figure("looks at a running node without an answer", history.unanswered);
+            self.require(history.newest() > 0, || "no certified epoch was observed".into());
+            self.figure("unanswered polls of running nodes", history.unanswered);
             let contradictions = history.contradictions;
             self.figure("certified epochs lost or changed, contradictions", contradictions.len());
             self.failures.extend(contradictions);
@@ -92,7 +92,7 @@ impl Report {
         for (name, value) in &self.figures {
             text += &format!("| {name} | {} |\n", value.replace('|', "\\|"));
         }
-        let end = if self.passed() { "Everything held.\n" } else { "What did not hold:\n\n" };
+        let end = if self.passed() { "All checks passed.\n" } else { "Failed checks:\n\n" };
         text += &format!("\n{end}");
         for failure in &self.failures {
             text += &format!("* {failure}\n");
@@ -110,9 +110,9 @@ impl fmt::Display for Report {
         }
         writeln!(f, "  {:width$}  {}", "machine", self.machine)?;
         for failure in &self.failures {
-            writeln!(f, "NOT HELD  {failure}")?;
+            writeln!(f, "FAILED  {failure}")?;
         }
-        write!(f, "{}", if self.passed() { "held" } else { "not held" })
+        write!(f, "{}", if self.passed() { "passed" } else { "failed" })
     }
 }
 
@@ -150,13 +150,13 @@ mod tests {
         report.figure("rounds", 3);
         report.require(true, || "nothing".into());
         assert!(report.passed());
-        assert!(report.to_string().ends_with("\nheld"));
+        assert!(report.to_string().ends_with("\npassed"));
         report.require(1 > 2, || "1 is not above 2".into());
         assert!(!report.passed());
         assert!(
             report.markdown().contains("| rounds | 3 |")
                 && report.markdown().contains("* 1 is not above 2")
         );
-        assert!(report.to_string().contains("NOT HELD  1 is not above 2"));
+        assert!(report.to_string().contains("FAILED  1 is not above 2"));
     }
 }

@@ -66,7 +66,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     report.require(missed == 0, || format!("{missed} epochs were missed"));
     let slow = percentile(&exits, 95).unwrap_or(u64::MAX);
     report.require(slow < EXIT_GOAL_MS, || {
-        format!("five of 100 take over {slow} ms to end, and {EXIT_GOAL_MS} are the goal")
+        format!("the p95 shutdown time is {slow} ms, the target is {EXIT_GOAL_MS}")
     });
     Ok(report.end(Some(history), &mut cluster))
 }

@@ -73,7 +73,7 @@ impl LiveNode {
             start(cluster, self.at)?;
         }
         if let Err(error) = until_epoch(cluster, self.at, self.history.newest()) {
-            return Ok(Err(format!("it does not come back: {error:#}")));
+            return Ok(Err(format!("the node did not recover: {error:#}")));
         }
         if damage.kind == Kind::Stray {
             // The node may have removed the file already.
@@ -105,11 +105,13 @@ impl LiveNode {
         match started {
             Started::Responds => self.running(cluster, damage, &output).map(Ok),
             Started::TimedOut if damage.hits_settings() => Ok(Ok(Outcome::OtherSettings)),
-            Started::TimedOut => Ok(Err(format!("it neither answers nor ends: {output}"))),
+            Started::TimedOut => Ok(Err(format!("the node neither responds nor exits: {output}"))),
             Started::Exited(how) => {
                 let coded = matches!(how.code(), Some(1..=4));
                 if !coded || !output.contains("  help: ") {
-                    return Ok(Err(format!("it ended without a cure, {how}: {output}")));
+                    return Ok(Err(format!(
+                        "the node exited without a recovery hint, {how}: {output}"
+                    )));
                 }
                 *self.refusals.entry(how.to_string()).or_default() += 1;
                 if damage.hits_settings() {
@@ -156,9 +158,9 @@ impl LiveNode {
         match self.await_start(cluster, LIMIT)? {
             Started::Responds => {}
             Started::Exited(how) => {
-                return Ok(Err(format!("the cure did not help, {how}: {message}")));
+                return Ok(Err(format!("recovery failed, {how}: {message}")));
             }
-            Started::TimedOut => return Ok(Err(format!("silent after the cure: {message}"))),
+            Started::TimedOut => return Ok(Err(format!("no response after recovery: {message}"))),
         }
         let lost = message.contains("from peers");
         Ok(Ok(if lost { Outcome::FromPeers } else { Outcome::Refused }))
@@ -213,7 +215,7 @@ impl LiveNode {
         report.figure("epochs certified while it was damaged", self.history.newest());
         let codes: Vec<String> =
             self.refusals.iter().map(|(how, count)| format!("{how}: {count}")).collect();
-        report.figure("ends of the process with the cure", codes.join(", "));
+        report.figure("process exits with a recovery hint", codes.join(", "));
         Ok(self.history)
     }
 }

@@ -57,14 +57,14 @@ enum Outcome {
 impl Outcome {
     const fn name(self) -> &'static str {
         match self {
-            Self::Unharmed => "starts, nothing that counts was hit",
+            Self::Unharmed => "starts, no essential data was damaged",
             Self::FromLog => "starts, repaired from the log",
-            Self::FromPeers => "ends with the cure, after which what was lost comes from peers",
-            Self::Mute => "starts, mute for as long as it must",
-            Self::ReportedOnRead => "starts, says what is damaged when that is read, and is mended",
+            Self::FromPeers => "exits with a recovery hint, then fetches lost data from peers",
+            Self::Mute => "starts, and does not sign until that is safe",
+            Self::ReportedOnRead => "starts, reports the damage on reading it, and is repaired",
             Self::Frozen => "starts, and says that it is frozen",
-            Self::Refused => "ends with the cure, which helped",
-            Self::OtherSettings => "runs with the settings as they are now",
+            Self::Refused => "exits with a recovery hint, and recovers",
+            Self::OtherSettings => "runs with the changed settings",
         }
     }
 }
@@ -119,7 +119,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     for number in 0..cases {
         trial.case(&mut cluster, number, &mut report)?;
         if number % (cases / 20).max(1) == 0 {
-            note(&format!("{number} of {cases} cases, {} did not hold", trial.failures));
+            note(&format!("{number} of {cases} cases, {} failed", trial.failures));
         }
     }
     trial.add_figures(cases, &mut report);
@@ -221,7 +221,7 @@ impl Trial {
             Ok(Err(error)) => {
                 let message = Failure::from(error).render();
                 if !message.contains("\n  help: ") {
-                    return Ok(Err(format!("it ends without a cure: {message}")));
+                    return Ok(Err(format!("the node exited without a recovery hint: {message}")));
                 }
                 return self.recover_and_reopen(cluster, &message, Outcome::Refused);
             }
@@ -270,23 +270,23 @@ impl Trial {
     ) -> anyhow::Result<Result<Outcome, String>> {
         let recovered = recover(&cluster.binary, &self.dir)?;
         let mut again = match self.identity.resume(&self.dir) {
-            Err(panic) => return Ok(Err(format!("it panicked after the cure: {panic}"))),
+            Err(panic) => return Ok(Err(format!("the node panicked after recovery: {panic}"))),
             Ok(Err(error)) => {
-                return Ok(Err(format!("the cure did not help: {error}; {message}; {recovered}")));
+                return Ok(Err(format!("recovery failed: {error}; {message}; {recovered}")));
             }
             Ok(Ok(again)) => again,
         };
         if let Err(problem) = self.expected.check_signing(&mut again) {
-            return Ok(Err(format!("after the cure: {problem}")));
+            return Ok(Err(format!("after recovery: {problem}")));
         }
         let found = verify(again.store.reader(), &self.identity.manifest, &mut |_, _, _| {})?;
         if !found.wrong.is_empty() {
-            return Ok(Err(format!("after the cure: {:?}; {message}; {recovered}", found.wrong)));
+            return Ok(Err(format!("after recovery: {:?}; {message}; {recovered}", found.wrong)));
         }
         let reader = again.store.reader();
         if let Err(problem) = self.served.unchanged(reader, &self.identity.manifest, ..=again.epoch)
         {
-            return Ok(Err(format!("after the cure: {problem}; {message}; {recovered}")));
+            return Ok(Err(format!("after recovery: {problem}; {message}; {recovered}")));
         }
         Ok(Ok(if again.epoch < self.expected.last() { Outcome::FromPeers } else { end }))
     }
@@ -305,7 +305,10 @@ impl Trial {
             report.figure(end.name(), count);
         }
         report.figure("panics", reopen::panics());
-        report.figure("lost silently, contradicted, hung, or without a cure", self.failures);
+        report.figure(
+            "silent losses, contradictions, hangs or missing recovery hints",
+            self.failures,
+        );
     }
 }
 

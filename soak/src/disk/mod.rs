@@ -164,7 +164,8 @@ impl Trial {
         if waits {
             self.check_suspended(cluster, name, before)?;
             let output = with_log || self.logged(written).contains(LOG_TEXT);
-            self.report.require(output, || format!("{name}: the log says nothing of the disk"));
+            self.report
+                .require(output, || format!("{name}: the log does not report the disk fault"));
         }
         measured.epochs += self.history.newest() - before;
         self.disk.repair(fault)?;
@@ -178,7 +179,7 @@ impl Trial {
         measured.rounds += 1;
         let quarantined = self.disk.quarantined()?;
         self.report
-            .require(quarantined == 0, || format!("{name}: {quarantined} parts were put aside"));
+            .require(quarantined == 0, || format!("{name}: {quarantined} files were quarantined"));
         if waits {
             let suspended = self.suspended(cluster)?;
             self.report.require(suspended == "0", || {
@@ -216,7 +217,11 @@ impl Trial {
                 let output = format!("{reasons} ganglion_store_suspended {suspended}");
                 return Ok((true, format!("/readyz {status}: {output}")));
             }
-            ensure!(began.elapsed() < LIMIT, "it says nothing: {}", cluster.tail(self.victim));
+            ensure!(
+                began.elapsed() < LIMIT,
+                "the node reports no fault: {}",
+                cluster.tail(self.victim)
+            );
             pause(POLL_INTERVAL);
         }
     }
@@ -227,8 +232,9 @@ impl Trial {
         ensure!(!output.contains("panicked at"), "it panicked: {output}");
         let part = |start: &str| output.lines().find_map(|line| line.strip_prefix(start));
         let (error, help) = (part("error["), part("  help: "));
-        let help = help.with_context(|| format!("it ended without a cure, {how}: {output}"))?;
-        ensure!(how.code() == Some(3), "it ended with {how}: {output}");
+        let help = help
+            .with_context(|| format!("the node exited without a recovery hint, {how}: {output}"))?;
+        ensure!(how.code() == Some(3), "the node exited with {how}: {output}");
         Ok(format!("{how}; error[{}; help: {help}", error.unwrap_or_default()))
     }
 
@@ -285,7 +291,7 @@ impl Trial {
         self.history.audit(cluster, self.victim);
         let read = client.get::<EpochDetail>(&format!("/v1/epochs/{}", status.epoch));
         self.report.require(read.is_ok(), || {
-            format!("{name}: epoch {} is not to be read: {read:?}", status.epoch)
+            format!("{name}: cannot read epoch {}: {read:?}", status.epoch)
         });
         Ok(())
     }
@@ -319,7 +325,7 @@ impl Trial {
             };
             proven = proven.or_else(|| (0..cluster.nodes.len()).find_map(reported));
             if let Some(how) = cluster.exit_status(self.victim) {
-                anyhow::bail!("it ended again, {how}: {}", cluster.tail(self.victim));
+                anyhow::bail!("the node exited again, {how}: {}", cluster.tail(self.victim));
             }
             ensure!(repaired.elapsed() < LIMIT, "it does not sign: {}", cluster.tail(self.victim));
             pause(POLL_INTERVAL);
@@ -349,7 +355,7 @@ impl Trial {
         let (to, again) = if measured.waited {
             ("503", "room")
         } else {
-            ("its end", "the start on a mended disk")
+            ("its end", "the start on a repaired disk")
         };
         let mut figure = |what: &str, value: String| {
             self.report.figure(&format!("{name}: {what}"), value);
@@ -361,7 +367,7 @@ impl Trial {
         for output in &measured.output {
             figure("what the user saw", output.replace('\n', " "));
         }
-        figure(&format!("from the blow to {to}"), spread(&measured.noticed));
+        figure(&format!("from the fault to {to}"), spread(&measured.noticed));
         figure(&format!("from {again} to `signing`"), spread(&measured.signing));
         figure(&format!("from {again} to /readyz 200"), spread(&measured.ready));
         figure(&format!("from {again} to a signature that others hold"), spread(&measured.signed));

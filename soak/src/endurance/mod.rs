@@ -138,7 +138,11 @@ impl Trial {
     fn observe(&mut self, epoch: u64, now: u64) -> anyhow::Result<()> {
         for node in 0..self.cluster.nodes.len() {
             if let Some(how) = self.cluster.exit_status(node) {
-                bail!("{} ended by itself: {how}\n{}", self.name(node), self.cluster.tail(node));
+                bail!(
+                    "{} exited unexpectedly: {how}\n{}",
+                    self.name(node),
+                    self.cluster.tail(node)
+                );
             }
             let Some(used) = self.cluster.pid(node).and_then(process::resources) else { continue };
             self.samples.entry(node).or_default().insert(epoch, used);

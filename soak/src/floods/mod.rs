@@ -79,7 +79,7 @@ fn check(report: &mut Report, flood: Flood, measured: &Measurements) {
         format!("{name}: {} epochs were missed", measured.missed)
     });
     report.require(measured.peak_mib < MEMORY_MIB, || {
-        format!("{name}: the victim held {} MiB, {MEMORY_MIB} are the bound", measured.peak_mib)
+        format!("{name}: the victim used {} MiB, the limit is {MEMORY_MIB}", measured.peak_mib)
     });
 }
 
@@ -103,7 +103,7 @@ fn begin(
     options: &Options,
 ) -> anyhow::Result<Child> {
     let status: Status = cluster.client(victim)?.get("/v1/status")?;
-    let address = status.listen.first().context("the victim listens nowhere")?;
+    let address = status.listen.first().context("the victim has no listen address")?;
     let attack = Attack {
         flood,
         subnet: status.subnet,

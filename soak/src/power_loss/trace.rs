@@ -104,10 +104,7 @@ pub(crate) fn read(bytes: &[u8], root: &Path) -> anyhow::Result<Vec<Recorded>> {
             6 => Call::Unlink { path: path(payload)? },
             7 => Call::MakeDir { path: path(payload)? },
             8 => Call::RemoveDir { path: path(payload)? },
-            _ => bail!(
-                "the node did what the recorder cannot follow: {:?}",
-                OsStr::from_bytes(payload)
-            ),
+            _ => bail!("the recorder does not support this call: {:?}", OsStr::from_bytes(payload)),
         };
         calls.push(Recorded { time: word(32), call });
     }
