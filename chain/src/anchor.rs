@@ -66,7 +66,8 @@ pub trait Anchor: fmt::Debug + Send + Sync {
         used: Option<u64>,
     ) -> Answer<'a, Prepared>;
 
-    /// Sends a transaction to the chain's node. Resubmitting the same bytes is harmless.
+    /// Sends a transaction to the chain's node. Resubmitting the same bytes has no further effect
+    /// and is not an error.
     ///
     /// # Errors
     /// [`AnchorError::Stale`] if the transaction can no longer be included; [`Anchor::status`]
@@ -291,7 +292,8 @@ pub enum Effort {
 pub struct Searched {
     /// The anchors found, newest first.
     pub found: Vec<Found>,
-    /// Whether the search has read all blocks that can contain the wanted epochs.
+    /// Whether the search has read all blocks back to the newest anchor that starts at or before
+    /// the first wanted epoch. Older blocks may contain further anchors.
     pub complete: bool,
 }
 

@@ -234,7 +234,7 @@ impl Outbound {
 
 /// Returns the maximum response size for a request kind that needs a slow store read, or 0 for
 /// other kinds.
-pub(crate) fn max_read_bytes(kind: &str) -> usize {
+pub(crate) fn read_limit(kind: &str) -> usize {
     match kind {
         // A single epoch may exceed the byte limit for a batch of epochs.
         "epochs" => limits::RPC_BYTES,
@@ -308,7 +308,7 @@ impl Inbound {
 
     /// Returns whether `source` may queue another request that needs a store read.
     pub(crate) fn has_capacity_to_read(&self, source: &Source) -> bool {
-        let reads = || self.waiting.values().filter(|waiting| max_read_bytes(waiting.kind) > 0);
+        let reads = || self.waiting.values().filter(|waiting| read_limit(waiting.kind) > 0);
         let from_sender = reads().filter(|waiting| waiting.requester.source == *source).count();
         Self::fits(INBOUND_READS_MAX, reads().count(), from_sender)
     }
@@ -336,8 +336,8 @@ impl Inbound {
             .filter(|(_, waiting)| waiting.deferred.is_some())
             .min_by_key(|(token, _)| **token)?;
         let in_progress = of_source().filter(|(_, waiting)| waiting.deferred.is_none());
-        let bytes = in_progress.map(|(_, waiting)| max_read_bytes(waiting.kind)).sum::<usize>();
-        if !fits(bytes + max_read_bytes(next.kind)) {
+        let bytes = in_progress.map(|(_, waiting)| read_limit(waiting.kind)).sum::<usize>();
+        if !fits(bytes + read_limit(next.kind)) {
             return None;
         }
         let (token, peer) = (*token, next.requester.peer);

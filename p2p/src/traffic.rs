@@ -394,7 +394,7 @@ impl Service {
         permits: Permits,
         now: Instant,
     ) {
-        let max_bytes = request::max_read_bytes(kind);
+        let max_bytes = request::read_limit(kind);
         let has_capacity =
             self.event_queue.has_capacity() && self.inbound.has_capacity(&requester.peer);
         if !has_capacity || (max_bytes > 0 && !self.inbound.has_capacity_to_read(&requester.source))

@@ -27,7 +27,7 @@ pub(crate) struct Joining {
 
 impl fmt::Debug for Joining {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Joining").field("outside", &self.env).finish_non_exhaustive()
+        f.debug_struct("Joining").field("env", &self.env).finish_non_exhaustive()
     }
 }
 

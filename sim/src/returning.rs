@@ -43,7 +43,7 @@ pub(crate) struct Returning {
 
 impl fmt::Debug for Returning {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Returning").field("outside", &self.env).finish_non_exhaustive()
+        f.debug_struct("Returning").field("env", &self.env).finish_non_exhaustive()
     }
 }
 

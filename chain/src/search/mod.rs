@@ -98,7 +98,7 @@ impl From<Effort> for Bounds {
 /// How a search ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum SearchOutcome {
-    /// All blocks that may contain the epochs have been read.
+    /// All blocks were read back to the newest anchor that starts at or before the first epoch.
     Complete,
     /// The time or read limit was reached. The next search continues from there.
     Bounded,

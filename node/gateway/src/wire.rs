@@ -152,7 +152,8 @@ pub enum Failure {
     NotReady,
     #[error("this node runs no model")]
     NoWorker,
-    // Released nodes report `Invalid` and `Throttled` only by these messages, so keep them unchanged.
+    // Released nodes report `Invalid`, `Throttled` and `ContextLength` only by their messages, so
+    // keep those unchanged.
     #[error("the input does not fit the task")]
     Invalid,
     #[error("the input does not fit the model's context")]

@@ -115,7 +115,8 @@ fn problem(notices: &[Notice], code: &str) -> Option<String> {
 }
 
 /// Returns the reasons why the node is not ready. A notice that names the cause of missing peers or
-/// of a failing worker replaces the general reason.
+/// of a failing worker replaces the general reason. The worker's reason comes last, and `join`
+/// relies on that.
 fn reasons_not_ready(
     now: &Snapshot,
     stalled_for: Duration,

@@ -141,15 +141,16 @@ const fn restart(bug: Bug) -> Entry {
             "consensus/src/agreement/checks.rs",
             "this repository, cefe267 and 57b9a09: so it was before",
         ),
-        _ => ("subnet/src/close/kept.rs", "this repository, 6207957: so it was before"),
+        _ => ("subnet/src/close/persistence.rs", "this repository, 6207957: so it was before"),
     }
 }
 
 const fn storage(bug: Bug) -> Entry {
     match bug {
-        Bug::RecordNotSynced => {
-            ("storage/src/agreement_log.rs", "spacejam/sled#1452, #1351: a flush that is no sync")
-        }
+        Bug::RecordNotSynced => (
+            "storage/src/agreement_log.rs",
+            "spacejam/sled#1452, #1351: a flush that does not sync",
+        ),
         Bug::NameNotSynced => (
             "storage/src/frame.rs",
             "etcd-io/etcd#6368: the directory is not synced after a rename",
@@ -203,7 +204,7 @@ const fn cut(bug: Bug) -> Entry {
         ),
         Bug::EvidenceOfNone => (
             "types/src/evidence.rs",
-            "category-labs/monad-bft#1607: evidence of what is no equivocation",
+            "category-labs/monad-bft#1607: evidence without an equivocation",
         ),
         Bug::EquivocatorSpared => ("subnet/src/participant/agreement.rs", OWN),
         _ => (

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use serde_json::Value;
 
 use super::{Server, ServerError, ServerErrorKind};
+use crate::internal::SET_MODEL_ADVICE;
 
 /// Limits on the number and length of the model names listed in an error.
 const NAMES_SHOWN: usize = 8;
@@ -118,7 +119,7 @@ fn choose<'a>(
     names.extend((models.len() > NAMES_SHOWN).then(|| "...".into()));
     let (count, names) = (models.len(), names.join(", "));
     let message =
-        format!("the server has {count} models{problem}; set worker_model to one of {names}");
+        format!("the server has {count} models{problem}; {SET_MODEL_ADVICE} to one of {names}");
     Err(ServerError::new(ServerErrorKind::NotFound, message))
 }
 

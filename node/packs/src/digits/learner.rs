@@ -109,8 +109,8 @@ fn training_example(number: u64) -> Example {
     let rows = &data::train()[..PRACTICE_ROWS];
     let number = usize::try_from(number).unwrap_or(usize::MAX);
     let row = &rows[number % PRACTICE_ROWS];
-    // No shift and the four straight shifts are equally frequent. Adding the pass number gives each
-    // row all five in turn.
+    // The unshifted image and the four straight shifts are equally frequent. Adding the pass number
+    // gives each row all five in turn.
     match (number + number / PRACTICE_ROWS) % 5 {
         0 => *row,
         turn => {

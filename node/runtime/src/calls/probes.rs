@@ -267,8 +267,8 @@ impl Prober {
             return Ok(answer.output.clone());
         };
         let gateway = gateway.with_header(MINER_HEADER, &probe.miner.to_string());
-        let gateway =
-            gateway.ok_or_else(|| Unanswered::Skipped("the hotkey is no header value".into()))?;
+        let gateway = gateway
+            .ok_or_else(|| Unanswered::Skipped("the hotkey is not a valid header value".into()))?;
         let path = Route::path(probe.request.route).trim_start_matches("/v1");
         let mut response = gateway.ask_raw(path, probe.body.clone()).await?;
         let mut output = Output::new(&probe.request, self.dispatcher.subnet().output_limit);

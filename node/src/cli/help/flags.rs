@@ -54,7 +54,7 @@ const SUBNET_NEW: [Row; 6] = [
 
 /// The flags that `-h` shows for large commands.
 const COMMON: [Row; 13] = [
-    ("join", "mine validate stake submit name coldkey yes worker-command worker-url"),
+    ("join", "mine validate stake submit allow-code name coldkey worker-command worker-url"),
     ("init", "node role manifest hotkey api listen bootnode worker-command worker-url"),
     ("run", "node init allow-code api listen external bootnode worker-command worker-url"),
     ("doctor", "node offline strict"),

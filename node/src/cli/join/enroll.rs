@@ -334,8 +334,8 @@ impl Enrollment {
                     > WORKER_FAILING_MAX =>
             {
                 let ready = client.get::<Ready>("/v1/node").map(|ready| ready.reasons);
-                let reason =
-                    ready.into_iter().flatten().find(|reason| reason.starts_with("the worker"));
+                // The node lists its worker's problem last.
+                let reason = ready.ok().and_then(|mut reasons| reasons.pop());
                 let reason = reason.unwrap_or_else(|| "the worker is failing".into());
                 Err(Failure::check(
                     Code::JOIN_WORKER,

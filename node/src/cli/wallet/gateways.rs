@@ -66,7 +66,7 @@ fn change(global: &Global, args: &ChangeArgs, adds: bool) -> Result<(), Failure>
     let (signer, row) = sender.hotkey(args.hotkey.as_ref().unwrap_or(&sender.status.hotkey))?;
     let now: Gateways = unless_busy(|| sender.client.get("/v1/gateways"))?;
     let Some(own) = now.validators.iter().find(|validator| validator.uid == row.uid) else {
-        let message = format!("uid {} is no validator, so it cannot have gateways", row.uid);
+        let message = format!("uid {} is not a validator, so it cannot have gateways", row.uid);
         return Err(Failure::check(Code::USAGE, message)
             .with_hint("Run this on the validator's node, or name its key with --hotkey."));
     };
@@ -91,7 +91,7 @@ fn change(global: &Global, args: &ChangeArgs, adds: bool) -> Result<(), Failure>
 fn changed(before: &[String], named: &[String], adds: bool) -> Result<Vec<String>, Failure> {
     let listed = "List the gateways with `ganglion gateway list`.";
     if let Some(unknown) = named.iter().find(|gateway| !adds && !before.contains(gateway)) {
-        let message = format!("nothing to revoke: {unknown} is no gateway of this validator");
+        let message = format!("nothing to revoke: {unknown} is not a gateway of this validator");
         return Err(Failure::check(Code::NOT_FOUND, message).with_hint(listed));
     }
     let mut after = before.to_vec();

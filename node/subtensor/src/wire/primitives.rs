@@ -43,7 +43,7 @@ impl H256 {
 }
 
 /// Mirrors Substrate's `BoundedVec`, so that clients decode it with the same nesting. The type
-/// enforces no bound.
+/// enforces no bound. Bounds are checked on use.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Encode, Decode, TypeInfo)]
 pub(crate) struct BoundedVec<T>(pub(crate) Vec<T>);
 

@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_openai::internal::SET_MODEL_ADVICE;
 use serde_json::{Value, json};
 
 use crate::api::params_json;
@@ -108,7 +109,7 @@ pub(super) fn run(global: &Global, args: &CalibrateArgs) -> Result<(), Failure> 
     });
     let found = runtime.block_on(measuring).map_err(|reason| {
         let flags = "set --reference-model, --honest-model or --substitute-model";
-        Failure::environment(Code::MODEL_SERVER, reason.replace("set worker_model", flags))
+        Failure::environment(Code::MODEL_SERVER, reason.replace(SET_MODEL_ADVICE, flags))
     })?;
     line.clear();
     if global.json {

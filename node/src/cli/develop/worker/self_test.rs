@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use ganglion_api::about::SubnetInfo;
 use ganglion_base::text;
+use ganglion_openai::internal::SET_MODEL_ADVICE;
 use ganglion_types::{Manifest, Role};
 use serde_json::{Value, json};
 
@@ -208,7 +209,7 @@ fn examine(plan: &Plan) -> Result<Vec<Check>, Failure> {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let (runtime, mut line) = (runtime.map_err(anyhow::Error::new)?, ProgressLine::new());
     runtime.block_on(self_test::run(plan, |doing| line.show(doing))).map_err(|reason| {
-        let reason = reason.replace("set worker_model", "set --reference-model");
+        let reason = reason.replace(SET_MODEL_ADVICE, "set --reference-model");
         Failure::environment(Code::MODEL_SERVER, reason)
             .with_hint("Check that both servers run, and that the reference has the pinned model.")
     })
