@@ -33,7 +33,6 @@ from typing import get_args
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-
 from bench.marking.rule import Offset, Rule
 from bench.marking.subnets import Recording, load
 from bench.marking.tables import TABLES, Row, Study

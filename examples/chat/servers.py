@@ -9,7 +9,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-
 import prerequisites
 from localnet import printable
 from prerequisites import ExampleError

@@ -14,7 +14,6 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-
 import extensions
 from commands import PASSWORD, SIGN, fields, values
 from home import Home, pack, record_steps, save

@@ -18,7 +18,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-
 from tests.deploy.sandbox import UID, Unit
 from tests.harness import REPOSITORY
 from tests.harness.api import Api

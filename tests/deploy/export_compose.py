@@ -13,7 +13,6 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 sys.path.insert(1, str(Path(__file__).resolve().parents[2] / "scripts/deploy"))
 
-
 from nodes import address, same_roots
 
 from tests.deploy import exported

@@ -12,7 +12,6 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 sys.path.insert(1, str(Path(__file__).resolve().parents[2] / "scripts/deploy"))
 
-
 import pods
 import yaml
 from nodes import DOCKER, address, same_roots

@@ -18,7 +18,6 @@ from typing import Any
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-
 from tests.deploy.live_alerts import RULES, Lab, main
 from tests.harness import REPOSITORY
 from tests.harness.checks import require

@@ -12,7 +12,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-
 from tests.harness.checks import expect, expect_equal, until
 from tests.harness.script import binary_argument
 from tests.lifecycle.operators import UNIT, Operator, homes

@@ -16,7 +16,6 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-
 from tests.harness import REPOSITORY
 from tests.harness.checks import wait_for
 from tests.harness.processes import Process, attempt

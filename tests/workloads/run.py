@@ -71,7 +71,6 @@ def select(parser: argparse.ArgumentParser, names: list[str]) -> list[Scenario]:
 
 
 def run(scenario: Scenario, context: Context) -> Json:
-
     began = time.monotonic()
     result: Json = {"name": scenario.name, "group": scenario.group, "figures": {}, "error": None}
     try:
