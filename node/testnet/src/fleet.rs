@@ -506,8 +506,9 @@ mod tests {
     fn added_miner_gets_the_settings_of_the_testnet_file() {
         let dir = tempfile::tempdir().unwrap();
         let layout = Layout::new(dir.path()).unwrap();
-        let mut fleet =
-            Fleet::new(layout, PathBuf::new(), String::new(), false, Observation::default());
+        let spec = spec::Spec::parse("t.toml", "", &spec::Flags::default()).unwrap();
+        let manifest = ganglion_config::manifest::render(&setup::base_manifest(&spec).unwrap());
+        let mut fleet = Fleet::new(layout, PathBuf::new(), manifest, false, Observation::default());
         fleet.settings = vec![("api_hosts", "{name}.example".into())];
         fleet.add_node("late", Model::Command(vec!["model".into()])).unwrap();
         let text = std::fs::read_to_string(fleet.layout.node("late").join("node.toml")).unwrap();

@@ -32,7 +32,9 @@ fn unbounded(source: &str) -> Vec<String> {
                     &[".take(", ".limit(", "include_bytes!", "GzDecoder::new(packed)"],
                 ))
     };
-    let found = lines.iter().enumerate().filter(is_unbounded);
+    // Doc examples are not part of the product.
+    let code = lines.iter().enumerate().filter(|(_, line)| !line.trim_start().starts_with("//"));
+    let found = code.filter(is_unbounded);
     found.map(|(at, line)| format!("{}: {}", at + 1, line.trim())).collect()
 }
 

@@ -325,6 +325,7 @@ async fn contract_accepts_duplicates_and_rejects_conflicts_per_publisher() {
     assert!(included(put(&evm, &range(2, 3)).await), "another range with the same end");
     assert!(included(put(&evm, &range(4, 4)).await));
     // Gas used by a range, a duplicate, another range with the same end, and a single epoch.
+    eprintln!("gas used: {:?}", gas.borrow());
     assert!(gas.borrow().iter().all(|gas| *gas < 80_000), "{gas:?}");
     // A different last cut conflicts, and so do different inner cuts.
     let conflicting = payload(&SyntheticCuts { branch: 9 }, Epoch::new(1), Epoch::new(3)).unwrap();
