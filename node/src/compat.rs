@@ -5,7 +5,7 @@ pub use crate::registry_watcher as observer;
 #[deprecated(note = "renamed to `shared_reader`")]
 pub use crate::shared_reader as library;
 
-/// Former name of [`diagnostics`], with the former names of its items.
+/// Former name of [`crate::diagnostics`], with the former names of its items.
 #[deprecated(note = "renamed to `diagnostics`")]
 pub mod fault {
     #[allow(deprecated, reason = "released names")]

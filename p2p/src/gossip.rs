@@ -101,7 +101,7 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         // Ganglion nodes send only one message per frame.
         .max_publish_messages(16)
         .connection_handler_queue_len(SEND_QUEUE_MAX)
-        // A healthy but busy two-core host can be a second late.
+        // A healthy but busy two-core host can take a second to forward a message.
         .forward_queue_duration(Duration::from_secs(3));
     for topic in Topic::ALL {
         config.max_transmit_size_for_topic(topic.limit() + ENVELOPE_BYTES, topics.hash(topic));

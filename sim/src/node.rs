@@ -36,8 +36,8 @@ pub(crate) struct Node {
     /// The join in progress, while the node starts from a snapshot.
     pub(crate) joining: Option<Joining>,
     pub(crate) returning: Returning,
-    /// The epoch ranges that the node tried to skip by jumping, each including the snapshot's
-    /// epoch.
+    /// The epoch ranges that the node tried to skip by loading a snapshot, each including the
+    /// snapshot's epoch.
     pub(crate) skipped: Vec<RangeInclusive<u64>>,
     /// The trusted checkpoint, if the node joins from a snapshot.
     pub(crate) joins_from: Option<Checkpoint>,

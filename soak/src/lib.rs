@@ -118,7 +118,7 @@ enum Trial {
     Kills,
     /// The network is partitioned: 2-2, 3-1, one way, flapping
     Partitions,
-    /// Nodes are behind routers: they find relays, and each other directly where routers allow it
+    /// Nodes behind NAT connect through relays, and by hole punching where the router allows it
     Nat,
     /// Clocks jump and drift, on one node and on all
     Clocks,

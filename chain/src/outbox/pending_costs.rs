@@ -1,8 +1,8 @@
 //! Accounts for the fees paid for anchors.
 //!
 //! Once an anchor is final, or none of its transactions can be included any more, its cost is
-//! pending. Its transactions are queried once, and the record of the sum also removes it from the
-//! list, so a crash between any two steps counts nothing twice.
+//! pending. The outbox then queries the fees of its transactions. One `Paid` record both stores the
+//! new total and dequeues the pending cost, so a crash cannot count a fee twice.
 
 use super::{Flight, Outbox, OutboxError, Record};
 use crate::{AnchorError, Medium, limits};

@@ -146,8 +146,8 @@ impl RegistryWatcher {
         }
     }
 
-    /// Submits an observation of the snapshot, and also the full snapshot if this member's rank is
-    /// low enough.
+    /// Submits an observation of the snapshot, and also the full snapshot if this member is among
+    /// the first in the order of [`rank`].
     async fn report(&mut self, state: &State, registry: ExternalRegistry, digest: Digest) {
         let me = self.key.hotkey();
         let Some(rank) = rank(state, &me, &digest) else { return };

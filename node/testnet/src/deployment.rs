@@ -143,7 +143,8 @@ impl Diagnose for DeploymentError {
     }
 }
 
-/// Creates keys for every node, and writes the bundle with the fixed and reserved uids in `parts`.
+/// Creates keys for every node, and writes the deployment bundle. `parts` specifies which uids are
+/// fixed or reserved.
 pub(crate) fn write(
     bundle: &DeploymentBundle,
     parts: &Entrants,

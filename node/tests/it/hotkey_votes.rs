@@ -1,4 +1,4 @@
-//! Revisions by node keys through the binary, against a server over a real ledger.
+//! CLI tests of voting on revisions with hotkeys, against an API server with a real ledger.
 
 use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, RegistrySource, TaskParams};

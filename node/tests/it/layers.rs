@@ -507,7 +507,7 @@ const LAYERS: &[Layer] = &[
     },
     Layer {
         name: "ganglion-soak",
-        // The protocol crates inspect and generate data directories.
+        // The trials use the protocol crates to inspect and generate data directories.
         ours: &[
             "ganglion",
             "ganglion-consensus",

@@ -72,41 +72,41 @@ pub enum Scenario {
     LeaderSkips,
     /// Live miners: an equal rival of an incumbent that answers once per `hold`
     LeaderRare,
-    /// Duel: 0.56, but 0 in a third of the rounds, against 0.50
+    /// Duel: challenger scores 0.56, but 0 in a third of the rounds; leader scores 0.50
     CrashesOften,
-    /// Duel: 0.56, but 0 in 15 % of the rounds, against 0.50
+    /// Duel: challenger scores 0.56, but 0 in 15 % of the rounds; leader scores 0.50
     CrashesSeldom,
     /// Duel: like `crashes-seldom`, but on all validators at once
     CrashesTogether,
-    /// Duel: 0.90, but 0 in a third of the rounds, against 0.50
+    /// Duel: challenger scores 0.90, but 0 in a third of the rounds; leader scores 0.50
     CrashesBetter,
-    /// Duel: 0.65 or 0.10, with a mean of 0.46, against 0.50
+    /// Duel: challenger scores 0.65 or 0.10, with a mean of 0.46; leader scores 0.50
     Erratic,
-    /// Duel: 0.45 against 0.30 or 1, with a mean of 0.51
+    /// Duel: challenger scores 0.45; leader scores 0.30 or 1, with a mean of 0.51
     ErraticLeader,
-    /// Duel: 90 against 60 %
+    /// Duel: challenger 90 % accurate, leader 60 %
     FarAhead,
-    /// Duel: 90 against 80 %
+    /// Duel: challenger 90 % accurate, leader 80 %
     Ahead,
-    /// Duel: 97 against 95 %
+    /// Duel: challenger 97 % accurate, leader 95 %
     JustAhead,
-    /// Duel: 55 against 50 %
+    /// Duel: challenger 55 % accurate, leader 50 %
     NoisyAhead,
     /// Duel: an exact copy of the leader
     Identical,
-    /// Duel: 80 against 95 %
+    /// Duel: challenger 80 % accurate, leader 95 %
     Behind,
-    /// Duel: 95 against 95 %
+    /// Duel: challenger 95 % accurate, leader 95 %
     Level,
-    /// Duel: 95 against 95 %, and the leader scores 0 for 3 epochs
+    /// Duel: challenger 95 % accurate, leader 95 %, and the leader scores 0 for 3 epochs
     LeaderDown,
-    /// Duel: 80 against 95 %, and the leader's score is halved for 15 epochs
+    /// Duel: challenger 80 % accurate, leader 95 %, and the leader's score is halved for 15 epochs
     LeaderHalved,
     /// Duel: better only in hard rounds, with a mean of 0.30 against 0.39
     HardRounds,
-    /// Duel: 90 against 80 %, in rounds of varying difficulty
+    /// Duel: challenger 90 % accurate, leader 80 %, in rounds of varying difficulty
     VaryingAhead,
-    /// Duel: 95 against 95 %, in rounds of varying difficulty
+    /// Duel: challenger 95 % accurate, leader 95 %, in rounds of varying difficulty
     VaryingLevel,
     /// Duel: `erratic`, and a third entry scores 1 in its bad rounds
     ThirdHides,

@@ -81,8 +81,8 @@ fn subjects(state: &State) -> Vec<Subject> {
     let rows = || state.submissions().iter().map(|(uid, row)| (EntryId::of(*uid, row), row));
     let winners = state.leader().into_iter().chain(state.former_leaders()).filter_map(|reign| {
         let id = EntryId::Won(reign.since, reign.submission?);
-        // Nodes on release 0.2.0 ignore `won_at`. The author is therefore sent only while the
-        // winning row exists, or they could report on a later submission of the same archive.
+        // Set `author` only while the winning submission is still in the ledger. Nodes on 0.2.0
+        // ignore `won_at`, and could otherwise report on a later submission of the same archive.
         let row = rows().find(|(other, _)| *other == id);
         let mut request = request(&reign.hotkey, &reign.submission?, Wanted::Report(true));
         request.author = row.map(|(_, row)| row.author.as_bytes().to_vec()).unwrap_or_default();

@@ -93,7 +93,7 @@ pub(super) fn warn_of_refund(client: &Client, operation: &Operation) {
     else {
         return;
     };
-    // A node of an earlier release has neither the route nor the rule.
+    // Older nodes lack `/v1/seats` and do not cap a new validator's stake, so skip the warning.
     let Ok(seats) = client.get::<Seats>("/v1/seats") else { return };
     let capacity = row_of(&seats, hotkey).and_then(|row| row.room_rao);
     if let Some(capacity) = capacity.filter(|capacity| capacity.0 < amount.get()) {

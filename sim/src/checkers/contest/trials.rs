@@ -75,7 +75,8 @@ fn leader_scores(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check 
     })
 }
 
-/// Checks only the winner's own figures, since evidence changed the stakes that the ledger counted.
+/// Checks only the winner's trial length, lead and status. Evidence of equivocation changed the
+/// stakes in this epoch, so the checker cannot recompute the stake-weighted results.
 fn verdicts_with_evidence(step: &Step) -> Check {
     let Some(winner) = step.winner() else { return Ok(()) };
     let row = step.before.submissions.get(&winner).filter(|row| row.status == ON_TRIAL);
