@@ -54,8 +54,11 @@ const SUBNET_NEW: [Row; 6] = [
 
 /// The flags that `-h` shows for large commands.
 const COMMON: [Row; 13] = [
-    ("join", "mine validate stake submit allow-code name coldkey worker-command worker-url"),
-    ("init", "node role manifest hotkey api listen bootnode worker-command worker-url"),
+    ("join", "mine validate stake submit allow-code coldkey yes worker-command worker-url"),
+    (
+        "init",
+        "node role manifest hotkey api listen bootnode worker-command worker-url package-worker",
+    ),
     ("run", "node init allow-code api listen external bootnode worker-command worker-url"),
     ("doctor", "node offline strict"),
     ("config show", "node"),
@@ -63,9 +66,12 @@ const COMMON: [Row; 13] = [
     ("snapshot export", "node epoch out force"),
     ("snapshot import", "node checkpoint"),
     ("snapshot list", "node"),
-    ("subnet new", "name participants public genesis-in task package leader competition"),
+    (
+        "subnet new",
+        "name participants owner public genesis-in task package param leader competition",
+    ),
     ("subnet revise", "param package effective coldkey dry-run node"),
-    ("worker check", "validator testnet rounds submission runner leader"),
+    ("worker check", "validator manifest testnet rounds submission runner leader"),
     ("worker self-test", "url model invitation reference quick node"),
 ];
 
@@ -74,6 +80,9 @@ const RARE: &str = "data-dir api-token-file nonce no-wait seed-index hotkey-pass
                     until-stdin-closes verbose quiet";
 
 const EXAMPLES_MAX: usize = 3;
+const SCREEN_LINES: usize = 40;
+/// Lines of a command's summary, usage, headings and global flags.
+const FIXED_LINES: usize = 16;
 
 fn is_listed(arg: &Arg, flags: &str) -> bool {
     flags.split(' ').any(|flag| arg.get_long() == Some(flag))
@@ -105,7 +114,8 @@ pub(crate) fn group(program: Command) -> Command {
     })
 }
 
-/// Reduces every command's help to its common flags and first examples.
+/// Reduces every command's help to its common flags. Notes, which may contain warnings, are cut to
+/// their first examples only if they do not fit on the screen.
 ///
 /// clap's `hide_short_help` would also switch `--help` to a layout that is twice as long.
 pub(crate) fn shorten(program: Command) -> Command {
@@ -120,8 +130,20 @@ pub(crate) fn shorten(program: Command) -> Command {
             return command;
         }
         let notes = command.get_after_help().map(ToString::to_string).unwrap_or_default();
-        command.after_help(first_examples(&notes) + "Use --help for all options and details.")
+        let notes = if !notes.is_empty() && fits_on_screen(&command, &notes) {
+            notes + "\n\n"
+        } else {
+            first_examples(&notes)
+        };
+        command.after_help(notes + "Use --help for all options and details.")
     })
+}
+
+/// Estimates whether the help fits, at two lines per flag or subcommand.
+fn fits_on_screen(command: &Command, notes: &str) -> bool {
+    let flags = command.get_arguments().filter(|arg| !arg.is_hide_set()).count();
+    let entries = flags + command.get_subcommands().count();
+    FIXED_LINES + 2 * entries + notes.lines().count() <= SCREEN_LINES
 }
 
 /// Returns the first examples of a command's notes as a paragraph, or nothing if there are none.
@@ -143,8 +165,6 @@ fn first_examples(notes: &str) -> String {
 mod tests {
     use super::*;
     use crate::cli::program;
-
-    const SCREEN_LINES: usize = 40;
 
     #[test]
     fn every_listed_flag_exists() {
@@ -179,6 +199,13 @@ mod tests {
             );
         }
         assert!(too_long.is_empty(), "{}", too_long.join("\n\n"));
+    }
+
+    #[test]
+    fn short_help_keeps_the_warning_about_package_code() {
+        let words = ["ganglion", "package", "allow", "-h"];
+        let help = shorten(program()).term_width(100).try_get_matches_from(words).unwrap_err();
+        assert!(help.to_string().contains("can read every key"), "{help}");
     }
 
     #[test]

@@ -28,7 +28,7 @@ pub(crate) struct StatusArgs {
     /// Only check whether the node is ready; the exit code is 1 if not
     #[arg(long, conflicts_with = "live")]
     ready: bool,
-    /// Only check whether the node's process responds; restart it if not
+    /// Only check whether the node's process responds, as a liveness probe
     #[arg(long)]
     live: bool,
     #[command(flatten)]

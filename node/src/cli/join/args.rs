@@ -19,6 +19,7 @@ const NAME_BYTES_MAX: usize = 64;
 Fetches the manifest, checks it against the subnet id, creates keys and a node, syncs, and runs
 until Ctrl-C. With a worker or --submit, it shows the price and registers. Without, it observes.
 Repeat the command to resume: it keeps the keys and the settings, and skips what is done.
+It chooses free ports. Unless the invitation is for loopback, it accepts peers on all interfaces.
 
 The subnet's own code runs only if you agree, on the terminal or with --allow-code.
 

@@ -56,7 +56,7 @@ rounded up to whole epochs, and to at least 2 for notice and voting, 8 for absen
 and, with --marking, 192 for unbonding.
 
 Examples:
-  ganglion subnet new --name demo
+  ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m
   ganglion subnet new --name demo --public --unbonding 7d
   ganglion subnet new --name demo --task demo --package demo
   ganglion subnet new --name demo --marking
@@ -64,8 +64,7 @@ Examples:
   ganglion subnet new --name demo --external-weights --links --burn-uid 0
   ganglion subnet new --name demo --task routes --competition --time-limit 30s
   ganglion subnet new --name demo --task captions --answer-time 30s --scoring-time 60s
-  ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name
-  ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m")]
+  ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name")]
     New(Box<NewArgs>),
     /// Check a manifest and show its schedule, stake and rules
     #[command(after_help = "\

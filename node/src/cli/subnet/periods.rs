@@ -75,7 +75,7 @@ const PERIODS: [Period; 5] = [NOTICE, VOTING, UNBONDING, IMMUNITY, ABSENCE];
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PeriodFlags {
-    /// Use the defaults for a real launch: --rules 2, --least-stake 0.02, and the durations below
+    /// Use the defaults for a real launch: --rules 2, --least-stake 0.02, and longer periods
     #[arg(long)]
     pub(super) public: bool,
     /// Version of the ledger's rules. Release 0.2.0 knows only 1 [default: 1, with --public 2]

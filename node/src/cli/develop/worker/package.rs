@@ -39,7 +39,7 @@ pub(crate) struct CheckArgs {
     /// Take the task, its parameters and its schedule from a manifest
     #[arg(long, value_name = "FILE", conflicts_with = "testnet")]
     manifest: Option<PathBuf>,
-    /// Take them from a testnet file [default: DIR/testnet.toml, if it exists]
+    /// Like --manifest, but for a testnet file [default: DIR/testnet.toml, if it exists]
     #[arg(long, value_name = "FILE")]
     testnet: Option<PathBuf>,
     /// Rounds to play

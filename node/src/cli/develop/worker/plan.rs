@@ -27,7 +27,7 @@ pub(super) struct RoundArgs {
     /// Take task, limits, parameters, validators and schedule from a manifest
     #[arg(long, value_name = "FILE", conflicts_with_all = ["testnet", "task"])]
     manifest: Option<PathBuf>,
-    /// Take them from a testnet file
+    /// Like --manifest, but for a testnet file
     #[arg(long, value_name = "FILE", conflicts_with = "task")]
     testnet: Option<PathBuf>,
     /// The task type [default: the one that the workers name]

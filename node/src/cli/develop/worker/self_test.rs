@@ -53,7 +53,7 @@ pub(super) struct SelfTestArgs {
     /// Take the subnet's rules from the line that `ganglion subnet invite` printed
     #[arg(long, value_name = "LINE", conflicts_with = "manifest")]
     invitation: Option<String>,
-    /// Take them from a manifest
+    /// Take the subnet's rules from a manifest
     #[arg(long, value_name = "FILE")]
     manifest: Option<PathBuf>,
     /// A server with the subnet's pinned model, as a validator runs it
