@@ -72,7 +72,7 @@ impl Report {
         self.warning_with_hint(code, sentence, code.hint());
     }
 
-    fn warning_with_hint(
+    pub(crate) fn warning_with_hint(
         &mut self,
         code: Code,
         sentence: impl Into<String>,

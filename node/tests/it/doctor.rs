@@ -409,6 +409,25 @@ fn reports_file_limit_and_unsynchronised_clock() {
     assert_eq!(findings_with(&report, "clock-free").len(), 1, "{report:#}");
 }
 
+#[test]
+fn init_and_doctor_warn_while_another_node_can_sign_with_the_hotkey() {
+    let fixture = Fixture::new();
+    let init = |hotkey, node| {
+        let args = ["init", "--manifest", "s.toml", "--hotkey", hotkey, "--node", node];
+        let output = fixture.home.run_with(&args, &[], "");
+        assert_eq!(output.code, 0, "{output:?}");
+        output.err.contains("the node v has the same hotkey")
+    };
+    let doctor_warns = || {
+        let findings = findings_with(&fixture.examine(&["--offline"], &[]).1, "key");
+        findings.iter().any(|(level, text, _)| level == "warning" && text.contains("same hotkey"))
+    };
+    assert!(!init("w", "other") && !doctor_warns());
+    assert!(init("v", "copy") && doctor_warns());
+    fixture.home.ok(&["keys", "history", "export", "--node", "copy"]);
+    assert!(!doctor_warns());
+}
+
 /// Every code is explained to operators.
 #[test]
 fn every_finding_code_is_documented() {

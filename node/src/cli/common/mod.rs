@@ -6,6 +6,7 @@ pub(crate) mod archive;
 pub(crate) mod clock;
 pub(crate) mod freshness;
 pub(crate) mod key_cache;
+pub(crate) mod local_nodes;
 pub(crate) mod meter;
 pub(crate) mod progress;
 pub(crate) mod stopped_node;

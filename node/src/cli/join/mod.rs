@@ -30,7 +30,7 @@ use ganglion_types::{Manifest, Role};
 
 pub(crate) use self::args::JoinArgs;
 use self::enroll::Enrollment;
-use self::nodes::LocalNode;
+use crate::cli::common::local_nodes::{self, LocalNode};
 use crate::cli::common::{address, progress};
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::operate::{self, init, last_run, run};
@@ -56,14 +56,13 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
     if let Some(hotkey) = &mut args.config.hotkey {
         *hotkey = address::as_name(global, KeyKind::Hotkey, hotkey)?;
     }
-    let mut others = nodes::all(global);
-    args.config.node = nodes::name(global, &args.config, &others, invitation.subnet);
-    let Some(manifest) = find_manifest(global, &mut args, &mut invitation, &others)? else {
+    let local = local_nodes::all(global);
+    args.config.node = nodes::name(global, &args.config, &local, invitation.subnet);
+    let Some(manifest) = find_manifest(global, &mut args, &mut invitation, &local)? else {
         return Ok(());
     };
     let dir = args.config.data_dir(&global.home())?;
-    let real = |dir: &std::path::Path| std::fs::canonicalize(dir).ok();
-    others.retain(|node| real(&node.config.data_dir) != real(&dir));
+    let others = local_nodes::others(global, &dir);
     let (hotkey, role) = prepare(global, &mut args, (&invitation, &manifest), &others)?;
     args.config.log_format = args.config.log_format.or(global.json.then(|| "json".into()));
     let config = resolve(global, &args)?;

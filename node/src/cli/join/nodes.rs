@@ -7,13 +7,12 @@ use std::ops::Range;
 use ganglion_p2p::internal::has_ipv6;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
 
+use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::{self, Config, ConfigArgs, FILE_NAME, Relaunched, Source};
+use crate::config::{Config, ConfigArgs, FILE_NAME, Source};
 use crate::diagnostics::Code;
 use crate::invitation::{Invitation, Scope};
-use crate::keys::KeyFile;
-use crate::manifest;
 
 pub(super) const DEFAULT_NAME: &str = "default";
 const FALLBACK_PREFIX: &str = "subnet-";
@@ -24,45 +23,6 @@ const API_PORTS: Range<u16> = 7880..7960;
 const LOOPBACK: &[&str] = &["/ip4/127.0.0.1"];
 const IPV4: &[&str] = &["/ip4/0.0.0.0"];
 const DUAL_STACK: &[&str] = &["/ip4/0.0.0.0", "/ip6/::"];
-
-/// A node in the home directory.
-pub(super) struct LocalNode {
-    pub(super) name: String,
-    pub(super) config: Config,
-    pub(super) manifest: Option<Manifest>,
-    pub(super) subnet: Option<SubnetId>,
-}
-
-impl LocalNode {
-    pub(super) fn new(name: String, config: Config, manifest: Option<Manifest>) -> Self {
-        Self { name, config, subnet: manifest.as_ref().map(Manifest::subnet_id), manifest }
-    }
-
-    /// Returns whether the node belongs to `subnet`, or has moved from it to a successor.
-    pub(super) fn has_joined(&self, subnet: SubnetId) -> bool {
-        let moved = || Relaunched::read(&self.config.data_dir);
-        self.subnet == Some(subnet)
-            || moved().is_some_and(|record| record.parents.contains(&subnet.to_hex()))
-    }
-}
-
-/// Returns the local nodes with readable settings, sorted by name.
-pub(super) fn all(global: &Global) -> Vec<LocalNode> {
-    let home = global.home();
-    let entries = std::fs::read_dir(home.nodes()).into_iter().flatten().flatten();
-    let mut nodes: Vec<LocalNode> = entries
-        .filter(|entry| entry.path().join(FILE_NAME).exists())
-        .filter_map(|entry| {
-            let name = entry.file_name().into_string().ok()?;
-            let args = ConfigArgs { node: name.clone(), ..ConfigArgs::default() };
-            let config = config::resolve(&args, &home, &|_| None).ok()?;
-            let manifest = manifest::load(&config.manifest).ok();
-            Some(LocalNode::new(name, config, manifest))
-        })
-        .collect();
-    nodes.sort_by(|node, other| node.name.cmp(&other.name));
-    nodes
-}
 
 /// Derives a node name from the subnet id, for when `default` belongs to another subnet.
 fn fallback_name(subnet: SubnetId) -> String {
@@ -104,10 +64,7 @@ pub(super) fn require_unused(
 ) -> Result<(), Failure> {
     let subnets = [Some(manifest.subnet_id()), manifest.succession().map(|parent| parent.subnet)];
     let has_key = |node: &&LocalNode| {
-        let public = KeyFile::read(&node.config.hotkey).ok().and_then(|file| file.public());
-        public.as_ref() == Some(hotkey.as_bytes())
-            && node.subnet.is_some()
-            && subnets.contains(&node.subnet)
+        node.hotkey() == Some(*hotkey) && node.subnet.is_some() && subnets.contains(&node.subnet)
     };
     let Some(LocalNode { name, .. }) = others.iter().find(has_key) else { return Ok(()) };
     let message = format!("the node {name} already has the hotkey {hotkey} in this subnet");

@@ -5,8 +5,8 @@ use std::sync::Arc;
 use ganglion_types::Manifest;
 
 use super::args::JoinArgs;
-use super::nodes::LocalNode;
 use super::terminal;
+use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::exit::Failure;
 use crate::cli::subnet::relaunch::handover::Request;
 use crate::cli::subnet::relaunch::switch::Plan;

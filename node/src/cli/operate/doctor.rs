@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use serde_json::json;
 
+use crate::cli::common::local_nodes::{SHARED_HOTKEY_HINT, shared_hotkey_warning};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::{CompetitionArgs, ConfigArgs};
@@ -52,8 +53,12 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
             ganglion_worker::internal::recall_interpreter(&config.data_dir);
         }
     }
-    let report = runtime.block_on(doctor::examine_config(config, !args.offline));
+    let shared = config.as_ref().ok().and_then(|config| shared_hotkey_warning(global, config));
+    let mut report = runtime.block_on(doctor::examine_config(config, !args.offline));
     runtime.shutdown_background();
+    if let Some(warning) = shared {
+        report.warning_with_hint(Code::KEY, warning, SHARED_HOTKEY_HINT);
+    }
     let (errors, warnings) = (report.count(Level::Error), report.count(Level::Warning));
     if global.json {
         output::print_json(&json!({

@@ -10,7 +10,7 @@ use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
 use serde_json::json;
 
-use crate::cli::common::address;
+use crate::cli::common::{address, local_nodes};
 use crate::cli::exit::Failure;
 use crate::cli::wallet::role::RoleFlag;
 use crate::cli::{Global, output};
@@ -73,6 +73,9 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
         // Replacing the settings leaves the store as it is.
         Err(OpenError::AlreadyInitialised { .. }) if args.force => {}
         result => result.map_err(NodeError::from)?,
+    }
+    if let Some(warning) = local_nodes::shared_hotkey_warning(global, &prepared.config) {
+        output::note(&format!("Warning: {warning}. {}", local_nodes::SHARED_HOTKEY_HINT));
     }
     report(global, &prepared)
 }
