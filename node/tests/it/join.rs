@@ -146,6 +146,22 @@ fn concurrent_joins_do_not_overwrite_each_other() {
     }
 }
 
+#[test]
+fn concurrent_joins_choose_different_ports() {
+    let (founder, home) = (Ganglion::new(), &Ganglion::new());
+    let (subnet, names) = (&offline_subnet(&founder), ["a", "b", "c", "d"]);
+    std::thread::scope(|scope| {
+        for name in names {
+            scope.spawn(move || home.ok(&create(subnet, &["--node", name, "--hotkey", name])));
+        }
+    });
+    let addresses = std::collections::BTreeSet::from(names.map(|name| {
+        let text = fs::read_to_string(home.path(&format!("home/nodes/{name}/node.toml"))).unwrap();
+        text.lines().find(|line| line.starts_with("api =")).unwrap().to_owned()
+    }));
+    assert_eq!(addresses.len(), names.len(), "{addresses:?}");
+}
+
 struct Joining(Child);
 
 impl Drop for Joining {

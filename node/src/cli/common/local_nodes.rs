@@ -1,5 +1,6 @@
 //! Lists the nodes in the home directory, and finds those that share a hotkey.
 
+use std::fs::File;
 use std::path::Path;
 
 use ganglion_storage::inspect;
@@ -62,6 +63,11 @@ pub(crate) fn others(global: &Global, data_dir: &Path) -> Vec<LocalNode> {
     let mut nodes = all(global);
     nodes.retain(|node| node.config.data_dir.canonicalize().ok() != own);
     nodes
+}
+
+/// Locks the directory of nodes. Returns `None` if it is missing or cannot be locked.
+pub(crate) fn lock(global: &Global) -> Option<File> {
+    File::open(global.home().nodes()).ok().filter(|dir| dir.lock().is_ok())
 }
 
 /// Returns a warning if another local node can sign with this node's hotkey in the same subnet.

@@ -254,9 +254,11 @@ fn prepare(
     if invitation.subnet == subnet {
         use_invitation(args, &config, invitation);
     }
-    nodes::choose_ports(&mut args.config, &config, others, invitation);
+    // Concurrent joins take turns, so that each sees the ports that the others have stored.
+    let nodes_lock = local_nodes::lock(global);
+    nodes::choose_ports(&mut args.config, &config, &local_nodes::others(global, &dir), invitation);
     init::store_settings(global, &args.config, &args.competition)?;
-    drop(lock);
+    drop((nodes_lock, lock));
     consent.map(|consent| consent.record(&dir)).transpose()?;
     Ok((hotkey, role))
 }
