@@ -520,3 +520,11 @@ fn a_retired_node_does_not_run_and_a_changed_history_is_refused() {
     let info = home.json(&["db", "info", "--node", "n"]);
     assert_eq!((&info["watermark"]["epoch"], &info["standing"]), (&4.into(), &"mute".into()));
 }
+
+#[test]
+fn a_missing_node_is_not_reported_as_a_manifest_to_write() {
+    for command in [&["db", "info"][..], &["run"]] {
+        let output = Ganglion::new().run(&[command, &["--node", "typo"]].concat());
+        assert!(output.err.contains("Choose an existing node with --node"), "{output:?}");
+    }
+}

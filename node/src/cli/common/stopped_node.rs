@@ -10,8 +10,8 @@ use ganglion_types::Manifest;
 use super::meter::Meter;
 use crate::cli::Global;
 use crate::cli::exit::Failure;
+use crate::cli::operate::config;
 use crate::config::{Config, ConfigArgs};
-use crate::manifest;
 
 /// Flags that select a node's data directory.
 #[derive(Clone, Debug, Args)]
@@ -27,8 +27,8 @@ pub(crate) struct NodeArgs {
 impl NodeArgs {
     /// Loads the node's settings and manifest.
     pub(crate) fn resolve(&self, global: &Global) -> Result<(Config, Arc<Manifest>), Failure> {
-        let config = crate::cli::operate::config::resolve(global, &self.settings())?;
-        let manifest = manifest::load(&config.manifest)?;
+        let config = config::resolve(global, &self.settings())?;
+        let manifest = config::load_manifest(&config)?;
         Ok((config, Arc::new(manifest)))
     }
 

@@ -1,6 +1,7 @@
 //! `ganglion config`: shows a node's effective settings and their sources.
 
 use clap::Subcommand;
+use ganglion_types::Manifest;
 use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
@@ -61,6 +62,20 @@ pub(crate) fn resolve_with(
     let mut config = config::resolve_with(&args, competition, &global.home(), &env)?;
     config.follow_relaunch();
     Ok(config)
+}
+
+/// Loads the node's manifest. If the whole node is missing, the hint says so.
+pub(crate) fn load_manifest(config: &Config) -> Result<Manifest, Failure> {
+    crate::manifest::load(&config.manifest).map_err(|error| {
+        let failure = Failure::from(error);
+        if config.data_dir.exists() || !config.manifest.starts_with(&config.data_dir) {
+            return failure;
+        }
+        failure.with_hint(
+            "Choose an existing node with --node, or create one with `ganglion join` or \
+             `ganglion init`.",
+        )
+    })
 }
 
 fn show(global: &Global, config: &Config) -> Result<(), Failure> {

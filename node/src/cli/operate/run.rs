@@ -20,7 +20,7 @@ use crate::doctor::package::{PACKAGE_REMEDY, lacks_package_worker};
 use crate::keys::{KeyFile, KeyKind};
 use crate::node::{self, NodeError, Start};
 use crate::testnet::setup::MARKER;
-use crate::{files, manifest, telemetry};
+use crate::{files, telemetry};
 
 /// Grace period after a signal, shorter than the stop timeouts of systemd's unit and Docker. Only a
 /// database rebuild at startup takes longer, and it is safe to interrupt.
@@ -89,7 +89,7 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let mut config = handover::before_run(resolve)?;
     config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
-    let manifest = manifest::load(&config.manifest)?;
+    let manifest = super::config::load_manifest(&config)?;
     require_marking(behaviour, &manifest)?;
     let hotkey = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
     let options = Options {
