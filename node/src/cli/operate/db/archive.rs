@@ -101,6 +101,9 @@ fn to_file(
     let written = write(&mut file).and_then(|moved| {
         let file = file.into_inner().map_err(|error| io(error.into_error()))?;
         file.sync_all().and_then(|()| std::fs::rename(&part, path)).map_err(io)?;
+        // Make the new name durable. This is best effort: a backup directory may be write-only.
+        let parent = path.with_file_name(".");
+        let _ = File::open(parent).and_then(|dir| dir.sync_all());
         Ok(moved)
     });
     written.inspect_err(|_| {
