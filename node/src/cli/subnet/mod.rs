@@ -220,7 +220,7 @@ pub(crate) struct NewArgs {
     /// gateways. Without it, a miner can pass its tasks to the others
     #[arg(long, value_name = "SHARE", value_parser = serving::parse_share)]
     least_stake: Option<u32>,
-    /// Project with a ganglion.toml, whose code and description every node fetches
+    /// Project with a ganglion.toml, whose code and description nodes fetch
     #[arg(long, value_name = "DIR")]
     package: Option<PathBuf>,
     #[command(flatten)]
