@@ -68,11 +68,11 @@ impl Report {
         self.add(Level::Note, code, sentence.into(), None);
     }
 
-    fn warning(&mut self, code: Code, sentence: impl Into<String>) {
+    pub(crate) fn warning(&mut self, code: Code, sentence: impl Into<String>) {
         self.warning_with_hint(code, sentence, code.hint());
     }
 
-    pub(crate) fn warning_with_hint(
+    fn warning_with_hint(
         &mut self,
         code: Code,
         sentence: impl Into<String>,

@@ -419,7 +419,7 @@ fn init_and_doctor_warn_while_another_node_can_sign_with_the_hotkey() {
         output.err.contains("the node v has the same hotkey")
     };
     let doctor_warns = || {
-        let findings = findings_with(&fixture.examine(&["--offline"], &[]).1, "key");
+        let findings = findings_with(&fixture.examine(&["--offline"], &[]).1, "key-shared");
         findings.iter().any(|(level, text, _)| level == "warning" && text.contains("same hotkey"))
     };
     assert!(!init("w", "other") && !doctor_warns());

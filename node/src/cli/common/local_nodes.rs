@@ -11,9 +11,6 @@ use crate::config::{self, Config, ConfigArgs, FILE_NAME, Relaunched};
 use crate::keys::KeyFile;
 use crate::manifest;
 
-pub(crate) const SHARED_HOTKEY_HINT: &str = "Give each node its own hotkey. To move a key, run \
-    `ganglion keys history export` on the old node first.";
-
 /// A node in the home directory.
 pub(crate) struct LocalNode {
     pub(crate) name: String,

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use serde_json::json;
 
-use crate::cli::common::local_nodes::{SHARED_HOTKEY_HINT, shared_hotkey_warning};
+use crate::cli::common::local_nodes::shared_hotkey_warning;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::{CompetitionArgs, ConfigArgs};
@@ -57,7 +57,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     let mut report = runtime.block_on(doctor::examine_config(config, !args.offline));
     runtime.shutdown_background();
     if let Some(warning) = shared {
-        report.warning_with_hint(Code::KEY, warning, SHARED_HOTKEY_HINT);
+        report.warning(Code::KEY_SHARED, warning);
     }
     let (errors, warnings) = (report.count(Level::Error), report.count(Level::Warning));
     if global.json {

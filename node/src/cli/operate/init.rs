@@ -75,7 +75,7 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
         result => result.map_err(NodeError::from)?,
     }
     if let Some(warning) = local_nodes::shared_hotkey_warning(global, &prepared.config) {
-        output::note(&format!("Warning: {warning}. {}", local_nodes::SHARED_HOTKEY_HINT));
+        output::note(&format!("Warning: {warning}. {}", Code::KEY_SHARED.hint()));
     }
     report(global, &prepared)
 }

@@ -61,6 +61,8 @@ area! { DOCTOR "Doctor findings"
         "Follow the hint below each error, and run the command again.";
     DOCTOR_WARNINGS "doctor-warnings" "The doctor found warnings, which count as a failure in strict mode."
         "Follow the hint below each warning, and run the command again.";
+    KEY_SHARED "key-shared" "Another local node can sign with the same hotkey in this subnet."
+        "Give each node its own hotkey. To move a key, run `ganglion keys history export` on the old node first.";
     KEY "key" "The node's hotkey cannot be used."
         "Put the hotkey file at that path, or select another with --hotkey. `ganglion keys list` shows the \
          available keys.";
