@@ -162,6 +162,19 @@ fn concurrent_joins_choose_different_ports() {
     assert_eq!(addresses.len(), names.len(), "{addresses:?}");
 }
 
+#[test]
+fn only_one_concurrent_join_gets_a_hotkey() {
+    let home = &Ganglion::new();
+    let subnet = &offline_subnet(home);
+    let outputs = std::thread::scope(|scope| {
+        let runs = ["a", "b", "c", "d"].map(|name| {
+            scope.spawn(move || home.run(&create(subnet, &["--node", name, "--hotkey", "v"])))
+        });
+        runs.map(|run| run.join().unwrap())
+    });
+    assert_eq!(outputs.iter().filter(|output| output.code == 0).count(), 1, "{outputs:?}");
+}
+
 struct Joining(Child);
 
 impl Drop for Joining {

@@ -61,9 +61,7 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
     let Some(manifest) = find_manifest(global, &mut args, &mut invitation, &local)? else {
         return Ok(());
     };
-    let dir = args.config.data_dir(&global.home())?;
-    let others = local_nodes::others(global, &dir);
-    let (hotkey, role) = prepare(global, &mut args, (&invitation, &manifest), &others)?;
+    let (hotkey, role) = prepare(global, &mut args, &invitation, &manifest)?;
     args.config.log_format = args.config.log_format.or(global.json.then(|| "json".into()));
     let config = resolve(global, &args)?;
     summary::print_node(global, &args, &config, (&manifest, &hotkey.hotkey()))?;
@@ -198,8 +196,8 @@ fn fetch_manifest(invitation: &mut Invitation) -> Result<Manifest, Failure> {
 fn prepare(
     global: &Global,
     args: &mut JoinArgs,
-    (invitation, manifest): (&Invitation, &Manifest),
-    others: &[LocalNode],
+    invitation: &Invitation,
+    manifest: &Manifest,
 ) -> Result<(KeyPair, Option<Role>), Failure> {
     let config = resolve(global, args)?;
     let consent = crate::cli::package::declared::consent(args.allow_code)?;
@@ -224,7 +222,7 @@ fn prepare(
         invitation.checkpoint.filter(|new| is_new || config.checkpoint != Some(*new)),
     );
     let hotkey = keys::hotkey(&config, is_new)?;
-    nodes::require_unused(others, manifest, &hotkey.hotkey())?;
+    nodes::require_unused(&local_nodes::others(global, &dir), manifest, &hotkey.hotkey())?;
     let is_listed =
         manifest.participants.iter().any(|participant| participant.hotkey == hotkey.hotkey());
     if coldkey.is_some() || (is_new && role.is_some() && !is_listed) {
@@ -238,6 +236,10 @@ fn prepare(
         let message = format!("another command has taken {} for another subnet", dir.display());
         return Err(Failure::input(Code::JOIN_CONFLICT, message).with_hint("Repeat this command."));
     }
+    // Concurrent joins take turns, so that each sees the hotkeys and ports of the others.
+    let nodes_lock = local_nodes::lock(global);
+    let others = local_nodes::others(global, &dir);
+    nodes::require_unused(&others, manifest, &hotkey.hotkey())?;
     // Fails if the node is running.
     match Store::init(&dir, *subnet.as_bytes()) {
         Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
@@ -254,9 +256,7 @@ fn prepare(
     if invitation.subnet == subnet {
         use_invitation(args, &config, invitation);
     }
-    // Concurrent joins take turns, so that each sees the ports that the others have stored.
-    let nodes_lock = local_nodes::lock(global);
-    nodes::choose_ports(&mut args.config, &config, &local_nodes::others(global, &dir), invitation);
+    nodes::choose_ports(&mut args.config, &config, &others, invitation);
     init::store_settings(global, &args.config, &args.competition)?;
     drop((nodes_lock, lock));
     consent.map(|consent| consent.record(&dir)).transpose()?;
