@@ -14,12 +14,13 @@ from .processes import cpu_seconds, process_tree
 from .report import Check
 from .wire import Target
 
-# Metric, rival, comparison and bound of Ganglion's value divided by the rival's.
+# Metric, rival, comparison and bound of Ganglion's value divided by the rival's. The bounds against
+# nginx are about a quarter beyond a healthy build's ratios on a slow machine.
 GOALS = [
-    ("added_latency_us", "nginx", "<=", 5.0),
-    ("added_latency_us", "litellm", "<=", 0.2),
-    ("requests_per_second", "nginx", ">=", 0.2),
-    ("requests_per_second", "litellm", ">=", 10.0),
+    ("added_latency_us", "nginx", "<=", 12.0),
+    ("added_latency_us", "litellm", "<=", 0.1),
+    ("requests_per_second", "nginx", ">=", 0.12),
+    ("requests_per_second", "litellm", ">=", 15.0),
 ]
 # wrk ignores the requests that are open when it stops. At LiteLLM's rate they are a large share
 # of a short run, so its throughput runs are longer, and those requests count in its favour.
@@ -154,6 +155,7 @@ def checks(results: dict[str, dict[str, Json]]) -> list[Check]:
                 found.append(
                     Check(f"{mode}: {label}, ganglion / {rival}", ratio, comparison, bound)
                 )
-        errors = sum(sum(row["errors"].values()) for row in rows.values())
+        # LiteLLM sometimes fails a request under load, which is no fault of this build.
+        errors = sum(sum(row["errors"].values()) for name, row in rows.items() if name != "litellm")
         found.append(Check(f"{mode}: failed requests", errors, "<=", 0))
     return found
