@@ -281,7 +281,9 @@ async fn a_node_of_another_chain_and_a_runtime_without_the_call_are_refused() {
     assert!(refused.to_string().contains("no call Commitments.set_commitment"), "{refused}");
     assert!(both.survey().await.unwrap().warning.is_some());
 
-    // A runtime whose metadata describes no registry is refused.
+    // A runtime whose metadata describes no registry is refused. At genesis, the reader would
+    // report a node that is behind instead.
+    node.blocks(1).await;
     let every = std::num::NonZeroU64::new(1).unwrap();
     let reader = RegistryReader::new(&node.url, node.genesis, 1, every).unwrap();
     let refused = reader.newest().await.unwrap_err();
