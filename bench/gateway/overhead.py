@@ -15,7 +15,7 @@ from .report import Check
 from .wire import Target
 
 # Metric, rival, comparison and bound of Ganglion's value divided by the rival's. The bounds against
-# nginx are about a quarter beyond a healthy build's ratios on a slow machine.
+# nginx are about a quarter beyond a healthy build's ratios on a slow machine, 9.7 and 0.15.
 GOALS = [
     ("added_latency_us", "nginx", "<=", 12.0),
     ("added_latency_us", "litellm", "<=", 0.1),
