@@ -10,7 +10,7 @@ use ganglion_types::bundle::BundleIndex;
 use ganglion_types::limits::BUNDLE_PART_BYTES;
 use ganglion_types::{Digest, Hotkey, proto};
 use ganglion_worker::printable;
-use tokio::sync::Semaphore;
+use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::{Bundle, Spool, SpoolError};
@@ -141,7 +141,7 @@ impl Fetcher {
         let request = proto::BundleRequest { digest, offset: offset as u64 };
         let request = proto::Request { request: Some(proto::request::Request::Bundle(request)) };
         let _lane = if slow { self.slow_lane.acquire().await.ok() } else { None };
-        let permit = self.permits.acquire().await;
+        let permit = wait_for_turn(&self.permits, wanted.deadline).await;
         let left = wanted.deadline.saturating_duration_since(Instant::now());
         let mut pending = std::pin::pin!(self.network.ask(wanted.peer, request, left));
         let within_permit = timeout(PERMIT_TIME, &mut pending).await;
@@ -151,5 +151,29 @@ impl Fetcher {
             Err(_) => pending.await,
         };
         response?.response.ok_or(RequestError::Malformed)
+    }
+}
+
+/// Waits for a permit, but only for a quarter of the time until `deadline`. Enough stalling peers
+/// could otherwise hold the permits in turn until a short deadline has passed.
+async fn wait_for_turn(permits: &Semaphore, deadline: Instant) -> Option<SemaphorePermit<'_>> {
+    let left = deadline.saturating_duration_since(Instant::now());
+    timeout(left / 4, permits.acquire()).await.ok()?.ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_request_keeps_most_of_its_time_while_others_hold_all_permits() {
+        let permits = Semaphore::new(1);
+        let start = Instant::now();
+        let deadline = start + Duration::from_secs(1);
+        let stalling = wait_for_turn(&permits, deadline).await;
+        assert!(stalling.is_some());
+        let turn =
+            timeout_at(start + Duration::from_millis(500), wait_for_turn(&permits, deadline)).await;
+        assert!(turn.unwrap().is_none());
     }
 }
