@@ -304,7 +304,8 @@ impl Service {
     pub(crate) fn request_records(&mut self, peer: PeerId) {
         let entry = self.peers.get_mut(&peer);
         let within_rate = entry.is_some_and(|entry| entry.rates.outbound.take(1, Instant::now()));
-        if !within_rate || !self.outbound.has_capacity(&peer, "peers") {
+        let class = self.class_of(&peer);
+        if !within_rate || !self.outbound.has_capacity(&peer, class, "peers") {
             return;
         }
         let mine = self.discovery.own_record.iter().map(Item::to_proto).collect();
@@ -313,7 +314,13 @@ impl Service {
         let id = self.swarm.behaviour_mut().rpc.send_request(&peer, Frame::new(request));
         self.outbound.insert(
             id,
-            OutboundRequest { peer, kind: "peers", reply: Reply::Records, since: Instant::now() },
+            OutboundRequest {
+                peer,
+                class,
+                kind: "peers",
+                reply: Reply::Records,
+                since: Instant::now(),
+            },
         );
     }
 

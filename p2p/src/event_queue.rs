@@ -7,13 +7,12 @@ use tokio::sync::mpsc;
 use crate::handle::{Event, StopReason};
 use crate::metrics;
 
-/// Capacity of the event channel. The queued payloads are bounded by the rate limit in `gossip` (48
-/// MiB) and the read budget in `frame` (32 MiB, plus 128 KiB per connection).
+/// Capacity of the event channel. The queued payloads are bounded by the rate limit in `gossip` and
+/// the read budget in `frame` (32 MiB, plus 128 KiB per connection).
 pub const EVENTS_MAX: usize = 1024;
 /// Channel capacity reserved for events other than gossip and requests.
 const EVENTS_RESERVED: usize = 256;
-/// Maximum number of events buffered while the channel is full. These exclude gossip and requests,
-/// and at most 256 are responses.
+/// Maximum number of events buffered while the channel is full. These exclude gossip and requests.
 pub const BACKLOG_MAX: usize = 1024;
 
 /// The event channel to the node, with an overflow buffer.

@@ -17,11 +17,11 @@ use crate::topics::Topic;
 /// skipped some peers.
 const REDUNDANT_COPIES: f64 = 0.75;
 
-/// Returns the signer of a message that is sent to or by the committee.
-fn author(topic: Topic, bytes: &[u8]) -> Option<Hotkey> {
+/// Returns the signer that a message names. The signature is not verified.
+pub(crate) fn author(topic: Topic, bytes: &[u8]) -> Option<Hotkey> {
     let signer = |item: &Item| Hotkey::from_slice(item.body().signer());
     match topic {
-        Topic::Tasks | Topic::Outputs | Topic::Weights => {
+        Topic::Tasks | Topic::Outputs | Topic::Weights | Topic::Ops => {
             signer(&Item::from_bytes(bytes, topic.limit()).ok()?)
         }
         Topic::Agreement => match AgreementMessage::from_bytes(bytes, topic.limit()).ok()? {
@@ -30,7 +30,7 @@ fn author(topic: Topic, bytes: &[u8]) -> Option<Hotkey> {
             AgreementMessage::List(item) => signer(&item),
             AgreementMessage::Polka(_) | AgreementMessage::RoundCertificate(_) => None,
         },
-        Topic::Ops | Topic::Peers => None,
+        Topic::Peers => None,
     }
 }
 
@@ -70,7 +70,9 @@ impl Service {
         let (gossip, hash) = (&self.swarm.behaviour().gossip, self.topics.hash(topic));
         let receivers = || gossip.mesh_peers(&hash).filter(|other| *other != peer);
         let count = u32::try_from(receivers().count()).unwrap_or(u32::MAX);
-        !self.announces_direct(peer)
+        // Only messages that are sent to or by the committee can be redundant.
+        topic == Topic::Ops
+            || !self.announces_direct(peer)
             || !receivers().all(|other| self.announces_direct(other))
             || fastrand::f64() * f64::from(count) < REDUNDANT_COPIES
             || author(topic, bytes).as_ref() != Some(hotkey)

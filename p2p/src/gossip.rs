@@ -14,6 +14,7 @@ use libp2p::gossipsub::{
 use ganglion_types::limits;
 
 use crate::bucket::Bucket;
+use crate::class::Class;
 use crate::handle::MessageToken;
 use crate::topics::{Topic, Topics};
 
@@ -23,14 +24,18 @@ pub const VERDICT_TIME: Duration = Duration::from_secs(4);
 /// Maximum number of messages awaiting a verdict: 4 s at 512 per second, which is more than two
 /// cores can verify and forward.
 pub const PENDING_MAX: usize = 2048;
-/// Burst limit in bytes for new gossip from all peers together.
+/// Burst limit in bytes for new gossip from all peers with a uid, and again from all without.
 const INFLOW_BURST: f64 = 32.0 * 1024.0 * 1024.0;
-/// Sustained limit in bytes per second for new gossip from all peers together.
+/// Sustained limit in bytes per second for the same two budgets.
 ///
 /// Gossipsub drops refused messages at once and caches the others for `HISTORY` heartbeats (5.6 s),
-/// which takes at most 32 + 6 * 4 = 56 MiB. The copies awaiting a verdict take at most 32 + 4 * 4 =
-/// 48 MiB.
+/// which takes at most 32 + 6 * 4 = 56 MiB per budget. The copies awaiting a verdict take at most
+/// 32 + 4 * 4 = 48 MiB.
 const INFLOW_PER_SECOND: f64 = 4.0 * 1024.0 * 1024.0;
+/// Size of the separate budget for operations from peers with a uid, relative to the other two.
+const OPERATIONS_SHARE: f64 = 0.25;
+/// Fraction of a burst that only committee members may use.
+const MEMBERS_SHARE: f64 = 0.25;
 /// Maximum number of published messages buffered while no peer is subscribed.
 pub const UNSENT_MAX: usize = 64;
 /// How long a published message is buffered while no peer is subscribed.
@@ -201,27 +206,54 @@ pub(crate) struct Pending {
     /// are at most twice `PENDING_MAX`.
     order: VecDeque<(Instant, u64)>,
     inflow: Bucket,
+    operations_inflow: Bucket,
+    unregistered_inflow: Bucket,
 }
 
 impl Pending {
     pub(crate) fn new(now: Instant) -> Self {
+        let bucket = |share: f64| Bucket::new(INFLOW_BURST * share, INFLOW_PER_SECOND * share, now);
         Self {
             next: 0,
             waiting: HashMap::new(),
             order: VecDeque::new(),
-            inflow: Bucket::new(INFLOW_BURST, INFLOW_PER_SECOND, now),
+            inflow: bucket(1.0),
+            operations_inflow: bucket(OPERATIONS_SHARE),
+            unregistered_inflow: bucket(1.0),
         }
     }
 
-    /// Adds a message and returns its token, or `None` if the queue is full or `size` exceeds the
-    /// rate limit for all peers.
-    pub(crate) fn insert(
+    /// Returns whether another message may wait. The last quarter of the queue is for peers' own
+    /// messages and for members, but not for the operations that they forward.
+    pub(crate) fn has_capacity(&self, class: Class, topic: Topic) -> bool {
+        let limit = match class {
+            Class::Unregistered => PENDING_MAX / 2,
+            Class::Member if topic != Topic::Ops => PENDING_MAX,
+            Class::Member | Class::Registered => PENDING_MAX / 4 * 3,
+        };
+        self.waiting.len() < limit
+    }
+
+    /// Takes `size` bytes from the shared rate limit for `class` and `topic`, if they are available.
+    pub(crate) fn take_inflow(
         &mut self,
-        message: PendingMessage,
+        class: Class,
+        topic: Topic,
         size: usize,
         now: Instant,
-    ) -> Option<MessageToken> {
-        if self.waiting.len() >= PENDING_MAX || !self.inflow.take(size, now) {
+    ) -> bool {
+        let (bucket, burst) = match (class, topic) {
+            (Class::Unregistered, _) => return self.unregistered_inflow.take(size, now),
+            (_, Topic::Ops) => (&mut self.operations_inflow, INFLOW_BURST * OPERATIONS_SHARE),
+            _ => (&mut self.inflow, INFLOW_BURST),
+        };
+        let reserve = if class == Class::Member { 0.0 } else { burst * MEMBERS_SHARE };
+        bucket.take_leaving(size, reserve as u64, now)
+    }
+
+    /// Adds a message and returns its token, or `None` if the queue is full.
+    pub(crate) fn insert(&mut self, message: PendingMessage, now: Instant) -> Option<MessageToken> {
+        if self.waiting.len() >= PENDING_MAX {
             return None;
         }
         if self.order.len() >= 2 * PENDING_MAX {
@@ -297,11 +329,11 @@ mod tests {
         let now = Instant::now();
         let mut pending = Pending::new(now);
         let tokens: Vec<_> =
-            (0..PENDING_MAX).map(|_| pending.insert(waiting(), 1, now).unwrap()).collect();
-        assert_eq!(pending.insert(waiting(), 1, now), None);
+            (0..PENDING_MAX).map(|_| pending.insert(waiting(), now).unwrap()).collect();
+        assert_eq!(pending.insert(waiting(), now), None);
         assert!(pending.take(tokens[0]).is_some());
         assert!(pending.take(tokens[0]).is_none());
-        assert!(pending.insert(waiting(), 1, now).is_some());
+        assert!(pending.insert(waiting(), now).is_some());
         assert!(pending.expired(now + VERDICT_TIME / 2).is_empty());
         assert_eq!(pending.expired(now + VERDICT_TIME).len(), PENDING_MAX);
         assert!(pending.waiting.is_empty() && pending.order.is_empty());
@@ -312,10 +344,15 @@ mod tests {
         let now = Instant::now();
         let mut pending = Pending::new(now);
         let size = limits::ITEM_BYTES;
-        let passed =
-            (0..PENDING_MAX).take_while(|_| pending.insert(waiting(), size, now).is_some());
+        let passed = (0..PENDING_MAX)
+            .take_while(|_| pending.take_inflow(Class::Unregistered, Topic::Tasks, size, now));
         assert_eq!(passed.count(), 32 * 8);
-        assert!(pending.insert(waiting(), size, now + Duration::from_secs(1)).is_some());
+        assert!(pending.take_inflow(
+            Class::Unregistered,
+            Topic::Tasks,
+            size,
+            now + Duration::from_secs(1)
+        ));
     }
 
     #[test]

@@ -296,6 +296,7 @@ pub(crate) struct Shared {
     pub(crate) stop: watch::Sender<bool>,
     pub(crate) preferred: watch::Sender<Vec<Hotkey>>,
     pub(crate) partners: watch::Sender<Vec<Hotkey>>,
+    pub(crate) registered: watch::Sender<Vec<Hotkey>>,
     pub(crate) next_request: AtomicU64,
     /// The message and byte rate limiters of each topic. The lock is never held across an await or
     /// together with another lock.
@@ -321,6 +322,21 @@ fn replace(list: &watch::Sender<Vec<Hotkey>>, peers: Vec<Hotkey>) {
     });
 }
 
+/// Replaces the hotkeys that have a uid, at most 4,096. Peers without one cannot use their budgets.
+pub fn set_registered(network: &Handle, mut peers: Vec<Hotkey>) {
+    peers.truncate(limits::UIDS);
+    replace(&network.shared.registered, peers);
+}
+
+/// Gossips a message that a peer sent in a request. Peers choose how many of these there are, so
+/// they leave half of the topic's burst to this node's own messages.
+///
+/// # Errors
+/// See [`Handle::publish`].
+pub fn forward(network: &Handle, topic: Topic, bytes: Vec<u8>) -> Result<(), PublishError> {
+    network.publish_leaving(topic, bytes, 0.5)
+}
+
 impl fmt::Debug for Handle {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Handle").field("peer_id", &self.shared.peer_id).finish_non_exhaustive()
@@ -335,6 +351,16 @@ impl Handle {
     /// Fails if the message is empty or too large, the topic is reserved, the publish rate is
     /// exceeded, or the service cannot take the command.
     pub fn publish(&self, topic: Topic, bytes: Vec<u8>) -> Result<(), PublishError> {
+        self.publish_leaving(topic, bytes, 0.0)
+    }
+
+    /// Publishes a message if the fraction `reserve` of the topic's burst would remain.
+    fn publish_leaving(
+        &self,
+        topic: Topic,
+        bytes: Vec<u8>,
+        reserve: f64,
+    ) -> Result<(), PublishError> {
         if topic == Topic::Peers {
             return Err(PublishError::Reserved);
         }
@@ -344,7 +370,7 @@ impl Handle {
         if bytes.len() > topic.limit() {
             return Err(PublishError::TooLarge { size: bytes.len(), limit: topic.limit() });
         }
-        if !self.within_rate(topic, bytes.len()) {
+        if !self.within_rate(topic, bytes.len(), reserve) {
             return Err(PublishError::RateLimited);
         }
         self.shared.commands.try_send(Command::Publish { topic, bytes }).map_err(
@@ -355,12 +381,14 @@ impl Handle {
         )
     }
 
-    fn within_rate(&self, topic: Topic, size: usize) -> bool {
+    fn within_rate(&self, topic: Topic, size: usize, reserve: f64) -> bool {
         let now = Instant::now();
         let mut rates = self.shared.rates.lock().unwrap_or_else(PoisonError::into_inner);
         let at = Topic::ALL.iter().position(|other| *other == topic);
-        at.and_then(|at| rates.get_mut(at))
-            .is_some_and(|(messages, bytes)| messages.take(1, now) && bytes.take(size, now))
+        at.and_then(|at| rates.get_mut(at)).is_some_and(|(messages, bytes)| {
+            messages.take_leaving(1, (PUBLISH_BURST * reserve) as u64, now)
+                && bytes.take_leaving(size, (PUBLISH_BURST_BYTES * reserve) as u64, now)
+        })
     }
 
     /// Reports the validation result of a gossiped message. A repeated verdict, or one after 4 s,

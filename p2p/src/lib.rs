@@ -9,7 +9,7 @@
 //!
 //! ```text
 //!   node ── Handle ──commands (512)──────────►┐
-//!        ── verdicts, responses (2304) ──────►│ service task ── Swarm ── peers
+//!        ── verdicts, responses (3840) ──────►│ service task ── Swarm ── peers
 //!        ◄── Event (1024, backlog 1024) ──────│   peer table, tokens, rates
 //!        ◄── snapshot: peers, addresses ──────┘
 //! ```
@@ -58,6 +58,7 @@ mod behaviour;
 mod bucket;
 mod calls;
 mod circuit;
+mod class;
 mod config;
 mod connections;
 mod dial_outcomes;

@@ -1,4 +1,6 @@
 //! Requests and responses: their kinds and limits, and tracking of those in flight.
+//!
+//! The limits on all requests together apply to each peer class separately.
 
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
@@ -10,6 +12,7 @@ use tokio::sync::oneshot;
 use ganglion_types::proto::{self, request, response};
 use ganglion_types::{SubnetId, limits};
 
+use crate::class::Class;
 use crate::error::RequestError;
 use crate::frame::{BadFrame, Codec, Frame, Permits};
 use crate::handle::{RequestId, ResponseToken};
@@ -31,8 +34,9 @@ pub(crate) const LOST_AFTER: Duration = Duration::from_secs(60);
 pub const ANSWER_TIME: Duration = Duration::from_secs(8);
 /// Maximum number of concurrent request streams per connection, in both directions together.
 const STREAMS_MAX: usize = 64;
-/// Maximum number of pending inbound requests. At the typical size of 1 KiB they take 256 KiB.
-/// Larger requests are also bounded by the read budget in `frame`.
+/// Maximum number of pending inbound requests from committee members, from other peers with a uid,
+/// and from the rest. A peer with a uid may always have one. At the typical size of 1 KiB they take
+/// 256 KiB. Larger requests are also bounded by the read budget in `frame`.
 pub const INBOUND_MAX: usize = 256;
 /// Maximum number of pending inbound requests from one peer.
 pub const INBOUND_PEER_MAX: usize = 32;
@@ -42,7 +46,8 @@ pub const INBOUND_PEER_CROWDED: usize = 4;
 /// Maximum number of pending inbound requests that need a store read, which is slow. The per-peer
 /// limits apply to these per address.
 pub const INBOUND_READS_MAX: usize = INBOUND_MAX / 2;
-/// Maximum number of outbound requests in flight.
+/// Maximum number of outbound requests in flight to committee members, to other peers with a uid,
+/// and to the rest. A peer with a uid may always be sent one of each kind.
 pub const OUTBOUND_MAX: usize = 256;
 /// Maximum number of outbound requests in flight for tasks, blobs, bundles and samples. Miners may
 /// take seconds to respond, and must not block the requests needed to close an epoch.
@@ -181,6 +186,7 @@ pub(crate) enum Reply {
 #[derive(Debug)]
 pub(crate) struct OutboundRequest {
     pub(crate) peer: PeerId,
+    pub(crate) class: Class,
     pub(crate) kind: &'static str,
     pub(crate) reply: Reply,
     pub(crate) since: Instant,
@@ -199,13 +205,17 @@ pub(crate) struct Outbound {
 
 impl Outbound {
     /// Returns whether another request of `kind` may be sent to `peer`.
-    pub(crate) fn has_capacity(&self, peer: &PeerId, kind: &str) -> bool {
+    pub(crate) fn has_capacity(&self, peer: &PeerId, class: Class, kind: &str) -> bool {
         let count = |filter: &dyn Fn(&OutboundRequest) -> bool| {
             self.requests.values().filter(|request| filter(request)).count()
         };
-        self.requests.len() < OUTBOUND_MAX
-            && count(&|request| request.peer == *peer) < OUTBOUND_PEER_MAX
-            && (!is_work(kind) || count(&|request| is_work(request.kind)) < OUTBOUND_WORK_MAX)
+        // Stalling peers can hold every shared slot of their class until the timeout.
+        let is_first = count(&|request| request.peer == *peer && request.kind == kind) == 0;
+        let work = count(&|request| request.class == class && is_work(request.kind));
+        let has_shared_slot = count(&|request| request.class == class) < OUTBOUND_MAX
+            && (!is_work(kind) || work < OUTBOUND_WORK_MAX);
+        count(&|request| request.peer == *peer) < OUTBOUND_PEER_MAX
+            && (has_shared_slot || (is_first && class.has_uid()))
     }
 
     /// Returns whether a request to `peer` is in flight.
@@ -272,10 +282,15 @@ pub(crate) struct Inbound {
 }
 
 impl Inbound {
-    pub(crate) fn has_capacity(&self, peer: &PeerId) -> bool {
+    fn of_class(&self, class: Class) -> impl Iterator<Item = &InboundRequest> {
+        self.waiting.values().filter(move |waiting| waiting.requester.source.class == class)
+    }
+
+    pub(crate) fn has_capacity(&self, peer: &PeerId, class: Class) -> bool {
         let from_sender =
             self.waiting.values().filter(|waiting| waiting.requester.peer == *peer).count();
-        Self::fits(INBOUND_MAX, self.waiting.len(), from_sender)
+        (class.has_uid() && from_sender == 0)
+            || Self::fits(INBOUND_MAX, self.of_class(class).count(), from_sender)
     }
 
     /// Returns whether another request fits in `capacity` while `total` are pending, of which
@@ -306,11 +321,12 @@ impl Inbound {
         ResponseToken(self.next)
     }
 
-    /// Returns whether `source` may queue another request that needs a store read.
-    pub(crate) fn has_capacity_to_read(&self, source: &Source) -> bool {
-        let reads = || self.waiting.values().filter(|waiting| read_limit(waiting.kind) > 0);
+    /// Returns whether `peer` may queue another request that needs a store read.
+    pub(crate) fn has_capacity_to_read(&self, peer: &PeerId, source: &Source) -> bool {
+        let reads = || self.of_class(source.class).filter(|waiting| read_limit(waiting.kind) > 0);
         let from_sender = reads().filter(|waiting| waiting.requester.source == *source).count();
-        Self::fits(INBOUND_READS_MAX, reads().count(), from_sender)
+        (source.class.has_uid() && reads().all(|waiting| waiting.requester.peer != *peer))
+            || Self::fits(INBOUND_READS_MAX, reads().count(), from_sender)
     }
 
     /// Defers a request until [`Inbound::next_read`] releases it.
@@ -372,23 +388,71 @@ mod tests {
         let mut rpc = behaviour(&SubnetId::new([1; 32]));
         let mut outbound = Outbound::default();
         let mut peers = Vec::new();
+        let class = Class::Unregistered;
         for kind in ["task", "blob"].into_iter().cycle().take(OUTBOUND_WORK_MAX) {
             let peer = PeerId::random();
-            assert!(outbound.has_capacity(&peer, kind));
+            assert!(outbound.has_capacity(&peer, class, kind));
             let id = rpc.send_request(&peer, Frame::new(task(0)));
             outbound.insert(
                 id,
-                OutboundRequest { peer, kind, reply: Reply::Records, since: Instant::now() },
+                OutboundRequest { peer, class, kind, reply: Reply::Records, since: Instant::now() },
             );
             peers.push(id);
         }
         let peer = PeerId::random();
-        assert!(!outbound.has_capacity(&peer, "task") && !outbound.has_capacity(&peer, "blob"));
         assert!(
-            outbound.has_capacity(&peer, "list_bodies") && outbound.has_capacity(&peer, "epochs")
+            !outbound.has_capacity(&peer, class, "task")
+                && !outbound.has_capacity(&peer, class, "blob")
+        );
+        assert!(
+            outbound.has_capacity(&peer, class, "list_bodies")
+                && outbound.has_capacity(&peer, class, "epochs")
         );
         outbound.take(peers[0]).unwrap();
-        assert!(outbound.has_capacity(&peer, "task"));
+        assert!(outbound.has_capacity(&peer, class, "task"));
+    }
+
+    /// Sends requests of `kind` to `peer` until one is refused, and returns their number.
+    fn fill(
+        outbound: &mut Outbound,
+        rpc: &mut Behaviour,
+        peer: PeerId,
+        class: Class,
+        kind: &'static str,
+    ) -> usize {
+        let mut sent = 0;
+        while outbound.has_capacity(&peer, class, kind) {
+            let id = rpc.send_request(&peer, Frame::new(task(0)));
+            let since = Instant::now();
+            outbound
+                .insert(id, OutboundRequest { peer, class, kind, reply: Reply::Records, since });
+            sent += 1;
+        }
+        sent
+    }
+
+    #[test]
+    fn silent_peers_leave_the_outbound_slots_of_other_classes() {
+        let mut rpc = behaviour(&SubnetId::new([1; 32]));
+        let mut outbound = Outbound::default();
+        for class in [Class::Unregistered, Class::Registered, Class::Member] {
+            let mut send = || fill(&mut outbound, &mut rpc, PeerId::random(), class, "items");
+            let sent: usize = (0..OUTBOUND_MAX / OUTBOUND_PEER_MAX).map(|_| send()).sum();
+            assert_eq!(sent, OUTBOUND_MAX, "{class:?}");
+            assert_eq!(send(), usize::from(class.has_uid()), "{class:?}");
+        }
+    }
+
+    #[test]
+    fn stalling_miners_do_not_block_the_first_request_to_another() {
+        let mut rpc = behaviour(&SubnetId::new([1; 32]));
+        let mut outbound = Outbound::default();
+        let mut send = |peer, kind| fill(&mut outbound, &mut rpc, peer, Class::Registered, kind);
+        for _ in 0..OUTBOUND_MAX {
+            send(PeerId::random(), BUNDLE);
+        }
+        let honest = PeerId::random();
+        assert_eq!([send(honest, "task"), send(honest, BUNDLE), send(honest, "push")], [1; 3]);
     }
 
     #[test]

@@ -7,11 +7,12 @@ use std::time::{Duration, Instant};
 use libp2p::PeerId;
 use libp2p::request_response::InboundRequestId;
 
+use crate::class::Class;
 use crate::gate::Origin;
 use crate::request::TIMEOUT;
 
 /// Shared budget in bytes for responses that peers have not read yet, in addition to each peer's
-/// [`UNREAD_OWN`].
+/// [`UNREAD_OWN`]. Committee members, other peers with a uid, and the rest each have one.
 pub const UNREAD_MAX: usize = 32 * 1024 * 1024;
 /// Most bytes of [`UNREAD_MAX`] that one address or relay may use. This fits the largest response,
 /// or all the blob parts that a peer may request at once.
@@ -27,10 +28,17 @@ const SLOW_MARK_TIME: Duration = Duration::from_secs(300);
 /// Maximum number of slow sources remembered. The oldest entry is evicted first.
 const SLOW_SOURCES_MAX: usize = 1024;
 
-/// The key for response quotas. Peer keys are free to create, so a quota applies to an address or a
-/// relay. On loopback it applies to each peer.
+/// The key for response quotas, which apply to each class separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Source {
+pub(crate) struct Source {
+    pub(crate) class: Class,
+    pub(crate) sender: Sender,
+}
+
+/// Peer keys are free to create, so a quota applies to an address or a relay. On loopback it
+/// applies to each peer.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Sender {
     Origin(Origin),
     Peer(PeerId),
 }
@@ -81,7 +89,8 @@ impl<Id: Copy + Eq + Hash> ResponseBudget<Id> {
     /// than one response timeout.
     pub(crate) fn has_shared_capacity(&self, source: &Source, bytes: usize, now: Instant) -> bool {
         let limit = if self.is_slow(source, now) { UNREAD_MAX / 2 } else { UNREAD_MAX };
-        self.fits_quota(source, bytes) && bytes + self.bytes(|response| response.shared) <= limit
+        let used = self.bytes(|response| response.shared && response.source.class == source.class);
+        self.fits_quota(source, bytes) && bytes + used <= limit
     }
 
     /// Returns whether a response of `bytes` may be sent.
@@ -176,7 +185,23 @@ mod tests {
 
     /// Creates a new peer whose IP address ends in `host`.
     fn peer_at(host: u8) -> (PeerId, Source) {
-        (PeerId::random(), Source::Origin(Origin::Ip([198, 51, 100, host].into())))
+        let sender = Sender::Origin(Origin::Ip([198, 51, 100, host].into()));
+        (PeerId::random(), Source { class: Class::Unregistered, sender })
+    }
+
+    #[test]
+    fn unread_responses_of_one_class_leave_the_budgets_of_the_others() {
+        let now = Instant::now();
+        let mut responses = ResponseBudget::new();
+        let mut id = 0;
+        for class in [Class::Unregistered, Class::Registered, Class::Member] {
+            let sent = (0..5).filter(|host| {
+                let (peer, source) = peer_at(*host);
+                id += 1;
+                send(&mut responses, id, (peer, Source { class, ..source }), LARGE, now)
+            });
+            assert_eq!(sent.count(), 4, "{class:?}");
+        }
     }
 
     #[test]
@@ -240,7 +265,8 @@ mod tests {
         let (now, mut responses) = (Instant::now(), ResponseBudget::new());
         for id in 0..SLOW_SOURCES_MAX as u32 + 10 {
             let peer = PeerId::random();
-            assert!(send(&mut responses, id, (peer, Source::Peer(peer)), LARGE, now));
+            let source = Source { class: Class::Unregistered, sender: Sender::Peer(peer) };
+            assert!(send(&mut responses, id, (peer, source), LARGE, now));
             responses.end(id, false, now);
         }
         assert_eq!(responses.slow_sources.len(), SLOW_SOURCES_MAX);

@@ -16,6 +16,7 @@ use tokio::sync::{mpsc, watch};
 use ganglion_types::{Hotkey, SubnetId, sign};
 
 use crate::behaviour::{self, Behaviour, BehaviourEvent};
+use crate::class::CLASSES;
 use crate::config::{self, Config, StartError, ValidatedConfig};
 use crate::connections::dial_label;
 use crate::dial_outcomes::DialOutcomes;
@@ -27,7 +28,7 @@ use crate::handle::{
     StopReason, rates,
 };
 use crate::libp2p_metrics::{MetricsBuilder, MetricsReader, MetricsRecorder};
-use crate::peers::{BAN_TIME, Connected, PeerTable, TransportKind};
+use crate::peers::{BAN_TIME, Connected, PEERS_MAX, PeerTable, TransportKind};
 use crate::repoll::repoll;
 use crate::request::{INBOUND_MAX, Inbound, Outbound};
 use crate::response_budget::ResponseBudget;
@@ -63,6 +64,7 @@ pub(crate) struct Service {
     pub(crate) nat: nat::State,
     pub(crate) peers: PeerTable,
     pub(crate) preferred: HashSet<PeerId>,
+    pub(crate) registered: HashSet<PeerId>,
     /// Whether this node announces that it is connected to all preferred peers.
     pub(crate) is_direct: bool,
     pub(crate) discovery: Discovery,
@@ -94,6 +96,7 @@ struct Inputs {
     stop: watch::Receiver<bool>,
     preferred: watch::Receiver<Vec<Hotkey>>,
     partners: watch::Receiver<Vec<Hotkey>>,
+    registered: watch::Receiver<Vec<Hotkey>>,
 }
 
 /// Starts the network of one node on the current tokio runtime and returns once it listens.
@@ -126,10 +129,12 @@ async fn launch(
     let (sender, events) = mpsc::channel(EVENTS_MAX);
     let (snapshot, snapshots) = watch::channel(Snapshot::default());
     let (commands, command_inputs) = mpsc::channel(COMMANDS_MAX);
-    let (completions, completion_inputs) = mpsc::channel(PENDING_MAX + INBOUND_MAX);
+    let (completions, completion_inputs) =
+        mpsc::channel(PENDING_MAX + CLASSES * INBOUND_MAX + PEERS_MAX);
     let (stop, stop_input) = watch::channel(false);
     let (preferred, preferred_input) = watch::channel(Vec::new());
     let (partners, partners_input) = watch::channel(Vec::new());
+    let (registered, registered_input) = watch::channel(Vec::new());
     let (listen, bootnodes) = (validated.listen.clone(), validated.bootnodes.clone());
     let mut service = Service::new(&validated, sender, snapshot, now)?;
     service.discovery.is_listed = is_listed;
@@ -148,6 +153,7 @@ async fn launch(
             stop,
             preferred,
             partners,
+            registered,
             next_request: AtomicU64::new(1),
             rates: rates(now),
             metrics_reader: service.metrics_reader.clone(),
@@ -160,6 +166,7 @@ async fn launch(
         stop: stop_input,
         preferred: preferred_input,
         partners: partners_input,
+        registered: registered_input,
     };
     tokio::spawn(repoll(Box::pin(service.run(inputs))));
     Ok((handle, events))
@@ -204,6 +211,7 @@ impl Service {
             nat: nat::State::new(config.nat, config.relay),
             peers: PeerTable::new(),
             preferred: HashSet::new(),
+            registered: HashSet::new(),
             is_direct: false,
             discovery: Discovery::new(now),
             outcomes: DialOutcomes::default(),
@@ -292,6 +300,10 @@ impl Service {
                 Ok(()) = inputs.partners.changed() => {
                     self.set_partners(&inputs.partners.borrow_and_update(), Instant::now());
                     self.ticks.speed_up(Instant::now());
+                }
+                Ok(()) = inputs.registered.changed() => {
+                    let hotkeys = inputs.registered.borrow_and_update();
+                    self.registered = hotkeys.iter().filter_map(identity::peer_of).collect();
                 }
                 () = &mut tick => {
                     let due = self.ticks.tick(Instant::now());

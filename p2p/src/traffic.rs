@@ -16,7 +16,7 @@ use crate::frame::{BadFrame, Frame, Permits};
 use crate::gossip::{PendingMessage, UNSENT_TIME};
 use crate::handle::{Command, Completion, Event, Fault, MessageToken, ResponseToken, Verdict};
 use crate::request::{self, BUNDLE, Channel, OutboundRequest, Reply, Requester, refused};
-use crate::response_budget::Source;
+use crate::response_budget::{Sender, Source};
 use crate::service::Service;
 use crate::topics::Topic;
 use crate::uploads::{Queued, Upload};
@@ -168,10 +168,13 @@ impl Service {
             return self.apply_verdict(&waiting, Verdict::Ignore, "unknown_peer");
         };
         let hotkey = peer.hotkey;
-        if !peer.rates.allow_gossip(size, now) {
-            let penalty_due = peer.rates.record_flood(now);
+        let within_rate = peer.rates.allow_gossip(topic, size, now);
+        if !within_rate && !self.take_reserve(&from, topic, &message.data, now) {
             self.apply_verdict(&waiting, Verdict::Ignore, "flood");
-            if penalty_due {
+            // Anyone can make an honest peer forward too many operations or records.
+            if !matches!(topic, Topic::Ops | Topic::Peers)
+                && self.peers.get_mut(&from).is_some_and(|peer| peer.rates.record_flood(now))
+            {
                 self.penalize(from, Fault::Flood);
             }
             return;
@@ -185,8 +188,12 @@ impl Service {
         }
         waiting.forward = self.should_forward((&from, &hotkey), topic, &message.data);
         self.apply_deferred();
-        let has_capacity = self.event_queue.has_capacity();
-        let token = has_capacity.then(|| self.pending.insert(waiting.clone(), size, now)).flatten();
+        // A message beyond the sender's rate was already charged to its reserve.
+        let is_admitted = self.event_queue.has_capacity()
+            && (!within_rate
+                || self.take_shared(&from, topic, size, now)
+                || self.take_reserve(&from, topic, &message.data, now));
+        let token = if is_admitted { self.pending.insert(waiting.clone(), now) } else { None };
         let Some(token) = token else {
             return self.apply_verdict(&waiting, Verdict::Ignore, "overload");
         };
@@ -234,7 +241,8 @@ impl Service {
         };
         let entry = self.peers.get_mut(&peer);
         let within_rate = entry.is_none_or(|entry| entry.rates.allow_outbound(kind, now));
-        if !within_rate || !self.outbound.has_capacity(&peer, kind) {
+        let class = self.class_of(&peer);
+        if !within_rate || !self.outbound.has_capacity(&peer, class, kind) {
             return self.finish(hotkey, kind, reply, Err(RequestError::Busy));
         }
         let addresses =
@@ -247,7 +255,7 @@ impl Service {
             return self.finish(hotkey, kind, reply, Err(RequestError::Unreachable));
         }
         let id = rpc.send_request_with_addresses(&peer, Frame::new(request), addresses);
-        self.outbound.insert(id, OutboundRequest { peer, kind, reply, since: now });
+        self.outbound.insert(id, OutboundRequest { peer, class, kind, reply, since: now });
     }
 
     fn finish(
@@ -283,7 +291,8 @@ impl Service {
                 message: Message::Request { request, channel, request_id },
             } => {
                 let origin = self.swarm.behaviour().gate.origin(connection_id);
-                let source = origin.map_or(Source::Peer(peer), Source::Origin);
+                let sender = origin.map_or(Sender::Peer(peer), Sender::Origin);
+                let source = Source { class: self.class_of(&peer), sender };
                 self.on_request(Requester { peer, source, id: request_id, channel }, request, now);
             }
             Rpc::Message { message: Message::Response { request_id, response }, .. } => {
@@ -355,24 +364,28 @@ impl Service {
     }
 
     fn queue_upload(&mut self, upload: Upload, now: Instant) {
-        let Requester { peer, id, .. } = upload.requester;
+        let Requester { peer, id, mut source, .. } = upload.requester;
         self.on_transfer(&peer, now);
-        if !self.uploads.has_capacity(&peer) {
+        // Many miners may share an address, and each needs its tasks.
+        if source.class.has_uid() {
+            source.sender = Sender::Peer(peer);
+        }
+        if !self.uploads.has_capacity(&source) {
             return self.refuse(upload.requester.channel, BUNDLE, refused::BUSY, UPLOADS_BUSY);
         }
-        self.uploads.push(Queued { id, peer, since: now, upload });
+        self.uploads.push(Queued { id, source, since: now, upload });
         self.start_uploads(now);
     }
 
     /// Passes queued bundle requests to the node while there are free slots.
     fn start_uploads(&mut self, now: Instant) {
         while self.event_queue.has_capacity() {
-            let is_open = self.uploads.has_public_slot(|peer| self.peers.is_partner(peer));
-            let ready = |peer: &PeerId| {
-                self.inbound.has_capacity(peer) && (is_open || self.peers.is_partner(peer))
+            let ready = |Upload { requester, .. }: &Upload| {
+                self.inbound.has_capacity(&requester.peer, requester.source.class)
             };
             let next = self.uploads.start_next(ready, now);
-            let Some(Queued { peer, since, upload, .. }) = next else { return };
+            let Some(Queued { since, upload, .. }) = next else { return };
+            let peer = upload.requester.peer;
             let token = self.inbound.insert(upload.requester, BUNDLE, upload.permits, since);
             self.deliver_request(token, &peer, upload.request);
         }
@@ -395,18 +408,16 @@ impl Service {
         now: Instant,
     ) {
         let max_bytes = request::read_limit(kind);
+        let Requester { peer, source, .. } = requester;
         let has_capacity =
-            self.event_queue.has_capacity() && self.inbound.has_capacity(&requester.peer);
-        if !has_capacity || (max_bytes > 0 && !self.inbound.has_capacity_to_read(&requester.source))
-        {
+            self.event_queue.has_capacity() && self.inbound.has_capacity(&peer, source.class);
+        if !has_capacity || (max_bytes > 0 && !self.inbound.has_capacity_to_read(&peer, &source)) {
             return self.refuse(requester.channel, kind, refused::BUSY, "too many requests wait");
         }
-        let source = requester.source;
         let is_slow = max_bytes > 0 && self.responses.is_slow(&source, now);
         if is_slow && !self.responses.has_shared_capacity(&source, max_bytes, now) {
             return self.refuse(requester.channel, kind, refused::BUSY, UNREAD_BUSY);
         }
-        let peer = requester.peer;
         let token = self.inbound.insert(requester, kind, permits, now);
         if max_bytes > 0 {
             self.inbound.defer(token, request);

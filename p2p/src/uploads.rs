@@ -13,16 +13,21 @@ use ganglion_types::proto;
 
 use crate::frame::Permits;
 use crate::request::{Requester, TIMEOUT};
+use crate::response_budget::{Sender, Source};
 
 /// Number of upload slots. Each is for one part that is being read or sent, 16 MiB in total.
+/// While slow readers hold them, each other peer can get one more.
 pub const UPLOADS_MAX: usize = 32;
+/// Age at which a slot no longer delays the first slot of another peer. A gigabit link sends
+/// all [`UPLOADS_MAX`] parts in less time.
+const TURN_TIME: Duration = Duration::from_millis(200);
 /// Maximum number of upload slots for one partner. The same number of its requests may be queued.
 pub const UPLOADS_PEER_MAX: usize = 2;
 /// Maximum number of upload slots for all slow partners together. A slow local uplink makes every
 /// partner slow, and these 4 MiB still arrive within the request timeout at 4 Mbit/s.
 pub const UPLOADS_SLOW_MAX: usize = 8;
-/// Maximum number of upload slots for all non-partners, which may fetch submissions. It is below
-/// `UPLOADS_SLOW_MAX`, so that they cannot starve slow partners.
+/// Maximum number of upload slots for all peers without a uid, which may fetch submissions. It is
+/// below `UPLOADS_SLOW_MAX`, so that they cannot starve slow partners.
 const UPLOADS_PUBLIC_MAX: usize = 6;
 /// Maximum number of requests that wait for an upload slot.
 pub const UPLOAD_QUEUE_MAX: usize = 1024;
@@ -46,7 +51,8 @@ pub(crate) struct Upload {
 #[derive(Debug)]
 pub(crate) struct Queued<Id, T> {
     pub(crate) id: Id,
-    pub(crate) peer: PeerId,
+    /// The peer if it has a uid, and otherwise its address.
+    pub(crate) source: Source,
     pub(crate) since: Instant,
     pub(crate) upload: T,
 }
@@ -55,10 +61,10 @@ pub(crate) struct Queued<Id, T> {
 #[derive(Debug)]
 pub(crate) struct Uploads<Id = InboundRequestId, T = Upload> {
     queue: VecDeque<Queued<Id, T>>,
-    slots: HashMap<Id, (PeerId, Instant)>,
+    slots: HashMap<Id, (Source, Instant)>,
     /// When each slow partner was last slow. Bounded by the slots: each adds one entry per
     /// `SLOW_AFTER` at most.
-    slow: HashMap<PeerId, Instant>,
+    slow: HashMap<Source, Instant>,
 }
 
 impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
@@ -66,18 +72,13 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         Self { queue: VecDeque::new(), slots: HashMap::new(), slow: HashMap::new() }
     }
 
-    fn slots_of(&self, peer: &PeerId) -> usize {
-        self.slots.values().filter(|(other, _)| other == peer).count()
+    fn slots_of(&self, source: &Source) -> usize {
+        self.slots.values().filter(|(other, _)| other == source).count()
     }
 
     /// Returns whether a part is being read for `peer` or sent to it.
     pub(crate) fn is_serving(&self, peer: &PeerId) -> bool {
-        self.slots_of(peer) > 0
-    }
-
-    /// Returns whether a peer that is not a partner may have a slot.
-    pub(crate) fn has_public_slot(&self, is_partner: impl Fn(&PeerId) -> bool) -> bool {
-        self.slots.values().filter(|(peer, _)| !is_partner(peer)).count() < UPLOADS_PUBLIC_MAX
+        self.slots.values().any(|(source, _)| source.sender == Sender::Peer(*peer))
     }
 
     /// Returns whether a request waits for a slot.
@@ -89,33 +90,41 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         self.slots.contains_key(&id)
     }
 
-    /// Returns whether another request of `peer` may be queued.
-    pub(crate) fn has_capacity(&self, peer: &PeerId) -> bool {
-        let queued = self.queue.iter().filter(|queued| queued.peer == *peer).count();
-        self.queue.len() < UPLOAD_QUEUE_MAX && queued + self.slots_of(peer) < 2 * UPLOADS_PEER_MAX
+    /// Returns whether another request of `source` may be queued. A peer with a uid may always
+    /// queue one.
+    pub(crate) fn has_capacity(&self, source: &Source) -> bool {
+        let queued = self.queue.iter().filter(|queued| queued.source == *source).count();
+        (self.queue.len() < UPLOAD_QUEUE_MAX || (queued == 0 && source.class.has_uid()))
+            && queued + self.slots_of(source) < 2 * UPLOADS_PEER_MAX
     }
 
     pub(crate) fn push(&mut self, queued: Queued<Id, T>) {
         self.queue.push_back(queued);
     }
 
-    /// Assigns a slot to the oldest request whose peer is within its limits and `ready`.
+    /// Assigns a slot to the first request that is within the limits and `ready`.
     pub(crate) fn start_next(
         &mut self,
-        ready: impl Fn(&PeerId) -> bool,
+        ready: impl Fn(&T) -> bool,
         now: Instant,
     ) -> Option<Queued<Id, T>> {
-        if self.slots.len() >= UPLOADS_MAX {
+        let is_recent = |since: &Instant| now.saturating_duration_since(*since) < TURN_TIME;
+        if self.slots.values().filter(|(_, since)| is_recent(since)).count() >= UPLOADS_MAX {
             return None;
         }
+        let is_full = self.slots.len() >= UPLOADS_MAX;
+        let public = self.slots.values().filter(|(source, _)| !source.class.has_uid()).count();
         let slow = self.slots.values().filter(|(peer, _)| self.slow.contains_key(peer)).count();
-        let at = self.queue.iter().position(|Queued { peer, .. }| {
-            (slow < UPLOADS_SLOW_MAX || !self.slow.contains_key(peer))
-                && self.slots_of(peer) < UPLOADS_PEER_MAX
-                && ready(peer)
+        let at = self.queue.iter().position(|Queued { source, upload, .. }| {
+            (source.class.has_uid() || public < UPLOADS_PUBLIC_MAX)
+                && (slow < UPLOADS_SLOW_MAX || !self.slow.contains_key(source))
+                && self.slots_of(source) < if is_full { 1 } else { UPLOADS_PEER_MAX }
+                && ready(upload)
         })?;
         let queued = self.queue.remove(at)?;
-        self.slots.insert(queued.id, (queued.peer, now));
+        self.slots.insert(queued.id, (queued.source, now));
+        // Sources take turns, so a request waits for at most one request of each other source.
+        self.queue.make_contiguous().sort_by_key(|other| other.source == queued.source);
         Some(queued)
     }
 
@@ -134,20 +143,31 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         let slow = self.slots.values().filter(|(_, since)| age(*since) >= SLOW_AFTER);
         self.slow.extend(slow.map(|(peer, _)| (*peer, now)));
         self.slots.retain(|_, (_, since)| age(*since) < TIMEOUT);
-        let late = self.queue.partition_point(|queued| age(queued.since) >= UPLOAD_QUEUE_TIME);
-        self.queue.drain(..late).map(|queued| queued.upload).collect()
+        let (late, waiting): (VecDeque<_>, _) =
+            self.queue.drain(..).partition(|queued| age(queued.since) >= UPLOAD_QUEUE_TIME);
+        self.queue = waiting;
+        late.into_iter().map(|queued| queued.upload).collect()
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::class::Class;
 
     type Numbered = Uploads<usize, usize>;
 
-    fn push(uploads: &mut Numbered, id: usize, peer: PeerId, since: Instant) {
-        assert!(uploads.has_capacity(&peer));
-        uploads.push(Queued { id, peer, since, upload: id });
+    fn miner() -> Source {
+        Source { class: Class::Registered, sender: Sender::Peer(PeerId::random()) }
+    }
+
+    fn unregistered() -> Source {
+        Source { class: Class::Unregistered, ..miner() }
+    }
+
+    fn push(uploads: &mut Numbered, id: usize, source: Source, since: Instant) {
+        assert!(uploads.has_capacity(&source));
+        uploads.push(Queued { id, source, since, upload: id });
     }
 
     fn start_all(uploads: &mut Numbered, now: Instant) -> Vec<usize> {
@@ -155,38 +175,56 @@ mod tests {
     }
 
     #[test]
-    fn slots_are_given_in_order_and_one_peer_gets_two() {
-        let (now, mut uploads, greedy) = (Instant::now(), Numbered::new(), PeerId::random());
+    fn peers_take_turns_and_one_peer_gets_two_slots() {
+        let now = Instant::now();
+        let mut uploads = Numbered::new();
+        let greedy = miner();
         (0..4).for_each(|id| push(&mut uploads, id, greedy, now));
         assert!(!uploads.has_capacity(&greedy));
-        (4..40).for_each(|id| push(&mut uploads, id, PeerId::random(), now));
-        assert_eq!(start_all(&mut uploads, now), (0..2).chain(4..34).collect::<Vec<_>>());
+        (4..6).for_each(|id| push(&mut uploads, id, miner(), now));
+        assert_eq!(start_all(&mut uploads, now), [0, 4, 5, 1]);
+        (6..40).for_each(|id| push(&mut uploads, id, miner(), now));
+        assert_eq!(start_all(&mut uploads, now), (6..34).collect::<Vec<_>>());
         uploads.end(0);
         uploads.end(4);
         // The sender of this queued request gives up.
         uploads.end(34);
         assert_eq!(start_all(&mut uploads, now), [2, 35]);
         assert!(uploads.expire(now + UPLOAD_QUEUE_TIME / 2).is_empty());
-        assert_eq!(uploads.expire(now + UPLOAD_QUEUE_TIME), [3, 36, 37, 38, 39]);
+        assert_eq!(uploads.expire(now + UPLOAD_QUEUE_TIME), [36, 37, 38, 39, 3]);
     }
 
     #[test]
-    fn peers_that_are_not_partners_share_a_few_slots() {
-        let (now, mut uploads, partner) = (Instant::now(), Numbered::new(), PeerId::random());
-        push(&mut uploads, 99, partner, now);
-        for id in 0..UPLOADS_PUBLIC_MAX {
-            start_all(&mut uploads, now);
-            assert!(uploads.has_public_slot(|peer| *peer == partner));
-            push(&mut uploads, id, PeerId::random(), now);
+    fn every_32_slow_readers_delay_a_miner_by_one_turn() {
+        for turns in 1..=4 {
+            let now = Instant::now();
+            let mut uploads = Numbered::new();
+            for reader in 0..UPLOADS_MAX * turns as usize {
+                let source = miner();
+                (0..4).for_each(|part| push(&mut uploads, 4 * reader + part, source, now));
+            }
+            push(&mut uploads, 9_999, miner(), now);
+            let served = (0..10)
+                .find(|turn| start_all(&mut uploads, now + TURN_TIME * *turn).contains(&9_999));
+            assert_eq!(served, Some(turns));
+            assert_eq!(uploads.slots.len(), UPLOADS_MAX * turns as usize + 1);
         }
-        start_all(&mut uploads, now);
-        assert!(!uploads.has_public_slot(|peer| *peer == partner));
+    }
+
+    #[test]
+    fn peers_without_a_uid_share_a_few_slots() {
+        let now = Instant::now();
+        let mut uploads = Numbered::new();
+        (0..40).for_each(|id| push(&mut uploads, id, unregistered(), now));
+        assert_eq!(start_all(&mut uploads, now).len(), UPLOADS_PUBLIC_MAX);
+        push(&mut uploads, 99, miner(), now);
+        assert_eq!(start_all(&mut uploads, now + TURN_TIME), [99]);
     }
 
     #[test]
     fn slow_partners_share_a_quarter_of_the_slots_for_a_while() {
         let (now, mut uploads) = (Instant::now(), Numbered::new());
-        let slow: Vec<PeerId> = (0..UPLOADS_MAX).map(|_| PeerId::random()).collect();
+        let slow: Vec<Source> = (0..UPLOADS_MAX).map(|_| miner()).collect();
         let request_all = |uploads: &mut Numbered, now| {
             slow.iter().enumerate().for_each(|(id, peer)| push(uploads, id, *peer, now));
             start_all(uploads, now).len()
@@ -195,7 +233,7 @@ mod tests {
         let later = now + TIMEOUT;
         uploads.expire(later);
         assert_eq!(request_all(&mut uploads, later), UPLOADS_SLOW_MAX);
-        push(&mut uploads, 99, PeerId::random(), later);
+        push(&mut uploads, 99, miner(), later);
         assert_eq!(start_all(&mut uploads, later), [99]);
         (0..100).for_each(|id| uploads.end(id));
         uploads.expire(later + SLOW_FOR);
@@ -205,7 +243,10 @@ mod tests {
     #[test]
     fn the_queue_is_bounded() {
         let (now, mut uploads) = (Instant::now(), Numbered::new());
-        (0..UPLOAD_QUEUE_MAX).for_each(|id| push(&mut uploads, id, PeerId::random(), now));
-        assert!(!uploads.has_capacity(&PeerId::random()));
+        (0..UPLOAD_QUEUE_MAX).for_each(|id| push(&mut uploads, id, miner(), now));
+        assert!(!uploads.has_capacity(&unregistered()));
+        let late = miner();
+        push(&mut uploads, UPLOAD_QUEUE_MAX, late, now);
+        assert!(!uploads.has_capacity(&late));
     }
 }

@@ -380,7 +380,7 @@ impl Host for NodeHost {
     fn forward(&mut self, channel: Channel, bytes: Vec<u8>) {
         // A failure is harmless, because the peer that sent this message has sent it to other nodes
         // too.
-        if let Err(error) = self.network.publish(topic_of(channel), bytes) {
+        if let Err(error) = p2p::internal::forward(&self.network, topic_of(channel), bytes) {
             tracing::debug!(target: LOG, %error, ?channel, "failed to forward a peer's message");
         }
     }

@@ -4,6 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::bucket::Bucket;
 use crate::request::BUNDLE;
+use crate::topics::Topic;
 
 /// Burst limit for one peer's requests. The largest blob takes 16 requests, and an epoch's
 /// anti-entropy about ten.
@@ -25,6 +26,12 @@ const GOSSIP_PER_SECOND: f64 = 512.0;
 const GOSSIP_BURST_BYTES: f64 = 16.0 * 1024.0 * 1024.0;
 /// Sustained limit for gossip bytes from one peer.
 const GOSSIP_BYTES_PER_SECOND: f64 = 4.0 * 1024.0 * 1024.0;
+/// Burst limit in bytes of a peer's reserve for the messages that it signs: one of maximum size.
+const OWN_BURST_BYTES: f64 = 256.0 * 1024.0;
+/// Sustained limit of that reserve, which fits a validator's or miner's messages of a 10 s epoch.
+const OWN_BYTES_PER_SECOND: f64 = 32.0 * 1024.0;
+/// Minimum charge to that reserve, which limits it to a burst of 32 messages and 4 per second.
+const OWN_MESSAGE_BYTES: usize = 8 * 1024;
 /// Burst limit for new records from one peer, enough for several full responses.
 const RECORD_BURST: f64 = 256.0;
 /// Sustained limit for new records from one peer.
@@ -41,8 +48,10 @@ pub(crate) struct Rates {
     /// Limits this node's requests to the peer.
     pub(crate) outbound: Bucket,
     last_flood_penalty: Option<Instant>,
-    messages: Bucket,
-    bytes: Bucket,
+    /// Message and byte limits for operations, for peer records, and for all other topics. Anyone
+    /// can make an honest peer forward many of the first two, which must not displace its votes.
+    gossip: [(Bucket, Bucket); 3],
+    own: Bucket,
     pub(crate) records: Bucket,
 }
 
@@ -56,8 +65,11 @@ impl Rates {
                 now,
             ),
             last_flood_penalty: None,
-            messages: Bucket::new(GOSSIP_BURST, GOSSIP_PER_SECOND, now),
-            bytes: Bucket::new(GOSSIP_BURST_BYTES, GOSSIP_BYTES_PER_SECOND, now),
+            gossip: std::array::from_fn(|_| {
+                let messages = Bucket::new(GOSSIP_BURST, GOSSIP_PER_SECOND, now);
+                (messages, Bucket::new(GOSSIP_BURST_BYTES, GOSSIP_BYTES_PER_SECOND, now))
+            }),
+            own: Bucket::new(OWN_BURST_BYTES, OWN_BYTES_PER_SECOND, now),
             records: Bucket::new(RECORD_BURST, RECORDS_PER_SECOND, now),
         }
     }
@@ -68,8 +80,18 @@ impl Rates {
         self.outbound.take_leaving(1, reserve, now)
     }
 
-    pub(crate) fn allow_gossip(&mut self, size: usize, now: Instant) -> bool {
-        self.messages.take(1, now) && self.bytes.take(size, now)
+    pub(crate) fn allow_gossip(&mut self, topic: Topic, size: usize, now: Instant) -> bool {
+        let (messages, bytes) = match topic {
+            Topic::Ops => &mut self.gossip[0],
+            Topic::Peers => &mut self.gossip[1],
+            _ => &mut self.gossip[2],
+        };
+        messages.take(1, now) && bytes.take(size, now)
+    }
+
+    /// Charges a message to the reserve for those that the peer signs. Returns false if it is spent.
+    pub(crate) fn allow_own(&mut self, size: usize, now: Instant) -> bool {
+        self.own.take(size.max(OWN_MESSAGE_BYTES), now)
     }
 
     /// Records an exceeded rate limit, and returns whether a penalty is due.
@@ -100,7 +122,7 @@ mod tests {
     fn enforces_rate_limits_and_penalizes_floods_once_per_second() {
         let now = Instant::now();
         let mut rates = Rates::new(now);
-        let passed = (0..10_000).take_while(|_| rates.allow_gossip(1, now)).count();
+        let passed = (0..10_000).take_while(|_| rates.allow_gossip(Topic::Tasks, 1, now)).count();
         assert_eq!(passed, 4096);
         let passed = (0..10_000).take_while(|_| rates.requests.take(1, now)).count();
         let outbound = (0..10_000).take_while(|_| rates.outbound.take(1, now)).count();
@@ -109,7 +131,8 @@ mod tests {
         assert!(!rates.record_flood(now + FLOOD_PENALTY_INTERVAL / 2));
         assert!(rates.record_flood(now + FLOOD_PENALTY_INTERVAL));
         let mut rates = Rates::new(now);
-        let passed = (0..10_000).take_while(|_| rates.allow_gossip(128 * 1024, now)).count();
+        let passed =
+            (0..10_000).take_while(|_| rates.allow_gossip(Topic::Tasks, 128 * 1024, now)).count();
         assert_eq!(passed, 128);
     }
 }

@@ -1,4 +1,7 @@
+mod gossip_budgets;
+
 use super::*;
+use crate::class::Class;
 use crate::error::RequestError;
 use crate::frame::Frame;
 use crate::gossip::PendingMessage;
@@ -47,7 +50,7 @@ async fn only_verdicts_that_forward_or_penalize_wake_the_service() {
     ] {
         let (id, from) = (gossipsub::MessageId::new(&[1]), PeerId::random());
         let waiting = PendingMessage { id, from, topic: Topic::Tasks, forward };
-        let token = service.pending.insert(waiting, 1, now).unwrap();
+        let token = service.pending.insert(waiting, now).unwrap();
         assert_eq!(token.is_urgent(verdict), is_urgent, "{forward} {verdict:?}");
         service.defer.try_send(Completion::Verdict { token, verdict }).unwrap();
         service.on_tick(Due::default());
@@ -70,12 +73,18 @@ async fn lost_request_fails_and_disconnects_its_peer() {
         let rpc = &mut service.swarm.behaviour_mut().rpc;
         let id = rpc.send_request(&peer, Frame::new(proto::Request::default()));
         let reply = Reply::Event(RequestId(1));
-        service.outbound.insert(id, OutboundRequest { peer, kind: "status", reply, since: now });
+        service.outbound.insert(
+            id,
+            OutboundRequest { peer, class: Class::Unregistered, kind: "status", reply, since: now },
+        );
     }
     service.fail_lost_requests(now + LOST_AFTER / 2);
-    assert!(!service.outbound.has_capacity(&peer, "status") && events.try_recv().is_err());
+    assert!(
+        !service.outbound.has_capacity(&peer, Class::Unregistered, "status")
+            && events.try_recv().is_err()
+    );
     service.fail_lost_requests(now + LOST_AFTER);
-    assert!(service.outbound.has_capacity(&peer, "status"));
+    assert!(service.outbound.has_capacity(&peer, Class::Unregistered, "status"));
     assert_eq!(service.peers.connected_count(), 0);
     service.on_disconnected(peer, now + LOST_AFTER);
     let (mut failures, mut disconnects) = (0, 0);
@@ -102,7 +111,10 @@ async fn lost_request_does_not_disconnect_a_reconnected_peer() {
         let rpc = &mut service.swarm.behaviour_mut().rpc;
         let id = rpc.send_request(&peer, Frame::new(proto::Request::default()));
         let (reply, since) = (Reply::Records, now + Duration::from_secs(after));
-        service.outbound.insert(id, OutboundRequest { peer, kind: "status", reply, since });
+        service.outbound.insert(
+            id,
+            OutboundRequest { peer, class: Class::Unregistered, kind: "status", reply, since },
+        );
     }
     let reconnected = now + Duration::from_secs(2);
     service.on_disconnected(peer, reconnected);

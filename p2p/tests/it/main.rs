@@ -1,5 +1,6 @@
 //! Integration tests over real connections on 127.0.0.1.
 
+mod budgets;
 mod calls;
 mod gossip;
 mod hostile;

@@ -1,12 +1,15 @@
-//! Configures the peers for which the network always allows a connection.
+//! Configures the peers for which the network reserves connections and budgets.
 
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_types::{Hotkey, Role};
 
-/// Reserves connections for the committee and for the participants that this node exchanges bundles or submissions with.
+/// Reserves connections for the committee and for the participants that this node exchanges bundles or submissions with,
+/// and budgets for all participants.
 pub(super) fn prefer_committee(network: &p2p::Handle, state: &State) {
     network.prefer(state.committee().into_iter().map(|member| member.hotkey).collect());
+    let registered = state.participants().map(|(_, participant)| participant.hotkey);
+    p2p::internal::set_registered(network, registered.collect());
     let is_competition = state.hyperparameters().extensions.competition.is_some();
     if is_competition || state.manifest().task.uses_bundles() {
         network.set_partners(transfer_partners(state, &network.local_hotkey()));
