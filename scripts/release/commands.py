@@ -91,6 +91,7 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("fields", "peers --node v"),
         ("fields", "rounds --node v"),
         ("fields", "wallet c --node v"),
+        ("fields", "earnings --from 10s --pool 100 --node v"),
         ("fields", "task submit --sample 1 --node v"),
         ("fields", f"stake 1 --hotkey v {SIGN} --dry-run"),
         ("fields", f"transfer 1 --to $COLDKEY {SIGN}"),

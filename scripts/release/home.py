@@ -55,15 +55,25 @@ class Home:
         (self.path / name).chmod(0o600)
 
     def write_manifest(self, options: str, changes: Mapping[str, object]) -> None:
-        """Writes the manifest of `subnet new`, with other values for some fields."""
+        """Writes the manifest of `subnet new`, with other values for some fields.
+
+        A key of the form `TABLE.FIELD` adds a field that the command leaves out.
+        """
         lines = self.run(f"subnet new --name release --out - {options}").splitlines()
-        keys = [line.partition(" = ")[0] for line in lines]
         for key, value in changes.items():
-            lines[keys.index(key)] = f"{key} = {value}"
+            table, _, field = key.rpartition(".")
+            if table:
+                lines.insert(lines.index(f"[{table}]") + 1, f"{field} = {value}")
+            else:
+                keys = [line.partition(" = ")[0] for line in lines]
+                lines[keys.index(key)] = f"{key} = {value}"
         self.write("subnet.toml", "\n".join(lines) + "\n")
 
     def address(self, key: str) -> str:
         return str(self.json(f"keys show {key}")["keys"][0]["address"])
+
+    def bootnode(self) -> str:
+        return f"{self.listen}/p2p/{self.json('keys show v')['keys'][0]['peer_id']}"
 
     def epoch(self) -> int:
         ended = self.attempt("status --node v --json")
@@ -80,7 +90,7 @@ class Home:
     @contextmanager
     def running(self, *names: str) -> Iterator[None]:
         """Runs nodes, and copies the lines to and from their workers into files."""
-        bootnode = f"{self.listen}/p2p/{self.json('keys show v')['keys'][0]['peer_id']}"
+        bootnode = self.bootnode()
         with ExitStack() as nodes:
             for name in names:
                 worker = f"{self.binary} worker {WORKERS.get(name, WORKERS['v'])}"
@@ -103,6 +113,9 @@ def pack(directory: Path, out: Path) -> None:
         # Without the remembered addresses, a test dials no port that it does not own.
         name = Path(entry.name)
         if name.suffix in (".in", ".out", ".addr") or name.stem in ("peers", "entries"):
+            return None
+        # A node's file `python` has the path of an interpreter that only this machine may have.
+        if name.name == "python" and entry.isfile():
             return None
         if entry.isfile() and str(directory).encode() in (directory / name).read_bytes():
             sys.exit(f"{name} contains the path of the recording")

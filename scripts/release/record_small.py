@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Record the features that cannot be combined with the subnet of record.py, in two short subnets.
+"""Record the features that the subnet of record.py does not have, in three short subnets.
 
 Usage: record_small.py BINARY OUT_DIR (see node/tests/fixtures/release/README.md).
 
@@ -9,6 +9,7 @@ Each gives NAME.tar.gz, and NAME.json with commands for the stopped nodes and wi
 import shutil
 import sys
 import tempfile
+from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
 
@@ -18,14 +19,16 @@ import extensions
 from commands import PASSWORD, SIGN, fields, values
 from home import Home, pack, record_steps, save
 
-from tests.harness.api import free_port
-from tests.harness.checks import wait_for
+from tests.harness.api import Api, free_port
+from tests.harness.checks import RequestError, require, wait_for
 
 RUN = "run --node v --exit-with-stdin --quiet"
 RULES = {"revision_delay": 2, "min_difficulty": 1000}
 # No test runs the subnet for so long.
 DISTANT_EPOCH = 900
-CHANGING = {"epoch", "epochs", "cut", "counted", "stake_rao", "burned_pay_rao"}
+# By this epoch the first segment of the certificate log, epochs 1 to 64, has lost its items.
+COMPACTED_AT = 84
+CHANGING = {"epoch", "epochs", "cut", "counted", "stake_rao", "burned_pay_rao", "score_to_beat"}
 
 
 def create(home: Home, options: str, rules: dict[str, Any], settings: str = "") -> None:
@@ -52,10 +55,12 @@ def write_project(home: Home, name: str) -> str:
 
 
 def competition(home: Home) -> dict[str, Any]:
-    """A miner joins by invitation and takes the lead. An upgrade is pending, without consent."""
+    """An invited miner leads with a private submission. An upgrade is pending, without consent."""
     first, _ = write_project(home, "first"), write_project(home, "second")
     options = "--competition --package first --batch-size 1 --hold 2 --time-limit 500ms"
+    options += " --rules 2"
     rules = {"epoch_length": '"3s"', "trials": 1, "fetch_epochs": 1, "work": 1000}
+    rules["competition.private_epochs"] = DISTANT_EPOCH
     create(home, options, rules, "--package-worker validator --sandbox-command env")
     home.run(f"package allow {first} --node v")
     home.write("submission", "0.75")
@@ -72,6 +77,7 @@ def competition(home: Home) -> dict[str, Any]:
                 home.wait_for_epoch(home.epoch() + 3)
             finally:
                 miner.terminate()
+        require(home.get("/v1/competition")["leader"]["private"], "the submission is public")
         routes = ["/v1/package", "/v1/links", "/v1/gateways", "/v1/records", "/v1/competition"]
         facts = observe(home, routes)
     # A node must find its packages in its own data directory.
@@ -80,11 +86,14 @@ def competition(home: Home) -> dict[str, Any]:
 
 
 def successor(home: Home) -> dict[str, Any]:
-    """A subnet with external weights is relaunched, and its validator supplies a vector."""
+    """A subnet with external weights adopts rules 2, is relaunched, and is supplied a vector."""
     create(home, "--external-weights --epoch-length 2s --burn-uid 0", {})
     with home.start(RUN):
         home.wait_for_epoch(1)
+        home.run(f"subnet revise rules=2 {SIGN}")
+        effective = home.epoch() + RULES["revision_delay"]
         extensions.operate(home)
+        home.wait_for_epoch(effective + 1)
     home.run("subnet relaunch --node v --force")
     home.run("subnet switch successor.toml --node v --force --no-run")
     with home.start(RUN):
@@ -92,6 +101,48 @@ def successor(home: Home) -> dict[str, Any]:
         home.run(f"set-weights {home.address('idle')}=3 {home.address('v')}=1 --node v")
         home.wait_for_epoch(9)
         return observe(home, ["/v1/weights", "/v1/links", "/v1/gateways", "/v1/records"])
+
+
+def follow(home: Home, name: str, api: Api) -> AbstractContextManager[object]:
+    """Runs a node whose only peer is `v`."""
+    line = f"run --node {name} --exit-with-stdin --quiet --api {api.address}"
+    return home.start(f"{line} --bootnode {home.bootnode()}")
+
+
+def wait_until_synced(home: Home, api: Api) -> None:
+    epoch = home.epoch()
+
+    def has_epoch() -> bool:
+        return bool((api.get("/v1/status")["epoch"] or 0) >= epoch)
+
+    wait_for(f"a follower to reach epoch {epoch}", has_epoch, 120, retry=(RequestError,))
+
+
+def jump(home: Home) -> dict[str, Any]:
+    """Two nodes return after their next epoch is pruned. `idle` jumps, and `waiting` may not."""
+    options = "--rules 2 --external-weights --epoch-length 2s --owner c"
+    create(home, options, {"unbonding_epochs": 16})
+    home.run("keys new --name waiting --no-password")
+    settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0"
+    home.run(f"init --node idle --hotkey idle {settings}")
+    home.run(f"init --node waiting --hotkey waiting {settings} --require-checkpoint")
+    idle, waiting = Api(free_port()), Api(free_port())
+    with home.start(f"{RUN} --listen {home.listen}"):
+        with follow(home, "idle", idle), follow(home, "waiting", waiting):
+            home.wait_for_epoch(3)
+            home.run(f"set-weights {home.address('idle')}=1 --node v")
+            wait_until_synced(home, idle)
+            wait_until_synced(home, waiting)
+        home.wait_for_epoch(COMPACTED_AT)
+        with follow(home, "idle", idle), follow(home, "waiting", waiting):
+            wait_until_synced(home, idle)
+            wait_for("jump.json", (home.path / "home/nodes/waiting/jump.json").exists, 120)
+            home.run(f"subnet revise immunity_period=20 --effective {DISTANT_EPOCH} {SIGN}")
+            home.run(f"subnet withdraw 1 {SIGN}")
+            facts = observe(home, [])
+            wait_until_synced(home, idle)
+    (skipped,) = home.json("db info --node idle")["epochs"]["skipped"]
+    return facts | {"skipped": skipped}
 
 
 def lasting(value: Any) -> Any:
@@ -116,6 +167,7 @@ def main() -> None:
     for record, commands in (
         (competition, ["db verify --node m", "package pack first"]),
         (successor, ["subnet id subnet.toml"]),
+        (jump, ["db verify --node idle", "db verify --node waiting", "snapshot list --node idle"]),
     ):
         with tempfile.TemporaryDirectory() as directory:
             home = Home(binary, Path(directory), past=True)

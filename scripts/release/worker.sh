@@ -9,7 +9,8 @@ while read -r call; do
         *'"method":"forward"'*) result="{\"output\":$(cat "$GANGLION_SUBMISSION")}" ;;
         *'"method":"score"'*)
             scores=$(printf '%s' "$call" | grep -o '"output":[^,}]*' | sed 's/.*://; s/null/0/' | paste -sd, -)
-            result="{\"scores\":[$scores]}"
+            metric="{\"name\":\"number\",\"better\":\"higher\",\"values\":[$scores]}"
+            result="{\"scores\":[$scores],\"metrics\":[$metric]}"
             ;;
         *) result='{"ok":true}' ;;
     esac

@@ -13,7 +13,9 @@ from ganglion_sdk import AnswerStore, Context, RegisteredMiner
 
 ROOT = Path(__file__).resolve().parents[3]
 # Release 64a8e2b had no SDK.
-RELEASES = ["3beb3b8f", "aa083e49"]
+RELEASES = ["3beb3b8f", "aa083e49", "244c934f"]
+# The releases whose fixtures have an `AnswerStore`.
+STORES = ["aa083e49", "244c934f"]
 POSITIONAL = ("POSITIONAL_ONLY", "POSITIONAL_OR_KEYWORD")
 
 Entry = dict[str, Any]
@@ -91,8 +93,11 @@ def test_a_lost_name_or_base_class_is_reported() -> None:
     ]
 
 
-def test_a_released_store_keeps_its_scores_and_pending_answers(tmp_path: Path) -> None:
-    shutil.copy(ROOT / "node/tests/fixtures/release/aa083e49/answers.sqlite3", tmp_path)
+@pytest.mark.parametrize("release", STORES)
+def test_a_released_store_keeps_its_scores_and_pending_answers(
+    tmp_path: Path, release: str
+) -> None:
+    shutil.copy(ROOT / "node/tests/fixtures/release" / release / "answers.sqlite3", tmp_path)
     for epoch, total in ((50, 0.5), (52, 0.75)):
         with closing(AnswerStore(tmp_path)) as store:
             assert [stored.epoch for stored in store] == [48, 50]

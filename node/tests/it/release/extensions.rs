@@ -1,4 +1,5 @@
-//! Tests that data introduced by release aa083e49 is still read and used.
+//! Tests that data introduced by release aa083e49 is still read and used, as that release and
+//! later ones wrote it.
 
 use std::fs;
 
@@ -7,20 +8,43 @@ use serde_json::Value;
 use super::compare::differences;
 use super::features::start;
 use super::running::eventually;
-use super::{Files, THIRD, assert_none};
+use super::{FOURTH, Files, Release, THIRD, assert_none};
 use crate::process::{Node, free_port, peer_of};
 
+/// Makes a test for each release since aa083e49 out of functions that take a [`Release`].
+macro_rules! test_since_third {
+    ($($name:ident),+ $(,)?) => {$(
+        mod $name {
+            #[test]
+            fn release_aa083e49() {
+                super::$name(super::THIRD);
+            }
+
+            #[test]
+            fn release_244c934f() {
+                super::$name(super::FOURTH);
+            }
+        }
+    )+};
+}
+
+test_since_third!(
+    results_files_serve_the_epochs_whose_items_are_pruned,
+    a_competition_keeps_its_packages_consent_submission_and_invitation,
+    a_successor_keeps_its_ledger_and_publishes_its_supplied_weights,
+);
+
 /// Unpacks a small subnet, and replays the commands that were recorded for its stopped nodes.
-fn open(subnet: &str) -> (Files, Value) {
-    let files = Files::of(&THIRD.fixture(&format!("{subnet}.tar.gz")));
-    let facts = THIRD.recorded(&format!("{subnet}.json"));
+pub(super) fn open(release: Release, subnet: &str) -> (Files, Value) {
+    let files = Files::of(&release.fixture(&format!("{subnet}.tar.gz")));
+    let facts = release.recorded(&format!("{subnet}.json"));
     for step in facts["stopped"].as_array().unwrap() {
         assert_none(&files.differences(step));
     }
     (files, facts)
 }
 
-fn assert_recorded_answers(node: &Node, facts: &Value) {
+pub(super) fn assert_recorded_answers(node: &Node, facts: &Value) {
     for (route, recorded) in facts["routes"].as_object().unwrap() {
         eventually(|| differences(route, recorded, &node.get(route).unwrap_or_default()));
     }
@@ -38,9 +62,8 @@ fn until_weighed(node: &Node, facts: &Value, uid: u64) {
     });
 }
 
-#[test]
-fn results_files_serve_the_epochs_whose_items_are_pruned() {
-    let files = Files::unpack(THIRD);
+fn results_files_serve_the_epochs_whose_items_are_pruned(release: Release) {
+    let files = Files::unpack(release);
     let node = start(&files, &[]);
     assert_eq!(node.get("/v1/node").unwrap()["items_from"], 321);
     assert_eq!(node.page("/v1/epochs/1").unwrap().0, 410);
@@ -59,9 +82,8 @@ fn results_files_serve_the_epochs_whose_items_are_pruned() {
     }
 }
 
-#[test]
-fn a_competition_keeps_its_packages_consent_submission_and_invitation() {
-    let (files, facts) = open("competition");
+fn a_competition_keeps_its_packages_consent_submission_and_invitation(release: Release) {
+    let (files, facts) = open(release, "competition");
     let listen = format!("/ip4/127.0.0.1/tcp/{}", free_port());
     // The validator runs without peers, so it can score only from its own stored files.
     let validator = start(&files, &["--listen", &listen]);
@@ -87,9 +109,8 @@ fn a_competition_keeps_its_packages_consent_submission_and_invitation() {
     assert_eq!(miner.get("/v1/status").unwrap()["uid"], leader);
 }
 
-#[test]
-fn a_successor_keeps_its_ledger_and_publishes_its_supplied_weights() {
-    let (files, facts) = open("successor");
+fn a_successor_keeps_its_ledger_and_publishes_its_supplied_weights(release: Release) {
+    let (files, facts) = open(release, "successor");
     // `relaunched.json` overrides `--manifest`, which names the parent's manifest here.
     let node = start(&files, &["--manifest", "subnet.toml"]);
     assert_recorded_answers(&node, &facts);

@@ -7,6 +7,7 @@ mod compare;
 mod extensions;
 mod features;
 mod interfaces;
+mod rules_2;
 mod running;
 mod rust_api;
 mod stored;
@@ -30,7 +31,8 @@ struct Release {
 const FIRST: Release = Release { commit: "64a8e2b", last_epoch: 12 };
 const SECOND: Release = Release { commit: "3beb3b8f", last_epoch: 367 };
 const THIRD: Release = Release { commit: "aa083e49", last_epoch: 379 };
-const RELEASES: [Release; 3] = [FIRST, SECOND, THIRD];
+const FOURTH: Release = Release { commit: "244c934f", last_epoch: 379 };
+const RELEASES: [Release; 4] = [FIRST, SECOND, THIRD, FOURTH];
 
 /// Makes a test for each release out of functions that take a [`Release`].
 macro_rules! test_each_release {
@@ -49,6 +51,11 @@ macro_rules! test_each_release {
             #[test]
             fn release_aa083e49() {
                 super::$name(crate::release::THIRD);
+            }
+
+            #[test]
+            fn release_244c934f() {
+                super::$name(crate::release::FOURTH);
             }
         }
     )+};

@@ -90,6 +90,16 @@ mod release_aa083e49 {
     recorded!("aa083e49": sandbox testnet);
 }
 
+/// Only the checks that the earlier releases do not have.
+mod release_244c934f {
+    macro_rules! shape {
+        ($($check:tt)*) => { with_additions!($($check)*) };
+    }
+    recorded!("244c934f": types consensus subnet storage persist p2p chain node shapes);
+    recorded!("244c934f": base worker openai packs config api gateway explorer services http runtime);
+    recorded!("244c934f": sandbox testnet subtensor);
+}
+
 /// Hand-written checks, because the generated ones cover only the default features.
 #[cfg(feature = "evm")]
 mod evm {
