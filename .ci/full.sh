@@ -344,7 +344,7 @@ need_release() {
 # Testnets in which nodes of a release and of this build run together.
 step_mixed() {
     local -A variables=([64a8e2b]=GANGLION_RELEASE [3beb3b8f]=GANGLION_RELEASE_3BEB3B8F
-        [aa083e49]=GANGLION_RELEASE_AA083E49)
+        [aa083e49]=GANGLION_RELEASE_AA083E49 [244c934f]=GANGLION_RELEASE_244C934F)
     local commit variable chosen=()
     for commit in ${GANGLION_CI_RELEASES:-${!variables[*]}}; do
         variable=${variables[$commit]:-}

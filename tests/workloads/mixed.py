@@ -1,6 +1,6 @@
 """Digits subnets created by a release, run by nodes of that release and of this build.
 
-They use no example or template, because those have `rules = 2`, which no release can run.
+They use no example or template, because those have `rules = 2`, which needs release 0.3.0.
 """
 
 import json
@@ -22,6 +22,7 @@ RELEASES = {
     "64a8e2b": "GANGLION_RELEASE",
     "3beb3b8f": "GANGLION_RELEASE_3BEB3B8F",
     "aa083e49": "GANGLION_RELEASE_AA083E49",
+    "244c934f": "GANGLION_RELEASE_244C934F",
 }
 EPOCHS = 5
 # Of 65535. The digits scorer gives identical scores everywhere.
@@ -29,6 +30,13 @@ AGREEMENT_MIN = 64_880
 # A pair's agreement is unknown until it has compared two tasks with different scores.
 MARKING_EPOCHS_MAX = 30
 WEIGHT_SHARE_MIN = 0.45
+
+
+class Rules2Spec(Spec):
+    """A testnet file with version 2 of the ledger's rules."""
+
+    def toml(self) -> str:
+        return f"rules = 2\n{super().toml()}"
 
 
 def participants(version: str) -> list[Json]:
@@ -163,8 +171,10 @@ EXTENDED = replace(
         "serving": {"least_stake": 0.1},
     },
 )
+RULES_2 = Rules2Spec(**vars(EXTENDED))
 SCENARIOS = [
     *(scenario(f"mixed-{release}", release, PLAIN) for release in RELEASES),
     scenario("mixed-marking", "3beb3b8f", MARKED, ", with marking and round format 2"),
     scenario("mixed-extended", "aa083e49", EXTENDED, ", with marking and optional ledger rules"),
+    scenario("mixed-rules-2", "244c934f", RULES_2, ", with marking, optional rules and rules = 2"),
 ]
