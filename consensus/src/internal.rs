@@ -1,7 +1,10 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+pub use crate::agreement::wal::logged_signature;
 pub use crate::ledger::contest::outage::Outage;
 pub use crate::ledger::contest::{RoundScores, longest_trial};
+pub use crate::ledger::growth::{ENTRIES_FREE, ENTRIES_MAX, entries, opening_fee};
 pub use crate::ledger::revision::{
     approves, closes_registration, hotkeys_vote, lapses_at, owner_delay,
 };
+pub use crate::ledger::turns::Turns;

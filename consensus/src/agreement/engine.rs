@@ -195,6 +195,13 @@ impl Engine {
         self.running.as_ref().map_or(Epoch::GENESIS, |running| running.handler.epoch)
     }
 
+    /// The position in the current epoch; `None` before the first start.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn position(&self) -> Option<super::Watermark> {
+        self.running.as_ref().map(RunningEpoch::watermark)
+    }
+
     /// The current round; 0 before the first start.
     #[must_use]
     pub fn round(&self) -> Round {

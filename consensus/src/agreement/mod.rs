@@ -29,7 +29,7 @@ pub mod inclusion;
 mod output;
 pub mod proposer;
 mod running;
-mod wal;
+pub(crate) mod wal;
 
 pub use checks::ROUNDS_AHEAD;
 pub use engine::{Engine, EngineConfig, EpochStart};

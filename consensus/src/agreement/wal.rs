@@ -14,7 +14,7 @@ use arc_malachitebft_core_consensus::{Input, ProposedValue};
 use arc_malachitebft_core_types as bft;
 use ganglion_types::codec::Canonical;
 use ganglion_types::{Cut, CutId, DecodeError, Epoch, Hotkey, PolkaCertificate, Proposal, Vote};
-use ganglion_types::{limits, proto};
+use ganglion_types::{Signature, limits, proto};
 use prost::Message;
 
 use super::context::{Address, Ctx, Height, SharedCut};
@@ -105,6 +105,20 @@ const fn timeout_number(kind: bft::TimeoutKind) -> Option<u32> {
         bft::TimeoutKind::Precommit => Some(3),
         bft::TimeoutKind::Rebroadcast | bft::TimeoutKind::FinalizeHeight(_) => None,
     }
+}
+
+/// The signature of the vote or proposal in a log record, if `signer` made it.
+#[must_use]
+pub fn logged_signature(record: &[u8], signer: &Hotkey) -> Option<Signature> {
+    let (found, signature) = match RecordProto::decode(record).ok()?.record? {
+        Record::Vote(vote) => Vote::from_proto(vote).map(|vote| (vote.signer, vote.signature)),
+        Record::Proposal(proposal) => {
+            Proposal::from_proto(proposal).map(|proposal| (proposal.signer, proposal.signature))
+        }
+        _ => return None,
+    }
+    .ok()?;
+    (found == *signer).then_some(signature)
 }
 
 /// Decodes one epoch's records in order, remembering the cuts that later records refer to.

@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::internal::Rules;
 use ganglion_types::{
     Digest, Epoch, ExternalMember, ExternalPoint, ExternalRegistry, Hotkey, Role, Uid, limits,
@@ -164,6 +165,9 @@ impl State {
     fn swap_miner_hotkeys(&mut self, registry: &ExternalRegistry, members: &[ExternalMember]) {
         let applies =
             self.rules() >= Rules::V2 && self.hyperparameters().extensions.leader_rule().is_some();
+        if injected::has(RuleBug::SwapEndsLead) {
+            return;
+        }
         // Genesis uids are unrelated to the chain's, so the first snapshot has no swaps.
         let since = self.external.as_ref().map(|last| last.point.height);
         let Some(since) = since.filter(|_| applies) else { return };

@@ -37,6 +37,7 @@ mod external;
 #[path = "../../tests/fixture/mod.rs"]
 mod fixture;
 mod former;
+pub(crate) mod growth;
 mod hotkey_changes;
 mod links;
 mod marking;
@@ -48,6 +49,7 @@ mod relaunch;
 mod result;
 pub(crate) mod revision;
 mod rows;
+mod scarcity;
 mod seats;
 mod select;
 mod serving;
@@ -56,6 +58,7 @@ mod split;
 pub mod stages;
 mod stake;
 mod state;
+pub(crate) mod turns;
 
 pub use admission::{Inadmissible, NONCE_WINDOW, RowRules, VALID_AHEAD_MAX, admissible};
 pub use commits::{Commit, CommitKey};

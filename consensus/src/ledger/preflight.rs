@@ -114,7 +114,8 @@ fn released_by(state: &State, coldkey: &Coldkey, missing: u64) -> Option<Epoch> 
 /// burn; `None` if `min_burn` is above `max`.
 fn affordable_from(state: &State, price: Rao, max: Rao) -> Option<Epoch> {
     let least = state.hyperparameters().min_burn;
-    if least > max {
+    // A scarce uid gets cheaper only when others become available.
+    if least > max || state.is_scarce() {
         return None;
     }
     let mut halvings = 0_u64;

@@ -2,12 +2,51 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::Uid;
 use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::internal::Rules;
+use ganglion_types::{Epoch, Uid};
 
 use super::contest::SubmissionStatus;
 use super::state::State;
+
+/// Under `rules = 3`, a paid uid is pruned only while less than this part of all uids is immune.
+const TURNOVER_DIVISOR: u16 = 32;
+
+/// A candidate's last pay, registration epoch and uid. The lowest is pruned first.
+type Key = (u64, Epoch, Uid);
+
+/// The uids that nothing protects from pruning, except perhaps their immunity.
+#[derive(Default)]
+pub(super) struct Candidates {
+    immune: Vec<Key>,
+    /// The candidates that are in no other group.
+    others: Vec<Key>,
+    /// Former leaders that have a share of the pay.
+    former: Vec<Key>,
+    /// Miners whose submission waits for a trial, with the epoch in which they submitted it.
+    queued: Vec<(Epoch, Uid)>,
+    /// Those of `queued` whose immunity has ended.
+    exposed: BTreeSet<Uid>,
+    /// The number of uids in their immunity period, apart from committee members.
+    pub(super) newcomers: usize,
+}
+
+impl Candidates {
+    /// The number of candidates that earn nothing and wait for nothing.
+    pub(super) fn idle(&self) -> usize {
+        self.others.iter().filter(|(pay, ..)| *pay == 0).count()
+    }
+
+    /// The first candidate that is not immune, under `rules = 3`.
+    pub(super) fn weakest(&self) -> Option<Uid> {
+        let paid = self.others.iter().min().or(self.former.iter().min());
+        paid.map(|(.., uid)| *uid).or_else(|| self.last_queued())
+    }
+
+    fn last_queued(&self) -> Option<Uid> {
+        self.queued.iter().max().map(|(_, uid)| *uid)
+    }
+}
 
 impl State {
     /// The uid that the next registration prunes if none is vacant; `None` if all are protected.
@@ -17,61 +56,95 @@ impl State {
     /// exist or, under `rules = 2`, while one of those earns nothing. With `[payout]`, incentive
     /// replaces payment, and paid former leaders and queued submissions go last. Under
     /// `rules = 2`, the end of a queue that fills over half of the uids goes before an immune uid.
+    /// Under `rules = 3`, no immune uid is pruned, and a paid one only while few uids are immune.
     ///
     /// These are never pruned: committee members, unseated validators whose stake would earn a
     /// permit, the owner's uid, the burn uid, the leader, submissions on trial, uids registered in
     /// the last four epochs, and participants just carried over by a relaunch.
     #[must_use]
     pub fn prunable(&self) -> Option<Uid> {
-        let (rules, epoch) = (self.hyperparameters(), self.next_epoch());
+        let candidates = self.pruning_candidates();
+        if self.rules() >= Rules::V3 {
+            self.prunable_after_immunity(&candidates)
+        } else {
+            self.prunable_despite_immunity(&candidates)
+        }
+    }
+
+    /// The number of immune uids from which no paid uid is pruned, under `rules = 3`.
+    pub(super) fn turnover(&self) -> usize {
+        usize::from((self.hyperparameters().max_allowed_uids / TURNOVER_DIVISOR).max(1))
+    }
+
+    fn prunable_after_immunity(&self, candidates: &Candidates) -> Option<Uid> {
+        if candidates.idle() > 0 || candidates.newcomers < self.turnover() {
+            return candidates.weakest();
+        }
+        if injected::has(RuleBug::PaidPrunedFreely) {
+            return candidates.weakest();
+        }
+        if injected::has(RuleBug::ImmunePruned) {
+            return candidates.immune.iter().min().map(|(.., uid)| *uid);
+        }
+        self.end_of_long_queue(candidates)
+    }
+
+    fn prunable_despite_immunity(&self, candidates: &Candidates) -> Option<Uid> {
+        let least = usize::from(self.hyperparameters().min_non_immune_uids);
+        let has_idle = self.rules() >= Rules::V2 && candidates.idle() > 0;
+        if let Some((.., immune)) = candidates.immune.iter().min()
+            && candidates.others.len() <= least
+            && !has_idle
+        {
+            if self.rules() < Rules::V2 || injected::has(RuleBug::QueueOutlastsImmunity) {
+                return Some(*immune);
+            }
+            // Otherwise a newcomer would be pruned while it does the work that a long queue demands.
+            return self.end_of_long_queue(candidates).or(Some(*immune));
+        }
+        candidates.weakest()
+    }
+
+    /// The last miner that is not immune in a queue that fills over half of the uids.
+    fn end_of_long_queue(&self, candidates: &Candidates) -> Option<Uid> {
+        let half = usize::from(self.hyperparameters().max_allowed_uids / 2);
+        self.queue().into_iter().skip(half).rfind(|uid| candidates.exposed.contains(uid))
+    }
+
+    pub(super) fn pruning_candidates(&self) -> Candidates {
+        let rules = self.hyperparameters();
+        let epoch = self.next_epoch();
         let mut protected = self.reserved_uids();
-        let leader = self.leader_uid().filter(|_| !injected::has(RuleBug::LeaderPruned));
-        let special = [self.owner_uid(), leader, rules.extensions.burn_uid()];
-        protected.extend(special.into_iter().flatten());
-        let (mut immune, mut others) = (Vec::new(), Vec::new());
-        let (mut former, mut queued) = (Vec::new(), Vec::new());
-        let mut exposed = BTreeSet::new();
-        for (uid, participant) in self.participants() {
-            if participant.is_member()
-                || protected.contains(&uid)
+        protected.extend([self.owner_uid(), rules.extensions.burn_uid()].into_iter().flatten());
+        if !injected::has(RuleBug::LeaderPruned) {
+            protected.extend(self.leader_uid());
+        }
+        let mut found = Candidates::default();
+        for (uid, participant) in self.participants().filter(|(_, other)| !other.is_member()) {
+            let age = epoch.get().saturating_sub(participant.registered_at.get());
+            let is_immune = age < rules.immunity_period;
+            found.newcomers = found.newcomers.saturating_add(is_immune.into());
+            if protected.contains(&uid)
                 || epoch < participant.earliest_exit()
+                || self.is_freshly_carried(participant)
             {
                 continue;
             }
-            if self.is_freshly_carried(participant) {
-                continue;
-            }
-            let age = epoch.get().saturating_sub(participant.registered_at.get());
             let key = (self.merit(uid), participant.registered_at, uid);
             match self.submissions.get(&uid) {
                 Some(entry) if entry.status == SubmissionStatus::OnTrial => {}
+                _ if is_immune && self.rules() >= Rules::V3 => found.immune.push(key),
                 Some(entry) if entry.status == SubmissionStatus::Queued => {
-                    queued.push((entry.submitted_at, uid));
-                    if age >= rules.immunity_period {
-                        exposed.insert(uid);
+                    found.queued.push((entry.submitted_at, uid));
+                    if !is_immune {
+                        found.exposed.insert(uid);
                     }
                 }
-                _ if self.is_paid_former_leader(uid) => former.push(key),
-                _ if age < rules.immunity_period => immune.push(key),
-                _ => others.push(key),
+                _ if self.is_paid_former_leader(uid) => found.former.push(key),
+                _ if is_immune => found.immune.push(key),
+                _ => found.others.push(key),
             }
         }
-        let spare = others.len() <= usize::from(rules.min_non_immune_uids);
-        let (immune, others) = (immune.into_iter().min(), others.into_iter().min());
-        let is_idle = self.rules() >= Rules::V2 && matches!(others, Some((0, ..)));
-        let taken = if spare && !is_idle { immune.or(others) } else { others };
-        // Otherwise a newcomer would be pruned while it does the work that a long queue demands.
-        if taken.is_some()
-            && taken == immune
-            && self.rules() >= Rules::V2
-            && !injected::has(RuleBug::QueueOutlastsImmunity)
-        {
-            let mut excess = self.queue().into_iter().skip(usize::from(rules.max_allowed_uids / 2));
-            if let Some(uid) = excess.rfind(|uid| exposed.contains(uid)) {
-                return Some(uid);
-            }
-        }
-        let taken = taken.or_else(|| former.into_iter().min()).map(|(_, _, uid)| uid);
-        taken.or_else(|| queued.into_iter().max().map(|(_, uid)| uid))
+        found
     }
 }

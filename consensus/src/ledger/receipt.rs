@@ -325,6 +325,9 @@ pub enum ExtensionRefusal {
          with such coldkeys, the subnet needs a new launch with rules = 2"
     )]
     NoHotkeyVotes,
+    /// The ledger has the maximum number of accounts and positions.
+    #[error("the ledger is full: no account or delegation can be opened until others close")]
+    LedgerFull,
 }
 
 impl ExtensionRefusal {
@@ -356,6 +359,7 @@ impl ExtensionRefusal {
             Self::OldRules => "old_rules",
             Self::NotProposer => "not_proposer",
             Self::RevisionFinal => "revision_final",
+            Self::LedgerFull => "ledger_full",
             Self::ColdkeyOnly => "coldkey_only",
             Self::NoHotkeyVotes => "no_hotkey_votes",
         }

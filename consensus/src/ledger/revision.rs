@@ -219,7 +219,16 @@ impl State {
     pub fn support(&self, revision: &Revision) -> Rao {
         let members = self.participants().filter(|(_, participant)| participant.is_member());
         let approving = members.filter(|(_, member)| approves(self, member, revision));
-        sum(approving.map(|(_, member)| member.stake))
+        let approving: Vec<&Participant> = approving.map(|(_, member)| member).collect();
+        let support = sum(approving.iter().map(|member| member.stake));
+        if injected::has(RuleBug::VoteCountedTwice) {
+            let is_double = |member: &&Participant| {
+                voting_keys(self, member).filter(|key| revision.approvals.contains(key)).count() > 1
+            };
+            let doubles = approving.into_iter().filter(is_double).map(|member| member.stake);
+            return sum(doubles.chain([support]));
+        }
+        support
     }
 
     /// The total stake of the committee.

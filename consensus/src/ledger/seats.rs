@@ -7,6 +7,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
 
 use super::receipt::ExtensionRefusal;
@@ -124,17 +125,30 @@ impl State {
         }
     }
 
-    /// The `max_validators` validators with the most stake, seated or not, which registrations do
-    /// not prune. Empty if `absence_epochs` is 0.
+    /// The validators that registrations do not prune although they may have no permit.
+    ///
+    /// With `absence_epochs`, these are the `max_validators` with the most stake. Under `rules = 3`
+    /// they must reach the stake threshold, and admitted validators are protected too.
     pub(super) fn reserved_uids(&self) -> BTreeSet<Uid> {
-        if self.hyperparameters().extensions.committee.absence_epochs == 0 {
-            return BTreeSet::new();
+        let rules = self.hyperparameters();
+        let mut reserved = BTreeSet::new();
+        let mut least = 1;
+        if self.rules() >= Rules::V3 {
+            reserved
+                .extend(self.seats.iter().filter(|(_, seat)| seat.admitted).map(|(uid, _)| uid));
+            least = rules.stake_threshold.get().max(1);
         }
-        let staked = self.participants().filter(|(_, participant)| participant.stake_weight() > 0);
-        let ranked: BTreeSet<_> =
-            staked.map(|(uid, participant)| (Reverse(participant.stake), uid)).collect();
-        let permits = self.hyperparameters().max_validators.into();
-        ranked.into_iter().take(permits).map(|(_, uid)| uid).collect()
+        if injected::has(RuleBug::DustReserved) {
+            least = 1;
+        }
+        if rules.extensions.committee.absence_epochs > 0 {
+            let staked = self.participants().filter(|(_, other)| other.stake_weight() >= least);
+            let ranked: BTreeSet<_> =
+                staked.map(|(uid, participant)| (Reverse(participant.stake), uid)).collect();
+            reserved
+                .extend(ranked.into_iter().take(rules.max_validators.into()).map(|(_, uid)| uid));
+        }
+        reserved
     }
 
     /// Whether a uid is still held by a validator that had stake at genesis.

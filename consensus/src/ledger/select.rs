@@ -13,6 +13,7 @@ use super::admission::{Registration, admissible};
 use super::external::stake_of;
 use super::sizes::{KindCounts, VersionKey, required, within_capacity};
 use super::state::State;
+use super::turns::Turns;
 
 /// The limit in one inclusion list on each of proof-of-work registrations, heartbeats and other
 /// hotkey operations: a quarter of the list's operations.
@@ -31,7 +32,8 @@ const LIST_GROUP_LIMIT: usize = limits::LIST_OPERATIONS / 4;
 ///   the snapshots that more than 1/3 of the stake observed;
 /// - heartbeats, at most a quarter of that limit;
 /// - other hotkey operations, ranked by the signer's `Priority`, at most a quarter of that limit;
-/// - account operations, ranked by the signer's holding, until the limit is reached.
+/// - account operations, until the limit is reached. Signers are ranked by their holdings or, if
+///   not all get a turn, by a lottery that is weighted by holdings.
 ///
 /// In the last two groups, signers contribute one operation each in turn, in order of nonce.
 /// Finally, items that do not fit into a cut of [`limits::CUT_BYTES`] are dropped.
@@ -51,7 +53,7 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     let priorities = state.priorities(&at_stake);
     operations.extend(round_robin(&pool.hotkeys, &priorities, capacity.min(LIST_GROUP_LIMIT)));
     let capacity = limits::LIST_OPERATIONS.saturating_sub(operations.len());
-    operations.extend(round_robin(&pool.accounts, &state.holdings(), capacity));
+    operations.extend(pool.account_operations(state, capacity));
     chosen.append(&mut operations);
     let ids: BTreeSet<&ItemId> = chosen.iter().collect();
     let fitting = required(candidates.iter().filter(|item| ids.contains(&item.id())));
@@ -238,6 +240,15 @@ impl Pool {
         let capacity =
             if injected::has(RuleBug::HeartbeatsUnlisted) { 0 } else { LIST_GROUP_LIMIT };
         ranked.into_iter().take(capacity).map(|(.., id)| id).collect()
+    }
+
+    fn account_operations(&self, state: &State, capacity: usize) -> Vec<ItemId> {
+        let turns = Turns::of(state);
+        if self.accounts.len() <= capacity {
+            return round_robin(&self.accounts, turns.holdings(), capacity);
+        }
+        let drawn = self.accounts.keys().map(|coldkey| (*coldkey, turns.priority(coldkey)));
+        round_robin(&self.accounts, &drawn.collect(), capacity)
     }
 
     fn registrations(&self) -> Vec<ItemId> {

@@ -342,7 +342,7 @@ impl State {
         if wait == 0 {
             self.credit(coldkey, amount);
         } else {
-            let is_crowded = self.rules() >= Rules::V2 && self.unbonding.len() >= EXACT_RELEASES;
+            let is_crowded = self.rules() == Rules::V2 && self.unbonding.len() >= EXACT_RELEASES;
             let step = if is_crowded { wait.div_ceil(RELEASE_STEPS) } else { 1 };
             let release = epoch.get().saturating_add(wait).checked_next_multiple_of(step);
             let release = Epoch::new(release.unwrap_or(u64::MAX));

@@ -8,13 +8,15 @@ pub enum Rules {
     /// The behaviour of release 0.2.0.
     #[default]
     V1,
-    /// The corrections since release 0.2.0.
+    /// The behaviour of release 0.3.0.
     V2,
+    /// The corrections since release 0.3.0.
+    V3,
 }
 
 impl Rules {
     /// The highest version that this release can execute.
-    pub const LATEST: Self = Self::V2;
+    pub const LATEST: Self = Self::V3;
 
     /// The number in a manifest file and in a revision.
     #[must_use]
@@ -22,6 +24,7 @@ impl Rules {
         match self {
             Self::V1 => 1,
             Self::V2 => 2,
+            Self::V3 => 3,
         }
     }
 
@@ -31,6 +34,7 @@ impl Rules {
         match number {
             1 => Some(Self::V1),
             2 => Some(Self::V2),
+            3 => Some(Self::V3),
             _ => None,
         }
     }

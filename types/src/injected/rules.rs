@@ -140,4 +140,44 @@ bugs! {
     OutageNotExcused = "outage-not-excused",
     /// An immune uid is pruned although the queue fills most of the subnet.
     QueueOutlastsImmunity = "queue-outlasts-immunity",
+    /// Under rules 3, a registration in a full subnet prunes an immune uid.
+    ImmunePruned = "immune-pruned",
+    /// A paid uid is pruned however many newcomers are immune.
+    PaidPrunedFreely = "paid-pruned-freely",
+    /// The last uids cost as little as the first.
+    ScarcityIgnored = "scarcity-ignored",
+    /// A validator below the stake threshold keeps its uid against registrations.
+    DustReserved = "dust-reserved",
+    /// A staker's unbonding amounts are never merged.
+    UnbondingUnmerged = "unbonding-unmerged",
+    /// Merged unbonding amounts are released at the earlier of their epochs.
+    MergedEarly = "merged-early",
+    /// New accounts and delegations cost nothing in a large ledger.
+    OpeningFree = "opening-free",
+    /// Approvals outlive the package that they were given for.
+    StaleApprovalsKept = "stale-approvals-kept",
+    /// A full pool and a full list serve only the richest accounts.
+    RichestFirst = "richest-first",
+    /// A moved validator does not take its agreement log along.
+    MoveDropsLog = "move-drops-log",
+    /// A validator without its log stays mute after it has seen only its own list.
+    OwnListMutes = "own-list-mutes",
+    /// A validator without its log resumes although peers show its votes.
+    OwnVoteOverlooked = "own-vote-overlooked",
+    /// A validator with a damaged log resumes although its watermark shows a vote.
+    WatermarkOverlooked = "watermark-overlooked",
+    /// The operator's command does not resume a mute validator.
+    ResumeIgnored = "resume-ignored",
+    /// Sync stores cuts that do not lead to the checkpoint.
+    SyncIgnoresCheckpoint = "sync-ignores-checkpoint",
+    /// A node that was away for longer than unbonding syncs from the first peer.
+    SyncUncompared = "sync-uncompared",
+    /// A jump starts from the node's last cut although it has a later checkpoint.
+    JumpIgnoresCheckpoint = "jump-ignores-checkpoint",
+    /// A jump does not look for a second history.
+    JumpUncompared = "jump-uncompared",
+    /// A hotkey swap on a followed chain ends a miner's lead.
+    SwapEndsLead = "swap-ends-lead",
+    /// A member whose hotkey and coldkey both approve a revision counts twice.
+    VoteCountedTwice = "vote-counted-twice",
 }

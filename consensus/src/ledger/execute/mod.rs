@@ -16,6 +16,7 @@ use super::admission::{Inadmissible, Registration, admissible};
 use super::contest::Evaluations;
 use super::epoch::{self, Payout};
 use super::external::Observed;
+use super::growth::Entries;
 use super::marking::{self, Revealed};
 use super::receipt::{Failure, Outcome, Receipt};
 use super::result::EpochResult;
@@ -26,6 +27,7 @@ use crate::yuma::{SparseRow, YumaError};
 mod churn;
 mod evidence;
 mod membership;
+mod opening;
 mod operations;
 mod registrations;
 mod reveals;
@@ -187,11 +189,13 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.apply_registry_observations(state, &inputs);
     run.remove_slashed_members();
     run.churn();
+    run.state.merge_unbonding(state);
     run.halve_emission();
     run.revise();
     run.state.restart_revised_trials(state);
     run.state.advance_queue();
     run.state.chain.epoch = run.epoch;
+    run.state.price_scarcity();
 
     let header = &mut closed.result.header;
     header.burned = increase(run.state.chain.burned, state.chain.burned);
@@ -369,6 +373,8 @@ struct Execution {
     /// The stake of the delegators evicted in this epoch. It reduces the capacity for leaving
     /// stake.
     displaced: Rao,
+    /// The ledger's entries under `rules = 3`, counted when an operation first needs them.
+    entries: Option<Entries>,
 }
 
 impl Execution {
@@ -388,6 +394,7 @@ impl Execution {
             registered: 0,
             pow_registrations: 0,
             displaced: Rao::ZERO,
+            entries: None,
         }
     }
 

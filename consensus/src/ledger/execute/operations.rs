@@ -6,6 +6,7 @@ use ganglion_types::{Coldkey, ExtensionOp, Hotkey, ItemId, Operation, Rao, Uid};
 use super::super::receipt::{Failure, Outcome};
 use super::super::revision::as_voter;
 use super::super::state::Newcomer;
+use super::opening::with_fee;
 use super::{Execution, Queue, Signer};
 
 impl Execution {
@@ -123,8 +124,9 @@ impl Execution {
         let least = self.state.hyperparameters().min_balance;
         let rest = self.balance_after_paying(from, amount)?;
         // An account is stored as long as it owns anything, so opening one requires `min_balance`.
-        if !self.state.accounts().contains_key(to) && amount < least {
-            return Err(Failure::Receiver { least });
+        let opening = self.account_opening(to)?;
+        if !self.state.accounts().contains_key(to) && amount < with_fee(least, opening) {
+            return Err(Failure::Receiver { least: with_fee(least, opening) });
         }
         // For the same reason, the sender must not be left with dust. Computing the holding scans
         // all uids, so it is skipped if the remaining balance alone is enough.
@@ -136,6 +138,7 @@ impl Execution {
         }
         let before = self.state.account(to);
         self.pay(from, amount)?;
+        let amount = self.charge_opening(amount, opening);
         if injected::is(Bug::SelfTransfer) {
             let balance = Rao::new(before.balance.get().saturating_add(amount.get()));
             self.state.open_account(*to).balance = balance;

@@ -88,11 +88,18 @@ impl Execution {
         if self.state.is_full() {
             return Err(Failure::Full { max: rules.max_allowed_uids });
         }
+        // The price of a scarce uid is set between epochs, so it covers only one registration.
+        if self.registered > 0 && self.state.is_scarce() {
+            return Err(Failure::EpochLimit { max: self.registered });
+        }
         Ok(())
     }
 
     fn assign_uid(&mut self, newcomer: &Newcomer) -> Result<(), Failure> {
+        let opening = self.account_opening(&newcomer.coldkey)?;
         let uid = self.free_uid()?;
+        // The price of the registration stands in for the account's fee.
+        self.count_opening(opening);
         self.state.open_account(newcomer.coldkey);
         self.state.insert_participant(uid, Participant::newcomer(newcomer, self.epoch));
         self.registered = self.registered.saturating_add(1);

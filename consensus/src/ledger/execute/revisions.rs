@@ -3,6 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
+use ganglion_types::package::PackageId;
 use ganglion_types::{Change, Coldkey, Epoch, TaskParams};
 
 use super::super::receipt::{ExtensionRefusal, Failure};
@@ -48,10 +51,14 @@ impl Execution {
         }
         let open =
             self.state.revisions.iter().filter(|(_, revision)| revision.approved_at.is_none());
-        let weakest =
-            open.map(|(number, revision)| (self.state.support(revision), Reverse(*number))).min();
+        // An owner without stake could otherwise be kept out by members with next to none.
+        let rank = |revision: &Revision| {
+            let is_owners = self.state.manifest.owner == Some(revision.proposer);
+            (is_owners && self.state.rules() >= Rules::V3, self.state.support(revision))
+        };
+        let weakest = open.map(|(number, revision)| (rank(revision), Reverse(*number))).min();
         match weakest {
-            Some((support, Reverse(number))) if support < self.state.support(proposed) => {
+            Some((lowest, Reverse(number))) if lowest < rank(proposed) => {
                 self.state.revisions.remove(&number);
                 Ok(())
             }
@@ -102,7 +109,7 @@ impl Execution {
             let due = revision.effective <= epoch.next();
             match (revision.approved_at, self.state.revised(&revision.changes)) {
                 (Some(_), _) if due && revision.task_params.is_some() => {
-                    self.state.task_params = revision.task_params;
+                    self.adopt_task_params(revision.task_params);
                 }
                 // A due revision that would now break a manifest rule is dropped without effect.
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
@@ -114,5 +121,30 @@ impl Execution {
         if absence(&self.state) != period {
             self.state.restart_absence();
         }
+    }
+
+    /// Puts task params in force. Under `rules = 3`, a new package ends the approvals of pending
+    /// task params that name another one, because completing those would undo the upgrade.
+    fn adopt_task_params(&mut self, params: Option<TaskParams>) {
+        let replaced = self.state.task_params.as_ref().and_then(PackageId::of);
+        let package = params.as_ref().and_then(PackageId::of);
+        self.state.task_params = params;
+        if self.state.rules() < Rules::V3 || package == replaced {
+            return;
+        }
+        if injected::has(RuleBug::StaleApprovalsKept) {
+            return;
+        }
+        self.state.revisions.retain(|_, revision| {
+            let Some(named) = revision.task_params.as_ref().map(PackageId::of) else { return true };
+            if revision.approved_at.is_some() {
+                // A later upgrade that is already approved still takes effect.
+                return named != replaced;
+            }
+            if named != package {
+                revision.approvals.clear();
+            }
+            true
+        });
     }
 }

@@ -7,6 +7,7 @@ use super::super::receipt::{ExtensionRefusal, Failure};
 use super::super::stake::{add, sum};
 use super::super::state::Participant;
 use super::Execution;
+use super::opening::{Opening, after_fee, with_fee};
 
 /// The maximum number of delegators per uid, including those whose stake is still entering.
 pub const DELEGATORS_MAX: usize = 1_024;
@@ -23,7 +24,12 @@ impl Execution {
     ) -> Result<(), Failure> {
         let uid = self.owned_uid(by, hotkey)?;
         self.check_admitted(uid, hotkey)?;
-        self.queue_entering(by, hotkey, amount)
+        let opening = self.position_opening(*hotkey, *by)?;
+        let least = with_fee(Rao::new(1), opening);
+        if opening.is_some() && amount < least {
+            return Err(Failure::SmallDelegation { least });
+        }
+        self.queue_entering(by, hotkey, amount, opening)
     }
 
     pub(super) fn unstake(
@@ -51,14 +57,15 @@ impl Execution {
         self.balance_after_paying(by, amount)?;
         let waiting = self.state.entering().get(&(*hotkey, *by)).copied().unwrap_or_default();
         let held = self.state.staked_by(uid, by).get().saturating_add(waiting.get());
-        let least = self.state.hyperparameters().min_balance;
+        let opening = self.position_opening(*hotkey, *by)?;
+        let least = with_fee(self.state.hyperparameters().min_balance, opening);
         if held.saturating_add(amount.get()) < least.get() {
             return Err(Failure::SmallDelegation { least });
         }
         if held == 0 {
-            self.evict_smallest_delegator(uid, hotkey, amount)?;
+            self.evict_smallest_delegator(uid, hotkey, after_fee(amount, opening))?;
         }
-        self.queue_entering(by, hotkey, amount)
+        self.queue_entering(by, hotkey, amount, opening)
     }
 
     /// If a uid has the maximum number of delegators, evicts the smallest in favour of a larger
@@ -132,8 +139,10 @@ impl Execution {
         by: &Coldkey,
         hotkey: &Hotkey,
         amount: Rao,
+        opening: Option<Opening>,
     ) -> Result<(), Failure> {
         self.pay(by, amount)?;
+        let amount = self.charge_opening(amount, opening);
         add(&mut self.state.entering, (*hotkey, *by), amount);
         Ok(())
     }

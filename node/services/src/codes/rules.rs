@@ -118,6 +118,7 @@ const fn extension(rule: &ExtensionRefusal) -> Code {
         ExtensionRefusal::NoRestaking => Code::RULE_NO_RESTAKING,
         ExtensionRefusal::OldRules => Code::RULE_OLD_RULES,
         ExtensionRefusal::NotProposer => Code::RULE_NOT_PROPOSER,
+        ExtensionRefusal::LedgerFull => Code::RULE_LEDGER_FULL,
         ExtensionRefusal::RevisionFinal => Code::RULE_REVISION_FINAL,
         ExtensionRefusal::ColdkeyOnly => Code::RULE_COLDKEY_ONLY,
         ExtensionRefusal::NoHotkeyVotes => Code::RULE_NO_HOTKEY_VOTES,

@@ -123,7 +123,7 @@ area! { RULES "Ledger rules"
     RULE_REGISTRATION_CLOSED "rule-registration-closed" "Registration on this subnet is closed."
         "Delegate to an existing participant instead: `ganglion delegate`.";
     RULE_FULL "rule-full" "Every uid is taken, and none can be replaced."
-        "Wait until a uid becomes available, or choose another subnet.";
+        "Wait until a uid becomes available, as when a newcomer's immunity ends, or choose another subnet.";
     RULE_ALREADY_REGISTERED "rule-already-registered" "The hotkey is already registered."
         "Register a different hotkey: each uid needs its own.";
     RULE_FORMER_HOTKEY "rule-former-hotkey" "The hotkey was replaced by another one, or was slashed."
@@ -210,6 +210,8 @@ area! { RULES "Ledger rules"
         "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
         "Run `ganglion subnet revise` to propose the earlier values again.";
+    RULE_LEDGER_FULL "rule-ledger-full" "The ledger has the maximum number of accounts and delegations."
+        "Use a coldkey that already has an account, or a validator that it already delegates to.";
     RULE_COLDKEY_ONLY "rule-coldkey-only" "Hotkeys vote on revisions only in a subnet that follows a chain."
         "Sign with --coldkey instead of --hotkey.";
     RULE_NO_HOTKEY_VOTES "rule-no-hotkey-votes" "Node keys cannot vote on revisions under rules = 1."
