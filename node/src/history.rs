@@ -10,6 +10,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_persist::internal::MOVED_VALUES;
 use ganglion_storage::{RoundCut, Watermark};
 use ganglion_subnet::hidden::LOCAL_SEALED;
 use ganglion_subnet::participant::LOCAL_SCORES;
@@ -22,9 +23,11 @@ use crate::keys::KeyPair;
 
 /// The value of the file's `schema` field.
 pub const SCHEMA: &str = "ganglion/signing-history/1";
-/// Size limit of a history file, enough for a node's unrevealed weights (at most eight items) in
-/// hex.
+/// Size limit of a history file without an agreement log, enough for a node's unrevealed weights
+/// (at most eight items) in hex.
 pub const FILE_BYTES_MAX: u64 = 4 << 20;
+/// Size limit of the agreement log in a history file, where it takes twice as much.
+pub(crate) const LOG_BYTES_MAX: u64 = 62 << 20;
 /// Names of the node's private values that cannot be recovered from certificates: score averages
 /// and unrevealed weight vectors.
 pub const LOCAL: [&str; 2] = [LOCAL_SCORES, LOCAL_SEALED];
@@ -48,7 +51,7 @@ pub struct HistoryFile {
     signature: String,
 }
 
-/// A node's private values, keyed by the names in [`LOCAL`].
+/// A node's private values by name: those in [`LOCAL`], and the open epoch's agreement log.
 pub type Local = BTreeMap<&'static str, Vec<u8>>;
 
 /// A cut, and the round in which it was locked or found valid.
@@ -234,7 +237,7 @@ impl HistoryFile {
     /// # Errors
     /// [`HistoryError::Form`] if a value is not valid hex.
     pub fn local(&self) -> Result<Local, HistoryError> {
-        let known = LOCAL.into_iter().filter_map(|name| Some((name, self.local.get(name)?)));
+        let known = MOVED_VALUES.into_iter().filter_map(|name| Some((name, self.local.get(name)?)));
         known
             .map(|(name, value)| match hex::decode(value) {
                 Ok(value) => Ok((name, value)),

@@ -370,6 +370,30 @@ pub fn import(
     Ok(Moved { snapshot, first, last, epochs, bytes: stream.bytes })
 }
 
+/// The id of an archive's cut of `epoch`; `None` if it neither has that cut nor builds on it.
+pub(crate) fn cut_in(
+    manifest: &Arc<Manifest>,
+    from: &mut dyn Read,
+    epoch: Epoch,
+) -> Result<Option<CutId>, ArchiveError> {
+    let mut stream = ArchiveReader { from, chain: [0; 32], bytes: 0, after: 0 };
+    let (first, last) = stream.header(manifest)?;
+    if epoch.next().get() < first || epoch.get() > last {
+        return Ok(None);
+    }
+    loop {
+        let record = stream.record()?;
+        if record.kind == END {
+            return Ok(None);
+        }
+        if record.kind == EPOCH && record.epoch >= epoch.get() {
+            let bundle = EpochBundle::from_bytes(&record.payload, limits::RPC_BYTES);
+            let cut = bundle.map_err(|_| ArchiveError::Damaged { after: stream.after })?.cut;
+            return Ok(Some(if cut.epoch == epoch { cut.id() } else { cut.prev }));
+        }
+    }
+}
+
 /// Recovers or initialises the state on which the first new epoch of the archive builds.
 fn initial_state(
     store: &mut Store,

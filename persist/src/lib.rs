@@ -24,6 +24,7 @@ mod compat;
 pub mod history;
 #[doc(hidden)]
 pub mod internal;
+mod moving;
 pub mod restart;
 pub mod retention;
 pub mod snapshots;

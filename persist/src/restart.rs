@@ -13,12 +13,14 @@ use std::sync::Arc;
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::{State, StateError, Table, execute};
 use ganglion_consensus::proof;
-use ganglion_storage::internal::unfinished_jump;
+use ganglion_storage::agreement_log::Entry;
+use ganglion_storage::internal::{surviving_log, unfinished_jump};
 use ganglion_storage::{
     FORK_BYTES_MAX, Logged, Reader, Recovered as Found, SigningStatus, StateChange, Store,
     StoreError,
 };
 use ganglion_subnet::divergence::Decided;
+use ganglion_subnet::internal::{LOCAL_MARKS, restore_marks};
 use ganglion_subnet::{Behaviour, Commit, Config, Participant, Recovered};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{
@@ -272,17 +274,14 @@ fn apply(store: &mut Store, state: &State, epoch: u64) -> Result<State, RestartE
 pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, RestartError> {
     // Prefer the epoch through which the store rejects votes, since the watermark may be an old
     // copy.
-    let signed = match found.standing {
-        SigningStatus::Whole { .. } => found.watermark.map(|watermark| watermark.epoch),
-        SigningStatus::MuteThrough { epoch } => Some(epoch),
-        SigningStatus::MuteUnknown => signed_epoch_without_watermark(store),
-    };
-    let log = match found.standing {
+    let (signed, entries) = match found.standing {
         SigningStatus::Whole { entries } => {
-            Some(entries.into_iter().map(|entry| entry.bytes).collect())
+            (found.watermark.map(|watermark| watermark.epoch), Some(entries))
         }
-        SigningStatus::MuteThrough { .. } | SigningStatus::MuteUnknown => None,
+        SigningStatus::MuteThrough { epoch } => (Some(epoch), None),
+        SigningStatus::MuteUnknown => past_without_watermark(store)?,
     };
+    let log = entries.map(|entries| entries.into_iter().map(|entry| entry.bytes).collect());
     let sealed = store.reader().local(ganglion_subnet::hidden::LOCAL_SEALED)?;
     Ok(Recovered {
         signed: signed.map(Epoch::new),
@@ -293,12 +292,18 @@ pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, Restar
     })
 }
 
-/// The signed epoch to report if the watermark is lost. The participant then waits for one full
-/// epoch in any case. If an agreement log shows a signature later than the epoch being closed, it
-/// must also wait through the epoch after that signature.
-fn signed_epoch_without_watermark(store: &Store) -> Option<u64> {
+/// The signed epoch and the log to report if the watermark is lost. The participant listens for its
+/// key in any case. It replays a log of the open epoch, and is mute through the epoch of any other
+/// log that is not yet decided here.
+fn past_without_watermark(store: &Store) -> Result<(Option<u64>, Option<Vec<Entry>>), StoreError> {
     let closing = store.applied().map_or(1, |applied| applied.saturating_add(1));
-    store.mute_through().filter(|epoch| *epoch > closing).map(|epoch| epoch.saturating_add(1))
+    let logged = store.mute_through().filter(|epoch| *epoch >= closing);
+    if logged == Some(closing)
+        && let Some(entries) = surviving_log(store, closing)?
+    {
+        return Ok((None, Some(entries)));
+    }
+    Ok((logged, None))
 }
 
 /// Initialises the store from the snapshot with which a node joined. The snapshot file is written
@@ -406,6 +411,11 @@ pub fn participant(
     let mut participant = Participant::new(config, state, past).ok_or(RestartError::NoCommittee)?;
     if let Some(bytes) = reader.local(ganglion_subnet::supplied::LOCAL_SUPPLIED)? {
         participant.restore_supplied(&bytes);
+    }
+    for key in LOCAL_MARKS {
+        if let Some(value) = reader.local(key)? {
+            restore_marks(&mut participant, key, &value);
+        }
     }
     Ok(participant)
 }

@@ -9,10 +9,12 @@ use ganglion_consensus::certificate::{Committee, Member};
 use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::members_of;
 use ganglion_storage::certificate_log::BUNDLE_BYTES_MAX;
+use ganglion_storage::internal::begin_signing;
 use ganglion_storage::{
     EpochCommit, GROUP_EPOCHS_MAX, Position, Reader, RoundCut, StateChange, Store, StoreError,
 };
 use ganglion_subnet::Commit;
+use ganglion_subnet::internal::{LOCAL_RESUMED, marks_epoch};
 use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::internal::Rules;
 use ganglion_types::{
@@ -115,7 +117,9 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn reset_log(&mut self, epoch: Epoch) -> Result<(), StoreError> {
-        match self.store.begin_epoch(epoch.get()) {
+        let is_resumed = self.store.mute_through().is_some()
+            && self.reader().local(LOCAL_RESUMED)?.is_some_and(|mark| marks_epoch(&mark, epoch));
+        match begin_signing(&mut self.store, epoch.get(), is_resumed) {
             // A mute participant signs nothing at this height, so it needs no log.
             Err(StoreError::Mute { .. }) => Ok(()),
             other => other,

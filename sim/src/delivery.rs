@@ -156,6 +156,9 @@ impl Simulation {
     }
 
     fn ask(&mut self, at: usize, id: AskId, peer: Hotkey, request: proto::Request) {
+        if peer == crate::operators::departed::FORGER {
+            return self.ask_forger(at, id, request);
+        }
         let Some(to) = self.by_hotkey.get(&peer).copied() else { return };
         let Some(node) = self.nodes.get_mut(at) else { return };
         let incarnation = node.incarnation;

@@ -234,7 +234,8 @@ impl Simulation {
     /// Proposes or approves the revision to rules 2, once a contest has had time to begin.
     fn revise_to_rules_2(&mut self, state: &State) -> Operations {
         let is_due = !has_rules_2(state) && state.epoch().get() >= 3;
-        self.pursue_change(state, is_due.then_some(("rules", 2)))
+        let version = if self.plan.seed % 500 < 350 { 2 } else { 3 };
+        self.pursue_change(state, is_due.then_some(("rules", version)))
     }
 
     /// Proposes or approves the revision to [`LONG_HOLD`], once there is a leader to challenge.

@@ -287,7 +287,7 @@ impl Simulation {
 
     /// Starts a node's process, unless it is running or retired.
     pub(crate) fn start(&mut self, at: usize) {
-        if self.is_running(at) || self.nodes[at].retired {
+        if self.is_running(at) || self.nodes[at].retired || self.nodes[at].is_off {
             return;
         }
         if self.is_away(at) {

@@ -35,6 +35,7 @@ pub mod marking;
 mod net;
 mod node;
 mod notes;
+mod operators;
 pub mod plan;
 mod random;
 pub mod report;
@@ -42,6 +43,7 @@ pub mod returning;
 pub mod seats;
 pub mod simulation;
 pub mod size;
+pub mod strangers;
 mod trace;
 mod workers;
 
@@ -141,8 +143,14 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
     let progressed = if needs_liveness { check_liveness(&mut sim, goal) } else { None };
     if progressed == Some(true) {
         sim.check_seats_regained();
+        sim.check_stranger();
+        if sim.violations().is_empty() {
+            sim.run_epilogue();
+        }
     }
-    let fork = sim.checkers.forked().map(|epoch| check_accountability(&mut sim, epoch));
+    // A fork in the last phase is a violation already, or has a faulty third behind it.
+    let forked = sim.checkers.forked().filter(|_| sim.checkers.only.is_none());
+    let fork = forked.map(|epoch| check_accountability(&mut sim, epoch));
     contests.add(&sim.checkers.contest.events);
     contests.add(&sim.checkers.supplied.events);
     contests.add(&sim.users.events);

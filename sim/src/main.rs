@@ -9,7 +9,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
-use ganglion_sim::{leader, marking, remember, run, seats, size};
+use ganglion_sim::{leader, marking, remember, run, seats, size, strangers};
 
 #[cfg(feature = "planted-bugs")]
 mod bug_search;
@@ -116,6 +116,15 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Let a stranger with 1 % of the stake attack a subnet with the launch guide's values, on the
+    /// ledger alone. Exits with 1 if an attack succeeds
+    Strangers {
+        #[command(flatten)]
+        options: strangers::Options,
+        /// Print one JSON value instead of text
+        #[arg(long)]
+        json: bool,
+    },
     /// Let four of seven validators disappear and return, and a cartel try to unseat one. Exits with
     /// 1 if the subnet halts or a seat is wrongly lost
     Seats {
@@ -162,6 +171,9 @@ fn main() -> ExitCode {
         conclude(report, *json, |report| report.missed.is_empty())
     } else if let Some(Command::Seats { options, json }) = &arguments.command {
         conclude(seats::measure(options), *json, |_| true)
+    } else if let Some(Command::Strangers { options, json }) = &arguments.command {
+        let report: Result<_, String> = Ok(strangers::measure(options, progress));
+        conclude(report, *json, |report| report.rows.iter().all(|row| row.passed))
     } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
     } else if let (true, Some(seed)) = (arguments.trace, arguments.seed) {

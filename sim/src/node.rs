@@ -11,6 +11,7 @@ use ganglion_persist::snapshots::{Checkpoint, join::Fetched};
 use ganglion_storage::disk::Disk as _;
 use ganglion_storage::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{OpenError, Recovered, Store};
+use ganglion_subnet::internal::guard_history;
 use ganglion_subnet::runner::Runner;
 use ganglion_subnet::{AnswerToken, AskId, Behaviour, JobId, Now};
 use ganglion_types::{CutId, Digest, Epoch, Hotkey, Manifest, SubnetId, sign};
@@ -36,6 +37,13 @@ pub(crate) struct Node {
     /// The join in progress, while the node starts from a snapshot.
     pub(crate) joining: Option<Joining>,
     pub(crate) returning: Returning,
+    /// Whether the node compares its sources as a real one does, and the checkpoint for that.
+    pub(crate) is_guided: bool,
+    pub(crate) checkpoint: Option<Checkpoint>,
+    /// Whether the operator keeps the node switched off.
+    pub(crate) is_off: bool,
+    /// Whether the node has lost a record of what it signed.
+    pub(crate) has_lost_record: bool,
     /// The epoch ranges that the node tried to skip by loading a snapshot, each including the
     /// snapshot's epoch.
     pub(crate) skipped: Vec<RangeInclusive<u64>>,
@@ -98,6 +106,10 @@ impl Node {
             runner: None,
             joining: None,
             returning: Returning::new(),
+            is_guided: false,
+            checkpoint: None,
+            is_off: false,
+            has_lost_record: false,
             skipped: Vec::new(),
             joins_from: None,
             since: 0,
@@ -223,7 +235,14 @@ impl Node {
             };
             restart::participant(manifest, &reader, (state, past), &forks, name)
         };
-        let participant = begin(&mut store, found)?;
+        let mut participant = begin(&mut store, found)?;
+        if self.is_guided {
+            let trusted = match self.checkpoint {
+                Some(Checkpoint::Cut(epoch, id)) => Some((epoch, id)),
+                _ => None,
+            };
+            guard_history(&mut participant, trusted, false);
+        }
         let mut writer = StoreWriter::new(store, self.archive).retaining(keeping.retained);
         writer.keep_history(Some(keeping.retained));
         let every = keeping.snapshot_every;

@@ -6,9 +6,11 @@ use std::fmt;
 use std::task::Poll;
 use std::time::Duration;
 
-use ganglion_persist::internal::{Jump, JumpError, Jumper, NoAnchors, adopt};
+use ganglion_persist::internal::{Jump, JumpError, Jumper, NoAnchors, Plan as Next, adopt};
 use ganglion_persist::snapshots::join::Surroundings as _;
 use ganglion_storage::faulty::Crash;
+use ganglion_subnet::internal::{Guidance, awaits_guidance};
+use ganglion_subnet::{Input, InputExtension};
 
 use crate::async_env::{AsyncEnv, Task};
 use crate::node::Node;
@@ -38,7 +40,9 @@ impl Plan {
 /// One process's search for a snapshot.
 pub(crate) struct Returning {
     pub(crate) env: AsyncEnv,
-    attempt: Option<Task<Result<Jump, JumpError>>>,
+    attempt: Option<Task<Result<Next, JumpError>>>,
+    /// Whether the process has proof of two histories, and so has stopped.
+    pub(crate) has_conflict: bool,
 }
 
 impl fmt::Debug for Returning {
@@ -49,7 +53,7 @@ impl fmt::Debug for Returning {
 
 impl Returning {
     pub(crate) fn new() -> Self {
-        Self { env: AsyncEnv::numbering_from(1 << 62), attempt: None }
+        Self { env: AsyncEnv::numbering_from(1 << 62), attempt: None, has_conflict: false }
     }
 
     pub(crate) fn next_timer(&self) -> Option<u64> {
@@ -73,7 +77,7 @@ impl Simulation {
 
     /// Starts or polls an attempt to jump, after the process has handled an input or a timer.
     pub(crate) fn poll_jump(&mut self, at: usize) {
-        if !self.plan.long_absences {
+        if !self.nodes[at].is_guided || self.nodes[at].returning.has_conflict {
             return;
         }
         let first_honest = self.honest().find(|(other, _)| *other != at);
@@ -82,8 +86,10 @@ impl Simulation {
         let node = &mut self.nodes[at];
         let (now, me, honest) = (node.now(self.now), node.hotkey, node.is_honest());
         let Some(runner) = &node.runner else { return };
-        let Returning { env, attempt } = &mut node.returning;
-        if attempt.is_none() && runner.host().is_behind {
+        let Returning { env, attempt, .. } = &mut node.returning;
+        let is_waiting = awaits_guidance(runner.participant());
+        let checkpoint = node.checkpoint;
+        if attempt.is_none() && (runner.host().is_behind || is_waiting) {
             let (world, state) = (env.clone(), runner.participant().state().clone());
             let files = runner.host().reader().snapshots().clone();
             *attempt = Some(Box::pin(async move {
@@ -95,11 +101,15 @@ impl Simulation {
                     state: &state,
                     me,
                     bootnodes: &bootnodes,
-                    checkpoint: None,
+                    checkpoint,
                     requires_checkpoint: false,
+                    overrules_objections: false,
                     failures: 0,
                 };
-                jumper.attempt().await
+                if is_waiting {
+                    return jumper.plan(false).await;
+                }
+                jumper.attempt().await.map(|jump| Next::Jump(Box::new(jump)))
             }));
         }
         let Some(polled) = attempt.as_mut().map(|task| env.poll(now, task)) else { return };
@@ -109,7 +119,16 @@ impl Simulation {
         self.handle_notes(at, honest, notes);
         match polled {
             Poll::Pending | Poll::Ready(Err(JumpError::NotNeeded)) => {}
-            Poll::Ready(Ok(jump)) => self.jump(at, &jump),
+            Poll::Ready(Ok(Next::Jump(jump))) => self.jump(at, &jump),
+            Poll::Ready(Ok(Next::Sync(guidance))) => self.guide(at, guidance),
+            Poll::Ready(Ok(Next::DropHistory)) => {
+                self.checkers.report("checkpoint", format!("node {at} drops the true history"));
+            }
+            Poll::Ready(Err(error @ JumpError::Conflict(_))) if self.forger.is_some() => {
+                self.line(at, || format!("STOPS: {error}"));
+                self.nodes[at].returning.has_conflict = true;
+                self.guide(at, Guidance::Stop);
+            }
             Poll::Ready(Err(error @ JumpError::Conflict(_))) if honest && self.checkers.safety => {
                 self.checkers.report("chain", format!("node {at} refuses to jump: {error}"));
             }
@@ -119,6 +138,11 @@ impl Simulation {
             }
             Poll::Ready(Err(error)) => self.line(at, || format!("no jump: {error}")),
         }
+    }
+
+    fn guide(&mut self, at: usize, guidance: Guidance) {
+        self.users.events.count("syncs that were guided", 1);
+        self.feed(at, Input::Extension(InputExtension::Guide(guidance)));
     }
 
     /// Stores the snapshot and restarts the process, sometimes losing power on the way.
@@ -131,6 +155,12 @@ impl Simulation {
         if self.has_faults && self.random.permille(400) {
             self.counts.fault(Fault::TornWrite);
             node.disk.cut_power_at(node.disk.operations() + self.random.below(20));
+        }
+        let cut = &jump.fetched.0.cut;
+        if self.checkers.checkpoint(epoch).is_none_or(|(_, id)| id != cut.id())
+            && self.forger.is_some()
+        {
+            return self.checkers.report("checkpoint", format!("node {at} jumps to a false cut"));
         }
         node.skipped.push(own + 1..=epoch);
         match adopt(&mut runner.host_mut().writer, &jump.fetched) {

@@ -16,7 +16,7 @@ use ganglion_persist::{Compaction, Removed};
 use ganglion_storage::StoreError;
 use ganglion_storage::faulty::Crash;
 use ganglion_subnet::runner::Stopped;
-use ganglion_subnet::{AskId, Channel, Input};
+use ganglion_subnet::{AskId, Channel, Halt, Input};
 use ganglion_types::{Canonical as _, Epoch, Hotkey, Manifest, SubnetId, proto};
 
 use crate::bundles::Transfer;
@@ -32,6 +32,7 @@ use crate::genesis;
 use crate::markers::Markers;
 use crate::net::Net;
 use crate::node::Node;
+use crate::operators::departed::Forger;
 use crate::plan::contest::Contest;
 use crate::plan::seats::SeatRules;
 use crate::plan::{EPOCH_MS, Mode, Plan, Weather};
@@ -119,6 +120,7 @@ pub struct Simulation {
     pub(crate) markers: Option<Markers>,
     /// The epoch until which each absent node stays switched off.
     pub(crate) away: BTreeMap<usize, u64>,
+    pub(crate) forger: Option<Forger>,
     pub(crate) manifest: Arc<Manifest>,
     pub(crate) subnet: SubnetId,
     pub(crate) now: u64,
@@ -202,6 +204,7 @@ impl Simulation {
             seat_rules,
             markers,
             away: BTreeMap::new(),
+            forger: None,
             plan,
             manifest,
             subnet,
@@ -226,6 +229,7 @@ impl Simulation {
             self.checkers.report("start", format!("node {at} was not initialised: {error}"));
         }
         node.archive &= !self.plan.long_absences;
+        node.is_guided = self.plan.long_absences;
         node.with_lines = self.trace.has_lines();
         self.by_hotkey.entry(node.hotkey).or_insert(at);
         self.nodes.push(node);
@@ -372,7 +376,8 @@ impl Simulation {
     }
 
     /// Delivers an input to a running process, and carries out its effects.
-    pub(crate) fn feed(&mut self, at: usize, input: Input) {
+    pub(crate) fn feed(&mut self, at: usize, mut input: Input) {
+        self.prune_response(at, &mut input);
         self.trace.note(self.now, at, "input", &[]);
         if let Input::Fetched { job, outputs } = &input {
             self.check_round(at, || Step::Fetched { job: job.0, intact: !outputs.is_empty() });
@@ -408,6 +413,10 @@ impl Simulation {
         match result {
             Ok(()) => self.poll_jump(at),
             Err(Stopped::Store(error)) => self.store_failed(at, &error),
+            // A message of the lost record arrived late. A service restarts the node.
+            Err(Stopped::Halted(Halt::Twin { .. })) if self.nodes[at].has_lost_record => {
+                self.kill(at, Crash::Killed);
+            }
             Err(Stopped::Halted(halt)) => self.halted(at, &halt.to_string()),
         }
     }

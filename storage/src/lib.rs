@@ -41,6 +41,7 @@ mod auxiliary;
 pub mod backend;
 mod begin;
 mod bundle;
+mod carried;
 pub mod certificate_log;
 mod codec;
 mod compat;

@@ -2,8 +2,11 @@
 
 use std::{io, path::Path, sync::Arc};
 
+use ganglion_types::injected::{self, RuleBug};
+
 use crate::{
     agreement_log::{self, AgreementLog, Opened},
+    carried,
     certificate_log::{CertificateLog, OpenOptions, SEGMENT_EPOCHS},
     database::{Database, Engine, STATE_DIR, STATE_JOURNAL},
     disk::{Disk, RealDisk},
@@ -382,11 +385,17 @@ pub(crate) fn determine_signing_status(
         tracing::warn!("this node's slashing-protection data was exported; it signs nothing");
         return Ok((SigningStatus::RETIRED, None, Some(u64::MAX)));
     }
+    status_of_logs(paths, found)
+}
+
+/// Like [`determine_signing_status`], but as if the directory were not retired.
+pub(crate) fn status_of_logs(
+    paths: &Paths,
+    found: Option<&(WatermarkFile, Watermark)>,
+) -> Result<SigningState, OpenError> {
     let epochs = agreement_epochs(paths).map_err(OpenError::io(&paths.dir))?;
     let Some((file, watermark)) = found else {
-        tracing::warn!(
-            "the watermark is missing; this node signs nothing until one full epoch has passed"
-        );
+        tracing::warn!("the watermark is missing; this node listens for its key before it signs");
         return Ok((SigningStatus::MuteUnknown, None, epochs.last().copied()));
     };
     let disk = paths.disk.as_ref();
@@ -398,7 +407,7 @@ pub(crate) fn determine_signing_status(
             _ => return Ok(mute_through(epoch)),
         }
     }
-    if watermark.ahead {
+    if watermark.ahead && watermark.last_record == 0 {
         return Ok(mute_through(watermark.epoch));
     }
     if watermark.epoch == 0 {
@@ -412,8 +421,21 @@ pub(crate) fn determine_signing_status(
         return Ok(mute_through(epoch));
     }
     match AgreementLog::open(disk, &paths.dir, &paths.subnet, epoch, last)? {
-        Opened::Whole(log, entries) => Ok((SigningStatus::Whole { entries }, Some(log), None)),
-        Opened::NotWhole => Ok(mute_through(epoch)),
+        Opened::Whole(log, mut entries) => {
+            entries.retain(|entry| entry.kind != carried::MARKER);
+            // The epochs before the log's are decided, even if this directory lacks them.
+            let decided = watermark.ahead.then_some(epoch - 1);
+            Ok((SigningStatus::Whole { entries }, Some(log), decided))
+        }
+        Opened::NotWhole => {
+            // A proposal is synced together with the prevote for it, so it raises the step too.
+            let has_voted = (watermark.round, watermark.step) > (0, 0) || file.has_invalid_slot();
+            if has_voted && !injected::has(RuleBug::WatermarkOverlooked) {
+                return Ok(mute_through(epoch));
+            }
+            tracing::warn!(epoch, "the agreement log is incomplete, but no vote was signed");
+            Ok((SigningStatus::MuteThrough { epoch: epoch - 1 }, None, Some(epoch - 1)))
+        }
     }
 }
 

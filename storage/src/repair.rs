@@ -344,19 +344,29 @@ impl Repair {
     }
 
     /// Sets the watermark's `ahead` flag. Opening then accepts a certificate log that ends before
-    /// the watermark, and the node does not sign through the watermark's epoch. Does nothing if the
-    /// watermark is lost, because the node is then mute anyway.
+    /// the watermark. The node signs nothing before the watermark's epoch, and in it only if its
+    /// agreement log is intact. Does nothing if the watermark is lost.
     ///
     /// # Errors
     /// Returns any I/O error.
     pub fn mark_ahead(&self) -> Result<(), OpenError> {
-        let path = self.dir.join("watermark");
-        if let Some((mut file, watermark)) = WatermarkFile::open(&RealDisk, &path)? {
-            let next = crate::watermark::Watermark { ahead: true, ..watermark };
-            file.write_both(&next).map_err(OpenError::io(&path))?;
-        }
-        Ok(())
+        crate::carried::mark_ahead(&Paths::new(Arc::new(RealDisk), &self.dir, self.subnet), true)
     }
+}
+
+/// Quarantines a directory's whole history, because it contradicts the node's checkpoint. The node
+/// stays mute through the last epoch that it signed on that history. An interrupted call leaves a
+/// directory that `ganglion recover` repairs.
+///
+/// # Errors
+/// [`OpenError::Locked`] if the directory is in use, or an I/O error.
+pub fn drop_history(dir: &Path, subnet: [u8; 32]) -> Result<(), OpenError> {
+    let repair = Repair::open(dir, subnet)?;
+    crate::carried::mark_ahead(&Paths::new(Arc::new(RealDisk), dir, subnet), false)?;
+    for name in [STATE_DIR, "snapshots"] {
+        repair.quarantine(name)?;
+    }
+    repair.repair_log(Keep::Nothing).map(drop)
 }
 
 fn is_first(path: &Path) -> bool {

@@ -1,8 +1,10 @@
 //! Exports and imports slashing-protection data, for moving a key to another machine.
 //!
 //! ```text
-//!  source: read ─► file ─► retire          target: adopt ─► mute through that epoch ─► signs from the next one on
+//!  source: read ─► file ─► retire          target: adopt ─► goes on as after a restart
 //! ```
+//!
+//! Without the open epoch's agreement log, the target is mute through that epoch.
 //!
 //! The directory is locked throughout, and a watermark is never lowered. Each side keeps a second
 //! record, because one lost file must not let two machines sign: `retired` on the source, with the
@@ -10,13 +12,16 @@
 
 use std::{collections::BTreeMap, path::Path, sync::Arc};
 
+use ganglion_types::injected::{self, RuleBug};
+
 use crate::{
     agreement_log::AgreementLog,
-    disk::{ReadOnlyDisk, RealDisk, remove_if_exists},
+    carried::{self, LOCAL_LOG},
+    disk::{Disk, ReadOnlyDisk, RealDisk, remove_if_exists},
     error::OpenError,
     local_file,
     lock::DirectoryLock,
-    open::{determine_signing_status, from_store},
+    open::{determine_signing_status, from_store, status_of_logs},
     signer,
     store::{Paths, SigningStatus, agreement_epochs},
     watermark::{Watermark, WatermarkFile},
@@ -31,7 +36,9 @@ pub struct SigningHistory {
     /// The previously exported watermark, from the `retired` file.
     exported: Option<Watermark>,
     status: SigningStatus,
-    _lock: DirectoryLock,
+    /// The same directory on a disk that does not truncate a torn tail.
+    read_only: Paths,
+    _lock: Option<DirectoryLock>,
 }
 
 /// Why slashing-protection data could not be imported.
@@ -69,14 +76,35 @@ impl SigningHistory {
         }
         let lock = DirectoryLock::acquire(dir)?;
         let paths = Paths::new(Arc::new(RealDisk), dir, subnet);
+        Self::read(paths, Arc::new(ReadOnlyDisk), hotkey, Some(lock))
+    }
+
+    fn read(
+        paths: Paths,
+        read_only: Arc<dyn Disk>,
+        hotkey: &[u8; 32],
+        lock: Option<DirectoryLock>,
+    ) -> Result<Self, OpenError> {
         signer::activate(&paths, hotkey)?;
         let open = WatermarkFile::open(paths.disk.as_ref(), &paths.watermark())?;
         let exported = WatermarkFile::open(paths.disk.as_ref(), &paths.retired())?;
         let exported = exported.map(|(_, watermark)| watermark);
-        // Use a read-only disk, so that no torn tail is truncated.
-        let read_only = Paths { disk: Arc::new(ReadOnlyDisk), ..paths.clone() };
+        let read_only = Paths { disk: read_only, ..paths.clone() };
         let (status, ..) = determine_signing_status(&read_only, open.as_ref())?;
-        Ok(Self { paths, open, exported, status, _lock: lock })
+        Ok(Self { paths, open, exported, status, read_only, _lock: lock })
+    }
+
+    /// The encoded records of all that was signed at the epoch of [`Self::to_give_away`]; `None` if
+    /// some are lost.
+    fn intact_log(&self) -> Result<Option<Vec<u8>>, OpenError> {
+        let position = |watermark: Watermark| watermark.position();
+        if self.watermark().map(position) != self.to_give_away().map(position) {
+            return Ok(None);
+        }
+        Ok(match status_of_logs(&self.read_only, self.open.as_ref())? {
+            (SigningStatus::Whole { entries }, Some(_), _) => Some(carried::encode(&entries)),
+            _ => None,
+        })
     }
 
     /// The stored watermark; `None` if its file is missing or both slots are invalid.
@@ -125,7 +153,8 @@ impl SigningHistory {
         self.change(|watermark| watermark.retired = true)
     }
 
-    /// Reverses `retire`. The node stays mute through the last epoch at which it signed.
+    /// Reverses `retire`. The node goes on as after a restart if its agreement log is intact, and
+    /// otherwise stays mute through the last epoch at which it signed.
     ///
     /// # Errors
     /// Returns any I/O error.
@@ -133,8 +162,12 @@ impl SigningHistory {
         if !self.is_retired() {
             return Ok(());
         }
-        // Set `ahead`: another machine may have signed in this same epoch meanwhile.
-        let restored = self.to_give_away().map(|given| Watermark { ahead: true, ..given });
+        let mut restored = self.to_give_away().map(|given| Watermark { ahead: true, ..given });
+        if let Some(restored) = &mut restored
+            && self.intact_log()?.is_some()
+        {
+            restored.last_record = carried::extend(&self.paths, restored.epoch, &[])?;
+        }
         let (disk, path) = (Arc::clone(&self.paths.disk), self.paths.watermark());
         if let (None, Some(restored)) = (&self.open, restored) {
             let file = WatermarkFile::create(disk.as_ref(), &path, &restored);
@@ -142,9 +175,7 @@ impl SigningHistory {
         }
         self.change(|watermark| *watermark = restored.unwrap_or(*watermark))?;
         self.remove_retired_file()?;
-        self.status = restored.map_or(SigningStatus::MuteUnknown, |at| {
-            SigningStatus::MuteThrough { epoch: at.epoch }
-        });
+        (self.status, ..) = status_of_logs(&self.read_only, self.open.as_ref())?;
         Ok(())
     }
 
@@ -169,9 +200,10 @@ impl SigningHistory {
         Ok(())
     }
 
-    /// Imports the watermark that another directory exported. This node then signs nothing at or
-    /// before its epoch, and does not reuse the item numbers that it reserves. `local` contains the
+    /// Imports the watermark that another directory exported. This node then signs nothing before
+    /// its epoch, and does not reuse the item numbers that it reserves. `local` contains the
     /// node-local values that came with the key: see [`Store::put_local`](crate::Store::put_local).
+    /// Unless they include that epoch's agreement log, the node signs nothing in that epoch either.
     ///
     /// If this directory is retired and `given` is later than its own export, the key has returned
     /// and may sign here again.
@@ -185,17 +217,21 @@ impl SigningHistory {
         local: &BTreeMap<&str, Vec<u8>>,
     ) -> Result<(), AdoptError> {
         let current = self.watermark().ok_or(AdoptError::Unknown)?;
+        let missing = self.missing_records(given, local.get(LOCAL_LOG))?;
+        let has_more = missing.as_ref().is_some_and(|missing| !missing.is_empty());
+        let adds_log = has_more || (missing.is_some() && current.last_record == 0);
         // For the same epoch, the local log lacks what the other machine signed, whichever got
         // further.
         let is_covered = given.epoch < current.epoch
             || given.epoch == 0
-            || (current.ahead && given.position() <= current.position());
-        let is_key_returning = self.is_key_returning(given);
+            || (current.ahead && given.position() <= current.position() && !adds_log);
+        let is_key_returning = self.is_key_returning(given)
+            || (self.is_retired() && has_more && self.intact_log()?.is_some());
         if is_covered && given.item_seq_reserved <= current.item_seq_reserved && !is_key_returning {
             return Err(AdoptError::NotLater { epoch: current.epoch, round: current.round });
         }
         // Write the local values first, because writing the watermark completes the import.
-        for (name, value) in local {
+        for (name, value) in local.iter().filter(|(name, _)| **name != LOCAL_LOG) {
             local_file::write(&self.paths, name, value)
                 .map_err(|error| from_store(&self.paths.dir, error))?;
         }
@@ -203,6 +239,9 @@ impl SigningHistory {
         let retired = current.retired && !is_key_returning;
         let next = if is_covered {
             Watermark { item_seq_reserved: both.item_seq_reserved, retired, ..current }
+        } else if let Some(missing) = missing {
+            let last_record = carried::extend(&self.paths, given.epoch, &missing)?;
+            Watermark { ahead: true, last_record, retired, ..both }
         } else {
             self.record_imported_epoch(given.epoch)?;
             Watermark { ahead: true, last_record: 0, retired, ..both }
@@ -210,9 +249,26 @@ impl SigningHistory {
         self.change(|watermark| *watermark = next)?;
         if is_key_returning {
             self.remove_retired_file()?;
-            self.status = SigningStatus::MuteThrough { epoch: next.epoch };
+            (self.status, ..) = status_of_logs(&self.read_only, self.open.as_ref())?;
         }
         Ok(())
+    }
+
+    /// The records of an imported log that this directory lacks; `None` if there is no such log, or
+    /// it does not have all that this directory has signed.
+    fn missing_records<'a>(
+        &self,
+        given: &Watermark,
+        log: Option<&'a Vec<u8>>,
+    ) -> Result<Option<Vec<carried::Record<'a>>>, OpenError> {
+        let Some(mut records) = log.and_then(|log| carried::decode(log)) else { return Ok(None) };
+        let is_later = self.to_give_away().is_some_and(|own| own.position().0 > given.epoch)
+            || self.watermark().is_some_and(|own| own.position() > given.position());
+        if is_later || injected::has(RuleBug::MoveDropsLog) {
+            return Ok(None);
+        }
+        let held = carried::count_held(&self.read_only, given.epoch, &records)?;
+        Ok(held.map(|held| records.split_off(held)))
     }
 
     /// Whether `given` is later than this retired directory's own export, which shows that the key
@@ -241,8 +297,33 @@ impl SigningHistory {
             return Ok(());
         }
         AgreementLog::reset(disk.as_ref(), dir, subnet, epoch)
-            .and_then(|mut log| log.append(0, b"taken over").and_then(|_| log.sync()))
+            .and_then(|mut log| log.append(0, carried::TAKEN_OVER).and_then(|_| log.sync()))
             .map_err(|error| from_store(dir, error))
+    }
+}
+
+pub(crate) mod moving {
+    use super::{Arc, Disk, OpenError, Path, Paths, SigningHistory};
+
+    /// The value [`LOCAL_LOG`](super::LOCAL_LOG) of an export; `None` if the log is not intact.
+    ///
+    /// # Errors
+    /// Returns any I/O error.
+    pub fn export_log(history: &SigningHistory) -> Result<Option<Vec<u8>>, OpenError> {
+        history.intact_log()
+    }
+
+    /// Like [`SigningHistory::open`], but on the given disk and without locking the directory.
+    ///
+    /// # Errors
+    /// As `SigningHistory::open`.
+    pub fn open_history_on(
+        disk: Arc<dyn Disk>,
+        dir: &Path,
+        subnet: [u8; 32],
+        hotkey: &[u8; 32],
+    ) -> Result<SigningHistory, OpenError> {
+        SigningHistory::read(Paths::new(Arc::clone(&disk), dir, subnet), disk, hotkey, None)
     }
 }
 

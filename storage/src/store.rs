@@ -64,8 +64,7 @@ pub enum SigningStatus {
         /// The last epoch at which the node must not sign.
         epoch: u64,
     },
-    /// The watermark is lost. The node must not sign until it has seen one full epoch begin and be
-    /// certified.
+    /// The watermark is lost. The node must not sign until it has listened for its own key.
     MuteUnknown,
 }
 
@@ -465,7 +464,7 @@ impl Store {
         }
     }
 
-    fn start_log(&mut self, epoch: u64) -> Result<(), StoreError> {
+    pub(crate) fn start_log(&mut self, epoch: u64) -> Result<(), StoreError> {
         self.sync_records()?;
         let Paths { disk, dir, subnet, .. } = self.paths.clone();
         let path = self.paths.watermark();

@@ -62,8 +62,8 @@ pub struct Watermark {
     /// Item sequence numbers below this may have been used.
     pub item_seq_reserved: u64,
     /// Set if the watermark was imported or outlived the certificate log. The certificate log may
-    /// then end before it, no agreement log is read with it, and the node is mute through its
-    /// epoch. Beginning a later epoch clears the flag.
+    /// then end before it. If `last_record` is 0, no agreement log is read with it, and the node is
+    /// mute through its epoch. Beginning a later epoch clears the flag.
     pub ahead: bool,
     /// Set if the slashing-protection data was exported. Only the importing machine may sign.
     pub retired: bool,

@@ -2,6 +2,7 @@
 
 use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 
+use crate::catch_up::guard::Guidance;
 use crate::effect::Timer;
 use crate::round::supplied::Supplied;
 
@@ -164,6 +165,12 @@ pub enum InputExtension {
     /// Replaces [`Input::TasksMade`] if the worker is not allowed to run. The validator sets no
     /// weights in this epoch, because its averages come from code that the subnet no longer uses.
     Abstain,
+    /// The operator lets this key sign in an epoch although its record of that epoch is lost.
+    #[doc(hidden)]
+    Resume(Epoch),
+    /// The host has determined which cuts to store.
+    #[doc(hidden)]
+    Guide(Guidance),
 }
 
 /// Identifies a worker job.

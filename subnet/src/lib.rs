@@ -24,6 +24,8 @@ mod context;
 pub mod effect;
 mod exchange;
 pub mod input;
+#[doc(hidden)]
+pub mod internal;
 pub mod participant;
 mod round;
 pub mod runner;

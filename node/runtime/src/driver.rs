@@ -9,10 +9,12 @@
 //! sent. All other host operations hand work off and never block.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
 use std::time::Duration;
 
 use ganglion_p2p as p2p;
+use ganglion_subnet::internal::awaits_guidance;
 use ganglion_subnet::runner::{Runner, Stopped};
 use ganglion_subnet::{Channel, Input, Participant};
 use ganglion_types::{Hotkey, ItemId, proto};
@@ -39,6 +41,8 @@ pub struct Driver {
     mailbox: SyncSender<DriverMessage>,
     pub(crate) checked: Arc<CheckedEpochs>,
     pub(crate) pending_jump: PendingJump,
+    /// Whether the participant waits to be told which cuts to store.
+    pub(crate) awaits_guidance: Arc<AtomicBool>,
 }
 
 /// A message to the driver thread.
@@ -102,7 +106,13 @@ impl Driver {
     #[must_use]
     pub fn channel() -> (Self, Receiver<DriverMessage>) {
         let (mailbox, receiver) = sync_channel(MAILBOX);
-        (Self { mailbox, checked: Arc::default(), pending_jump: PendingJump::default() }, receiver)
+        let driver = Self {
+            mailbox,
+            checked: Arc::default(),
+            pending_jump: PendingJump::default(),
+            awaits_guidance: Arc::default(),
+        };
+        (driver, receiver)
     }
 
     /// Sends an input to the driver. If the mailbox is full, the input is dropped and counted in a
@@ -170,8 +180,19 @@ pub fn run(
     mailbox: &Receiver<DriverMessage>,
     clock: Clock,
 ) -> (NodeHost, Result<(), Stopped<ganglion_storage::StoreError>>) {
+    run_guided(participant, host, mailbox, clock, &AtomicBool::default())
+}
+
+/// Like [`run`], and shows in `is_waiting` whether the participant waits for guidance.
+pub(crate) fn run_guided(
+    participant: Participant,
+    host: NodeHost,
+    mailbox: &Receiver<DriverMessage>,
+    clock: Clock,
+    is_waiting: &AtomicBool,
+) -> (NodeHost, Result<(), Stopped<ganglion_storage::StoreError>>) {
     let mut runner = Runner::new(participant, host);
-    let result = run_loop(&mut runner, mailbox, clock);
+    let result = run_loop(&mut runner, mailbox, clock, is_waiting);
     (runner.into_host(), result)
 }
 
@@ -179,6 +200,7 @@ fn run_loop(
     runner: &mut Runner<NodeHost>,
     mailbox: &Receiver<DriverMessage>,
     clock: Clock,
+    is_waiting: &AtomicBool,
 ) -> Result<(), Stopped<ganglion_storage::StoreError>> {
     runner.host().view().turn();
     runner.handle(clock.now(), Input::Started)?;
@@ -187,6 +209,7 @@ fn run_loop(
         while let Some(input) = runner.host_mut().take_pending() {
             runner.handle(clock.now(), input)?;
         }
+        is_waiting.store(awaits_guidance(runner.participant()), Ordering::Relaxed);
         let now = clock.now();
         let wait = runner
             .next_timer()

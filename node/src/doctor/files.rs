@@ -204,14 +204,14 @@ fn check_contents(target: &Target, contents: &Contents, report: &mut Report) {
 fn signing_suspension(contents: &Contents, report: &mut Report) {
     let until = match &contents.standing {
         Some(SigningStatus::MuteThrough { epoch }) => format!("through epoch {epoch}"),
-        Some(SigningStatus::MuteUnknown) => "until one full epoch has passed".into(),
+        Some(SigningStatus::MuteUnknown) => "until it has listened for one epoch".into(),
         _ => return,
     };
     report.warning_with_hint(
         Code::MUTE,
         format!("the node does not sign {until}: its record of earlier signatures is incomplete"),
-        "Signing resumes automatically once the other nodes have certified those epochs. Never restore \
-         an older data directory to shorten the wait.",
+        "Signing resumes automatically once the other nodes have certified those epochs. If they cannot \
+         without this node, run `ganglion keys history resume`. Never restore an older data directory.",
     );
 }
 

@@ -76,6 +76,14 @@ impl Chain {
         (!follows).then(|| format!("the cut of epoch {} follows another one", committed.epoch))
     }
 
+    pub(crate) fn id(&self, epoch: u64) -> Option<Key> {
+        self.cuts.get(&epoch).map(|(cut, _)| wire::cut_id(cut))
+    }
+
+    pub(crate) fn forget(&mut self, node: usize) {
+        self.stored.remove(&node);
+    }
+
     pub(crate) fn is_cut(&self, epoch: u64, cut: Option<&[u8]>) -> bool {
         self.cuts.get(&epoch).map(|(known, _)| known.as_slice()) == cut
     }

@@ -53,6 +53,7 @@ use std::hash::Hash;
 
 use foldhash::{HashMap, HashSet};
 use ganglion_types::proto::{self, agreement_message::Message};
+use ganglion_types::{CutId, Epoch};
 use prost::Message as _;
 
 use crate::host::{Committed, Note};
@@ -123,6 +124,8 @@ pub struct Checkers {
     lists: HashSet<proto::Item>,
     decided: HashSet<Vec<u8>>,
     found: Vec<Violation>,
+    /// The checkers whose violations count; `None` for all.
+    pub(crate) only: Option<Vec<&'static str>>,
     /// Whether safety is required, which is only the case below the fault bound.
     pub(crate) safety: bool,
 }
@@ -168,6 +171,7 @@ impl Checkers {
             honest,
             ledger,
             found: Vec::new(),
+            only: None,
             safety,
         }
     }
@@ -179,7 +183,8 @@ impl Checkers {
     }
 
     pub(crate) fn report(&mut self, checker: &'static str, facts: impl Into<String>) {
-        if self.found.len() < VIOLATIONS_MAX {
+        let applies = self.only.as_ref().is_none_or(|only| only.contains(&checker));
+        if applies && self.found.len() < VIOLATIONS_MAX {
             self.found.push(Violation { checker, facts: facts.into() });
         }
     }
@@ -187,6 +192,22 @@ impl Checkers {
     /// Registers the key of an honest node that joins during the run.
     pub(crate) fn honest_key(&mut self, key: Key) {
         self.honest.insert(key);
+    }
+
+    /// Notes that a node starts with another disk, which may have fewer epochs.
+    pub(crate) fn forget_store(&mut self, node: usize) {
+        self.chain.forget(node);
+        self.attempted.remove(&node);
+    }
+
+    /// Returns whether a key has sent a vote in an epoch.
+    pub(crate) fn has_voted(&self, key: &Key, epoch: u64) -> bool {
+        self.signatures.has_voted(key, epoch)
+    }
+
+    /// Returns the certified cut of an epoch.
+    pub(crate) fn checkpoint(&self, epoch: u64) -> Option<(Epoch, CutId)> {
+        self.chain.id(epoch).map(|id| (Epoch::new(epoch), CutId::new(id)))
     }
 
     /// Returns the Byzantine stake and the total stake of an epoch's committee.

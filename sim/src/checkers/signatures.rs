@@ -35,6 +35,11 @@ pub struct Signatures {
 }
 
 impl Signatures {
+    pub(crate) fn has_voted(&self, signer: &Key, epoch: u64) -> bool {
+        let slots = self.votes.get(signer);
+        slots.is_some_and(|slots| slots.range((epoch, 0, 0)..(epoch + 1, 0, 0)).next().is_some())
+    }
+
     /// Returns whether this precommit was sent.
     pub(crate) fn precommitted(&self, signer: &Key, epoch: u64, round: u32, cut: &Key) -> bool {
         let votes = self.votes.get(signer);

@@ -6,7 +6,9 @@ use ganglion_types::internal::Rules;
 
 use super::RuleBug;
 use crate::genesis;
+use crate::operators::Epilogue;
 use crate::plan::Plan;
+use crate::strangers::attack_of;
 
 /// A predicate for the plans that can expose a bug.
 pub(super) type Needs = fn(&Plan) -> bool;
@@ -81,6 +83,26 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::DepartedReignCounted, "consensus/src/ledger/contest/mod.rs", skipped_shares),
     (RuleBug::OutageNotExcused, "consensus/src/ledger/contest/outage.rs", outages),
     (RuleBug::QueueOutlastsImmunity, "consensus/src/ledger/pruning.rs", Plan::has_long_queue),
+    (RuleBug::ImmunePruned, "consensus/src/ledger/pruning.rs", floods),
+    (RuleBug::PaidPrunedFreely, "consensus/src/ledger/pruning.rs", floods),
+    (RuleBug::ScarcityIgnored, "consensus/src/ledger/scarcity.rs", floods),
+    (RuleBug::DustReserved, "consensus/src/ledger/seats.rs", |plan| attack_of(plan) == Some("dust-validators")),
+    (RuleBug::UnbondingUnmerged, "consensus/src/ledger/growth.rs", |plan| attack_of(plan) == Some("delegations")),
+    (RuleBug::MergedEarly, "consensus/src/ledger/growth.rs", |plan| attack_of(plan) == Some("delegations")),
+    (RuleBug::OpeningFree, "consensus/src/ledger/growth.rs", |plan| attack_of(plan) == Some("accounts")),
+    (RuleBug::StaleApprovalsKept, "consensus/src/ledger/execute/revisions.rs", |plan| attack_of(plan) == Some("stale-approvals")),
+    (RuleBug::RichestFirst, "consensus/src/ledger/turns.rs", |plan| attack_of(plan) == Some("full-pool")),
+    (RuleBug::SwapEndsLead, "consensus/src/ledger/external.rs", |plan| attack_of(plan) == Some("followed-chain")),
+    (RuleBug::VoteCountedTwice, "consensus/src/ledger/revision.rs", |plan| attack_of(plan) == Some("followed-chain")),
+    (RuleBug::MoveDropsLog, "storage/src/signing.rs", incidents),
+    (RuleBug::OwnListMutes, "subnet/src/close/voting.rs", incidents),
+    (RuleBug::OwnVoteOverlooked, "subnet/src/close/voting.rs", incidents),
+    (RuleBug::WatermarkOverlooked, "storage/src/open.rs", incidents),
+    (RuleBug::ResumeIgnored, "subnet/src/close/voting.rs", incidents),
+    (RuleBug::SyncIgnoresCheckpoint, "subnet/src/catch_up/guard.rs", departures),
+    (RuleBug::SyncUncompared, "subnet/src/catch_up/guard.rs", departures),
+    (RuleBug::JumpIgnoresCheckpoint, "persist/src/snapshots/join/jump/mod.rs", departures),
+    (RuleBug::JumpUncompared, "persist/src/snapshots/join/jump/cross_check.rs", departures),
 ];
 
 /// Returns a bug's source file and its predicate for plans. A test fails if a bug has no entry.
@@ -91,6 +113,18 @@ pub(super) fn entry(bug: RuleBug) -> (&'static str, Needs) {
 
 const fn any(_: &Plan) -> bool {
     true
+}
+
+fn floods(plan: &Plan) -> bool {
+    attack_of(plan).is_some_and(|name| name.starts_with("flood"))
+}
+
+fn incidents(plan: &Plan) -> bool {
+    plan.epilogue() == Some(Epilogue::Incident)
+}
+
+fn departures(plan: &Plan) -> bool {
+    plan.epilogue() == Some(Epilogue::Departure)
 }
 
 fn tables(plan: &Plan) -> Extensions {

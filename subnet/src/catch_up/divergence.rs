@@ -76,6 +76,8 @@ pub struct Divergence {
     forks: BTreeMap<Epoch, Fork>,
     frozen: bool,
     inquiry: Option<Inquiry>,
+    /// A second cut up to this epoch is no fork, because the node's checkpoint decides it.
+    settled: Epoch,
 }
 
 /// A search for the first row that differs.
@@ -99,7 +101,12 @@ impl Divergence {
         let recent = last.map(|decided| Recent { decided, outcome: None, staged: None });
         let frozen = frozen || !forks.is_empty();
         let forks = forks.into_iter().map(|fork| (fork.first.0.epoch, fork)).collect();
-        Self { recent: recent.into_iter().collect(), forks, frozen, inquiry: None }
+        let recent = recent.into_iter().collect();
+        Self { recent, forks, frozen, inquiry: None, settled: Epoch::GENESIS }
+    }
+
+    pub(crate) const fn settle(&mut self, epoch: Epoch) {
+        self.settled = epoch;
     }
 
     pub(crate) fn decided(
@@ -377,7 +384,8 @@ impl Divergence {
         let held = self.recent.iter().find(|staged| staged.decided.cut.epoch == cut.epoch);
         let Some(held) = held.map(|staged| staged.decided.clone()) else { return };
         let id = cut.id();
-        if id == held.cut.id() || certificate.cut != id || cut.subnet != ctx.subnet() {
+        let is_other = id != held.cut.id() && cut.epoch > self.settled;
+        if !is_other || certificate.cut != id || cut.subnet != ctx.subnet() {
             return;
         }
         if verify_certificate(certificate, &ctx.subnet(), cut.epoch, &held.committee).is_ok() {
@@ -395,7 +403,7 @@ impl Divergence {
                 cut.subnet == ctx.subnet()
                     && verify_certificate(certificate, &ctx.subnet(), epoch, &committee).is_ok()
             });
-            if proven {
+            if proven && epoch > self.settled {
                 return self.freeze(ctx, fork);
             }
         }

@@ -2,5 +2,6 @@
 //! divergences.
 
 pub mod divergence;
+pub(crate) mod guard;
 pub(crate) mod signatures;
 pub mod sync;

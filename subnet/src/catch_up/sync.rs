@@ -8,6 +8,7 @@ use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Certificate, Cut, CutId, Epoch, EpochBundle, Hotkey, Item, proto};
 
 use super::divergence::Divergence;
+use super::guard::Guard;
 use super::signatures::{SignatureCache, fingerprint};
 use crate::context::{Context, RequestKind};
 use crate::effect::{Disagreement, Report, Stranded, SyncProgress, Timer};
@@ -37,6 +38,7 @@ pub struct Sync {
     /// The last reported gap, in which peers are ahead but none can serve the next epoch.
     stranded: Option<Stranded>,
     signatures: Option<Arc<dyn SignatureCache>>,
+    pub(crate) guard: Guard,
 }
 
 /// The range of epochs that a peer claims to have, and the peer's position in the sync queue.
@@ -252,7 +254,7 @@ impl Sync {
     fn fetch_epochs(&mut self, ctx: &mut Context, max: u32) {
         let own = ctx.state().epoch();
         let Some(peer) = self.next(ctx, own) else { return };
-        if !ctx.connected().contains(&peer) {
+        if !ctx.connected().contains(&peer) || !self.guard.may_fetch(ctx) {
             return;
         }
         self.fetching = Some(peer);

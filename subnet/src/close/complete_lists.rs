@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use ganglion_consensus::agreement::inclusion::List;
 use ganglion_types::injected::{self, Bug};
-use ganglion_types::{Digest, InclusionList, Item, ItemId, ListBody};
+use ganglion_types::{Digest, Hotkey, InclusionList, Item, ItemId, ListBody};
 
 use super::Close;
 
@@ -48,12 +48,21 @@ impl Close {
         }
     }
 
-    /// Returns each member's first inclusion list, if both its header and its body have arrived.
+    /// Returns one inclusion list per member whose header and body have both arrived: its first,
+    /// or else its second. The body of the first may have been lost with the member's disk.
     pub(super) fn complete(&self) -> Vec<List> {
         if injected::is(Bug::MemberCitedTwice) {
             return self.joined.values().cloned().collect();
         }
-        self.first.values().filter_map(|id| self.joined(id)).cloned().collect()
+        let second_of = |member: &Hotkey| {
+            let mut complete = self.second.iter().filter_map(|id| self.joined(id));
+            complete.find(|list| list.header().signer == *member)
+        };
+        let first = self.first.iter();
+        first
+            .filter_map(|(member, id)| self.joined(id).or_else(|| second_of(member)))
+            .cloned()
+            .collect()
     }
 
     /// Returns an inclusion list with its body, or `None` if either part is missing or they do not
@@ -65,7 +74,7 @@ impl Close {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_types::{Body, Epoch, Hotkey, SubnetId, sign};
+    use ganglion_types::{Body, Epoch, SubnetId, sign};
 
     use super::*;
     use crate::close::voting::Recovered;

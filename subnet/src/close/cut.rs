@@ -37,6 +37,13 @@ impl Close {
     /// builds a new cut once all required items have arrived.
     pub(crate) fn build_cut(&mut self, ctx: &mut Context, pool: &Pool) -> Option<(Round, Cut)> {
         let round = self.build?;
+        if let Some(cut) = self.earlier.proposals.get(&round).cloned() {
+            // This node must be able to execute the cut, or it could not decide the epoch.
+            if self.items(pool, &cut.items).is_some() {
+                self.build = None;
+                return Some((round, cut));
+            }
+        }
         if let Some(cut) = self.supported_cut(ctx, pool) {
             self.build = None;
             return Some((round, cut));

@@ -4,7 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ganglion_consensus::agreement::{
-    Engine, EngineConfig, EngineError, EpochStart, Output, Received, Timeouts, Timer as EngineTimer,
+    Decision, Engine, EngineConfig, EngineError, EpochStart, Output, Received, Timeouts,
+    Timer as EngineTimer,
 };
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{AgreementMessage, Digest, Hotkey};
@@ -25,6 +26,15 @@ impl Close {
     /// Drops the engine, and returns whether there was one.
     pub(crate) fn stop_engine(&mut self) -> bool {
         self.engine.take().is_some()
+    }
+
+    /// Keeps a decision that may not be stored before the host has compared its sources.
+    pub(crate) fn hold_decision(&mut self, decision: Decision) {
+        self.held_decision = Some(decision);
+    }
+
+    pub(crate) const fn take_held_decision(&mut self) -> Option<Decision> {
+        self.held_decision.take()
     }
 
     pub(crate) const fn end_grace(&mut self) {

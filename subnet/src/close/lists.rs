@@ -6,7 +6,7 @@ use std::sync::Arc;
 use ganglion_consensus::agreement::{Step, Watermark, inclusion};
 use ganglion_consensus::ledger::select;
 use ganglion_types::injected::{self, Bug};
-use ganglion_types::{AgreementMessage, Body, InclusionList, Item, ItemId, ListBody};
+use ganglion_types::{AgreementMessage, Body, Hotkey, InclusionList, Item, ItemId, ListBody};
 
 use super::persistence::list_record;
 use super::voting::SlashingProtection;
@@ -22,7 +22,8 @@ impl Close {
         self.own_list
     }
 
-    /// Signs, logs and broadcasts this node's list, if it is a member that may sign and has none.
+    /// Logs and broadcasts this node's list, if it is a member that may sign and has none. A list
+    /// that peers show of its key is used again if possible.
     pub(crate) fn sign_list(
         &mut self,
         ctx: &mut Context,
@@ -34,18 +35,11 @@ impl Close {
         if !signing.may_sign(ctx) || self.own_list {
             return;
         }
-        let held: Vec<Item> = pool.iter().cloned().collect();
-        let Some(body) = ListBody::new(select(ctx.state(), &held)) else { return };
-        let list = InclusionList {
-            signer: me,
-            epoch: ctx.closing(),
-            time: ctx.now().wall,
-            body: body.digest(),
-            count: u32::try_from(body.ids().len()).unwrap_or(u32::MAX),
+        let Some((item, body)) = self.reusable_list(pool).or_else(|| new_list(ctx, pool, me))
+        else {
+            return;
         };
-        let Some(key) = ctx.key() else { return };
-        let item = Item::sign(ctx.subnet(), Body::InclusionList(list), key);
-        for id in body.ids() {
+        for id in self.earlier.lists.clone().iter().chain(body.ids()) {
             self.keep_item(ctx, pool, signing, id);
         }
         ctx.send(Effect::Log(list_record(&item, &body)));
@@ -64,7 +58,13 @@ impl Close {
         body: ListBody,
     ) {
         self.own_list = true;
-        self.take_list(ctx, &item);
+        self.store_list(ctx, &item, true);
+        // An earlier list of this key may name items that are lost, so it must not count here.
+        if let Body::InclusionList(list) = item.body()
+            && self.first.insert(list.signer, item.id()) != Some(item.id())
+        {
+            self.demanded = None;
+        }
         self.store_body(body);
         self.broadcast(ctx, reconciliation, AgreementMessage::List(item));
     }
@@ -123,6 +123,19 @@ impl Close {
         self.demanded = Some(Arc::clone(&listed));
         listed
     }
+}
+
+fn new_list(ctx: &Context, pool: &Pool, me: Hotkey) -> Option<(Item, ListBody)> {
+    let held: Vec<Item> = pool.iter().cloned().collect();
+    let body = ListBody::new(select(ctx.state(), &held))?;
+    let list = InclusionList {
+        signer: me,
+        epoch: ctx.closing(),
+        time: ctx.now().wall,
+        body: body.digest(),
+        count: u32::try_from(body.ids().len()).unwrap_or(u32::MAX),
+    };
+    Some((ctx.signed(Body::InclusionList(list))?, body))
 }
 
 /// Returns the watermark for signing an inclusion list, which records that this node has begun

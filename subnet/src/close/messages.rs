@@ -9,8 +9,7 @@ use ganglion_consensus::certificate::{verify_polka, verify_round_certificate};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{
-    AgreementMessage, Canonical as _, Digest, Evidence, Hotkey, Item, Kind, Proposal, VoteType,
-    proto,
+    AgreementMessage, Canonical as _, Digest, Evidence, Hotkey, Kind, Proposal, VoteType, proto,
 };
 
 use super::voting::SlashingProtection;
@@ -117,18 +116,23 @@ impl Close {
         turn == Some(&proposal.signer)
     }
 
-    /// Detects a second process using this node's key: a list signed with that key must come from
-    /// this process or its predecessor.
-    pub(crate) fn check_duplicate_signer(
-        &self,
+    /// Checks a verified message for a signature of this node's key that neither this process nor
+    /// the recovered log accounts for.
+    pub(crate) fn check_own_key(
+        &mut self,
         ctx: &mut Context,
         signing: &mut SlashingProtection,
-        list: &Item,
+        message: &AgreementMessage,
         digest: &Digest,
     ) {
-        let own = ctx.me().as_ref().is_some_and(|me| me.as_bytes() == list.body().signer());
-        if own && !self.gossiped.contains(digest) {
-            signing.own_key_seen(ctx, self.epoch, self.has_recovered_log());
+        let is_certificate =
+            matches!(message, AgreementMessage::Polka(_) | AgreementMessage::RoundCertificate(_));
+        // While this node signs, certificates contain its new votes.
+        if self.gossiped.contains(digest) || (is_certificate && signing.may_sign(ctx)) {
+            return;
+        }
+        if let Some(unlogged) = self.note_unlogged(ctx, message) {
+            signing.own_key_seen(ctx, unlogged);
         }
     }
 

@@ -11,19 +11,22 @@ mod cut;
 mod engine;
 pub mod evidence;
 mod lists;
+pub(crate) mod marks;
 mod message_buffer;
 mod messages;
+mod own_key;
 mod persistence;
 pub mod progress;
 mod rounds;
 mod transfer;
 pub mod voting;
 
+use std::cmp::Ordering;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use ganglion_consensus::agreement::Engine;
 use ganglion_consensus::agreement::inclusion::List;
+use ganglion_consensus::agreement::{Decision, Engine};
 use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::ledger::Executed;
 use ganglion_types::{
@@ -32,6 +35,7 @@ use ganglion_types::{
 };
 
 use self::message_buffer::{MessageBuffer, proposes};
+use self::own_key::Earlier;
 use self::voting::Recovered;
 use crate::context::Context;
 use crate::exchange::fetch::Fetch;
@@ -79,6 +83,7 @@ pub struct Close {
     ask_decision_at: Option<u64>,
     grace: Grace,
     engine: Option<Engine>,
+    held_decision: Option<Decision>,
     /// This height's messages, including this node's own. They are replayed to an engine that
     /// starts late or restarts, and served to peers that lack them.
     messages_seen: MessageBuffer,
@@ -91,6 +96,9 @@ pub struct Close {
     /// The lists, bodies and items that are referenced but missing.
     fetch: Fetch,
     recovered_log: Vec<Vec<u8>>,
+    /// The recovered log of a later height, which this node has yet to reach.
+    later_log: Option<(Epoch, Vec<Vec<u8>>)>,
+    earlier: Earlier,
     /// Digests of the items, lists and bodies that are already in the agreement log.
     logged: BTreeSet<Digest>,
 }
@@ -106,9 +114,14 @@ impl Close {
     /// Creates the state for a height, taking over the recovered log if it belongs to that height.
     #[must_use]
     pub fn new(epoch: Epoch, recovered: &mut Recovered) -> Self {
-        let ours = recovered.signed == Some(epoch);
+        let logged = recovered.signed.unwrap_or(epoch);
         // Move the log instead of cloning it: after many rounds it is large.
-        let recovered_log = recovered.log.as_mut().filter(|_| ours).map(std::mem::take);
+        let log = recovered.log.as_mut().map(std::mem::take).unwrap_or_default();
+        let (recovered_log, later_log) = match logged.cmp(&epoch) {
+            Ordering::Less => (Vec::new(), None),
+            Ordering::Equal => (log, None),
+            Ordering::Greater => (Vec::new(), Some((logged, log))),
+        };
         Self {
             epoch,
             lists: BTreeMap::new(),
@@ -126,6 +139,7 @@ impl Close {
             ask_decision_at: None,
             grace: Grace::Unset,
             engine: None,
+            held_decision: None,
             messages_seen: MessageBuffer::default(),
             gossiped: BTreeSet::new(),
             to_resend: Vec::new(),
@@ -133,7 +147,9 @@ impl Close {
             judging: Vec::new(),
             executed: BTreeMap::new(),
             fetch: Fetch::default(),
-            recovered_log: recovered_log.unwrap_or_default(),
+            recovered_log,
+            later_log,
+            earlier: Earlier::default(),
             logged: BTreeSet::new(),
         }
     }
@@ -141,7 +157,9 @@ impl Close {
     /// Drops the state of the decided height, and starts that of `epoch`.
     pub(crate) fn advance(&mut self, epoch: Epoch) {
         let previous_bodies = std::mem::take(&mut self.bodies);
-        *self = Self { previous_bodies, ..Self::new(epoch, &mut Recovered::default()) };
+        let (signed, log) = self.later_log.take().unzip();
+        let mut recovered = Recovered { signed, log, ..Recovered::default() };
+        *self = Self { previous_bodies, ..Self::new(epoch, &mut recovered) };
     }
 
     /// Returns the stake of the members whose inclusion lists have arrived.

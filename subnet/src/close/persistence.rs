@@ -8,6 +8,7 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_consensus::internal::logged_signature;
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::{Canonical as _, Cut, Digest, Item, ItemId, Kind, ListBody, limits};
 
@@ -81,13 +82,22 @@ impl Close {
         let log = std::mem::take(&mut self.recovered_log);
         for entry in &log {
             match entry.split_first() {
+                Some((&RECORD_ENGINE, record)) => {
+                    let signature = ctx.me().and_then(|me| logged_signature(record, &me));
+                    self.earlier.logged.extend(signature);
+                }
+                Some((&RECORD_LIST, record)) => {
+                    let list = read_list_record(record).map(|(item, _)| item.id());
+                    self.earlier.logged_lists.extend(list);
+                }
                 Some((&ITEM, bytes)) => {
                     let Ok(item) = Item::from_bytes(bytes, limits::REGISTRY_ITEM_BYTES) else {
                         continue;
                     };
                     self.logged.insert(Digest::new(*item.id().as_bytes()));
                     if item.kind() == Kind::InclusionList {
-                        // The list was logged because a cut that this node voted for cites it.
+                        // A cut that this node voted for cites the list, or it replaced the list.
+                        self.earlier.logged_lists.insert(item.id());
                         self.store_list(ctx, &item, true);
                     } else {
                         self.take_wanted(ctx, pool, item);
@@ -112,6 +122,8 @@ impl Close {
         ctx: &mut Context,
         reconciliation: &mut Differences,
     ) -> Option<Vec<Vec<u8>>> {
+        // Signing at this height replaces the log of any later one.
+        self.later_log = None;
         let log = std::mem::take(&mut self.recovered_log);
         let mut records = Vec::new();
         for entry in log {

@@ -5,13 +5,15 @@
 //! open height is present and intact, or after listening for its own key for one epoch length.
 //!
 //! ```text
-//! log of the open height:  intact ► Probing   none ► Listening   torn ► Mute   no watermark ► MuteOneEpoch
+//! log of the open height:  intact ► Probing   lost ► Listening   lost after a vote ► Mute
 //!
 //! Probing             ── no peer is ahead ────────────────────────► Active
 //! Probing, Active     ── fetches epochs it did not witness ───────► Listening
-//! Listening           ── one epoch length without its own key ────► Active
-//! Listening           ── sees its key at a height without a log ──► Mute
-//! Mute, MuteOneEpoch  ── that epoch has passed ───────────────────► Listening
+//! Probing, Listening  ── sees an unlogged list of its key ────────► Listening
+//! Probing, Listening  ── sees an unlogged vote or proposal ───────► Mute
+//! Listening           ── one epoch length without either ─────────► Active
+//! Mute                ── that epoch passes, or is resumed ────────► Listening
+//! Mute                ── reaches the epoch of an imported log ────► Probing
 //! ```
 //!
 //! The log of a height is created only once this node may sign there, not while it listens for
@@ -21,7 +23,9 @@
 //! Listening is the only protection against a copied or rolled-back disk.
 
 use ganglion_types::Epoch;
+use ganglion_types::injected::{self, RuleBug};
 
+use super::marks::{LOCAL_VOTED, epoch_mark};
 use crate::context::Context;
 use crate::effect::{Effect, Halt, Report, Timer};
 
@@ -32,7 +36,7 @@ pub struct Recovered {
     /// damaged.
     pub signed: Option<Epoch>,
     /// The entries of the agreement log at the watermark's height; `None` unless the log contains
-    /// everything that was signed there.
+    /// everything that was signed there. Without a watermark, those of the open height's log.
     pub log: Option<Vec<Vec<u8>>>,
     /// Item sequence numbers below this value may have been used.
     pub seq_reserved: u64,
@@ -57,7 +61,7 @@ pub enum Voting {
     },
     /// The node signs nothing up to and including this height.
     Mute(Epoch),
-    /// The node signs nothing until it has observed one epoch from start to end.
+    /// No longer entered: a node without a watermark listens instead.
     MuteOneEpoch {
         /// The first epoch observed from its start; `None` until that epoch begins.
         whole: Option<Epoch>,
@@ -100,11 +104,28 @@ impl Voting {
             Self::Idle(_) => "starting",
             Self::Probing => "asking peers how far they are",
             Self::Listening { .. } => "listening for its own key for one epoch",
-            Self::Mute(_) => "mute: its record of what it signed at this height is damaged or lost",
+            Self::Mute(_) => {
+                "mute: its key may have voted in this epoch, and the record of that is lost. It \
+                 signs again once the others close the epoch. If they cannot, run `ganglion keys \
+                 history resume`"
+            }
             Self::MuteOneEpoch { .. } => "mute for one whole epoch: its signing record is gone",
             Self::Active => "signing",
         }
     }
+}
+
+/// The reason why a node is mute while it is behind the epoch in which its key last signed.
+const BEHIND_RECORD: &str = "mute until it has synced to the epoch in which its key last signed. \
+    If no node or backup has those epochs, run `ganglion keys history resume`";
+
+/// A message of the open height that is signed with this node's key, but not in its log.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Unlogged {
+    /// An inclusion list. A second one is no offence.
+    List,
+    /// A vote or a proposal.
+    Vote,
 }
 
 /// Decides whether this process may sign, and when the log of a height is started.
@@ -114,11 +135,54 @@ pub(crate) struct SlashingProtection {
     /// Until this time on the monotonic clock, fetching an epoch that this node did not witness
     /// means that its key may have signed elsewhere.
     unsure_until: u64,
+    /// The epoch of an intact log that this node has yet to reach, as after an import.
+    later_log: Option<Epoch>,
+    /// The last epoch in which a previous process may have signed without a record here.
+    unrecorded_through: Epoch,
+    /// The epoch in which the operator accepts the risk of contradicting a lost record.
+    resumed: Option<Epoch>,
 }
 
 impl SlashingProtection {
     pub(crate) fn new(recovered: Recovered, closing: Epoch) -> Self {
-        Self { voting: Voting::new(recovered, closing), unsure_until: 0 }
+        let has_log = recovered.log.is_some();
+        let later_log = recovered.signed.filter(|signed| has_log && *signed > closing);
+        let unrecorded_through = match recovered.signed {
+            Some(signed) if !has_log => signed.next(),
+            _ => Epoch::GENESIS,
+        };
+        let voting = Voting::new(recovered, closing);
+        Self { voting, unsure_until: 0, later_log, unrecorded_through, resumed: None }
+    }
+
+    /// Restores the knowledge that peers showed an unlogged vote of this key in the open epoch.
+    pub(crate) fn restore_unlogged_vote(&mut self, epoch: Epoch) {
+        let is_mute_longer = matches!(self.voting, Voting::Idle(Start::Torn(last)) if last > epoch);
+        if !is_mute_longer && self.later_log.is_none() {
+            self.voting = Voting::Idle(Start::Torn(epoch));
+        }
+    }
+
+    /// Lets this node sign in `epoch` although its record of that epoch is lost.
+    pub(crate) fn resume(&mut self, ctx: &mut Context, epoch: Epoch) {
+        if injected::has(RuleBug::ResumeIgnored) {
+            return;
+        }
+        self.resumed = Some(epoch);
+        if self.is_resumed(ctx) && matches!(self.voting, Voting::Mute(_)) {
+            self.listen(ctx, true);
+            // It has listened while it was mute.
+            ctx.set_timer(Timer::Listen, ctx.now().mono.saturating_add(probe_time(ctx)));
+        }
+    }
+
+    fn is_resumed(&self, ctx: &Context) -> bool {
+        self.resumed == Some(ctx.closing())
+    }
+
+    /// Returns whether only the operator, or the end of the open epoch, lets this node sign again.
+    pub(crate) const fn is_mute(&self) -> bool {
+        matches!(self.voting, Voting::Mute(_))
     }
 
     /// Returns whether this node has a key and may sign with it now.
@@ -143,20 +207,32 @@ impl SlashingProtection {
         self.unsure_until = if late { u64::MAX } else { one_epoch_later(ctx) };
         let Voting::Idle(start) = self.voting.clone() else { return };
         match start {
-            Start::Unknown => self.set_voting(ctx, Voting::MuteOneEpoch { whole: None }),
-            Start::Torn(epoch) => self.set_voting(ctx, Voting::Mute(epoch)),
+            Start::Whole if self.later_log.is_some() => self.mute_through(ctx, ctx.closing()),
+            Start::Torn(epoch) => self.mute_through(ctx, epoch),
+            Start::Unknown if ctx.is_validator() => self.listen(ctx, true),
             Start::Unlogged if ctx.is_validator() && (late || !first) => self.listen(ctx, true),
-            Start::Whole if ctx.is_validator() && !first => {
-                ctx.set_timer(Timer::Listen, ctx.now().mono.saturating_add(probe_time(ctx)));
-                self.set_voting(ctx, Voting::Probing);
-            }
-            Start::Unlogged | Start::Whole => self.begin_signing(ctx),
+            Start::Whole if ctx.is_validator() && !first => self.probe(ctx),
+            Start::Unknown | Start::Unlogged | Start::Whole => self.begin_signing(ctx),
+        }
+    }
+
+    fn probe(&mut self, ctx: &mut Context) {
+        ctx.set_timer(Timer::Listen, ctx.now().mono.saturating_add(probe_time(ctx)));
+        self.set_voting(ctx, Voting::Probing);
+    }
+
+    fn mute_through(&mut self, ctx: &mut Context, epoch: Epoch) {
+        if self.is_resumed(ctx) {
+            self.listen(ctx, true);
+        } else {
+            self.set_voting(ctx, Voting::Mute(epoch));
         }
     }
 
     /// Starts the open height's log and enables signing, so that everything signed from now on is
     /// logged.
     pub(crate) fn begin_signing(&mut self, ctx: &mut Context) {
+        self.later_log = None;
         ctx.send(Effect::ResetLog(ctx.closing()));
         self.set_voting(ctx, Voting::Active);
     }
@@ -164,7 +240,10 @@ impl SlashingProtection {
     fn set_voting(&mut self, ctx: &mut Context, voting: Voting) {
         self.voting = voting;
         let active = self.may_sign(ctx);
-        let reason = self.voting.reason();
+        let reason = match self.voting {
+            Voting::Mute(last) if last > ctx.closing() || self.later_log.is_some() => BEHIND_RECORD,
+            _ => self.voting.reason(),
+        };
         ctx.report(Report::Voting { active, reason });
     }
 
@@ -191,13 +270,18 @@ impl SlashingProtection {
         } else if ctx.witnessed_last_close() {
             self.unsure_until = self.unsure_until.min(one_epoch_later(ctx));
         }
+        if self.later_log == Some(closing) {
+            // The log has all that the key signed, as after a restart.
+            self.later_log = None;
+            return self.probe(ctx);
+        }
         match self.voting {
-            Voting::Mute(height) if closing > height => self.listen(ctx, unwitnessed),
-            Voting::MuteOneEpoch { whole: None } => {
-                self.voting = Voting::MuteOneEpoch { whole: Some(closing) };
+            _ if self.later_log.is_some() => self.mute_through(ctx, closing),
+            Voting::Mute(height) if closing > height => {
+                self.listen(ctx, unwitnessed || closing <= self.unrecorded_through);
             }
-            Voting::MuteOneEpoch { whole: Some(whole) } if closing > whole => {
-                self.listen(ctx, unwitnessed)
+            Voting::Mute(height) if closing == height || self.is_resumed(ctx) => {
+                self.mute_through(ctx, height);
             }
             // The node is no longer a validator. It must be able to sign, as it may register again.
             Voting::Probing | Voting::Listening { .. } if !ctx.is_validator() => {
@@ -224,28 +308,33 @@ impl SlashingProtection {
         }
     }
 
-    /// Handles a message for the open height that is signed with this node's key but was not
-    /// created by this process. Halts unless a previous process can have signed it.
+    /// Handles a message of the open height that is signed with this node's key but is not in its
+    /// log. Halts unless a previous process can have signed it.
     ///
-    /// Messages of the previous process may still be in transit. They may be the only remaining
-    /// trace of it, if its data directory was lost or the key was on another machine.
-    pub(crate) fn own_key_seen(
-        &mut self,
-        ctx: &mut Context,
-        epoch: Epoch,
-        has_recovered_log: bool,
-    ) {
-        if self.may_have_signed_unrecorded() {
-            return self.set_voting(ctx, Voting::Mute(epoch));
+    /// Messages of the previous process may be the only remaining trace of it, if its data
+    /// directory was lost or rolled back, or the key was on another machine.
+    pub(crate) fn own_key_seen(&mut self, ctx: &mut Context, message: Unlogged) {
+        let epoch = ctx.closing();
+        if self.is_resumed(ctx) {
+            return;
         }
-        let may_be_ours = match self.voting {
-            Voting::Active => false,
-            Voting::Probing | Voting::Listening { .. } => has_recovered_log,
-            Voting::Mute(height) => epoch <= height,
-            Voting::MuteOneEpoch { .. } | Voting::Idle(_) => true,
-        };
-        if !may_be_ours {
-            ctx.halt(Halt::Twin { epoch });
+        match self.voting {
+            Voting::Active | Voting::Listening { unsure: false } => ctx.halt(Halt::Twin { epoch }),
+            Voting::Probing | Voting::Listening { unsure: true } => {
+                let mut may_resume = message == Unlogged::List;
+                may_resume &= !injected::has(RuleBug::OwnListMutes);
+                may_resume |= injected::has(RuleBug::OwnVoteOverlooked);
+                if may_resume {
+                    // A second process with this key would vote soon after its list.
+                    return self.listen(ctx, true);
+                }
+                // The peer that showed the vote may be gone after a restart.
+                if let Some(me) = ctx.me() {
+                    ctx.send(Effect::SaveLocal { key: LOCAL_VOTED, value: epoch_mark(&me, epoch) });
+                }
+                self.set_voting(ctx, Voting::Mute(epoch));
+            }
+            Voting::Mute(_) | Voting::MuteOneEpoch { .. } | Voting::Idle(_) => {}
         }
     }
 }

@@ -1,6 +1,4 @@
-//! Checks arriving items against the state, cheapest check first, and buffers early messages.
-
-use std::collections::VecDeque;
+//! Checks arriving items against the state, cheapest check first.
 
 use ganglion_consensus::ledger::admissible;
 use ganglion_types::{Body, Canonical as _, EpochBundle, Hotkey, Item, Role, proto};
@@ -8,54 +6,22 @@ use ganglion_types::{Body, Canonical as _, EpochBundle, Hotkey, Item, Role, prot
 use super::intake::{self, PeerRates, Rejection};
 use super::pool::Pool;
 use crate::context::Context;
-use crate::input::{Channel, GossipToken};
 use crate::round::tasks::Round;
-
-/// A message for the next epoch, buffered until the current epoch is decided.
-#[derive(Debug)]
-pub(crate) struct EarlyMessage {
-    pub(crate) from: Hotkey,
-    pub(crate) token: GossipToken,
-    pub(crate) channel: Channel,
-    pub(crate) bytes: Vec<u8>,
-}
-
-/// Maximum number of buffered messages for the next epoch.
-const EARLY_MESSAGES: usize = 1_024;
-/// Maximum total size of the buffered messages for the next epoch.
-const EARLY_BYTES: usize = 8 * 1024 * 1024;
 
 /// Admission control for incoming items and messages.
 #[derive(Debug, Default)]
 pub(crate) struct Inbox {
-    early: VecDeque<EarlyMessage>,
-    early_bytes: usize,
     /// Per-peer rate limits on incoming messages.
     rates: PeerRates,
+    /// The same for items that anyone can sign, so that a relayed flood of them displaces no vote.
+    permissionless_rates: PeerRates,
 }
 
 impl Inbox {
-    /// Buffers a message for the next epoch and defers its verdict. Returns false if the buffer is
-    /// full.
-    pub(crate) fn keep_early(&mut self, message: EarlyMessage) -> bool {
-        let size = self.early_bytes.saturating_add(message.bytes.len());
-        if self.early.len() >= EARLY_MESSAGES || size > EARLY_BYTES {
-            return false;
-        }
-        self.early_bytes = size;
-        self.early.push_back(message);
-        true
-    }
-
-    /// Takes the buffered messages, in order of arrival.
-    pub(crate) fn take_early(&mut self) -> VecDeque<EarlyMessage> {
-        self.early_bytes = 0;
-        std::mem::take(&mut self.early)
-    }
-
     /// Forgets the rate limit of a disconnected peer.
     pub(crate) fn forget(&mut self, peer: &Hotkey) {
         self.rates.forget(peer);
+        self.permissionless_rates.forget(peer);
     }
 
     /// Counts one message against a peer's rate limit. Returns false if the limit is exceeded.
@@ -78,14 +44,18 @@ impl Inbox {
         check_epoch(ctx, item)?;
         check_signer(ctx, item)?;
         check_capacity(pool, round, item)?;
-        if let Some(peer) = from
-            && !self.peer_rate(ctx, peer)
-        {
+        let is_permissionless = matches!(item.body(), Body::RegistryOp(_) | Body::Evidence(_));
+        let rates =
+            if is_permissionless { &mut self.permissionless_rates } else { &mut self.rates };
+        if from.is_some_and(|peer| !rates.take(peer, ctx.now().mono)) {
             return Err(Rejection::PeerRate);
         }
-        let is_permissionless = matches!(item.body(), Body::RegistryOp(_) | Body::Evidence(_));
         if is_permissionless {
             check_admissible(ctx, pool, item)?;
+            // An item without a chance must not cost a signature check, as it can be sent for free.
+            if pool.is_full(item) && pool.displaced_by(item, ctx.state()).is_none() {
+                return Err(Rejection::Full);
+            }
         }
         if !ctx.verify(item) {
             return Err(Rejection::BadSignature);

@@ -2,6 +2,7 @@
 //! pools when gossip has lost messages.
 
 pub(crate) mod arrival;
+pub(crate) mod early;
 pub mod fetch;
 pub mod intake;
 pub mod pool;

@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_consensus::internal::Turns;
 use ganglion_consensus::ledger::{Priority, State, admissible};
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{
     Body, Coldkey, Digest, Epoch, Evidence, Hotkey, Item, ItemId, Kind, Operation, Rao, RegistryOp,
     limits,
@@ -30,6 +32,12 @@ pub struct Pool {
     parts: BTreeMap<Part, usize>,
     /// Balances and stakes for ranking items, loaded when a ranked part first becomes full.
     holdings: Option<Holdings>,
+    /// The nonces and ids of each account's operations.
+    queues: BTreeMap<Coldkey, BTreeSet<(u64, ItemId)>>,
+    /// The operations that were submitted to this node.
+    submitted: BTreeSet<ItemId>,
+    /// The item of each full part that is evicted next, until the pool changes.
+    weakest: BTreeMap<Part, (Rank, ItemId)>,
     /// For each hotkey, the first epoch whose offences can be slashed. Loaded when evidence first
     /// arrives.
     answering: Option<BTreeMap<Hotkey, Epoch>>,
@@ -53,7 +61,7 @@ pub enum Part {
     Registrations,
     /// Other operations of hotkeys, which inclusion lists rank by the stake on the hotkey.
     Tenancies,
-    /// Operations of accounts, which inclusion lists rank by the account's holdings.
+    /// Operations of accounts, which take turns as in inclusion lists.
     Operations,
 }
 
@@ -176,25 +184,69 @@ impl Pool {
             }
             let part = self.parts.entry(Part::of(&item)).or_insert(0);
             *part = part.saturating_add(1);
+            if let Some(account) = account_of(&item) {
+                self.queues.entry(account).or_default().insert((nonce(&item), item.id()));
+            }
+            self.weakest.clear();
             self.items.insert(item.id(), item);
         }
     }
 
     /// If the item's part is ranked and full, evicts the lowest-ranked entry, provided that `item`
-    /// ranks higher. The ranking, by stake or holdings, is the one that inclusion lists use.
-    /// Without eviction, many nearly empty accounts could keep all others out of the pool.
+    /// ranks higher. The ranking is the one that inclusion lists use. Without eviction, many nearly
+    /// empty accounts could keep all others out of the pool.
     pub fn evict_for(&mut self, item: &Item, state: &State) {
+        if let Some(id) = self.displaced_by(item, state) {
+            self.remove(&id);
+        }
+    }
+
+    /// The item that `item` would evict, if its part is ranked and full.
+    pub(crate) fn displaced_by(&mut self, item: &Item, state: &State) -> Option<ItemId> {
         let part = Part::of(item);
         if !self.is_full(item) || !part.is_ranked() {
-            return;
+            return None;
         }
-        let holdings = self.holdings.get_or_insert_with(|| Holdings::of(state));
-        let waiting = self.items.iter().filter(|(_, item)| Part::of(item) == part);
-        let last =
-            waiting.min_by_key(|(id, item)| (holdings.rank(item), Reverse((nonce(item), **id))));
-        let last = last.filter(|(_, last)| holdings.rank(item) > holdings.rank(last));
-        if let Some(id) = last.map(|(id, _)| *id) {
-            self.remove(&id);
+        let mut holdings = self.holdings.take().unwrap_or_else(|| Holdings::of(state));
+        let weakest = self.weakest.get(&part).copied().or_else(|| {
+            let waiting = self.items.iter().filter(|(_, item)| Part::of(item) == part);
+            let ranked =
+                waiting.map(|(id, item)| (self.rank(item, &mut holdings), nonce(item), *id));
+            let last = ranked.min_by_key(|(rank, nonce, id)| (*rank, Reverse((*nonce, *id))));
+            last.map(|(rank, _, id)| (rank, id))
+        });
+        let mut rank = self.rank(item, &mut holdings);
+        self.holdings = Some(holdings);
+        let (lowest, id) = weakest?;
+        self.weakest.insert(part, (lowest, id));
+        // A replacement must be clearly ahead. Otherwise accounts that arrive in rising order would
+        // each be accepted and forwarded.
+        rank.turn /= 2;
+        (rank > lowest).then_some(id)
+    }
+
+    /// Makes an operation that is submitted to this node outrank its equals from peers, so that it
+    /// stays here until it gets a turn.
+    pub(crate) fn favour(&mut self, id: ItemId) {
+        let items = &self.items;
+        self.submitted.retain(|id| items.contains_key(id));
+        self.submitted.insert(id);
+        self.weakest.clear();
+    }
+
+    fn rank(&self, item: &Item, holdings: &mut Holdings) -> Rank {
+        let Some(account) = account_of(item) else { return holdings.rank_by_stake(item) };
+        let earlier = |queue: &BTreeSet<_>| queue.range(..(nonce(item), item.id())).count();
+        let mut position = self.queues.get(&account).map_or(0, earlier);
+        if injected::has(RuleBug::RichestFirst) {
+            position = 0;
+        }
+        let Holdings { turns, drawn, .. } = holdings;
+        Rank {
+            position: Reverse(position),
+            is_submitted: self.submitted.contains(&item.id()),
+            turn: *drawn.entry(account).or_insert_with(|| turns.priority(&account)),
+            ..Rank::default()
         }
     }
 
@@ -214,6 +266,10 @@ impl Pool {
             self.held.entry(holder).and_modify(lower);
         }
         self.parts.entry(Part::of(&item)).and_modify(lower);
+        if let Some(queue) = account_of(&item).and_then(|account| self.queues.get_mut(&account)) {
+            queue.remove(&(nonce(&item), *id));
+        }
+        self.weakest.clear();
     }
 
     /// Returns the item with this id.
@@ -238,6 +294,8 @@ impl Pool {
         let items = std::mem::take(&mut self.items);
         self.held.clear();
         self.parts.clear();
+        self.queues.clear();
+        self.weakest.clear();
         self.holdings = None;
         self.answering = None;
         for (id, item) in items {
@@ -251,16 +309,27 @@ impl Pool {
 /// The balances and stakes by which signers and offenders are ranked.
 #[derive(Clone, Debug)]
 struct Holdings {
-    accounts: BTreeMap<Coldkey, Rao>,
+    turns: Turns,
+    /// The priorities that have been drawn from `turns`.
+    drawn: BTreeMap<Coldkey, u128>,
     at_stake: BTreeMap<Hotkey, Rao>,
     standings: BTreeMap<Hotkey, Priority>,
     members: BTreeSet<Hotkey>,
 }
 
-/// An item's eviction rank; the lowest is evicted first. The flag marks slashing evidence and
-/// committee members' heartbeats. The priority is the stake or holdings of the signer or offender,
-/// with a tie-breaker.
-type Rank = (bool, Priority);
+/// An item's eviction rank, compared field by field; the lowest is evicted first.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+struct Rank {
+    /// Set for slashing evidence and committee members' heartbeats.
+    is_urgent: bool,
+    /// The stake of the signing hotkey or the offender, with a tie-breaker.
+    stake: Priority,
+    /// The number of the account's operations before this one.
+    position: Reverse<usize>,
+    is_submitted: bool,
+    /// The account's priority in this epoch's lottery.
+    turn: u128,
+}
 
 impl Holdings {
     fn of(state: &State) -> Self {
@@ -271,16 +340,15 @@ impl Holdings {
             standings.extend(priority.map(|priority| (*hotkey, priority)));
         }
         let members = state.committee().into_iter().map(|member| member.hotkey).collect();
-        Self { accounts: state.holdings(), at_stake, standings, members }
+        Self { turns: Turns::of(state), drawn: BTreeMap::new(), at_stake, standings, members }
     }
 
-    fn rank(&self, item: &Item) -> Rank {
+    fn rank_by_stake(&self, item: &Item) -> Rank {
         let signer = *item.body().signer();
         let by_key =
             |held: Option<&Rao>| (held.copied().unwrap_or_default(), Reverse(Digest::new(signer)));
         let hotkey = Hotkey::new(signer);
-        let priority = match Part::of(item) {
-            Part::Operations => by_key(self.accounts.get(&Coldkey::new(signer))),
+        let stake = match Part::of(item) {
             Part::Tenancies => {
                 let known = |(_, _, key)| self.standings.get(&Hotkey::new(key)).copied();
                 holders(item).filter_map(known).max().unwrap_or(by_key(None))
@@ -292,8 +360,13 @@ impl Holdings {
             Body::RegistryOp(op) => op.operation.is_heartbeat() && self.members.contains(&hotkey),
             _ => false,
         };
-        (is_urgent, priority)
+        Rank { is_urgent, stake, ..Rank::default() }
     }
+}
+
+/// The signer of an account's operation; `None` for any other item.
+fn account_of(item: &Item) -> Option<Coldkey> {
+    (Part::of(item) == Part::Operations).then(|| Coldkey::new(*item.body().signer()))
 }
 
 const fn nonce(item: &Item) -> u64 {

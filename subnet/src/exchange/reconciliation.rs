@@ -204,6 +204,19 @@ impl Differences {
         ready.into_iter().take(PEERS).map(|(_, peer)| peer).collect()
     }
 
+    /// The connected member that was asked longest ago, if none was asked in the last fifth of an
+    /// epoch. New peers go first, so a stream of new keys would otherwise take every turn.
+    fn neglected_member(&self, ctx: &Context) -> Option<Hotkey> {
+        let members =
+            ctx.connected().iter().filter(|peer| ctx.committee().stake_of(peer).is_some());
+        let asked: BTreeSet<_> =
+            members.map(|peer| (self.asked.get(peer).map(|(at, _)| *at), *peer)).collect();
+        let since = ctx.now().mono.saturating_sub(ctx.schedule().epoch / 5);
+        let (latest, _) = asked.last()?;
+        let has_others = self.asked.values().any(|(at, _)| *at >= since);
+        (has_others && *latest < Some(since)).then_some(asked.first()?.1)
+    }
+
     /// Records that a peer answered its last request.
     pub(crate) fn answered(&mut self, peer: &Hotkey) {
         if let Some((_, answered)) = self.asked.get_mut(peer) {
@@ -375,6 +388,9 @@ impl Differences {
         // While nothing differs, one peer is enough to notice when that changes.
         if self.agreed.take() == Some(true) && now < ctx.deadline() {
             peers.truncate(1);
+        }
+        if let Some(member) = self.neglected_member(ctx).filter(|member| !peers.contains(member)) {
+            peers.push(member);
         }
         if peers.is_empty() {
             return;

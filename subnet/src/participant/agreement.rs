@@ -14,7 +14,7 @@ use crate::close::{
     EngineResult, encoded_digest, engine_record, kind_of, message_digest, rejection_of,
 };
 use crate::effect::{Effect, Halt, Phase, Report, Spoken, Timer, Verdict};
-use crate::exchange::arrival::EarlyMessage;
+use crate::exchange::early::EarlyMessage;
 use crate::exchange::intake::Rejection;
 use crate::input::{Channel, GossipToken};
 
@@ -33,12 +33,10 @@ impl Participant {
                 Verdict::Accept
             }
             Err(Rejection::Early)
-                if self.inbox.keep_early(EarlyMessage {
-                    from,
-                    token,
-                    channel: Channel::Agreement,
-                    bytes,
-                }) =>
+                if self.early.keep(
+                    &self.ctx,
+                    EarlyMessage { from, token, channel: Channel::Agreement, bytes },
+                ) =>
             {
                 return;
             }
@@ -97,7 +95,7 @@ impl Participant {
                     return Err(Rejection::BadSignature);
                 }
                 self.close.buffer(digest, &message);
-                self.close.check_duplicate_signer(&mut self.ctx, &mut self.signing, item, &digest);
+                self.close.check_own_key(&mut self.ctx, &mut self.signing, &message, &digest);
                 self.close.take_list(&mut self.ctx, item);
                 self.advance_agreement();
             }
@@ -154,7 +152,7 @@ impl Participant {
                 continue;
             }
             // The message was verified on arrival, so it does not matter if the engine ignores it.
-            let _ = self.pass_to_engine(message.as_ref().clone());
+            let _ = self.pass_to_engine(&digest, &message);
         }
     }
 
@@ -212,11 +210,12 @@ impl Participant {
                 return Err(Rejection::BadSignature);
             }
             self.close.buffer(digest, message);
+            self.close.check_own_key(&mut self.ctx, &mut self.signing, message, &digest);
             self.advance_agreement();
             return Ok(());
         }
         let epoch = self.close.epoch();
-        self.pass_to_engine(message.as_ref().clone())?;
+        self.pass_to_engine(&digest, message)?;
         // The message may have decided the epoch, and must not enter the next epoch's buffer.
         if self.close.epoch() == epoch {
             self.close.buffer(digest, message);
@@ -224,20 +223,23 @@ impl Participant {
         Ok(())
     }
 
-    fn pass_to_engine(&mut self, message: AgreementMessage) -> Result<(), Rejection> {
-        let Some(received) = self.close.receive(message) else { return Ok(()) };
+    fn pass_to_engine(
+        &mut self,
+        digest: &Digest,
+        message: &AgreementMessage,
+    ) -> Result<(), Rejection> {
+        let Some(received) = self.close.receive(message.clone()) else { return Ok(()) };
         match received {
             Ok(Received::Accepted(outputs)) => {
+                if !self.signing.may_sign(&self.ctx) {
+                    self.close.check_own_key(&mut self.ctx, &mut self.signing, message, digest);
+                }
                 self.run_engine(Ok(outputs));
                 Ok(())
             }
             Ok(Received::Ignored(reason)) => {
                 if reason == Ignored::OwnKey {
-                    self.signing.own_key_seen(
-                        &mut self.ctx,
-                        self.close.epoch(),
-                        self.close.has_recovered_log(),
-                    );
+                    self.close.check_own_key(&mut self.ctx, &mut self.signing, message, digest);
                 }
                 Err(rejection_of(&reason))
             }
@@ -323,6 +325,11 @@ impl Participant {
                     }
                 }
             }
+        }
+        if self.signing.may_sign(&self.ctx)
+            && let Some(timer) = self.close.take_repeating_timeout()
+        {
+            return self.on_engine_timer(timer);
         }
         self.try_build();
         self.try_judge();

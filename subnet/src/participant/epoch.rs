@@ -10,6 +10,7 @@ use ganglion_types::{Certificate, Cut, Epoch, EpochBundle, Item};
 use super::Participant;
 use crate::behaviour::inject_damage;
 use crate::catch_up::divergence::{Decided, differing_root};
+use crate::catch_up::guard::Admission;
 use crate::catch_up::sync::schedule_status;
 use crate::close::voting::is_cut_off;
 use crate::effect::{Certified, Commit, Effect, Phase, Report, Timer};
@@ -68,7 +69,8 @@ impl Participant {
         self.sync.count_present();
         let behind =
             !self.ctx.witnessed_last_close() && self.sync.is_behind(self.ctx.state().epoch());
-        if is_cut_off(&self.ctx) || (self.signing.may_have_signed_unrecorded() && behind) {
+        let is_unseen = is_cut_off(&self.ctx) || self.sync.guard.is_waiting(&self.ctx);
+        if is_unseen || (self.signing.may_have_signed_unrecorded() && behind) {
             return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
         }
         self.signing.begin_signing(&mut self.ctx);
@@ -97,21 +99,27 @@ impl Participant {
         for timer in [Timer::Grace, Timer::Resend, Timer::Fetch] {
             self.ctx.send(Effect::CancelTimer(timer));
         }
-        // Whatever its role, a node that was mute must start the new height's log to get a valid
+        // Whatever its role, a node that did not sign must start the new height's log to get a valid
         // watermark again.
         let was_signing = self.signing.may_sign(&self.ctx);
         self.signing.epoch_passed(&mut self.ctx, closing);
         let needs_log =
             !was_signing || !self.signing.may_sign(&self.ctx) || self.signing.keeps_log(&self.ctx);
-        if needs_log && !self.signing.may_have_signed_unrecorded() {
+        if needs_log && !self.signing.may_have_signed_unrecorded() && !self.signing.is_mute() {
             self.ctx.send(Effect::ResetLog(closing));
         }
         self.close.advance(closing);
+        self.close.restore_kept(&mut self.ctx, &mut self.pool);
         self.reconciliation.epoch_passed();
     }
 
     /// Handles the engine's decision by executing and storing the epoch.
     pub(super) fn decided(&mut self, decision: Decision) {
+        match self.sync.guard.admit(&self.ctx, &decision.cut) {
+            Admission::Store => {}
+            Admission::Wait => return self.close.hold_decision(decision),
+            Admission::Refuse => return,
+        }
         let Decision { cut, certificate } = decision;
         // A node that never validated the cut (it voted nil, or is an observer) may lack items. It
         // then fetches the certified epoch from a peer, as if it had been offline.
@@ -182,6 +190,7 @@ impl Participant {
         })));
         self.ctx.report(report);
         self.ctx.advance(state, time, witnessed);
+        self.sync.guard.epoch_stored(&self.ctx);
         self.begin_height();
         self.pool.settle(&settled, self.ctx.state());
         self.evidence.retry_evidence(&mut self.ctx, &mut self.pool, &self.close);

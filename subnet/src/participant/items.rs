@@ -5,7 +5,8 @@ use ganglion_types::{Hotkey, Item, ItemId};
 
 use super::Participant;
 use crate::effect::{Effect, Report, Verdict};
-use crate::exchange::arrival::{EarlyMessage, check_round};
+use crate::exchange::arrival::check_round;
+use crate::exchange::early::EarlyMessage;
 use crate::exchange::intake::{self, Rejection};
 use crate::input::{Channel, GossipToken, Ticket};
 
@@ -27,13 +28,13 @@ impl Participant {
                 self.ctx.send(Effect::Verdict(token, Verdict::Accept));
             }
             Err(Rejection::Early)
-                if self.inbox.keep_early(EarlyMessage { from, token, channel, bytes }) => {}
+                if self.early.keep(&self.ctx, EarlyMessage { from, token, channel, bytes }) => {}
             Err(rejection) => self.ctx.send(Effect::Verdict(token, rejection.verdict())),
         }
     }
 
     pub(super) fn replay_early(&mut self) {
-        for message in self.inbox.take_early() {
+        for message in self.early.take() {
             let EarlyMessage { from, token, channel, bytes } = message;
             self.on_gossip(from, token, channel, bytes);
         }
@@ -91,6 +92,7 @@ impl Participant {
             .map_err(|rejection| format!("the operation is {}", rejection.name()))
             .and_then(|item| {
                 let id = item.id();
+                self.pool.favour(id);
                 match self.check_item(None, item.clone()) {
                     // A duplicate is a client's retry of a pending operation, so it counts as
                     // success.

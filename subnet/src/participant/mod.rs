@@ -18,6 +18,7 @@
 
 mod agreement;
 mod epoch;
+pub(crate) mod hosting;
 mod items;
 mod reconciliation;
 mod requests;
@@ -41,9 +42,10 @@ use crate::close::voting::{Recovered, SlashingProtection};
 use crate::context::Context;
 use crate::effect::{Effect, Timer, Verdict};
 use crate::exchange::arrival::Inbox;
+use crate::exchange::early::EarlyBuffer;
 use crate::exchange::pool::Pool;
 use crate::exchange::reconciliation::{Differences, LocalObjects};
-use crate::input::Input;
+use crate::input::{Input, InputExtension};
 use crate::round::Validator;
 use crate::round::miner::{self, Miner};
 use crate::round::tasks::Round;
@@ -108,6 +110,7 @@ pub struct Participant {
     /// The tasks, commits and answers of the open window.
     round: Round,
     inbox: Inbox,
+    early: EarlyBuffer,
     miner: Miner,
     validator: Validator,
     close: Close,
@@ -131,6 +134,7 @@ impl Participant {
             pool: Pool::default(),
             round: Round::new(),
             inbox: Inbox::default(),
+            early: EarlyBuffer::default(),
             miner: Miner::default(),
             validator,
             close: Close::new(closing, &mut recovered),
@@ -171,7 +175,9 @@ impl Participant {
     /// Summarises the verified messages of the open epoch.
     #[must_use]
     pub fn closing_progress(&self) -> ClosingProgress {
-        self.close.progress(&self.ctx)
+        let mut progress = self.close.progress(&self.ctx);
+        progress.catching_up |= self.sync.guard.is_waiting(&self.ctx);
+        progress
     }
 
     /// Restores the vector that was stored under [`crate::supplied::LOCAL_SUPPLIED`]. Call this
@@ -235,6 +241,10 @@ impl Participant {
             Input::Submit { ticket, bytes } => self.on_submit(ticket, &bytes),
             Input::Oldest(epoch) => self.ctx.set_oldest(epoch),
             Input::Forked(fork) => self.divergence.on_forked(&mut self.ctx, *fork),
+            Input::Extension(InputExtension::Resume(epoch)) => {
+                self.signing.resume(&mut self.ctx, epoch);
+            }
+            Input::Extension(InputExtension::Guide(guidance)) => self.on_guidance(guidance),
             Input::Extension(input) => self.as_validator(|role, env| role.on_extension(env, input)),
         }
         self.ctx.take_effects()

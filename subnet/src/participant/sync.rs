@@ -6,6 +6,7 @@ use ganglion_types::{Epoch, EpochBundle, Hotkey, limits, proto};
 
 use super::Participant;
 use crate::catch_up::divergence::differing_root;
+use crate::catch_up::guard::{Admission, Guidance};
 use crate::catch_up::sync::is_authentic;
 use crate::effect::{Effect, Phase};
 use crate::exchange::intake::Rejection;
@@ -13,6 +14,21 @@ use crate::exchange::intake::Rejection;
 impl Participant {
     pub(super) fn on_sync_timer(&mut self) {
         if self.sync.on_overdue(&mut self.ctx, &self.divergence) {
+            self.continue_sync();
+        }
+    }
+
+    /// Takes the host's guidance, and stores or fetches the epochs that waited for it.
+    pub(super) fn on_guidance(&mut self, guidance: Guidance) {
+        self.sync.guard.guide(&self.ctx, guidance);
+        // The host showed this node as catching up while it waited.
+        if self.ctx.phase() != Phase::CatchingUp {
+            self.ctx.report_phase(self.ctx.phase());
+        }
+        if let Some(decision) = self.close.take_held_decision() {
+            self.decided(decision);
+        }
+        if !self.divergence.is_stopping() {
             self.continue_sync();
         }
     }
@@ -66,7 +82,8 @@ impl Participant {
         self.sync.count_verified(verified);
         // A response with only old epochs is a failure, unless other peers delivered the requested
         // ones in the meantime.
-        let has_failed = many == 0 || taken < many || self.ctx.state().epoch() < asked;
+        let is_short = many == 0 || taken < many || self.ctx.state().epoch() < asked;
+        let has_failed = is_short && !self.sync.guard.is_waiting(&self.ctx);
         if self.sync.answered_epochs(from) && has_failed {
             return self.fetch_elsewhere(from);
         }
@@ -91,6 +108,9 @@ impl Participant {
         }
         if !is_authentic(&self.ctx, &cut, &certificate, &items, is_checked) {
             self.ctx.send(Effect::Penalize(from, Rejection::BadSignature));
+            return false;
+        }
+        if self.sync.guard.admit(&self.ctx, &cut) != Admission::Store {
             return false;
         }
         let executed = match execute(self.ctx.state(), cut.time, &items) {

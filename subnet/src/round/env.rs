@@ -33,7 +33,7 @@ impl RoundEnv<'_> {
         if !item.kind().is_cut_kind()
             && let Some(me) = self.ctx.me()
         {
-            self.round.note(me, &item);
+            self.round.note_own(me, &item);
         }
         self.reconciliation.expedite_exchange(self.ctx);
         Some(item)

@@ -90,6 +90,7 @@ pub(crate) fn on_commit_timer(env: &mut RoundEnv<'_>) {
 fn commit_answers(env: &mut RoundEnv<'_>) {
     let Some(signer) = env.ctx.me().filter(|_| env.round.committed().is_none()) else { return };
     env.ctx.report_round(RoundEvent::Committed { dropped: env.round.unanswered() });
+    env.round.fit_answers(|validator| env.ctx.committee().stake_of(validator).unwrap_or(0));
     let Some(root) = env.round.commit(&signer) else { return };
     let body = Body::OutputCommit(OutputCommit {
         signer,

@@ -124,6 +124,8 @@ impl Validator {
                 self.supplied.get_or_insert_default().valid_until = valid_until;
                 self.save_supplied(env.ctx);
             }
+            // These are not for the validator.
+            InputExtension::Resume(_) | InputExtension::Guide(_) => {}
             InputExtension::Abstain => self.current.abstains = true,
             InputExtension::WeighFailed { job } => {
                 // An empty vector keeps the moving average from being published.

@@ -11,8 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::weights::{SCORE_LEAF_BYTES, score_leaf};
 use ganglion_types::{
-    BatchOutputs, Canonical as _, Digest, Hotkey, Item, ItemId, Kind, OutputBatch, OutputCommit,
-    Payload, TaskBatch, task,
+    BatchOutputs, Canonical as _, Digest, Epoch, Hotkey, Item, ItemId, Kind, OutputBatch,
+    OutputCommit, Payload, TaskBatch, limits, task,
 };
 
 use super::event::Absence;
@@ -140,6 +140,42 @@ impl Round {
         if size <= Self::KEPT_BYTES {
             self.kept_bytes = size;
             self.kept.insert(id, item.clone());
+        }
+    }
+
+    /// Records one of this node's own round items. It is always kept, because no other node may
+    /// have it.
+    pub(crate) fn note_own(&mut self, me: Hotkey, item: &Item) {
+        self.note(me, item);
+        self.kept.entry(item.id()).or_insert_with(|| item.clone());
+    }
+
+    /// Miner: drops the answers to the validators with the least `stake` until the rest fit into
+    /// one item.
+    pub(crate) fn fit_answers(&mut self, stake: impl Fn(&Hotkey) -> u64) {
+        // The item's envelope takes less than this.
+        const FRAMING: usize = 256;
+        let tasks = self.seen.iter().filter(|((kind, _), _)| *kind == Kind::TaskBatch);
+        let by_stake: BTreeSet<_> = tasks.map(|((_, signer), id)| (stake(signer), *id)).collect();
+        let mut left = limits::ITEM_BYTES.saturating_sub(FRAMING);
+        for (_, batch) in by_stake.into_iter().rev() {
+            let Some(asked) = self.asked.get_mut(&batch) else { continue };
+            let Some(outputs) = &asked.outputs else { continue };
+            let batches = vec![BatchOutputs { batch, outputs: outputs.clone() }];
+            let signer = Hotkey::default();
+            let alone = OutputBatch {
+                signer,
+                mechid: 0,
+                epoch: Epoch::GENESIS,
+                seq: 0,
+                round: ROUND,
+                batches,
+            };
+            let size = alone.to_bytes().len();
+            match left.checked_sub(size) {
+                Some(rest) => left = rest,
+                None => asked.outputs = None,
+            }
         }
     }
 

@@ -9,6 +9,7 @@ use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_services::anchors::{self, Anchors, Exchange};
 use ganglion_services::registry_watcher::{self, RegistryWatcher};
+use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
 use tokio::task::JoinHandle;
@@ -30,6 +31,8 @@ pub(super) struct BackgroundTasks {
     submissions: Option<Submissions>,
     packages: Option<Packages>,
     returning: Returning,
+    reader: SharedReader,
+    driver: Driver,
     bootnodes: BTreeSet<Hotkey>,
     view: View,
     network: p2p::Handle,
@@ -61,6 +64,8 @@ impl BackgroundTasks {
             submissions: server.workers.submissions().cloned(),
             packages: server.workers.packages().cloned(),
             returning: Returning::new(config, context, network, driver),
+            reader: context.library.clone(),
+            driver: driver.clone(),
             bootnodes: ganglion_config::internal::bootnode_hotkeys(config),
             view: context.view.clone(),
             network: network.clone(),
@@ -75,6 +80,7 @@ impl BackgroundTasks {
             self.packages.map(|task| tokio::spawn(task.follow_ledger())),
             self.submissions.map(|task| tokio::spawn(task.follow_ledger())),
             Some(tokio::spawn(self.returning.run())),
+            Some(tokio::spawn(super::resuming::watch(self.view.clone(), self.reader, self.driver))),
             Some(tokio::spawn(watch_bootnodes(
                 self.view.clone(),
                 self.network.clone(),

@@ -15,12 +15,14 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::sync::mpsc::{Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
 use ganglion_p2p as p2p;
 use ganglion_persist::internal::{Jump, adopt};
 use ganglion_persist::restart::{self, RestartError, Who};
+use ganglion_persist::snapshots::Checkpoint;
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
@@ -59,6 +61,8 @@ pub(super) struct DriverThread {
     pub(super) mailbox: Receiver<DriverMessage>,
     pub(super) checked: Arc<CheckedEpochs>,
     pub(super) pending_jump: PendingJump,
+    pub(super) awaits_guidance: Arc<AtomicBool>,
+    pub(super) checkpoint: Option<Checkpoint>,
     pub(super) history_epochs: Option<u64>,
 }
 
@@ -100,7 +104,9 @@ impl DriverThread {
             participant.use_signature_cache(Arc::clone(&self.checked) as _);
             host.writer().keep_history(self.history_epochs);
             let clock = host.clock();
-            let (mut ended, mut result) = driver::run(participant, host, &self.mailbox, clock);
+            returning::guard(&mut participant, host.writer().reader(), &self.dir, self.checkpoint)?;
+            let (mut ended, mut result) =
+                driver::run_guided(participant, host, &self.mailbox, clock, &self.awaits_guidance);
             if result.is_ok() {
                 let Some(jump) = self.pending_jump.take() else { return Ok(()) };
                 result = self.jump(&mut ended, &jump).map_err(Stopped::Store);
@@ -368,6 +374,8 @@ mod tests {
             reader: reader.clone(),
             mailbox,
             checked: Arc::default(),
+            awaits_guidance: Arc::default(),
+            checkpoint: None,
             history_epochs: None,
         };
         let view = View::new(me, state);

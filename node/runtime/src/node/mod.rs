@@ -18,6 +18,7 @@ mod joining;
 mod listeners;
 mod parts;
 mod relaunched;
+mod resuming;
 mod serving;
 
 use std::collections::BTreeSet;
@@ -256,6 +257,7 @@ async fn assemble(
     let Start { config, manifest, hotkey, behaviour } = start;
     let manifest = Arc::new(manifest);
     let (subnet, me) = (manifest.subnet_id(), hotkey.hotkey());
+    crate::returning::dropping::complete(&config, subnet)?;
     let OpenedStore { mut store, recovered, .. } = open_to_sign(&config.data_dir, &subnet, &me)?;
     let history_epochs = parts::history_epochs(&config, &mut store, &recovered)?;
     driver_thread::take_ballast(&config.data_dir);
@@ -295,6 +297,8 @@ async fn assemble(
         mailbox,
         checked: Arc::clone(&driver.checked),
         pending_jump: driver.pending_jump.clone(),
+        awaits_guidance: Arc::clone(&driver.awaits_guidance),
+        checkpoint: config.checkpoint,
         history_epochs,
     };
 
@@ -325,7 +329,7 @@ async fn assemble(
 }
 
 /// Returns the checkpoint to join from, if the store is empty. A node with stored epochs resumes
-/// from those, and needs the checkpoint only to [jump to a snapshot](crate::returning).
+/// from those, and [follows the history](crate::returning) that has the checkpoint.
 fn checkpoint_for(config: &Config, recovered: &Recovered) -> Option<Checkpoint> {
     config.checkpoint.filter(|_| restart::is_fresh(recovered))
 }

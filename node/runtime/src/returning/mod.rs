@@ -4,12 +4,17 @@
 //! The search for a snapshot runs alongside the participant, so a peer cannot interrupt the node
 //! merely by claiming to be ahead. A verified snapshot goes to the driver thread, which stores it
 //! and restarts the participant.
+//!
+//! The same task guides the participant where a certificate alone is not enough: before the
+//! checkpoint, and after an absence longer than unbonding.
 
+pub(crate) mod dropping;
 pub(crate) mod obstacle;
 pub(crate) mod sources;
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -17,23 +22,28 @@ use ganglion_config::internal::{bootnode_hotkeys, requires_checkpoint};
 use ganglion_config::settings::Config;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
-use ganglion_persist::internal::{Jump, JumpError, Jumper};
+use ganglion_persist::internal::{
+    Jump, JumpError, Jumper, OBJECTION_TIME, Plan, contradicts_checkpoint,
+};
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_services::notices::Level;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::{Snapshot, View};
 use ganglion_storage::internal::gaps;
+use ganglion_storage::{Reader, StoreError};
+use ganglion_subnet::internal::{Guidance, guard_history};
+use ganglion_subnet::{Input, InputExtension, Participant};
 use ganglion_types::{Canonical as _, Cut, Hotkey, limits};
 use tokio::time::{Instant, sleep};
 
 use self::obstacle::Obstacle;
 use self::sources::{ConfiguredAnchors, Peers};
-use crate::driver::Driver;
+use crate::driver::{Driver, DriverMessage};
 
 /// Log target, which operators name in `log_level`.
 pub(crate) const LOG: &str = "ganglion::returning";
 
-const POLL: Duration = Duration::from_secs(1);
+const POLL: Duration = Duration::from_millis(250);
 /// Time after which a sync that is not catching up counts as stalled. Without this limit, a peer
 /// that advertises the missed epochs but withholds them could prevent the jump to a snapshot.
 const STALL: Duration = Duration::from_secs(30);
@@ -42,6 +52,24 @@ const RETRY: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(120);
 /// Duration of the notice `jumped`, in milliseconds of ledger time since the snapshot's cut.
 const NOTICE_MS: u64 = 2 * 24 * 3_600_000;
+
+/// Makes a participant that is about to start wait for this task's guidance.
+pub(crate) fn guard(
+    participant: &mut Participant,
+    reader: &Reader,
+    dir: &Path,
+    checkpoint: Option<Checkpoint>,
+) -> Result<(), StoreError> {
+    let obstacle = Obstacle::read(dir, participant.state().epoch().get(), checkpoint);
+    let mut is_stopped = obstacle.is_some_and(|obstacle| obstacle.is_conflict);
+    let mut trusted = None;
+    if let Some(checkpoint @ Checkpoint::Cut(epoch, id)) = checkpoint {
+        is_stopped |= contradicts_checkpoint(reader, checkpoint)?;
+        trusted = Some((epoch, id));
+    }
+    guard_history(participant, trusted, is_stopped);
+    Ok(())
+}
 
 /// A slot that passes a verified snapshot to the driver thread. While it is filled, the driver
 /// thread treats a stop message as a request to continue from that snapshot.
@@ -95,6 +123,8 @@ pub(crate) struct Returning {
     reader: SharedReader,
     driver: Driver,
     obstacle: Option<Obstacle>,
+    /// Since when every attempt has failed.
+    failing_since: Option<Instant>,
 }
 
 impl Returning {
@@ -116,6 +146,7 @@ impl Returning {
             reader: context.library.clone(),
             driver: driver.clone(),
             obstacle: None,
+            failing_since: None,
         }
     }
 
@@ -133,29 +164,33 @@ impl Returning {
             self.view.notices().update("jumped", notice.map(|cut| (Level::Info, jumped_text(cut))));
             if self.obstacle.as_ref().is_some_and(|known| known.until <= state.epoch().get()) {
                 self.report(None);
+                self.failing_since = None;
                 failures = 0;
             }
             sleep(POLL).await;
-            if !self.is_behind() || sample.is_catching_up(&self.view) {
+            let is_waiting = self.driver.awaits_guidance.load(Ordering::Relaxed);
+            if !is_waiting && (!self.is_behind() || sample.is_catching_up(&self.view)) {
                 sample = SyncSample::now(&self.view);
                 continue;
             }
             let is_stuck =
                 self.view.read(|now| now.stranded.is_some()) || sample.time.elapsed() >= STALL;
-            let is_stopped = self.obstacle.as_ref().is_some_and(|known| known.is_conflict);
-            if !is_stuck || is_stopped || Instant::now() < retry_at {
+            let is_stopped = self.obstacle.as_ref().is_some_and(|known| known.is_conflict)
+                && !self.is_contradicted();
+            if !(is_stuck || is_waiting) || is_stopped || Instant::now() < retry_at {
                 continue;
             }
-            match self.attempt(failures).await {
-                Ok(jump) => {
-                    (adopted, failures) = (Some(jump.fetched.0.cut.clone()), 0);
-                    let driver = self.driver.clone();
-                    tokio::task::spawn_blocking(move || driver.pending_jump.send(jump, &driver));
+            match self.attempt(failures, is_waiting).await {
+                Ok(plan) => {
+                    if let Plan::Jump(jump) = &plan {
+                        adopted = Some(jump.fetched.0.cut.clone());
+                    }
+                    self.follow(plan).await;
+                    sample = SyncSample::now(&self.view);
+                    failures = 0;
                 }
                 Err(error) => {
-                    let obstacle =
-                        Obstacle::new(&error, self.view.state().epoch().get(), self.checkpoint);
-                    self.report((!matches!(error, JumpError::NotNeeded)).then_some(obstacle));
+                    self.fail(&error).await;
                     failures += 1;
                 }
             }
@@ -163,11 +198,61 @@ impl Returning {
         }
     }
 
+    async fn follow(&mut self, plan: Plan) {
+        self.failing_since = None;
+        match plan {
+            Plan::Sync(guidance) => {
+                self.report(None);
+                self.guide(guidance).await;
+            }
+            Plan::Jump(jump) => {
+                let driver = self.driver.clone();
+                tokio::task::spawn_blocking(move || driver.pending_jump.send(*jump, &driver));
+            }
+            Plan::DropHistory => {
+                self.report(None);
+                self.checkpoint.inspect(|checkpoint| dropping::request(&self.dir, *checkpoint));
+                let text = "This node's history contradicts its checkpoint. At its next start it \
+                    quarantines that history and joins from the checkpoint.";
+                self.view
+                    .notices()
+                    .update("conflicting_history", Some((Level::Problem, text.into())));
+                std::future::pending().await
+            }
+        }
+    }
+
+    async fn fail(&mut self, error: &JumpError) {
+        if matches!(error, JumpError::NotNeeded) {
+            self.failing_since = None;
+            return self.report(None);
+        }
+        self.failing_since.get_or_insert_with(Instant::now);
+        self.report(Some(Obstacle::new(error, self.view.state().epoch().get(), self.checkpoint)));
+        if matches!(error, JumpError::Conflict(_)) {
+            self.guide(Guidance::Stop).await;
+        }
+    }
+
+    async fn guide(&self, guidance: Guidance) {
+        let driver = self.driver.clone();
+        let message = DriverMessage::Input(Input::Extension(InputExtension::Guide(guidance)));
+        // The task fails only if the runtime is shutting down.
+        let _ = tokio::task::spawn_blocking(move || driver.send_blocking(message)).await;
+    }
+
     fn is_behind(&self) -> bool {
         self.view.read(is_behind)
     }
 
-    async fn attempt(&self, failures: u32) -> Result<Jump, JumpError> {
+    fn is_contradicted(&self) -> bool {
+        let stored = self.reader.reader().zip(self.checkpoint);
+        stored.is_some_and(|(reader, trusted)| {
+            contradicts_checkpoint(&reader, trusted).unwrap_or(false)
+        })
+    }
+
+    async fn attempt(&self, failures: u32, is_waiting: bool) -> Result<Plan, JumpError> {
         let (state, began) = (self.view.state(), SyncSample::now(&self.view));
         let files = self.reader.reader().ok_or(JumpError::NotNeeded)?.snapshots().clone();
         let jumper = Jumper {
@@ -179,9 +264,15 @@ impl Returning {
             bootnodes: &self.bootnodes,
             checkpoint: self.checkpoint,
             requires_checkpoint: self.requires_checkpoint,
+            overrules_objections: !self.requires_checkpoint
+                && self.failing_since.is_some_and(|since| since.elapsed() >= OBJECTION_TIME),
             failures,
         };
-        let found = Box::pin(jumper.attempt()).await;
+        let found = if is_waiting {
+            Box::pin(jumper.plan(self.is_contradicted())).await
+        } else {
+            Box::pin(jumper.attempt()).await.map(|jump| Plan::Jump(Box::new(jump)))
+        };
         self.view.update(|view| view.joining = None);
         // A peer with the missed epochs may have connected meanwhile. Syncing from it is preferred,
         // because that leaves no gap in the history.
@@ -191,7 +282,9 @@ impl Returning {
             Err(JumpError::Conflict(_)) => found,
             // The node has nearly reached the snapshot, and restarting the participant would lose
             // its current round.
-            Ok(jump) if has_moved && jump.fetched.0.cut.epoch <= self.view.state().next_epoch() => {
+            Ok(Plan::Jump(jump))
+                if has_moved && jump.fetched.0.cut.epoch <= self.view.state().next_epoch() =>
+            {
                 Err(JumpError::NotNeeded)
             }
             _ if is_served => Err(JumpError::NotNeeded),

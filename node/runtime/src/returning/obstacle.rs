@@ -1,11 +1,11 @@
-//! Records in `jump.json` why the node could not continue from a snapshot. `ganglion recover`
+//! Records in `jump.json` why the node could not sync or continue from a snapshot. `ganglion recover`
 //! reports the reason. A recorded conflict between histories blocks further attempts, even after a
 //! restart.
 
 use std::path::Path;
 
 use ganglion_base::files::{self, Access};
-use ganglion_persist::internal::{Conflict, JumpError};
+use ganglion_persist::internal::{Conflict, JumpError, OBJECTION_TIME};
 use ganglion_persist::snapshots::Checkpoint;
 use serde::{Deserialize, Serialize};
 
@@ -44,8 +44,8 @@ impl Obstacle {
         if let JumpError::Conflict(Conflict { epoch, cuts: [first, second] }) = error {
             let (first, second) = (first.to_hex(), second.to_hex());
             let cause = format!(
-                "Epoch {epoch} has two certified cuts, {first} and {second}, so this node does not \
-                 continue from a snapshot: former validators may have signed a second history"
+                "Epoch {epoch} has two certified cuts, {first} and {second}, so this node neither \
+                 syncs nor continues from a snapshot: former validators may have signed a second history"
             );
             return Self {
                 until: epoch.get().max(next),
@@ -55,9 +55,20 @@ impl Obstacle {
                 is_local,
             };
         }
-        let cause = format!(
-            "Peers have pruned epoch {next}, and this node cannot continue from a snapshot: {error}"
-        );
+        let cause = match error {
+            JumpError::NoCheckpoint(_) => format!("This node stores no further epoch: {error}"),
+            JumpError::Unconfirmed(_) => format!(
+                "This node cannot tell which history to follow from epoch {next}: {error}. Unless \
+                 it requires a checkpoint, it follows the only proven one after {} minutes",
+                OBJECTION_TIME.as_secs() / 60
+            ),
+            JumpError::AnchorsDiffer(_) | JumpError::AnchorsUnreadable(_) => {
+                format!("This node cannot tell which history to follow from epoch {next}: {error}")
+            }
+            _ => format!(
+                "Peers have pruned epoch {next}, and this node cannot continue from a snapshot: {error}"
+            ),
+        };
         Self { until: next, checkpoint, is_conflict: false, cause, is_local }
     }
 

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use ganglion_persist::internal::moved_values;
+use ganglion_storage::internal::{LOCAL_LOG, export_log};
 use ganglion_storage::{AdoptError, SigningHistory, Watermark};
 use ganglion_types::{Hotkey, SubnetId};
 use serde_json::json;
@@ -13,16 +15,16 @@ use crate::cli::{Global, output};
 use crate::config::Config;
 use crate::diagnostics::Code;
 use crate::files;
-use crate::history::{FILE_BYTES_MAX, HistoryFile, LOCAL, Local};
+use crate::history::{FILE_BYTES_MAX, HistoryFile, LOG_BYTES_MAX};
 use crate::keys::{KeyError, KeyFile, KeyKind};
 use crate::node::NodeError;
 
-/// Export, import or reinstate a hotkey's signing history.
+/// Export, import, reinstate or overrule a hotkey's signing history.
 #[derive(Debug, Subcommand)]
 pub(crate) enum HistoryCommand {
     /// Export a stopped node's signing history, and disable signing on that node
     #[command(after_help = "\
-The file records the last epoch, round and step that the hotkey signed in its subnet, and the item
+The file records everything that the hotkey signed in its subnet's open epoch, and the item
 numbers it reserved. It is signed by the hotkey. After the export this node refuses to run, so that
 the key signs on one machine only. The file contains no key. It does contain weights that the node
 has committed but not yet revealed: without them the new machine could not reveal that commit and
@@ -33,11 +35,12 @@ Moving a key:
   ganglion keys import --name v1 --mnemonic-file words      new machine, then `ganglion init`
   ganglion keys history import --node v1 v1.history         new machine, before the first start")]
     Export(ExportArgs),
-    /// Import a signing history; the node signs nothing at or below its watermark
+    /// Import a signing history; the node continues where the old one stopped
     #[command(after_help = "\
-The node must be stopped and use the same hotkey. It syncs as soon as it starts, and signs from the
-epoch after the one in the file. A history older than this key's local history is refused. Each key
-used in a data directory has its own history.
+The node must be stopped and use the same hotkey. It syncs as soon as it starts, and then goes on as
+after a restart. A file of release 0.3.0 or earlier lacks the votes of its epoch, so the node signs
+only from the next one, or after `ganglion keys history resume`. A history older than this key's
+local history is refused. Each key used in a data directory has its own history.
 
 Example:
   ganglion keys history import --node v1 v1.history")]
@@ -50,6 +53,7 @@ equivocate, and the validator is slashed.
 Example:
   ganglion keys history reinstate --node v1 --yes")]
     Reinstate(ReinstateArgs),
+    Resume(super::resume::ResumeArgs),
 }
 
 #[derive(Debug, Args)]
@@ -80,6 +84,7 @@ pub(crate) fn run(global: &Global, command: &HistoryCommand) -> Result<(), Failu
         HistoryCommand::Export(args) => export(global, args),
         HistoryCommand::Import(args) => import(global, args),
         HistoryCommand::Reinstate(args) => reinstate(global, args),
+        HistoryCommand::Resume(args) => super::resume::run(global, args),
     }
 }
 
@@ -103,25 +108,32 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let mut history = open(&config, subnet)?;
     let watermark = history.to_give_away().ok_or_else(unknown_watermark)?;
     let key = KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password)?;
-    let mut local = Local::new();
-    for name in LOCAL {
-        let value = history.local(name).map_err(NodeError::from)?;
-        local.extend(value.map(|value| (name, value)));
-    }
+    let mut local = moved_values(&history).map_err(NodeError::from)?;
+    local.retain(|name, value| *name != LOCAL_LOG || value.len() as u64 <= LOG_BYTES_MAX);
     let file = HistoryFile::new(subnet, &key, &watermark, &local);
     // Disable signing before printing, because the file may be imported elsewhere at once.
     history.retire().map_err(NodeError::from)?;
     output::print_json(&json!(file))?;
     output::note(&format!(
-        "Signing is disabled on node {}. Its key may sign elsewhere, after epoch {}.",
-        config.data_dir.display(),
-        watermark.epoch
+        "Signing is disabled on node {}. Its key may sign elsewhere.",
+        config.data_dir.display()
     ));
+    if watermark.epoch > 0 && !local.contains_key(LOCAL_LOG) {
+        warn_of_lost_votes(watermark.epoch, "");
+    }
     output::note(&format!(
         "  help: To re-enable signing here: ganglion keys history reinstate {} --yes",
         args.node.flag()
     ));
     Ok(())
+}
+
+fn warn_of_lost_votes(epoch: u64, flag: &str) {
+    output::note(&format!(
+        "Warning: the history lacks what the key signed in epoch {epoch}, so the node signs nothing \
+         until that epoch is closed. If the quorum needs this validator, the subnet halts until you \
+         run `ganglion keys history resume{flag}`."
+    ));
 }
 
 pub(crate) fn hotkey(config: &Config) -> Result<Hotkey, Failure> {
@@ -138,7 +150,7 @@ pub(crate) fn hotkey(config: &Config) -> Result<Hotkey, Failure> {
 
 fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
-    let text = files::read_json_text(&args.file, FILE_BYTES_MAX)?;
+    let text = files::read_json_text(&args.file, FILE_BYTES_MAX + 2 * LOG_BYTES_MAX)?;
     let file = HistoryFile::parse(&text)?;
     let given = file.watermark(manifest.subnet_id(), hotkey(&config)?)?;
     let local = file.local()?;
@@ -153,7 +165,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
             args.node.flag()
         )));
     }
-    report(global, &now, "The node resumes signing after that epoch.")
+    report(global, &history, &now, &args.node)
 }
 
 fn import_error(error: AdoptError, node: &NodeArgs) -> Failure {
@@ -188,10 +200,23 @@ fn reinstate(global: &Global, args: &ReinstateArgs) -> Result<(), Failure> {
     }
     history.reinstate().map_err(NodeError::from)?;
     let now = history.watermark().ok_or_else(unknown_watermark)?;
-    report(global, &now, "The node may sign again after that epoch.")
+    report(global, &history, &now, &args.node)
 }
 
-fn report(global: &Global, watermark: &Watermark, meaning: &str) -> Result<(), Failure> {
+fn report(
+    global: &Global,
+    history: &SigningHistory,
+    watermark: &Watermark,
+    node: &NodeArgs,
+) -> Result<(), Failure> {
+    let is_complete =
+        watermark.epoch == 0 || export_log(history).map_err(NodeError::from)?.is_some();
+    let meaning = if is_complete {
+        "The node goes on as after a restart."
+    } else {
+        warn_of_lost_votes(watermark.epoch, &format!(" {}", node.flag()));
+        "The node resumes signing after that epoch."
+    };
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/signing/1",
@@ -200,6 +225,7 @@ fn report(global: &Global, watermark: &Watermark, meaning: &str) -> Result<(), F
             "step": watermark.step,
             "item_numbers_reserved": watermark.item_seq_reserved,
             "retired": watermark.retired,
+            "complete": is_complete,
         }));
     }
     output::print(&format!(

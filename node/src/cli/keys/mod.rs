@@ -1,6 +1,7 @@
 //! `ganglion keys`: creates, imports, shows and exports key files.
 
 pub(crate) mod history;
+mod resume;
 mod secret;
 
 use std::fmt::Write as _;

@@ -337,6 +337,9 @@ fn plan_log_repair(diagnosis: &mut Diagnosis, problem: &str, kept: &str) {
     diagnosis.step(Step::Rebuild);
 }
 
+const MUTE_REMEDY: &str = "none needed: the node resumes signing after that epoch. If the quorum \
+    cannot close it without this node, run `ganglion keys history resume`";
+
 /// Reports why signing is suspended. No repair is planned, because the only safe remedy is to wait
 /// until the suspension expires.
 fn check_signing(contents: &Contents, diagnosis: &mut Diagnosis) {
@@ -353,15 +356,19 @@ fn check_signing(contents: &Contents, diagnosis: &mut Diagnosis) {
     match &contents.standing {
         Some(SigningStatus::MuteUnknown) => diagnosis.found(
             "the watermark is missing or damaged: the last epoch that this node signed is unknown",
-            "none needed: the node syncs without signing for one full epoch, then resumes signing",
+            "none needed: the node listens for its key for one epoch, then resumes signing",
+        ),
+        Some(SigningStatus::MuteThrough { epoch }) if mark.is_some_and(|mark| mark.epoch > *epoch) => diagnosis.found(
+            format!("the agreement log of epoch {} is incomplete, but this node had not voted in it", epoch + 1),
+            "none needed: the node listens for its key for one epoch, then resumes signing",
         ),
         Some(SigningStatus::MuteThrough { epoch }) if mark.is_some_and(|mark| mark.ahead) => diagnosis.found(
             format!("this node does not sign through epoch {epoch}: its data was reset after it signed"),
-            "none needed: the node resumes signing after that epoch",
+            MUTE_REMEDY,
         ),
         Some(SigningStatus::MuteThrough { epoch }) => diagnosis.found(
             format!("the agreement log of epoch {epoch} is incomplete: this node's votes in it are unknown"),
-            "none needed: the node syncs without signing through that epoch, then resumes signing",
+            MUTE_REMEDY,
         ),
         Some(SigningStatus::Whole { .. }) | None => {}
     }

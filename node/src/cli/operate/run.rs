@@ -160,11 +160,14 @@ pub(crate) fn serve(
         "subnet": manifest.subnet_id().to_hex(),
         "hotkey": hotkey.hotkey().to_string(),
     });
-    let (dir, mut is_moving, mut failed) = (config.data_dir.clone(), false, None);
+    let settings = config.clone();
+    let mut must_restart = false;
+    let mut failed = None;
     let shutdown = async {
         tokio::select! {
             _ = stop.requested() => {}
-            () = handover::requested(&dir) => is_moving = true,
+            () = handover::requested(&settings.data_dir) => must_restart = true,
+            () = ganglion_runtime::internal::restart_wanted(&settings) => must_restart = true,
             () = node::stdin_ended(), if options.exit_with_stdin => {}
             failure = failure => failed = Some(failure),
         }
@@ -174,7 +177,7 @@ pub(crate) fn serve(
     runtime.shutdown_timeout(Duration::from_millis(300));
     result?;
     failed.map_or(Ok(()), Err)?;
-    if is_moving && stop.received().is_none() {
+    if must_restart && stop.received().is_none() {
         return Err(handover::restart());
     }
     if global.json {

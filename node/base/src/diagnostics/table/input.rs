@@ -123,8 +123,11 @@ area! { HISTORY "Slashing-protection data"
     REINSTATE_UNSURE "reinstate-unsure"
         "Re-enabling signing after an export requires confirmation that the key signs nowhere else."
         "If the key was never started elsewhere, or never will be again, repeat the command with --yes.";
+    RESUME_UNSURE "resume-unsure" "Signing in an epoch whose record is lost requires confirmation."
+        "Wait if the other validators can close the epoch. Otherwise check that no other process has this key, \
+         and repeat the command with --yes.";
     WATERMARK_UNKNOWN "watermark-unknown" "The record of how far the node has signed (its watermark) is lost."
-        "Do not move the key now. Run the node here: it signs nothing until a full epoch has passed, and then \
+        "Do not move the key now. Run the node here: it listens for its key for one epoch, and then \
          writes a new watermark. `ganglion recover` gives details.";
 }
 

@@ -1,11 +1,14 @@
 //! `ganglion db export` and `import`: back up and restore certified epochs as one archive file.
 
 use std::fs::File;
-use std::io::{self, BufReader, BufWriter, Read, Write};
+use std::io::{self, BufReader, BufWriter, Read, Seek as _, Write};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use clap::Args;
 use ganglion_persist::archive::{self, ArchiveError, Moved};
+use ganglion_persist::internal::cut_in_archive;
+use ganglion_types::Manifest;
 use serde_json::json;
 
 use crate::cli::common::meter::Meter;
@@ -121,13 +124,9 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
     };
     let subnet = *manifest.subnet_id().as_bytes();
     let (mut store, found) = open_store(&config.data_dir, subnet).map_err(NodeError::from)?;
-    let mut stream: Box<dyn Read> =
-        match args.file == Path::new("-") {
-            true => Box::new(io::stdin().lock()),
-            false => Box::new(BufReader::new(File::open(&args.file).map_err(|source| {
-                FileError::Io { verb: "read", path: args.file.clone(), source }
-            })?)),
-        };
+    let checkpoints = [config.checkpoint, args.checkpoint].into_iter().flatten();
+    let checkpoints: Vec<_> = checkpoints.filter(|found| *found != Checkpoint::Genesis).collect();
+    let mut stream = open_checked(&args.file, &config.data_dir, &manifest, &checkpoints)?;
     let mut meter = Meter::new();
     let moved =
         archive::import(&mut store, &found, &manifest, &mut stream, trusted, &mut |done, all| {
@@ -136,6 +135,69 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
         .map_err(archive_failure)?;
     meter.end();
     report(global, &moved, "imported", false)
+}
+
+/// Opens an archive, after reading it once to see that it contradicts none of `checkpoints`.
+/// Standard input is copied to a temporary file in `dir` for that.
+fn open_checked(
+    path: &Path,
+    dir: &Path,
+    manifest: &Arc<Manifest>,
+    checkpoints: &[Checkpoint],
+) -> Result<Box<dyn Read>, Failure> {
+    let io = |source| FileError::Io { verb: "read", path: path.into(), source };
+    let mut file = if path != Path::new("-") {
+        File::open(path).map_err(io)?
+    } else if checkpoints.is_empty() {
+        return Ok(Box::new(io::stdin().lock()));
+    } else {
+        return open_checked_stream(io::stdin().lock(), dir, manifest, checkpoints);
+    };
+    if !checkpoints.is_empty() && !file.metadata().map_err(io)?.is_file() {
+        return open_checked_stream(file, dir, manifest, checkpoints);
+    }
+    check(&mut file, path, manifest, checkpoints)?;
+    Ok(Box::new(BufReader::new(file)))
+}
+
+fn open_checked_stream(
+    mut stream: impl Read,
+    dir: &Path,
+    manifest: &Arc<Manifest>,
+    checkpoints: &[Checkpoint],
+) -> Result<Box<dyn Read>, Failure> {
+    let io = |source| FileError::Io { verb: "copy the archive to", path: dir.into(), source };
+    let mut file = tempfile::tempfile_in(dir).map_err(io)?;
+    io::copy(&mut stream, &mut file).and_then(|_| file.rewind()).map_err(io)?;
+    check(&mut file, dir, manifest, checkpoints)?;
+    Ok(Box::new(BufReader::new(file)))
+}
+
+fn check(
+    file: &mut File,
+    path: &Path,
+    manifest: &Arc<Manifest>,
+    checkpoints: &[Checkpoint],
+) -> Result<(), Failure> {
+    for checkpoint in checkpoints {
+        let epoch = checkpoint.epoch();
+        let found = cut_in_archive(manifest, &mut BufReader::new(&*file), epoch);
+        let found = found.map_err(archive_failure)?.map(|id| Checkpoint::Cut(epoch, id));
+        file.rewind().map_err(|source| FileError::Io {
+            verb: "read",
+            path: path.into(),
+            source,
+        })?;
+        if let Some(found) = found.filter(|found| found != checkpoint) {
+            let message = format!(
+                "cannot import the archive: its cut {found} contradicts the checkpoint {checkpoint}"
+            );
+            return Err(Failure::check(Code::SNAPSHOT_REFUSED, message).with_hint(
+                "Import an archive of the history that you trust, or correct the node's `checkpoint`.",
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn report(global: &Global, moved: &Moved, verb: &str, to_stderr: bool) -> Result<(), Failure> {

@@ -76,15 +76,17 @@ fn read_tables(config: &Config, subnet: [u8; 32]) -> TableStatus {
     TableStatus { schema, epoch, signing: None, problem }
 }
 
-fn query_node(config: &Config) -> TableStatus {
+/// The status of the node with these settings, if it is running and responds.
+pub(crate) fn status(config: &Config) -> Option<Status> {
     let address = match config.api.port() {
         0 => http::announced(&config.data_dir),
         _ => Some(config.api),
     };
-    let status = address.and_then(|address| {
-        Client::new(&reachable(address).to_string()).ok()?.get::<Status>("/v1/status").ok()
-    });
-    match status {
+    Client::new(&reachable(address?).to_string()).ok()?.get("/v1/status").ok()
+}
+
+fn query_node(config: &Config) -> TableStatus {
+    match status(config) {
         Some(status) => TableStatus {
             schema: SCHEMA,
             epoch: Some(status.epoch),
@@ -106,6 +108,7 @@ fn signing_state(contents: &Contents) -> (&'static str, String) {
     }
     if let Ok(Some(mark)) = &contents.watermark
         && mark.ahead
+        && mark.last_record == 0
     {
         let text = format!("mute through epoch {}: signing then resumes automatically", mark.epoch);
         return ("mute", text);
@@ -118,9 +121,10 @@ fn signing_state(contents: &Contents) -> (&'static str, String) {
                 "mute through epoch {epoch}: the record of its votes in that epoch is incomplete; signing then resumes"
             ),
         ),
-        Some(SigningStatus::MuteUnknown) => {
-            ("mute", "mute: its watermark is missing; signing resumes after one full epoch".into())
-        }
+        Some(SigningStatus::MuteUnknown) => (
+            "mute",
+            "mute: its watermark is missing; it listens for its key for one epoch first".into(),
+        ),
         None => ("unknown", "written by a newer release".into()),
     }
 }

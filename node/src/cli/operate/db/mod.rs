@@ -2,7 +2,7 @@
 
 mod archive;
 mod compact;
-mod info;
+pub(crate) mod info;
 mod verify;
 
 use clap::Subcommand;

@@ -67,6 +67,12 @@ fn signing_fault(found: &Recovered) -> Option<Diagnostic> {
         // In the next two cases signing is disabled deliberately, not by damage.
         (standing, _) if standing.is_retired() => None,
         (_, Some(mark)) if mark.ahead => None,
+        (SigningStatus::MuteThrough { epoch }, Some(mark)) if mark.epoch > *epoch => {
+            fault(format!(
+                "agreement log, epoch {}: it is incomplete, but this node had not voted there",
+                mark.epoch
+            ))
+        }
         (SigningStatus::MuteThrough { epoch }, _) => fault(format!(
             "agreement log, epoch {epoch}: it lacks votes that this node may have sent"
         )),

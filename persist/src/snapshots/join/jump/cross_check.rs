@@ -1,8 +1,8 @@
-//! Looks for a second history before a jump.
+//! Looks for a second history before a jump, or before syncing after a long absence.
 //!
 //! Keys whose stake has unbonded can certify one at no cost. A proof of that stops the jump,
 //! whoever brings it. An unproven objection counts only from the bootnodes or from more than a third
-//! of the former committee, so that one dishonest peer cannot keep a node from returning.
+//! of the former committee, and only for a time, so that a lie cannot keep a node from returning.
 
 use std::collections::BTreeSet;
 use std::pin::pin;
@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use futures::future::{Either, join_all, select};
 use ganglion_consensus::certificate::Committee;
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::{Epoch, Hotkey};
 
 use super::history::{History, fetch};
@@ -17,7 +18,7 @@ use super::{Ahead, AnchorSource, JumpError};
 use crate::snapshots::join::Surroundings;
 
 /// Peers that are asked to prove another history, and how many of them at once.
-const PROOFS_MAX: usize = 16;
+pub(super) const PROOFS_MAX: usize = 16;
 const PROOFS_AT_ONCE: usize = 4;
 
 /// The comparison of one verified cut with other sources.
@@ -27,6 +28,8 @@ pub(super) struct CrossCheck<'a, S> {
     pub(super) start: &'a History,
     /// A checkpoint is the operator's answer to a dispute, so only a proof overrules it.
     pub(super) is_from_checkpoint: bool,
+    /// Whether objections without proof have been heeded for long enough.
+    pub(super) needs_proof: bool,
     /// The committee when the node left.
     pub(super) former: &'a Committee,
     pub(super) bootnodes: &'a BTreeSet<Hotkey>,
@@ -46,6 +49,9 @@ impl<S: Surroundings> CrossCheck<'_, S> {
         history: &History,
         ahead: &Ahead,
     ) -> Result<usize, JumpError> {
+        if injected::has(RuleBug::JumpUncompared) {
+            return Ok(0);
+        }
         let compare = |peer: Hotkey| async move {
             let epoch = self.epoch.min(*ahead.get(&peer)?);
             let theirs = fetch(self.world, peer, epoch, 1).await?.pop()?.id;
@@ -74,7 +80,7 @@ impl<S: Surroundings> CrossCheck<'_, S> {
     }
 
     fn is_disputed(&self, confirming: &[Hotkey], objecting: &[Hotkey]) -> bool {
-        if self.is_from_checkpoint {
+        if self.is_from_checkpoint || self.needs_proof {
             return false;
         }
         let bootnodes =

@@ -19,7 +19,7 @@ use crate::snapshots::join::{Certified, PEER_TIME_LIMIT, Progress, Surroundings,
 use crate::snapshots::{Checkpoint, read_committee};
 
 /// The newest verified cut ids that are kept for comparison: 40 MiB.
-const IDS_MAX: usize = 1 << 20;
+pub(super) const IDS_MAX: usize = 1 << 20;
 /// Passes over all peers that may each bring less than one full response. Without a limit, a false
 /// offer of a future epoch would make the node follow new cuts for ever.
 const SHORT_PASSES_MAX: usize = 8;
@@ -29,7 +29,7 @@ const BRIDGE_CUTS: u64 = 32;
 /// A cut as a peer sent it.
 pub(super) struct Received {
     pub(super) id: CutId,
-    cut: Cut,
+    pub(super) cut: Cut,
     certificate: Certificate,
     committee: Option<Committee>,
 }

@@ -8,6 +8,7 @@
 //! [`Jumper::attempt`] only reads and verifies, so it runs beside the participant. [`adopt`] writes.
 
 mod cross_check;
+pub(crate) mod guiding;
 mod history;
 #[cfg(test)]
 mod tests;
@@ -20,6 +21,7 @@ use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::internal::begin_jump;
 use ganglion_storage::{SnapshotFiles, StoreError};
+use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{CutId, Epoch, Hotkey};
 
@@ -32,6 +34,9 @@ use crate::{StoreWriter, committee_of};
 /// Time for bootnodes and former committee members to connect before the first attempt.
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 const CONNECT_POLL: Duration = Duration::from_millis(250);
+
+/// The time for which a node heeds objections without proof, unless it requires a checkpoint.
+pub const OBJECTION_TIME: Duration = Duration::from_secs(600);
 
 /// Two certified histories that both descend from the trusted cut's committee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -51,6 +56,9 @@ pub enum JumpError {
     /// The settings allow a jump only from a checkpoint.
     #[error("its settings require a checkpoint to skip epochs")]
     CheckpointRequired,
+    /// No connected peer has the cut of the node's checkpoint.
+    #[error("no peer has the cut of its checkpoint {0}")]
+    NoCheckpoint(Checkpoint),
     /// No peer offers or delivers a valid snapshot of a later epoch.
     #[error("no peer has delivered a later snapshot")]
     NoSnapshot,
@@ -123,6 +131,8 @@ pub struct Jumper<'a, S, A> {
     pub checkpoint: Option<Checkpoint>,
     /// Whether the node may jump only from a checkpoint.
     pub requires_checkpoint: bool,
+    /// Whether objections without proof have lasted for [`OBJECTION_TIME`], and no longer count.
+    pub overrules_objections: bool,
     /// The number of attempts that have just failed. Each doubles the time for a download.
     pub failures: u32,
 }
@@ -137,9 +147,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
     /// See [`JumpError`]. Except after a conflict, a later attempt may succeed.
     pub async fn attempt(&self) -> Result<Jump, JumpError> {
         let former = committee_of(self.state).ok_or(JumpError::NotNeeded)?;
-        let members = former.members().iter().map(|member| member.hotkey);
-        let mut known: BTreeSet<Hotkey> = members.chain(self.bootnodes.iter().copied()).collect();
-        known.remove(&self.me);
+        let known = self.known(&former);
         self.wait_for(&known).await;
         let statuses = self.statuses().await;
         let own = self.state.epoch().get();
@@ -147,8 +155,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         if !statuses.values().any(has_pruned) {
             return Err(JumpError::NotNeeded);
         }
-        let ahead = statuses.iter().filter(|(_, status)| status.epoch > own);
-        let ahead: Ahead = ahead.map(|(peer, status)| (*peer, Epoch::new(status.epoch))).collect();
+        let ahead = self.ahead(&statuses);
         // In a halted subnet, a stranger's unproven claim must not alarm every operator.
         let level = statuses.iter().filter(|(_, status)| status.epoch == own).map(|(peer, _)| peer);
         let is_credible = !former.exceeds_third(former.stake_of_all(level))
@@ -163,13 +170,38 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         }
     }
 
+    /// The bootnodes and the members of the node's last committee.
+    fn known(&self, former: &Committee) -> BTreeSet<Hotkey> {
+        let members = former.members().iter().map(|member| member.hotkey);
+        members.chain(self.bootnodes.iter().copied()).filter(|peer| *peer != self.me).collect()
+    }
+
+    fn ahead(&self, statuses: &BTreeMap<Hotkey, proto::Status>) -> Ahead {
+        let claims = statuses.iter().map(|(peer, status)| (*peer, Epoch::new(status.epoch)));
+        claims.filter(|(_, epoch)| *epoch > self.state.epoch()).collect()
+    }
+
+    /// Orders peers: bootnodes first, then the other known ones.
+    fn by_trust(
+        &self,
+        peers: impl Iterator<Item = Hotkey>,
+        known: &BTreeSet<Hotkey>,
+    ) -> Vec<Hotkey> {
+        let mut peers: Vec<Hotkey> = peers.collect();
+        peers.sort_by_key(|peer| (!self.bootnodes.contains(peer), !known.contains(peer)));
+        peers
+    }
+
     async fn wait_for(&self, peers: &BTreeSet<Hotkey>) {
+        let peers: BTreeSet<Hotkey> =
+            peers.iter().copied().filter(|peer| *peer != self.me).collect();
         let end = self.world.elapsed() + CONNECT_TIME;
         while self.world.elapsed() < end && !peers.is_subset(&self.world.connected()) {
             self.world.sleep(CONNECT_POLL).await;
         }
     }
 
+    /// The statuses of the connected peers, except those whose history contradicts the checkpoint.
     async fn statuses(&self) -> BTreeMap<Hotkey, proto::Status> {
         let status = |peer| async move {
             match ask(self.world, peer, Request::Status(proto::StatusRequest::default())).await {
@@ -178,11 +210,22 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
             }
         };
         let answers = join_all(self.world.connected().into_iter().map(status)).await;
-        answers.into_iter().flatten().collect()
+        let mut statuses: BTreeMap<Hotkey, proto::Status> = answers.into_iter().flatten().collect();
+        if let Some(Checkpoint::Cut(epoch, id)) = self.checkpoint
+            && !injected::has(RuleBug::JumpIgnoresCheckpoint)
+        {
+            let peers: Vec<Hotkey> = statuses.keys().copied().collect();
+            let cuts = self.cuts_of(&peers, epoch).await;
+            statuses.retain(|peer, _| cuts.get(peer).is_none_or(|theirs| *theirs == id));
+        }
+        statuses
     }
 
     /// The history that consists of the trusted cut.
     async fn trusted(&self, former: &Committee, peers: &[Hotkey]) -> Result<History, JumpError> {
+        if injected::has(RuleBug::JumpIgnoresCheckpoint) {
+            return Ok(History::from_state(self.state, former.clone()));
+        }
         match self.checkpoint {
             Some(checkpoint @ Checkpoint::Cut(epoch, id)) if epoch > self.state.epoch() => {
                 let subnet = *self.state.subnet();
@@ -201,8 +244,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         ahead: &Ahead,
     ) -> Result<Jump, JumpError> {
         let (world, mut verifying) = (self.world, Duration::ZERO);
-        let mut peers: Vec<Hotkey> = ahead.keys().copied().collect();
-        peers.sort_by_key(|peer| (!self.bootnodes.contains(peer), !known.contains(peer)));
+        let peers = self.by_trust(ahead.keys().copied(), known);
         let start = self.trusted(former, &peers).await?;
         let (files, manifest, trusted) = (self.files.clone(), self.state.manifest(), start.head());
         let joiner = Joiner { world, files, manifest, checkpoint: trusted };
@@ -238,6 +280,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
                 world,
                 start: &start,
                 is_from_checkpoint: trusted.epoch() > self.state.epoch(),
+                needs_proof: self.overrules_objections,
                 former,
                 bootnodes: self.bootnodes,
                 peers: &peers,

@@ -94,6 +94,7 @@ fn attempt_with(network: &MockNetwork<'_>, settings: &Settings) -> Result<Jump, 
         bootnodes: &(BOOTNODE..BOOTNODE + 3).map(|peer| Hotkey::new([peer; 32])).collect(),
         checkpoint: settings.checkpoint,
         requires_checkpoint: settings.requires_checkpoint,
+        overrules_objections: false,
         failures: 0,
     };
     network.run(jumper.attempt())

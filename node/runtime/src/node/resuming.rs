@@ -1,0 +1,31 @@
+//! Passes `ganglion keys history resume` on to a running node.
+
+use std::time::Duration;
+
+use ganglion_services::shared_reader::SharedReader;
+use ganglion_services::view::View;
+use ganglion_subnet::internal::resume_mark;
+use ganglion_subnet::{Input, InputExtension};
+
+use crate::driver::{Driver, DriverMessage};
+
+const POLL: Duration = Duration::from_millis(500);
+
+/// While the node does not sign, watches the data directory for the command's mark on the open
+/// epoch. Never returns.
+pub(super) async fn watch(view: View, reader: SharedReader, driver: Driver) {
+    let mut resumed = None;
+    loop {
+        tokio::time::sleep(POLL).await;
+        let epoch = view.state().next_epoch();
+        if resumed == Some(epoch) || view.read(|now| now.signing) {
+            continue;
+        }
+        let (key, mark) = resume_mark(&view.read(|now| now.hotkey), epoch);
+        let stored = reader.reader().and_then(|reader| reader.local(key).ok().flatten());
+        let input = Input::Extension(InputExtension::Resume(epoch));
+        if stored == Some(mark) && driver.offer(DriverMessage::Input(input)) {
+            resumed = Some(epoch);
+        }
+    }
+}

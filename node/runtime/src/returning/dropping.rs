@@ -1,0 +1,56 @@
+//! Drops a history that contradicts the node's checkpoint.
+//!
+//! A running node only records that a peer has shown the checkpoint's cut. The next start
+//! quarantines the history, and then joins from the checkpoint like a new node. The record is
+//! removed last, so an interrupted start repeats the step.
+
+use std::path::Path;
+use std::time::Duration;
+
+use ganglion_base::files::{self, Access};
+use ganglion_config::settings::Config;
+use ganglion_persist::snapshots::Checkpoint;
+use ganglion_storage::OpenError;
+use ganglion_storage::internal::drop_history;
+use ganglion_types::SubnetId;
+
+use super::LOG;
+
+const FILE_NAME: &str = "drop-history";
+const POLL: Duration = Duration::from_millis(500);
+
+pub(super) fn request(dir: &Path, checkpoint: Checkpoint) {
+    let text = checkpoint.to_string();
+    if let Err(error) =
+        files::write_atomic(&dir.join(FILE_NAME), text.as_bytes(), Access::Shared, true)
+    {
+        tracing::warn!(target: LOG, %error, "cannot record that the history must be dropped");
+    }
+}
+
+fn is_requested(config: &Config) -> bool {
+    let stored = files::read_bytes(&config.data_dir.join(FILE_NAME), 1 << 10).ok();
+    stored.is_some() && stored == config.checkpoint.map(|checkpoint| checkpoint.to_string().into())
+}
+
+/// Resolves when a running node must restart to drop its history.
+pub async fn restart_wanted(config: &Config) {
+    // A request that is older than this process is completed as the node starts.
+    loop {
+        tokio::time::sleep(POLL).await;
+        if is_requested(config) {
+            return;
+        }
+    }
+}
+
+/// Quarantines the history if that was requested for the configured checkpoint.
+pub(crate) fn complete(config: &Config, subnet: SubnetId) -> Result<(), OpenError> {
+    if !is_requested(config) {
+        return Ok(());
+    }
+    drop_history(&config.data_dir, *subnet.as_bytes())?;
+    tracing::warn!(target: LOG, "quarantined this node's history, which contradicts its checkpoint");
+    let path = config.data_dir.join(FILE_NAME);
+    std::fs::remove_file(&path).map_err(|source| OpenError::Io { path, source })
+}

@@ -1,0 +1,96 @@
+//! `ganglion keys history resume`: lets a validator sign in an epoch whose record it has lost.
+
+use clap::Args;
+use ganglion_storage::internal::write_local;
+use ganglion_storage::{SigningStatus, inspect};
+use ganglion_subnet::internal::resume_mark;
+use ganglion_types::{Epoch, Hotkey, SubnetId};
+use serde_json::json;
+
+use crate::api::types::Status;
+use crate::cli::common::stopped_node::NodeArgs;
+use crate::cli::exit::Failure;
+use crate::cli::{Global, output};
+use crate::config::Config;
+use crate::diagnostics::Code;
+use crate::node::NodeError;
+
+/// Let a mute validator sign in the open epoch, at the risk of being slashed
+#[derive(Debug, Args)]
+#[command(after_help = "\
+A validator that has lost the record of its votes signs nothing until the others have closed that
+epoch. Use this command only if they cannot, because the quorum needs it. The node repeats the votes
+that its peers still show, but may contradict others, and is then slashed. No other process may run
+with this key.
+
+The node may be running or stopped. The permission ends with the epoch.
+
+Example:
+  ganglion keys history resume --node v1 --yes")]
+pub(crate) struct ResumeArgs {
+    #[command(flatten)]
+    node: NodeArgs,
+    /// The epoch in which it may sign [default: the open one]
+    #[arg(long, value_name = "EPOCH", value_parser = clap::value_parser!(u64).range(1..))]
+    epoch: Option<u64>,
+    /// Accept the risk
+    #[arg(long)]
+    yes: bool,
+}
+
+pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
+    let (config, manifest) = args.node.resolve(global)?;
+    let subnet = manifest.subnet_id();
+    let hotkey = super::history::hotkey(&config)?;
+    let record = Record::read(&config, subnet, &hotkey)?;
+    let epoch = args.epoch.unwrap_or(record.open);
+    let mut risk = format!(
+        "if this validator contradicts a vote that it signed in epoch {epoch}, it is slashed and \
+         loses its uid"
+    );
+    if record.signed > epoch {
+        risk.push_str(&format!(
+            ". Its key has signed up to epoch {}, so if any node or backup has the epochs between, \
+             signing them again also forks the subnet",
+            record.signed
+        ));
+    }
+    if !args.yes {
+        let message = format!("resuming requires --yes: {risk}");
+        return Err(Failure::input(Code::RESUME_UNSURE, message));
+    }
+    let (key, mark) = resume_mark(&hotkey, Epoch::new(epoch));
+    write_local(&config.data_dir, *subnet.as_bytes(), key, &mark).map_err(NodeError::from)?;
+    output::note(&format!("Warning: {risk}."));
+    if global.json {
+        return output::print_json(&json!({"schema": "ganglion/resumed/1", "epoch": epoch}));
+    }
+    output::print(&format!("The node may sign in epoch {epoch}.\n"))
+}
+
+/// A node's open epoch, and the last one that its key is known to have reached.
+struct Record {
+    open: u64,
+    signed: u64,
+}
+
+impl Record {
+    fn read(config: &Config, subnet: SubnetId, hotkey: &Hotkey) -> Result<Self, Failure> {
+        let hotkey = Some(hotkey.as_bytes());
+        let contents =
+            inspect(&config.data_dir, *subnet.as_bytes(), hotkey).map_err(NodeError::from)?;
+        if contents.standing.as_ref().is_some_and(SigningStatus::is_retired) {
+            return Err(NodeError::Retired.into());
+        }
+        let signed = contents.watermark.ok().flatten().map_or(0, |watermark| watermark.epoch);
+        let running: Option<Status> = crate::cli::operate::db::info::status(config);
+        let open = match running {
+            Some(status) => status.epoch + 1,
+            // A stopped node may have yet to sync to the epoch of an imported history.
+            None => {
+                contents.certificates.ok().flatten().map_or(1, |(_, last, _)| last + 1).max(signed)
+            }
+        };
+        Ok(Self { open, signed })
+    }
+}

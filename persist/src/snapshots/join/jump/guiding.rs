@@ -1,0 +1,225 @@
+//! Finds the cuts that a node may sync when a certificate alone is not enough: before its
+//! checkpoint, and after an absence longer than unbonding (`docs/spec/snapshots.md`, section 6).
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use futures::future::join_all;
+use ganglion_consensus::certificate::Committee;
+use ganglion_storage::{Reader, StoreError};
+use ganglion_subnet::internal::Guidance;
+use ganglion_types::{Canonical as _, Cut, CutId, Epoch, Hotkey, limits, proto};
+
+use super::cross_check::{CrossCheck, PROOFS_MAX};
+use super::history::{History, IDS_MAX, fetch};
+use super::{Ahead, AnchorSource, Jump, JumpError, Jumper};
+use crate::committee_of;
+use crate::snapshots::Checkpoint;
+use crate::snapshots::join::{PEER_TIME_LIMIT, Surroundings};
+
+/// How a node that waits for guidance continues.
+#[derive(Debug)]
+pub enum Plan {
+    /// It syncs as guided.
+    Sync(Guidance),
+    /// It continues from a snapshot.
+    Jump(Box<Jump>),
+    /// Its own history does not lead to its checkpoint, whose cut a peer has shown.
+    DropHistory,
+}
+
+/// Whether a store has another cut than `checkpoint` for that epoch.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn contradicts_checkpoint(reader: &Reader, checkpoint: Checkpoint) -> Result<bool, StoreError> {
+    let Checkpoint::Cut(epoch, id) = checkpoint else { return Ok(false) };
+    let stored = reader.cut(epoch.get())?;
+    let stored = stored.and_then(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok());
+    Ok(stored.is_some_and(|cut| cut.id() != id))
+}
+
+/// The cuts between a node's last one and its checkpoint.
+struct Lineage {
+    /// The cut that the first of them builds on.
+    base: CutId,
+    /// The ids of the oldest of them, at most `IDS_MAX`.
+    ids: VecDeque<CutId>,
+}
+
+impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
+    /// Determines how to continue. `is_contradicted` is the result of [`contradicts_checkpoint`].
+    ///
+    /// # Errors
+    /// See [`JumpError`]. Except after a conflict, a later attempt may succeed.
+    pub async fn plan(&self, is_contradicted: bool) -> Result<Plan, JumpError> {
+        let former = committee_of(self.state).ok_or(JumpError::NotNeeded)?;
+        let known = self.known(&former);
+        match self.checkpoint {
+            Some(Checkpoint::Cut(epoch, id)) if is_contradicted || epoch > self.state.epoch() => {
+                self.wait_for(self.bootnodes).await;
+                let holders = self.holders(&known, epoch, id).await;
+                if holders.is_empty() {
+                    return Err(JumpError::NoCheckpoint(Checkpoint::Cut(epoch, id)));
+                }
+                if is_contradicted {
+                    return Ok(Plan::DropHistory);
+                }
+                self.reach_checkpoint(&former, &holders, (epoch, id)).await
+            }
+            _ => {
+                self.wait_for(&known).await;
+                self.compare(&former, &known).await
+            }
+        }
+    }
+
+    /// The peers that have the checkpoint's cut.
+    async fn holders(&self, known: &BTreeSet<Hotkey>, epoch: Epoch, id: CutId) -> Vec<Hotkey> {
+        let peers = self.by_trust(self.world.connected().into_iter(), known);
+        let cuts = self.cuts_of(&peers, epoch).await;
+        peers.into_iter().filter(|peer| cuts.get(peer) == Some(&id)).collect()
+    }
+
+    pub(super) async fn cuts_of(&self, peers: &[Hotkey], epoch: Epoch) -> BTreeMap<Hotkey, CutId> {
+        let cut = |peer: Hotkey| async move {
+            Some((peer, fetch(self.world, peer, epoch, 1).await?.pop()?.id))
+        };
+        join_all(peers.iter().copied().map(cut)).await.into_iter().flatten().collect()
+    }
+
+    async fn reach_checkpoint(
+        &self,
+        former: &Committee,
+        holders: &[Hotkey],
+        checkpoint: (Epoch, CutId),
+    ) -> Result<Plan, JumpError> {
+        let statuses = self.statuses().await;
+        let next = self.state.next_epoch();
+        let has_items =
+            |status: &proto::Status| status.epoch >= next.get() && status.oldest <= next.get();
+        let at_head = self.cuts_of(holders, self.state.epoch()).await;
+        // A jump needs none of the cuts before the checkpoint, so they are not fetched in vain.
+        let needs_lineage =
+            statuses.values().any(has_items) || at_head.values().any(|id| *id != self.state.head());
+        let known = self.known(former);
+        let ahead = self.ahead(&statuses);
+        let others = ahead.keys().copied().filter(|peer| !holders.contains(peer));
+        let sources = [holders.to_vec(), self.by_trust(others, &known)].concat();
+        if needs_lineage
+            && let Some(Lineage { base, ids }) = self.lineage(sources, checkpoint).await
+        {
+            if base != self.state.head() {
+                return Ok(Plan::DropHistory);
+            }
+            return Ok(Plan::Sync(Guidance::Follow { first: next, ids, is_current: false }));
+        }
+        self.find(former, &known, &ahead).await.map(|jump| Plan::Jump(Box::new(jump)))
+    }
+
+    /// Follows the hashes from the checkpoint back to this node's epoch, so no signature counts.
+    async fn lineage(
+        &self,
+        mut peers: Vec<Hotkey>,
+        (epoch, id): (Epoch, CutId),
+    ) -> Option<Lineage> {
+        let own = self.state.epoch().get();
+        let mut lineage = Lineage { base: id, ids: VecDeque::new() };
+        let mut last = epoch.get();
+        let mut failures = 0;
+        while last > own && failures < peers.len() {
+            let first = last.saturating_sub(limits::RESPONSE_CUTS as u64).max(own) + 1;
+            let segment = self.segment(peers[0], first, last).await;
+            let Some(segment) = segment.filter(|found| found.ids.back() == Some(&lineage.base))
+            else {
+                peers.rotate_left(1);
+                failures += 1;
+                continue;
+            };
+            segment.ids.into_iter().rev().for_each(|id| lineage.ids.push_front(id));
+            lineage.ids.truncate(IDS_MAX);
+            lineage.base = segment.base;
+            last = first - 1;
+            failures = 0;
+        }
+        (last == own).then_some(lineage)
+    }
+
+    /// A peer's cuts of the epochs `first..=last`, if they form a hash chain.
+    async fn segment(&self, peer: Hotkey, first: u64, last: u64) -> Option<Lineage> {
+        let end = self.world.elapsed() + PEER_TIME_LIMIT;
+        let mut chain = Vec::new();
+        let mut next = first;
+        while next <= last && self.world.elapsed() < end {
+            let part = fetch(self.world, peer, Epoch::new(next), last - next + 1).await?;
+            next = part.last()?.cut.epoch.get() + 1;
+            chain.extend(part.iter().map(|received| (received.cut.prev, received.id)));
+        }
+        let is_chain = next > last && chain.windows(2).all(|pair| pair[0].1 == pair[1].0);
+        let base = chain.first()?.0;
+        is_chain.then(|| Lineage { base, ids: chain.iter().map(|(_, id)| *id).collect() })
+    }
+
+    /// Verifies the cuts after this node's last one, and looks for a second history.
+    async fn compare(
+        &self,
+        former: &Committee,
+        known: &BTreeSet<Hotkey>,
+    ) -> Result<Plan, JumpError> {
+        let ahead = self.ahead(&self.statuses().await);
+        let first = self.state.next_epoch();
+        let level = Plan::Sync(Guidance::Follow { first, ids: VecDeque::new(), is_current: true });
+        let furthest =
+            |peers: &BTreeSet<Hotkey>| peers.iter().filter_map(|peer| ahead.get(peer)).max();
+        let Some(present) = furthest(known).or(ahead.values().max()).copied() else {
+            return Ok(level);
+        };
+        // The comparison is made at a cut that a bootnode can confirm.
+        let target = furthest(self.bootnodes).map_or(present, |epoch| *epoch);
+        let target = target.min(Epoch::new(self.state.epoch().get() + IDS_MAX as u64 / 2));
+        let peers = self.by_trust(ahead.keys().copied(), known);
+        let start = History::from_state(self.state, former.clone());
+        let mut history = start.clone();
+        let began = self.world.elapsed();
+        history.follow(self.world, &peers[..peers.len().min(PROOFS_MAX)], target, None).await?;
+        let epoch = history.head().epoch();
+        if epoch < first {
+            return self.jump_or(level, former, &ahead).await;
+        }
+        let check = CrossCheck {
+            world: self.world,
+            start: &start,
+            is_from_checkpoint: false,
+            needs_proof: self.overrules_objections,
+            former,
+            bootnodes: self.bootnodes,
+            peers: &peers,
+            epoch,
+            time_limit: PEER_TIME_LIMIT + (self.world.elapsed() - began) * 2,
+        };
+        check.with_peers(&history, &ahead).await?;
+        let ids = (first.get()..=epoch.get()).map_while(|at| history.id(Epoch::new(at))).collect();
+        if !self.overrules_objections {
+            check.with_anchors(&mut history, self.anchors).await?;
+        }
+        Ok(Plan::Sync(Guidance::Follow { first, ids, is_current: epoch >= present }))
+    }
+
+    /// Tries a jump, because no peer has proved a later cut. If that fails, only a bootnode's claim
+    /// keeps the node from the plan `level`.
+    async fn jump_or(
+        &self,
+        level: Plan,
+        former: &Committee,
+        ahead: &Ahead,
+    ) -> Result<Plan, JumpError> {
+        let is_claimed = self.bootnodes.iter().any(|peer| ahead.contains_key(peer));
+        match self.find(former, &self.known(former), ahead).await {
+            Ok(jump) => Ok(Plan::Jump(Box::new(jump))),
+            Err(error @ JumpError::Conflict(_)) => Err(error),
+            Err(_) if is_claimed && !self.overrules_objections => {
+                Err(JumpError::Unconfirmed(self.state.next_epoch()))
+            }
+            Err(_) => Ok(level),
+        }
+    }
+}

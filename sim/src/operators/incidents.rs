@@ -1,0 +1,297 @@
+//! A validator that the quorum needs moves to another machine, or loses what it has signed.
+
+use std::sync::Arc;
+
+use ganglion_persist::internal::moved_values;
+use ganglion_storage::disk::Disk as _;
+use ganglion_storage::faulty::{Crash, FaultyDisk};
+use ganglion_storage::internal::{LOCAL_LOG, open_history_on};
+use ganglion_storage::{AdoptError, SigningHistory};
+use ganglion_subnet::internal::{is_mute, resume_mark};
+use ganglion_subnet::{Input, InputExtension};
+use ganglion_types::Epoch;
+
+use crate::checkers::is_quorum;
+use crate::host::home;
+use crate::plan::EPOCH_MS;
+use crate::random::Random;
+use crate::simulation::Simulation;
+
+/// Epoch lengths within which the subnet must continue. The validator may have to jump first.
+const RESUME_WITHIN: u64 = 40;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Incident {
+    /// The key moves to an empty machine, or to one with a backup of the history.
+    Move {
+        has_backup: bool,
+    },
+    /// The key moves with a file of release 0.3.0, which lacks the agreement log.
+    OldMove,
+    /// The history is exported, and the move cancelled.
+    Reinstate,
+    LostDisk,
+    /// The whole directory is restored from a copy.
+    Rollback,
+    /// The agreement log is lost with the tables, which are rebuilt.
+    LostLog,
+    LostWatermark,
+}
+
+impl Incident {
+    const ALL: [(Self, &'static str); 8] = [
+        (Self::Move { has_backup: false }, "keys moved"),
+        (Self::Move { has_backup: true }, "keys moved"),
+        (Self::OldMove, "keys moved without their log"),
+        (Self::Reinstate, "moves cancelled"),
+        (Self::LostDisk, "disks lost"),
+        (Self::Rollback, "disks restored from a copy"),
+        (Self::LostLog, "disks repaired"),
+        (Self::LostWatermark, "watermarks lost"),
+    ];
+
+    const fn keeps_record(self) -> bool {
+        matches!(self, Self::Move { .. } | Self::Reinstate | Self::LostWatermark)
+    }
+}
+
+impl Simulation {
+    pub(super) fn run_incident(&mut self, random: &mut Random) {
+        let (incident, event) = Incident::ALL[random.index(Incident::ALL.len())];
+        let members = self.honest_members();
+        let Some(&(at, _)) = random.pick(&members) else { return };
+        self.make_needed(at, &members);
+        let backup = self.nodes[at].disk.copy();
+        self.choose_moment(at, random);
+        if !self.violations().is_empty() || !self.is_running(at) {
+            return;
+        }
+        let epoch = self.nodes[at].epoch().unwrap_or(0) + 1;
+        let had_voted = self.checkers.has_voted(self.hotkey(at).as_bytes(), epoch);
+        self.line(at, || format!("INCIDENT {incident:?} in epoch {epoch}, voted: {had_voted}"));
+        self.users.events.count(event, 1);
+        self.switch_off(at);
+        if !incident.keeps_record() {
+            let allowed = self.checkers.only.get_or_insert_default();
+            allowed.retain(|checker| !["signatures", "evidence", "medium"].contains(checker));
+        }
+        if incident == Incident::LostWatermark {
+            // It still relays the items whose numbers the lost file had reserved.
+            self.checkers.only.get_or_insert_default().retain(|checker| *checker != "medium");
+        }
+        self.nodes[at].has_lost_record = !incident.keeps_record();
+        self.nodes[at].is_guided = true;
+        if let Err(error) = self.apply(at, incident, backup, random) {
+            return self.checkers.report("resume", format!("{incident:?} fails: {error}"));
+        }
+        self.net.heal();
+        self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
+        self.switch_on(at);
+        self.await_resumption(at, incident, epoch, had_voted);
+    }
+
+    /// Switches other honest members off for as long as the rest keep a quorum, but no archive.
+    fn make_needed(&mut self, at: usize, members: &[(usize, u64)]) {
+        let Some((dishonest, total)) = self.checkers.dishonest_stake(self.closing().get()) else {
+            return;
+        };
+        let mut running = total - dishonest;
+        for (other, stake) in members.iter().copied() {
+            if other != at && !self.nodes[other].archive && is_quorum(running - stake, total) {
+                running -= stake;
+                self.switch_off(other);
+            }
+        }
+    }
+
+    /// Runs until a random time, or into a halt that begins with the validator's list or a vote.
+    fn choose_moment(&mut self, at: usize, random: &mut Random) {
+        let hotkey = self.hotkey(at);
+        self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
+        let Some(step) = random.below(4).checked_sub(1) else { return };
+        self.run_for(3, |sim| {
+            let runner = sim.nodes[at].runner.as_ref();
+            runner.is_some_and(|runner| {
+                runner.participant().closing_progress().steps.get(&hotkey) >= Some(&step)
+            })
+        });
+        // Its own messages may or may not get out, but it hears nothing more.
+        let until = self.now + 100 * EPOCH_MS;
+        self.net.block(u64::MAX, 1 << at, until);
+        if random.permille(300) {
+            self.net.block(1 << at, u64::MAX, until);
+        }
+        self.users.events.count("incidents in a halt", 1);
+        self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
+    }
+
+    fn history(&self, at: usize, disk: &FaultyDisk) -> Result<SigningHistory, AdoptError> {
+        let disk = Arc::new(disk.clone());
+        Ok(open_history_on(disk, &home(), *self.subnet.as_bytes(), self.hotkey(at).as_bytes())?)
+    }
+
+    fn apply(
+        &mut self,
+        at: usize,
+        incident: Incident,
+        backup: FaultyDisk,
+        random: &mut Random,
+    ) -> Result<(), AdoptError> {
+        let old = self.nodes[at].disk.clone();
+        match incident {
+            Incident::Move { has_backup } => {
+                self.move_key(at, has_backup.then_some(backup), true, random)?
+            }
+            Incident::OldMove => self.move_key(at, None, false, random)?,
+            Incident::Reinstate => {
+                self.history(at, &old)?.retire()?;
+                self.history(at, &old)?.reinstate()?;
+            }
+            Incident::LostDisk => self.replace_disk(at, None)?,
+            Incident::Rollback => self.replace_disk(at, Some(backup))?,
+            Incident::LostLog => {
+                remove(&old, |name| name.starts_with("agreement-"));
+                self.nodes[at].lose_tables();
+            }
+            Incident::LostWatermark => remove(&old, |name| name == "watermark"),
+        }
+        Ok(())
+    }
+
+    fn replace_disk(&mut self, at: usize, disk: Option<FaultyDisk>) -> Result<(), AdoptError> {
+        self.checkers.forget_store(at);
+        let node = &mut self.nodes[at];
+        node.joins_from = None;
+        match disk {
+            Some(disk) => node.disk = disk,
+            None => {
+                node.disk = FaultyDisk::new();
+                node.init(&self.subnet)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Exports and imports the history, after power cuts at random points of both.
+    fn move_key(
+        &mut self,
+        at: usize,
+        backup: Option<FaultyDisk>,
+        has_log: bool,
+        random: &mut Random,
+    ) -> Result<(), AdoptError> {
+        let old = self.nodes[at].disk.clone();
+        old.cut_power_at(old.operations() + random.below(12));
+        let _interrupted = self.history(at, &old).map(|mut history| history.retire());
+        old.crash(Crash::Seeded(random.next()));
+        let mut source = self.history(at, &old)?;
+        let watermark = source.to_give_away().ok_or(AdoptError::Unknown)?;
+        let mut values = moved_values(&source)?;
+        values.retain(|name, _| has_log || *name != LOCAL_LOG);
+        source.retire()?;
+        self.replace_disk(at, backup)?;
+        let new = self.nodes[at].disk.clone();
+        new.cut_power_at(new.operations() + random.below(40));
+        let _interrupted =
+            self.history(at, &new).map(|mut history| history.adopt(&watermark, &values));
+        new.crash(Crash::Seeded(random.next()));
+        match self.history(at, &new)?.adopt(&watermark, &values) {
+            Err(AdoptError::NotLater { .. }) => Ok(()),
+            other => other,
+        }
+    }
+
+    /// Whether a running honest peer has a vote of a node in `epoch`.
+    fn is_vote_shown(&self, at: usize, epoch: u64) -> bool {
+        let peers =
+            self.honest().filter(|(other, node)| *other != at && node.epoch() == Some(epoch - 1));
+        let mut runners = peers.filter_map(|(_, node)| node.runner.as_ref());
+        runners.any(|runner| {
+            runner.participant().closing_progress().steps.get(&self.hotkey(at)) >= Some(&1)
+        })
+    }
+
+    fn await_resumption(&mut self, at: usize, incident: Incident, epoch: u64, had_voted: bool) {
+        let end = self.now + RESUME_WITHIN * EPOCH_MS;
+        let is_shown = self.is_vote_shown(at, epoch);
+        let is_open =
+            |sim: &Self| sim.checkers.last() < epoch && sim.nodes[at].epoch() == Some(epoch - 1);
+        let is_stuck = |sim: &Self| {
+            is_open(sim)
+                && sim.nodes[at].runner.as_ref().is_some_and(|runner| is_mute(runner.participant()))
+        };
+        let signs = |sim: &Self| is_open(sim) && sim.nodes[at].signing;
+        self.run_until(end, |sim| sim.checkers.last() >= epoch || is_stuck(sim) || signs(sim));
+        // A rolled-back log may have all the votes, and proves nothing if it has not.
+        let must_wait = had_voted
+            && (incident == Incident::LostLog || (is_shown && incident == Incident::LostDisk));
+        if signs(self) && must_wait {
+            return self
+                .checkers
+                .report("resume", format!("node {at} resumes by itself after a vote"));
+        }
+        let mut is_faulty = had_voted && !incident.keeps_record();
+        self.exceed_bound_if_faulty(at, epoch, is_faulty);
+        if !self.run_for(4, |sim| sim.checkers.last() >= epoch) && is_stuck(self) {
+            if !is_faulty && incident != Incident::OldMove {
+                return self.report_stall("resume", &format!("node {at} is mute without cause"));
+            }
+            is_faulty = true;
+            self.command_resume(at, epoch);
+        }
+        if !self.run_until(end, |sim| sim.checkers.last() >= epoch) {
+            return self.report_stall(
+                "resume",
+                &format!("epoch {epoch} is not closed after {incident:?}"),
+            );
+        }
+        let has_equivocated =
+            self.checkers.equivocators(epoch).contains(self.hotkey(at).as_bytes());
+        if has_equivocated && !is_faulty {
+            return self.checkers.report("resume", format!("node {at} contradicts its vote"));
+        }
+        self.users.events.count("validators that contradicted a lost vote", has_equivocated.into());
+        // A validator that is slashed leaves a quorum that the others must restore.
+        (0..self.nodes.len()).for_each(|other| self.switch_on(other));
+        let is_back = |sim: &Self| sim.nodes[at].signing && sim.nodes[at].epoch() > Some(epoch + 1);
+        if !has_equivocated && !self.run_for(RESUME_WITHIN, is_back) {
+            self.report_stall(
+                "resume",
+                &format!("node {at} does not sign again after {incident:?}"),
+            );
+        }
+    }
+
+    /// Counts a validator as faulty in an epoch. If that makes a third, a fork proves nothing.
+    fn exceed_bound_if_faulty(&mut self, at: usize, epoch: u64, is_faulty: bool) {
+        let Some((dishonest, total)) = self.checkers.dishonest_stake(epoch) else { return };
+        let own = self.checkers.member_stake(epoch, self.hotkey(at).as_bytes());
+        if is_faulty && dishonest > 0 && (dishonest + own) * 3 >= total {
+            self.checkers.only = Some(vec!["resume", "start"]);
+        }
+    }
+
+    /// Does what `ganglion keys history resume` does to a running node.
+    fn command_resume(&mut self, at: usize, epoch: u64) {
+        self.line(at, || format!("RESUMED in epoch {epoch}"));
+        self.users.events.count("validators resumed by command", 1);
+        let (key, mark) = resume_mark(&self.hotkey(at), Epoch::new(epoch));
+        if let Some(runner) = &mut self.nodes[at].runner
+            && runner.host_mut().writer.save_local(key, &mark).is_ok()
+        {
+            self.feed(at, Input::Extension(InputExtension::Resume(Epoch::new(epoch))));
+        }
+    }
+}
+
+fn remove(disk: &FaultyDisk, is_lost: impl Fn(&str) -> bool) {
+    let files = disk.list(&home()).unwrap_or_default();
+    for path in files
+        .iter()
+        .filter(|path| path.file_name().and_then(|name| name.to_str()).is_some_and(&is_lost))
+    {
+        // The simulated disk has no faults in this phase.
+        let _ = disk.remove(path);
+    }
+    let _ = disk.sync_dir(&home());
+}

@@ -1,0 +1,118 @@
+//! Messages of the open height that an earlier process signed with this node's key.
+//!
+//! Those that are not in the log show that the log is incomplete. If the node signs all the same,
+//! it repeats them as far as it can, because a contradiction would be slashed.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_consensus::agreement::{Step, Timer as EngineTimer, TimerKind};
+use ganglion_types::{
+    AgreementMessage, Cut, Item, ItemId, ListBody, PolkaCertificate, Round, Signature, Vote,
+    VoteType,
+};
+
+use super::Close;
+use super::voting::Unlogged;
+use crate::context::Context;
+use crate::exchange::pool::Pool;
+
+/// What this node's key has signed before this process. Only that key can make it grow.
+#[derive(Debug, Default)]
+pub(super) struct Earlier {
+    /// The votes and proposals in the recovered log.
+    pub(super) logged: BTreeSet<Signature>,
+    /// The inclusion lists in the recovered log.
+    pub(super) logged_lists: BTreeSet<ItemId>,
+    /// The unlogged inclusion lists.
+    pub(super) lists: BTreeSet<ItemId>,
+    /// The rounds of unlogged nil votes, with the timeouts that make the engine repeat them.
+    nil_votes: BTreeSet<(Round, TimerKind)>,
+    /// The cuts of unlogged proposals.
+    pub(super) proposals: BTreeMap<Round, Cut>,
+}
+
+impl Earlier {
+    fn note_vote(&mut self, ctx: &Context, vote: &Vote) -> bool {
+        // A forged vote inside a certificate must not silence this node.
+        let is_unlogged = Some(vote.signer) == ctx.me()
+            && !self.logged.contains(&vote.signature)
+            && vote.verify(&ctx.subnet());
+        if is_unlogged && vote.cut.is_none() {
+            let timeout = match vote.vote_type {
+                VoteType::Prevote => TimerKind::Propose,
+                VoteType::Precommit => TimerKind::Prevote,
+            };
+            self.nil_votes.insert((vote.round, timeout));
+        }
+        is_unlogged
+    }
+}
+
+impl Close {
+    /// Records the statements of this node's key that a verified message has beyond the recovered
+    /// log. This process must not have made them.
+    pub(crate) fn note_unlogged(
+        &mut self,
+        ctx: &Context,
+        message: &AgreementMessage,
+    ) -> Option<Unlogged> {
+        let me = ctx.me()?;
+        let earlier = &mut self.earlier;
+        let has_vote = match message {
+            AgreementMessage::List(item) => {
+                let is_unlogged = item.body().signer() == me.as_bytes()
+                    && !earlier.logged_lists.contains(&item.id())
+                    && earlier.lists.insert(item.id());
+                return is_unlogged.then_some(Unlogged::List);
+            }
+            AgreementMessage::Vote(vote) => earlier.note_vote(ctx, vote),
+            AgreementMessage::Proposal(proposal) => {
+                let is_unlogged =
+                    proposal.signer == me && !earlier.logged.contains(&proposal.signature);
+                if is_unlogged {
+                    earlier.proposals.insert(proposal.round, proposal.cut.clone());
+                }
+                is_unlogged
+            }
+            AgreementMessage::Polka(polka) => {
+                let (signer, signature) = *polka.signatures.iter().find(|(key, _)| *key == me)?;
+                let PolkaCertificate { epoch, round, cut, .. } = *polka;
+                let vote_type = VoteType::Prevote;
+                earlier.note_vote(
+                    ctx,
+                    &Vote { vote_type, epoch, round, cut: Some(cut), signer, signature },
+                )
+            }
+            AgreementMessage::RoundCertificate(certificate) => {
+                certificate.votes.iter().any(|vote| earlier.note_vote(ctx, vote))
+            }
+        };
+        has_vote.then_some(Unlogged::Vote)
+    }
+
+    /// An unlogged list of this node's key that it can stand by, because it has the body and all
+    /// the items.
+    pub(super) fn reusable_list(&self, pool: &Pool) -> Option<(Item, ListBody)> {
+        self.earlier.lists.iter().find_map(|id| {
+            let (list, item) = self.lists.get(id)?;
+            let body = self.body(&list.body)?;
+            let has_items = body.ids().iter().all(|id| self.item(pool, id).is_some());
+            has_items.then(|| (item.clone(), body.clone()))
+        })
+    }
+
+    /// Takes the timeout that makes the engine repeat an unlogged nil vote of its current step.
+    pub(crate) fn take_repeating_timeout(&mut self) -> Option<EngineTimer> {
+        if self.earlier.nil_votes.is_empty() {
+            return None;
+        }
+        let at = self.engine.as_ref()?.position()?;
+        let kind = match at.step {
+            Step::Propose => TimerKind::Propose,
+            Step::Prevote => TimerKind::Prevote,
+            _ => return None,
+        };
+        let is_known = self.earlier.nil_votes.remove(&(at.round, kind));
+        is_known.then_some(EngineTimer { epoch: at.epoch, round: at.round, kind })
+    }
+}

@@ -1,0 +1,129 @@
+//! Buffers gossip for the next epoch until the current one is decided.
+//!
+//! Only signed messages of participants are kept, within a quota per signer, and half of the buffer
+//! is reserved for validators with a permit. Nobody can therefore crowd out the next tasks.
+
+use std::collections::BTreeMap;
+
+use ganglion_types::{AgreementMessage, Canonical as _, Hotkey, Item, limits};
+
+use super::intake;
+use crate::context::Context;
+use crate::input::{Channel, GossipToken};
+
+/// The capacity of the buffer.
+const TOTAL: Usage = Usage { messages: 1_024, bytes: 8 << 20 };
+/// The part of it that signers without a permit may fill.
+const UNPERMITTED: Usage = Usage { messages: 512, bytes: 4 << 20 };
+/// The part of it that one signer may fill: two of the largest messages, and several rounds of votes.
+const PER_SIGNER: Usage = Usage { messages: 32, bytes: 2 * limits::AGREEMENT_BYTES };
+
+/// A message for the next epoch.
+#[derive(Debug)]
+pub(crate) struct EarlyMessage {
+    pub(crate) from: Hotkey,
+    pub(crate) token: GossipToken,
+    pub(crate) channel: Channel,
+    pub(crate) bytes: Vec<u8>,
+}
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Usage {
+    messages: usize,
+    bytes: usize,
+}
+
+impl Usage {
+    /// The usage with one more message, if that stays within `limit`.
+    fn plus(self, bytes: usize, limit: Self) -> Option<Self> {
+        let messages = self.messages.saturating_add(1);
+        let bytes = self.bytes.saturating_add(bytes);
+        (messages <= limit.messages && bytes <= limit.bytes).then_some(Self { messages, bytes })
+    }
+}
+
+#[derive(Debug, Default)]
+pub(crate) struct EarlyBuffer {
+    messages: Vec<EarlyMessage>,
+    total: Usage,
+    unpermitted: Usage,
+    by_signer: BTreeMap<Hotkey, Usage>,
+}
+
+impl EarlyBuffer {
+    /// Buffers a message and defers its verdict. Returns false if it is not kept.
+    pub(crate) fn keep(&mut self, ctx: &Context, message: EarlyMessage) -> bool {
+        let is_kept = self.charge(ctx, &message).is_some();
+        if is_kept {
+            self.messages.push(message);
+        }
+        is_kept
+    }
+
+    /// Counts a message against its signer's quotas, if it fits and is authentic.
+    fn charge(&mut self, ctx: &Context, message: &EarlyMessage) -> Option<()> {
+        let signed = Signed::decode(ctx, message)?;
+        let signer = signed.signer().unwrap_or(message.from);
+        let has_permit = ctx.state().participant(ctx.state().uid_of(&signer)?)?.permit;
+        let size = message.bytes.len();
+        let total = self.total.plus(size, TOTAL)?;
+        let own =
+            self.by_signer.get(&signer).copied().unwrap_or_default().plus(size, PER_SIGNER)?;
+        let unpermitted =
+            if has_permit { self.unpermitted } else { self.unpermitted.plus(size, UNPERMITTED)? };
+        if !signed.verify(ctx) {
+            return None;
+        }
+        self.total = total;
+        self.unpermitted = unpermitted;
+        self.by_signer.insert(signer, own);
+        Some(())
+    }
+
+    /// Takes the buffered messages, in order of arrival.
+    pub(crate) fn take(&mut self) -> Vec<EarlyMessage> {
+        std::mem::take(self).messages
+    }
+}
+
+enum Signed {
+    Item(Box<Item>),
+    Agreement(Box<AgreementMessage>),
+}
+
+impl Signed {
+    fn decode(ctx: &Context, message: &EarlyMessage) -> Option<Self> {
+        if message.channel != Channel::Agreement {
+            let item = intake::decode(&message.bytes, &ctx.subnet(), message.channel).ok()?;
+            return Some(Self::Item(Box::new(item)));
+        }
+        Some(match AgreementMessage::from_bytes(&message.bytes, limits::AGREEMENT_BYTES).ok()? {
+            AgreementMessage::List(item) => Self::Item(Box::new(item)),
+            other => Self::Agreement(Box::new(other)),
+        })
+    }
+
+    /// `None` for a certificate, which only the next committee can verify. It counts against the
+    /// peer that sent it.
+    fn signer(&self) -> Option<Hotkey> {
+        match self {
+            Self::Item(item) => Some(Hotkey::new(*item.body().signer())),
+            Self::Agreement(message) => match message.as_ref() {
+                AgreementMessage::Vote(vote) => Some(vote.signer),
+                AgreementMessage::Proposal(proposal) => Some(proposal.signer),
+                _ => None,
+            },
+        }
+    }
+
+    fn verify(&self, ctx: &Context) -> bool {
+        match self {
+            Self::Item(item) => item.verify(),
+            Self::Agreement(message) => match message.as_ref() {
+                AgreementMessage::Vote(vote) => vote.verify(&ctx.subnet()),
+                AgreementMessage::Proposal(proposal) => proposal.verify(&ctx.subnet()),
+                _ => true,
+            },
+        }
+    }
+}

@@ -1,0 +1,56 @@
+//! The parts of slashing protection and sync that need the host's help.
+
+use ganglion_types::{CutId, Epoch, Hotkey};
+
+use super::Participant;
+use crate::catch_up::guard::Guard;
+use crate::close::marks::{self, LOCAL_RESUMED, LOCAL_VOTED};
+
+/// The keys of the local values that [`restore_marks`] reads.
+pub const LOCAL_MARKS: [&str; 2] = [LOCAL_VOTED, LOCAL_RESUMED];
+
+/// Restores one of the local values [`LOCAL_MARKS`]. Call this before the first step.
+pub fn restore_marks(participant: &mut Participant, key: &str, value: &[u8]) {
+    let Participant { ctx, signing, .. } = participant;
+    let Some(epoch) = ctx.me().and_then(|me| marks::marked_epoch(&me, value)) else { return };
+    if key == LOCAL_RESUMED {
+        signing.resume(ctx, epoch);
+    } else if epoch == ctx.closing() {
+        signing.restore_unlogged_vote(epoch);
+    }
+}
+
+/// The key and the value with which an operator lets `hotkey` sign in `epoch` without its record.
+#[must_use]
+pub fn resume_mark(hotkey: &Hotkey, epoch: Epoch) -> (&'static str, Vec<u8>) {
+    (LOCAL_RESUMED, marks::epoch_mark(hotkey, epoch))
+}
+
+/// Whether the local value [`LOCAL_RESUMED`] names `epoch`, for any hotkey.
+#[must_use]
+pub fn marks_epoch(mark: &[u8], epoch: Epoch) -> bool {
+    mark.ends_with(&epoch.get().to_be_bytes())
+}
+
+/// Whether a participant signs again only after the open epoch, or with the operator's permission.
+#[must_use]
+pub const fn is_mute(participant: &Participant) -> bool {
+    participant.signing.is_mute()
+}
+
+/// Makes a participant wait for [guidance](crate::internal::Guidance) before it stores cuts that
+/// departed keys could have certified, or any cut if `is_stopped`. Call this before the first step.
+pub fn guard_history(
+    participant: &mut Participant,
+    checkpoint: Option<(Epoch, CutId)>,
+    is_stopped: bool,
+) {
+    participant.sync.guard = Guard::new(checkpoint, is_stopped);
+    participant.divergence.settle(participant.sync.guard.settled());
+}
+
+/// Whether a participant waits for guidance.
+#[must_use]
+pub fn awaits_guidance(participant: &Participant) -> bool {
+    participant.sync.guard.is_waiting(&participant.ctx)
+}
