@@ -99,20 +99,15 @@ impl Blobs {
         network: &ganglion_p2p::Handle,
         deadline: Instant,
     ) -> Result<Vec<u8>, BlobError> {
-        match payload {
-            Payload::Inline(bytes) => Ok(bytes.clone()),
-            Payload::Blob { digest, size } => {
-                if let Some(bytes) = self.get(digest) {
-                    return Ok(bytes.to_vec());
-                }
-                let bytes = fetch(*digest, *size, peer, network, deadline).await?;
-                self.keep(*digest, bytes.clone().into());
-                Ok(bytes)
-            }
-            Payload::Bundle { digest, .. } => {
-                Err(BlobError::NotGiven { digest: *digest, reason: "it is a bundle".into() })
-            }
+        let Payload::Blob { digest, .. } = payload else {
+            return read_once(payload, peer, network, deadline).await;
+        };
+        if let Some(bytes) = self.get(digest) {
+            return Ok(bytes.to_vec());
         }
+        let bytes = read_once(payload, peer, network, deadline).await?;
+        self.keep(*digest, bytes.clone().into());
+        Ok(bytes)
     }
 
     /// Answers a peer's request for part of a blob. The response has size 0 if the blob is not
@@ -144,6 +139,23 @@ impl Blobs {
             if let Some(gone) = inner.blobs.remove(&oldest) {
                 inner.bytes -= gone.len();
             }
+        }
+    }
+}
+
+/// Returns a payload's bytes without caching them, so that a validator's inputs cannot evict the
+/// answers that a miner has yet to serve.
+pub(crate) async fn read_once(
+    payload: &Payload,
+    peer: Hotkey,
+    network: &ganglion_p2p::Handle,
+    deadline: Instant,
+) -> Result<Vec<u8>, BlobError> {
+    match payload {
+        Payload::Inline(bytes) => Ok(bytes.clone()),
+        Payload::Blob { digest, size } => fetch(*digest, *size, peer, network, deadline).await,
+        Payload::Bundle { digest, .. } => {
+            Err(BlobError::NotGiven { digest: *digest, reason: "it is a bundle".into() })
         }
     }
 }

@@ -15,12 +15,18 @@ use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::sync::OwnedRwLockReadGuard;
 use tokio::time::{Instant, timeout_at};
 
+use super::shares::{RoundStart, Share};
 use super::{JobContext, SHARED_BYTES, call_concurrency};
+use crate::blobs::read_once;
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, Wanted};
 
 /// One validator's tasks.
 struct Batch<'a> {
     caller: &'a Caller,
+    share: Share<'a>,
+    /// The number of tasks, and of calls that the worker runs at once.
+    count: usize,
+    concurrency: usize,
     inputs: &'a [Payload],
     /// The inputs, if they came as a bundle.
     bundle: Option<Bundle>,
@@ -43,6 +49,8 @@ enum Failure {
     Input(String),
     Storage(String),
     Late,
+    /// The task of a small validator was left out.
+    LeftOut(String),
 }
 
 impl JobContext {
@@ -61,21 +69,49 @@ impl JobContext {
             return Vec::new();
         };
         let worker = &worker.in_epoch(self.epoch().get());
+        let Some(share) = self.shares.open(caller.hotkey, self.round_start(worker, deadline))
+        else {
+            let why = "because one of them recently crashed or blocked the worker";
+            self.failed(count, left_out(caller, why));
+            return Vec::new();
+        };
         let mut answers = BundleWriter::new(&self.blobs.bundles.spool, count, self.allowance());
         let priority_guard = Mutex::new(Arc::clone(&self.batches).try_read_owned().ok());
         let crashed = AtomicBool::new(false);
-        let mut batch = Batch { caller, inputs, bundle: None, deadline, priority_guard, crashed };
-        match self.prepare(worker, &mut batch, count).await {
-            Ok(concurrency) => tokio::select! {
-                () = self.answer_all(worker, &batch, count, concurrency, &mut answers) => {}
+        let mut batch = Batch {
+            caller,
+            share,
+            count,
+            concurrency: 1,
+            inputs,
+            bundle: None,
+            deadline,
+            priority_guard,
+            crashed,
+        };
+        match self.prepare(worker, &mut batch).await {
+            Ok(()) => tokio::select! {
+                () = self.answer_all(worker, &batch, &mut answers) => {}
                 never = self.guard_round(deadline) => match never {},
             },
             Err(failure) => self.failed(count, failure),
         }
+        drop(batch);
         self.publishable(answers.finish(), deadline).await.unwrap_or_else(|error| {
             self.problem(Cause::Storage, format!("the answers cannot be read back: {error}"));
             Vec::new()
         })
+    }
+
+    fn round_start(&self, worker: &WorkerHandle, deadline: Instant) -> RoundStart {
+        let permitted = self.state.participants().filter(|(_, member)| member.permit);
+        let now = Instant::now();
+        RoundStart {
+            epoch: self.epoch().get(),
+            stakes: permitted.map(|(_, member)| (member.hotkey, member.stake.get())).collect(),
+            is_blocked: !worker.is_idle(),
+            patience_ends: now + deadline.saturating_duration_since(now) * 3 / 4,
+        }
     }
 
     async fn guard_round(&self, deadline: Instant) -> std::convert::Infallible {
@@ -95,14 +131,9 @@ impl JobContext {
         self.blobs.bundles.spool.share(2 * self.validators())
     }
 
-    /// Fetches the inputs and waits until the worker is ready. Returns the number of calls to keep
-    /// in flight.
-    async fn prepare(
-        &self,
-        worker: &WorkerHandle,
-        batch: &mut Batch<'_>,
-        count: usize,
-    ) -> Result<usize, Failure> {
+    /// Fetches the inputs and waits until the worker is ready.
+    async fn prepare(&self, worker: &WorkerHandle, batch: &mut Batch<'_>) -> Result<(), Failure> {
+        let count = batch.count;
         if let Some((digest, size)) = Payload::bundle_of(batch.inputs) {
             let (peer, deadline) = (batch.caller.hotkey, batch.deadline);
             let (limit, allowance) = (worker.payloads().input, self.allowance());
@@ -112,22 +143,25 @@ impl JobContext {
                 error => batch.input_failure(&error),
             })?);
         }
-        call_concurrency(worker, batch.deadline).await.map_err(Failure::Worker)
+        let in_flight = call_concurrency(worker, batch.deadline).await.map_err(Failure::Worker)?;
+        batch.concurrency = in_flight - 1;
+        Ok(())
     }
 
     async fn answer_all(
         &self,
         worker: &WorkerHandle,
         batch: &Batch<'_>,
-        count: usize,
-        concurrency: usize,
         answers: &mut BundleWriter,
     ) {
         let call = |task| async move {
             let answer = timeout_at(batch.deadline, self.answer_task(worker, batch, task));
             (task, answer.await.unwrap_or(Err(Failure::Late)))
         };
-        let mut calls = stream::iter(0..count).map(call).buffer_unordered(concurrency);
+        // One call waits in the worker's queue, and one more for its turn, so that this batch
+        // competes for every free slot.
+        let mut calls =
+            stream::iter(0..batch.count).map(call).buffer_unordered(batch.concurrency + 2);
         while let Some((task, answer)) = calls.next().await {
             self.workers.model_server().inspect(|model| model.answered(answer.is_ok()));
             let stored = match answer {
@@ -135,6 +169,11 @@ impl JobContext {
                     .put(task, bytes)
                     .await
                     .map_err(|error| Failure::Storage(error.to_string())),
+                Err(Failure::Late | Failure::Worker(WorkerError::Timeout { .. }))
+                    if batch.share.is_small =>
+                {
+                    Err(left_out(batch.caller, "because time was short and is divided by stake"))
+                }
                 Err(failure) => Err(failure),
             };
             match stored {
@@ -157,22 +196,18 @@ impl JobContext {
         if batch.crashed.load(Ordering::Relaxed) {
             drop(self.batches.write().await);
         }
+        // A validator that is slow to serve an input must not hold a turn meanwhile.
+        let mut input = Vec::new();
+        if batch.bundle.is_none() {
+            let fetched = read_once(&batch.inputs[task], caller.hotkey, &self.network, deadline);
+            input = fetched.await.map_err(|error| batch.input_failure(&error))?;
+        }
+        let _turn = batch.share.turn(batch.concurrency, task + 1 == batch.count, deadline).await;
         let bytes = batch.bundle.as_ref().map_or(0, |all| all.len(task));
         let _reserved = self.reserve(bytes / INPUT_DISCOUNT).await;
-        let input = match &batch.bundle {
-            Some(bundle) => {
-                bundle.read(task).await.map_err(|error| Failure::Storage(error.to_string()))?
-            }
-            None => {
-                let input = self.blobs.unwrap_until(
-                    &batch.inputs[task],
-                    caller.hotkey,
-                    &self.network,
-                    deadline,
-                );
-                input.await.map_err(|error| batch.input_failure(&error))?
-            }
-        };
+        if let Some(bundle) = &batch.bundle {
+            input = bundle.read(task).await.map_err(|error| Failure::Storage(error.to_string()))?;
+        }
         let caller = WorkerCaller {
             hotkey: caller.hotkey.to_string(),
             uid: Some(caller.uid.get()),
@@ -185,6 +220,7 @@ impl JobContext {
             }
             WorkerError::WentDown { reason } => {
                 batch.crashed.store(true, Ordering::Relaxed);
+                batch.share.crashed();
                 batch.priority_guard.lock().unwrap_or_else(PoisonError::into_inner).take();
                 Failure::Crash(format!(
                     "the worker went down on a task of validator uid {}: {reason}. See the node's log",
@@ -248,6 +284,7 @@ impl JobContext {
                 );
                 (Outcome::TooLarge, Cause::TooLarge, message)
             }
+            Failure::LeftOut(message) => (Outcome::Late, Cause::Late, message),
             Failure::Crash(message) => (Outcome::Failed, Cause::WorkerDown, message),
             Failure::Worker(error) => {
                 let message =
@@ -263,6 +300,13 @@ impl JobContext {
         self.report(|round| round.count(outcome, tasks));
         self.problem(cause, message);
     }
+}
+
+fn left_out(caller: &Caller, why: &str) -> Failure {
+    Failure::LeftOut(format!(
+        "tasks of validator uid {}, which has under 5 % of the stake, were left out {why}",
+        caller.uid
+    ))
 }
 
 impl Batch<'_> {

@@ -11,6 +11,7 @@ mod marking;
 mod mining;
 mod reasons;
 mod scoring;
+mod shares;
 mod turns;
 mod validating;
 mod weighing;
@@ -63,6 +64,7 @@ struct JobContext {
     /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
     /// worker.
     batches: Arc<RwLock<()>>,
+    shares: Arc<shares::Shares>,
     /// A validator's state from earlier rounds of a competition, read from disk on first use.
     history: Arc<tokio::sync::Mutex<Option<turns::History>>>,
     loaded: Arc<tokio::sync::Mutex<loaded::Loaded>>,
@@ -93,6 +95,7 @@ pub async fn run(
         scorer_lock: Arc::default(),
         call_bytes,
         batches,
+        shares: Arc::default(),
         history: Arc::default(),
         loaded: Arc::default(),
         view,
@@ -246,8 +249,7 @@ impl JobContext {
 }
 
 /// Waits until the worker is ready, and returns the number of calls that a job should keep in
-/// flight: the worker's concurrency plus one. The worker's queue is FIFO, so concurrent jobs
-/// alternate.
+/// flight: the worker's concurrency plus one, which waits in the worker's queue.
 async fn call_concurrency(worker: &WorkerHandle, deadline: Instant) -> Result<usize, WorkerError> {
     let info = worker.ready(deadline.saturating_duration_since(Instant::now())).await?;
     Ok(info.max_concurrency as usize + 1)

@@ -1,0 +1,267 @@
+//! Divides a miner's worker time among validators by stake (`docs/spec/tasks.md`, "Time").
+//!
+//! This is weighted fair queueing. A running call cannot be interrupted, so two rules keep a small
+//! validator from occupying the worker: it waits for much larger ones whose tasks are expected, and
+//! it sits out rounds after one of its tasks has crashed or blocked the worker.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use ganglion_types::Hotkey;
+use tokio::sync::oneshot;
+use tokio::time::{Instant, sleep_until};
+
+/// A validator waits for expected ones that together have this many times its stake.
+const PRECEDENCE: f64 = 10.0;
+/// The share of the stake below which a validator is small.
+const SMALL: f64 = 0.05;
+/// The number of rounds after its last batch in which a validator is still expected.
+const EXPECTED_ROUNDS: u64 = 2;
+/// The most rounds that a validator sits out, and the rounds without an offence that clear it.
+const BARRED_ROUNDS_MAX: u64 = 255;
+
+/// The queue of a miner's calls, shared by all its batches.
+#[derive(Debug, Default)]
+pub(super) struct Shares(Mutex<Queue>);
+
+/// What a round's first batch knows about the round.
+pub(super) struct RoundStart {
+    pub(super) epoch: u64,
+    /// The stake of each validator with a permit.
+    pub(super) stakes: BTreeMap<Hotkey, u64>,
+    /// Whether the worker is still busy with earlier calls, or is restarting.
+    pub(super) is_blocked: bool,
+    /// When small validators stop waiting for larger ones.
+    pub(super) patience_ends: Instant,
+}
+
+#[derive(Debug, Default)]
+struct Queue {
+    epoch: u64,
+    was_blocked: bool,
+    patience_ends: Option<Instant>,
+    validators: BTreeMap<Hotkey, Account>,
+    /// The number of calls that the worker runs at once. One more waits in its own queue.
+    concurrency: usize,
+    /// The calls at the worker, in the order in which they were sent.
+    calls: Vec<Call>,
+    /// The virtual time, from which a new batch's `used` starts.
+    clock: f64,
+    /// The moving average of a call's seconds.
+    mean: f64,
+    last_id: u64,
+}
+
+#[derive(Debug, Default)]
+struct Account {
+    share: f64,
+    /// The seconds for which its calls ran while others waited, divided by its share.
+    used: f64,
+    /// The epoch of its last batch.
+    seen: u64,
+    /// Whether this round's batch has tasks that have not asked for a turn yet, or is expected.
+    has_more: bool,
+    waiting: VecDeque<(u64, oneshot::Sender<()>)>,
+    /// Whether the deadline cut off one of its calls in the last round.
+    was_cut_off: bool,
+    /// The length of its last bar in rounds, and the last epoch of that bar.
+    bar: (u64, u64),
+}
+
+#[derive(Debug)]
+struct Call {
+    id: u64,
+    validator: Hotkey,
+    /// `None` while the call waits in the worker's queue.
+    started: Option<Instant>,
+}
+
+impl Account {
+    fn offend(&mut self, epoch: u64) {
+        let (rounds, until) = self.bar;
+        if self.share < SMALL && epoch > until {
+            let rounds = if epoch > until + BARRED_ROUNDS_MAX { 0 } else { rounds };
+            let rounds = (2 * rounds + 1).min(BARRED_ROUNDS_MAX);
+            self.bar = (rounds, epoch + rounds);
+        }
+    }
+}
+
+impl Queue {
+    fn begin_round(&mut self, round: RoundStart) {
+        let is_first = self.validators.is_empty();
+        let total = round.stakes.values().map(|stake| *stake as f64).sum::<f64>().max(1.0);
+        self.validators.retain(|hotkey, _| round.stakes.contains_key(hotkey));
+        for (hotkey, stake) in round.stakes {
+            let account = self.validators.entry(hotkey).or_default();
+            account.share = stake.max(1) as f64 / total;
+            account.has_more = is_first || account.seen + EXPECTED_ROUNDS >= round.epoch;
+            // Calls that waited behind a blocked worker are not to blame.
+            if std::mem::take(&mut account.was_cut_off) && round.is_blocked && !self.was_blocked {
+                account.offend(round.epoch);
+            }
+        }
+        self.epoch = round.epoch;
+        self.was_blocked = round.is_blocked;
+        self.patience_ends = Some(round.patience_ends);
+    }
+
+    /// The waiting validator whose next call would finish first in virtual time.
+    fn next(&self, now: Instant) -> Option<Hotkey> {
+        let coming =
+            self.validators.values().filter(|other| other.has_more && other.waiting.is_empty());
+        let mut awaited: f64 = coming.map(|other| other.share).sum();
+        if self.patience_ends.is_none_or(|end| now >= end) {
+            awaited = 0.0;
+        }
+        let finish = |(hotkey, account): (&Hotkey, &Account)| {
+            let calls = self.calls.iter().filter(|call| call.validator == *hotkey).count() + 1;
+            (account.used + calls as f64 * self.mean.max(1e-3) / account.share, *hotkey)
+        };
+        let ready = self.validators.iter().filter(|(_, account)| {
+            !account.waiting.is_empty() && awaited <= PRECEDENCE * account.share
+        });
+        ready.map(finish).min_by(|one, other| one.0.total_cmp(&other.0)).map(|(_, hotkey)| hotkey)
+    }
+
+    fn is_contended(&self, validator: &Hotkey) -> bool {
+        let others_wait = |(other, account): (&Hotkey, &Account)| {
+            other != validator && !account.waiting.is_empty()
+        };
+        self.validators.iter().any(others_wait)
+            || self.calls.iter().any(|call| call.validator != *validator && call.started.is_none())
+    }
+
+    fn dispatch(&mut self) {
+        let now = Instant::now();
+        while self.calls.len() <= self.concurrency
+            && let Some(validator) = self.next(now)
+        {
+            let is_contended = self.is_contended(&validator);
+            let Some(account) = self.validators.get_mut(&validator) else { return };
+            let Some((id, start)) = account.waiting.pop_front() else { return };
+            if is_contended {
+                self.clock = self.clock.max(account.used);
+            }
+            self.calls.push(Call { id, validator, started: None });
+            // If the receiver is gone, its `Turn` is about to remove the call.
+            let _ = start.send(());
+        }
+        for call in self.calls.iter_mut().take(self.concurrency) {
+            call.started.get_or_insert(now);
+        }
+    }
+
+    fn finish(&mut self, turn: &Turn<'_>) {
+        let position = self.calls.iter().position(|call| call.id == turn.id);
+        let started = position.and_then(|position| self.calls.remove(position).started);
+        let is_contended = self.is_contended(&turn.validator);
+        if let Some(account) = self.validators.get_mut(&turn.validator) {
+            account.waiting.retain(|(id, _)| *id != turn.id);
+            if let Some(started) = started {
+                let seconds = started.elapsed().as_secs_f64();
+                account.was_cut_off |= Instant::now() >= turn.deadline;
+                self.mean += (seconds - self.mean) * account.share / 4.0;
+                if is_contended {
+                    account.used += seconds / account.share;
+                }
+            }
+        }
+        self.dispatch();
+    }
+}
+
+impl Shares {
+    fn queue(&self) -> MutexGuard<'_, Queue> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Announces a validator's batch. Returns `None` if that validator sits out this round.
+    pub(super) fn open(&self, validator: Hotkey, round: RoundStart) -> Option<Share<'_>> {
+        let mut queue = self.queue();
+        if round.epoch != queue.epoch {
+            queue.begin_round(round);
+        }
+        let Queue { epoch, clock, .. } = *queue;
+        let account = queue.validators.entry(validator).or_default();
+        account.share = account.share.max(f64::EPSILON);
+        account.seen = epoch;
+        account.used = account.used.max(clock);
+        account.has_more = epoch > account.bar.1;
+        let is_small = account.share < SMALL;
+        account.has_more.then(|| Share { shares: self, validator, is_small, epoch })
+    }
+}
+
+/// One validator's claim on the worker in one round.
+pub(super) struct Share<'a> {
+    shares: &'a Shares,
+    validator: Hotkey,
+    epoch: u64,
+    pub(super) is_small: bool,
+}
+
+impl Share<'_> {
+    /// Waits until a call may be sent to a worker that runs `concurrency` calls at once. Cancel safe.
+    pub(super) async fn turn(
+        &self,
+        concurrency: usize,
+        is_last: bool,
+        deadline: Instant,
+    ) -> Turn<'_> {
+        let (start, mut started) = oneshot::channel();
+        let (id, patience_ends) = {
+            let mut queue = self.shares.queue();
+            queue.last_id += 1;
+            queue.concurrency = concurrency;
+            let id = queue.last_id;
+            if let Some(account) = queue.validators.get_mut(&self.validator) {
+                account.waiting.push_back((id, start));
+                account.has_more &= !is_last;
+            }
+            queue.dispatch();
+            (id, queue.patience_ends.unwrap_or(deadline))
+        };
+        let turn = Turn { shares: self.shares, validator: self.validator, id, deadline };
+        tokio::select! {
+            _ = &mut started => return turn,
+            () = sleep_until(patience_ends) => self.shares.queue().dispatch(),
+        }
+        let _ = started.await;
+        turn
+    }
+
+    /// Records that one of this validator's tasks crashed the worker.
+    pub(super) fn crashed(&self) {
+        if let Some(account) = self.shares.queue().validators.get_mut(&self.validator) {
+            account.offend(self.epoch);
+        }
+    }
+}
+
+impl Drop for Share<'_> {
+    fn drop(&mut self) {
+        let mut queue = self.shares.queue();
+        if queue.epoch == self.epoch {
+            queue.validators.entry(self.validator).and_modify(|account| account.has_more = false);
+            queue.dispatch();
+        }
+    }
+}
+
+/// The right to have one call at the worker, until it is dropped.
+pub(super) struct Turn<'a> {
+    shares: &'a Shares,
+    validator: Hotkey,
+    id: u64,
+    deadline: Instant,
+}
+
+impl Drop for Turn<'_> {
+    fn drop(&mut self) {
+        self.shares.queue().finish(self);
+    }
+}
+
+#[cfg(test)]
+mod tests;

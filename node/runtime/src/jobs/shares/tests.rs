@@ -1,0 +1,102 @@
+use std::time::Duration;
+
+use futures::future::join_all;
+use futures::{StreamExt as _, stream};
+use tokio::sync::Semaphore;
+use tokio::time::{sleep, timeout_at};
+
+use super::*;
+
+const WINDOW: Duration = Duration::from_secs(4);
+
+/// A validator's stake, the delay of its batch and the time of each task, in milliseconds.
+type Validator = (u64, u64, u64);
+
+/// Runs a round with a worker that answers one call at a time, and counts each validator's answers.
+async fn round(
+    shares: &Shares,
+    epoch: u64,
+    all: &[Validator],
+    tasks: usize,
+    is_blocked: bool,
+) -> Vec<usize> {
+    let began = Instant::now();
+    let deadline = began + WINDOW;
+    let hotkey = |at: usize| Hotkey::new([at as u8; 32]);
+    let worker = &Semaphore::new(1);
+    let batch = |(at, &(_, delay, cost)): (usize, &Validator)| async move {
+        sleep(Duration::from_millis(delay)).await;
+        let stakes = all.iter().enumerate().map(|(at, (stake, ..))| (hotkey(at), *stake)).collect();
+        let start = RoundStart { epoch, stakes, is_blocked, patience_ends: began + WINDOW * 3 / 4 };
+        let Some(share) = &shares.open(hotkey(at), start) else { return 0 };
+        let call = |task| {
+            timeout_at(deadline, async move {
+                let _turn = share.turn(1, task + 1 == tasks, deadline).await;
+                let _running = worker.acquire().await;
+                sleep(Duration::from_millis(cost)).await;
+            })
+        };
+        let answers = stream::iter(0..tasks).map(call).buffer_unordered(3);
+        answers.filter(|answer| std::future::ready(answer.is_ok())).count().await
+    };
+    join_all(all.iter().enumerate().map(batch)).await
+}
+
+#[tokio::test(start_paused = true)]
+async fn short_time_is_divided_by_stake() {
+    let all = [(490, 0, 10), (490, 0, 10), (20, 0, 10)];
+    let answers = round(&Shares::default(), 1, &all, 300, false).await;
+    assert!(answers[0].abs_diff(answers[1]) <= 2 && (7..=9).contains(&answers[2]), "{answers:?}");
+    assert!(answers.iter().sum::<usize>() >= 398, "{answers:?}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_small_validator_loses_nothing_while_there_is_time_for_all() {
+    let all = [(490, 300, 10), (490, 100, 10), (20, 0, 10)];
+    assert_eq!(round(&Shares::default(), 1, &all, 100, false).await, [100; 3]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_early_endless_task_of_a_small_validator_costs_the_others_nothing() {
+    let shares = Shares::default();
+    for epoch in 1..5 {
+        let all = [(495, 900, 50), (495, 400, 50), (10, 0, 60_000)];
+        assert_eq!(round(&shares, epoch, &all, 16, false).await, [16, 16, 0]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn time_taken_beyond_a_share_is_repaid_in_later_rounds() {
+    let shares = Shares::default();
+    let all = [(990, 0, 10), (10, 0, 60_000)];
+    assert!(round(&shares, 1, &all, 300, false).await[0] < 300);
+    for epoch in 2..20 {
+        assert_eq!(round(&shares, epoch, &all, 300, false).await[0], 300);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_small_validator_that_blocks_the_worker_sits_out_ever_longer() {
+    let shares = Shares::default();
+    let all = [(990, 0, 10), (10, 0, 60_000)];
+    let mut blocked = Vec::new();
+    for epoch in 1..=40 {
+        let is_blocked = shares.queue().validators.values().any(|account| account.was_cut_off);
+        blocked.extend(is_blocked.then_some(epoch));
+        round(&shares, epoch, &all, 4, is_blocked).await;
+    }
+    assert_eq!(blocked, [2, 5, 10, 19, 36]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_small_validator_waits_only_briefly_for_one_that_has_stopped() {
+    let shares = Shares::default();
+    let all = [(990, 3_600_000, 10), (10, 0, 100)];
+    let stakes = || BTreeMap::from([(Hotkey::new([0; 32]), 990), (Hotkey::new([1; 32]), 10)]);
+    assert_eq!(round(&shares, 1, &all, 20, false).await[1], 10);
+    let patience_ends = Instant::now() + WINDOW;
+    let start = RoundStart { epoch: 4, stakes: stakes(), is_blocked: false, patience_ends };
+    let share = shares.open(Hotkey::new([1; 32]), start).unwrap();
+    let _turn = share.turn(1, true, patience_ends).await;
+    assert!(Instant::now() < patience_ends);
+}
