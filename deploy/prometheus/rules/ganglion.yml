@@ -663,6 +663,30 @@ groups:
             `ganglion status` shows the memory that is needed. Until the machine, service or
             container has it, all submissions load in every round and may miss turns.
           runbook_url: docs/ALERTS.md#ganglionsubmissionsreloading
+      - alert: GanglionStakeConcentrated
+        expr: ganglion_notice{job="ganglion",code="stake_concentrated"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} sees a validator with over 30 % of the stake
+          runbook: >-
+            `ganglion status` names the validator and its delegated part. With a third, its absence
+            halts the subnet. Add stake to the others, or ask delegators to move.
+          runbook_url: docs/ALERTS.md#ganglionstakeconcentrated
+      - alert: GanglionStateLarge
+        expr: ganglion_notice{job="ganglion",code="state_large"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} holds a ledger that is outgrowing its snapshot
+          runbook: >-
+            `ganglion status` shows the size. At 256 MiB, snapshots and pruning stop.
+            `ganglion subnet revise rules=3` ends the growth.
+          runbook_url: docs/ALERTS.md#ganglionstatelarge
       - alert: GanglionRevisionPending
         expr: ganglion_notice{job="ganglion",code="revision_pending"} == 1
         labels:

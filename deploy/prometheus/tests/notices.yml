@@ -358,6 +358,54 @@ tests:
       - expr: ALERTS{alertname="GanglionSubmissionsReloading", alertstate="firing"}
         eval_time: 40m
         exp_samples: []
+  - name: GanglionStakeConcentrated fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="stake_concentrated"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionStakeConcentrated", alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionStakeConcentrated", alertstate="firing", job="ganglion",
+              instance="v1", code="stake_concentrated", severity="warning"}
+            value: 1
+  - name: GanglionStakeConcentrated does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="stake_concentrated"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionStakeConcentrated", alertstate="firing"}
+        eval_time: 40m
+        exp_samples: []
+  - name: GanglionStateLarge fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="state_large"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionStateLarge", alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionStateLarge", alertstate="firing", job="ganglion",
+              instance="v1", code="state_large", severity="warning"}
+            value: 1
+  - name: GanglionStateLarge does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="state_large"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionStateLarge", alertstate="firing"}
+        eval_time: 40m
+        exp_samples: []
   - name: GanglionEpochStalled fires although the last cut has a future time
     interval: 1m
     input_series:

@@ -2,6 +2,7 @@
 
 #[cfg(feature = "consensus")]
 pub use crate::entry_scores::{EntryId, Medians, Reported, entry_scores};
+pub use crate::ledger::LedgerReport;
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]
 pub use crate::privacy::{Privacy, private_epochs, reads_all};

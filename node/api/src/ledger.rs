@@ -42,6 +42,20 @@ pub struct Ledger {
     pub slashed_rao: Amount,
 }
 
+/// `GET /v1/ledger`, with the price of growing the state.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct LedgerReport {
+    /// The size and the totals.
+    #[serde(flatten)]
+    pub ledger: Ledger,
+    /// Number of accounts, and of stakes of one coldkey on one hotkey. Rules 3 allow 131,072.
+    #[serde(default)]
+    pub entries: u64,
+    /// What an operation burns out of its amount if it opens another entry. Null if none can be opened.
+    #[serde(default)]
+    pub opening_fee_rao: Option<Amount>,
+}
+
 impl Ledger {
     /// Returns whether the totals add up: the supply equals the genesis supply plus emission, minus
     /// burned and slashed funds.

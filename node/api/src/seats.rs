@@ -19,6 +19,9 @@ pub struct Seats {
     pub entry_limit: bool,
     /// The stake of the committee.
     pub committee_rao: Amount,
+    /// The stake that a validator needs for a seat.
+    #[serde(default)]
+    pub stake_threshold_rao: Amount,
     /// One entry per validator, by uid.
     pub seats: Vec<SeatRow>,
 }

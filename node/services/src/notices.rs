@@ -43,11 +43,15 @@ pub const CODES: &[&str] = &[
     "bootnode_unreachable",
     "not_scoring",
     "reloading",
+    "stake_concentrated",
+    "state_large",
 ];
 
 /// The notices whose text is safe to publish. Others may contain paths, addresses or a program's
 /// output.
-const PUBLIC: [&str; 11] = [
+const PUBLIC: [&str; 13] = [
+    "stake_concentrated",
+    "state_large",
     "not_scoring",
     "vote_wanted",
     "admission_wanted",

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::Ledger as Shown;
+use ganglion_api::internal::LedgerReport;
 use ganglion_api::types::Amount;
+use ganglion_consensus::internal::{entries, opening_fee};
 use ganglion_consensus::ledger::{State as Ledger, Table};
 
 use crate::{ApiError, Shared};
@@ -13,10 +15,15 @@ use crate::{ApiError, Shared};
 /// State size and supply totals.
 #[utoipa::path(
     get, path = "/ledger", operation_id = "ledger", tag = "subnet",
-    responses((status = 200, description = "Totals at the last certified epoch.", body = Shown))
+    responses((status = 200, description = "Totals at the last certified epoch.", body = LedgerReport))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<Shown>, ApiError> {
-    app.read(|app| Ok(Json(show(&app.now().state)))).await
+pub(crate) async fn get(State(app): Shared) -> Result<Json<LedgerReport>, ApiError> {
+    app.read(|app| {
+        let state = app.now().state;
+        let opening_fee_rao = opening_fee(&state).map(|fee| Amount(fee.get()));
+        Ok(Json(LedgerReport { ledger: show(&state), entries: entries(&state), opening_fee_rao }))
+    })
+    .await
 }
 
 fn show(state: &Ledger) -> Shown {

@@ -21,6 +21,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Seats> {
     (all.epoch, all.absence_epochs) = (state.epoch().get(), rules.absence_epochs);
     (all.approval, all.entry_limit) = (rules.approval, rules.entry_limit && !state.follows());
     all.committee_rao = Amount(state.committee_stake().get());
+    all.stake_threshold_rao = Amount(state.hyperparameters().stake_threshold.get());
     let validators = state.participants().filter(|(_, member)| member.role == Role::Validator);
     all.seats = validators.map(|(uid, member)| row(&state, uid, member)).collect();
     Json(all)

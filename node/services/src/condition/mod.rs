@@ -6,6 +6,7 @@
 //! nor a halt.
 
 pub(crate) mod bootnodes;
+mod ledger;
 mod mismatches;
 mod presence;
 mod revisions;
@@ -180,6 +181,9 @@ impl Monitor {
         self.view.set_condition(Condition { current, presence });
         self.view.notices().update("halted", halt);
         seat::report(self.view.notices(), &self.state, &self.me, current);
+        if !syncing {
+            ledger::report(self.view.notices(), &self.state);
+        }
         crate::serving::report(self.view.notices(), &self.state, &self.me, current);
         self.announce(now, syncing);
     }
@@ -256,8 +260,8 @@ pub fn missing_text(presence: &Presence) -> String {
 fn halt_text(state: &State, presence: Option<&Presence>, in_contact: bool) -> String {
     let since = show_time(state.chain().time / 1_000 * 1_000);
     let halted = format!("The subnet is halted at epoch {} ({since})", state.epoch());
-    let relaunch =
-        "if the halt lasts, `ganglion subnet relaunch` continues the subnet without them";
+    let relaunch = "`ganglion status` on their nodes says why one does not sign. Only if their keys are \
+         gone for good, `ganglion subnet relaunch` continues the subnet without them";
     match presence.filter(|presence| !presence.can_certify()) {
         Some(presence) => format!(
             "{halted}: this node hears {} % of the stake, more than two thirds are needed, and missing \

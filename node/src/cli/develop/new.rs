@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_types::internal::Rules;
 use serde_json::json;
 
 use crate::cli::exit::Failure;
@@ -100,7 +101,7 @@ With --bittensor, the miner and the validator use only Bittensor's SDK: an axon,
 set_weights. The testnet needs the package ganglion-bittensor to run them without a chain.
 
 Examples:
-  ganglion new demo
+  ganglion new --rules 3 demo
   ganglion new --competition demo
   ganglion new --episodes demo
   ganglion new --bittensor demo
@@ -118,6 +119,10 @@ pub(crate) struct NewArgs {
     /// Create a Bittensor subnet, whose neurons run on a testnet without a chain
     #[arg(long, conflicts_with = "competition")]
     bittensor: bool,
+    /// Version of the ledger's rules in testnet.toml, 2 or later
+    #[arg(long, value_name = "VERSION", default_value_t = 2)]
+    #[arg(value_parser = clap::value_parser!(u32).range(2..=i64::from(Rules::LATEST.number())))]
+    rules: u32,
 }
 
 pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
@@ -146,6 +151,7 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     let task = task_name(&named);
     for (path, (_, text)) in paths.iter().zip(template) {
         let text = text.replace("__NAME__", &task);
+        let text = text.replace("\nrules = 2 ", &format!("\nrules = {} ", args.rules));
         files::write_atomic(path, text.as_bytes(), Access::Shared, false)?;
     }
     let shown = dir.display().to_string();

@@ -1,10 +1,13 @@
 //! Checks a revision's side effects, and warns proposers and voters before they sign.
 
+use ganglion_api::Client;
 use ganglion_api::internal::ParametersReport;
-use ganglion_types::Change;
+use ganglion_api::seats::Seats;
 use ganglion_types::internal::{Declaration, Rules, Unit};
+use ganglion_types::{Change, Rao};
 
 use super::fields::with_duration;
+use super::lifecycle::THRESHOLD_DIVISOR;
 use crate::api::types::{InForce, RevisionRow};
 use crate::cli::exit::Failure;
 use crate::cli::output;
@@ -137,6 +140,32 @@ pub(super) fn warn_of_older_nodes(now: &InForce, changes: &[Change]) {
         "Warning: this {effect}. Every node must be upgraded before it is proposed: an older \
          release stops at the cut that contains the proposal."
     ));
+}
+
+/// Names the values that `--public --rules 3` writes, if a revision to that version lacks them.
+pub(super) fn suggest_safer_values(client: &Client, now: &InForce, changes: &[Change]) {
+    let third = Some(Rules::V3.number().into());
+    if proposed(changes, RULES) < third || in_force(now, RULES) >= third {
+        return;
+    }
+    let is_off = |value| proposed(changes, value).or(in_force(now, value)) == Some(0);
+    let mut safer = Vec::new();
+    if is_off(APPROVAL) {
+        safer.push(format!("{}=true", APPROVAL.name));
+    }
+    if is_off(STAKE_THRESHOLD)
+        && let Ok(seats) = client.get::<Seats>("/v1/seats")
+    {
+        let threshold = Rao::new(seats.committee_rao.0 / THRESHOLD_DIVISOR);
+        safer.push(format!("{}={threshold}", STAKE_THRESHOLD.name));
+    }
+    if !safer.is_empty() {
+        output::note(&format!(
+            "Note: raising rules changes no other value. A subnet that is open to strangers is safer \
+             with `{}`. Validators below a stake threshold lose their seats.",
+            safer.join(" ")
+        ));
+    }
 }
 
 /// Returns whether a parameter is stored in `Extensions`, which releases before 0.2.0 do not know.

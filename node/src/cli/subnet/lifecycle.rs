@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_consensus::ledger::OWNER_CUT;
 use ganglion_types::extensions::{CommitteeRules, MILLION, RewardRules};
-use ganglion_types::{Manifest, Rao};
+use ganglion_types::{Manifest, Rao, Role};
 use serde_json::{Value, json};
 
 use super::current::Current;
@@ -17,6 +17,13 @@ const DAY_MS: u64 = 86_400_000;
 const SAFE_MS: u64 = 90 * DAY_MS;
 /// The stake that the emission is fitted to if the manifest has no participants yet.
 const ASSUMED_STAKE: Rao = Rao::new(4_000 * Rao::PER_UNIT);
+
+/// `--public --rules 3` sets the stake threshold to the genesis stake divided by this number.
+pub(super) const THRESHOLD_DIVISOR: u64 = 100;
+
+pub(super) const UNGUARDED: &str = "Warning: without --rules 3, --public does not make a subnet \
+    safe for strangers: anyone can become a validator with next to no stake, end a newcomer's \
+    immunity and inflate the ledger. Add --rules 3, unless nodes of release 0.3.0 must take part.";
 
 /// The flags of `subnet new` that keep a subnet from being halted.
 #[derive(Debug, Args)]
@@ -35,16 +42,26 @@ pub(super) struct LifecycleFlags {
     /// Let a new validator receive a third or more of the committee's stake
     #[arg(long)]
     no_entry_limit: bool,
-    /// Admit new validators only if over 2/3 of the committee's stake approves
+    /// Admit new validators only if over 2/3 of the committee's stake approves [default with --public
+    /// --rules 3]
     #[arg(long)]
     approval: bool,
+    /// Let anyone with enough stake validate, so that miners can buy control with their pay
+    #[arg(long, conflicts_with = "approval")]
+    open: bool,
 }
 
 impl LifecycleFlags {
     /// Sets the emission and both tables. With `[registry]`, the other chain decides the stake.
-    pub(super) fn apply(&self, manifest: &mut Manifest) {
+    /// `is_guarded` stands for `--public --rules 3`.
+    pub(super) fn apply(&self, manifest: &mut Manifest, is_guarded: bool) {
         let has_own_stake = manifest.registry.is_none();
         let fitted = has_own_stake.then(|| fitted_emission(manifest));
+        let is_guarded = is_guarded && has_own_stake;
+        if is_guarded {
+            let threshold = genesis_stake(manifest).get() / THRESHOLD_DIVISOR;
+            manifest.hyperparameters.stake_threshold = Rao::new(threshold);
+        }
         let rules = &mut manifest.hyperparameters;
         rules.emission = self.emission.or(fitted).unwrap_or(rules.emission);
         // An account must be able to act after one epoch's pay, such as the owner's part.
@@ -52,19 +69,38 @@ impl LifecycleFlags {
         let (mut committee, mut rewards) = (CommitteeRules::NEW, RewardRules::NEW);
         committee.absence_epochs = self.absence_epochs.unwrap_or(committee.absence_epochs);
         committee.entry_limit = has_own_stake && !self.no_entry_limit;
-        committee.approval = self.approval;
+        committee.approval = self.approval || (is_guarded && !self.open);
         rewards.halving_epochs = self.halving_epochs.unwrap_or(0);
         rewards.restaking = has_own_stake;
         (rules.extensions.committee, rules.extensions.rewards) = (committee, rewards);
     }
 }
 
+fn genesis_stake(manifest: &Manifest) -> Rao {
+    let stake =
+        Committee::of(&manifest.participants, manifest.hyperparameters.max_validators).total();
+    if stake.is_zero() { ASSUMED_STAKE } else { stake }
+}
+
+/// Returns a warning for each genesis validator that the stake threshold leaves without a seat.
+pub(super) fn below_threshold(manifest: &Manifest) -> Vec<String> {
+    let threshold = manifest.hyperparameters.stake_threshold;
+    let all = manifest.participants.iter().enumerate();
+    let small = all.filter(|(_, other)| other.role == Role::Validator && other.stake < threshold);
+    let warning = |uid| {
+        format!(
+            "validator uid {uid} has less than the stake_threshold of {threshold} units, so it earns \
+             nothing. Raise its stake, or lower the threshold in the manifest."
+        )
+    };
+    small.map(|(uid, _)| warning(uid)).collect()
+}
+
 /// Returns the largest emission, to two significant digits, at which miners need [`SAFE_MS`] to
 /// reach a third of the stake. They get half of the emission and must earn half of the initial
 /// stake, so the result is that stake spread over [`SAFE_MS`].
 fn fitted_emission(manifest: &Manifest) -> Rao {
-    let stake = Committee::of(&manifest.participants, manifest.hyperparameters.max_validators);
-    let stake = Some(stake.total()).filter(|stake| !stake.is_zero()).unwrap_or(ASSUMED_STAKE);
+    let stake = genesis_stake(manifest);
     let exact = u128::from(stake.get()) * u128::from(manifest.epoch_ms) / u128::from(SAFE_MS);
     let exact = u64::try_from(exact).unwrap_or(u64::MAX).max(1);
     Rao::new(exact - exact % 10_u64.pow(exact.ilog10().saturating_sub(1)))
@@ -95,8 +131,17 @@ fn time_to_a_third(manifest: &Manifest, stake: u128) -> Option<u64> {
 /// Applies [`time_to_a_third`] to the current values. The outer `None` means that an external
 /// registry determines the stake.
 fn horizon(current: &Current) -> Option<Option<u64>> {
-    let stake = current.members.validators.iter().map(|(_, stake)| u128::from(*stake)).sum();
-    current.manifest.registry.is_none().then(|| time_to_a_third(&current.manifest, stake))
+    current.manifest.registry.is_none().then(|| time_to_a_third(&current.manifest, stake(current)))
+}
+
+/// Like [`horizon`], for two thirds: miners then need twice the stake, four times as much.
+fn time_to_control(current: &Current) -> Option<u64> {
+    horizon(current).flatten()?;
+    time_to_a_third(&current.manifest, 4 * stake(current))
+}
+
+fn stake(current: &Current) -> u128 {
+    current.members.validators.iter().map(|(_, stake)| u128::from(*stake)).sum()
 }
 
 fn show_span(ms: u64) -> String {
@@ -111,16 +156,24 @@ fn show_span(ms: u64) -> String {
 /// any warnings.
 pub(super) fn show(text: &mut String, current: &Current) {
     let _ = writeln!(text, "\nStaying alive {}:", current.when());
+    let rules = current.manifest.hyperparameters.extensions.committee;
+    let control = match time_to_control(current) {
+        Some(ms) => format!("two thirds, which control the subnet, in {}", show_span(ms)),
+        None => "never two thirds".into(),
+    };
     let _ = match horizon(current) {
+        Some(_) if rules.approval => writeln!(
+            text,
+            "  New validators need the committee's approval, so miners can only delegate their pay."
+        ),
         Some(Some(ms)) => writeln!(
             text,
-            "  Miners who stake all that they earn reach a third of the stake in {}.",
+            "  Miners who stake all that they earn reach a third of the stake in {}, and {control}.",
             show_span(ms)
         ),
         Some(None) => writeln!(text, "  Miners never earn a third of the stake."),
         None => Ok(()),
     };
-    let rules = current.manifest.hyperparameters.extensions.committee;
     let _ = match u64::from(rules.absence_epochs) {
         0 => writeln!(text, "  Absent validators keep their seats, so losses add up to a halt."),
         epochs => writeln!(
@@ -147,7 +200,11 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
             show_span(ms)
         )
     };
-    short.map(warning).into_iter().collect()
+    let mut warnings: Vec<String> = short.map(warning).into_iter().collect();
+    if current.epoch.is_none() {
+        warnings.extend(below_threshold(&current.manifest));
+    }
+    warnings
 }
 
 /// Returns the objects `committee_rules` and `rewards` of `subnet show --json`.
@@ -164,6 +221,7 @@ pub(super) fn json(current: &Current) -> [Value; 2] {
             "halving_epochs": rewards.halving_epochs,
             "restaking": rewards.restaking,
             "miners_earn_a_third_in_ms": horizon(current).flatten(),
+            "miners_earn_two_thirds_in_ms": time_to_control(current),
         }),
     ]
 }

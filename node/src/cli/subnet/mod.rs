@@ -332,7 +332,10 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
         extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: args.registry.source(),
     };
-    args.lifecycle.apply(&mut manifest);
+    args.lifecycle.apply(&mut manifest, args.periods.is_guarded());
+    if args.periods.public && !args.periods.is_guarded() {
+        output::note(lifecycle::UNGUARDED);
+    }
     let least_stake = if args.periods.public { serving::PUBLIC_LEAST_STAKE } else { 0 };
     manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(least_stake);
     if args.marking {
@@ -341,7 +344,9 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
     args.payout.set_cores(&mut manifest.hyperparameters.extensions)?;
     genesis_keys::require_usable(global, &manifest)?;
-    for warning in registry::warnings(&manifest) {
+    for warning in
+        registry::warnings(&manifest).into_iter().chain(lifecycle::below_threshold(&manifest))
+    {
         output::note(&format!("Warning: {warning}"));
     }
     let text = manifest::render(&manifest);

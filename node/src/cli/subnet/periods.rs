@@ -75,10 +75,11 @@ const PERIODS: [Period; 5] = [NOTICE, VOTING, UNBONDING, IMMUNITY, ABSENCE];
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PeriodFlags {
-    /// Use the defaults for a real launch: --rules 2, --least-stake 0.02, and longer periods
+    /// Use the defaults for a real launch: --least-stake 0.02 and longer periods; with --rules 3,
+    /// also --approval and a stake threshold of 1 %
     #[arg(long)]
     pub(super) public: bool,
-    /// Version of the ledger's rules. Release 0.2.0 knows only 1 [default: 1, with --public 2]
+    /// Version of the ledger's rules. Release 0.3.0 knows 1 and 2 [default: 1, with --public 2]
     #[arg(long, value_name = "VERSION", value_parser = parse_rules)]
     rules: Option<Rules>,
     /// Time from a revision's approval to its effect [with --public: 2d]
@@ -105,6 +106,11 @@ fn parse_rules(text: &str) -> Result<Rules, String> {
 }
 
 impl PeriodFlags {
+    /// Whether the subnet gets the values that make it safe to open to strangers.
+    pub(super) fn is_guarded(&self) -> bool {
+        self.public && self.rules >= Some(Rules::V3)
+    }
+
     /// Sets `rules` and the periods. Call this after the epoch length and `[marking]` are set.
     /// `absence_epochs` is the value of `--absence-epochs`, which overrides `--public`.
     pub(super) fn apply(
@@ -116,7 +122,7 @@ impl PeriodFlags {
         if version < Rules::V2 && (self.public || self.voting.is_some()) {
             let flag = if self.public { "--public" } else { "--voting" };
             return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2"))
-                .with_hint("Use --rules 2."));
+                .with_hint("Use --rules 3."));
         }
         let mut values = Parameters::of(manifest);
         values.hyperparameters.extensions.rules = version;
@@ -184,7 +190,8 @@ impl Period {
 /// miners.
 fn is_floodable(rules: &Hyperparameters) -> bool {
     let immune = rules.immunity_period.saturating_mul(rules.max_registrations_per_epoch.into());
-    rules.immunity_period > IMMUNITY.parameter.default_value
+    rules.extensions.rules < Rules::V3
+        && rules.immunity_period > IMMUNITY.parameter.default_value
         && immune >= rules.max_allowed_uids.into()
         && rules.min_non_immune_uids < rules.max_allowed_uids / 4
 }

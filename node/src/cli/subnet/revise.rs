@@ -61,6 +61,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     consequences::check_validators(&report, &changes)?;
     consequences::warn_of_privacy(now, &changes);
     consequences::warn_of_older_nodes(now, &changes);
+    consequences::suggest_safer_values(&sender.client, now, &changes);
     marking::warn_of_revision(now, &changes);
     consequences::note_durations(&report, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);

@@ -1,6 +1,8 @@
 //! `ganglion stake`, `unstake` and `transfer`: moving a coldkey's funds.
 
 use clap::Args;
+use ganglion_api::Client;
+use ganglion_api::internal::LedgerReport;
 use ganglion_types::{Hotkey, Operation, Rao};
 
 use super::balances;
@@ -9,6 +11,7 @@ use super::receiver::{ConfirmArgs, Receiver};
 use crate::cli::Global;
 use crate::cli::common::api::{coldkey, hotkey};
 use crate::cli::exit::Failure;
+use crate::cli::output;
 
 /// Arguments shared by the commands that move stake.
 #[derive(Debug, Args)]
@@ -94,10 +97,25 @@ impl StakeMove {
         let sender = Sender::new(global, &self.sign.send)?;
         let signer = sender.coldkey(&self.sign.coldkey)?;
         let operation = operation(hotkey, self.amount);
-        super::seats::warn_of_refund(&sender.client, &operation);
+        super::seats::warn_of_stake(&sender.client, &operation);
+        if matches!(operation, Operation::Stake { .. } | Operation::Delegate { .. }) {
+            warn_of_fee(&sender.client, "your first stake on a hotkey");
+        }
         sender.send(&signer, operation, |sender| {
             balances::of(&sender.client, &signer.coldkey, Some(&hotkey.to_string()))
         })
+    }
+}
+
+/// Warns if the ledger is so large that opening an entry burns a fee.
+fn warn_of_fee(client: &Client, opening: &str) {
+    // Older nodes report no fee, and charge none.
+    let fee = client.get::<LedgerReport>("/v1/ledger").ok().and_then(|all| all.opening_fee_rao);
+    if let Some(fee) = fee.filter(|fee| fee.0 > 0) {
+        output::note(&format!(
+            "Warning: the ledger is large, so about {} units of {opening} are burned.",
+            Rao::new(fee.0)
+        ));
     }
 }
 
@@ -106,6 +124,9 @@ pub(crate) fn transfer(global: &Global, args: &TransferArgs) -> Result<(), Failu
     let sender = Sender::new(global, send)?;
     let signer = sender.coldkey(&args.sign.coldkey)?;
     let receiver = Receiver::check(global, (&sender.client, send), "receiver", to)?;
+    if !receiver.has_account {
+        warn_of_fee(&sender.client, "a transfer to a new account");
+    }
     sender.send_confirmed(
         &signer,
         Operation::Transfer { to, amount: args.amount },

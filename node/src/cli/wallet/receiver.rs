@@ -27,7 +27,7 @@ pub(crate) struct ConfirmArgs {
 /// A coldkey that passed the checks.
 pub(crate) struct Receiver {
     coldkey: Coldkey,
-    has_account: bool,
+    pub(super) has_account: bool,
     /// Whether its key file is in this home.
     pub(crate) is_local: bool,
 }

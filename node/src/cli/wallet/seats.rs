@@ -87,15 +87,44 @@ pub(crate) fn restake(global: &Global, args: &RestakeArgs) -> Result<(), Failure
     })
 }
 
-/// Warns if the limit on entering stake will refund a part of what an operation stakes.
-pub(super) fn warn_of_refund(client: &Client, operation: &Operation) {
+/// Why stake on a hotkey earns nothing even with `more` rao; `None` if it earns, or will with the
+/// next cut.
+pub(super) fn why_idle(seats: &Seats, hotkey: &str, more: u64) -> Option<String> {
+    let Some(row) = seats.seats.iter().find(|row| row.hotkey == hotkey) else {
+        return Some("it is not a validator".into());
+    };
+    let stake = row.stake_rao.0.saturating_add(more);
+    let least_seated = seats.seats.iter().filter(|row| row.seated).map(|row| row.stake_rao.0).min();
+    if row.absent {
+        Some("it has no seat, because its node is absent".into())
+    } else if stake < seats.stake_threshold_rao.0 {
+        let threshold = units(seats.stake_threshold_rao);
+        Some(format!("it has no seat below the stake threshold of {threshold} units"))
+    } else if !row.seated && row.stake_rao.0 > 0 && Some(stake) <= least_seated {
+        Some("it has no seat, because all of them go to validators with more stake".into())
+    } else {
+        None
+    }
+}
+
+/// Warns if what an operation stakes will earn nothing, or a part of it will be refunded.
+pub(super) fn warn_of_stake(client: &Client, operation: &Operation) {
     let (Operation::Stake { hotkey, amount } | Operation::Delegate { hotkey, amount }) = operation
     else {
         return;
     };
     // Older nodes lack `/v1/seats` and do not cap a new validator's stake, so skip the warning.
     let Ok(seats) = client.get::<Seats>("/v1/seats") else { return };
-    let capacity = row_of(&seats, hotkey).and_then(|row| row.room_rao);
+    let row = row_of(&seats, hotkey);
+    if row.is_some()
+        && let Some(why) = why_idle(&seats, &hotkey.to_string(), amount.get())
+    {
+        output::note(&format!(
+            "Warning: stake on this validator earns nothing for now: {why}. Taking it back takes the \
+             unbonding period."
+        ));
+    }
+    let capacity = row.and_then(|row| row.room_rao);
     if let Some(capacity) = capacity.filter(|capacity| capacity.0 < amount.get()) {
         output::note(&format!(
             "Warning: only {} units fit, because a new validator must stay below a third of the \

@@ -2,6 +2,8 @@
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_api::seats::Seats;
+use ganglion_api::types::Amount;
 use serde_json::Value;
 
 use super::describe::percent;
@@ -72,7 +74,10 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     }
     let account: Account = client.typed(output::escaped(value))?;
     let mut text = text(&account, EpochClock::now(&client)?, args.long);
-    // Nodes of earlier releases have no such route.
+    // Nodes of earlier releases lack these routes.
+    if let Ok(seats) = client.get("/v1/seats") {
+        text.push_str(&idle_stake(&account, &seats));
+    }
     if let Ok(earnings) = client.get(&format!("/v1/accounts/{coldkey}/earnings")) {
         section(&mut text, "Earnings, without rewards on delegated stake", earned(&earnings));
     }
@@ -100,6 +105,20 @@ fn text(account: &Account, clock: EpochClock, long: bool) -> String {
         ));
     }
     text
+}
+
+/// One warning for each hotkey on which the account's stake earns nothing.
+fn idle_stake(account: &Account, seats: &Seats) -> String {
+    let own = account.participants.iter().map(|row| (row.uid, &row.hotkey, row.own_stake()));
+    let delegated = account.delegations.iter().map(|row| (row.uid, &row.hotkey, row.amount_rao));
+    let warning = |(uid, hotkey, amount): (u16, &String, Amount)| {
+        let why = super::seats::why_idle(seats, hotkey, 0)?;
+        Some(format!(
+            "\nWarning: the stake of {} units on uid {uid} earns nothing: {why}.\n",
+            units(amount)
+        ))
+    };
+    own.chain(delegated).filter(|(.., amount)| amount.0 > 0).filter_map(warning).collect()
 }
 
 fn section(text: &mut String, head: &str, rows: Option<Rows>) {

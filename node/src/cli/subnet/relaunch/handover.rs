@@ -267,6 +267,6 @@ pub(crate) fn restart() -> Failure {
     let program = std::env::current_exe().ok().filter(|path| path.exists());
     let program = program.unwrap_or_else(|| name.clone().into());
     let error = std::process::Command::new(program).arg0(name).args(words).exec();
-    let message = format!("cannot restart the node to move it to the successor: {error}");
+    let message = format!("cannot restart the node: {error}");
     Failure::environment(Code::SUCCESSOR_MOVE, message)
 }
