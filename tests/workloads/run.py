@@ -2,8 +2,9 @@
 """Runs acceptance scenarios on local testnets and prints one line of figures for each.
 
 The binary is GANGLION_BINARY, or the release build. The group `mixed` also needs the binaries of
-the releases: 64a8e2b in GANGLION_RELEASE, 3beb3b8f in GANGLION_RELEASE_3BEB3B8F, and aa083e49 in
-GANGLION_RELEASE_AA083E49. The commit of a release selects only its scenarios.
+the releases: 64a8e2b in GANGLION_RELEASE, 3beb3b8f in GANGLION_RELEASE_3BEB3B8F, aa083e49 in
+GANGLION_RELEASE_AA083E49, and 244c934f in GANGLION_RELEASE_244C934F. The commit of a release
+selects only its scenarios.
 Exit code: 0 if all passed, 1 if one failed, 2 for wrong usage.
 """
 
