@@ -87,6 +87,7 @@ step_sim() {
     run cargo run "${SIM[@]}" -- --seeds 200..240 --long-absences
     run cargo run "${SIM[@]}" -- marking --warm-up 32 --epochs 16
     run cargo run "${SIM[@]}" -- seats
+    run cargo run "${SIM[@]}" -- strangers
     run cargo test "${SIM_TEST[@]}" --test slow
     # A seed gives the same trace with and without optimisation and the injected bugs' code.
     local optimised plain

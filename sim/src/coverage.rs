@@ -3,6 +3,11 @@
 use crate::report::Contests;
 
 const REQUIRED: &[&str] = &[
+    "attacks of a stranger",
+    "conflicts found",
+    "disks lost",
+    "disks repaired",
+    "disks restored from a copy",
     "epochs counted",
     "epochs marked with excuses",
     "epochs that burn a uid's pay",
@@ -13,6 +18,10 @@ const REQUIRED: &[&str] = &[
     "group commits",
     "halvings",
     "heartbeats",
+    "histories without a quorum",
+    "incidents in a halt",
+    "keys moved",
+    "keys moved without their log",
     "leader failures skipped",
     "leaders made the burn uid",
     "leaders that submitted again",
@@ -51,6 +60,7 @@ const REQUIRED: &[&str] = &[
     "uids pruned",
     "validators admitted",
     "validators left out",
+    "validators resumed by command",
     "validators seated",
     "validators unseated",
     "vectors counted",

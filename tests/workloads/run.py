@@ -33,6 +33,7 @@ from tests.workloads import (
     params,
     private,
     sizes,
+    small,
     traffic,
     transfer,
 )
@@ -40,6 +41,7 @@ from tests.workloads.scenario import Context, Scenario
 
 SCENARIOS = [
     *sizes.SCENARIOS,
+    *small.SCENARIOS,
     *traffic.SCENARIOS,
     *causes.SCENARIOS,
     *crowd.SCENARIOS,

@@ -47,6 +47,28 @@ fn durations_are_rounded_up_to_epochs_and_short_ones_are_warned_of() {
 }
 
 #[test]
+fn public_with_rules_3_guards_the_committee_and_public_alone_warns() {
+    let ganglion = Ganglion::new();
+    for (flags, approval, is_guarded) in [
+        ("--public", false, false),
+        ("--rules 3", false, false),
+        ("--public --rules 3", true, true),
+        ("--public --rules 3 --open", false, true),
+    ] {
+        let written = new(&ganglion, flags);
+        assert_eq!(written.err.contains("Add --rules 3"), flags == "--public", "{written:?}");
+        let file = ganglion.file("m.toml", &written.out, 0o644);
+        let manifest = manifest::load(file.as_ref()).unwrap();
+        let stake: u64 = manifest.participants.iter().map(|other| other.stake.get()).sum();
+        let rules = manifest.hyperparameters;
+        assert_eq!(rules.extensions.committee.approval, approval, "{flags}");
+        assert_eq!(rules.stake_threshold.get(), if is_guarded { stake / 100 } else { 0 });
+        let shown = ganglion.ok(&["subnet", "show", &file]);
+        assert_eq!(shown.contains("two thirds, which control"), !approval, "{flags}: {shown}");
+    }
+}
+
+#[test]
 fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
     let ganglion = Ganglion::new();
     for (flags, cause) in [

@@ -5,6 +5,7 @@
 
 #[cfg(feature = "chains")]
 mod anchors;
+mod checkpoints;
 #[path = "../it/epoch_generator.rs"]
 mod epoch_generator;
 mod full_disk;

@@ -62,7 +62,7 @@ impl Simulation {
         let Some(&(at, _)) = random.pick(&members) else { return };
         self.make_needed(at, &members);
         let backup = self.nodes[at].disk.copy();
-        self.choose_moment(at, random);
+        self.choose_moment(at, incident, random);
         if !self.violations().is_empty() || !self.is_running(at) {
             return;
         }
@@ -105,10 +105,14 @@ impl Simulation {
     }
 
     /// Runs until a random time, or into a halt that begins with the validator's list or a vote.
-    fn choose_moment(&mut self, at: usize, random: &mut Random) {
+    fn choose_moment(&mut self, at: usize, incident: Incident, random: &mut Random) {
         let hotkey = self.hotkey(at);
         self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
         let Some(step) = random.below(4).checked_sub(1) else { return };
+        if incident == Incident::LostLog && self.plan.seed.is_multiple_of(2) {
+            // Only its watermark will show its votes.
+            self.net.block(1 << at, u64::MAX, self.now + 100 * EPOCH_MS);
+        }
         self.run_for(3, |sim| {
             let runner = sim.nodes[at].runner.as_ref();
             runner.is_some_and(|runner| {

@@ -162,3 +162,19 @@ impl fmt::Display for Report {
         Ok(())
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn no_short_attack_succeeds_in_a_new_or_a_revised_subnet() {
+        for (seed, is_revised) in [(1, false), (2, true)] {
+            let scale =
+                Scale { seed, uids: 32, immunity: 20, is_revised, is_short: true, ..Scale::GUIDE };
+            for (name, attack) in SHORT {
+                assert_eq!(attack(&scale).err(), None, "{name}");
+            }
+        }
+    }
+}

@@ -1,9 +1,9 @@
 //! A stranger fills the ledger's tables and the pool.
 
-use ganglion_consensus::internal::{entries, opening_fee};
+use ganglion_consensus::internal::{ENTRIES_MAX, entries, opening_fee};
 use ganglion_consensus::ledger::{Outcome, select};
 use ganglion_subnet::pool::Pool;
-use ganglion_types::{Coldkey, Item, Operation, Rao};
+use ganglion_types::{Coldkey, Item, Operation, Rao, limits};
 
 use super::subnet::{FOUNDERS, STAKE, STRANGER, Subnet, coldkey, hotkey, manifest};
 use super::{Finding, Scale, require, units};
@@ -80,6 +80,11 @@ pub(super) fn delegations(scale: &Scale) -> Finding {
     }
     let rows = subnet.state.unbonding().len();
     require(rows >= positions.len(), || format!("only {rows} amounts are unbonding"))?;
+    // A hotkey's rotation can double a position's rows.
+    let full = 2 * subnet.snapshot_bytes() / positions.len() * ENTRIES_MAX as usize;
+    require(full < limits::SNAPSHOT_CHUNKS * limits::SNAPSHOT_CHUNK_BYTES, || {
+        format!("a full ledger would take {full} bytes")
+    })?;
     let delegate = Operation::Delegate { hotkey: hotkey(0), amount: Rao::new(Rao::PER_UNIT / 10) };
     subnet.send(coldkey(HONEST), delegate);
     subnet.close()?;

@@ -151,13 +151,14 @@ declare! {
     24 "immunity_period" Owner Registration => field!(hyperparameters.immunity_period) {
         unit: Epochs, bounds: bounds!("0" to "1000000", "at most 100000 with rules = 1"),
         default: "14",
-        about: "How long a new participant is replaced only if no other participant can be.",
+        about: "How long a new participant is replaced only if no other participant can be; \
+            with rules = 3, not at all.",
         origin: "immunity_period 5000 blocks, / 360 rounded up",
     }
     25 "min_non_immune_uids" Owner Registration => field!(hyperparameters.min_non_immune_uids) {
         unit: Number("participants"), bounds: bounds!("0" to "4096"), default: "10",
         about: "If at most this many participants are non-immune, the lowest-ranked immune one is \
-            replaced instead.",
+            replaced instead. No effect with rules = 3.",
         origin: "min_non_immune_uids 10",
     }
     26 "min_burn" Owner Registration => field!(hyperparameters.min_burn) {

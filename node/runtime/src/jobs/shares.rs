@@ -15,6 +15,8 @@ use tokio::time::{Instant, sleep_until};
 const PRECEDENCE: f64 = 10.0;
 /// The share of the stake below which a validator is small.
 const SMALL: f64 = 0.05;
+/// A call is unusually long from this multiple of the mean.
+const UNUSUAL: f64 = 4.0;
 /// The number of rounds after its last batch in which a validator is still expected.
 const EXPECTED_ROUNDS: u64 = 2;
 /// The most rounds that a validator sits out, and the rounds without an offence that clear it.
@@ -62,8 +64,8 @@ struct Account {
     /// Whether this round's batch has tasks that have not asked for a turn yet, or is expected.
     has_more: bool,
     waiting: VecDeque<(u64, oneshot::Sender<()>)>,
-    /// Whether the deadline cut off one of its calls in the last round.
-    was_cut_off: bool,
+    /// For how many seconds its longest call had run that the last round's deadline cut off.
+    cut_off: Option<f64>,
     /// The length of its last bar in rounds, and the last epoch of that bar.
     bar: (u64, u64),
 }
@@ -96,14 +98,25 @@ impl Queue {
             let account = self.validators.entry(hotkey).or_default();
             account.share = stake.max(1) as f64 / total;
             account.has_more = is_first || account.seen + EXPECTED_ROUNDS >= round.epoch;
-            // Calls that waited behind a blocked worker are not to blame.
-            if std::mem::take(&mut account.was_cut_off) && round.is_blocked && !self.was_blocked {
-                account.offend(round.epoch);
-            }
+        }
+        let suspect = self.take_suspect().and_then(|hotkey| self.validators.get_mut(&hotkey));
+        // Calls that waited behind a blocked worker are not to blame.
+        if let Some(account) = suspect.filter(|_| round.is_blocked && !self.was_blocked) {
+            account.offend(round.epoch);
         }
         self.epoch = round.epoch;
         self.was_blocked = round.is_blocked;
         self.patience_ends = Some(round.patience_ends);
+    }
+
+    /// The validator to blame if the last round has left the worker busy: the only one with a call
+    /// that was cut off, or the one whose call had run longest and for unusually long.
+    fn take_suspect(&mut self) -> Option<Hotkey> {
+        let cut_off =
+            |(hotkey, account): (&Hotkey, &mut Account)| Some((account.cut_off.take()?, *hotkey));
+        let all: Vec<_> = self.validators.iter_mut().filter_map(cut_off).collect();
+        let (seconds, hotkey) = *all.iter().max_by(|one, other| one.0.total_cmp(&other.0))?;
+        (all.len() == 1 || seconds > UNUSUAL * self.mean).then_some(hotkey)
     }
 
     /// The waiting validator whose next call would finish first in virtual time.
@@ -160,7 +173,9 @@ impl Queue {
             account.waiting.retain(|(id, _)| *id != turn.id);
             if let Some(started) = started {
                 let seconds = started.elapsed().as_secs_f64();
-                account.was_cut_off |= Instant::now() >= turn.deadline;
+                if Instant::now() >= turn.deadline {
+                    account.cut_off = Some(account.cut_off.map_or(seconds, |at| at.max(seconds)));
+                }
                 self.mean += (seconds - self.mean) * account.share / 4.0;
                 if is_contended {
                     account.used += seconds / account.share;

@@ -35,7 +35,7 @@ impl Obstacle {
     /// The advice shown to the operator for any obstacle that is stored in `jump.json`.
     pub const REMEDY: &str = "Stop the node and run `ganglion join` with a fresh invitation from \
         an operator whom you trust, or set `checkpoint` to the one in it. The node keeps its keys, \
-        settings and history.";
+        settings and history, but quarantines a history that contradicts the checkpoint.";
 
     pub(super) fn new(error: &JumpError, epoch: u64, checkpoint: Option<Checkpoint>) -> Self {
         let checkpoint = checkpoint.map(|checkpoint| checkpoint.to_string());

@@ -34,10 +34,11 @@ fn concentration(state: &State) -> Option<(Level, String)> {
     let percent = |rao: u64| rao as f64 * 100.0 / total as f64;
     let named = members.iter().map(|(uid, member)| {
         format!(
-            "Validator uid {uid} ({}) has {:.1} % of the committee's stake, and {:.1} % of that \
-             stake is delegated to it.",
+            "Validator uid {uid} ({}) has {:.1} % of the committee's stake: {:.1} % its own \
+             and {:.1} % delegated.",
             member.hotkey,
             percent(member.stake.get()),
+            percent(member.stake.get().saturating_sub(state.delegated(*uid).get())),
             percent(state.delegated(*uid).get())
         )
     });

@@ -152,6 +152,7 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
     for (path, (_, text)) in paths.iter().zip(template) {
         let text = text.replace("__NAME__", &task);
         let text = text.replace("\nrules = 2 ", &format!("\nrules = {} ", args.rules));
+        let text = text.replace("--public --rules 2", &format!("--public --rules {}", args.rules));
         files::write_atomic(path, text.as_bytes(), Access::Shared, false)?;
     }
     let shown = dir.display().to_string();

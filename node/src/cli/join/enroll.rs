@@ -4,6 +4,7 @@
 use std::time::{Duration, Instant};
 
 use ganglion_api::condition::StatusReport;
+use ganglion_api::seats::Seats;
 use ganglion_api::submissions::Records;
 use ganglion_types::{Coldkey, Hotkey, Manifest, Rao, Role};
 
@@ -360,6 +361,15 @@ impl Enrollment {
     fn stake(&self, client: &Client) -> Result<(), Failure> {
         let row = self.member(client)?.filter(|row| row.role == Role::Validator.name());
         let Some(row) = row else { return Ok(()) };
+        let seats = client.get::<Seats>("/v1/seats").unwrap_or_default();
+        if seats.approval && seats.seats.iter().any(|seat| seat.uid == row.uid && !seat.admitted) {
+            let message = format!(
+                "this validator can stake once the committee's members have run `ganglion admit {}`",
+                self.hotkey
+            );
+            let hint = "Then repeat this command with --stake, or run `ganglion stake`.";
+            return Err(Failure::input(Code::RULE_NOT_ADMITTED, message).with_hint(hint));
+        }
         let queued =
             account(client, &row.coldkey)?.into_iter().flat_map(|account| account.entering);
         let queued: u64 =

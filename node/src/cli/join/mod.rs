@@ -255,6 +255,9 @@ fn prepare(
     // After a relaunch, the parent subnet's peers and checkpoint do not apply to the successor.
     if invitation.subnet == subnet {
         use_invitation(args, &config, invitation);
+        if !is_new && let Some(warning) = checkpoint_warning(args, &config) {
+            output::note(&warning);
+        }
     }
     nodes::choose_ports(&mut args.config, &config, &others, invitation);
     init::store_settings(global, &args.config, &args.competition)?;
@@ -275,6 +278,18 @@ fn use_invitation(args: &mut JoinArgs, config: &Config, invitation: &Invitation)
     if matches!(nodes::source(config, "checkpoint"), Source::Default | Source::File { .. }) {
         args.config.checkpoint = invitation.checkpoint.map(|checkpoint| checkpoint.to_string());
     }
+}
+
+/// Says what it means for an existing node that its checkpoint is replaced.
+fn checkpoint_warning(args: &JoinArgs, config: &Config) -> Option<String> {
+    let stored = config.checkpoint.map(|checkpoint| checkpoint.to_string());
+    let new = args.config.checkpoint.as_ref().filter(|new| Some(*new) != stored.as_ref())?;
+    (*new != Checkpoint::Genesis.to_string()).then(|| {
+        format!(
+            "This node's checkpoint becomes {new}. If its history contradicts that cut, the node \
+             quarantines the history and follows the invitation's."
+        )
+    })
 }
 
 /// Returns whether the settings name a worker of the operator's choice.

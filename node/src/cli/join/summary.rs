@@ -3,6 +3,7 @@
 use std::cmp::Reverse;
 
 use ganglion_api::about::SubnetReport;
+use ganglion_api::seats::Seats;
 use ganglion_base::text::line;
 use ganglion_types::{Hotkey, Manifest, Rao};
 use serde_json::json;
@@ -81,6 +82,16 @@ pub(super) fn ledger_rows(
         let percent = u128::from(row.stake_rao.0) * 100 / u128::from(total.0.max(1));
         ("", format!("uid {} {} {percent}%", row.uid, short(&row.hotkey)))
     }));
+    let seats = client.get::<Seats>("/v1/seats").unwrap_or_default();
+    if seats.approval {
+        rows.push(("", "a new validator needs the committee's approval".into()));
+    }
+    if seats.stake_threshold_rao.0 > 0 {
+        rows.push((
+            "",
+            format!("a seat needs {} units of stake", units(seats.stake_threshold_rao)),
+        ));
+    }
     let (hashes, price) = (registration.difficulty, units(registration.burn_price_rao));
     let cost = format!("proof of work of about {hashes} hashes, or {price} units with --burn");
     rows.push(("registration", if registration.allowed { cost } else { "closed".into() }));

@@ -102,10 +102,10 @@ coldkeys whose validators hold more than 2/3 of the committee's stake. They take
 revision_delay epochs after that. Proposing counts as approving. `ganglion subnet parameters` shows
 who can change each parameter.
 
-Under rules = 2 the owner also waits revision_delay epochs, except to close registration. rules can
-be raised but never lowered. Upgrade every node before you propose rules=2.
+From rules = 2 the owner also waits revision_delay epochs, except to close registration. rules can
+be raised but never lowered. Upgrade every node before you propose rules=2 or rules=3.
 
-In a subnet with [registry] and rules = 2, a validator can sign with its node key: --hotkey.
+In a subnet with [registry] and rules >= 2, a validator can sign with its node key: --hotkey.
 
 --params, --param and --unset-param replace the task params, in a subnet whose manifest has
 [task.params]. The owner decides that alone, or the committee as above; either way it takes effect
@@ -146,7 +146,7 @@ Examples:
     Approve(revise::PendingArgs),
     /// Withdraw a revision with the key that proposed it
     #[command(after_help = "\
-Needs rules = 2. A revision can be withdrawn until the committee has approved it. One that the owner
+Needs rules >= 2. A revision can be withdrawn until the committee has approved it. One that the owner
 decided alone can be withdrawn until two epochs before it takes effect.
 
 Examples:

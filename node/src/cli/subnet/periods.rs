@@ -227,7 +227,8 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     let short = (!short.is_empty()).then(|| {
         format!(
             "periods are too short for operators who check once a day: {}. For a real launch use \
-             `subnet new --public` with its default periods; in a running subnet, revise them.",
+             `subnet new --public --rules 3` with its default periods; in a running subnet, revise \
+             them.",
             short.join(", ")
         )
     });

@@ -81,7 +81,8 @@ async fn a_small_validator_that_blocks_the_worker_sits_out_ever_longer() {
     let all = [(990, 0, 10), (10, 0, 60_000)];
     let mut blocked = Vec::new();
     for epoch in 1..=40 {
-        let is_blocked = shares.queue().validators.values().any(|account| account.was_cut_off);
+        let is_blocked =
+            shares.queue().validators.values().any(|account| account.cut_off.is_some());
         blocked.extend(is_blocked.then_some(epoch));
         round(&shares, epoch, &all, 4, is_blocked).await;
     }
@@ -99,4 +100,26 @@ async fn a_small_validator_waits_only_briefly_for_one_that_has_stopped() {
     let share = shares.open(Hotkey::new([1; 32]), start).unwrap();
     let _turn = share.turn(1, true, patience_ends).await;
     assert!(Instant::now() < patience_ends);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_call_beside_one_that_blocks_the_worker_is_not_blamed() {
+    let shares = Shares::default();
+    let [blocking, honest, large] = [1, 2, 3].map(|at| Hotkey::new([at; 32]));
+    let start = |epoch, is_blocked| RoundStart {
+        epoch,
+        stakes: BTreeMap::from([(blocking, 10), (honest, 20), (large, 970)]),
+        is_blocked,
+        patience_ends: Instant::now(),
+    };
+    let deadline = Instant::now() + WINDOW;
+    let call = async |validator, delay| {
+        sleep(delay).await;
+        let share = shares.open(validator, start(1, false)).unwrap();
+        let _turn = share.turn(2, true, deadline).await;
+        sleep_until(deadline).await;
+    };
+    tokio::join!(call(blocking, WINDOW / 2), call(honest, WINDOW - Duration::from_millis(5)));
+    assert!(shares.open(honest, start(2, true)).is_some());
+    assert!(shares.open(blocking, start(2, true)).is_none());
 }

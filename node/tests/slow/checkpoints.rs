@@ -1,0 +1,32 @@
+//! A node that has followed one history, and gets a checkpoint of another.
+
+use crate::process::{Node, peer_of, subnet_of_two};
+use crate::run::Ganglion;
+
+#[test]
+fn a_node_drops_the_history_that_contradicts_its_checkpoint() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let validator = |name: &str| {
+        let (listen, api) = Node::init(&home, "v", name, &[]);
+        (Node::run(&home, name, &api, &[]), format!("{listen}/p2p/{}", peer_of(&home, "v")))
+    };
+    let (forged, bootnode) = validator("forged");
+    let (_, api) = Node::init(&home, "m", "follower", &[]);
+    let follower = Node::run(&home, "follower", &api, &["--bootnode", &bootnode]);
+    follower.until_epoch(6);
+    let false_cut = follower.cut(3);
+    drop((follower, forged));
+
+    let (honest, bootnode) = validator("honest");
+    honest.until_epoch(4);
+    assert_ne!(honest.cut(3), false_cut);
+    let checkpoint = format!("3:{}", honest.cut(3).unwrap());
+    let flags = ["--bootnode", &bootnode, "--checkpoint", &checkpoint];
+    let follower = Node::run(&home, "follower", &api, &flags);
+    follower.until("the true history", |node| {
+        node.cut(8).is_some_and(|cut| Some(cut) == honest.cut(8))
+    });
+    assert_ne!(follower.cut(3), false_cut);
+    assert_eq!(follower.get("/v1/status").unwrap()["forks"], serde_json::json!([]));
+}
