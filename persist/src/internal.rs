@@ -1,7 +1,9 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
 pub use crate::moving::{MOVED_VALUES, moved_values};
-pub use crate::snapshots::join::jump::guiding::{Plan, contradicts_checkpoint};
+pub use crate::snapshots::join::jump::guiding::{
+    Descent, Plan, contradicts_checkpoint, cut_past_checkpoint,
+};
 pub use crate::snapshots::join::jump::{
     AnchorSource, Conflict, Jump, JumpError, Jumper, NoAnchors, OBJECTION_TIME, adopt,
 };

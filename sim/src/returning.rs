@@ -104,6 +104,7 @@ impl Simulation {
                     checkpoint,
                     requires_checkpoint: false,
                     overrules_objections: false,
+                    overrules_claims: false,
                     failures: 0,
                 };
                 if is_waiting {

@@ -465,7 +465,8 @@ mod tests {
     fn opens_after(dir: &Path, kept: Option<(u64, u64)>, mute: u64) {
         let (mut store, found) = Store::open(dir, SUBNET).unwrap();
         assert_eq!((found.certified, found.applied), (kept.map(|(_, last)| last), None));
-        assert_eq!(found.standing, SigningStatus::MuteThrough { epoch: mute });
+        assert!(matches!(&found.standing, SigningStatus::Whole { entries } if entries.len() == 1));
+        assert_eq!(store.mute_through(), Some(mute - 1));
         assert_eq!(found.watermark.unwrap().epoch, mute, "never lowered");
         store.commit_genesis(b"genesis".to_vec(), Vec::new()).unwrap();
         for epoch in 1..=kept.map_or(0, |(_, last)| last) {

@@ -394,8 +394,9 @@ mod tests {
     }
 
     #[test]
-    fn a_retired_directory_signs_nothing_and_a_reinstated_one_not_at_that_epoch() {
+    fn a_retired_directory_signs_nothing_and_a_reinstated_one_continues() {
         let dir = signed();
+        let before = signing_status(dir.path());
         history(dir.path()).retire().unwrap();
         assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: u64::MAX });
         let (mut store, found) = Store::open(dir.path(), SUBNET).unwrap();
@@ -405,7 +406,7 @@ mod tests {
         drop(store);
         assert_eq!(given(dir.path()).position(), (1, 3, 2), "the exported watermark is unchanged");
         history(dir.path()).reinstate().unwrap();
-        assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
+        assert_eq!(signing_status(dir.path()), before);
     }
 
     #[test]
@@ -433,7 +434,8 @@ mod tests {
             drop(store);
             assert_eq!(open().to_give_away(), first, "a repeated export is identical");
             open().reinstate().unwrap();
-            assert_eq!(signing_status(dir.path()), SigningStatus::MuteThrough { epoch: 1 });
+            let status = signing_status(dir.path());
+            assert!(matches!(status, SigningStatus::Whole { entries } if entries.len() == 1));
         }
     }
 

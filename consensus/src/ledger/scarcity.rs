@@ -47,19 +47,26 @@ impl State {
 
     /// Raises the difficulty and the burn price to the floors that the scarcity sets.
     pub(super) fn price_scarcity(&mut self) {
+        (self.chain.difficulty, self.chain.burn_price) = self.scarce_prices();
+    }
+
+    /// The difficulty and the burn price, or the floors that the scarcity sets if those are higher.
+    pub(super) fn scarce_prices(&self) -> (u64, Rao) {
         let scarcity = self.scarcity();
         if scarcity == 0 {
-            return;
+            return (self.chain.difficulty, self.chain.burn_price);
         }
         let scale = |top: u128| {
             let scaled = top.saturating_mul(scarcity.saturating_pow(2)) / (FULL * FULL);
             u64::try_from(scaled).unwrap_or(u64::MAX)
         };
-        let rules = *self.hyperparameters();
+        let rules = self.hyperparameters();
         let work = scale(u128::from(rules.min_difficulty).saturating_mul(WORK_FACTOR));
         let burn = Rao::new(scale(self.supply() / BURN_DIVISOR));
-        self.chain.difficulty = self.chain.difficulty.max(work).min(rules.max_difficulty);
-        self.chain.burn_price = self.chain.burn_price.max(burn).min(rules.max_burn);
+        (
+            self.chain.difficulty.max(work).min(rules.max_difficulty),
+            self.chain.burn_price.max(burn).min(rules.max_burn),
+        )
     }
 }
 

@@ -235,7 +235,7 @@ fn recover_only_reports_lost_watermark_and_damaged_fork() {
     assert_eq!(found.code, 1);
     assert!(found.err.contains("watermark: it is missing"), "{found:?}");
     let output = home.ok(&["recover", "--node", "n"]);
-    assert!(output.contains("none needed: the node syncs without signing"), "{output}");
+    assert!(output.contains("none needed: the node listens for its key"), "{output}");
     assert!(!dir.join("watermark").exists(), "the watermark must not be invented");
 
     let (home, dir) = stopped_node(3);
@@ -339,7 +339,7 @@ fn reset_node_accepts_its_backup() {
     home.ok(&["db", "import", "--node", "n", &out]);
     let info = home.json(&["db", "info", "--node", "n"]);
     assert_eq!((&info["epochs"]["applied"], &info["watermark"]["epoch"]), (&6.into(), &8.into()));
-    assert_eq!(info["standing"], "mute");
+    assert_eq!(info["standing"], "whole", "its log of epoch 8 has survived");
 }
 
 /// Opens the store as `ganglion run` does, without running the node.
@@ -441,7 +441,8 @@ fn signing_history_is_separate_per_key() {
     );
     home.ok(&["keys", "history", "import", "--node", "n", &file]);
     let found = started(&dir, 1).found;
-    assert_eq!(found.standing, SigningStatus::MuteThrough { epoch: 4 });
+    assert_eq!(found.watermark.unwrap().position(), (4, 2, 0));
+    assert!(matches!(found.standing, SigningStatus::Whole { entries } if entries.len() == 1));
     // Switching back to the first key restores its history.
     let found = started(&dir, 0).found;
     assert_eq!(found.watermark.unwrap().position(), (4, 5, 0));
@@ -507,7 +508,7 @@ fn a_retired_node_does_not_run_and_a_changed_history_is_refused() {
     assert!(wrong.code == 2 && wrong.err.contains("checksum"), "{wrong:?}");
     home.ok(&["keys", "history", "import", "--node", "m", &file]);
     let info = home.json(&["db", "info", "--node", "m"]);
-    assert_eq!((&info["watermark"]["epoch"], &info["standing"]), (&4.into(), &"mute".into()));
+    assert_eq!((&info["watermark"]["epoch"], &info["standing"]), (&4.into(), &"whole".into()));
     let again = home.run(&["keys", "history", "import", "--node", "m", &file]);
     assert!(
         again.code == 2 && again.err.contains("not before the imported slashing-protection data"),

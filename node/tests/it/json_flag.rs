@@ -155,6 +155,8 @@ const STOPPED_NODE: &str = "
     init --manifest s.toml --hotkey v --node copy
     db import --node copy node.archive
     keys history import --node copy v.history
+    ! keys history resume --node copy
+    keys history resume --node copy --yes
     init --manifest s.toml --hotkey v --node joined";
 
 /// Runs after [`STOPPED_NODE`], with `CHECKPOINT` replaced by that of its snapshot.

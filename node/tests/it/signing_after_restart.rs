@@ -113,8 +113,8 @@ fn stale_watermark_suspends_signing() {
     assert_eq!(epoch, EPOCHS, "this is the only validator");
 }
 
-/// Without a watermark, signing pauses for one full epoch. If an agreement log shows later votes,
-/// that epoch is counted from there.
+/// Without a watermark, the node listens before it signs. If an agreement log shows later votes, it
+/// is mute through their epoch.
 #[test]
 fn lost_watermark_suspends_signing_past_last_log() {
     let signed = |dir: &Path| {
@@ -127,9 +127,9 @@ fn lost_watermark_suspends_signing_past_last_log() {
     voted(dir.path());
     let log = format!("agreement-{:020}.log", EPOCHS + 1);
     let log = (fs::read(dir.path().join(&log)).unwrap(), log);
-    assert_eq!(signed(dir.path()), None, "the epoch to be closed and the one after");
+    assert_eq!(signed(dir.path()), None, "the log of the open epoch is replayed");
     let behind = tempfile::tempdir().unwrap();
     Store::init(behind.path(), *manifest().subnet_id().as_bytes()).unwrap();
     fs::write(behind.path().join(&log.1), &log.0).unwrap();
-    assert_eq!(signed(behind.path()), Some(EPOCHS + 2));
+    assert_eq!(signed(behind.path()), Some(EPOCHS + 1));
 }

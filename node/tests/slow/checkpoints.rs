@@ -5,17 +5,32 @@ use crate::run::Ganglion;
 
 #[test]
 fn a_node_drops_the_history_that_contradicts_its_checkpoint() {
+    changes_history(false);
+}
+
+#[test]
+fn a_node_that_joined_after_the_checkpoints_epoch_drops_it_too() {
+    changes_history(true);
+}
+
+fn changes_history(joins_late: bool) {
     let home = Ganglion::new();
     subnet_of_two(&home, "2s");
     let validator = |name: &str| {
         let (listen, api) = Node::init(&home, "v", name, &[]);
-        (Node::run(&home, name, &api, &[]), format!("{listen}/p2p/{}", peer_of(&home, "v")))
+        let node = Node::run(&home, name, &api, &["--snapshot-every", "4"]);
+        (node, format!("{listen}/p2p/{}", peer_of(&home, "v")))
     };
     let (forged, bootnode) = validator("forged");
     let (_, api) = Node::init(&home, "m", "follower", &[]);
-    let follower = Node::run(&home, "follower", &api, &["--bootnode", &bootnode]);
+    forged.until_epoch(5);
+    let late = format!("4:{}", forged.cut(4).unwrap());
+    let mut flags = vec!["--bootnode", &bootnode];
+    flags.extend(["--checkpoint", &late].iter().filter(|_| joins_late));
+    let follower = Node::run(&home, "follower", &api, &flags);
     follower.until_epoch(6);
-    let false_cut = follower.cut(3);
+    assert_eq!(follower.cut(3).is_none(), joins_late);
+    let false_cut = forged.cut(3);
     drop((follower, forged));
 
     let (honest, bootnode) = validator("honest");

@@ -211,13 +211,19 @@ impl WorkerHandle {
     pub async fn unblock(self) {
         let due = Instant::now() + self.link().isolation().startup.max(Duration::from_millis(500));
         let mut poll = tokio::time::interval(Duration::from_millis(10));
-        let is_busy = || self.link().status().in_flight > 0;
+        let is_busy = || self.has_round_calls();
         poll.reset();
         while poll.tick().await < due && is_busy() {}
         let is_down = matches!(*self.shared.state.borrow(), WorkerState::BackOff { .. });
         if is_down || is_busy() {
             self.restart().await;
         }
+    }
+
+    /// Returns whether a call other than an external task is in flight.
+    #[doc(hidden)]
+    pub fn has_round_calls(&self) -> bool {
+        self.link().status().round_calls > 0
     }
 
     pub(crate) async fn restart(&self) {

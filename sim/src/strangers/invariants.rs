@@ -15,14 +15,16 @@ pub(super) fn check(before: &State, after: &State, result: &EpochResult) -> Resu
     unbonding(before, after)
 }
 
-/// Nobody leaves by choice in these runs, so a hotkey that is gone was pruned.
+/// Nobody leaves by choice in these runs, so a registration that is gone was pruned.
 fn pruning(before: &State, after: &State, result: &EpochResult) -> Result<(), String> {
     let rules = before.hyperparameters();
     let epoch = before.next_epoch().get();
     let is_immune = |registered_at: u64| epoch - registered_at < rules.immunity_period;
     let others = before.participants().filter(|(_, other)| !other.is_member());
     let newcomers = others.filter(|(_, other)| is_immune(other.registered_at.get())).count();
-    for (uid, gone) in before.participants().filter(|(_, old)| after.uid_of(&old.hotkey).is_none())
+    let since = |uid| after.participant(uid).map(|now| now.registered_at);
+    for (uid, gone) in
+        before.participants().filter(|(uid, old)| since(*uid) != Some(old.registered_at))
     {
         require(!is_immune(gone.registered_at.get()), || {
             format!("the immune uid {uid} is pruned")

@@ -37,7 +37,8 @@ const SHORT: [Attack; 8] = [
     ("stale-approvals", votes::stale_approvals),
     ("followed-chain", votes::followed_chain),
 ];
-const LONG: [Attack; 2] = [("launch", uids::launch), ("control", uids::control)];
+const LONG: [Attack; 3] =
+    [("revolving", uids::revolving), ("launch", uids::launch), ("control", uids::control)];
 
 /// The size of a subnet under attack.
 #[derive(Clone, Copy, Debug)]
@@ -166,6 +167,11 @@ impl fmt::Display for Report {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn registrations_by_burn_do_not_keep_out_those_by_work() {
+        assert_eq!(uids::revolving(&Scale::GUIDE).err(), None);
+    }
 
     #[test]
     fn no_short_attack_succeeds_in_a_new_or_a_revised_subnet() {

@@ -3,7 +3,7 @@
 use ganglion_consensus::internal::{ENTRIES_MAX, entries, opening_fee};
 use ganglion_consensus::ledger::{Outcome, select};
 use ganglion_subnet::pool::Pool;
-use ganglion_types::{Coldkey, Item, Operation, Rao, limits};
+use ganglion_types::{Coldkey, Item, Operation, Rao, Signature, limits};
 
 use super::subnet::{FOUNDERS, STAKE, STRANGER, Subnet, coldkey, hotkey, manifest};
 use super::{Finding, Scale, require, units};
@@ -47,12 +47,34 @@ pub(super) fn accounts(scale: &Scale) -> Finding {
     require(due > 0.0 && (0.99..1.05).contains(&(burned as f64 / due)), || {
         format!("{count} entries burned {burned} rao instead of {due:.0}")
     })?;
-    Ok(format!(
+    let text = format!(
         "{count} entries in {} MB after burning {} units; the next one costs {}",
         subnet.snapshot_bytes() / 1_000_000,
         units(burned),
         units(opening_fee(&subnet.state).map_or(0, Rao::get))
-    ))
+    );
+    rotate_between_delegations(&mut subnet)?;
+    Ok(text)
+}
+
+/// A position that a rotation moves is not opened again, even later in the same cut.
+fn rotate_between_delegations(subnet: &mut Subnet) -> Result<(), String> {
+    let owner = (0..FOUNDERS).min_by_key(|number| coldkey(*number)).unwrap_or(0);
+    let by = (0..FOUNDERS).map(coldkey).max().unwrap_or(coldkey(0));
+    let (from, to) = (hotkey(owner), hotkey(HONEST));
+    let amount = Rao::new(subnet.balance(by) / 2);
+    subnet.send(by, Operation::Delegate { hotkey: from, amount });
+    subnet.close()?;
+    let burned = subnet.state.chain().burned;
+    subnet.send(coldkey(owner), Operation::Stake { hotkey: from, amount: Rao::new(1) });
+    let consent = Signature::new([1; 64]);
+    subnet.send(coldkey(owner), Operation::RotateHotkey { from, to, consent });
+    subnet.send(by, Operation::Delegate { hotkey: to, amount: Rao::new(1) });
+    subnet.close()?;
+    let is_free = subnet.state.chain().burned == burned;
+    require(is_free && subnet.outcomes == [Outcome::Applied; 3], || {
+        format!("a delegation after a rotation burns a fee or fails: {:?}", subnet.outcomes)
+    })
 }
 
 /// The stranger takes every delegator's place, and withdraws a rao from each in every epoch.

@@ -49,6 +49,25 @@ pub(super) fn flood_when_all_are_paid(scale: &Scale) -> Finding {
     Ok(format!("{text}; no uid is available in {closed} of {} epochs", 3 * scale.immunity))
 }
 
+/// One uid is scarce, and the stranger replaces one of its own by burn in every epoch.
+pub(super) fn revolving(scale: &Scale) -> Finding {
+    let taken = u64::from(scale.uids) * 7 / 8;
+    let mut subnet = Subnet::new(manifest(scale, taken - FOUNDERS))?;
+    subnet.run(2)?;
+    burn(&mut subnet, FLOOD, Role::Miner);
+    subnet.close()?;
+    for epoch in 1..=40 {
+        subnet.add(subnet.item(*hotkey(FLOOD + epoch - 1).as_bytes(), 0, Operation::Deregister));
+        burn(&mut subnet, FLOOD + epoch, Role::Miner);
+        subnet.work(NEWCOMER, Role::Miner, 1_000 * scale.hashes());
+        subnet.close()?;
+        if subnet.state.uid_of(&hotkey(NEWCOMER)).is_some() {
+            return Ok(format!("a newcomer registers by work with its attempt number {epoch}"));
+        }
+    }
+    Err("registrations by burn keep out those by work".into())
+}
+
 struct Flood {
     /// The paid miners that lost their uids.
     lost: usize,

@@ -15,6 +15,9 @@ use crate::context::Context;
 /// stays below it.
 const ABSENCE_MIN: u64 = 4;
 
+/// For how many milliseconds the finding that no peer has a later cut is relied on.
+const LEVEL_MS: u64 = 5_000;
+
 /// The host's instruction on which cuts to store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Guidance {
@@ -24,8 +27,6 @@ pub enum Guidance {
         first: Epoch,
         /// The ids of consecutive cuts. There are none if no peer has a later cut.
         ids: VecDeque<CutId>,
-        /// Whether the ids reach the present, so that later cuts need only their certificates.
-        is_current: bool,
     },
     /// Store nothing until the next instruction.
     Stop,
@@ -48,9 +49,10 @@ pub(crate) struct Guard {
     checkpoint: Option<(Epoch, CutId)>,
     /// The ids of the cuts to follow, from the open epoch on.
     ids: VecDeque<CutId>,
-    ids_are_current: bool,
-    /// The wall time at which this node last knew that it had the present cut.
+    /// The wall time at which this node last witnessed an epoch close.
     current_at: u64,
+    /// The monotonic time until which the next cut needs no comparison, as no peer had one.
+    level_until: u64,
     is_stopped: bool,
     /// Whether a later cut has been decided or claimed while this node could not store it.
     is_asked: bool,
@@ -74,6 +76,7 @@ impl Guard {
         let epochs = ctx.state().hyperparameters().unbonding_epochs.max(ABSENCE_MIN);
         let absence = ctx.now().wall.saturating_sub(self.current_at.max(ctx.last_time()));
         self.is_enabled
+            && ctx.now().mono >= self.level_until
             && absence > epochs.saturating_mul(ctx.schedule().epoch)
             && !injected::has(RuleBug::SyncUncompared)
     }
@@ -107,14 +110,15 @@ impl Guard {
     }
 
     pub(crate) fn epoch_stored(&mut self, ctx: &Context) {
-        let was_guided = self.ids.pop_front().is_some();
-        if self.ids.is_empty() && (self.ids_are_current || !was_guided) {
+        self.ids.pop_front();
+        // A source's last cut may be as old as this node's, so having fetched it proves nothing.
+        if ctx.witnessed_last_close() {
             self.current_at = ctx.now().wall;
         }
     }
 
     pub(crate) fn guide(&mut self, ctx: &Context, guidance: Guidance) {
-        let Guidance::Follow { first, ids, is_current } = guidance else {
+        let Guidance::Follow { first, ids } = guidance else {
             self.is_stopped = true;
             return;
         };
@@ -122,11 +126,10 @@ impl Guard {
         if first != ctx.closing() {
             return;
         }
-        if ids.is_empty() && is_current {
-            self.current_at = ctx.now().wall;
+        if ids.is_empty() {
+            self.level_until = ctx.now().mono.saturating_add(LEVEL_MS);
         }
         self.ids = ids;
-        self.ids_are_current = is_current;
         self.is_stopped = false;
         self.is_asked = false;
     }

@@ -79,7 +79,7 @@ fn a_flood_of_operations_leaves_capacity_for_every_validators_weights() {
 }
 
 #[test]
-fn a_full_pool_evicts_an_operation_of_the_poorest_account() {
+fn a_full_pool_evicts_the_end_of_a_long_queue_for_any_accounts_first_operation() {
     let (poor, rich) = (account(1_000), account(1_001));
     let equal: Vec<[u8; 32]> = (0..24).map(account).collect();
     let accounts = (0..24).map(|number| (number, 10)).chain([(1_000, 9), (1_001, 11)]);
@@ -90,16 +90,11 @@ fn a_full_pool_evicts_an_operation_of_the_poorest_account() {
         (0..32).for_each(|nonce| pool.insert(transfer(*account, nonce)));
     }
     assert_eq!(pool.ids().count(), Part::Operations.most());
-    let late = transfer(poor, 0);
-    pool.evict_for(&late, &state);
-    assert!(pool.is_full(&late));
-    let late = transfer(rich, 0);
-    pool.evict_for(&late, &state);
-    pool.insert(late.clone());
-    assert!(pool.get(&late.id()).is_some());
-    // Among accounts with equal balances, the one with the highest key ranks last in a list.
-    let last = equal.into_iter().max().unwrap();
-    assert!(pool.get(&transfer(last, 31).id()).is_none());
+    assert!(takes(&mut pool, &state, &transfer(poor, 0)));
+    assert!(takes(&mut pool, &state, &transfer(rich, 0)));
+    let is_gone =
+        |nonce| equal.iter().filter(|by| pool.get(&transfer(**by, nonce).id()).is_none()).count();
+    assert_eq!((is_gone(30), is_gone(31)), (0, 2));
     assert_eq!(pool.ids().count(), Part::Operations.most());
 }
 

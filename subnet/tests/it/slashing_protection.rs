@@ -154,21 +154,17 @@ fn a_restarted_validator_listens_one_epoch_length_before_it_signs() {
     assert!(cluster.host(3).bundles.contains_key(&4), "it synced meanwhile");
 }
 
-/// The validator does not know what it signed in the open epoch, and the others need its stake to
-/// close that epoch.
+/// Its peer shows a list of its key in the open epoch, but no vote. The others need its stake.
 #[test]
-fn a_validator_that_lost_its_disk_signs_nothing_until_the_open_epoch_closes() {
+fn a_validator_that_lost_its_disk_listens_and_then_closes_the_open_epoch() {
     let mut cluster = lost_its_disk_in_an_open_epoch(28);
-    cluster.run_until(3 * EPOCH_MS, |_| false);
-    assert!(cluster.host(3).sent_epochs.is_empty(), "{:?}", cluster.host(3).sent_epochs);
-    cluster.start(1);
-    cluster.start(2);
-    assert!(cluster.run_to_epoch(&VALIDATORS, 5, 3 * EPOCH_MS));
+    let began = cluster.now;
     assert!(cluster.run_until(3 * EPOCH_MS, |cluster| cluster.host(3).signing));
-    let closed = cluster.manifest.genesis_time + cluster.host(3).certified_at[&5];
-    let silent = cluster.now - closed;
+    let silent = cluster.now - began;
     assert!((EPOCH_MS..2 * EPOCH_MS).contains(&silent), "silent for {silent} ms");
-    assert!(cluster.run_to_epoch(&VALIDATORS, 8, 5 * EPOCH_MS));
+    cluster.start(1);
+    assert!(cluster.run_to_epoch(&[0, 1, 3], 8, 10 * EPOCH_MS));
+    assert_eq!(cluster.stopped, []);
     cluster.assert_one_cut_per_epoch();
 }
 
@@ -195,16 +191,16 @@ fn lost_its_disk_in_an_open_epoch(seed: u64) -> Cluster {
 
 #[test]
 fn a_lost_disk_is_not_forgotten_by_restarting() {
-    for listened in [100, EPOCH_MS / 2, 2 * EPOCH_MS] {
+    for listened in [100, EPOCH_MS / 2] {
         let mut cluster = lost_its_disk_in_an_open_epoch(29);
         for _ in 0..2 {
             cluster.run_until(listened, |_| false);
             cluster.kill(3);
             cluster.start(3);
         }
-        cluster.run_until(3 * EPOCH_MS, |_| false);
+        cluster.run_until(EPOCH_MS - 100, |_| false);
         assert_eq!(cluster.stopped, [], "restarted after {listened} ms");
-        assert!(cluster.host(3).sent_lists.is_empty(), "restarted after {listened} ms");
+        assert!(!cluster.host(3).signing, "restarted after {listened} ms");
         cluster.start(1);
         cluster.start(2);
         assert!(cluster.run_to_epoch(&VALIDATORS, 5, 3 * EPOCH_MS));
@@ -298,13 +294,13 @@ fn a_former_validator_skips_the_listening_period() {
 /// A standby node has every epoch, but no record of what another machine signed with the key that
 /// it is given.
 #[test]
-fn a_key_without_slashing_protection_data_signs_nothing_in_the_open_epoch() {
+fn a_key_without_slashing_protection_data_listens_before_it_signs() {
     let mut cluster = stopped_in_an_open_epoch(30);
     cluster.forget_signing(3);
     cluster.start(3);
     for restarted in [false, true] {
-        cluster.run_until(3 * EPOCH_MS, |_| false);
-        assert!(cluster.host(3).sent_lists.is_empty(), "restarted: {restarted}");
+        cluster.run_until(EPOCH_MS - 100, |_| false);
+        assert!(!cluster.host(3).signing, "restarted: {restarted}");
         cluster.kill(3);
         cluster.start(3);
     }

@@ -46,6 +46,13 @@ impl Execution {
         if self.state.rules() < Rules::V3 || self.entries().has_position(hotkey, coldkey) {
             return Ok(None);
         }
+        // A rotation earlier in this cut may have moved the position here.
+        let is_staked = |uid| !self.state.staked_by(uid, &coldkey).is_zero();
+        if self.state.entering().contains_key(&(hotkey, coldkey))
+            || self.state.uid_of(&hotkey).is_some_and(is_staked)
+        {
+            return Ok(None);
+        }
         self.opening(Some((hotkey, coldkey))).map(Some)
     }
 
@@ -61,10 +68,11 @@ impl Execution {
         }
     }
 
-    /// Counts a new entry, and burns its fee out of an `amount` that was taken from a balance and
-    /// covers the fee. Returns the rest.
+    /// Counts a new entry, and burns its fee out of an `amount` that was taken from a balance.
+    /// Returns the rest.
     pub(super) fn charge_opening(&mut self, amount: Rao, opening: Option<Opening>) -> Rao {
         self.count_opening(opening);
+        let opening = opening.map(|opening| Opening { fee: opening.fee.min(amount), ..opening });
         self.state.chain.burned = with_fee(self.state.chain.burned, opening);
         after_fee(amount, opening)
     }

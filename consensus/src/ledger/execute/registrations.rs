@@ -40,7 +40,7 @@ impl Execution {
         max_price: Rao,
     ) -> Result<(), Failure> {
         self.check_capacity(newcomer)?;
-        let price = self.state.chain.burn_price;
+        let (_, price) = self.prices();
         if price > max_price {
             return Err(Failure::Price { price, max: max_price });
         }
@@ -60,14 +60,15 @@ impl Execution {
     pub(super) fn register(&mut self, registrations: &BTreeMap<(Digest, ItemId), Registration>) {
         for ((_, id), registration) in registrations {
             let newcomer = registration.newcomer();
-            let outcome =
-                match self.check_capacity(&newcomer).and_then(|()| self.assign_uid(&newcomer)) {
-                    Ok(()) => {
-                        self.pow_registrations = self.pow_registrations.saturating_add(1);
-                        Outcome::Applied
-                    }
-                    Err(failure) => Outcome::Failed(failure),
-                };
+            let checked =
+                self.check_capacity(&newcomer).and_then(|()| self.check_work(registration));
+            let outcome = match checked.and_then(|()| self.assign_uid(&newcomer)) {
+                Ok(()) => {
+                    self.pow_registrations = self.pow_registrations.saturating_add(1);
+                    Outcome::Applied
+                }
+                Err(failure) => Outcome::Failed(failure),
+            };
             self.receipts.insert(*id, outcome);
         }
         let rules = *self.state.hyperparameters();
@@ -88,8 +89,25 @@ impl Execution {
         if self.state.is_full() {
             return Err(Failure::Full { max: rules.max_allowed_uids });
         }
-        // The price of a scarce uid is set between epochs, so it covers only one registration.
-        if self.registered > 0 && self.state.is_scarce() {
+        Ok(())
+    }
+
+    /// The difficulty and the burn price. Earlier registrations of this epoch may have made uids
+    /// scarcer.
+    fn prices(&self) -> (u64, Rao) {
+        if self.registered > 0 {
+            self.state.scarce_prices()
+        } else {
+            (self.state.chain.difficulty, self.state.chain.burn_price)
+        }
+    }
+
+    fn check_work(&self, registration: &Registration) -> Result<(), Failure> {
+        let (difficulty, _) = self.prices();
+        let challenge = registration.challenge(self.state.subnet());
+        if difficulty > self.state.chain.difficulty
+            && !challenge.is_solved_by(registration.pow_nonce, difficulty)
+        {
             return Err(Failure::EpochLimit { max: self.registered });
         }
         Ok(())

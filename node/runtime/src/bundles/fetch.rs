@@ -140,7 +140,7 @@ impl Fetcher {
         let digest = wanted.digest.as_bytes().to_vec();
         let request = proto::BundleRequest { digest, offset: offset as u64 };
         let request = proto::Request { request: Some(proto::request::Request::Bundle(request)) };
-        let _lane = if slow { self.slow_lane.acquire().await.ok() } else { None };
+        let _lane = if slow { wait_for_turn(&self.slow_lane, wanted.deadline).await } else { None };
         let permit = wait_for_turn(&self.permits, wanted.deadline).await;
         let left = wanted.deadline.saturating_duration_since(Instant::now());
         let mut pending = std::pin::pin!(self.network.ask(wanted.peer, request, left));

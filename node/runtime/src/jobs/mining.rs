@@ -8,7 +8,7 @@ use futures::{StreamExt as _, stream};
 use ganglion_base::units::{show_bytes, show_seconds};
 use ganglion_services::rounds::{Cause, Outcome};
 use ganglion_subnet::Caller;
-use ganglion_types::{Payload, limits};
+use ganglion_types::{Epoch, Payload, limits};
 use ganglion_worker::internal::INPUT_LABEL;
 use ganglion_worker::protocol::Caller as WorkerCaller;
 use ganglion_worker::{WorkerError, WorkerHandle};
@@ -69,8 +69,13 @@ impl JobContext {
             return Vec::new();
         };
         let worker = &worker.in_epoch(self.epoch().get());
-        let Some(share) = self.shares.open(caller.hotkey, self.round_start(worker, deadline))
-        else {
+        let registered_at = self.state.participant(caller.uid).map(|member| member.registered_at);
+        let validator = (caller.uid.get(), registered_at.map_or(0, Epoch::get));
+        let share = self.shares.open(validator, self.round_start(worker, deadline));
+        if self.shares.take_blockage() {
+            self.unblock(worker);
+        }
+        let Some(share) = share else {
             let why = "because one of them recently crashed or blocked the worker";
             self.failed(count, left_out(caller, why));
             return Vec::new();
@@ -103,13 +108,25 @@ impl JobContext {
         })
     }
 
+    /// Restarts the worker unless the last round's call ends soon. Batches wait for that.
+    fn unblock(&self, worker: &WorkerHandle) {
+        let Ok(exclusive) = Arc::clone(&self.scorer_lock).try_write_owned() else { return };
+        let unblocked = worker.clone().unblock();
+        tokio::spawn(async move {
+            unblocked.await;
+            drop(exclusive);
+        });
+    }
+
     fn round_start(&self, worker: &WorkerHandle, deadline: Instant) -> RoundStart {
         let permitted = self.state.participants().filter(|(_, member)| member.permit);
         let now = Instant::now();
         RoundStart {
             epoch: self.epoch().get(),
-            stakes: permitted.map(|(_, member)| (member.hotkey, member.stake.get())).collect(),
-            is_blocked: !worker.is_idle(),
+            stakes: permitted
+                .map(|(uid, member)| ((uid.get(), member.registered_at.get()), member.stake.get()))
+                .collect(),
+            is_blocked: worker.has_round_calls(),
             patience_ends: now + deadline.saturating_duration_since(now) * 3 / 4,
         }
     }
@@ -143,6 +160,7 @@ impl JobContext {
                 error => batch.input_failure(&error),
             })?);
         }
+        drop(timeout_at(batch.deadline, self.scorer_lock.read()).await.map_err(|_| Failure::Late)?);
         let in_flight = call_concurrency(worker, batch.deadline).await.map_err(Failure::Worker)?;
         batch.concurrency = in_flight - 1;
         Ok(())

@@ -7,7 +7,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use ganglion_types::Hotkey;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep_until};
 
@@ -22,6 +21,9 @@ const EXPECTED_ROUNDS: u64 = 2;
 /// The most rounds that a validator sits out, and the rounds without an offence that clear it.
 const BARRED_ROUNDS_MAX: u64 = 255;
 
+/// A uid and the epoch of its registration, which outlast a change of its hotkey or role.
+pub(super) type Validator = (u16, u64);
+
 /// The queue of a miner's calls, shared by all its batches.
 #[derive(Debug, Default)]
 pub(super) struct Shares(Mutex<Queue>);
@@ -30,7 +32,7 @@ pub(super) struct Shares(Mutex<Queue>);
 pub(super) struct RoundStart {
     pub(super) epoch: u64,
     /// The stake of each validator with a permit.
-    pub(super) stakes: BTreeMap<Hotkey, u64>,
+    pub(super) stakes: BTreeMap<Validator, u64>,
     /// Whether the worker is still busy with earlier calls, or is restarting.
     pub(super) is_blocked: bool,
     /// When small validators stop waiting for larger ones.
@@ -41,8 +43,10 @@ pub(super) struct RoundStart {
 struct Queue {
     epoch: u64,
     was_blocked: bool,
+    /// Whether a small validator's call of the last round still occupies the worker.
+    has_blockage: bool,
     patience_ends: Option<Instant>,
-    validators: BTreeMap<Hotkey, Account>,
+    validators: BTreeMap<Validator, Account>,
     /// The number of calls that the worker runs at once. One more waits in its own queue.
     concurrency: usize,
     /// The calls at the worker, in the order in which they were sent.
@@ -73,9 +77,11 @@ struct Account {
 #[derive(Debug)]
 struct Call {
     id: u64,
-    validator: Hotkey,
+    validator: Validator,
     /// `None` while the call waits in the worker's queue.
     started: Option<Instant>,
+    /// Whether another validator has waited since the call was sent.
+    is_contended: bool,
 }
 
 impl Account {
@@ -93,16 +99,23 @@ impl Queue {
     fn begin_round(&mut self, round: RoundStart) {
         let is_first = self.validators.is_empty();
         let total = round.stakes.values().map(|stake| *stake as f64).sum::<f64>().max(1.0);
-        self.validators.retain(|hotkey, _| round.stakes.contains_key(hotkey));
-        for (hotkey, stake) in round.stakes {
-            let account = self.validators.entry(hotkey).or_default();
+        let suspect = self.take_suspect();
+        // Giving up the permit for a while clears neither a debt nor a bar.
+        self.validators.retain(|validator, account| {
+            account.has_more = false;
+            round.stakes.contains_key(validator)
+                || account.seen.max(account.bar.1) + BARRED_ROUNDS_MAX >= round.epoch
+        });
+        for (validator, stake) in round.stakes {
+            let account = self.validators.entry(validator).or_default();
             account.share = stake.max(1) as f64 / total;
             account.has_more = is_first || account.seen + EXPECTED_ROUNDS >= round.epoch;
         }
-        let suspect = self.take_suspect().and_then(|hotkey| self.validators.get_mut(&hotkey));
+        let suspect = suspect.and_then(|validator| self.validators.get_mut(&validator));
         // Calls that waited behind a blocked worker are not to blame.
         if let Some(account) = suspect.filter(|_| round.is_blocked && !self.was_blocked) {
             account.offend(round.epoch);
+            self.has_blockage = account.share < SMALL;
         }
         self.epoch = round.epoch;
         self.was_blocked = round.is_blocked;
@@ -111,38 +124,52 @@ impl Queue {
 
     /// The validator to blame if the last round has left the worker busy: the only one with a call
     /// that was cut off, or the one whose call had run longest and for unusually long.
-    fn take_suspect(&mut self) -> Option<Hotkey> {
-        let cut_off =
-            |(hotkey, account): (&Hotkey, &mut Account)| Some((account.cut_off.take()?, *hotkey));
+    fn take_suspect(&mut self) -> Option<Validator> {
+        let cut_off = |(validator, account): (&Validator, &mut Account)| {
+            Some((account.cut_off.take()?, *validator))
+        };
         let all: Vec<_> = self.validators.iter_mut().filter_map(cut_off).collect();
-        let (seconds, hotkey) = *all.iter().max_by(|one, other| one.0.total_cmp(&other.0))?;
-        (all.len() == 1 || seconds > UNUSUAL * self.mean).then_some(hotkey)
+        let (seconds, validator) = *all.iter().max_by(|one, other| one.0.total_cmp(&other.0))?;
+        (all.len() == 1 || seconds > UNUSUAL * self.mean).then_some(validator)
     }
 
     /// The waiting validator whose next call would finish first in virtual time.
-    fn next(&self, now: Instant) -> Option<Hotkey> {
+    fn next(&self, now: Instant) -> Option<Validator> {
         let coming =
             self.validators.values().filter(|other| other.has_more && other.waiting.is_empty());
         let mut awaited: f64 = coming.map(|other| other.share).sum();
         if self.patience_ends.is_none_or(|end| now >= end) {
             awaited = 0.0;
         }
-        let finish = |(hotkey, account): (&Hotkey, &Account)| {
-            let calls = self.calls.iter().filter(|call| call.validator == *hotkey).count() + 1;
-            (account.used + calls as f64 * self.mean.max(1e-3) / account.share, *hotkey)
+        let finish = |(validator, account): (&Validator, &Account)| {
+            let calls = self.calls.iter().filter(|call| call.validator == *validator).count() + 1;
+            (account.used + calls as f64 * self.mean.max(1e-3) / account.share, *validator)
         };
         let ready = self.validators.iter().filter(|(_, account)| {
             !account.waiting.is_empty() && awaited <= PRECEDENCE * account.share
         });
-        ready.map(finish).min_by(|one, other| one.0.total_cmp(&other.0)).map(|(_, hotkey)| hotkey)
+        ready
+            .map(finish)
+            .min_by(|one, other| one.0.total_cmp(&other.0))
+            .map(|(_, validator)| validator)
     }
 
-    fn is_contended(&self, validator: &Hotkey) -> bool {
-        let others_wait = |(other, account): (&Hotkey, &Account)| {
+    fn is_contended(&self, validator: &Validator) -> bool {
+        let others_wait = |(other, account): (&Validator, &Account)| {
             other != validator && !account.waiting.is_empty()
         };
         self.validators.iter().any(others_wait)
             || self.calls.iter().any(|call| call.validator != *validator && call.started.is_none())
+    }
+
+    /// Advances the virtual time to that of the active validator that is furthest behind.
+    fn advance_clock(&mut self) {
+        let active = self.validators.iter().filter(|(validator, account)| {
+            !account.waiting.is_empty()
+                || self.calls.iter().any(|call| call.validator == **validator)
+        });
+        let least = active.map(|(_, account)| account.used).min_by(f64::total_cmp);
+        self.clock = self.clock.max(least.unwrap_or(0.0));
     }
 
     fn dispatch(&mut self) {
@@ -151,27 +178,30 @@ impl Queue {
             && let Some(validator) = self.next(now)
         {
             let is_contended = self.is_contended(&validator);
+            if is_contended {
+                self.advance_clock();
+            }
             let Some(account) = self.validators.get_mut(&validator) else { return };
             let Some((id, start)) = account.waiting.pop_front() else { return };
-            if is_contended {
-                self.clock = self.clock.max(account.used);
-            }
-            self.calls.push(Call { id, validator, started: None });
+            self.calls.push(Call { id, validator, started: None, is_contended });
             // If the receiver is gone, its `Turn` is about to remove the call.
             let _ = start.send(());
         }
         for call in self.calls.iter_mut().take(self.concurrency) {
             call.started.get_or_insert(now);
         }
+        for at in 0..self.calls.len() {
+            let is_contended = self.is_contended(&self.calls[at].validator);
+            self.calls[at].is_contended |= is_contended;
+        }
     }
 
     fn finish(&mut self, turn: &Turn<'_>) {
         let position = self.calls.iter().position(|call| call.id == turn.id);
-        let started = position.and_then(|position| self.calls.remove(position).started);
-        let is_contended = self.is_contended(&turn.validator);
+        let call = position.map(|position| self.calls.remove(position));
         if let Some(account) = self.validators.get_mut(&turn.validator) {
             account.waiting.retain(|(id, _)| *id != turn.id);
-            if let Some(started) = started {
+            if let Some(Call { started: Some(started), is_contended, .. }) = call {
                 let seconds = started.elapsed().as_secs_f64();
                 if Instant::now() >= turn.deadline {
                     account.cut_off = Some(account.cut_off.map_or(seconds, |at| at.max(seconds)));
@@ -191,8 +221,13 @@ impl Shares {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Returns, once, whether a small validator has left the worker blocked.
+    pub(super) fn take_blockage(&self) -> bool {
+        std::mem::take(&mut self.queue().has_blockage)
+    }
+
     /// Announces a validator's batch. Returns `None` if that validator sits out this round.
-    pub(super) fn open(&self, validator: Hotkey, round: RoundStart) -> Option<Share<'_>> {
+    pub(super) fn open(&self, validator: Validator, round: RoundStart) -> Option<Share<'_>> {
         let mut queue = self.queue();
         if round.epoch != queue.epoch {
             queue.begin_round(round);
@@ -211,7 +246,7 @@ impl Shares {
 /// One validator's claim on the worker in one round.
 pub(super) struct Share<'a> {
     shares: &'a Shares,
-    validator: Hotkey,
+    validator: Validator,
     epoch: u64,
     pub(super) is_small: bool,
 }
@@ -267,7 +302,7 @@ impl Drop for Share<'_> {
 /// The right to have one call at the worker, until it is dropped.
 pub(super) struct Turn<'a> {
     shares: &'a Shares,
-    validator: Hotkey,
+    validator: Validator,
     id: u64,
     deadline: Instant,
 }

@@ -10,6 +10,8 @@ use std::time::Duration;
 use ganglion_base::files::{self, Access};
 use ganglion_config::settings::Config;
 use ganglion_persist::snapshots::Checkpoint;
+use ganglion_services::notices::Level;
+use ganglion_services::view::View;
 use ganglion_storage::OpenError;
 use ganglion_storage::internal::drop_history;
 use ganglion_types::SubnetId;
@@ -19,7 +21,10 @@ use super::LOG;
 const FILE_NAME: &str = "drop-history";
 const POLL: Duration = Duration::from_millis(500);
 
-pub(super) fn request(dir: &Path, checkpoint: Checkpoint) {
+pub(super) fn request(dir: &Path, checkpoint: Checkpoint, view: &View) {
+    let notice = "This node's history contradicts its checkpoint. At its next start it quarantines \
+        that history and joins from the checkpoint.";
+    view.notices().update("conflicting_history", Some((Level::Problem, notice.into())));
     let text = checkpoint.to_string();
     if let Err(error) =
         files::write_atomic(&dir.join(FILE_NAME), text.as_bytes(), Access::Shared, true)

@@ -8,6 +8,7 @@
 //! The same task guides the participant where a certificate alone is not enough: before the
 //! checkpoint, and after an absence longer than unbonding.
 
+mod descent;
 pub(crate) mod dropping;
 pub(crate) mod obstacle;
 pub(crate) mod sources;
@@ -36,6 +37,7 @@ use ganglion_subnet::{Input, InputExtension, Participant};
 use ganglion_types::{Canonical as _, Cut, Hotkey, limits};
 use tokio::time::{Instant, sleep};
 
+use self::descent::DescentCheck;
 use self::obstacle::Obstacle;
 use self::sources::{ConfiguredAnchors, Peers};
 use crate::driver::{Driver, DriverMessage};
@@ -125,6 +127,8 @@ pub(crate) struct Returning {
     obstacle: Option<Obstacle>,
     /// Since when every attempt has failed.
     failing_since: Option<Instant>,
+    /// Since when peers or anchors have objected to the history, without proof.
+    disputed_since: Option<Instant>,
 }
 
 impl Returning {
@@ -147,11 +151,29 @@ impl Returning {
             driver: driver.clone(),
             obstacle: None,
             failing_since: None,
+            disputed_since: None,
         }
     }
 
     /// Monitors the sync until the task is aborted. Cancel safe.
-    pub(crate) async fn run(mut self) {
+    pub(crate) async fn run(self) {
+        let descent = DescentCheck {
+            dir: self.dir.clone(),
+            bootnodes: self.bootnodes.clone(),
+            checkpoint: self.checkpoint,
+            peers: self.peers.clone(),
+            view: self.view.clone(),
+            reader: self.reader.clone(),
+        };
+        tokio::join!(Box::pin(descent.run()), Box::pin(self.monitor()));
+    }
+
+    fn forget_failures(&mut self) {
+        self.failing_since = None;
+        self.disputed_since = None;
+    }
+
+    async fn monitor(mut self) {
         let mut sample = SyncSample::now(&self.view);
         self.report(Obstacle::read(&self.dir, sample.epoch, self.checkpoint));
         let (mut failures, mut retry_at) = (0, Instant::now());
@@ -164,10 +186,13 @@ impl Returning {
             self.view.notices().update("jumped", notice.map(|cut| (Level::Info, jumped_text(cut))));
             if self.obstacle.as_ref().is_some_and(|known| known.until <= state.epoch().get()) {
                 self.report(None);
-                self.failing_since = None;
+                self.forget_failures();
                 failures = 0;
             }
             sleep(POLL).await;
+            if self.view.state().epoch() > state.epoch() && self.obstacle.is_none() {
+                self.forget_failures();
+            }
             let is_waiting = self.driver.awaits_guidance.load(Ordering::Relaxed);
             if !is_waiting && (!self.is_behind() || sample.is_catching_up(&self.view)) {
                 sample = SyncSample::now(&self.view);
@@ -199,7 +224,10 @@ impl Returning {
     }
 
     async fn follow(&mut self, plan: Plan) {
-        self.failing_since = None;
+        // Finding no later cut settles no dispute.
+        if !matches!(&plan, Plan::Sync(Guidance::Follow { ids, .. }) if ids.is_empty()) {
+            self.forget_failures();
+        }
         match plan {
             Plan::Sync(guidance) => {
                 self.report(None);
@@ -211,12 +239,9 @@ impl Returning {
             }
             Plan::DropHistory => {
                 self.report(None);
-                self.checkpoint.inspect(|checkpoint| dropping::request(&self.dir, *checkpoint));
-                let text = "This node's history contradicts its checkpoint. At its next start it \
-                    quarantines that history and joins from the checkpoint.";
-                self.view
-                    .notices()
-                    .update("conflicting_history", Some((Level::Problem, text.into())));
+                if let Some(checkpoint) = self.checkpoint {
+                    dropping::request(&self.dir, checkpoint, &self.view);
+                }
                 std::future::pending().await
             }
         }
@@ -224,8 +249,11 @@ impl Returning {
 
     async fn fail(&mut self, error: &JumpError) {
         if matches!(error, JumpError::NotNeeded) {
-            self.failing_since = None;
+            self.forget_failures();
             return self.report(None);
+        }
+        if matches!(error, JumpError::Unconfirmed(_) | JumpError::AnchorsDiffer(_)) {
+            self.disputed_since.get_or_insert_with(Instant::now);
         }
         self.failing_since.get_or_insert_with(Instant::now);
         self.report(Some(Obstacle::new(error, self.view.state().epoch().get(), self.checkpoint)));
@@ -264,8 +292,8 @@ impl Returning {
             bootnodes: &self.bootnodes,
             checkpoint: self.checkpoint,
             requires_checkpoint: self.requires_checkpoint,
-            overrules_objections: !self.requires_checkpoint
-                && self.failing_since.is_some_and(|since| since.elapsed() >= OBJECTION_TIME),
+            overrules_objections: has_lasted(self.disputed_since),
+            overrules_claims: has_lasted(self.failing_since),
             failures,
         };
         let found = if is_waiting {
@@ -312,6 +340,10 @@ impl Returning {
         }
         self.obstacle = obstacle;
     }
+}
+
+fn has_lasted(since: Option<Instant>) -> bool {
+    since.is_some_and(|since| since.elapsed() >= OBJECTION_TIME)
 }
 
 /// Returns whether peers claim to be ahead while this node is neither frozen nor suspended. The

@@ -13,6 +13,7 @@ use ganglion_types::{CutId, Epoch, Hotkey};
 use tokio::time::Instant;
 
 /// Implements `Surroundings` with the node's network, clock and status view.
+#[derive(Clone)]
 pub(crate) struct Peers {
     network: p2p::Handle,
     view: View,

@@ -19,9 +19,9 @@ use crate::node::NodeError;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A validator that has lost the record of its votes signs nothing until the others have closed that
-epoch. Use this command only if they cannot, because the quorum needs it. The node repeats the votes
-that its peers still show, but may contradict others, and is then slashed. No other process may run
-with this key.
+epoch. Use this command only if they cannot, because the quorum needs it. The node repeats the proposals
+and nil votes that its peers still show. It may contradict any other vote, and is then slashed. No
+other process may run with this key.
 
 The node may be running or stopped. The permission ends with the epoch.
 
@@ -62,6 +62,13 @@ pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
     let (key, mark) = resume_mark(&hotkey, Epoch::new(epoch));
     write_local(&config.data_dir, *subnet.as_bytes(), key, &mark).map_err(NodeError::from)?;
     output::note(&format!("Warning: {risk}."));
+    if args.epoch.is_none() && record.stored + 1 < epoch {
+        output::note(&format!(
+            "This node has only the epochs up to {}. If no peer or backup has the later ones, start \
+             it and repeat this command.",
+            record.stored
+        ));
+    }
     if global.json {
         return output::print_json(&json!({"schema": "ganglion/resumed/1", "epoch": epoch}));
     }
@@ -72,6 +79,8 @@ pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
 struct Record {
     open: u64,
     signed: u64,
+    /// The last epoch that the node has.
+    stored: u64,
 }
 
 impl Record {
@@ -84,13 +93,11 @@ impl Record {
         }
         let signed = contents.watermark.ok().flatten().map_or(0, |watermark| watermark.epoch);
         let running: Option<Status> = crate::cli::operate::db::info::status(config);
-        let open = match running {
-            Some(status) => status.epoch + 1,
-            // A stopped node may have yet to sync to the epoch of an imported history.
-            None => {
-                contents.certificates.ok().flatten().map_or(1, |(_, last, _)| last + 1).max(signed)
-            }
-        };
-        Ok(Self { open, signed })
+        if let Some(status) = running {
+            return Ok(Self { open: status.epoch + 1, signed, stored: status.epoch });
+        }
+        let stored = contents.certificates.ok().flatten().map_or(0, |(_, last, _)| last);
+        // A stopped node may have yet to sync to the epoch of an imported history.
+        Ok(Self { open: signed.max(stored + 1), signed, stored })
     }
 }

@@ -146,7 +146,7 @@ Examples:
     Approve(revise::PendingArgs),
     /// Withdraw a revision with the key that proposed it
     #[command(after_help = "\
-Needs rules >= 2. A revision can be withdrawn until the committee has approved it. One that the owner
+From rules = 2, a revision can be withdrawn until the committee has approved it. One that the owner
 decided alone can be withdrawn until two epochs before it takes effect.
 
 Examples:

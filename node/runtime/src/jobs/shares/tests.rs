@@ -10,25 +10,26 @@ use super::*;
 const WINDOW: Duration = Duration::from_secs(4);
 
 /// A validator's stake, the delay of its batch and the time of each task, in milliseconds.
-type Validator = (u64, u64, u64);
+type Sender = (u64, u64, u64);
 
 /// Runs a round with a worker that answers one call at a time, and counts each validator's answers.
 async fn round(
     shares: &Shares,
     epoch: u64,
-    all: &[Validator],
+    all: &[Sender],
     tasks: usize,
     is_blocked: bool,
 ) -> Vec<usize> {
     let began = Instant::now();
     let deadline = began + WINDOW;
-    let hotkey = |at: usize| Hotkey::new([at as u8; 32]);
+    let validator = |at: usize| (at as u16, 0);
     let worker = &Semaphore::new(1);
-    let batch = |(at, &(_, delay, cost)): (usize, &Validator)| async move {
+    let batch = |(at, &(_, delay, cost)): (usize, &Sender)| async move {
         sleep(Duration::from_millis(delay)).await;
-        let stakes = all.iter().enumerate().map(|(at, (stake, ..))| (hotkey(at), *stake)).collect();
+        let stakes =
+            all.iter().enumerate().map(|(at, (stake, ..))| (validator(at), *stake)).collect();
         let start = RoundStart { epoch, stakes, is_blocked, patience_ends: began + WINDOW * 3 / 4 };
-        let Some(share) = &shares.open(hotkey(at), start) else { return 0 };
+        let Some(share) = &shares.open(validator(at), start) else { return 0 };
         let call = |task| {
             timeout_at(deadline, async move {
                 let _turn = share.turn(1, task + 1 == tasks, deadline).await;
@@ -93,11 +94,11 @@ async fn a_small_validator_that_blocks_the_worker_sits_out_ever_longer() {
 async fn a_small_validator_waits_only_briefly_for_one_that_has_stopped() {
     let shares = Shares::default();
     let all = [(990, 3_600_000, 10), (10, 0, 100)];
-    let stakes = || BTreeMap::from([(Hotkey::new([0; 32]), 990), (Hotkey::new([1; 32]), 10)]);
+    let stakes = || BTreeMap::from([((0, 0), 990), ((1, 0), 10)]);
     assert_eq!(round(&shares, 1, &all, 20, false).await[1], 10);
     let patience_ends = Instant::now() + WINDOW;
     let start = RoundStart { epoch: 4, stakes: stakes(), is_blocked: false, patience_ends };
-    let share = shares.open(Hotkey::new([1; 32]), start).unwrap();
+    let share = shares.open((1, 0), start).unwrap();
     let _turn = share.turn(1, true, patience_ends).await;
     assert!(Instant::now() < patience_ends);
 }
@@ -105,7 +106,7 @@ async fn a_small_validator_waits_only_briefly_for_one_that_has_stopped() {
 #[tokio::test(start_paused = true)]
 async fn a_call_beside_one_that_blocks_the_worker_is_not_blamed() {
     let shares = Shares::default();
-    let [blocking, honest, large] = [1, 2, 3].map(|at| Hotkey::new([at; 32]));
+    let [blocking, honest, large] = [1, 2, 3].map(|at| (at, 0));
     let start = |epoch, is_blocked| RoundStart {
         epoch,
         stakes: BTreeMap::from([(blocking, 10), (honest, 20), (large, 970)]),
@@ -122,4 +123,26 @@ async fn a_call_beside_one_that_blocks_the_worker_is_not_blamed() {
     tokio::join!(call(blocking, WINDOW / 2), call(honest, WINDOW - Duration::from_millis(5)));
     assert!(shares.open(honest, start(2, true)).is_some());
     assert!(shares.open(blocking, start(2, true)).is_none());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_debt_survives_rounds_in_which_its_call_starts_last() {
+    let shares = Shares::default();
+    let all = [(990, 0, 10), (10, 0, 4_200)];
+    let mut short = Vec::new();
+    for epoch in 1..30 {
+        short.extend((round(&shares, epoch, &all, 250, false).await[0] < 250).then_some(epoch));
+    }
+    assert_eq!(short, [1]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_bar_survives_rounds_without_a_permit() {
+    let shares = Shares::default();
+    let all = [(990, 0, 10), (10, 0, 60_000)];
+    for (epoch, validators, is_blocked) in [(1, 2, false), (2, 1, true), (3, 1, false)] {
+        round(&shares, epoch, &all[..validators], 4, is_blocked).await;
+    }
+    assert!(shares.take_blockage() && !shares.take_blockage());
+    assert_eq!(shares.queue().validators[&(1, 0)].bar, (1, 3));
 }

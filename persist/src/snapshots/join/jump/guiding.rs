@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use futures::future::join_all;
 use ganglion_consensus::certificate::Committee;
+use ganglion_storage::internal::gaps;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::internal::Guidance;
 use ganglion_types::{Canonical as _, Cut, CutId, Epoch, Hotkey, limits, proto};
@@ -36,6 +37,35 @@ pub fn contradicts_checkpoint(reader: &Reader, checkpoint: Checkpoint) -> Result
     let stored = reader.cut(epoch.get())?;
     let stored = stored.and_then(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok());
     Ok(stored.is_some_and(|cut| cut.id() != id))
+}
+
+/// The first cut that a store has after `checkpoint`, if it has joined or jumped past that epoch.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn cut_past_checkpoint(
+    reader: &Reader,
+    checkpoint: Checkpoint,
+) -> Result<Option<Cut>, StoreError> {
+    let Checkpoint::Cut(epoch, _) = checkpoint else { return Ok(None) };
+    let Some((first, _)) = reader.certified() else { return Ok(None) };
+    let mut missing = gaps(reader).into_iter().chain([1..=first.saturating_sub(1)]);
+    let Some(gap) = missing.find(|gap| gap.contains(&epoch.get())) else { return Ok(None) };
+    let stored = reader.cut(gap.end() + 1)?;
+    Ok(stored.and_then(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok()))
+}
+
+/// Whether a cut descends from the checkpoint.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Descent {
+    /// No peer that has the checkpoint has another cut for that epoch.
+    Undisputed,
+    /// The hashes lead back to the checkpoint.
+    Proven,
+    /// The hashes lead back to another cut.
+    Disproven,
+    /// A bootnode disputes it, and no peer has the cuts in between.
+    Unknown,
 }
 
 /// The cuts between a node's last one and its checkpoint.
@@ -73,6 +103,26 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         }
     }
 
+    /// Checks the result of [`cut_past_checkpoint`].
+    pub async fn descent(&self, own: &Cut) -> Descent {
+        let Some(Checkpoint::Cut(epoch, id)) = self.checkpoint else { return Descent::Undisputed };
+        self.wait_for(self.bootnodes).await;
+        let holders = self.holders(self.bootnodes, epoch, id).await;
+        let mut disputing = self.cuts_of(&holders, own.epoch).await;
+        disputing.retain(|_, theirs| *theirs != own.id());
+        if disputing.is_empty() {
+            return Descent::Undisputed;
+        }
+        let peers = self.by_trust(self.world.connected().into_iter(), self.bootnodes);
+        let parent = (Epoch::new(own.epoch.get().saturating_sub(1)), own.prev);
+        match self.lineage(peers, epoch, parent).await {
+            Some(lineage) if lineage.base == id => Descent::Proven,
+            Some(_) => Descent::Disproven,
+            None if disputing.keys().any(|peer| self.bootnodes.contains(peer)) => Descent::Unknown,
+            None => Descent::Undisputed,
+        }
+    }
+
     /// The peers that have the checkpoint's cut.
     async fn holders(&self, known: &BTreeSet<Hotkey>, epoch: Epoch, id: CutId) -> Vec<Hotkey> {
         let peers = self.by_trust(self.world.connected().into_iter(), known);
@@ -95,34 +145,40 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
     ) -> Result<Plan, JumpError> {
         let statuses = self.statuses().await;
         let next = self.state.next_epoch();
-        let has_items =
-            |status: &proto::Status| status.epoch >= next.get() && status.oldest <= next.get();
         let at_head = self.cuts_of(holders, self.state.epoch()).await;
         // A jump needs none of the cuts before the checkpoint, so they are not fetched in vain.
         let needs_lineage =
-            statuses.values().any(has_items) || at_head.values().any(|id| *id != self.state.head());
+            self.can_sync(&statuses) || at_head.values().any(|id| *id != self.state.head());
         let known = self.known(former);
         let ahead = self.ahead(&statuses);
         let others = ahead.keys().copied().filter(|peer| !holders.contains(peer));
         let sources = [holders.to_vec(), self.by_trust(others, &known)].concat();
         if needs_lineage
-            && let Some(Lineage { base, ids }) = self.lineage(sources, checkpoint).await
+            && let Some(Lineage { base, ids }) =
+                self.lineage(sources, self.state.epoch(), checkpoint).await
         {
             if base != self.state.head() {
                 return Ok(Plan::DropHistory);
             }
-            return Ok(Plan::Sync(Guidance::Follow { first: next, ids, is_current: false }));
+            return Ok(Plan::Sync(Guidance::Follow { first: next, ids }));
         }
         self.find(former, &known, &ahead).await.map(|jump| Plan::Jump(Box::new(jump)))
     }
 
-    /// Follows the hashes from the checkpoint back to this node's epoch, so no signature counts.
+    /// Whether a peer claims to have the items of the next epoch.
+    fn can_sync(&self, statuses: &BTreeMap<Hotkey, proto::Status>) -> bool {
+        let next = self.state.next_epoch().get();
+        statuses.values().any(|status| (status.oldest..=status.epoch).contains(&next))
+    }
+
+    /// Follows the hashes from a cut back to the epoch `base`, so no signature counts.
     async fn lineage(
         &self,
         mut peers: Vec<Hotkey>,
+        base: Epoch,
         (epoch, id): (Epoch, CutId),
     ) -> Option<Lineage> {
-        let own = self.state.epoch().get();
+        let own = base.get();
         let mut lineage = Lineage { base: id, ids: VecDeque::new() };
         let mut last = epoch.get();
         let mut failures = 0;
@@ -165,14 +221,18 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         former: &Committee,
         known: &BTreeSet<Hotkey>,
     ) -> Result<Plan, JumpError> {
-        let ahead = self.ahead(&self.statuses().await);
+        let statuses = self.statuses().await;
+        let ahead = self.ahead(&statuses);
         let first = self.state.next_epoch();
-        let level = Plan::Sync(Guidance::Follow { first, ids: VecDeque::new(), is_current: true });
+        let level = Plan::Sync(Guidance::Follow { first, ids: VecDeque::new() });
         let furthest =
             |peers: &BTreeSet<Hotkey>| peers.iter().filter_map(|peer| ahead.get(peer)).max();
         let Some(present) = furthest(known).or(ahead.values().max()).copied() else {
             return Ok(level);
         };
+        if !self.can_sync(&statuses) {
+            return self.jump_or(level, former, &ahead).await;
+        }
         // The comparison is made at a cut that a bootnode can confirm.
         let target = furthest(self.bootnodes).map_or(present, |epoch| *epoch);
         let target = target.min(Epoch::new(self.state.epoch().get() + IDS_MAX as u64 / 2));
@@ -199,9 +259,13 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         check.with_peers(&history, &ahead).await?;
         let ids = (first.get()..=epoch.get()).map_while(|at| history.id(Epoch::new(at))).collect();
         if !self.overrules_objections {
-            check.with_anchors(&mut history, self.anchors).await?;
+            match check.with_anchors(&mut history, self.anchors).await {
+                // A chain's outage must not keep a validator from its subnet.
+                Ok(()) | Err(JumpError::AnchorsUnreadable(_)) => {}
+                Err(error) => return Err(error),
+            }
         }
-        Ok(Plan::Sync(Guidance::Follow { first, ids, is_current: epoch >= present }))
+        Ok(Plan::Sync(Guidance::Follow { first, ids }))
     }
 
     /// Tries a jump, because no peer has proved a later cut. If that fails, only a bootnode's claim
@@ -216,9 +280,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         match self.find(former, &self.known(former), ahead).await {
             Ok(jump) => Ok(Plan::Jump(Box::new(jump))),
             Err(error @ JumpError::Conflict(_)) => Err(error),
-            Err(_) if is_claimed && !self.overrules_objections => {
-                Err(JumpError::Unconfirmed(self.state.next_epoch()))
-            }
+            Err(error) if is_claimed && !self.overrules_claims => Err(error),
             Err(_) => Ok(level),
         }
     }

@@ -133,6 +133,9 @@ pub struct Jumper<'a, S, A> {
     pub requires_checkpoint: bool,
     /// Whether objections without proof have lasted for [`OBJECTION_TIME`], and no longer count.
     pub overrules_objections: bool,
+    /// Whether attempts have failed for [`OBJECTION_TIME`], so that a bootnode's claim of later
+    /// epochs no longer keeps the node from deciding the next one.
+    pub overrules_claims: bool,
     /// The number of attempts that have just failed. Each doubles the time for a download.
     pub failures: u32,
 }

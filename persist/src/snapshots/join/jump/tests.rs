@@ -95,6 +95,7 @@ fn attempt_with(network: &MockNetwork<'_>, settings: &Settings) -> Result<Jump, 
         checkpoint: settings.checkpoint,
         requires_checkpoint: settings.requires_checkpoint,
         overrules_objections: false,
+        overrules_claims: false,
         failures: 0,
     };
     network.run(jumper.attempt())
