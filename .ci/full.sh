@@ -297,6 +297,7 @@ step_traffic() { workloads traffic; }
 step_causes() { workloads causes; }
 step_flood() { workloads flood; }
 step_params() { workloads params; }
+step_small() { workloads small; }
 step_transfer() { workloads transfer; }
 
 step_crowd() {

@@ -22,6 +22,9 @@ pub struct Seats {
     /// The stake that a validator needs for a seat.
     #[serde(default)]
     pub stake_threshold_rao: Amount,
+    /// The number of seats.
+    #[serde(default)]
+    pub max_validators: u16,
     /// One entry per validator, by uid.
     pub seats: Vec<SeatRow>,
 }

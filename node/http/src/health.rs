@@ -251,6 +251,10 @@ pub fn stranded_text(stranded: &Stranded) -> String {
 }
 
 fn not_signing(now: &Snapshot) -> String {
+    // A mute validator's reason includes its remedy.
+    if now.signing_reason.starts_with("mute") {
+        return format!("signs nothing: {}", now.signing_reason);
+    }
     format!(
         "signs nothing: {}. This prevents double signing, and normally ends by itself once epochs \
          are certified without this node; if it does not, see the log",

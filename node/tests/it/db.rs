@@ -519,7 +519,7 @@ fn a_retired_node_does_not_run_and_a_changed_history_is_refused() {
     assert!(unconfirmed.code == 2 && unconfirmed.err.contains("--yes"), "{unconfirmed:?}");
     home.ok(&["keys", "history", "reinstate", "--node", "n", "--yes"]);
     let info = home.json(&["db", "info", "--node", "n"]);
-    assert_eq!((&info["watermark"]["epoch"], &info["standing"]), (&4.into(), &"mute".into()));
+    assert_eq!((&info["watermark"]["epoch"], &info["standing"]), (&4.into(), &"whole".into()));
 }
 
 #[test]

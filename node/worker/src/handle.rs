@@ -211,7 +211,7 @@ impl WorkerHandle {
     pub async fn unblock(self) {
         let due = Instant::now() + self.link().isolation().startup.max(Duration::from_millis(500));
         let mut poll = tokio::time::interval(Duration::from_millis(10));
-        let is_busy = || self.has_round_calls();
+        let is_busy = || self.link().status().round_due.is_some();
         poll.reset();
         while poll.tick().await < due && is_busy() {}
         let is_down = matches!(*self.shared.state.borrow(), WorkerState::BackOff { .. });
@@ -220,10 +220,10 @@ impl WorkerHandle {
         }
     }
 
-    /// Returns whether a call other than an external task is in flight.
+    /// Returns whether a round's call is still in flight after its deadline.
     #[doc(hidden)]
-    pub fn has_round_calls(&self) -> bool {
-        self.link().status().round_calls > 0
+    pub fn has_overdue_call(&self) -> bool {
+        self.link().status().round_due.is_some_and(|due| due <= Instant::now())
     }
 
     pub(crate) async fn restart(&self) {

@@ -50,8 +50,8 @@ pub(crate) struct ProcessStatus {
     pub(crate) features: Features,
     /// Number of calls in flight.
     pub(crate) in_flight: usize,
-    /// The calls among those that are not external tasks.
-    pub(crate) round_calls: usize,
+    /// The earliest deadline of a round's calls among those.
+    pub(crate) round_due: Option<tokio::time::Instant>,
     /// A description of the mismatch, if the last `hello` reply lacked the subnet's task type.
     pub(crate) task_mismatch: Option<String>,
     /// Why the last start failed; `None` after a successful start.

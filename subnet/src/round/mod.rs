@@ -158,7 +158,7 @@ impl Validator {
             }
             Role::Validator => {
                 env.ctx.report_round(RoundEvent::NoTasks(
-                    "the node has no validator permit; add stake",
+                    "the node has no validator permit; `ganglion seats` says why",
                 ));
             }
         }

@@ -22,6 +22,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<Seats> {
     (all.approval, all.entry_limit) = (rules.approval, rules.entry_limit && !state.follows());
     all.committee_rao = Amount(state.committee_stake().get());
     all.stake_threshold_rao = Amount(state.hyperparameters().stake_threshold.get());
+    all.max_validators = state.hyperparameters().max_validators;
     let validators = state.participants().filter(|(_, member)| member.role == Role::Validator);
     all.seats = validators.map(|(uid, member)| row(&state, uid, member)).collect();
     Json(all)

@@ -52,7 +52,9 @@ impl NodeHost {
             }
             Report::Scored { miners, void } => self.show_scored(miners, void),
             Report::Voting { active, reason } => {
-                tracing::info!(target: LOG, active, reason, "signing");
+                if self.view.read(|now| (now.signing, now.signing_reason)) != (active, reason) {
+                    tracing::info!(target: LOG, active, reason, "signing");
+                }
                 self.view.update(|view| {
                     view.signing = active;
                     view.signing_reason = reason;

@@ -126,7 +126,7 @@ impl JobContext {
             stakes: permitted
                 .map(|(uid, member)| ((uid.get(), member.registered_at.get()), member.stake.get()))
                 .collect(),
-            is_blocked: worker.has_round_calls(),
+            is_blocked: worker.has_overdue_call(),
             patience_ends: now + deadline.saturating_duration_since(now) * 3 / 4,
         }
     }

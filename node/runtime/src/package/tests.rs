@@ -71,7 +71,7 @@ impl Subnet {
         let config = resolve_with(&args, &more, &Home::new(Some(dir.path().into())), &|_| None);
         let network = p2p::Config::new(key(number), *self.state.subnet());
         let network = p2p::Config { bootnodes: self.addresses.clone(), ..network };
-        let (network, mut events) = p2p::start(network).await.unwrap();
+        let (network, mut events) = Box::pin(p2p::start(network)).await.unwrap();
         let (address, peer) = (&network.listen_addresses()[0], network.local_peer_id());
         self.addresses.push(format!("{address}/p2p/{peer}"));
         let view = View::new(hotkey(number), self.state.clone());

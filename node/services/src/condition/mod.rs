@@ -167,7 +167,11 @@ impl Monitor {
             let exempt = (!in_contact).then_some(&self.me);
             presence = self.tracker.presence(now.mono, unreachable, exempt);
             if stuck || now.mono > due.saturating_add(epoch_ms.saturating_mul(2).max(SLOW_MS)) {
-                let text = halt_text(&self.state, presence.as_ref(), in_contact || decides_alone);
+                let mut text =
+                    halt_text(&self.state, presence.as_ref(), in_contact || decides_alone);
+                if self.view.read(|now| now.signing_reason.starts_with("mute")) {
+                    text.insert_str(0, MUTE);
+                }
                 halt = Some((Level::Problem, text));
             }
         } else {
@@ -256,6 +260,9 @@ pub fn missing_text(presence: &Presence) -> String {
         more => format!("{named} and {more} more"),
     }
 }
+
+const MUTE: &str = "This validator is mute. If all others run, the quorum needs it: see `ganglion \
+    keys history resume --help`. ";
 
 fn halt_text(state: &State, presence: Option<&Presence>, in_contact: bool) -> String {
     let since = show_time(state.chain().time / 1_000 * 1_000);

@@ -62,6 +62,9 @@ fn state(seats: &Seats, row: &SeatRow) -> String {
         None if row.absent => "no seat until its next heartbeat".into(),
         None if !row.admitted => format!("awaits admission; {} approve", approved(seats, row)),
         None if row.stake_rao.0 == 0 => "no stake".into(),
+        None if row.stake_rao.0 < seats.stake_threshold_rao.0 => {
+            format!("below the stake threshold of {}", short_units(seats.stake_threshold_rao))
+        }
         None => "no permit".into(),
     }
 }

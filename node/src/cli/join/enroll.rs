@@ -364,10 +364,15 @@ impl Enrollment {
         let seats = client.get::<Seats>("/v1/seats").unwrap_or_default();
         if seats.approval && seats.seats.iter().any(|seat| seat.uid == row.uid && !seat.admitted) {
             let message = format!(
-                "this validator can stake once the committee's members have run `ganglion admit {}`",
+                "this validator can stake once the committee's members have run `ganglion admit {} \
+                 --coldkey NAME`",
                 self.hotkey
             );
             let hint = "Then repeat this command with --stake, or run `ganglion stake`.";
+            if self.args.stake.is_none() {
+                output::note(&format!("Note: {message}. {hint}"));
+                return Ok(());
+            }
             return Err(Failure::input(Code::RULE_NOT_ADMITTED, message).with_hint(hint));
         }
         let queued =

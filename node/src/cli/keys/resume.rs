@@ -19,9 +19,9 @@ use crate::node::NodeError;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A validator that has lost the record of its votes signs nothing until the others have closed that
-epoch. Use this command only if they cannot, because the quorum needs it. The node repeats the proposals
-and nil votes that its peers still show. It may contradict any other vote, and is then slashed. No
-other process may run with this key.
+epoch. Use this command only if they cannot, because the quorum needs it. The node repeats the
+proposals and nil votes that its peers still show. It may contradict any other vote, and is then
+slashed. No other process may run with this key.
 
 The node may be running or stopped. The permission ends with the epoch.
 

@@ -344,9 +344,7 @@ fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
     args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
     args.payout.set_cores(&mut manifest.hyperparameters.extensions)?;
     genesis_keys::require_usable(global, &manifest)?;
-    for warning in
-        registry::warnings(&manifest).into_iter().chain(lifecycle::below_threshold(&manifest))
-    {
+    for warning in [registry::warnings(&manifest), lifecycle::below_threshold(&manifest)].concat() {
         output::note(&format!("Warning: {warning}"));
     }
     let text = manifest::render(&manifest);

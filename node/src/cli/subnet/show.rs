@@ -139,7 +139,7 @@ pub(super) fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String
 }
 
 fn show_rules(text: &mut String, manifest: &Manifest) {
-    text.push_str("\nHyperparameters:\n");
+    text.push_str("\nHyperparameters at genesis:\n");
     let values = table_values(&Parameters::of(manifest), "hyperparameters");
     fields::show_table(text, manifest, "hyperparameters", values);
 }

@@ -94,13 +94,15 @@ pub(super) fn why_idle(seats: &Seats, hotkey: &str, more: u64) -> Option<String>
         return Some("it is not a validator".into());
     };
     let stake = row.stake_rao.0.saturating_add(more);
-    let least_seated = seats.seats.iter().filter(|row| row.seated).map(|row| row.stake_rao.0).min();
+    let larger = seats.seats.iter().filter(|other| other.seated && other.stake_rao.0 >= stake);
+    // Older nodes report no number of seats.
+    let is_outranked = (1..=larger.count()).contains(&usize::from(seats.max_validators));
     if row.absent {
         Some("it has no seat, because its node is absent".into())
     } else if stake < seats.stake_threshold_rao.0 {
         let threshold = units(seats.stake_threshold_rao);
         Some(format!("it has no seat below the stake threshold of {threshold} units"))
-    } else if !row.seated && row.stake_rao.0 > 0 && Some(stake) <= least_seated {
+    } else if !row.seated && is_outranked {
         Some("it has no seat, because all of them go to validators with more stake".into())
     } else {
         None
@@ -116,7 +118,7 @@ pub(super) fn warn_of_stake(client: &Client, operation: &Operation) {
     // Older nodes lack `/v1/seats` and do not cap a new validator's stake, so skip the warning.
     let Ok(seats) = client.get::<Seats>("/v1/seats") else { return };
     let row = row_of(&seats, hotkey);
-    if row.is_some()
+    if row.is_some_and(|row| row.admitted)
         && let Some(why) = why_idle(&seats, &hotkey.to_string(), amount.get())
     {
         output::note(&format!(

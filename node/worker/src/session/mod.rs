@@ -128,7 +128,7 @@ impl Session {
         let blame = self.blame();
         let in_flight = std::mem::take(&mut self.in_flight);
         self.link.status().in_flight = 0;
-        self.link.status().round_calls = 0;
+        self.link.status().round_due = None;
         self.child.end(blame == Blame::Nobody && !is_blocked).await;
         fail_or_requeue(&self.link, in_flight, &reason, blame);
         Some(Down { reason, blame })
@@ -182,7 +182,8 @@ impl Session {
         let check_at = if reassigned { None } else { self.check_health()? };
         let closed_until = if reassigned { None } else { self.send_queued() };
         self.link.status().in_flight = self.in_flight.len();
-        self.link.status().round_calls = self.in_flight.len() - self.external().count();
+        let round = self.in_flight.values().filter(|flight| flight.call.class == Class::Round);
+        self.link.status().round_due = round.map(|flight| flight.call.deadline).min();
         let hung_at = self.hung_at();
         tokio::select! {
             pipes = self.child.pump() => self.on_pipes(pipes).await?,

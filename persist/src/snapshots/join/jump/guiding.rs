@@ -184,7 +184,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let mut failures = 0;
         while last > own && failures < peers.len() {
             let first = last.saturating_sub(limits::RESPONSE_CUTS as u64).max(own) + 1;
-            let segment = self.segment(peers[0], first, last).await;
+            let segment = self.segment(*peers.first()?, first, last).await;
             let Some(segment) = segment.filter(|found| found.ids.back() == Some(&lineage.base))
             else {
                 peers.rotate_left(1);
@@ -210,7 +210,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
             next = part.last()?.cut.epoch.get() + 1;
             chain.extend(part.iter().map(|received| (received.cut.prev, received.id)));
         }
-        let is_chain = next > last && chain.windows(2).all(|pair| pair[0].1 == pair[1].0);
+        let is_chain = next > last && chain.is_sorted_by(|(_, id), (prev, _)| id == prev);
         let base = chain.first()?.0;
         is_chain.then(|| Lineage { base, ids: chain.iter().map(|(_, id)| *id).collect() })
     }
@@ -240,7 +240,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let start = History::from_state(self.state, former.clone());
         let mut history = start.clone();
         let began = self.world.elapsed();
-        history.follow(self.world, &peers[..peers.len().min(PROOFS_MAX)], target, None).await?;
+        history.follow(self.world, peers.get(..PROOFS_MAX).unwrap_or(&peers), target, None).await?;
         let epoch = history.head().epoch();
         if epoch < first {
             return self.jump_or(level, former, &ahead).await;
