@@ -434,8 +434,12 @@ mod tests {
             drop(store);
             assert_eq!(open().to_give_away(), first, "a repeated export is identical");
             open().reinstate().unwrap();
-            let status = signing_status(dir.path());
-            assert!(matches!(status, SigningStatus::Whole { entries } if entries.len() == 1));
+            // Only a watermark proves that the log is complete.
+            let mut expected = SigningStatus::MuteThrough { epoch: 1 };
+            if spoilt.is_some_and(|bytes| !bytes.is_empty()) {
+                expected = signing_status(signed().path());
+            }
+            assert_eq!(signing_status(dir.path()), expected);
         }
     }
 

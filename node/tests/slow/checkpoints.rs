@@ -22,25 +22,30 @@ fn changes_history(joins_late: bool) {
         (node, format!("{listen}/p2p/{}", peer_of(&home, "v")))
     };
     let (forged, bootnode) = validator("forged");
-    let (_, api) = Node::init(&home, "m", "follower", &[]);
+    let (_, follower_api) = Node::init(&home, "m", "follower", &[]);
     forged.until_epoch(5);
     let late = format!("4:{}", forged.cut(4).unwrap());
     let mut flags = vec!["--bootnode", &bootnode];
     flags.extend(["--checkpoint", &late].iter().filter(|_| joins_late));
-    let follower = Node::run(&home, "follower", &api, &flags);
+    let follower = Node::run(&home, "follower", &follower_api, &flags);
     follower.until_epoch(6);
     assert_eq!(follower.cut(3).is_none(), joins_late);
     let false_cut = forged.cut(3);
     drop((follower, forged));
 
     let (honest, bootnode) = validator("honest");
-    honest.until_epoch(4);
+    // One key has signed both histories, so without a checkpoint this node would freeze too.
+    honest.until_epoch(12);
+    let (api, own) = (honest.api.clone(), format!("12:{}", honest.cut(12).unwrap()));
+    drop(honest);
+    let honest = Node::run(&home, "honest", &api, &["--checkpoint", &own]);
+    honest.until_epoch(13);
     assert_ne!(honest.cut(3), false_cut);
     let checkpoint = format!("3:{}", honest.cut(3).unwrap());
     let flags = ["--bootnode", &bootnode, "--checkpoint", &checkpoint];
-    let follower = Node::run(&home, "follower", &api, &flags);
+    let follower = Node::run(&home, "follower", &follower_api, &flags);
     follower.until("the true history", |node| {
-        node.cut(8).is_some_and(|cut| Some(cut) == honest.cut(8))
+        node.cut(16).is_some_and(|cut| Some(cut) == honest.cut(16))
     });
     assert_ne!(follower.cut(3), false_cut);
     assert_eq!(follower.get("/v1/status").unwrap()["forks"], serde_json::json!([]));

@@ -81,7 +81,7 @@ fn moves_without_a_halt(names: &[&str]) {
         interrupted(&home, &["keys", "history", "import", "--node", &new, &file], kills_after);
         if names.len() == 1 {
             // No peer has its epochs.
-            home.ok(&["db", "export", "--node", &old, &format!("{old}.archive")]);
+            home.ok(&["db", "export", "--node", &old, "--out", &format!("{old}.archive")]);
             home.ok(&["db", "import", "--node", &new, &format!("{old}.archive")]);
         }
         if let Some(delay) = kills_after {
@@ -111,9 +111,9 @@ fn a_history_without_its_log_needs_the_command() {
     old.until_epoch(2);
     let open = old.epoch().unwrap() + 1;
     drop(old);
-    let mut history = home.json(&["keys", "history", "export", "--node", "old"]);
-    assert!(history["local"].as_object_mut().unwrap().remove("agreement").is_some());
-    let file = home.file("a.history", &history.to_string(), 0o600);
+    std::fs::remove_file(home.path(&format!("home/nodes/old/agreement-{open:020}.log"))).unwrap();
+    let history = home.ok(&["keys", "history", "export", "--node", "old"]);
+    let file = home.file("a.history", &history, 0o600);
     let (_, api) = Node::init(&home, "a", "new", &flags);
     let imported = home.run(&["keys", "history", "import", "--node", "new", &file]);
     assert!(imported.err.contains("keys history resume"), "{imported:?}");

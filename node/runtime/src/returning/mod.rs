@@ -34,7 +34,7 @@ use ganglion_storage::internal::gaps;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::internal::{Guidance, guard_history};
 use ganglion_subnet::{Input, InputExtension, Participant};
-use ganglion_types::{Canonical as _, Cut, Hotkey, limits};
+use ganglion_types::{Canonical as _, Cut, Epoch, Hotkey, limits};
 use tokio::time::{Instant, sleep};
 
 use self::descent::DescentCheck;
@@ -66,8 +66,10 @@ pub(crate) fn guard(
     let mut is_stopped = obstacle.is_some_and(|obstacle| obstacle.is_conflict);
     let mut trusted = None;
     if let Some(checkpoint @ Checkpoint::Cut(epoch, id)) = checkpoint {
-        is_stopped |= contradicts_checkpoint(reader, checkpoint)?;
-        trusted = Some((epoch, id));
+        let is_contradicted = contradicts_checkpoint(reader, checkpoint)?;
+        is_stopped |= is_contradicted;
+        // The checkpoint decides every conflict with a history that is about to be dropped.
+        trusted = Some((if is_contradicted { Epoch::new(u64::MAX) } else { epoch }, id));
     }
     guard_history(participant, trusted, is_stopped);
     Ok(())
@@ -372,7 +374,6 @@ fn jumped_text(cut: &Cut) -> String {
 #[cfg(test)]
 mod tests {
     use ganglion_services::fixture::{genesis, hotkey};
-    use ganglion_types::Epoch;
 
     use super::*;
 
