@@ -22,14 +22,18 @@ def measure(context: Context, *, speeds: tuple[float, ...], has_marking: bool) -
         {**node("small", "validator"), "stake": "20"},
     ]
     miners = [node(f"miner{at}", "miner", answer_time=speed) for at, speed in enumerate(speeds)]
-    spec = Spec(times(3, 1), validators + miners, task(TASKS), marking=MARKING if has_marking else {})
+    spec = Spec(
+        times(3, 1), validators + miners, task(TASKS), marking=MARKING if has_marking else {}
+    )
     with running(context, spec) as net:
         small, large = net.nodes["small"], net.nodes["large-1"]
         first = net.first_round() + WARM_UP
         shares, answered = [], {"small": 0, "large": 0}
         for epoch in range(first, first + MEASURED):
             for name, validator in (("small", small), ("large", large)):
-                answered[name] += sum(row["answered"] for row in net.results(validator, epoch).values())
+                answered[name] += sum(
+                    row["answered"] for row in net.results(validator, epoch).values()
+                )
             rows = [row for row in small.get("/v1/metagraph")["rows"] if row["role"] == "validator"]
             paid = {row["hotkey"]: row["paid_rao"] for row in rows}
             shares.append(paid[small.hotkey] / sum(paid.values()))

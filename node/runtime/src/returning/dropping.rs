@@ -12,8 +12,8 @@ use ganglion_config::settings::Config;
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_services::notices::Level;
 use ganglion_services::view::View;
-use ganglion_storage::OpenError;
 use ganglion_storage::internal::drop_history;
+use ganglion_storage::{OpenError, Repair};
 use ganglion_types::SubnetId;
 
 use super::LOG;
@@ -55,7 +55,21 @@ pub(crate) fn complete(config: &Config, subnet: SubnetId) -> Result<(), OpenErro
         return Ok(());
     }
     drop_history(&config.data_dir, *subnet.as_bytes())?;
+    quarantine_forks(&config.data_dir, subnet)?;
     tracing::warn!(target: LOG, "quarantined this node's history, which contradicts its checkpoint");
     let path = config.data_dir.join(FILE_NAME);
     std::fs::remove_file(&path).map_err(|source| OpenError::Io { path, source })
+}
+
+/// The checkpoint has decided the forks of the dropped history, whose proofs would freeze the node.
+fn quarantine_forks(dir: &Path, subnet: SubnetId) -> Result<(), OpenError> {
+    let repair = Repair::open(dir, *subnet.as_bytes())?;
+    let io = |source| OpenError::Io { path: dir.into(), source };
+    for entry in std::fs::read_dir(dir).map_err(io)? {
+        let name = entry.map_err(io)?.file_name().to_string_lossy().into_owned();
+        if name.strip_prefix("fork-").is_some_and(|epoch| epoch.parse::<u64>().is_ok()) {
+            repair.quarantine(&name)?;
+        }
+    }
+    Ok(())
 }
