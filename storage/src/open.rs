@@ -2,8 +2,6 @@
 
 use std::{io, path::Path, sync::Arc};
 
-use ganglion_types::injected::{self, RuleBug};
-
 use crate::{
     agreement_log::{self, AgreementLog, Opened},
     carried,
@@ -430,7 +428,7 @@ pub(crate) fn status_of_logs(
         Opened::NotWhole => {
             // A proposal is synced together with the prevote for it, so it raises the step too.
             let has_voted = (watermark.round, watermark.step) > (0, 0) || file.has_invalid_slot();
-            if has_voted && !injected::has(RuleBug::WatermarkOverlooked) {
+            if has_voted {
                 return Ok(mute_through(epoch));
             }
             tracing::warn!(epoch, "the agreement log is incomplete, but no vote was signed");

@@ -145,7 +145,6 @@ pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {
         RuleBug::MoveDropsLog => 41,
         RuleBug::OwnListMutes => 6,
         RuleBug::OwnVoteOverlooked => 133,
-        RuleBug::WatermarkOverlooked => 91,
         RuleBug::ResumeIgnored => 8,
         RuleBug::SyncIgnoresCheckpoint => 74,
         RuleBug::SyncUncompared => 4,

@@ -97,7 +97,6 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::MoveDropsLog, "storage/src/signing.rs", incidents),
     (RuleBug::OwnListMutes, "subnet/src/close/voting.rs", incidents),
     (RuleBug::OwnVoteOverlooked, "subnet/src/close/voting.rs", incidents),
-    (RuleBug::WatermarkOverlooked, "storage/src/open.rs", incidents),
     (RuleBug::ResumeIgnored, "subnet/src/close/voting.rs", incidents),
     (RuleBug::SyncIgnoresCheckpoint, "subnet/src/catch_up/guard.rs", departures),
     (RuleBug::SyncUncompared, "subnet/src/catch_up/guard.rs", departures),

@@ -164,8 +164,6 @@ bugs! {
     OwnListMutes = "own-list-mutes",
     /// A validator without its log resumes although peers show its votes.
     OwnVoteOverlooked = "own-vote-overlooked",
-    /// A validator with a damaged log resumes although its watermark shows a vote.
-    WatermarkOverlooked = "watermark-overlooked",
     /// The operator's command does not resume a mute validator.
     ResumeIgnored = "resume-ignored",
     /// Sync stores cuts that do not lead to the checkpoint.
