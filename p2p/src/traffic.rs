@@ -305,6 +305,7 @@ impl Service {
                 tracing::debug!(%peer, %error, "a request was not answered");
             }
             Rpc::ResponseSent { request_id, .. } => {
+                self.uploads.on_sent(request_id, now);
                 self.on_response_ended(request_id, true, now);
             }
         }
@@ -512,6 +513,7 @@ impl Service {
             let refusal = request::refusal(refused::BUSY, "the response is over the limit");
             self.send_response(channel, kind, "oversize", refusal);
         } else if self.uploads.has_slot(id) {
+            self.uploads.on_sending(id, size);
             self.send_response(channel, kind, "answered", response);
         } else if !self.responses.has_capacity(&peer, &source, size, now) {
             self.refuse(channel, kind, refused::BUSY, UNREAD_BUSY);

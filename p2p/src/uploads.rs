@@ -2,7 +2,7 @@
 //! queue for one of a few slots. They use neither the queue nor the response memory that agreement
 //! needs.
 
-use std::collections::{HashMap, VecDeque};
+use std::collections::{HashMap, HashSet, VecDeque};
 use std::hash::Hash;
 use std::time::{Duration, Instant};
 
@@ -36,6 +36,8 @@ pub const UPLOAD_QUEUE_MAX: usize = 1024;
 pub const UPLOAD_QUEUE_TIME: Duration = Duration::from_secs(2);
 /// A partner counts as slow once it has used a slot for this long.
 const SLOW_AFTER: Duration = Duration::from_secs(2);
+/// Smallest part whose quick delivery shows a fast uplink. Smaller ones vanish into buffers.
+const LARGE_PART_BYTES: usize = 384 * 1024;
 /// How long a partner stays marked as slow.
 const SLOW_FOR: Duration = Duration::from_secs(30);
 
@@ -65,11 +67,22 @@ pub(crate) struct Uploads<Id = InboundRequestId, T = Upload> {
     /// When each slow partner was last slow. Bounded by the slots: each adds one entry per
     /// `SLOW_AFTER` at most.
     slow: HashMap<Source, Instant>,
+    /// The slots whose part is large.
+    large: HashSet<Id>,
+    /// When a large part was last sent within a turn. Slow peers are then slow by their own fault,
+    /// and need not wait for each other.
+    was_fast_at: Option<Instant>,
 }
 
 impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
     pub(crate) fn new() -> Self {
-        Self { queue: VecDeque::new(), slots: HashMap::new(), slow: HashMap::new() }
+        Self {
+            queue: VecDeque::new(),
+            slots: HashMap::new(),
+            slow: HashMap::new(),
+            large: HashSet::new(),
+            was_fast_at: None,
+        }
     }
 
     fn slots_of(&self, source: &Source) -> usize {
@@ -115,9 +128,13 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         let is_full = self.slots.len() >= UPLOADS_MAX;
         let public = self.slots.values().filter(|(source, _)| !source.class.has_uid()).count();
         let slow = self.slots.values().filter(|(peer, _)| self.slow.contains_key(peer)).count();
+        let is_uplink_fast =
+            self.was_fast_at.is_some_and(|at| now.saturating_duration_since(at) < SLOW_FOR);
         let at = self.queue.iter().position(|Queued { source, upload, .. }| {
+            let is_held_back = slow >= UPLOADS_SLOW_MAX && self.slow.contains_key(source);
+            let may_pass = is_uplink_fast && source.class.has_uid() && self.slots_of(source) == 0;
             (source.class.has_uid() || public < UPLOADS_PUBLIC_MAX)
-                && (slow < UPLOADS_SLOW_MAX || !self.slow.contains_key(source))
+                && (!is_held_back || may_pass)
                 && self.slots_of(source) < if is_full { 1 } else { UPLOADS_PEER_MAX }
                 && ready(upload)
         })?;
@@ -128,8 +145,24 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         Some(queued)
     }
 
+    /// Records the size of the part in a slot.
+    pub(crate) fn on_sending(&mut self, id: Id, bytes: usize) {
+        if bytes >= LARGE_PART_BYTES {
+            self.large.insert(id);
+        }
+    }
+
+    /// Records that a part was delivered.
+    pub(crate) fn on_sent(&mut self, id: Id, now: Instant) {
+        let age = self.slots.get(&id).map(|(_, since)| now.saturating_duration_since(*since));
+        if self.large.contains(&id) && age.is_some_and(|age| age < TURN_TIME) {
+            self.was_fast_at = Some(now);
+        }
+    }
+
     /// Forgets a request that was answered or failed.
     pub(crate) fn end(&mut self, id: Id) {
+        self.large.remove(&id);
         if self.slots.remove(&id).is_none() {
             self.queue.retain(|queued| queued.id != id);
         }
@@ -143,6 +176,7 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         let slow = self.slots.values().filter(|(_, since)| age(*since) >= SLOW_AFTER);
         self.slow.extend(slow.map(|(peer, _)| (*peer, now)));
         self.slots.retain(|_, (_, since)| age(*since) < TIMEOUT);
+        self.large.retain(|id| self.slots.contains_key(id));
         let (late, waiting): (VecDeque<_>, _) =
             self.queue.drain(..).partition(|queued| age(queued.since) >= UPLOAD_QUEUE_TIME);
         self.queue = waiting;
@@ -238,6 +272,23 @@ mod tests {
         (0..100).for_each(|id| uploads.end(id));
         uploads.expire(later + SLOW_FOR);
         assert_eq!(request_all(&mut uploads, later + SLOW_FOR), UPLOADS_MAX);
+    }
+
+    #[test]
+    fn slow_partners_do_not_wait_for_each_other_on_a_fast_uplink() {
+        let now = Instant::now();
+        let mut uploads = Numbered::new();
+        let slow: Vec<Source> = (0..=UPLOADS_SLOW_MAX).map(|_| miner()).collect();
+        uploads.slow.extend(slow.iter().map(|peer| (*peer, now)));
+        slow.iter().enumerate().for_each(|(id, peer)| push(&mut uploads, id, *peer, now));
+        for (id, bytes, passed) in [(98, 1_024, vec![]), (99, LARGE_PART_BYTES, vec![8])] {
+            push(&mut uploads, id, miner(), now);
+            assert!(start_all(&mut uploads, now).contains(&id));
+            uploads.on_sending(id, bytes);
+            uploads.on_sent(id, now);
+            uploads.end(id);
+            assert_eq!(start_all(&mut uploads, now), passed);
+        }
     }
 
     #[test]

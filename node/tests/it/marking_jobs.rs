@@ -39,6 +39,21 @@ while read -r line; do
     esac
 done"#;
 
+/// Makes two tasks and gives every answer 1, but never returns from an answer with the label 3.
+const STALLING_SCORER: &str = r#"
+reply() { printf '{"jsonrpc":"2.0","id":%s,"result":%s}\n' "$id" "$1"; }
+while read -r line; do
+    id=${line#*\"id\":}
+    id=${id%%,*}
+    case $line in
+    *'"hello"'*) reply '{"name":"sh","tasks":["digits"]}';;
+    *'"make_task"'*) reply '{"tasks":[{"input":1,"secret":1},{"input":2,"secret":2}]}';;
+    *'"label":3'*) while read -r line; do :; done; exit;;
+    *'"label":'*'"label":'*) reply '{"scores":[1,1]}';;
+    *'"label":'*) reply '{"scores":[1]}';;
+    esac
+done"#;
+
 struct Validator {
     work: mpsc::Sender<Job>,
     inputs: Receiver<DriverMessage>,
@@ -182,4 +197,19 @@ async fn void_marks_are_not_reported_as_a_void_round() {
     assert_eq!(validator.redraw(SEED, 1, false).await.len(), 1);
     assert!(validator.mark(&[0], vec![response(0, 1)]).await.is_empty());
     assert_eq!(validator.causes(), ["not_marked"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_answer_that_stalls_the_scorer_costs_the_other_miners_one_round() {
+    let command = ["/bin/sh", "-c", STALLING_SCORER].map(str::to_owned);
+    let validator = Validator::start(Worker::Command(command.into()), false).await;
+    validator.make(2).await;
+    let score = |deadline_ms| {
+        let responses = (1..=3).map(|digit| response(digit, 2)).collect();
+        validator.scores(Job::Score { job: JobId(4), made: OWN, responses, deadline_ms })
+    };
+    assert_eq!(score(1_000).await, [[None; 2]; 3]);
+    let full = [Some(1_000_000); 2];
+    assert_eq!(score(20_000).await, [full, full, [None; 2]]);
+    assert_eq!(validator.causes(), ["scorer_slow"]);
 }

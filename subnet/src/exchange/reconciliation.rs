@@ -171,8 +171,12 @@ impl Differences {
             .arrived_at
             .get(&id)
             .is_some_and(|arrived_at| now < arrived_at.saturating_add(wait));
-        if fresh || self.offered.len() >= TRACKED_MAX {
+        if fresh {
             return false;
+        }
+        // Any peer can fill the table, so a full one must not end the offers to the others.
+        if self.offered.len() >= TRACKED_MAX {
+            self.offered.clear();
         }
         let offers = self.offered.entry((peer, id)).or_insert(0);
         if *offers >= OFFERS {
@@ -711,5 +715,6 @@ mod tests {
             tracker.refused.len(),
         ];
         assert!(sizes.iter().all(|size| *size <= TRACKED_MAX), "{sizes:?}");
+        assert!(tracker.may_offer(Hotkey::new([8; 32]), id(0), 1, 1), "other peers get offers");
     }
 }

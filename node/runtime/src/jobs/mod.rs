@@ -60,6 +60,7 @@ struct JobContext {
     /// Write-locked while the scorer handles a single answer in isolation, so that a crash can be
     /// attributed to that answer. Other scoring calls take the read lock.
     scorer_lock: Arc<RwLock<()>>,
+    stalls: Arc<Mutex<scoring::Stalls>>,
     call_bytes: Arc<Semaphore>,
     /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
     /// worker.
@@ -93,6 +94,7 @@ pub async fn run(
         fetcher,
         made,
         scorer_lock: Arc::default(),
+        stalls: Arc::default(),
         call_bytes,
         batches,
         shares: Arc::default(),

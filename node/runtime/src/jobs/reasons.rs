@@ -17,6 +17,7 @@ pub(super) const NO_ANSWER: &str =
     "no answer: it was late, too large or failed on the miner's node";
 pub(super) const NO_SUBMITTED_ANSWER: &str = "no answer: it failed or was too large";
 const SCORER_FAILED: &str = "the scorer failed on the answer";
+const STALLED: &str = "not scored: an answer in this or a recent round stalled the scorer";
 const NO_SCORE: &str = "the scorer gave the answer no score";
 const UNFINISHED: &str = "the scorer did not finish the task in time, so it counts for no miner";
 const SHARED: &str = "other miners gave the same answer, and its score is split among them";
@@ -40,7 +41,9 @@ impl JobContext {
             };
             let unscored = finished().filter(|(_, (_, score))| score.is_none()).count();
             let has_failed = tally.failing.contains(&miner);
-            if has_failed {
+            if tally.stalling.contains(&miner) {
+                reasons.add_important(STALLED, unscored);
+            } else if has_failed {
                 reasons.add_important(SCORER_FAILED, unscored);
             } else if self.weigher().is_none() {
                 reasons.add_important(NO_SCORE, unscored);
@@ -55,7 +58,8 @@ impl JobContext {
             if let Some(text) = self.workers.service().summary(hotkey) {
                 reasons.add_important(&text, scores.len());
             }
-            let is_unscorable = has_failed && scores.iter().flatten().all(|score| *score == 0);
+            let is_at_fault = has_failed || tally.stalling.contains(&miner);
+            let is_unscorable = is_at_fault && scores.iter().flatten().all(|score| *score == 0);
             self.report(|round| round.miner_reasons(hotkey, &reasons, is_unscorable));
         }
     }

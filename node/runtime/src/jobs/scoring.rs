@@ -3,6 +3,8 @@
 //! Answers are read from their bundles one call at a time. If a call fails, each of its answers is
 //! retried separately, so that one miner's answer cannot cost the others their scores.
 
+mod stalls;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -12,12 +14,13 @@ use ganglion_base::units::show_seconds;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Hotkey, Payload};
-use ganglion_worker::internal::Means;
+use ganglion_worker::internal::{Assessed, Means};
 use ganglion_worker::protocol::{PROBES, SAMPLING};
 use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{Answer, MadeTask, Scored, WorkerError, WorkerHandle};
 use tokio::time::{Instant, timeout_at};
 
+pub(super) use self::stalls::Stalls;
 use super::reasons::{NO_ANSWER, NO_SUBMITTED_ANSWER};
 use super::validating::RoundTasks;
 use super::{JobContext, call_concurrency};
@@ -51,8 +54,10 @@ pub(super) struct Tally {
     pub(super) reasons: Vec<Reasons>,
     /// For each miner, the means of the custom metrics that the scorer reports.
     pub(super) metrics: Vec<Means>,
-    /// Miners whose answer crashed the scorer. Their remaining answers are not scored.
+    /// Miners whose answer crashed or stalled the scorer. Their remaining answers are not scored.
     excluded: BTreeSet<usize>,
+    /// Miners that are excluded because an answer stalled the scorer, now or in an earlier round.
+    pub(super) stalling: BTreeSet<usize>,
     /// Miners whose answer made a call fail. Their remaining answers are scored in separate calls.
     pub(super) failing: BTreeSet<usize>,
     /// For each task, the number of scoring calls that have not finished.
@@ -63,6 +68,12 @@ pub(super) struct Tally {
     void: Option<String>,
     /// The time that was available for scoring.
     time: Duration,
+    /// The time limit of one call; see [`Stalls`].
+    limit: Option<Duration>,
+    has_hit_limit: bool,
+    has_found_stall: bool,
+    /// When the scorer last returned scores.
+    last_reply: Option<Instant>,
 }
 
 impl Tally {
@@ -88,6 +99,8 @@ enum ScoreError {
     Worker(#[from] WorkerError),
     #[error("the answers cannot be read back: {0}")]
     Io(#[from] std::io::Error),
+    #[error("the call exceeded its time limit")]
+    Stalled,
 }
 
 impl ScoreError {
@@ -165,10 +178,15 @@ impl JobContext {
         let bundles = std::mem::take(&mut *made.answers());
         let (reasons, open) = (vec![Reasons::default(); responses.len()], vec![0; count]);
         let metrics = vec![Means::default(); responses.len()];
-        let tally = Mutex::new(Tally { scores, reasons, metrics, open, time, ..Tally::default() });
+        // A competition limits each submission's time itself.
+        let watches_stalls = made.is_own && !self.is_competition();
+        let limit = if watches_stalls { self.stalls().limit(time) } else { None };
+        let tally = Tally { scores, reasons, metrics, open, time, limit, ..Tally::default() };
+        let tally = Mutex::new(tally);
         let scoring =
             Scoring { context: self, worker, made, responses, bundles, fetched, deadline, tally };
         scoring.report_answers();
+        scoring.apply_bars();
         let Ok(concurrency) = call_concurrency(worker, deadline).await else {
             self.worker_problem();
             return None;
@@ -179,6 +197,9 @@ impl JobContext {
         // A timeout needs no handling, because the tally records the unfinished tasks.
         let _ = timeout_at(deadline, scoring.run(tasks, concurrency)).await;
         let tally = scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
+        if watches_stalls {
+            self.stalls().end_round(&tally, |miner| self.state.uid_of(miner).is_some());
+        }
         if let Some(reason) = &tally.void {
             let (cause, what) = match made.is_own {
                 true if self.is_competition() => {
@@ -191,6 +212,10 @@ impl JobContext {
             return None;
         }
         Some(tally)
+    }
+
+    fn stalls(&self) -> MutexGuard<'_, Stalls> {
+        self.stalls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Updates the service factors and returns one per response. The list is empty if the scorer
@@ -324,9 +349,7 @@ impl Scoring<'_> {
     async fn score_some(&self, task: usize, miners: Vec<usize>) -> bool {
         let is_failing = |miner: &usize| self.tally().failing.contains(miner);
         let (mut singly, together): (Vec<_>, Vec<_>) = miners.into_iter().partition(is_failing);
-        let shared = self.context.scorer_lock.read().await;
-        let result = self.call(task, &together).await;
-        drop(shared);
+        let result = self.shared_call(task, &together).await;
         let mut crash = None;
         match result {
             Ok(()) => {}
@@ -353,16 +376,14 @@ impl Scoring<'_> {
     async fn score_singly(&self, task: usize, miner: usize, after_crash: bool) -> bool {
         let mut result = None;
         if !after_crash {
-            let _shared = self.context.scorer_lock.read().await;
-            let shared = self.call(task, &[miner]).await;
+            let shared = self.shared_call(task, &[miner]).await;
             result =
                 Some(shared).filter(|result| !result.as_ref().is_err_and(ScoreError::is_crash));
         }
         let result = match result {
             Some(result) => result,
             None => {
-                let _exclusive = self.context.scorer_lock.write().await;
-                let result = self.call(task, &[miner]).await;
+                let result = self.exclusive_call(task, &[miner]).await;
                 if result.as_ref().is_err_and(ScoreError::is_crash) {
                     self.tally().excluded.insert(miner);
                 }
@@ -385,28 +406,52 @@ impl Scoring<'_> {
         true
     }
 
-    /// Makes one `score` call and records its results. Miners that have been excluded meanwhile are
-    /// left out.
-    async fn call(&self, task: usize, miners: &[usize]) -> Result<(), ScoreError> {
-        let included = |miner: &usize| !self.tally().excluded.contains(miner);
-        let miners: Vec<usize> = miners.iter().copied().filter(included).collect();
-        if miners.is_empty() {
-            return Ok(());
-        }
+    /// Makes one `score` call, and returns its results and its duration.
+    async fn assess(
+        &self,
+        task: usize,
+        miners: &[usize],
+        limit: Option<Duration>,
+    ) -> Result<(Assessed, Duration), ScoreError> {
         let bytes: usize = miners.iter().map(|miner| self.answer_bytes(task, *miner)).sum();
         let _reserved = self.context.reserve(bytes + self.task_bytes(task)).await;
         let mut answers = Vec::with_capacity(miners.len());
-        for miner in &miners {
+        for miner in miners {
             answers.push((
                 self.responses[*miner].hotkey.to_string(),
                 self.answer(task, *miner).await?,
             ));
         }
-        let (input, secret) =
-            (self.made.inputs.read(task).await?, self.made.secrets.read(task).await?);
-        let scored = self.worker.assess(MadeTask { input, secret }, answers, self.deadline);
-        let (Scored { scores, findings }, reasons, metrics) = scored.await?;
+        let input = self.made.inputs.read(task).await?;
+        let secret = self.made.secrets.read(task).await?;
+        let deadline = self.call_deadline(limit).await?;
+        let started = Instant::now();
+        match self.worker.assess(MadeTask { input, secret }, answers, deadline).await {
+            Err(WorkerError::Timeout { .. }) if deadline < self.deadline => {
+                self.tally().has_hit_limit = true;
+                Err(ScoreError::Stalled)
+            }
+            result => Ok((result?, started.elapsed())),
+        }
+    }
+
+    /// Makes one `score` call and records its results. Miners that have been excluded meanwhile are
+    /// left out.
+    async fn call(
+        &self,
+        task: usize,
+        miners: &[usize],
+        limit: Option<Duration>,
+    ) -> Result<(), ScoreError> {
+        let included = |miner: &usize| !self.tally().excluded.contains(miner);
+        let miners: Vec<usize> = miners.iter().copied().filter(included).collect();
+        if miners.is_empty() {
+            return Ok(());
+        }
+        let (assessed, _) = self.assess(task, &miners, limit).await?;
+        let (Scored { scores, findings }, reasons, metrics) = assessed;
         let tally = &mut *self.tally();
+        tally.last_reply = Some(Instant::now());
         tally.void = tally.void.take().or(findings.void);
         miners.iter().zip(metrics).for_each(|(miner, sample)| tally.metrics[*miner].add(&sample));
         for ((miner, score), mut reason) in miners.into_iter().zip(scores).zip(reasons) {
