@@ -93,18 +93,20 @@ pub(crate) fn build(
     topics: &Topics,
     validated: &ValidatedConfig,
     circuits: relay::client::Behaviour,
+    relay_config: relay::Config,
     metrics_builder: &mut MetricsBuilder,
 ) -> Result<Behaviour, String> {
     let (subnet, peer) = (&validated.config.subnet, keypair.public().to_peer_id());
     let limits = connection_limits(validated.config.max_peers);
     let identity = identify::Config::new(topics::identity_protocol(subnet), keypair.public())
         .with_agent_version(format!("ganglion/{} {AGENT_FEATURES}", env!("CARGO_PKG_VERSION")))
-        .with_push_listen_addr_updates(true)
+        // The message has 4 KiB, so it lists only the few addresses of this node's record.
+        .with_hide_listen_addrs(true)
         // No address cache is needed, because addresses come from signed peer records.
         .with_cache_size(0);
     Ok(Behaviour {
         limits: connection_limits::Behaviour::new(limits),
-        gate: Gate::new(validated.loopback),
+        gate: Gate::default(),
         gossip: metrics_builder.instrument_gossip(gossip::behaviour(topics)?),
         rpc: request::behaviour(subnet),
         calls: calls::Behaviour::new(topics::stream_protocol(topics::calls_protocol(subnet))),
@@ -123,7 +125,7 @@ pub(crate) fn build(
             ),
             false,
         ),
-        relay: SubnetFilter::new(relay::Behaviour::new(peer, nat::relay_config()), false),
+        relay: SubnetFilter::new(relay::Behaviour::new(peer, relay_config), false),
         // A malicious relay's response can make libp2p's relay client panic.
         circuits: PanicGuard(circuits),
         dcutr: SubnetFilter::new(dcutr::Behaviour::new(peer), true),

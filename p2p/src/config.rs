@@ -10,6 +10,8 @@ use libp2p::{Multiaddr, PeerId};
 
 use ganglion_types::{Item, SubnetId, limits, sign};
 
+use crate::scope::{default_source, is_private};
+
 /// Default for `max_peers`. A gossip mesh needs about 8 peers and the rest is redundancy. 64
 /// connections use 6 MiB.
 pub const MAX_PEERS: usize = 64;
@@ -187,6 +189,8 @@ pub(crate) struct ValidatedConfig {
     /// Whether any configured address is on loopback. Only then are peers' loopback addresses
     /// dialed.
     pub(crate) loopback: bool,
+    /// Whether private addresses of other networks are dialed.
+    pub(crate) dials_private: bool,
 }
 
 impl ValidatedConfig {
@@ -219,7 +223,7 @@ impl ValidatedConfig {
         let all =
             listen.iter().chain(&external).chain(bootnodes.iter().map(|(_, address)| address));
         let loopback = all.into_iter().any(is_loopback);
-        Ok(Self { config, listen, external, bootnodes, loopback })
+        Ok(Self { config, listen, external, bootnodes, loopback, dials_private: false })
     }
 }
 
@@ -336,11 +340,18 @@ pub(crate) fn skip_unavailable_ipv6(listen: &mut Vec<Multiaddr>) {
     }
 }
 
-/// Returns the addresses that other hosts can dial, alternating IPv4 and IPv6 so that truncation
-/// keeps both families. Link-local IPv6 addresses are omitted, as they need an interface name.
+/// Returns the addresses that other hosts can dial, best first: public ones, and those of the
+/// default route. IPv4 and IPv6 alternate, so that truncation keeps both families. Link-local IPv6
+/// addresses are omitted, as they need an interface name.
 pub(crate) fn remote_addresses(all: &[Multiaddr]) -> Vec<Multiaddr> {
+    let defaults = [IpAddr::from([0; 4]), IpAddr::from([0; 16])].map(default_source);
+    let mut remote: Vec<&Multiaddr> = all.iter().filter(|address| !is_loopback(address)).collect();
+    remote.sort_by_cached_key(|address| {
+        let ip = ip_of(address);
+        (ip.is_some_and(is_private), !defaults.contains(&ip))
+    });
     let (mut counts, mut ranked) = ([0; 2], Vec::new());
-    for address in all.iter().filter(|address| !is_loopback(address)) {
+    for address in remote {
         let family = match ip_of(address) {
             Some(IpAddr::V6(ip)) if ip.is_unicast_link_local() => continue,
             Some(IpAddr::V6(_)) => 1,
@@ -393,6 +404,14 @@ mod tests {
         let all = ["ip6/::1", "ip6/fe80::1", "ip6/2001:db8::1", "ip6/2001:db8::2", "ip4/192.0.2.1"]
             .map(|host| format!("/{host}/tcp/1").parse::<Multiaddr>().unwrap());
         assert_eq!(remote_addresses(&all), [4, 2, 3].map(|at| all[at].clone()));
+    }
+
+    #[test]
+    fn a_public_address_goes_before_many_private_ones() {
+        let hosts = (1..200).map(|host| format!("10.213.{host}.1")).chain(["11.0.0.1".into()]);
+        let all: Vec<Multiaddr> =
+            hosts.map(|host| format!("/ip4/{host}/tcp/1").parse().unwrap()).collect();
+        assert_eq!(remote_addresses(&all).first(), all.last());
     }
 
     #[test]

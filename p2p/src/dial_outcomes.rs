@@ -13,7 +13,7 @@ use crate::config::split_supported;
 use crate::handle::Handle;
 use crate::identity;
 use crate::service::Service;
-use crate::transport::dial_cause;
+use crate::transport::{dial_cause, wrong_peer};
 
 /// Maximum number of mismatches kept for peers that are not bootnodes.
 const OTHERS_MAX: usize = 8;
@@ -130,6 +130,10 @@ impl DialOutcomes {
         self.leaving.remove(peer);
     }
 
+    pub(crate) fn is_mismatched(&self, peer: &PeerId) -> bool {
+        self.mismatches.iter().any(|(id, ..)| id == peer)
+    }
+
     pub(crate) fn mismatches(&self) -> Vec<Mismatch> {
         self.mismatches.iter().map(|(.., mismatch)| mismatch.clone()).collect()
     }
@@ -172,22 +176,24 @@ impl Service {
     }
 
     pub(crate) fn on_dial_error(&mut self, peer: PeerId, error: &DialError, now: Instant) {
-        let is_connected = self.peers.get(&peer).is_some_and(|entry| entry.connected.is_some());
-        match error {
-            _ if is_connected => return,
-            DialError::WrongPeerId { obtained, .. } => {
-                let mismatch = self.mismatch(&peer, MismatchKind::PeerId(obtained.to_base58()));
-                // Report only bootnodes: addresses in old peer records are often reused by other
-                // nodes.
-                if mismatch.bootnode.is_some() {
-                    self.outcomes.add(peer, mismatch, now);
-                }
+        let DialError::Transport(errors) = error else { return };
+        if let Some(entry) = self.peers.get_mut(&peer) {
+            if entry.connected.is_some() {
+                return;
             }
-            DialError::Transport(errors) => {
+            entry.is_unconnectable = true;
+        }
+        // Report only bootnodes: addresses in old peer records are often reused by other nodes.
+        let configured = errors.iter().filter(|(address, _)| self.dial_policy.is_bootnode(address));
+        let obtained = configured.filter_map(|(_, error)| wrong_peer(error)).next();
+        let mismatch =
+            obtained.map(|other| self.mismatch(&peer, MismatchKind::PeerId(other.to_base58())));
+        match mismatch.filter(|mismatch| mismatch.bootnode.is_some()) {
+            Some(mismatch) => self.outcomes.add(peer, mismatch, now),
+            None => {
                 self.outcomes.forget(&peer);
                 self.record_outage(peer, errors, now);
             }
-            _ => return,
         }
         if self.preferred.contains(&peer) {
             self.outcomes.unreachable.insert(peer);
@@ -214,6 +220,16 @@ impl Service {
         let outage = self.outcomes.outages.entry(peer).or_insert(new);
         outage.last = now;
         outage.causes.extend(causes);
+    }
+
+    /// See [`crate::handle::unconnectable`].
+    pub(crate) fn unconnectable(&self) -> Vec<Hotkey> {
+        let is_unconnectable = |id: &&PeerId| match self.peers.get(id) {
+            Some(peer) if peer.connected.is_some() => false,
+            Some(peer) if peer.record.is_some() || !peer.hints.is_empty() => peer.is_unconnectable,
+            _ => self.peers.is_partner(id),
+        };
+        self.registered.iter().filter(is_unconnectable).filter_map(identity::hotkey_of).collect()
     }
 
     /// Disconnects peers of other subnets, and drops outcomes that no longer matter.

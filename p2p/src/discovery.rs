@@ -11,6 +11,7 @@
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
 use libp2p::kad::{self, GetProvidersOk, QueryResult, RecordKey, store::RecordStore as _};
+use libp2p::swarm::ConnectionId;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::{Multiaddr, PeerId, gossipsub, identify, relay};
 
@@ -18,11 +19,10 @@ use ganglion_types::proto::{self, request, response};
 use ganglion_types::{Body, Canonical as _, Item, PeerRecord, limits};
 
 use crate::circuit::is_circuit;
-use crate::config::{is_loopback, remote_addresses, split_supported};
+use crate::config::{is_loopback, split_supported};
 use crate::frame::Frame;
 use crate::handle::{Event, Fault, Verdict};
-use crate::nat::Reach;
-use crate::peers::Peer;
+use crate::peers::{Peer, TransportKind};
 use crate::record::{self, RecordContext, RecordError};
 use crate::request::{OutboundRequest, Reply};
 use crate::service::Service;
@@ -50,6 +50,9 @@ const FAST_LOOKUP_INTERVAL: Duration = Duration::from_secs(15);
 const LOOKUP_INTERVAL: Duration = Duration::from_secs(300);
 /// Number of connected peers at which discovery slows to its normal intervals.
 const ENOUGH_PEERS: usize = 4;
+/// Number of connected peers from which discovery leaves the relays' circuits to committee members
+/// and transfer partners.
+const PEERS_WITHOUT_RELAYS: usize = 16;
 /// Head start for the peer with the lower id, so that two peers do not dial each other at once.
 const DIAL_HEAD_START: Duration = Duration::from_millis(400);
 /// Maximum number of characters kept of a peer's agent string.
@@ -152,6 +155,7 @@ impl Service {
                     self.discovery.own_seq = self.discovery.own_seq.max(verified.record.seq);
                 }
                 Ok(verified) => {
+                    self.dial_policy.on_addresses(&verified.addresses);
                     self.peers.hint(verified.peer, verified.addresses.clone(), false, now);
                     if verified.record.expires > unix {
                         let _ = self.peers.insert(verified, now);
@@ -195,19 +199,6 @@ impl Service {
         }
     }
 
-    /// Returns the addresses for this node's record: the external ones if configured, else the
-    /// listen addresses. Loopback is included only if there are no others. Behind NAT, relay
-    /// addresses come first.
-    fn advertised_addresses(&self) -> Vec<Multiaddr> {
-        if self.nat.reach() == Reach::Behind {
-            return self.addresses_behind_nat().into_iter().take(limits::PEER_ADDRESSES).collect();
-        }
-        let all = if self.external.is_empty() { &self.listening } else { &self.external };
-        let public = remote_addresses(all);
-        let advertised = if public.is_empty() { all.clone() } else { public };
-        advertised.into_iter().take(limits::PEER_ADDRESSES).collect()
-    }
-
     fn renew_own_record(&mut self, now: Instant) {
         let advertised = self.advertised_addresses();
         let texts: Vec<String> = advertised.iter().map(ToString::to_string).collect();
@@ -231,9 +222,13 @@ impl Service {
         self.discovery.own_signed = now;
         self.discovery.own_signed_unix = unix_seconds();
         self.discovery.own_published = false;
-        // Kademlia advertises only the swarm's external addresses.
+        // Kademlia and `identify` advertise only the swarm's external addresses.
+        let outdated = self.swarm.external_addresses().filter(|old| !advertised.contains(old));
+        for address in outdated.cloned().collect::<Vec<_>>() {
+            self.swarm.remove_external_address(&address);
+        }
         for address in advertised {
-            if !is_circuit(&address) {
+            if !is_circuit(&address) && (self.loopback || !is_loopback(&address)) {
                 self.add_hole_punch_candidate(&address);
             }
             self.swarm.add_external_address(address);
@@ -262,12 +257,23 @@ impl Service {
         if limit == 0 {
             return;
         }
-        for peer in self.peers.pick_dials(limit, self.loopback, !self.discovery_enabled, now) {
-            let addresses = self
-                .peers
-                .get(&peer)
-                .map(|entry| entry.addresses(self.loopback))
-                .unwrap_or_default();
+        let uses_relays = self.peers.connected_count() < PEERS_WITHOUT_RELAYS
+            || self.preferred.contains(&self.peer_id);
+        let may_use = |id: &PeerId, address: &Multiaddr| {
+            uses_relays || self.preferred.contains(id) || !is_circuit(address)
+        };
+        let is_wanted = |id: &PeerId, peer: &Peer| {
+            (self.discovery_enabled || !peer.hints.is_empty())
+                && peer.known_addresses(self.loopback).iter().any(|address| may_use(id, address))
+        };
+        let mut dials = Vec::new();
+        for id in self.peers.pick_dials(limit, self.loopback, is_wanted, now) {
+            let entry = self.peers.get(&id);
+            let mut addresses = entry.map(|peer| peer.addresses(self.loopback)).unwrap_or_default();
+            addresses.retain(|address| may_use(&id, address));
+            dials.push((id, addresses));
+        }
+        for (peer, addresses) in dials {
             self.dial_peer(peer, addresses, PeerCondition::DisconnectedAndNotDialing, now);
         }
     }
@@ -417,6 +423,7 @@ impl Service {
             return Err(RecordError::Full);
         }
         let verified = record::verify(item, &context)?;
+        self.dial_policy.on_addresses(&verified.addresses);
         let record = verified.item.clone();
         let inserted = self.peers.insert(verified, now)?;
         self.ticks.speed_up(now);
@@ -506,16 +513,28 @@ impl Service {
         }
     }
 
-    pub(crate) fn on_identified(&mut self, peer: PeerId, info: identify::Info, now: Instant) {
+    pub(crate) fn on_identified(
+        &mut self,
+        peer: PeerId,
+        connection: ConnectionId,
+        info: identify::Info,
+        now: Instant,
+    ) {
         if info.protocol_version != crate::topics::identity_protocol(&self.subnet) {
             metrics::connection("foreign_subnet");
             return self.on_other_subnet(peer, &info.protocol_version, now);
         }
         self.outcomes.on_admitted(&peer);
+        self.on_link_identified(peer, connection, &info.observed_addr);
         self.swarm.behaviour_mut().admit(peer);
-        let entry = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
-        let Some(connected) = entry else { return };
-        connected.relays = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
+        let Some(entry) = self.peers.get_mut(&peer) else { return };
+        let Some(connected) = entry.connected.as_mut() else { return };
+        // A circuit never offers the relay protocol, whatever the peer does on direct connections.
+        if connected.link_mut(connection).is_some_and(|link| link.transport != TransportKind::Relay)
+        {
+            connected.relays = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
+            entry.was_relay = connected.relays;
+        }
         // Handle only the first message, or Kademlia would accumulate the addresses of every push.
         if connected.identified {
             return;

@@ -18,21 +18,22 @@ use libp2p::{Multiaddr, PeerId};
 use crate::behaviour::SPARE_CONNECTIONS;
 use crate::bucket::Bucket;
 use crate::circuit::{is_circuit, relay_of};
-use crate::config::{ip_of, is_loopback};
+use crate::config::ip_of;
 use crate::identity;
 use crate::partners::{PARTNER_PEERS_MAX, Partners};
+use crate::scope::is_public;
 
 /// Maximum number of connections to one peer: two from simultaneous dials, possibly relayed, plus a
 /// direct connection or a dial-back.
 pub const CONNECTIONS_PER_PEER: usize = 3;
-/// Maximum number of connections from one non-loopback address. It allows a site behind one router,
+/// Maximum number of connections from one public address. It allows a site behind one router,
 /// but limits an attacker with many keys.
 pub const PER_ADDRESS_MAX: usize = 32;
-/// Maximum number of pending handshakes from one non-loopback address or relay. A source that
+/// Maximum number of pending handshakes from one public address or relay. A source that
 /// connects and stays silent blocks only this many, for five seconds.
 pub const PENDING_PER_SOURCE_MAX: usize = 8;
-/// Maximum number of connections through one relay, which hides their real addresses. Including the
-/// relay's own connection, this stays below the ten peers per address that gossip scoring allows.
+/// Maximum number of connections through one relay, which hides their real addresses. Transfer
+/// partners and committee members do not count.
 pub const PER_RELAY_MAX: usize = 8;
 /// Burst limit for dials to an already connected peer. A hole punch needs three and `AutoNAT` one.
 pub const REDIAL_BURST: f64 = 6.0;
@@ -58,8 +59,6 @@ pub(crate) enum Refusal {
     Pending,
     #[error("redialed too often")]
     Redial,
-    #[error("the address is local to this machine")]
-    Loopback,
     #[error("too many transfer partners are connected")]
     Partners,
 }
@@ -109,8 +108,8 @@ struct ConnectedPeer {
 /// A behaviour that admits or denies connections and sends no messages.
 #[derive(Debug, Default)]
 pub(crate) struct Gate {
-    /// Whether peers' loopback addresses may be dialed.
-    loopback: bool,
+    /// The IPv4 addresses on which this node listens.
+    own_addresses: HashSet<IpAddr>,
     banned: HashMap<PeerId, Instant>,
     /// Inbound handshakes in progress, bounded by `PENDING_INCOMING_MAX`.
     pending: HashMap<ConnectionId, Origin>,
@@ -124,8 +123,29 @@ pub(crate) struct Gate {
 }
 
 impl Gate {
-    pub(crate) fn new(loopback: bool) -> Self {
-        Self { loopback, ..Self::default() }
+    /// Returns whether connections from an origin may have passed this host's own proxy, which
+    /// shows many peers at one address. Limits then apply to each peer.
+    fn is_local(&self, origin: Origin) -> bool {
+        matches!(origin, Origin::Ip(ip) if !is_public(ip) || self.own_addresses.contains(&ip))
+    }
+
+    /// Returns, for each peer but the partners, how many such peers share its public address.
+    pub(crate) fn colocation(&self) -> HashMap<PeerId, usize> {
+        let mut sites: HashMap<Origin, HashSet<PeerId>> = HashMap::new();
+        for (peer, origin) in self.connections.values() {
+            let is_site = matches!(origin, Origin::Ip(_)) && !self.is_local(*origin);
+            if is_site && !self.partners.contains(peer) {
+                sites.entry(*origin).or_default().insert(*peer);
+            }
+        }
+        let mut counts = HashMap::new();
+        for peers in sites.values() {
+            for peer in peers {
+                let count = counts.entry(*peer).or_default();
+                *count = peers.len().max(*count);
+            }
+        }
+        counts
     }
 
     pub(crate) fn ban(&mut self, peer: PeerId, until: Instant) {
@@ -174,12 +194,12 @@ impl Gate {
         self.banned.retain(|_, until| *until > now);
     }
 
-    /// Returns the origin of a connection, or `None` for loopback.
+    /// Returns the origin of a connection, or `None` if it is local.
     pub(crate) fn origin(&self, connection: ConnectionId) -> Option<Origin> {
         self.connections
             .get(&connection)
             .map(|(_, origin)| *origin)
-            .filter(|origin| !is_local(*origin))
+            .filter(|origin| !self.is_local(*origin))
     }
 
     fn check(&self, peer: &PeerId, origin: Option<Origin>, now: Instant) -> Result<(), Refusal> {
@@ -196,12 +216,11 @@ impl Gate {
         {
             return Err(Refusal::Peer);
         }
-        let Some(origin) = origin.filter(|origin| !is_local(*origin)) else { return Ok(()) };
+        let Some(origin) = origin.filter(|origin| !self.is_local(*origin)) else { return Ok(()) };
         let (limit, refusal) = origin.limit();
         // The per-address limit defends against fabricated keys. Partners are exempt, because they
         // are registered and one site may run many.
-        let counts =
-            |id: &PeerId| matches!(origin, Origin::Relay(_)) || !self.partners.contains(id);
+        let counts = |id: &PeerId| !self.partners.contains(id) && !self.preferred.contains(id);
         let others = self.connections.values().filter(|(id, other)| *other == origin && counts(id));
         if counts(peer) && others.count() >= limit {
             return Err(refusal);
@@ -215,7 +234,7 @@ impl Gate {
         connection: ConnectionId,
         origin: Option<Origin>,
     ) -> Result<(), Refusal> {
-        let Some(origin) = origin.filter(|origin| !is_local(*origin)) else { return Ok(()) };
+        let Some(origin) = origin.filter(|origin| !self.is_local(*origin)) else { return Ok(()) };
         let begun = self.pending.values().filter(|other| **other == origin).count();
         if begun >= PENDING_PER_SOURCE_MAX {
             return Err(Refusal::Pending);
@@ -226,16 +245,8 @@ impl Gate {
 
     /// Limits dials to an already connected peer. Hole punching and `AutoNAT` make such dials, to
     /// addresses that the peer chooses.
-    fn check_redial(
-        &mut self,
-        peer: &PeerId,
-        addresses: &[Multiaddr],
-        now: Instant,
-    ) -> Result<(), Refusal> {
+    fn check_redial(&mut self, peer: &PeerId, now: Instant) -> Result<(), Refusal> {
         let Some(connected) = self.connected.get_mut(peer) else { return Ok(()) };
-        if !self.loopback && addresses.iter().any(is_loopback) {
-            return Err(Refusal::Loopback);
-        }
         if connected.redials.take(1, now) { Ok(()) } else { Err(Refusal::Redial) }
     }
 
@@ -265,10 +276,6 @@ impl Gate {
             self.connected.remove(peer);
         }
     }
-}
-
-fn is_local(origin: Origin) -> bool {
-    matches!(origin, Origin::Ip(ip) if ip.is_loopback())
 }
 
 impl NetworkBehaviour for Gate {
@@ -303,11 +310,11 @@ impl NetworkBehaviour for Gate {
         &mut self,
         _: ConnectionId,
         peer: Option<PeerId>,
-        addresses: &[Multiaddr],
+        _: &[Multiaddr],
         _: Endpoint,
     ) -> Result<Vec<Multiaddr>, ConnectionDenied> {
         if let Some(peer) = peer {
-            self.check_redial(&peer, addresses, Instant::now()).map_err(ConnectionDenied::new)?;
+            self.check_redial(&peer, Instant::now()).map_err(ConnectionDenied::new)?;
         }
         Ok(Vec::new())
     }
@@ -332,6 +339,12 @@ impl NetworkBehaviour for Gate {
             FromSwarm::ConnectionClosed(closed) => {
                 self.connections.remove(&closed.connection_id);
                 self.on_closed(&closed.peer_id);
+            }
+            FromSwarm::NewListenAddr(new) if !is_circuit(new.addr) => {
+                self.own_addresses.extend(ip_of(new.addr).filter(IpAddr::is_ipv4));
+            }
+            FromSwarm::ExpiredListenAddr(expired) if !is_circuit(expired.addr) => {
+                self.own_addresses.retain(|ip| Some(*ip) != ip_of(expired.addr));
             }
             // Another behaviour may deny a connection that the gate has admitted.
             FromSwarm::ListenFailure(failed) => {
@@ -399,6 +412,22 @@ mod tests {
         }
         assert_eq!(gate.check(&peer(2), public, now), Err(Refusal::Address));
         assert_eq!(gate.check(&peer(2), local, now), Ok(()));
+    }
+
+    #[test]
+    fn peers_behind_the_hosts_own_proxy_are_neither_limited_nor_penalized() {
+        for (host, expected) in [("172.17.0.1", 0), ("11.0.0.1", 0), ("11.0.0.2", PER_ADDRESS_MAX)]
+        {
+            let mut gate = Gate::default();
+            gate.own_addresses.insert([11, 0, 0, 1].into());
+            let origin = Origin::of(None, &format!("/ip4/{host}/tcp/1").parse().unwrap());
+            let admit = |seed: &u8| {
+                gate.admit(ConnectionId::new_unchecked(usize::from(*seed)), &peer(*seed), origin)
+                    .is_ok()
+            };
+            assert_eq!((1..=40).filter(admit).count() == 40, expected == 0, "{host}");
+            assert_eq!(gate.colocation().get(&peer(1)).copied().unwrap_or(0), expected, "{host}");
+        }
     }
 
     #[test]
@@ -505,25 +534,17 @@ mod tests {
     }
 
     #[test]
-    fn redials_are_rate_limited_and_never_go_to_loopback() {
+    fn redials_are_rate_limited() {
         let now = Instant::now();
-        let mut gate = Gate::new(false);
-        let public: Vec<Multiaddr> = vec!["/ip4/198.51.100.1/tcp/1".parse().unwrap()];
-        let local = [public[0].clone(), "/ip4/127.0.0.1/tcp/1".parse().unwrap()];
-        assert_eq!(
-            gate.check_redial(&peer(1), &local, now),
-            Ok(()),
-            "discovery filters its own dials"
-        );
+        let mut gate = Gate::default();
+        assert!((0..100).all(|_| gate.check_redial(&peer(1), now).is_ok()));
         gate.on_established(peer(1), now);
         gate.on_established(peer(1), now);
-        assert_eq!(gate.check_redial(&peer(1), &local, now), Err(Refusal::Loopback));
-        let granted =
-            (0..100).filter(|_| gate.check_redial(&peer(1), &public, now).is_ok()).count();
+        let granted = (0..100).filter(|_| gate.check_redial(&peer(1), now).is_ok()).count();
         assert_eq!(granted, 6);
-        assert_eq!(gate.check_redial(&peer(1), &public, now), Err(Refusal::Redial));
+        assert_eq!(gate.check_redial(&peer(1), now), Err(Refusal::Redial));
         let later = now + Duration::from_secs_f64(1.0 / REDIAL_PER_SECOND);
-        assert_eq!(gate.check_redial(&peer(1), &public, later), Ok(()));
+        assert_eq!(gate.check_redial(&peer(1), later), Ok(()));
         assert_eq!(gate.check(&peer(1), None, now), Ok(()));
         gate.on_established(peer(1), now);
         assert_eq!(gate.check(&peer(1), None, now), Err(Refusal::Peer));

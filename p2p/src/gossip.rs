@@ -1,7 +1,6 @@
 //! Gossipsub configuration, and the messages that wait for validation or for a peer.
 
 use std::collections::{HashMap, HashSet, VecDeque};
-use std::net::{Ipv4Addr, Ipv6Addr};
 use std::time::{Duration, Instant};
 
 use libp2p::PeerId;
@@ -156,15 +155,10 @@ fn score_params(topics: &Topics) -> PeerScoreParams {
         topics: Topic::ALL.into_iter().map(|t| (topics.hash(t), topic_params.clone())).collect(),
         // The positive score over six topics is at most 9, less than two rejected messages cost.
         topic_score_cap: 9.0,
-        // P5: the peer's fault points, negated.
+        // P5: the peer's fault points and `colocation_points`, negated.
         app_specific_weight: 1.0,
-        // P6: more than ten peers at one address. Loopback is exempt for testnets.
-        ip_colocation_factor_weight: -5.0,
-        ip_colocation_factor_threshold: 10.0,
-        ip_colocation_factor_whitelist: HashSet::from([
-            Ipv4Addr::LOCALHOST.into(),
-            Ipv6Addr::LOCALHOST.into(),
-        ]),
+        // P6 is off, because it can exempt only addresses that are known at the start.
+        ip_colocation_factor_weight: 0.0,
         // P7: broken IHAVE promises and invalid grafts, beyond the first six.
         behaviour_penalty_weight: -2.0,
         behaviour_penalty_threshold: 6.0,
@@ -175,6 +169,12 @@ fn score_params(topics: &Topics) -> PeerScoreParams {
         retain_score: Duration::from_secs(600),
         ..PeerScoreParams::default()
     }
+}
+
+/// Returns the points that each of `peers` loses for sharing one address.
+pub(crate) fn colocation_points(peers: usize) -> f64 {
+    let surplus = peers.saturating_sub(10) as f64;
+    5.0 * surplus * surplus
 }
 
 pub(crate) fn thresholds() -> PeerScoreThresholds {

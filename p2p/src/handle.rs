@@ -238,6 +238,8 @@ pub(crate) struct Snapshot {
     pub(crate) peers: Arc<Vec<PeerInfo>>,
     pub(crate) listen: Arc<Vec<String>>,
     pub(crate) reach: Reach,
+    pub(crate) confirmed: Vec<String>,
+    pub(crate) unconnectable: Vec<Hotkey>,
     pub(crate) mismatches: Vec<Mismatch>,
     pub(crate) unreachable: Vec<Hotkey>,
     pub(crate) bootnode_failures: Vec<BootnodeFailure>,
@@ -326,6 +328,19 @@ fn replace(list: &watch::Sender<Vec<Hotkey>>, peers: Vec<Hotkey>) {
 pub fn set_registered(network: &Handle, mut peers: Vec<Hotkey>) {
     peers.truncate(limits::UIDS);
     replace(&network.shared.registered, peers);
+}
+
+/// Returns the public addresses at which peers have dialed this node back, most trusted first.
+#[must_use]
+pub fn confirmed_addresses(network: &Handle) -> Vec<String> {
+    network.shared.snapshot.borrow().confirmed.clone()
+}
+
+/// Returns the peers with a uid that are not connected, and whose last dial failed. Transfer
+/// partners without a known address count too.
+#[must_use]
+pub fn unconnectable(network: &Handle) -> Vec<Hotkey> {
+    network.shared.snapshot.borrow().unconnectable.clone()
 }
 
 /// Gossips a message that a peer sent in a request. Peers choose how many of these there are, so

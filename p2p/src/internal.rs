@@ -2,5 +2,6 @@
 
 pub use crate::config::has_ipv6;
 pub use crate::dial_outcomes::{BootnodeFailure, bootnode_failures};
-pub use crate::handle::{forward, set_registered};
-pub use crate::service::start_unlisted;
+pub use crate::handle::{confirmed_addresses, forward, set_registered, unconnectable};
+pub use crate::scope::{is_public, local_address_for};
+pub use crate::service::{start_dialing_private, start_unlisted};

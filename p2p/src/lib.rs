@@ -40,7 +40,7 @@
 //! | P3 too few deliveries | off: topics are silent for most of an epoch |
 //! | P4 rejected messages | -5 · n² per topic, n falls by 1 % a second |
 //! | P5 faults of this crate | minus the points of [`Fault`]; a rejected message is 10 more |
-//! | P6 peers of one address | -5 · (n - 10)² beyond ten; loopback is exempt |
+//! | P6 peers of one address | -5 · (n - 10)² beyond ten; partners, and private and own addresses, are exempt |
 //! | P7 broken gossip promises | -2 · (n - 6)² beyond six, n falls by 10 % a second |
 //!
 //! At 100 fault points a peer is disconnected and banned for ten minutes; points halve in five. An
@@ -60,8 +60,10 @@ mod calls;
 mod circuit;
 mod class;
 mod config;
+mod confirmations;
 mod connections;
 mod dial_outcomes;
+mod dial_policy;
 mod discovery;
 mod element_limits;
 mod error;
@@ -84,11 +86,14 @@ mod panic_guard;
 mod partners;
 mod peers;
 mod record;
+mod relaying;
 mod repoll;
 mod request;
 mod resolver;
 mod response_budget;
+mod scope;
 mod service;
+mod slots;
 mod subnet_filter;
 mod ticks;
 mod timeouts;
@@ -132,20 +137,22 @@ pub mod limits {
         PUBLISH_PER_SECOND,
     };
     pub use crate::muxer::{SMALL_FRAMES_BURST, SMALL_FRAMES_PER_SECOND, UNREAD_STREAMS_MAX};
-    pub use crate::nat::{
-        CIRCUIT_BYTES, CIRCUIT_TIME, CIRCUITS_BURST, CIRCUITS_MAX, CIRCUITS_PEER_MAX, PROBES_MAX,
-        PROBES_PEER_MAX, RESERVATIONS_BURST, RESERVATIONS_MAX, SLOT_WAIT, SLOTS_MAX,
-    };
+    pub use crate::nat::{PROBES_MAX, PROBES_PEER_MAX};
     pub use crate::partners::{PARTNER_DIAL_WAIT, PARTNER_PEERS_MAX};
     pub use crate::peers::{
         BAN_POINTS, BAN_TIME, DIAL_WAIT, DIAL_WAIT_ALONE, DIAL_WAIT_GONE, DIAL_WAIT_MOST,
         PEERS_MAX, POINTS_HALF_LIFE, UNPROVEN_PER_PREFIX,
+    };
+    pub use crate::relaying::{
+        CIRCUIT_BYTES, CIRCUIT_TIME, CIRCUITS_BURST, CIRCUITS_MAX, CIRCUITS_PEER_MAX,
+        RESERVATIONS_BURST, RESERVATIONS_MAX,
     };
     pub use crate::request::{
         ANSWER_TIME, INBOUND_MAX, INBOUND_PEER_CROWDED, INBOUND_PEER_MAX, INBOUND_READS_MAX,
         OUTBOUND_MAX, OUTBOUND_PEER_MAX, OUTBOUND_WORK_MAX, REQUEST_BYTES, RESPONSE_BYTES, TIMEOUT,
     };
     pub use crate::response_budget::{UNREAD_MAX, UNREAD_OWN, UNREAD_SOURCE_MAX};
+    pub use crate::slots::{SLOT_WAIT, SLOTS_MAX};
     pub use crate::subnet_filter::HELD_MAX;
     pub use crate::timeouts::{CLOSE_TIME, WRITE_TIME};
     pub use crate::topics::RECORD_BYTES;

@@ -26,6 +26,7 @@ const CONNECTIONS: &str = "ganglion_p2p_connections_total";
 const FAULTS: &str = "ganglion_p2p_faults_total";
 const BANS: &str = "ganglion_p2p_bans_total";
 const REACH: &str = "ganglion_p2p_reach";
+const CONFIRMED: &str = "ganglion_p2p_confirmed_addresses";
 const SLOTS: &str = "ganglion_p2p_relay_slots";
 const SERVED_SLOTS: &str = "ganglion_p2p_relay_slots_served";
 const CIRCUITS: &str = "ganglion_p2p_relay_circuits";
@@ -36,7 +37,7 @@ const EVENTS_DROPPED: &str = "ganglion_p2p_events_dropped_total";
 /// Initializes the metrics to 0, so that an alert can fire on the first failure: a counter that
 /// first appears with the value 1 shows no increase. Call once, after installing the recorder.
 pub fn begin() {
-    for name in [PEERS, RECORDS, SLOTS, SERVED_SLOTS, CIRCUITS] {
+    for name in [PEERS, RECORDS, CONFIRMED, SLOTS, SERVED_SLOTS, CIRCUITS] {
         gauge!(name).set(0.0);
     }
     for direction in ["in", "out"] {
@@ -91,6 +92,11 @@ pub(crate) fn reach(current: Reach) {
     for state in Reach::ALL {
         gauge!(REACH, "state" => state.name()).set(f64::from(u8::from(state == current)));
     }
+}
+
+/// Sets the number of public addresses at which peers have dialed this node back.
+pub(crate) fn confirmed_addresses(count: usize) {
+    gauge!(CONFIRMED).set(as_f64(count));
 }
 
 /// Sets the number of reservations that this node has at relays.

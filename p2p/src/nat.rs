@@ -1,62 +1,50 @@
-//! NAT traversal: detects that this node is unreachable, reserves slots at relays, and upgrades
-//! relayed connections to direct ones.
+//! NAT traversal: finds out whether peers can dial this node, and at which addresses.
 //!
 //! ```text
-//! AutoNAT: a peer connects back ── it works ──► public: serves as a relay (`Relay::Auto`)
-//!                               └─ it fails ──► behind: slots at two relays, listed in its peer record
+//! AutoNAT: a peer dials back ── it works ──► public: the address is advertised, and the node relays
+//!                            └─ it fails ──► behind NAT
+//! until two peers confirm an IPv4 address ──► slots at two relays, listed in the peer record
 //! a peer dials a slot ──► circuit through the relay ──DCUtR: both dial at once──► direct, circuit closed
 //! ```
 
-use std::collections::{HashMap, HashSet};
-use std::num::NonZeroU32;
+use std::net::{IpAddr, Ipv4Addr};
 use std::time::{Duration, Instant};
 
-use libp2p::core::transport::ListenerId;
+use libp2p::multiaddr::Protocol;
+use libp2p::swarm::behaviour::ExternalAddrExpired;
+use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::{FromSwarm, NetworkBehaviour as _, NewExternalAddrCandidate};
 use libp2p::{Multiaddr, PeerId, autonat, dcutr, relay};
 
-use crate::circuit::circuit_address;
-use crate::config::{Nat, Relay, remote_addresses};
+use ganglion_types::limits;
+
+use crate::circuit::is_circuit;
+use crate::config::{Nat, Relay, is_loopback, remote_addresses, split_supported};
+use crate::confirmations::Confirmations;
 use crate::metrics;
-use crate::peers::{Link, TransportKind};
+use crate::peers::TransportKind;
 use crate::request::TIMEOUT;
+use crate::scope::has_public_ip;
 use crate::service::Service;
 
-/// Maximum number of relays at which a node behind NAT has a reservation.
-pub const SLOTS_MAX: usize = 2;
-/// Delay before retrying a relay that refused or ended a reservation.
-pub const SLOT_WAIT: Duration = Duration::from_secs(30);
-/// Maximum number of reservations that one relay grants.
-pub const RESERVATIONS_MAX: usize = 64;
-/// Burst limit for one peer's reservation requests. It refills by one per minute.
-pub const RESERVATIONS_BURST: u32 = 4;
-/// Maximum number of circuits through one relay. Each uses a stream on two connections.
-pub const CIRCUITS_MAX: usize = 24;
-/// Burst limit for one peer's circuit requests. It refills by one every two minutes.
-pub const CIRCUITS_BURST: u32 = 8;
-/// Maximum number of concurrent circuits with the same peer at either end.
-pub const CIRCUITS_PEER_MAX: usize = 8;
-/// Maximum lifetime of a circuit. Peers that still need it must dial again.
-pub const CIRCUIT_TIME: Duration = Duration::from_secs(600);
-/// Maximum bytes through one circuit in both directions together, enough for a few large responses.
-/// At one new circuit every two minutes, a peer can sustain 140 KiB/s.
-pub const CIRCUIT_BYTES: u64 = 16 * 1024 * 1024;
 /// Maximum number of `AutoNAT` dial-backs per minute for all peers.
 pub const PROBES_MAX: usize = 30;
 /// Maximum number of `AutoNAT` dial-backs per minute for one peer.
 pub const PROBES_PEER_MAX: usize = 2;
-/// Lifetime of a reservation, long enough never to expire. It ends with its connection instead,
-/// which pings monitor. libp2p's relay panics if a reservation expires while a renewal response is
-/// being written, and a peer can cause that by not reading.
-const RESERVATION_TIME: Duration = Duration::from_secs(365 * 24 * 60 * 60);
 /// Delay before the first `AutoNAT` probe, so that peers can connect first.
 const FIRST_PROBE_DELAY: Duration = Duration::from_secs(5);
+/// Time after the start at which a node without a result takes relay slots. A dial-back that a
+/// router drops takes ten seconds to fail.
+const RESULT_WAIT: Duration = Duration::from_secs(7);
 /// Interval between `AutoNAT` probes until three results agree.
 const PROBE_INTERVAL: Duration = Duration::from_secs(20);
 /// Interval between `AutoNAT` probes once three results agree.
 const PROBE_REFRESH_INTERVAL: Duration = Duration::from_secs(15 * 60);
 /// Time allowed for both ends to establish a direct connection before their circuits are closed.
 const CIRCUIT_CLOSE_DELAY: Duration = Duration::from_secs(1);
+/// Maximum rate of dials that try to replace a circuit. With ten seconds each, they leave most of
+/// the pending dials to others.
+const UPGRADES_PER_SECOND: usize = 1;
 /// Timeout for a peer's dial-back.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -87,33 +75,24 @@ impl Reach {
     }
 }
 
-/// A requested or accepted reservation at a relay.
-#[derive(Debug)]
-struct Reservation {
-    relay: PeerId,
-    address: Multiaddr,
-    accepted: bool,
-}
-
-/// This node's reachability, and its state as a relay client and server.
+/// What this node knows about its reachability.
 #[derive(Debug)]
 pub(crate) struct State {
     reach: Reach,
+    nat: Nat,
     relay: Relay,
-    /// This node's reservations, at most `SLOTS_MAX`.
-    reservations: HashMap<ListenerId, Reservation>,
-    /// The earliest retry time for each relay that refused or ended a reservation. Bounded by the
-    /// number of connected peers.
-    refused: HashMap<PeerId, Instant>,
+    started: Instant,
     /// The peer that was last asked to dial back, and when.
     probed: Option<(PeerId, Instant)>,
-    /// Peers with a reservation at this node, at most `RESERVATIONS_MAX`.
-    served: HashSet<PeerId>,
-    circuits: usize,
+    /// Whether a peer on the internet has dialed this node.
+    was_dialed: bool,
+    pub(crate) confirmations: Confirmations,
+    /// The best listen addresses, at most as many as a record holds.
+    listen: Vec<Multiaddr>,
 }
 
 impl State {
-    pub(crate) fn new(nat: Nat, relay: Relay) -> Self {
+    pub(crate) fn new(nat: Nat, relay: Relay, now: Instant) -> Self {
         let reach = match nat {
             Nat::Auto => Reach::Unknown,
             Nat::Behind => Reach::Behind,
@@ -121,12 +100,13 @@ impl State {
         };
         Self {
             reach,
+            nat,
             relay,
-            reservations: HashMap::new(),
-            refused: HashMap::new(),
+            started: now,
             probed: None,
-            served: HashSet::new(),
-            circuits: 0,
+            was_dialed: false,
+            confirmations: Confirmations::default(),
+            listen: Vec::new(),
         }
     }
 
@@ -134,23 +114,13 @@ impl State {
         self.reach
     }
 
-    /// Returns the circuit addresses of the accepted reservations.
-    pub(crate) fn circuits(&self) -> impl Iterator<Item = &Multiaddr> {
-        self.reservations
-            .values()
-            .filter(|reservation| reservation.accepted)
-            .map(|reservation| &reservation.address)
-    }
-
-    /// Marks the reservation at `relay` as accepted. Returns false if none was requested.
-    fn mark_accepted(&mut self, relay: PeerId) -> bool {
-        let reservation =
-            self.reservations.values_mut().find(|reservation| reservation.relay == relay);
-        reservation.map(|reservation| reservation.accepted = true).is_some()
-    }
-
-    pub(crate) fn is_reservation(&self, listener: ListenerId) -> bool {
-        self.reservations.contains_key(&listener)
+    /// Returns whether some peers may be unable to dial this node.
+    pub(crate) fn needs_relay(&self, now: Instant) -> bool {
+        match self.reach {
+            Reach::Behind => true,
+            Reach::Unknown => now.saturating_duration_since(self.started) >= RESULT_WAIT,
+            Reach::Public => self.nat == Nat::Auto && !self.confirmations.is_settled(),
+        }
     }
 
     /// Returns whether a new connection from `peer` may be a dial-back that this node requested.
@@ -163,32 +133,10 @@ impl State {
     const fn should_relay(&self, external: bool) -> bool {
         match (self.relay, self.reach) {
             (Relay::On, _) | (Relay::Auto, Reach::Public) => true,
-            (Relay::Auto, Reach::Unknown) => external,
+            (Relay::Auto, Reach::Unknown) => external || self.was_dialed,
             (Relay::Off, _) | (Relay::Auto, Reach::Behind) => false,
         }
     }
-}
-
-/// Returns the relay's limits. libp2p allows one more than its per-peer limits, so those are set
-/// one lower.
-pub(crate) fn relay_config() -> relay::Config {
-    relay::Config {
-        max_reservations: RESERVATIONS_MAX,
-        max_reservations_per_peer: 1,
-        reservation_duration: RESERVATION_TIME,
-        reservation_rate_limiters: Vec::new(),
-        max_circuits: CIRCUITS_MAX,
-        max_circuits_per_peer: CIRCUITS_PEER_MAX - 1,
-        max_circuit_duration: CIRCUIT_TIME,
-        max_circuit_bytes: CIRCUIT_BYTES,
-        circuit_src_rate_limiters: Vec::new(),
-    }
-    .reservation_rate_per_peer(non_zero(RESERVATIONS_BURST), Duration::from_secs(60))
-    .circuit_src_per_peer(non_zero(CIRCUITS_BURST), Duration::from_secs(120))
-}
-
-const fn non_zero(burst: u32) -> NonZeroU32 {
-    NonZeroU32::MIN.saturating_add(burst.saturating_sub(1))
 }
 
 /// Returns the `AutoNAT` configuration. The node always serves dial-backs, and requests them if
@@ -211,54 +159,93 @@ pub(crate) fn probe_config(probes: bool, loopback: bool) -> autonat::Config {
     }
 }
 
+/// Returns an address without its host. A peer dials back at the IP address that it sees, so a
+/// request needs only each port, however many addresses the host has.
+fn port_only(address: &Multiaddr) -> Multiaddr {
+    std::iter::once(Protocol::Ip4(Ipv4Addr::UNSPECIFIED)).chain(address.iter().skip(1)).collect()
+}
+
 impl Service {
     /// Applies the configured external addresses and reachability at startup.
     pub(crate) fn init_nat(&mut self) {
         for address in self.external.clone() {
-            self.swarm.behaviour_mut().autonat.inner_mut().probe_address(address);
+            self.swarm.behaviour_mut().autonat.inner_mut().probe_address(port_only(&address));
         }
         self.apply_reach();
     }
 
-    /// Requests missing reservations and closes redundant circuits. Runs once per second.
-    pub(crate) fn maintain_circuits(&mut self, now: Instant) {
-        self.nat.refused.retain(|_, until| *until > now);
-        if self.nat.reach == Reach::Behind && self.nat.reservations.len() < SLOTS_MAX {
-            self.request_reservation();
+    pub(crate) fn add_listen_address(&mut self, address: Multiaddr) {
+        let port = port_only(&address);
+        if !self.listening.iter().any(|known| port_only(known) == port) {
+            self.swarm.behaviour_mut().autonat.inner_mut().probe_address(port);
         }
+        self.dial_policy.on_addresses([&address]);
+        self.listening.push(address);
+        self.on_listen_addresses_changed();
+    }
+
+    pub(crate) fn on_listen_addresses_changed(&mut self) {
+        self.nat.listen = remote_addresses(&self.listening);
+        self.nat.listen.truncate(limits::PEER_ADDRESSES);
+        self.update_snapshot();
+    }
+
+    /// Takes note of a direct connection from `address`.
+    pub(crate) fn on_dialed_from(&mut self, address: &Multiaddr) {
+        self.dial_policy.on_addresses([address]);
+        if !self.nat.was_dialed && has_public_ip(address) {
+            self.nat.was_dialed = true;
+            self.apply_reach();
+        }
+    }
+
+    /// Maintains confirmed addresses, relay slots and circuits. Runs once per second.
+    pub(crate) fn maintain_nat(&mut self, now: Instant) {
+        self.check_confirmations();
+        self.maintain_slots(now);
+        self.refill_circuits(now);
+        self.upgrade_circuits(now);
         self.close_redundant_circuits(now);
     }
 
-    /// Requests a reservation from the relay with the lowest round-trip time. Only relays that this
-    /// node dialed qualify, because their addresses are known to work.
-    fn request_reservation(&mut self) {
-        let is_reserved = |id: &PeerId| {
-            self.nat.reservations.values().any(|reservation| reservation.relay == *id)
-        };
-        let nearest = self
-            .peers
-            .connected()
-            .filter(|(id, _, connected)| {
-                connected.relays && !is_reserved(id) && !self.nat.refused.contains_key(id)
-            })
-            .filter_map(|(id, _, connected)| {
-                Some((connected.rtt.unwrap_or(Duration::MAX), *id, connected.dialed()?.clone()))
-            })
-            .min();
-        let Some((_, relay, base)) = nearest else { return };
-        let address = circuit_address(base, relay);
-        match self.swarm.listen_on(address.clone()) {
-            Ok(listener) => {
-                tracing::debug!(%address, "requesting a relay reservation");
-                self.nat
-                    .reservations
-                    .insert(listener, Reservation { relay, address, accepted: false });
-            }
-            Err(error) => {
-                tracing::debug!(%address, %error, "cannot request a relay reservation");
-                self.nat.refused.insert(relay, Instant::now() + SLOT_WAIT);
+    /// Dials the direct addresses of relayed peers. Unlike a hole punch, that also reaches an open
+    /// port from behind a router that several nodes share.
+    fn upgrade_circuits(&mut self, now: Instant) {
+        let due = self.peers.connected().filter(|(_, _, connected)| connected.is_upgrade_due(now));
+        let mut due: Vec<(u32, bool, PeerId)> = due
+            .map(|(id, _, connected)| (connected.upgrades, !self.peers.is_partner(id), *id))
+            .collect();
+        due.sort_unstable();
+        for (_, _, id) in due.into_iter().take(UPGRADES_PER_SECOND) {
+            let Some(peer) = self.peers.get_mut(&id) else { continue };
+            let mut addresses = peer.addresses(self.loopback);
+            addresses.retain(|address| !is_circuit(address));
+            let Some(connected) = peer.connected.as_mut() else { continue };
+            let options = DialOpts::peer_id(id).condition(PeerCondition::Always);
+            let options = options.addresses(addresses).allocate_new_port().build();
+            connected.upgrades += 1;
+            connected.last_upgrade = Some(options.connection_id());
+            if let Err(error) = self.swarm.dial(options) {
+                tracing::debug!(peer = %id, %error, "not dialed directly");
             }
         }
+    }
+
+    /// Probes again if the peers that this node dialed see it at a new address. Anyone can add
+    /// inbound connections, so those do not count.
+    fn check_confirmations(&mut self) {
+        let links = self.peers.connected().flat_map(|(_, _, connected)| connected.links());
+        let dialed = links.filter(|link| link.dialed.is_some());
+        let observed: Vec<IpAddr> = dialed.filter_map(|link| link.observed).collect();
+        let autonat = self.swarm.behaviour_mut().autonat.inner_mut();
+        if self.nat.confirmations.compare(&observed)
+            && let Some(address) = autonat.public_address().cloned()
+        {
+            autonat.on_swarm_event(FromSwarm::ExternalAddrExpired(ExternalAddrExpired {
+                addr: &address,
+            }));
+        }
+        metrics::confirmed_addresses(self.nat.confirmations.addresses().count());
     }
 
     /// Closes the circuits to peers that have a direct connection, once their requests have
@@ -272,44 +259,17 @@ impl Service {
             if age < CIRCUIT_CLOSE_DELAY || (busy && age < TIMEOUT) {
                 continue;
             }
-            redundant.extend(
-                connected
-                    .links()
-                    .filter(|link| link.transport == TransportKind::Relay)
-                    .map(|link| link.id),
-            );
+            let circuits = connected.links().filter(|link| link.transport == TransportKind::Relay);
+            redundant.extend(circuits.filter(|link| !link.is_replacement).map(|link| link.id));
         }
         for connection in redundant {
             self.swarm.close_connection(connection);
         }
     }
 
-    /// Handles a reservation that was refused or lost its connection.
-    pub(crate) fn on_reservation_closed(&mut self, listener: ListenerId) {
-        let Some(reservation) = self.nat.reservations.remove(&listener) else { return };
-        tracing::info!(address = %reservation.address, held = reservation.accepted, "relay reservation ended");
-        self.nat.refused.insert(reservation.relay, Instant::now() + SLOT_WAIT);
-        metrics::slots(self.nat.circuits().count());
-        self.update_snapshot();
-    }
-
-    pub(crate) fn on_relay_client(&mut self, event: &relay::client::Event) {
-        let relay::client::Event::ReservationReqAccepted { relay_peer_id, renewal, .. } = event
-        else {
-            return;
-        };
-        if !renewal && self.nat.mark_accepted(*relay_peer_id) {
-            tracing::info!(relay = %relay_peer_id, "reachable through a relay");
-            metrics::slots(self.nat.circuits().count());
-            self.update_snapshot();
-        }
-    }
-
     pub(crate) fn on_autonat(&mut self, event: autonat::Event, now: Instant) {
         match event {
-            autonat::Event::OutboundProbe(autonat::OutboundProbeEvent::Request {
-                peer, ..
-            }) => self.nat.probed = Some((peer, now)),
+            autonat::Event::OutboundProbe(event) => self.on_probe(event, now),
             autonat::Event::StatusChanged { new, .. } => {
                 self.nat.reach = match new {
                     autonat::NatStatus::Public(_) => Reach::Public,
@@ -320,7 +280,33 @@ impl Service {
                 self.apply_reach();
                 self.update_snapshot();
             }
-            autonat::Event::OutboundProbe(_) | autonat::Event::InboundProbe(_) => {}
+            autonat::Event::InboundProbe(_) => {}
+        }
+    }
+
+    fn on_probe(&mut self, event: autonat::OutboundProbeEvent, now: Instant) {
+        use autonat::{OutboundProbeError, OutboundProbeEvent, ResponseError};
+        match event {
+            OutboundProbeEvent::Request { peer, .. } => self.nat.probed = Some((peer, now)),
+            OutboundProbeEvent::Response { peer, address, .. } => {
+                // The address is the peer's claim. It may name any host, but only one of our ports.
+                let Some((address, _)) = split_supported(&address) else { return };
+                let mut own = self.listening.iter().chain(&self.external);
+                if has_public_ip(&address) && own.any(|own| port_only(own) == port_only(&address)) {
+                    self.nat.confirmations.confirm(peer, address);
+                    self.stale = true;
+                }
+            }
+            OutboundProbeEvent::Error {
+                peer: Some(peer),
+                error: OutboundProbeError::Response(ResponseError::DialError),
+                ..
+            } => {
+                let connected = self.peers.get(&peer).and_then(|peer| peer.connected.as_ref());
+                let observed = connected.and_then(|all| all.links().find_map(|link| link.observed));
+                self.nat.confirmations.refute(&peer, observed.is_some_and(|ip| ip.is_ipv6()));
+            }
+            OutboundProbeEvent::Error { .. } => {}
         }
     }
 
@@ -331,57 +317,30 @@ impl Service {
         self.swarm.behaviour_mut().relay.inner_mut().set_status(Some(status));
     }
 
-    pub(crate) fn on_relay(&mut self, event: &relay::Event) {
-        match event {
-            relay::Event::ReservationReqAccepted { src_peer_id, .. } => {
-                self.nat.served.insert(*src_peer_id);
-                metrics::relay_request("reservation", "accepted");
-            }
-            relay::Event::ReservationReqDenied { .. } => {
-                metrics::relay_request("reservation", "denied");
-            }
-            relay::Event::CircuitReqAccepted { .. } => {
-                self.nat.circuits += 1;
-                metrics::relay_request("circuit", "accepted");
-            }
-            relay::Event::CircuitReqDenied { .. } => metrics::relay_request("circuit", "denied"),
-            relay::Event::CircuitClosed { .. } => {
-                self.nat.circuits = self.nat.circuits.saturating_sub(1);
-            }
-            // libp2p also reports closed reservations for connections that never had one, so
-            // `Self::remove_served_reservation` tracks that instead.
-            _ => {}
-        }
-        metrics::relaying(self.nat.served.len(), self.nat.circuits);
-    }
-
-    /// Removes the reservation of a disconnected peer.
-    pub(crate) fn remove_served_reservation(&mut self, peer: &PeerId) {
-        if self.nat.served.remove(peer) {
-            metrics::relaying(self.nat.served.len(), self.nat.circuits);
-        }
-    }
-
     pub(crate) fn on_hole_punch(&mut self, event: &dcutr::Event) {
         let dcutr::Event { remote_peer_id, result } = event;
         tracing::debug!(peer = %remote_peer_id, ?result, "hole punch");
         metrics::hole_punch(if result.is_ok() { "direct" } else { "failed" });
     }
 
-    /// Adds a connection to the entry of a connected peer.
-    pub(crate) fn on_link(&mut self, peer: PeerId, link: Link) {
-        if let Some(connected) =
-            self.peers.get_mut(&peer).and_then(|entry| entry.connected.as_mut())
-        {
-            connected.add(link);
+    /// Returns the addresses for this node's record: relays, configured and confirmed addresses,
+    /// and without configured ones, the listen addresses. Loopback is only a last resort.
+    pub(crate) fn advertised_addresses(&self) -> Vec<Multiaddr> {
+        let has_external = !self.external.is_empty();
+        let listen = if has_external { &[][..] } else { &self.nat.listen };
+        let external = self.external.iter().filter(|address| !is_loopback(address));
+        let direct = external.chain(self.nat.confirmations.addresses()).chain(listen);
+        let mut advertised = self.slots.circuits();
+        for address in direct {
+            if !advertised.contains(address) {
+                advertised.push(address.clone());
+            }
         }
-    }
-
-    /// Returns the addresses to advertise from behind NAT: relay addresses first, then direct ones
-    /// for peers on the same network.
-    pub(crate) fn addresses_behind_nat(&self) -> Vec<Multiaddr> {
-        let direct = if self.external.is_empty() { &self.listening } else { &self.external };
-        self.nat.circuits().cloned().chain(remote_addresses(direct)).collect()
+        if advertised.is_empty() && self.nat.reach != Reach::Behind {
+            advertised.clone_from(if has_external { &self.external } else { &self.listening });
+        }
+        advertised.truncate(limits::PEER_ADDRESSES);
+        advertised
     }
 
     /// Gives `DCUtR` an address for hole punching. It uses only candidate addresses, and libp2p no
@@ -399,7 +358,8 @@ mod tests {
 
     #[test]
     fn relays_when_reachable_unless_configured_otherwise() {
-        let should_relay = |nat, relay, external| State::new(nat, relay).should_relay(external);
+        let should_relay =
+            |nat, relay, external| State::new(nat, relay, Instant::now()).should_relay(external);
         assert!(!should_relay(Nat::Auto, Relay::Auto, false));
         assert!(should_relay(Nat::Auto, Relay::Auto, true));
         assert!(should_relay(Nat::None, Relay::Auto, false));
@@ -412,7 +372,7 @@ mod tests {
     fn expects_a_dial_back_from_the_probed_peer_until_the_timeout() {
         let now = Instant::now();
         let (probed_peer, other) = (PeerId::random(), PeerId::random());
-        let mut state = State::new(Nat::Auto, Relay::Auto);
+        let mut state = State::new(Nat::Auto, Relay::Auto, now);
         state.probed = Some((probed_peer, now));
         assert!(state.is_probed_by(&probed_peer, now));
         assert!(!state.is_probed_by(&other, now));
@@ -420,25 +380,15 @@ mod tests {
     }
 
     #[test]
-    fn advertises_only_accepted_reservations() {
-        let mut state = State::new(Nat::Behind, Relay::Auto);
-        let relay = PeerId::random();
-        let address = circuit_address("/ip4/192.0.2.1/tcp/1".parse().unwrap(), relay);
-        let reservation = Reservation { relay, address: address.clone(), accepted: false };
-        state.reservations.insert(ListenerId::next(), reservation);
-        assert_eq!(state.circuits().count(), 0);
-        assert!(!state.mark_accepted(PeerId::random()));
-        assert!(state.mark_accepted(relay));
-        assert_eq!(state.circuits().collect::<Vec<_>>(), [&address]);
-    }
-
-    #[test]
-    fn relay_config_matches_the_documented_limits() {
-        let config = relay_config();
-        assert_eq!(config.max_reservations, RESERVATIONS_MAX);
-        assert_eq!(config.max_circuits_per_peer + 1, CIRCUITS_PEER_MAX);
-        assert_eq!(config.reservation_rate_limiters.len(), 1);
-        assert_eq!(config.circuit_src_rate_limiters.len(), 1);
-        assert_eq!(non_zero(CIRCUITS_BURST).get(), CIRCUITS_BURST);
+    fn a_relay_is_needed_until_two_peers_confirm_an_address() {
+        let now = Instant::now();
+        let mut state = State::new(Nat::Auto, Relay::Auto, now);
+        assert!(!state.needs_relay(now) && state.needs_relay(now + RESULT_WAIT));
+        state.reach = Reach::Public;
+        for needs_relay in [true, false] {
+            state.confirmations.confirm(PeerId::random(), "/ip4/11.0.0.1/tcp/1".parse().unwrap());
+            assert_eq!(state.needs_relay(now), needs_relay);
+        }
+        assert!(!State::new(Nat::None, Relay::Auto, now).needs_relay(now + RESULT_WAIT));
     }
 }

@@ -11,7 +11,6 @@ use libp2p::{Multiaddr, PeerId};
 
 use ganglion_types::Hotkey;
 
-use crate::circuit::is_circuit;
 use crate::nat::Reach;
 use crate::peers::{Connected, Peer};
 use crate::service::{GRACE_PERIOD, Service};
@@ -28,8 +27,9 @@ const DIALS_MAX: usize = 8;
 /// A connection counts as in use for this long after a bundle request, which covers the pause
 /// before a retry.
 const IN_USE_TIME: Duration = Duration::from_secs(5);
-/// Time allowed for hole punching before a relayed partner is dialed directly.
-const HOLE_PUNCH_TIME: Duration = Duration::from_secs(2);
+/// Time for which a public node lets a partner with a relay dial first, which spares the relays.
+/// The partner may lack this node's IP family.
+const RELAYED_HEAD_START: Duration = Duration::from_secs(8);
 
 /// The current partners, shared by the gate and the peer table.
 pub(crate) type Partners = Arc<HashSet<PeerId>>;
@@ -54,17 +54,10 @@ fn surplus(mut candidates: Vec<Candidate>, budget: usize) -> Vec<PeerId> {
     idle.take(excess).map(|candidate| candidate.id).collect()
 }
 
-/// Returns whether a partner needs a dial: it has no connection, or only a circuit although it is
-/// reachable directly.
+/// Returns whether a partner has no connection, and has had its chance to dial first.
 fn needs_dial(peer: &Peer, reach: Reach, now: Instant) -> bool {
-    match &peer.connected {
-        // A partner behind NAT dials a public node itself, which spares the relays.
-        None => !peer.is_behind_relay() || reach != Reach::Public || peer.bootnode,
-        Some(connected) => {
-            let waited = now.saturating_duration_since(connected.since) >= HOLE_PUNCH_TIME;
-            waited && connected.direct().is_none() && !peer.is_behind_relay()
-        }
-    }
+    let has_head_start = peer.is_behind_relay() && reach == Reach::Public && !peer.bootnode;
+    peer.connected.is_none() && (!has_head_start || now >= peer.absent_since + RELAYED_HEAD_START)
 }
 
 impl Service {
@@ -110,19 +103,17 @@ impl Service {
             .peers
             .partners()
             .filter(|(_, peer)| peer.is_due(now) && needs_dial(peer, reach, now))
-            .filter(|(id, peer)| {
-                has_capacity || peer.connected.is_some() || self.preferred.contains(id)
-            })
+            .filter(|(id, _)| has_capacity || self.preferred.contains(id))
             .filter(|(id, _)| !gate.is_banned(id, now))
             .filter_map(|(id, peer)| {
-                let mut addresses = peer.addresses(self.loopback);
-                addresses.retain(|address| peer.connected.is_none() || !is_circuit(address));
+                let addresses = peer.addresses(self.loopback);
                 (!addresses.is_empty()).then_some((peer.failures(), *id, addresses))
             })
             .collect();
         due.sort_by_key(|(failures, ..)| *failures);
         for (_, id, addresses) in due.into_iter().take(DIALS_MAX.saturating_sub(dialing)) {
-            self.dial_peer(id, addresses, PeerCondition::NotDialing, now);
+            // Kademlia may be dialing dead addresses of the peer, which must not delay this dial.
+            self.dial_peer(id, addresses, PeerCondition::Disconnected, now);
         }
     }
 
@@ -160,11 +151,10 @@ impl Service {
 mod tests {
     use super::*;
     use crate::handle::Direction;
-    use crate::peers::{Link, PeerTable, TransportKind};
+    use crate::peers::PeerTable;
     use crate::record::tests::{NOW, SUBNET, record, signed};
     use crate::record::{RecordContext, verify};
     use ganglion_types::PeerRecord;
-    use libp2p::swarm::ConnectionId;
 
     #[test]
     fn unused_partners_are_evicted_first_and_those_in_use_never() {
@@ -196,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn partner_behind_nat_dials_and_replaces_its_circuit() {
+    fn a_partner_behind_nat_may_dial_a_public_node_first() {
         let now = Instant::now();
         let relay = identity::peer_of(&record(9).signer).unwrap();
         let direct = "/ip4/127.0.0.1/tcp/1".to_owned();
@@ -209,20 +199,10 @@ mod tests {
             let (id, mut table) = (verified.peer, PeerTable::new());
             table.insert(verified, now).unwrap();
             assert_eq!(needs_dial(table.get(&id).unwrap(), Reach::Public, now), reachable);
+            assert!(needs_dial(table.get(&id).unwrap(), Reach::Public, now + RELAYED_HEAD_START));
             assert!(needs_dial(table.get(&id).unwrap(), Reach::Behind, now));
             table.on_connected(id, Direction::Inbound, now);
-            let peer = table.get_mut(&id).unwrap();
-            let link = |transport| Link {
-                id: ConnectionId::new_unchecked(1),
-                transport,
-                since: now,
-                dialed: None,
-            };
-            peer.connected.as_mut().unwrap().add(link(TransportKind::Relay));
-            assert!(!needs_dial(peer, Reach::Behind, now));
-            assert_eq!(needs_dial(peer, Reach::Behind, now + HOLE_PUNCH_TIME), reachable);
-            peer.connected.as_mut().unwrap().add(link(TransportKind::Tcp));
-            assert!(!needs_dial(peer, Reach::Behind, now + HOLE_PUNCH_TIME));
+            assert!(!needs_dial(table.get(&id).unwrap(), Reach::Behind, now));
         }
     }
 }

@@ -7,6 +7,7 @@ use ganglion_types::{Body, Canonical as _, Hotkey, Item, PeerRecord, SubnetId, l
 use crate::circuit::{self, ParsedAddress};
 use crate::config::is_supported;
 use crate::identity;
+use crate::scope::is_ipv6;
 use crate::topics::RECORD_BYTES;
 
 /// Why a peer record was rejected.
@@ -139,7 +140,7 @@ pub(crate) fn verify(
     Ok(VerifiedRecord { item, record, peer, addresses })
 }
 
-/// Returns the addresses that this build can dial, at most one per relay. An invalid address is an
+/// Returns the addresses that this build can dial, at most one per relay and IP family. An invalid address is an
 /// error, while an unsupported transport is skipped.
 fn addresses_of(record: &PeerRecord, peer: &PeerId) -> Result<Vec<Multiaddr>, RecordError> {
     let (mut dialable, mut relays) = (Vec::new(), Vec::new());
@@ -158,8 +159,10 @@ fn addresses_of(record: &PeerRecord, peer: &PeerId) -> Result<Vec<Multiaddr>, Re
             ParsedAddress::Bad => return Err(RecordError::Address),
             _ if !is_supported(&address) => {}
             ParsedAddress::Direct(base, _) => dialable.push(base),
-            ParsedAddress::Circuit { address, relay, .. } if !relays.contains(&relay) => {
-                relays.push(relay);
+            ParsedAddress::Circuit { address, relay, .. }
+                if !relays.contains(&(relay, is_ipv6(&address))) =>
+            {
+                relays.push((relay, is_ipv6(&address)));
                 dialable.push(address);
             }
             ParsedAddress::Circuit { .. } | ParsedAddress::Unknown => {}

@@ -11,6 +11,8 @@ use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::{Boxed, DialOpts, ListenerId, TransportError, TransportEvent};
 use libp2p::{Multiaddr, PeerId, Transport, dns};
 
+use crate::dial_policy::DialPolicy;
+
 /// The files that a resolver reads once, when it is created.
 const SYSTEM_FILES: [&str; 2] = ["/etc/resolv.conf", "/etc/hosts"];
 
@@ -18,30 +20,41 @@ type IpTransport = Boxed<(PeerId, StreamMuxerBox)>;
 /// The modification time and size of each of [`SYSTEM_FILES`].
 type FileVersions = [Option<(SystemTime, u64)>; 2];
 
-/// A transport that replaces its resolver when the system's files change. Listeners stay open.
+/// A transport that replaces its resolver when the system's files change. Listeners stay open. It
+/// applies the dial policy to each IP address, given or resolved.
 pub(crate) struct ResolvingTransport {
     ip_transport: Arc<Mutex<IpTransport>>,
-    /// The cached resolver, which dials resolved addresses through a second handle on
-    /// `ip_transport`.
-    resolver: Option<(FileVersions, Box<dns::tokio::Transport<Self>>)>,
+    /// The cached resolvers for other peers and for bootnodes. They dial resolved addresses through
+    /// further handles on `ip_transport`.
+    resolvers: [Option<(FileVersions, Box<dns::tokio::Transport<Self>>)>; 2],
+    policy: DialPolicy,
+    /// Whether this handle dials the resolved addresses of bootnodes.
+    is_for_bootnodes: bool,
 }
 
 impl ResolvingTransport {
-    pub(crate) fn new(ip_transport: IpTransport) -> Self {
-        Self { ip_transport: Arc::new(Mutex::new(ip_transport)), resolver: None }
+    pub(crate) fn new(ip_transport: IpTransport, policy: DialPolicy) -> Self {
+        let ip_transport = Arc::new(Mutex::new(ip_transport));
+        Self { ip_transport, resolvers: [None, None], policy, is_for_bootnodes: false }
     }
 
     fn ip_transport(&self) -> MutexGuard<'_, IpTransport> {
         self.ip_transport.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn resolver(&mut self) -> &mut dns::tokio::Transport<Self> {
+    fn resolver(&mut self, is_for_bootnodes: bool) -> &mut dns::tokio::Transport<Self> {
         let versions = SYSTEM_FILES.map(|path| {
             let file = std::fs::metadata(path).ok()?;
             Some((file.modified().ok()?, file.len()))
         });
-        self.resolver.take_if(|(read, _)| *read != versions);
-        let inner = || Self { ip_transport: Arc::clone(&self.ip_transport), resolver: None };
+        let resolver = &mut self.resolvers[usize::from(is_for_bootnodes)];
+        resolver.take_if(|(read, _)| *read != versions);
+        let inner = || Self {
+            ip_transport: Arc::clone(&self.ip_transport),
+            resolvers: [None, None],
+            policy: self.policy.clone(),
+            is_for_bootnodes,
+        };
         let create = || match dns::tokio::Transport::system(inner()) {
             Ok(resolver) => (versions, Box::new(resolver)),
             // Names in `/etc/hosts` still resolve. The next dial reads the files again.
@@ -52,7 +65,7 @@ impl ResolvingTransport {
                 ([None; 2], Box::new(dns::tokio::Transport::custom(inner(), config, options)))
             }
         };
-        &mut self.resolver.get_or_insert_with(create).1
+        &mut resolver.get_or_insert_with(create).1
     }
 }
 
@@ -93,9 +106,14 @@ impl Transport for ResolvingTransport {
     ) -> Result<Self::Dial, TransportError<io::Error>> {
         use libp2p::multiaddr::Protocol::{Dns, Dns4, Dns6};
         if !matches!(address.iter().next(), Some(Dns(_) | Dns4(_) | Dns6(_))) {
+            if self.is_for_bootnodes {
+                self.policy.on_bootnode_address(&address);
+            }
+            let options = self.policy.apply(&address, options).map_err(TransportError::Other)?;
             return self.ip_transport().dial(address, options);
         }
-        let dial = self.resolver().dial(address, options).map_err(|error| error.map(last_cause))?;
+        let resolver = self.resolver(self.policy.is_bootnode(&address));
+        let dial = resolver.dial(address, options).map_err(|error| error.map(last_cause))?;
         Ok(dial.map_err(last_cause).boxed())
     }
 

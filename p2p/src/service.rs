@@ -1,6 +1,7 @@
 //! The one task that owns the swarm.
 
 use std::collections::HashSet;
+use std::num::NonZeroU8;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::time::{Duration, Instant};
@@ -20,18 +21,21 @@ use crate::class::CLASSES;
 use crate::config::{self, Config, StartError, ValidatedConfig};
 use crate::connections::dial_label;
 use crate::dial_outcomes::DialOutcomes;
+use crate::dial_policy::DialPolicy;
 use crate::discovery::{Discovery, unix_seconds};
 use crate::event_queue::{EVENTS_MAX, EventQueue};
-use crate::gossip::{PENDING_MAX, Pending, Unsent};
+use crate::gossip::{PENDING_MAX, Pending, Unsent, colocation_points};
 use crate::handle::{
     COMMANDS_MAX, Command, Completion, Direction, Event, Fault, Handle, PeerInfo, Shared, Snapshot,
     StopReason, rates,
 };
 use crate::libp2p_metrics::{MetricsBuilder, MetricsReader, MetricsRecorder};
 use crate::peers::{BAN_TIME, Connected, PEERS_MAX, PeerTable, TransportKind};
+use crate::relaying::Relaying;
 use crate::repoll::repoll;
 use crate::request::{INBOUND_MAX, Inbound, Outbound};
 use crate::response_budget::ResponseBudget;
+use crate::slots::Slots;
 use crate::ticks::{Due, Ticks};
 use crate::topics::{Topic, Topics};
 use crate::uploads::Uploads;
@@ -46,6 +50,10 @@ const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(15);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// Timeout for the listeners to report their addresses.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Number of a peer's addresses that are dialed at once: all of its record, its hints and
+/// Kademlia's, since one that waits for dead ones would time out with them.
+const DIAL_CONCURRENCY: NonZeroU8 = NonZeroU8::new(24).unwrap();
 
 /// The state of the task that owns the swarm.
 pub(crate) struct Service {
@@ -62,6 +70,9 @@ pub(crate) struct Service {
     pub(crate) external: Vec<Multiaddr>,
     pub(crate) listening: Vec<Multiaddr>,
     pub(crate) nat: nat::State,
+    pub(crate) slots: Slots,
+    pub(crate) relaying: Relaying,
+    pub(crate) dial_policy: DialPolicy,
     pub(crate) peers: PeerTable,
     pub(crate) preferred: HashSet<PeerId>,
     pub(crate) registered: HashSet<PeerId>,
@@ -104,7 +115,17 @@ struct Inputs {
 /// # Errors
 /// Fails if the configuration is invalid or a listen address cannot be bound.
 pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
-    launch(config, true).await
+    launch(ValidatedConfig::new(config)?, true).await
+}
+
+/// Like [`start`], for a node that also dials private addresses outside of its own networks.
+///
+/// # Errors
+/// See [`start`].
+pub async fn start_dialing_private(
+    config: Config,
+) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
+    launch(ValidatedConfig { dials_private: true, ..ValidatedConfig::new(config)? }, true).await
 }
 
 /// Like [`start`], for a short-lived client. The node signs no peer record, so peers neither
@@ -113,14 +134,13 @@ pub async fn start(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), St
 /// # Errors
 /// See [`start`].
 pub async fn start_unlisted(config: Config) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
-    launch(config, false).await
+    launch(ValidatedConfig::new(config)?, false).await
 }
 
 async fn launch(
-    config: Config,
+    mut validated: ValidatedConfig,
     is_listed: bool,
 ) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
-    let mut validated = ValidatedConfig::new(config)?;
     config::skip_unavailable_ipv6(&mut validated.listen);
     for address in &validated.listen {
         config::probe_port(address)?;
@@ -185,15 +205,25 @@ impl Service {
         let mut metrics_builder = MetricsBuilder::new();
         let peer_id = keypair.public().to_peer_id();
         let (circuits, client) = relay::client::new(peer_id);
-        let behaviour =
-            behaviour::build(&keypair, &topics, validated, client, &mut metrics_builder)
-                .map_err(|error| StartError::Transport(std::io::Error::other(error)))?;
-        let transport = transport::build(&keypair, circuits, &mut metrics_builder)
-            .map_err(StartError::Transport)?;
+        let relaying = Relaying::default();
+        let dial_policy = DialPolicy::new(validated);
+        let behaviour = behaviour::build(
+            &keypair,
+            &topics,
+            validated,
+            client,
+            relaying.config(),
+            &mut metrics_builder,
+        )
+        .map_err(|error| StartError::Transport(std::io::Error::other(error)))?;
+        let transport =
+            transport::build(&keypair, dial_policy.clone(), circuits, &mut metrics_builder)
+                .map_err(StartError::Transport)?;
         let (recorder, metrics_reader) = metrics_builder.finish();
         let spawn = |task: BoxFuture<'static, ()>| drop(tokio::spawn(repoll(task)));
-        let settings =
-            libp2p::swarm::Config::with_executor(spawn).with_idle_connection_timeout(IDLE_TIMEOUT);
+        let settings = libp2p::swarm::Config::with_executor(spawn)
+            .with_idle_connection_timeout(IDLE_TIMEOUT)
+            .with_dial_concurrency_factor(DIAL_CONCURRENCY);
         let (defer, deferred) = mpsc::channel(PENDING_MAX);
         Ok(Self {
             swarm: Swarm::new(transport, behaviour, peer_id, settings),
@@ -208,7 +238,10 @@ impl Service {
             loopback: validated.loopback,
             external: validated.external.clone(),
             listening: Vec::new(),
-            nat: nat::State::new(config.nat, config.relay),
+            nat: nat::State::new(config.nat, config.relay, now),
+            slots: Slots::default(),
+            relaying,
+            dial_policy,
             peers: PeerTable::new(),
             preferred: HashSet::new(),
             registered: HashSet::new(),
@@ -364,9 +397,11 @@ impl Service {
         let mut unidentified = Vec::new();
         let mut scores = Vec::new();
         let ids: Vec<PeerId> = self.peers.connected().map(|(id, _, _)| *id).collect();
+        let colocation = self.swarm.behaviour().gate.colocation();
         for id in &ids {
             let Some(peer) = self.peers.get_mut(id) else { continue };
-            let points = peer.points(now);
+            let points =
+                peer.points(now) + colocation.get(id).copied().map_or(0.0, colocation_points);
             let Some(connected) = peer.connected.as_mut() else { continue };
             connected.slow = connected.slow.saturating_sub(1);
             scores.push((*id, -points));
@@ -374,7 +409,7 @@ impl Service {
                 unidentified.push(*id);
             }
         }
-        self.maintain_circuits(now);
+        self.maintain_nat(now);
         for (id, score) in scores {
             self.swarm.behaviour_mut().gossip.set_application_score(&id, score);
         }
@@ -397,8 +432,8 @@ impl Service {
         self.swarm.behaviour_mut().gate.preferred = preferred;
     }
 
-    /// Disconnects the peer with the lowest score, or the newest among equals. Peers with open
-    /// calls, and then preferred peers, are chosen last.
+    /// Disconnects the peer with the lowest score, or the newest among equals. This node's
+    /// relays and peers with open calls, and then preferred peers, are chosen last.
     fn evict_peer(&mut self, now: Instant) {
         let gossip = &self.swarm.behaviour().gossip;
         let victim = self
@@ -406,7 +441,8 @@ impl Service {
             .ordinary()
             .filter(|(_, _, connected)| now.duration_since(connected.since) > GRACE_PERIOD)
             .min_by(|(a, _, first), (b, _, second)| {
-                let preferred = |id| (self.preferred.contains(id), self.has_calls(id));
+                let preferred =
+                    |id| (self.preferred.contains(id), self.has_calls(id) || self.slots.is_at(id));
                 let score = |id| gossip.peer_score(id).unwrap_or(0.0);
                 let by_score = score(a).total_cmp(&score(b));
                 preferred(a).cmp(&preferred(b)).then(by_score).then(second.since.cmp(&first.since))
@@ -427,7 +463,8 @@ impl Service {
         let points = peer.points(now);
         tracing::debug!(peer = %id, ?fault, points, banned, "fault");
         let behaviour = self.swarm.behaviour_mut();
-        behaviour.gossip.set_application_score(&id, -points);
+        let shared = behaviour.gate.colocation().get(&id).copied().map_or(0.0, colocation_points);
+        behaviour.gossip.set_application_score(&id, -points - shared);
         if banned {
             metrics::banned();
             behaviour.gate.ban(id, now + BAN_TIME);
@@ -456,10 +493,8 @@ impl Service {
                 self.swarm.behaviour_mut().update_connection_limit(self.max_peers);
                 if num_established == 0 {
                     self.on_disconnected(peer_id, now);
-                } else if let Some(connected) =
-                    self.peers.get_mut(&peer_id).and_then(|peer| peer.connected.as_mut())
-                {
-                    connected.remove(connection_id);
+                } else {
+                    self.on_link_closed(peer_id, connection_id);
                 }
             }
             SwarmEvent::OutgoingConnectionError { connection_id, peer_id, error } => {
@@ -485,27 +520,24 @@ impl Service {
     fn on_listener(&mut self, event: SwarmEvent<BehaviourEvent>) -> bool {
         match event {
             SwarmEvent::NewListenAddr { listener_id, address }
-                if !self.nat.is_reservation(listener_id) =>
+                if !self.slots.is_slot(listener_id) =>
             {
                 self.event_queue.deliver(Event::Listening { address: address.to_string() });
-                self.listening.push(address);
-                self.update_snapshot();
+                self.add_listen_address(address);
             }
             SwarmEvent::ExpiredListenAddr { listener_id, address }
-                if !self.nat.is_reservation(listener_id) =>
+                if !self.slots.is_slot(listener_id) =>
             {
                 self.listening.retain(|known| *known != address);
-                self.update_snapshot();
+                self.on_listen_addresses_changed();
             }
-            SwarmEvent::ListenerClosed { listener_id, .. }
-                if self.nat.is_reservation(listener_id) =>
-            {
-                self.on_reservation_closed(listener_id);
+            SwarmEvent::ListenerClosed { listener_id, .. } if self.slots.is_slot(listener_id) => {
+                self.on_slot_closed(listener_id);
             }
             SwarmEvent::ListenerClosed { addresses, reason, .. } => {
                 tracing::error!(?addresses, ?reason, "a listener closed");
                 self.listening.retain(|known| !addresses.contains(known));
-                self.update_snapshot();
+                self.on_listen_addresses_changed();
                 return self.listening.is_empty();
             }
             _ => {}
@@ -518,13 +550,17 @@ impl Service {
             BehaviourEvent::Gossip(event) => self.on_gossip(event, now),
             BehaviourEvent::Rpc(event) => self.on_rpc(event, now),
             BehaviourEvent::Kad(event) => self.on_kad(event),
-            BehaviourEvent::Identify(identify::Event::Received { peer_id, info, .. }) => {
-                self.on_identified(peer_id, info, now);
+            BehaviourEvent::Identify(identify::Event::Received {
+                peer_id,
+                connection_id,
+                info,
+            }) => {
+                self.on_identified(peer_id, connection_id, info, now);
             }
             BehaviourEvent::Identify(_) => {}
             BehaviourEvent::Ping(event) => self.on_ping(&event),
             BehaviourEvent::Autonat(event) => self.on_autonat(event, now),
-            BehaviourEvent::Relay(event) => self.on_relay(&event),
+            BehaviourEvent::Relay(event) => self.on_relay(&event, now),
             BehaviourEvent::Circuits(event) => self.on_relay_client(&event),
             BehaviourEvent::Dcutr(event) => self.on_hole_punch(&event),
             BehaviourEvent::Limits(never)
@@ -568,7 +604,7 @@ impl Service {
                 PeerInfo {
                     hotkey: peer.hotkey,
                     peer_id: id.to_base58(),
-                    addresses: peer.addresses(true).iter().map(ToString::to_string).collect(),
+                    addresses: peer.known_addresses(true).iter().map(ToString::to_string).collect(),
                     connected: connected.is_some(),
                     direction: connected.map(|connected| connected.direction),
                     relayed: connected
@@ -582,7 +618,8 @@ impl Service {
             })
             .collect();
         peers.sort_unstable_by_key(|peer| (!peer.connected, peer.hotkey));
-        let listen = self.listening.iter().chain(self.nat.circuits());
+        let circuits = self.slots.circuits();
+        let listen = self.listening.iter().chain(&circuits);
         let listen = Arc::new(listen.map(ToString::to_string).collect());
         let reach = self.nat.reach();
         let (mismatches, unreachable) = (self.outcomes.mismatches(), self.outcomes.unreachable());
@@ -591,6 +628,8 @@ impl Service {
             peers,
             listen,
             reach,
+            confirmed: self.nat.confirmations.addresses().map(ToString::to_string).collect(),
+            unconnectable: self.unconnectable(),
             mismatches,
             unreachable,
             bootnode_failures: self.outcomes.bootnode_failures(),

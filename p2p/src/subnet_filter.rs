@@ -16,8 +16,6 @@ use libp2p::swarm::{
 };
 use libp2p::{Multiaddr, PeerId};
 
-use crate::circuit::is_circuit;
-
 /// Maximum number of events buffered per connection until its peer has identified itself. Further
 /// events are dropped.
 pub const HELD_MAX: usize = 4;
@@ -25,8 +23,8 @@ pub const HELD_MAX: usize = 4;
 /// Wraps a behaviour so that it serves only peers of this subnet.
 pub(crate) struct SubnetFilter<B: NetworkBehaviour> {
     inner: B,
-    /// Whether addresses that peers control pass the filter: observed addresses, circuit addresses
-    /// and confirmations of external addresses.
+    /// Whether addresses pass the filter whose number or content others control: observed and
+    /// listen addresses, and confirmations of external addresses.
     pass_candidates: bool,
     members: HashSet<PeerId>,
     /// Buffered events of unidentified peers, bounded by the connection limit.
@@ -101,8 +99,9 @@ impl<B: NetworkBehaviour> NetworkBehaviour for SubnetFilter<B> {
 
     fn on_swarm_event(&mut self, event: FromSwarm<'_>) {
         match &event {
-            FromSwarm::NewExternalAddrCandidate(_) if !self.pass_candidates => return,
-            FromSwarm::NewListenAddr(new) if !self.pass_candidates && is_circuit(new.addr) => {
+            FromSwarm::NewExternalAddrCandidate(_) | FromSwarm::NewListenAddr(_)
+                if !self.pass_candidates =>
+            {
                 return;
             }
             FromSwarm::ConnectionClosed(closed) => {

@@ -11,6 +11,7 @@ use ganglion_types::Hotkey;
 use ganglion_types::proto;
 use ganglion_types::proto::request::Request;
 
+use crate::circuit::is_circuit;
 use crate::error::RequestError;
 use crate::frame::{BadFrame, Frame, Permits};
 use crate::gossip::{PendingMessage, UNSENT_TIME};
@@ -245,8 +246,15 @@ impl Service {
         if !within_rate || !self.outbound.has_capacity(&peer, class, kind) {
             return self.finish(hotkey, kind, reply, Err(RequestError::Busy));
         }
-        let addresses =
-            self.peers.get(&peer).map(|entry| entry.addresses(self.loopback)).unwrap_or_default();
+        let entry = self.peers.get(&peer);
+        let mut addresses = entry.map(|entry| entry.addresses(self.loopback)).unwrap_or_default();
+        // Each circuit costs this node's allowance at the relay, even if the peer then refuses it.
+        let is_needed = self.peers.is_partner(&peer)
+            || self.preferred.contains(&peer)
+            || self.preferred.contains(&self.peer_id);
+        if !is_needed && entry.is_some_and(|entry| entry.is_backing_off(now)) {
+            addresses.retain(|address| !is_circuit(address));
+        }
         let rpc = &mut self.swarm.behaviour_mut().rpc;
         if !rpc.is_connected(&peer) && addresses.is_empty() {
             if self.peers.is_partner(&peer) {

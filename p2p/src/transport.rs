@@ -6,17 +6,20 @@ use std::pin::Pin;
 use std::task::{Context, Poll};
 use std::time::Duration;
 
-use futures::future::Either;
+use futures::future::{self, Either};
 use futures::{AsyncRead, AsyncWrite, ready};
+use libp2p::core::ConnectedPoint;
 use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::Boxed;
 use libp2p::core::transport::timeout::{TransportTimeout, TransportTimeoutError};
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
+use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId, Transport, TransportError, noise, relay, tcp};
 use metrics::{Counter, counter};
 
 use crate::config::ip_of;
+use crate::dial_policy::DialPolicy;
 use crate::libp2p_metrics::MetricsBuilder;
 use crate::metrics::BYTES;
 use crate::muxer::Upgrade;
@@ -38,12 +41,19 @@ const QUIC_STREAMS: u32 = 128;
 #[cfg(feature = "quic")]
 const QUIC_STREAM_BYTES: u32 = 4 << 20;
 
+/// Another peer than the dialed one answered. libp2p would let that fail the dials to the peer's
+/// other addresses too, so the transport fails only this one.
+#[derive(Clone, Copy, Debug, thiserror::Error)]
+#[error("another node answered, with the peer id {0}")]
+struct WrongPeer(PeerId);
+
 pub(crate) fn build(
     keypair: &Keypair,
+    policy: DialPolicy,
     circuits: relay::client::Transport,
     metrics_builder: &mut MetricsBuilder,
 ) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
-    let resolving = ResolvingTransport::new(ip_transport(keypair)?);
+    let resolving = ResolvingTransport::new(ip_transport(keypair)?, policy);
     // Count only direct connections: a circuit's bytes are part of the connection to its relay.
     let direct = metrics_builder
         .bandwidth(resolving)
@@ -65,7 +75,25 @@ pub(crate) fn build(
                 other => io::Error::other(other),
             },
         );
-    Ok(all.boxed())
+    let all = all.and_then(|output, endpoint| future::ready(check_peer(output, &endpoint)));
+    Ok(all.map_err(|error| error.into_inner()).boxed())
+}
+
+fn check_peer<T>(output: (PeerId, T), endpoint: &ConnectedPoint) -> io::Result<(PeerId, T)> {
+    if let ConnectedPoint::Dialer { address, .. } = endpoint
+        && let Some(Protocol::P2p(expected)) = address.iter().last()
+        && expected != output.0
+    {
+        return Err(io::Error::other(WrongPeer(output.0)));
+    }
+    Ok(output)
+}
+
+/// Returns the peer that answered a dial in place of the expected one.
+pub(crate) fn wrong_peer(error: &TransportError<io::Error>) -> Option<PeerId> {
+    let TransportError::Other(error) = error else { return None };
+    let inner = error.get_ref()?.downcast_ref::<io::Error>()?;
+    Some(inner.get_ref()?.downcast_ref::<WrongPeer>()?.0)
 }
 
 /// Describes why dialing `address` failed.

@@ -36,7 +36,7 @@ pub const DIAL_WAIT_GONE: Duration = Duration::from_secs(300);
 /// Maximum dial backoff while this node has no connections.
 pub const DIAL_WAIT_ALONE: Duration = Duration::from_secs(4);
 /// Age at which a connection counts as stable. A peer that closes it earlier is assumed to be full.
-pub(crate) const STABLE_AFTER: Duration = Duration::from_secs(30);
+const STABLE_AFTER: Duration = Duration::from_secs(30);
 /// Initial backoff after a short-lived connection. It doubles each time.
 const EVICTED_WAIT: Duration = Duration::from_secs(10);
 /// Maximum backoff after a short-lived connection.
@@ -231,6 +231,7 @@ impl PeerTable {
         let Some(peer) = self.entry(id, now) else { return false };
         peer.dialing = None;
         peer.proven = true;
+        peer.is_unconnectable = false;
         if peer.connected.is_some() {
             return false;
         }
@@ -244,6 +245,7 @@ impl PeerTable {
         let jitter = self.jitter(DIAL_WAIT);
         let Some(peer) = self.peers.get_mut(id) else { return };
         let Some(connected) = peer.connected.take() else { return };
+        peer.absent_since = now;
         let stable = now.saturating_duration_since(connected.since) >= STABLE_AFTER;
         peer.failures = if stable { 0 } else { peer.failures.saturating_add(1) };
         let wait =
@@ -291,8 +293,7 @@ impl PeerTable {
         self.peers.iter().filter(|(id, peer)| peer.is_dialing() && !self.is_partner(id)).count()
     }
 
-    /// Picks up to `limit` peers to dial, fewest failures first, with ties broken at random. With
-    /// `configured_only`, only configured peers qualify.
+    /// Picks up to `limit` wanted peers to dial, fewest failures first, with ties broken at random.
     ///
     /// Three of four picks go to previously connected peers while there are any, because fabricated
     /// records could otherwise occupy all dials for an hour.
@@ -300,7 +301,7 @@ impl PeerTable {
         &mut self,
         limit: usize,
         loopback: bool,
-        configured_only: bool,
+        is_wanted: impl Fn(&PeerId, &Peer) -> bool,
         now: Instant,
     ) -> Vec<PeerId> {
         let mut random = self.random.fork();
@@ -309,8 +310,8 @@ impl PeerTable {
             .iter()
             .filter(|(_, peer)| peer.connected.is_none() && peer.dialing.is_none())
             .filter(|(id, _)| !self.is_partner(id))
-            .filter(|(_, peer)| !configured_only || !peer.hints.is_empty())
-            .filter(|(_, peer)| peer.next_dial <= now && !peer.addresses(loopback).is_empty())
+            .filter(|(_, peer)| peer.next_dial <= now && !peer.known_addresses(loopback).is_empty())
+            .filter(|(id, peer)| is_wanted(id, peer))
             .map(|(id, peer)| (peer.failures, random.u64(..), *id, peer.proven))
             .collect();
         candidates.sort_unstable_by_key(|(failures, order, ..)| (*failures, *order));
@@ -440,10 +441,10 @@ mod tests {
         let mut now = start;
         let mut waits = Vec::new();
         for _ in 0..12 {
-            assert_eq!(table.pick_dials(8, true, false, now), [id]);
+            assert_eq!(table.pick_dials(8, true, |_, _| true, now), [id]);
             let connection = ConnectionId::new_unchecked(1);
             table.on_dialing(&id, connection);
-            assert!(table.pick_dials(8, true, false, now).is_empty());
+            assert!(table.pick_dials(8, true, |_, _| true, now).is_empty());
             table.on_dial_failed(&id, connection, now);
             let next = table.get(&id).unwrap().next_dial;
             waits.push(next - now);
@@ -462,7 +463,7 @@ mod tests {
             ..record(7)
         };
         table.insert(verified(moved, &key), start).unwrap();
-        assert_eq!(table.pick_dials(8, true, false, start), [id]);
+        assert_eq!(table.pick_dials(8, true, |_, _| true, start), [id]);
     }
 
     #[test]
@@ -479,7 +480,8 @@ mod tests {
         table.on_disconnected(&id, now);
         assert!(table.get(&id).unwrap().failures > 0, "the proven peer has the most failures");
         let later = now + EVICTED_WAIT_MAX;
-        let picks = (0..100).filter(|_| table.pick_dials(1, true, false, later) == [id]).count();
+        let picks =
+            (0..100).filter(|_| table.pick_dials(1, true, |_, _| true, later) == [id]).count();
         assert!((50..100).contains(&picks), "{picks}: unproven peers must be dialed too");
     }
 
@@ -495,14 +497,14 @@ mod tests {
         table.on_connected(other_id, Direction::Inbound, now);
         table.on_connected(id, Direction::Outbound, now);
         table.on_disconnected(&id, now + Duration::from_secs(3));
-        assert!(table.pick_dials(8, true, false, now + Duration::from_secs(12)).is_empty());
+        assert!(table.pick_dials(8, true, |_, _| true, now + Duration::from_secs(12)).is_empty());
         let retry_at = now + Duration::from_secs(14);
-        assert_eq!(table.pick_dials(8, true, false, retry_at), [id]);
+        assert_eq!(table.pick_dials(8, true, |_, _| true, retry_at), [id]);
         // A peer is redialed at once after a long-lived connection.
         table.on_connected(id, Direction::Outbound, retry_at);
         let offline = retry_at + STABLE_AFTER;
         table.on_disconnected(&id, offline);
-        assert_eq!(table.pick_dials(8, true, false, offline + DIAL_WAIT), [id]);
+        assert_eq!(table.pick_dials(8, true, |_, _| true, offline + DIAL_WAIT), [id]);
     }
 
     #[test]
@@ -533,8 +535,8 @@ mod tests {
         let now = Instant::now();
         let mut table = PeerTable::new();
         table.insert(numbered(0, "/ip4/127.0.0.1/tcp/1"), now).unwrap();
-        assert!(table.pick_dials(8, false, false, now).is_empty());
-        assert_eq!(table.pick_dials(8, true, false, now).len(), 1);
+        assert!(table.pick_dials(8, false, |_, _| true, now).is_empty());
+        assert_eq!(table.pick_dials(8, true, |_, _| true, now).len(), 1);
     }
 
     #[test]
@@ -546,7 +548,7 @@ mod tests {
         assert!(table.sample(64, NOW + 100).is_empty());
         table.sweep(now, NOW + 100);
         assert_eq!(table.records_count(), 0);
-        assert_eq!(table.pick_dials(8, true, false, now).len(), 1);
+        assert_eq!(table.pick_dials(8, true, |_, _| true, now).len(), 1);
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! One peer: its record and connection, its faults and bans.
 
+use std::net::IpAddr;
 use std::time::{Duration, Instant};
 
 use ganglion_types::Hotkey;
@@ -9,7 +10,7 @@ use libp2p::multiaddr::Protocol;
 use libp2p::swarm::ConnectionId;
 
 use super::rates::Rates;
-use crate::circuit::is_circuit;
+use crate::circuit::{is_circuit, relay_of};
 use crate::config::is_loopback;
 use crate::handle::{Direction, Fault};
 use crate::record::VerifiedRecord;
@@ -23,6 +24,9 @@ const UNHELPFUL_POINTS_MAX: f64 = 50.0;
 pub const BAN_TIME: Duration = Duration::from_secs(600);
 /// Time in which fault points halve.
 pub const POINTS_HALF_LIFE: Duration = Duration::from_secs(300);
+
+/// Time allowed for hole punching before a relayed peer is dialed directly.
+const HOLE_PUNCH_TIME: Duration = Duration::from_secs(2);
 
 /// The transport of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -64,6 +68,16 @@ pub(crate) struct Link {
     pub(crate) since: Instant,
     /// The dialed address, for an outbound connection.
     pub(crate) dialed: Option<Multiaddr>,
+    /// The public address at which the peer sees this node on a direct connection.
+    pub(crate) observed: Option<IpAddr>,
+    /// Whether the peer opened it although an older connection should do.
+    pub(crate) is_replacement: bool,
+}
+
+impl Link {
+    pub(crate) const fn new(id: ConnectionId, transport: TransportKind, since: Instant) -> Self {
+        Self { id, transport, since, dialed: None, observed: None, is_replacement: false }
+    }
 }
 
 /// A connected peer.
@@ -86,6 +100,9 @@ pub(crate) struct Connected {
     pub(super) topics: u8,
     /// Whether the peer announces that it is connected to the whole committee.
     pub(crate) is_direct: bool,
+    /// The number of dials that tried to replace a circuit with a direct connection.
+    pub(crate) upgrades: u32,
+    pub(crate) last_upgrade: Option<ConnectionId>,
 }
 
 impl Connected {
@@ -102,6 +119,8 @@ impl Connected {
             last_transfer: None,
             topics: 0,
             is_direct: false,
+            upgrades: 0,
+            last_upgrade: None,
         }
     }
 
@@ -117,9 +136,21 @@ impl Connected {
         self.links.iter()
     }
 
+    pub(crate) fn link_mut(&mut self, connection: ConnectionId) -> Option<&mut Link> {
+        self.links.iter_mut().find(|link| link.id == connection)
+    }
+
     /// Returns the oldest direct connection.
     pub(crate) fn direct(&self) -> Option<&Link> {
         self.links.iter().find(|link| link.transport != TransportKind::Relay)
+    }
+
+    /// Returns whether to try replacing a circuit with a direct connection. Attempts become rarer
+    /// as the circuit ages.
+    pub(crate) fn is_upgrade_due(&self, now: Instant) -> bool {
+        let wait = HOLE_PUNCH_TIME.saturating_mul(2_u32.saturating_pow(self.upgrades));
+        self.transport() == TransportKind::Relay
+            && now.saturating_duration_since(self.since) >= wait
     }
 
     /// Returns the address at which this node dialed the peer directly.
@@ -155,6 +186,12 @@ pub(crate) struct Peer {
     /// Addresses from the configuration or an expired record.
     pub(crate) hints: Vec<Multiaddr>,
     pub(crate) bootnode: bool,
+    /// Whether the peer acted as a relay when it was last connected.
+    pub(crate) was_relay: bool,
+    /// Whether no address of the peer worked in the last dial, and it has not connected since.
+    pub(crate) is_unconnectable: bool,
+    /// When the entry was created, or the peer last disconnected.
+    pub(crate) absent_since: Instant,
     /// Whether the peer has ever connected, or was saved or configured.
     pub(super) proven: bool,
     pub(crate) connected: Option<Connected>,
@@ -173,6 +210,9 @@ impl Peer {
             record: None,
             hints: Vec::new(),
             bootnode: false,
+            was_relay: false,
+            is_unconnectable: false,
+            absent_since: now,
             proven: false,
             connected: None,
             dialing: None,
@@ -184,8 +224,26 @@ impl Peer {
         }
     }
 
-    /// Returns the addresses to dial, starting with those in the peer's record.
+    /// Returns the addresses to dial. A relay can be dialed at only one address at a time, so its IP
+    /// families take turns.
     pub(crate) fn addresses(&self, loopback: bool) -> Vec<Multiaddr> {
+        let mut addresses = self.known_addresses(loopback);
+        let is_second_turn = self.failures % 2 == 1;
+        if is_second_turn {
+            addresses.reverse();
+        }
+        let mut relays = Vec::new();
+        addresses.retain(|address| {
+            let Some(relay) = relay_of(address) else { return true };
+            let is_first = !relays.contains(&relay);
+            relays.push(relay);
+            is_first
+        });
+        addresses
+    }
+
+    /// Returns the peer's addresses, starting with those in its record.
+    pub(crate) fn known_addresses(&self, loopback: bool) -> Vec<Multiaddr> {
         let recorded = self.record.iter().flat_map(|record| &record.addresses);
         let mut addresses: Vec<Multiaddr> = Vec::new();
         for address in recorded.filter(|a| loopback || !is_loopback(a)).chain(&self.hints) {
@@ -196,14 +254,19 @@ impl Peer {
         addresses
     }
 
-    /// Returns whether the peer's record names a relay, which means that it cannot be dialed
-    /// directly.
+    /// Returns whether the peer's record names a relay, which means that it may be impossible to
+    /// dial directly.
     pub(crate) fn is_behind_relay(&self) -> bool {
         self.record.iter().flat_map(|record| &record.addresses).any(is_circuit)
     }
 
     pub(crate) const fn is_dialing(&self) -> bool {
         self.dialing.is_some()
+    }
+
+    /// Returns whether the last dial failed or the last connection was short, and not long ago.
+    pub(crate) fn is_backing_off(&self, now: Instant) -> bool {
+        self.failures > 0 && now < self.next_dial
     }
 
     /// Returns whether the backoff has elapsed and no dial is in progress.
@@ -273,10 +336,8 @@ mod tests {
     fn prefers_a_direct_connection_to_a_relayed_one() {
         let now = Instant::now();
         let link = |number, transport, dialed| Link {
-            id: ConnectionId::new_unchecked(number),
-            transport,
-            since: now,
             dialed,
+            ..Link::new(ConnectionId::new_unchecked(number), transport, now)
         };
         let address: Multiaddr = "/ip4/192.0.2.1/tcp/1".parse().unwrap();
         let mut connected = Connected::new(Direction::Outbound, now);
@@ -290,6 +351,33 @@ mod tests {
         connected.remove(ConnectionId::new_unchecked(2));
         assert_eq!(connected.transport(), TransportKind::Relay);
         assert!(connected.direct().is_none());
+    }
+
+    #[test]
+    fn attempts_to_replace_a_circuit_become_rarer_and_end_with_a_direct_connection() {
+        let now = Instant::now();
+        let link = |transport| Link::new(ConnectionId::new_unchecked(1), transport, now);
+        let mut connected = Connected::new(Direction::Inbound, now);
+        connected.add(link(TransportKind::Relay));
+        assert!(!connected.is_upgrade_due(now) && connected.is_upgrade_due(now + HOLE_PUNCH_TIME));
+        connected.upgrades = 2;
+        assert!(!connected.is_upgrade_due(now + 3 * HOLE_PUNCH_TIME));
+        assert!(connected.is_upgrade_due(now + 4 * HOLE_PUNCH_TIME));
+        connected.add(link(TransportKind::Tcp));
+        assert!(!connected.is_upgrade_due(now + 4 * HOLE_PUNCH_TIME));
+    }
+
+    #[test]
+    fn the_ip_families_of_a_relay_take_turns() {
+        let mut peer = Peer::new(record(7).signer, Instant::now());
+        let relay = crate::identity::peer_of(&record(8).signer).unwrap();
+        peer.hints = ["ip4/11.0.0.1", "ip6/2606:4700::1"]
+            .map(|host| format!("/{host}/tcp/1/p2p/{relay}/p2p-circuit").parse().unwrap())
+            .into();
+        for failures in 0..4 {
+            peer.failures = failures;
+            assert_eq!(peer.addresses(false), [peer.hints[failures as usize % 2].clone()]);
+        }
     }
 
     #[test]

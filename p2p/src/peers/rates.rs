@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use crate::bucket::Bucket;
+use crate::relaying::{CIRCUITS_BURST, CIRCUITS_PER_SECOND};
 use crate::request::BUNDLE;
 use crate::topics::Topic;
 
@@ -53,6 +54,8 @@ pub(crate) struct Rates {
     gossip: [(Bucket, Bucket); 3],
     own: Bucket,
     pub(crate) records: Bucket,
+    /// Limits the circuits that the peer opens through this node.
+    circuits: Bucket,
 }
 
 impl Rates {
@@ -71,7 +74,17 @@ impl Rates {
             }),
             own: Bucket::new(OWN_BURST_BYTES, OWN_BYTES_PER_SECOND, now),
             records: Bucket::new(RECORD_BURST, RECORDS_PER_SECOND, now),
+            circuits: Bucket::new(CIRCUITS_BURST.into(), CIRCUITS_PER_SECOND, now),
         }
+    }
+
+    /// Counts an opened circuit, and returns whether the peer may open another.
+    pub(crate) fn charge_circuit(&mut self, now: Instant) -> bool {
+        self.circuits.take(1, now) && self.has_circuit(now)
+    }
+
+    pub(crate) fn has_circuit(&mut self, now: Instant) -> bool {
+        self.circuits.take_leaving(0, 1, now)
     }
 
     /// Takes a token for an outbound request of `kind`. Returns false if none is available.
@@ -116,6 +129,16 @@ mod tests {
         let mut rates = Rates::new(now);
         let mut passed = |kind| (0..10_000).take_while(|_| rates.allow_outbound(kind, now)).count();
         assert_eq!((passed(BUNDLE), passed("push")), (160, 64));
+    }
+
+    #[test]
+    fn circuits_refill_in_about_two_minutes() {
+        let now = Instant::now();
+        let mut rates = Rates::new(now);
+        let spare = (0..1_000).take_while(|_| rates.charge_circuit(now)).count();
+        assert_eq!(spare + 1, CIRCUITS_BURST as usize);
+        assert!(!rates.has_circuit(now + Duration::from_secs(110)));
+        assert!(rates.has_circuit(now + Duration::from_secs(130)));
     }
 
     #[test]
