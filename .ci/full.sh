@@ -117,6 +117,17 @@ step_faults() {
     run "$CARGO_TARGET_DIR/release/ganglion-soak" all --jobs 2
 }
 
+# Nodes on every common kind of host, over slow and lossy links: docs/TESTING.md.
+step_internet() {
+    need nft nftables
+    need ip iproute2
+    need vde_switch vde-switch
+    need wirefilter vde-wirefilter
+    need_binary
+    run cargo build --release --bin ganglion --bin ganglion-soak
+    limited 1500 "$CARGO_TARGET_DIR/release/ganglion-soak" internet --binary "$binary"
+}
+
 # Twenty minutes of absences, newcomers and an upgrade. The nodes' logs stay in $OUT/endurance.
 step_endurance() {
     need_binary

@@ -14,6 +14,7 @@ mod floods;
 mod footprint;
 mod generate;
 mod history;
+mod internet;
 mod kills;
 mod latency;
 mod namespaces;
@@ -30,6 +31,7 @@ mod restarts;
 mod routers;
 mod served;
 mod specimen;
+mod stdio_worker;
 
 use std::io::Write as _;
 use std::num::NonZero;
@@ -120,6 +122,8 @@ enum Trial {
     Partitions,
     /// Nodes behind NAT connect through relays, and by hole punching where the router allows it
     Nat,
+    /// Fifteen nodes join from clouds, containers, homes and IPv6, over slow and lossy links
+    Internet,
     /// Clocks jump and drift, on one node and on all
     Clocks,
     /// A validator's disk is full, read-only or fails; a migration has too little space
@@ -136,7 +140,7 @@ enum Trial {
     Footprint,
     /// Twenty minutes of absences, newcomers and an upgrade, without manual repair
     Endurance,
-    /// Run every trial except `footprint` and `endurance`
+    /// Run every trial except `internet`, `footprint` and `endurance`
     All,
 }
 
@@ -160,6 +164,7 @@ impl Trial {
             Self::Kills => "kills",
             Self::Partitions => "partitions",
             Self::Nat => "nat",
+            Self::Internet => "internet",
             Self::Clocks => "clocks",
             Self::Disk => "disk",
             Self::Corruption => "corruption",
@@ -178,6 +183,7 @@ impl Trial {
             Self::Kills => kills::run(options),
             Self::Partitions => partitions::run(options),
             Self::Nat => nat::run(options),
+            Self::Internet => internet::run(options),
             Self::Clocks => clocks::run(options),
             Self::Disk => disk::run(options),
             Self::Corruption => corruption::run(options),
@@ -217,6 +223,7 @@ fn run_child(name: &str, argument: &str) -> Option<anyhow::Result<()>> {
     match name {
         "attack" => Some(serde_json::from_str(argument).map_err(Into::into).and_then(Attack::run)),
         endurance::worker::COMMAND => Some(endurance::worker::serve(argument)),
+        internet::worker::COMMAND => Some(internet::worker::serve()),
         power_loss::rewrite::COMMAND => Some(power_loss::rewrite::write(argument.as_ref())),
         _ => None,
     }

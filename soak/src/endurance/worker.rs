@@ -3,8 +3,6 @@
 //! The right answer is the task and the package's version, so a node that misses the upgrade earns
 //! nothing.
 
-use std::io::Write as _;
-
 use serde_json::{Value, json};
 
 /// The internal command that runs the worker. Its argument is the version.
@@ -13,17 +11,7 @@ pub(super) const TASK: &str = "echo";
 
 /// Answers a node's calls until standard input closes.
 pub(crate) fn serve(version: &str) -> anyhow::Result<()> {
-    for line in std::io::stdin().lines() {
-        let call: Value = line?.parse()?;
-        let Some(id) = call.get("id") else { continue };
-        let mut reply = json!({"jsonrpc": "2.0", "id": id});
-        match result(version, &call) {
-            Some(result) => reply["result"] = result,
-            None => reply["error"] = json!({"code": -32601, "message": "unknown method"}),
-        }
-        writeln!(std::io::stdout(), "{reply}")?;
-    }
-    Ok(())
+    crate::stdio_worker::serve(|call| result(version, call))
 }
 
 fn result(version: &str, call: &Value) -> Option<Value> {
