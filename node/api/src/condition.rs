@@ -22,6 +22,34 @@ pub struct StatusReport {
     /// Conditions that an operator should know about, the most severe first.
     #[serde(default)]
     pub notices: Vec<Notice>,
+    /// How peers reach this node, and whom it cannot reach.
+    #[serde(default)]
+    pub network: Option<Connectivity>,
+}
+
+/// How peers reach a node, and whom it cannot reach.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Connectivity {
+    /// Public addresses at which peers have dialed this node back, without `/p2p/`.
+    pub confirmed: Vec<String>,
+    /// The number of relays through which peers can reach this node.
+    pub relays: usize,
+    /// Participants with which this node should exchange tasks, but cannot connect: the committee,
+    /// and for its members the miners. They are offline, or the network between them is at fault.
+    pub unreachable: Vec<UnreachablePeer>,
+}
+
+/// A participant to which a node cannot connect.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct UnreachablePeer {
+    /// Hotkey, SS58.
+    pub hotkey: String,
+    /// The participant's uid.
+    pub uid: u16,
+    /// `validator` or `miner`.
+    pub role: String,
 }
 
 /// Returns the default of `current`, which older nodes do not send.
@@ -33,7 +61,7 @@ impl StatusReport {
     /// Creates a report with `current` false, and without presence or notices.
     #[must_use]
     pub const fn new(status: Status) -> Self {
-        Self { status, current: false, presence: None, notices: Vec::new() }
+        Self { status, current: false, presence: None, notices: Vec::new(), network: None }
     }
 }
 

@@ -8,3 +8,4 @@ pub use crate::settings::history::requires_checkpoint;
 pub use crate::settings::metrics::metrics_address;
 pub use crate::settings::node_flag::node_flag;
 pub use crate::settings::package::{PackageSettings, package_settings};
+pub use crate::settings::reach::dials_private;

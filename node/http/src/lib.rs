@@ -267,6 +267,8 @@ async fn metrics(State(app): Shared) -> impl IntoResponse {
     let kind = "text/plain; version=0.0.4; charset=utf-8";
     let scrape = || {
         let (view, ready) = (&app.context.view, health::is_ready(&app));
+        let connectivity = ganglion_services::internal::connectivity(view, &*app.context.network);
+        ganglion_services::internal::record_connectivity(&connectivity);
         let network = app.context.network.metrics();
         ganglion_services::metrics::scrape_view(&app.context.metrics, view, ready, &network)
     };

@@ -1,6 +1,8 @@
 //! Round format 1 payloads that are too large to send inline. They are kept in memory by digest,
 //! fetched from the peer that referenced them, and verified against the digest.
 
+mod groups;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -10,6 +12,7 @@ use ganglion_types::{Digest, Hotkey, Payload, limits, proto};
 use ganglion_worker::protocol::PAYLOAD_BYTES_MAX;
 use tokio::time::{Instant, sleep};
 
+pub(crate) use self::groups::BatchReader;
 use crate::bundles::{Bundles, Spool};
 
 /// Maximum total size of the cached blobs. The oldest blob is evicted first.
@@ -110,10 +113,42 @@ impl Blobs {
         Ok(bytes)
     }
 
-    /// Answers a peer's request for part of a blob. The response has size 0 if the blob is not
-    /// cached.
+    /// Returns the payload of `task` from the cache, or else reads and caches it.
+    pub(crate) async fn read_cached(
+        &self,
+        reader: &BatchReader<'_>,
+        task: usize,
+        digest: Digest,
+    ) -> Result<Vec<u8>, BlobError> {
+        if let Some(bytes) = self.get(&digest) {
+            return Ok(bytes.to_vec());
+        }
+        let bytes = reader.read(task).await?;
+        self.keep(digest, bytes.clone().into());
+        Ok(bytes)
+    }
+
+    /// Concatenates the blobs with these digests, until one is missing or a part is full.
+    fn group(&self, digests: &[[u8; 32]]) -> proto::BlobPart {
+        let mut bytes = Vec::new();
+        for digest in digests.iter().take(groups::DIGESTS_MAX) {
+            match self.get(&Digest::new(*digest)) {
+                Some(blob) if bytes.len() + blob.len() <= limits::BLOB_PART_BYTES => {
+                    bytes.extend_from_slice(&blob);
+                }
+                _ => break,
+            }
+        }
+        proto::BlobPart { size: bytes.len() as u64, bytes }
+    }
+
+    /// Answers a peer's request for part of a blob, or for several small blobs. The response has
+    /// size 0 if the blob is not cached.
     #[must_use]
     pub fn part(&self, request: &proto::BlobRequest) -> proto::BlobPart {
+        if let (digests @ [_, _, ..], []) = request.digest.as_chunks() {
+            return self.group(digests);
+        }
         let blob = Digest::from_slice(&request.digest).and_then(|digest| self.get(&digest));
         let Some(blob) = blob else { return proto::BlobPart { bytes: Vec::new(), size: 0 } };
         let from = usize::try_from(request.offset).unwrap_or(usize::MAX).min(blob.len());
@@ -145,7 +180,7 @@ impl Blobs {
 
 /// Returns a payload's bytes without caching them, so that a validator's inputs cannot evict the
 /// answers that a miner has yet to serve.
-pub(crate) async fn read_once(
+async fn read_once(
     payload: &Payload,
     peer: Hotkey,
     network: &ganglion_p2p::Handle,
@@ -175,33 +210,42 @@ async fn fetch(
     while bytes.len() < size {
         let request =
             proto::BlobRequest { digest: digest.as_bytes().to_vec(), offset: bytes.len() as u64 };
-        let request = proto::Request { request: Some(proto::request::Request::Blob(request)) };
-        let response = match network.ask(peer, request, PART_LIMIT).await {
-            Ok(response) => response,
-            Err(_) if Instant::now() + RETRY < deadline => {
-                sleep(RETRY).await;
-                continue;
-            }
-            Err(error) => return Err(unavailable(error.to_string())),
-        };
-        match response.response {
-            // Short parts are rejected. The timeout applies per part, so a peer that sent one byte
-            // at a time could otherwise stall the fetch for hours.
-            Some(proto::response::Response::Blob(part))
-                if part.bytes.len() == limits::BLOB_PART_BYTES.min(size - bytes.len()) =>
-            {
-                bytes.extend_from_slice(&part.bytes);
-            }
-            Some(proto::response::Response::Blob(part)) if !part.bytes.is_empty() => {
-                return Err(unavailable("a part has the wrong size".into()));
-            }
-            _ => return Err(unavailable("the peer does not have it".into())),
+        let part = ask_for_part(&request, peer, network, deadline).await;
+        let part = part.map_err(|error| unavailable(error.to_string()))?;
+        if part.is_empty() {
+            return Err(unavailable("the peer does not have it".into()));
         }
+        // Short parts are rejected. The timeout applies per part, so a peer that sent one byte at a
+        // time could otherwise stall the fetch for hours.
+        if part.len() != limits::BLOB_PART_BYTES.min(size - bytes.len()) {
+            return Err(unavailable("a part has the wrong size".into()));
+        }
+        bytes.extend_from_slice(&part);
     }
     if Digest::new(*blake3::hash(&bytes).as_bytes()) == digest {
         Ok(bytes)
     } else {
         Err(BlobError::Forged { digest })
+    }
+}
+
+/// Sends a request until it is answered or `deadline` is near.
+async fn ask_for_part(
+    request: &proto::BlobRequest,
+    peer: Hotkey,
+    network: &ganglion_p2p::Handle,
+    deadline: Instant,
+) -> Result<Vec<u8>, ganglion_p2p::RequestError> {
+    loop {
+        let request = Some(proto::request::Request::Blob(request.clone()));
+        match network.ask(peer, proto::Request { request }, PART_LIMIT).await {
+            Ok(proto::Response { response: Some(proto::response::Response::Blob(part)) }) => {
+                return Ok(part.bytes);
+            }
+            Ok(_) => return Ok(Vec::new()),
+            Err(_) if Instant::now() + RETRY < deadline => sleep(RETRY).await,
+            Err(error) => return Err(error),
+        }
     }
 }
 

@@ -1,4 +1,5 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
 pub use crate::condition::bootnodes::report_bootnodes;
+pub use crate::connectivity::{connectivity, reached_text, record_connectivity, unreachable_text};
 pub use crate::memory::Memory;

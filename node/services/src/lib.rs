@@ -11,6 +11,7 @@ pub mod clock;
 pub mod codes;
 mod compat;
 pub mod condition;
+mod connectivity;
 #[cfg(any(test, feature = "fixture"))]
 pub mod fixture;
 #[doc(hidden)]

@@ -40,6 +40,14 @@ pub trait Network: Send + Sync {
     fn external(&self) -> Vec<String> {
         Vec::new()
     }
+    /// Returns the public addresses at which peers have dialed this node back, most trusted first.
+    fn confirmed(&self) -> Vec<String> {
+        Vec::new()
+    }
+    /// Returns the participants that are not connected, and cannot be dialed.
+    fn unconnectable(&self) -> Vec<Hotkey> {
+        Vec::new()
+    }
     /// Returns this node's reachability: `unknown`, `public` or `behind_nat`.
     fn reach(&self) -> &'static str {
         "unknown"
@@ -80,6 +88,14 @@ impl Network for p2p::Handle {
 
     fn external(&self) -> Vec<String> {
         self.external_addresses()
+    }
+
+    fn confirmed(&self) -> Vec<String> {
+        p2p::internal::confirmed_addresses(self)
+    }
+
+    fn unconnectable(&self) -> Vec<Hotkey> {
+        p2p::internal::unconnectable(self)
     }
 
     fn reach(&self) -> &'static str {

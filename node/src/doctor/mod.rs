@@ -185,7 +185,7 @@ pub(crate) async fn examine_config(
     let is_running = running::node(&target, &mut report);
     package::confinement(&target, &mut report);
     sandbox::check(&target, &mut report).await;
-    network::addresses(&target, &mut report);
+    network::addresses(&target, is_running, &mut report);
     if !is_running {
         files::stake(&target.manifest, &mut report);
         network::ports(&target, &mut report);

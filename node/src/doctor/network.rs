@@ -1,11 +1,12 @@
 //! Checks of the node's listening ports, advertised addresses and bootnodes.
 
 use std::io::ErrorKind;
-use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream, ToSocketAddrs as _, UdpSocket};
+use std::net::{IpAddr, SocketAddr, TcpListener, TcpStream, ToSocketAddrs as _};
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_p2p as p2p;
+use ganglion_p2p::internal::{is_public, local_address_for};
 use ganglion_services::condition::describe_mismatch;
 use multiaddr::{Multiaddr, Protocol};
 
@@ -54,29 +55,9 @@ fn endpoints(addresses: &[Address]) -> Vec<Endpoint> {
     addresses.iter().filter_map(Endpoint::of).collect()
 }
 
-/// Returns whether an address is globally routable, judging by its range.
-fn is_public(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => {
-            let [a, b, ..] = ip.octets();
-            let shared = a == 100 && (64..128).contains(&b);
-            !(ip.is_private()
-                || ip.is_loopback()
-                || ip.is_link_local()
-                || ip.is_unspecified()
-                || shared)
-        }
-        IpAddr::V6(ip) => {
-            !(ip.is_loopback()
-                || ip.is_unspecified()
-                || ip.is_unique_local()
-                || ip.is_unicast_link_local())
-        }
-    }
-}
-
-/// Checks that the API is not exposed, and that peers can reach the node's advertised addresses.
-pub(super) fn addresses(target: &Target, report: &mut Report) {
+/// Checks that the API is not exposed, and that peers can reach the node's advertised addresses. A
+/// running node reports that itself.
+pub(super) fn addresses(target: &Target, is_running: bool, report: &mut Report) {
     let config = &target.config;
     if !config.api.ip().is_loopback() {
         report.warning(
@@ -111,6 +92,7 @@ pub(super) fn addresses(target: &Target, report: &mut Report) {
         }
     }
     if external.is_empty()
+        && !is_running
         && let Some(own) = remote
             .iter()
             .filter_map(Endpoint::ip)
@@ -125,14 +107,6 @@ pub(super) fn addresses(target: &Target, report: &mut Report) {
             ),
         );
     }
-}
-
-/// Returns the local address that routes to `remote`. Connecting a UDP socket sends no packets.
-fn local_address_for(remote: IpAddr) -> Option<IpAddr> {
-    let any: IpAddr = if remote.is_ipv4() { [0; 4].into() } else { [0; 16].into() };
-    let socket = UdpSocket::bind((any, 0)).ok()?;
-    socket.connect((remote, 9)).ok()?;
-    Some(socket.local_addr().ok()?.ip())
 }
 
 /// Checks that the configured ports can be bound. Skipped while the node runs.
@@ -338,30 +312,4 @@ fn connect(endpoint: &Endpoint) -> Result<(), String> {
         }
     }
     Err(reason)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn classifies_public_and_private_addresses() {
-        let public = |text: &str| is_public(text.parse().unwrap());
-        for text in ["8.8.8.8", "100.128.0.1", "172.32.0.1", "2606:4700::1"] {
-            assert!(public(text), "{text}");
-        }
-        for text in [
-            "10.1.2.3",
-            "192.168.0.1",
-            "172.16.0.1",
-            "127.0.0.1",
-            "100.64.0.1",
-            "169.254.1.1",
-            "::1",
-            "fd00::1",
-            "0.0.0.0",
-        ] {
-            assert!(!public(text), "{text}");
-        }
-    }
 }

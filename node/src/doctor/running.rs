@@ -1,6 +1,7 @@
 //! Checks of a running node, based on the status and readiness that its API reports.
 
 use ganglion_api::condition::{Notice, NoticeLevel, StatusReport};
+use ganglion_services::internal::{reached_text, unreachable_text};
 
 use super::{Report, Target};
 use crate::api::types::Ready;
@@ -84,6 +85,18 @@ fn check_status(
     }
     if status.is_hidden() {
         report.warning(Code::HIDDEN, "peers cannot connect to this node, and it has no relay");
+    } else if let Some(reached) = reached_text(now) {
+        report.note("reached", format!("how peers reach this node: {reached}"));
+    }
+    if let Some(peers) = unreachable_text(now) {
+        let message =
+            format!("this node cannot connect to {peers}, so they exchange no large tasks");
+        // Some miners are always offline, which costs a validator nothing.
+        if status.role == "miner" {
+            report.warning(Code::PEERS_UNREACHABLE, message);
+        } else {
+            report.note("peers-unreachable", message);
+        }
     }
     now.notices.iter().for_each(|active| notice(active, report));
     let is_new = |text: &&String| now.notices.iter().all(|notice| notice.text != **text);

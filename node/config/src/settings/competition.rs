@@ -96,6 +96,10 @@ pub struct CompetitionArgs {
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     require_checkpoint: Option<String>,
+    /// Whether to dial private addresses of other networks too [default: false]
+    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    dial_private: Option<String>,
     /// Address of a listener for metrics and health alone, such as 0.0.0.0:9780
     #[arg(long, value_name = "ADDR:PORT", help_heading = "Settings")]
     metrics: Option<String>,
@@ -112,6 +116,7 @@ impl CompetitionArgs {
             "metrics" => single(&self.metrics),
             "audit_calls" => single(&self.audit_calls),
             "require_checkpoint" => single(&self.require_checkpoint),
+            "dial_private" => single(&self.dial_private),
             "gateway_hosts" => self.gateway_hosts.clone(),
             "runner_command" => single(&self.runner_command),
             "runner_paths" => self.runner_paths.clone(),

@@ -1,7 +1,7 @@
 //! The settings that decide how much history a node keeps, and whether it may skip some.
 
 use super::Config;
-use super::resolve::{Resolver, number};
+use super::resolve::{Resolver, boolean, number};
 use super::table::{Setting, setting};
 
 pub(super) const HISTORY_EPOCHS: Setting = setting!(
@@ -49,7 +49,6 @@ pub fn requires_checkpoint(config: &Config) -> bool {
 
 impl Resolver<'_> {
     pub(super) fn require_checkpoint(&mut self) -> bool {
-        let boolean = |text: &str| text.parse().map_err(|_| "must be true or false".to_owned());
         self.single(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default()
     }
 

@@ -11,7 +11,7 @@ pub(crate) mod history;
 pub(crate) mod metrics;
 pub(crate) mod node_flag;
 pub(crate) mod package;
-mod reach;
+pub(crate) mod reach;
 mod redact;
 mod relaunched;
 mod resolve;
@@ -195,6 +195,7 @@ pub struct Config {
     gateway_hosts: Vec<String>,
     audit_calls: bool,
     require_checkpoint: bool,
+    dial_private: bool,
     packages: package::PackageSettings,
     metrics: Option<SocketAddr>,
     home: PathBuf,

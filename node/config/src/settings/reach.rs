@@ -1,6 +1,32 @@
-//! Parses the `nat` and `relay` settings.
+//! The settings `nat`, `relay` and `dial_private`.
 
-use super::{Nat, Relay};
+use super::resolve::{Resolver, boolean};
+use super::table::{Setting, setting};
+use super::{Config, Nat, Relay};
+
+pub(super) const DIAL_PRIVATE: Setting = setting!(
+    "dial_private",
+    "GANGLION_DIAL_PRIVATE",
+    false,
+    "word",
+    "true or false",
+    "\"false\"",
+    "Whether to dial every private address that peers advertise. Otherwise the node dials those on \
+     its own networks, and the others only if a bootnode has a private address. Hosting providers \
+     treat such dials as scans."
+);
+
+/// Returns the setting `dial_private`.
+#[must_use]
+pub const fn dials_private(config: &Config) -> bool {
+    config.dial_private
+}
+
+impl Resolver<'_> {
+    pub(super) fn dial_private(&mut self) -> bool {
+        self.single(&DIAL_PRIVATE, boolean).unwrap_or_default()
+    }
+}
 
 pub(super) fn nat(text: &str) -> Result<Nat, String> {
     match text {

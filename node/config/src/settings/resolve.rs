@@ -86,10 +86,11 @@ pub fn resolve_with(
     let listen = r.list(&LISTEN, 1, 8, |text| address(text, false));
     let external = r.list(&EXTERNAL, 0, 8, |text| address(text, false));
     let (nat, relay) = (r.single(&NAT, reach::nat), r.single(&RELAY, reach::relay));
+    let dial_private = r.dial_private();
     let bootnodes = r.list(&BOOTNODES, 0, 32, |text| address(text, true));
     let api = r.single(&API, super::serving::address);
-    let (log_level, log_format) =
-        (r.single(&LOG_LEVEL, log_filter), r.single(&LOG_FORMAT, log_format));
+    let log_level = r.single(&LOG_LEVEL, log_filter);
+    let log_format = r.single(&LOG_FORMAT, log_format);
     let worker = r.worker();
     let worker_startup_timeout = r.single(&WORKER_STARTUP_TIMEOUT, time);
     let mut serving = r.serving();
@@ -100,10 +101,8 @@ pub fn resolve_with(
     let max_connections = r.single(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics = r.single(&super::metrics::METRICS, super::serving::address);
     let metrics_uids = r.single(&METRICS_UIDS, |text| number(text, 0, 4_096));
-    let checkpoint = r
-        .single(&CHECKPOINT, |text| ganglion_base::text::trim(text).parse().map_err(str::to_owned));
-    let archive =
-        r.single(&ARCHIVE, |text| text.parse().map_err(|_| "must be true or false".to_owned()));
+    let checkpoint = r.single(&CHECKPOINT, checkpoint);
+    let archive = r.single(&ARCHIVE, boolean);
     let snapshot_every = r.single(&SNAPSHOT_EVERY, |text| number(text, 0, 1_000_000));
     let registry_rpc = r.single(&REGISTRY_RPC, socket_url);
     let (anchor, anchor_fees) = (r.anchor(), r.anchor_fees());
@@ -143,6 +142,7 @@ pub fn resolve_with(
         gateway_hosts,
         audit_calls,
         require_checkpoint,
+        dial_private,
         packages,
         metrics,
         home: home.path().to_owned(),
@@ -475,6 +475,14 @@ fn default_values(setting: &Setting) -> Vec<String> {
     let document = toml_edit::Document::parse(text).ok();
     let item = document.as_ref().and_then(|document| document.get("value"));
     item.and_then(|item| texts_of(item, true).ok()).unwrap_or_default()
+}
+
+pub(super) fn boolean(text: &str) -> Result<bool, String> {
+    text.parse().map_err(|_| "must be true or false".to_owned())
+}
+
+fn checkpoint(text: &str) -> Result<super::Checkpoint, String> {
+    ganglion_base::text::trim(text).parse().map_err(str::to_owned)
 }
 
 pub(super) fn number(text: &str, min: u32, max: u32) -> Result<u32, String> {

@@ -248,7 +248,7 @@ pub(super) const REGISTRY_RPC: Setting = setting!(
 );
 
 /// Every setting, in the order of `node.toml`.
-pub const SETTINGS: [Setting; 63] = [
+pub const SETTINGS: [Setting; 64] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -256,6 +256,7 @@ pub const SETTINGS: [Setting; 63] = [
     EXTERNAL,
     NAT,
     RELAY,
+    super::reach::DIAL_PRIVATE,
     BOOTNODES,
     API,
     LOG_LEVEL,

@@ -44,7 +44,12 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<InvitationReport>, Ap
 fn addresses(app: &App) -> Vec<PeerAddress> {
     let (network, now) = (&app.context.network, app.now());
     let external = network.external();
-    let own = if external.is_empty() { network.listen() } else { external };
+    let has_external = !external.is_empty();
+    let mut own = [external, network.confirmed()].concat();
+    if !has_external {
+        let listen = network.listen().into_iter().filter(|address| !own.contains(address));
+        own.extend(listen.collect::<Vec<_>>());
+    }
     let committee = now.state.committee();
     let stake = |hotkey: &Hotkey| {
         committee.iter().find(|member| member.hotkey == *hotkey).map(|member| member.stake)
@@ -101,6 +106,10 @@ fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec
     if all.iter().any(|address| address.scope() > Scope::Loopback) {
         all.retain(|address| address.scope() > Scope::Loopback);
     }
+    // A private bootnode makes a new node dial private addresses all over the subnet.
+    if all.iter().any(|address| address.scope() == Scope::Public && !is_ipv6(address)) {
+        all.retain(|address| address.scope() == Scope::Public);
+    }
     all.truncate(ADDRESSES);
     all
 }
@@ -139,10 +148,11 @@ mod tests {
     fn selects_the_addresses_with_the_widest_scope() {
         let peers = [("10.0.0.2", true), ("203.0.113.2", true), ("203.0.113.3", false)];
         assert_eq!(chosen(&["127.0.0.1", "203.0.113.1"], &peers), ["203.0.113.1", "203.0.113.2"]);
-        assert_eq!(chosen(&["127.0.0.1"], &peers), ["203.0.113.2", "203.0.113.3", "10.0.0.2"]);
+        assert_eq!(chosen(&["127.0.0.1"], &peers), ["203.0.113.2", "203.0.113.3"]);
         assert_eq!(chosen(&["10.0.0.1"], &[("10.0.0.2", true); 9]).len(), ADDRESSES);
         let home = ["fe80::1", "2001:db8::1", "2001:db8::2", "10.0.0.1"];
-        assert_eq!(chosen(&home, &peers[2..]), ["2001:db8::1", "10.0.0.1", "203.0.113.3"]);
+        assert_eq!(chosen(&home, &peers[2..]), ["2001:db8::1", "203.0.113.3"]);
+        assert_eq!(chosen(&home, &[]), ["2001:db8::1", "10.0.0.1"]);
         assert_eq!(chosen(&["127.0.0.1"], &[]), ["127.0.0.1"]);
     }
 }

@@ -2,11 +2,12 @@
 
 use futures::future::join_all;
 use ganglion_subnet::Response;
-use ganglion_types::{Hotkey, Payload};
+use ganglion_types::Payload;
 use ganglion_worker::Answer;
 use tokio::sync::Semaphore;
 
 use super::JobContext;
+use crate::blobs::BatchReader;
 
 /// Maximum number of concurrent fetches of answer blobs: half of the network's limit on requests in
 /// flight.
@@ -57,10 +58,13 @@ impl JobContext {
     ) -> Vec<Answer> {
         let mut bytes_left = fetching.bytes;
         let mut answers = Vec::with_capacity(tasks);
+        let reader =
+            BatchReader::new(&response.outputs, response.hotkey, &self.network, fetching.deadline);
         while answers.len() < tasks {
             let some = answers.len()..tasks.min(answers.len() + fetching.each);
-            let some = some
-                .map(|at| self.answer(response, offered(response, at, &mut bytes_left), fetching));
+            let some = some.map(|at| {
+                self.answer(response, &reader, at, offered(response, at, &mut bytes_left), fetching)
+            });
             answers.extend(join_all(some).await);
         }
         answers
@@ -70,12 +74,14 @@ impl JobContext {
     async fn answer(
         &self,
         response: &Response,
+        reader: &BatchReader<'_>,
+        task: usize,
         offered: Result<&Payload, &'static str>,
         fetching: FetchLimits<'_>,
     ) -> Answer {
         let fetched = match offered {
             Ok(Payload::Inline(bytes)) => Ok(bytes.clone()),
-            Ok(blob) => self.fetch(blob, response.hotkey, fetching).await,
+            Ok(blob) => self.fetch(blob, reader, task, fetching).await,
             Err(reason) => Err(reason.to_owned()),
         };
         let (output, error) = match fetched {
@@ -88,12 +94,16 @@ impl JobContext {
     async fn fetch(
         &self,
         blob: &Payload,
-        miner: Hotkey,
+        reader: &BatchReader<'_>,
+        task: usize,
         fetching: FetchLimits<'_>,
     ) -> Result<Vec<u8>, String> {
         let bytes = async {
             let _permit = fetching.permits.acquire().await;
-            self.blobs.unwrap_until(blob, miner, &self.network, fetching.deadline).await
+            match blob {
+                Payload::Blob { digest, .. } => self.blobs.read_cached(reader, task, *digest).await,
+                _ => reader.read(task).await,
+            }
         };
         match tokio::time::timeout_at(fetching.deadline, bytes).await {
             Ok(bytes) => bytes.map_err(|error| error.to_string()),

@@ -15,9 +15,10 @@ use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::sync::OwnedRwLockReadGuard;
 use tokio::time::{Instant, timeout_at};
 
+use super::lateness::Timing;
 use super::shares::{RoundStart, Share};
 use super::{JobContext, SHARED_BYTES, call_concurrency};
-use crate::blobs::read_once;
+use crate::blobs::BatchReader;
 use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, Wanted};
 
 /// One validator's tasks.
@@ -31,6 +32,8 @@ struct Batch<'a> {
     /// The inputs, if they came as a bundle.
     bundle: Option<Bundle>,
     deadline: Instant,
+    /// The time that was left when the batch and its bundle had arrived.
+    left: Duration,
     /// Read guard on `JobContext::batches`, held until one of this batch's tasks crashes the
     /// worker. Its remaining tasks then wait for the batches that have not crashed the worker.
     priority_guard: Mutex<Option<OwnedRwLockReadGuard<()>>>,
@@ -51,6 +54,8 @@ enum Failure {
     Late,
     /// The task of a small validator was left out.
     LeftOut(String),
+    /// The task arrived too late for the model.
+    Delayed(String),
 }
 
 impl JobContext {
@@ -91,6 +96,7 @@ impl JobContext {
             inputs,
             bundle: None,
             deadline,
+            left: Duration::ZERO,
             priority_guard,
             crashed,
         };
@@ -160,6 +166,7 @@ impl JobContext {
                 error => batch.input_failure(&error),
             })?);
         }
+        batch.left = batch.deadline.saturating_duration_since(Instant::now());
         drop(timeout_at(batch.deadline, self.scorer_lock.read()).await.map_err(|_| Failure::Late)?);
         let in_flight = call_concurrency(worker, batch.deadline).await.map_err(Failure::Worker)?;
         batch.concurrency = in_flight - 1;
@@ -172,32 +179,55 @@ impl JobContext {
         batch: &Batch<'_>,
         answers: &mut BundleWriter,
     ) {
+        let reader =
+            &BatchReader::new(batch.inputs, batch.caller.hotkey, &self.network, batch.deadline);
         let call = |task| async move {
-            let answer = timeout_at(batch.deadline, self.answer_task(worker, batch, task));
-            (task, answer.await.unwrap_or(Err(Failure::Late)))
+            let started = Instant::now();
+            // A validator that is slow to serve an input must not hold a turn meanwhile.
+            let input = timeout_at(batch.deadline, batch.blob_input(reader, task)).await;
+            let fetching = started.elapsed();
+            let answer = match input.unwrap_or(Err(Failure::Late)) {
+                Ok(input) => {
+                    timeout_at(batch.deadline, self.answer_task(worker, batch, task, input)).await
+                }
+                Err(failure) => Ok(Err(failure)),
+            };
+            (task, answer.unwrap_or(Err(Failure::Late)), fetching, started.elapsed())
+        };
+        let mut timing = Timing {
+            window: Duration::from_millis(self.schedule().commit),
+            left: batch.left,
+            ..Timing::default()
         };
         // One call waits in the worker's queue, and one more for its turn, so that this batch
         // competes for every free slot.
         let mut calls =
             stream::iter(0..batch.count).map(call).buffer_unordered(batch.concurrency + 2);
-        while let Some((task, answer)) = calls.next().await {
+        while let Some((task, answer, fetching, total)) = calls.next().await {
+            timing.fetching += fetching;
+            timing.answering += total.saturating_sub(fetching);
             self.workers.model_server().inspect(|model| model.answered(answer.is_ok()));
             let stored = match answer {
                 Ok(bytes) => answers
                     .put(task, bytes)
                     .await
                     .map_err(|error| Failure::Storage(error.to_string())),
-                Err(Failure::Late | Failure::Worker(WorkerError::Timeout { .. }))
-                    if batch.share.is_small =>
-                {
-                    Err(left_out(batch.caller, "because time was short and is divided by stake"))
+                Err(Failure::Late | Failure::Worker(WorkerError::Timeout { .. })) => {
+                    timing.late += 1;
+                    continue;
                 }
                 Err(failure) => Err(failure),
             };
             match stored {
-                Ok(()) => self.report(|round| round.count(Outcome::Answered, 1)),
+                Ok(()) => {
+                    timing.answered += 1;
+                    self.report(|round| round.count(Outcome::Answered, 1));
+                }
                 Err(failure) => self.failed(1, failure),
             }
+        }
+        if timing.late > 0 {
+            self.failed(timing.late, batch.lateness(&timing));
         }
     }
 
@@ -206,6 +236,7 @@ impl JobContext {
         worker: &WorkerHandle,
         batch: &Batch<'_>,
         task: usize,
+        mut input: Vec<u8>,
     ) -> Result<Vec<u8>, Failure> {
         let (caller, deadline) = (batch.caller, batch.deadline);
         if Instant::now() >= deadline {
@@ -213,12 +244,6 @@ impl JobContext {
         }
         if batch.crashed.load(Ordering::Relaxed) {
             drop(self.batches.write().await);
-        }
-        // A validator that is slow to serve an input must not hold a turn meanwhile.
-        let mut input = Vec::new();
-        if batch.bundle.is_none() {
-            let fetched = read_once(&batch.inputs[task], caller.hotkey, &self.network, deadline);
-            input = fetched.await.map_err(|error| batch.input_failure(&error))?;
         }
         let _turn = batch.share.turn(batch.concurrency, task + 1 == batch.count, deadline).await;
         let bytes = batch.bundle.as_ref().map_or(0, |all| all.len(task));
@@ -302,6 +327,7 @@ impl JobContext {
                 );
                 (Outcome::TooLarge, Cause::TooLarge, message)
             }
+            Failure::Delayed(message) => (Outcome::Late, Cause::InputUnavailable, message),
             Failure::LeftOut(message) => (Outcome::Late, Cause::Late, message),
             Failure::Crash(message) => (Outcome::Failed, Cause::WorkerDown, message),
             Failure::Worker(error) => {
@@ -328,6 +354,34 @@ fn left_out(caller: &Caller, why: &str) -> Failure {
 }
 
 impl Batch<'_> {
+    /// Returns a task's input, or nothing if it is in the bundle.
+    async fn blob_input(&self, reader: &BatchReader<'_>, task: usize) -> Result<Vec<u8>, Failure> {
+        if self.bundle.is_some() {
+            return Ok(Vec::new());
+        }
+        if Instant::now() >= self.deadline {
+            return Err(Failure::Late);
+        }
+        reader.read(task).await.map_err(|error| self.input_failure(&error))
+    }
+
+    /// Returns the reason for this batch's late answers.
+    fn lateness(&self, timing: &Timing) -> Failure {
+        if timing.is_delivery_at_fault() {
+            let [had, window] = [timing.model_time(), timing.window]
+                .map(|time| show_seconds(u64::try_from(time.as_millis()).unwrap_or(u64::MAX)));
+            return Failure::Delayed(format!(
+                "the tasks of validator uid {} arrived slowly, which left the model {had} of {window}. \
+                 If this happens with all validators, check this node's connection",
+                self.caller.uid
+            ));
+        }
+        if self.share.is_small {
+            return left_out(self.caller, "because time was short and is divided by stake");
+        }
+        Failure::Late
+    }
+
     fn input_failure(&self, error: &dyn std::error::Error) -> Failure {
         Failure::Input(format!(
             "the tasks of validator uid {} could not be read: {error}. If this happens with all \

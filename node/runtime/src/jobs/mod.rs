@@ -6,6 +6,7 @@
 mod blob_answers;
 mod evaluating;
 mod feedback;
+mod lateness;
 pub(crate) mod loaded;
 mod marking;
 mod mining;

@@ -263,7 +263,7 @@ async fn assemble(
     driver_thread::take_ballast(&config.data_dir);
 
     let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;
-    let (network, mut events) = p2p::start(network_config).await?;
+    let (network, mut events) = parts::start_network(&config, network_config).await?;
     let (record_sender, record_receiver) = mpsc::channel(RECORDS);
     let listeners = Listeners::open(&config)?;
     let token = ApiToken::of(&config.data_dir)?;

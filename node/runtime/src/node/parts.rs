@@ -118,6 +118,17 @@ pub(super) fn network_config(
     })
 }
 
+pub(super) async fn start_network(
+    config: &Config,
+    network: p2p::Config,
+) -> Result<(p2p::Handle, tokio::sync::mpsc::Receiver<p2p::Event>), p2p::StartError> {
+    if ganglion_config::internal::dials_private(config) {
+        p2p::internal::start_dialing_private(network).await
+    } else {
+        p2p::start(network).await
+    }
+}
+
 pub(super) fn workers(
     config: &Config,
     manifest: &Manifest,

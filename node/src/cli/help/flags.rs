@@ -7,7 +7,7 @@ type Row = (&'static str, &'static str);
 
 /// Headings that replace "Settings". A flag that is not listed stays there.
 const SETTINGS: [Row; 6] = [
-    ("Network", "listen external nat relay bootnode max-connections"),
+    ("Network", "listen external nat relay dial-private bootnode max-connections"),
     (
         "Worker",
         "worker worker-command worker-startup-timeout worker-url worker-api-key-file worker-model \

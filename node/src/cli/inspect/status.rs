@@ -6,6 +6,7 @@ use clap::Args;
 use ganglion_api::condition::{NoticeLevel, StatusReport};
 use ganglion_base::text;
 use ganglion_services::condition::missing_text;
+use ganglion_services::internal::{reached_text, unreachable_text};
 use serde_json::json;
 
 use crate::api::rounds::RoundsWithScores;
@@ -208,6 +209,12 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
         line("score", super::rounds::score_line(latest));
     }
     line("peers", format!("{} connected", status.peers));
+    if let Some(reached) = reached_text(report) {
+        line("reached", reached);
+    }
+    if let Some(peers) = unreachable_text(report) {
+        line("no route", format!("to {peers}: offline, or cut off by the network"));
+    }
     line("stake", stake(report));
     if let Some(presence) = report.presence.as_ref().filter(|presence| !presence.missing.is_empty())
     {
@@ -219,10 +226,11 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
         let cuts = if cuts.is_empty() { "the stored proof is damaged".into() } else { cuts };
         line("FORKED", format!("epoch {} has two certified cuts: {cuts}", fork.epoch));
     }
-    for address in &status.listen {
+    // Link-local addresses are never advertised, and a container host has hundreds.
+    for address in status.listen.iter().filter(|address| !address.starts_with("/ip6/fe80:")) {
         line("listening", address.clone());
     }
-    if status.is_hidden() {
+    if status.is_hidden() && report.network.is_none() {
         line("hidden", "the node is behind NAT and has no relay yet".into());
     }
     for (label, finding) in findings(report, ready) {

@@ -127,11 +127,13 @@ area! { DOCTOR "Doctor findings"
     EXTERNAL_PRIVATE "external-private" "The advertised address is not public."
         "Give the address at which other nodes can reach this machine.";
     NAT "nat" "The machine has only a private network address."
-        "Forward the port on the router, and advertise the public address: --external /ip4/PUBLIC/tcp/7800. \
-         Otherwise public nodes of the subnet may act as relays: `ganglion status` then shows an address with \
-         /p2p-circuit.";
+        "This needs no setting. For faster transfers, open or forward the node's port. If its outside number \
+         differs, advertise it: --external /ip4/PUBLIC/tcp/PORT. `ganglion status` shows how peers reach the node.";
     HIDDEN "hidden" "Peers cannot connect to the node, and it has no relay."
-        "Forward a port and set `external`, or enable relaying on a public node of the subnet.";
+        "Open or forward the node's port, or enable relaying on a public node of the subnet.";
+    PEERS_UNREACHABLE "peers-unreachable" "The node cannot connect to validators whose tasks it should answer."
+        "If `ganglion status` lists them as missing, they are offline. Otherwise open or forward this node's port, \
+         and allow its outbound connections.";
     PORT_TAKEN "port-taken"
         "Another process listens on one of this node's addresses, or two settings use the same port."
         "Stop the process that listens there, or set another address with --listen.";

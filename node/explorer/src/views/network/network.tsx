@@ -22,15 +22,21 @@ import "./network.css";
 import { PeersCard } from "./peers.tsx";
 import { SeatsCard } from "./seats.tsx";
 
-function reachability({ reach, listen }: Status): [Tone, string, string] {
-  if (reach === "public") return ["ok", "Public", "Other nodes can connect to this one directly."];
+function reachability({ reach, listen, network }: Status): [Tone, string, string] {
+  const hasRelay = listen.some((address) => address.includes("/p2p-circuit"));
+  if (reach === "public") {
+    const fallback = hasRelay ? " Those that cannot use a relay." : "";
+    return ["ok", "Public", `Other nodes can connect to this one directly.${fallback}`];
+  }
+  if (reach !== "behind_nat" && network?.relays)
+    return ["warn", "Through a relay", "No peer has confirmed a public address yet."];
   if (reach !== "behind_nat")
     return [
       "neutral",
       "Not determined",
       "No peer has confirmed a public address yet. This is normal on a local network.",
     ];
-  return listen.some((address) => address.includes("/p2p-circuit"))
+  return hasRelay
     ? [
         "warn",
         "Through a relay",
@@ -66,8 +72,22 @@ function Headline({ peers }: { peers: Peer[] }) {
   );
 }
 
+function Addresses({ all }: { all: string[] }) {
+  return (
+    <>
+      {all.map((address) => (
+        <div key={address}>
+          <Hash value={address} what="address" full />
+        </div>
+      ))}
+    </>
+  );
+}
+
 function ThisNode() {
   const status = useStatus();
+  const { confirmed = [], unreachable = [] } = status.network ?? {};
+  const listen = status.listen.filter((address) => !address.startsWith("/ip6/fe80:"));
   const [tone, reach, meaning] = reachability(status);
   return (
     <Card title="This node">
@@ -75,6 +95,24 @@ function ThisNode() {
         <Fact label="Reachability" hint={meaning}>
           <Badge tone={tone}>{reach}</Badge>
         </Fact>
+        {confirmed.length > 0 && (
+          <Fact label="Confirmed addresses" hint="Peers have connected to this node here.">
+            <Addresses all={confirmed} />
+          </Fact>
+        )}
+        {unreachable.length > 0 && (
+          <Fact
+            label="No route to"
+            hint="This node cannot exchange large tasks with them. They are offline, or cut off by the network."
+          >
+            {unreachable.map(({ uid, role }) => (
+              <div class="row" key={uid}>
+                <RoleBadge role={role} />
+                <UidLink uid={uid} />
+              </div>
+            ))}
+          </Fact>
+        )}
         <Fact label="Role">
           <div class="row">
             <RoleBadge role={status.role} />
@@ -87,15 +125,7 @@ function ThisNode() {
         <Fact label="Peer id">
           <Hash value={status.peer_id} what="peer id" full />
         </Fact>
-        <Fact label="Addresses">
-          {status.listen.length === 0
-            ? "None"
-            : status.listen.map((address) => (
-                <div key={address}>
-                  <Hash value={address} what="address" full />
-                </div>
-              ))}
-        </Fact>
+        <Fact label="Addresses">{listen.length === 0 ? "None" : <Addresses all={listen} />}</Fact>
       </Facts>
     </Card>
   );

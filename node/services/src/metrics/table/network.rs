@@ -66,6 +66,17 @@ pub(super) const NETWORK: Section = Section {
         )
         .by(&[words("state", &["unknown", "public", "behind_nat"])]),
         gauge(
+            "ganglion_p2p_confirmed_addresses",
+            Unit::Of("addresses"),
+            "Public addresses at which peers have dialed this node back",
+        ),
+        gauge(
+            "ganglion_unreachable_participants",
+            Unit::Of("participants"),
+            "Participants with which this node should exchange tasks, but cannot connect",
+        )
+        .by(&[words("role", &["validator", "miner"])]),
+        gauge(
             "ganglion_p2p_relay_slots",
             Unit::Of("slots"),
             "Relays through which this node is reachable, at most 2",
@@ -73,12 +84,12 @@ pub(super) const NETWORK: Section = Section {
         gauge(
             "ganglion_p2p_relay_slots_served",
             Unit::Of("slots"),
-            "Peers that use this node as their relay, at most 64",
+            "Peers that use this node as their relay, at most 512",
         ),
         gauge(
             "ganglion_p2p_relay_circuits",
             Unit::Of("circuits"),
-            "Connections that this node relays between peers, at most 24",
+            "Connections that this node relays between peers, at most 128",
         ),
         counter(
             "ganglion_p2p_relay_requests_total",
