@@ -14,6 +14,7 @@ use crate::config::{Nat, ValidatedConfig};
 use crate::gate::Gate;
 use crate::libp2p_metrics::MetricsBuilder;
 use crate::panic_guard::PanicGuard;
+use crate::slots::MANY_SLOTS;
 use crate::subnet_filter::SubnetFilter;
 use crate::topics::{self, Topics};
 use crate::{calls, gossip, nat, request};
@@ -99,7 +100,10 @@ pub(crate) fn build(
     let (subnet, peer) = (&validated.config.subnet, keypair.public().to_peer_id());
     let limits = connection_limits(validated.config.max_peers);
     let identity = identify::Config::new(topics::identity_protocol(subnet), keypair.public())
-        .with_agent_version(format!("ganglion/{} {AGENT_FEATURES}", env!("CARGO_PKG_VERSION")))
+        .with_agent_version(format!(
+            "ganglion/{} {AGENT_FEATURES} {MANY_SLOTS}",
+            env!("CARGO_PKG_VERSION")
+        ))
         // The message has 4 KiB, so it lists only the few addresses of this node's record.
         .with_hide_listen_addrs(true)
         // No address cache is needed, because addresses come from signed peer records.

@@ -31,8 +31,8 @@ struct State {
     bootnodes: Vec<Multiaddr>,
     /// Whether a setting or a private bootnode allows every private address.
     allows_private: bool,
-    /// Whether anything shows that the subnet is on the internet. Until then, a node without
-    /// bootnodes may be the bootnode of a private network.
+    /// Whether anything shows that the subnet is on the internet. Until then, it may
+    /// be a private network whose bootnode is this node, or has a name that does not resolve now.
     has_seen_internet: bool,
     allows_loopback: bool,
     /// The peers that are connected through a relay. Dials to them are hole punches.
@@ -44,7 +44,7 @@ impl DialPolicy {
         let policy = Self(Arc::new(Mutex::new(State {
             bootnodes: validated.bootnodes.iter().map(|(_, address)| address.clone()).collect(),
             allows_private: validated.dials_private,
-            has_seen_internet: !validated.bootnodes.is_empty(),
+            has_seen_internet: false,
             allows_loopback: validated.loopback,
             relayed: HashSet::new(),
         })));
@@ -65,6 +65,7 @@ impl DialPolicy {
 
     /// Takes note of a bootnode's configured or resolved address.
     pub(crate) fn on_bootnode_address(&self, address: &Multiaddr) {
+        self.on_addresses([address]);
         self.state().allows_private |= ip_of(address).is_some_and(|ip| !is_public(ip));
     }
 
@@ -159,6 +160,8 @@ mod tests {
         assert!(dials_foreign(&policy(Some("ip4/127.0.0.1"), false)));
 
         let named = policy(Some("dns/bootnode"), false);
+        assert!(dials_foreign(&named));
+        named.on_bootnode_address(&"/ip4/11.0.0.1/tcp/1".parse().unwrap());
         assert!(!dials_foreign(&named));
         named.on_bootnode_address(&"/ip4/10.96.0.7/tcp/1".parse().unwrap());
         assert!(dials_foreign(&named));

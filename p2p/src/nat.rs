@@ -212,8 +212,8 @@ impl Service {
     /// port from behind a router that several nodes share.
     fn upgrade_circuits(&mut self, now: Instant) {
         let due = self.peers.connected().filter(|(_, _, connected)| connected.is_upgrade_due(now));
-        let mut due: Vec<(u32, bool, PeerId)> = due
-            .map(|(id, _, connected)| (connected.upgrades, !self.peers.is_partner(id), *id))
+        let mut due: Vec<(usize, bool, PeerId)> = due
+            .map(|(id, _, connected)| (connected.upgrades.len(), !self.peers.is_partner(id), *id))
             .collect();
         due.sort_unstable();
         for (_, _, id) in due.into_iter().take(UPGRADES_PER_SECOND) {
@@ -223,8 +223,7 @@ impl Service {
             let Some(connected) = peer.connected.as_mut() else { continue };
             let options = DialOpts::peer_id(id).condition(PeerCondition::Always);
             let options = options.addresses(addresses).allocate_new_port().build();
-            connected.upgrades += 1;
-            connected.last_upgrade = Some(options.connection_id());
+            connected.upgrades.push(options.connection_id());
             if let Err(error) = self.swarm.dial(options) {
                 tracing::debug!(peer = %id, %error, "not dialed directly");
             }

@@ -21,6 +21,10 @@ pub const SLOT_WAIT: Duration = Duration::from_secs(30);
 /// Interval at which a node behind NAT that has no slot dials a bootnode or a former relay.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(5);
 
+/// The word in the agent string of nodes whose relays have a slot for every peer. Release 0.3.0 has
+/// 64, which nodes behind NAT need, and a slot cannot be returned.
+pub(crate) const MANY_SLOTS: &str = "+slots";
+
 /// A requested or accepted reservation at a relay.
 #[derive(Debug)]
 struct Slot {
@@ -84,17 +88,21 @@ fn relay_bases(peer: &Peer) -> Vec<Multiaddr> {
 
 impl Service {
     /// Returns the addresses of a peer that can give this node a slot. A node that is not known to
-    /// be behind NAT takes only relays on the internet.
+    /// be behind NAT takes only relays on the internet, and none with few slots.
     fn usable_bases(&self, relay: &PeerId) -> Vec<Multiaddr> {
         let bases = self.peers.get(relay).map(relay_bases).unwrap_or_default();
-        let is_usable = self.nat.reach() == Reach::Behind || self.is_on_internet(relay);
+        let is_usable = self.nat.reach() == Reach::Behind || self.has_spare_slots(relay);
         if is_usable { bases } else { Vec::new() }
     }
 
-    /// Returns whether a connected peer sees this node at a public address.
-    fn is_on_internet(&self, id: &PeerId) -> bool {
+    /// Returns whether a relay announces many slots, and sees this node at a public address.
+    fn has_spare_slots(&self, id: &PeerId) -> bool {
         let connected = self.peers.get(id).and_then(|peer| peer.connected.as_ref());
-        connected.is_some_and(|connected| connected.links().any(|link| link.observed.is_some()))
+        connected.is_some_and(|connected| {
+            let mut words = connected.agent.iter().flat_map(|agent| agent.split(' '));
+            words.any(|word| word == MANY_SLOTS)
+                && connected.links().any(|link| link.observed.is_some())
+        })
     }
 
     /// Requests missing reservations and gives up useless ones. Runs once per second.
@@ -127,8 +135,17 @@ impl Service {
         self.swarm.remove_listener(listener);
     }
 
-    /// Requests a reservation from the nearest relay. Relays in both IP families go first, because
-    /// only they connect a host without IPv4 to one without IPv6.
+    /// Ranks a relay, lowest first. Its addresses are only its claim unless this node dialed it or it
+    /// is known. Only a relay in both IP families connects a host without IPv4 to one without IPv6.
+    fn rank(&self, relay: &PeerId, bases: &[Multiaddr]) -> (bool, bool) {
+        let is_proven = self.peers.get(relay).is_some_and(|peer| {
+            peer.bootnode || peer.connected.as_ref().is_some_and(|all| all.dialed().is_some())
+        });
+        (!is_proven && !self.preferred.contains(relay), bases.len() == 1)
+    }
+
+    /// Requests a reservation from the best relay, and the nearest among equals. One that is better
+    /// than both present ones replaces one of them.
     fn request_slot(&mut self, now: Instant) {
         let candidates = self.peers.connected().filter(|(id, _, connected)| {
             connected.relays && !self.slots.is_at(id) && !self.slots.refused.contains_key(id)
@@ -136,13 +153,14 @@ impl Service {
         let best = candidates
             .map(|(id, _, connected)| (*id, self.usable_bases(id), connected.rtt))
             .filter(|(_, bases, _)| !bases.is_empty())
-            .min_by_key(|(_, bases, rtt)| (bases.len() == 1, rtt.unwrap_or(Duration::MAX)));
+            .min_by_key(|(id, bases, rtt)| (self.rank(id, bases), rtt.unwrap_or(Duration::MAX)));
         let Some((relay, bases, _)) = best else { return };
         if self.slots.held.len() >= SLOTS_MAX {
-            let is_single = |slot: &Slot| slot.accepted && slot.bases.len() == 1;
-            let is_upgrade = bases.len() > 1 && self.slots.held.values().all(is_single);
-            if let Some(listener) = self.slots.held.keys().next().copied()
-                && is_upgrade
+            let rank = self.rank(&relay, &bases);
+            let is_worse =
+                |slot: &Slot| slot.accepted && self.rank(&slot.relay, &slot.bases) > rank;
+            if self.slots.held.values().all(is_worse)
+                && let Some(listener) = self.slots.held.keys().next().copied()
             {
                 self.release_slot(listener);
             }

@@ -100,9 +100,9 @@ pub(crate) struct Connected {
     pub(super) topics: u8,
     /// Whether the peer announces that it is connected to the whole committee.
     pub(crate) is_direct: bool,
-    /// The number of dials that tried to replace a circuit with a direct connection.
-    pub(crate) upgrades: u32,
-    pub(crate) last_upgrade: Option<ConnectionId>,
+    /// The dials that tried to replace a circuit with a direct connection. Each doubles the wait
+    /// for the next, which bounds their number.
+    pub(crate) upgrades: Vec<ConnectionId>,
 }
 
 impl Connected {
@@ -119,8 +119,7 @@ impl Connected {
             last_transfer: None,
             topics: 0,
             is_direct: false,
-            upgrades: 0,
-            last_upgrade: None,
+            upgrades: Vec::new(),
         }
     }
 
@@ -148,7 +147,8 @@ impl Connected {
     /// Returns whether to try replacing a circuit with a direct connection. Attempts become rarer
     /// as the circuit ages.
     pub(crate) fn is_upgrade_due(&self, now: Instant) -> bool {
-        let wait = HOLE_PUNCH_TIME.saturating_mul(2_u32.saturating_pow(self.upgrades));
+        let attempts = u32::try_from(self.upgrades.len()).unwrap_or(u32::MAX);
+        let wait = HOLE_PUNCH_TIME.saturating_mul(2_u32.saturating_pow(attempts));
         self.transport() == TransportKind::Relay
             && now.saturating_duration_since(self.since) >= wait
     }
@@ -360,7 +360,7 @@ mod tests {
         let mut connected = Connected::new(Direction::Inbound, now);
         connected.add(link(TransportKind::Relay));
         assert!(!connected.is_upgrade_due(now) && connected.is_upgrade_due(now + HOLE_PUNCH_TIME));
-        connected.upgrades = 2;
+        connected.upgrades = vec![ConnectionId::new_unchecked(2); 2];
         assert!(!connected.is_upgrade_due(now + 3 * HOLE_PUNCH_TIME));
         assert!(connected.is_upgrade_due(now + 4 * HOLE_PUNCH_TIME));
         connected.add(link(TransportKind::Tcp));

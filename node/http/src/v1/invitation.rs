@@ -63,7 +63,7 @@ fn addresses(app: &App) -> Vec<PeerAddress> {
         let address = dialable(&peer.addresses, &peer.hotkey).into_iter().next()?;
         Some((address, stake(&peer.hotkey).is_some()))
     });
-    choose(dialable(&own, &now.hotkey), peers.collect())
+    choose(dialable(&own, &now.hotkey), peers.collect(), network.reach() == "behind_nat")
 }
 
 /// Returns a peer's directly dialable addresses, widest scope first.
@@ -82,7 +82,11 @@ fn dialable(addresses: &[String], hotkey: &Hotkey) -> Vec<PeerAddress> {
 /// Selects this node's best addresses, then those of `peers`, whose flag marks committee members.
 /// Anyone can become a peer, so a non-member is included only if its scope is wider than this
 /// node's.
-fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec<PeerAddress> {
+fn choose(
+    mut own: Vec<PeerAddress>,
+    mut peers: Vec<(PeerAddress, bool)>,
+    is_behind_nat: bool,
+) -> Vec<PeerAddress> {
     let best = own.first().map(PeerAddress::scope);
     // A new node may have only IPv4 or only IPv6, so include the best address of each.
     let is_ipv6 = |address: &PeerAddress| address.as_str().starts_with("/ip6/");
@@ -102,12 +106,16 @@ fn choose(mut own: Vec<PeerAddress>, mut peers: Vec<(PeerAddress, bool)>) -> Vec
         Some(address.scope()) > best || (*is_member && Some(address.scope()) == best)
     });
     peers.sort_by_key(|(address, _)| Reverse(address.scope()));
+    let is_public_ipv4 =
+        |address: &PeerAddress| address.scope() == Scope::Public && !is_ipv6(address);
+    let is_on_internet = is_behind_nat || own.iter().any(is_public_ipv4);
     let mut all: Vec<_> = own.into_iter().chain(peers.into_iter().map(|peer| peer.0)).collect();
     if all.iter().any(|address| address.scope() > Scope::Loopback) {
         all.retain(|address| address.scope() > Scope::Loopback);
     }
-    // A private bootnode makes a new node dial private addresses all over the subnet.
-    if all.iter().any(|address| address.scope() == Scope::Public && !is_ipv6(address)) {
+    // A private bootnode makes a new node dial private addresses all over the subnet. A peer's
+    // public address alone proves nothing: its port may be closed.
+    if is_on_internet && all.iter().any(is_public_ipv4) {
         all.retain(|address| address.scope() == Scope::Public);
     }
     all.truncate(ADDRESSES);
@@ -131,6 +139,10 @@ mod tests {
     use super::*;
 
     fn chosen(own: &[&str], peers: &[(&str, bool)]) -> Vec<String> {
+        chosen_behind(own, peers, false)
+    }
+
+    fn chosen_behind(own: &[&str], peers: &[(&str, bool)], is_behind_nat: bool) -> Vec<String> {
         let hotkey = KeyPair::from_seed(&[1; 32]).hotkey();
         let at = |hosts: &[&str]| {
             let addresses: Vec<_> = hosts
@@ -141,18 +153,20 @@ mod tests {
         };
         let peers = peers.iter().map(|(host, is_member)| (at(&[host]).remove(0), *is_member));
         let host = |address: PeerAddress| address.as_str().split('/').nth(2).unwrap().to_owned();
-        choose(at(own), peers.collect()).into_iter().map(host).collect()
+        choose(at(own), peers.collect(), is_behind_nat).into_iter().map(host).collect()
     }
 
     #[test]
     fn selects_the_addresses_with_the_widest_scope() {
         let peers = [("10.0.0.2", true), ("203.0.113.2", true), ("203.0.113.3", false)];
         assert_eq!(chosen(&["127.0.0.1", "203.0.113.1"], &peers), ["203.0.113.1", "203.0.113.2"]);
-        assert_eq!(chosen(&["127.0.0.1"], &peers), ["203.0.113.2", "203.0.113.3"]);
+        assert_eq!(chosen(&["127.0.0.1"], &peers), ["203.0.113.2", "203.0.113.3", "10.0.0.2"]);
         assert_eq!(chosen(&["10.0.0.1"], &[("10.0.0.2", true); 9]).len(), ADDRESSES);
         let home = ["fe80::1", "2001:db8::1", "2001:db8::2", "10.0.0.1"];
-        assert_eq!(chosen(&home, &peers[2..]), ["2001:db8::1", "203.0.113.3"]);
-        assert_eq!(chosen(&home, &[]), ["2001:db8::1", "10.0.0.1"]);
+        assert_eq!(chosen(&home, &peers[2..]), ["2001:db8::1", "10.0.0.1", "203.0.113.3"]);
+        assert_eq!(chosen_behind(&home, &peers[2..], true), ["2001:db8::1", "203.0.113.3"]);
+        assert_eq!(chosen(&["2001:db8::1", "203.0.113.1", "10.0.0.1"], &peers[..1]).len(), 2);
+        assert_eq!(chosen_behind(&home, &[], true), ["2001:db8::1", "10.0.0.1"]);
         assert_eq!(chosen(&["127.0.0.1"], &[]), ["127.0.0.1"]);
     }
 }

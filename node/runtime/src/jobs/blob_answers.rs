@@ -58,13 +58,19 @@ impl JobContext {
     ) -> Vec<Answer> {
         let mut bytes_left = fetching.bytes;
         let mut answers = Vec::with_capacity(tasks);
-        let reader =
-            BatchReader::new(&response.outputs, response.hotkey, &self.network, fetching.deadline);
+        let offers: Vec<_> = (0..tasks).map(|at| offered(response, at, &mut bytes_left)).collect();
+        // A group must not bring the blobs that exceed the miner's budget.
+        let accepted: Vec<Payload> = offers
+            .iter()
+            .map(|offer| match offer {
+                Ok(Payload::Inline(_)) | Err(_) => Payload::EMPTY,
+                Ok(reference) => (*reference).clone(),
+            })
+            .collect();
+        let reader = BatchReader::new(&accepted, response.hotkey, &self.network, fetching.deadline);
         while answers.len() < tasks {
             let some = answers.len()..tasks.min(answers.len() + fetching.each);
-            let some = some.map(|at| {
-                self.answer(response, &reader, at, offered(response, at, &mut bytes_left), fetching)
-            });
+            let some = some.map(|at| self.answer(response, &reader, at, offers[at], fetching));
             answers.extend(join_all(some).await);
         }
         answers

@@ -19,6 +19,8 @@ const LIMIT_DIVISOR: u32 = 10;
 const SLOWNESS: u32 = 8;
 /// Maximum length of a bar, in epochs.
 const BAR_MAX: u64 = 255;
+/// Epochs after a bar's end from which the next one is short again.
+const FORGOTTEN_AFTER: u64 = 1_024;
 
 /// What a validator remembers about stalls between rounds.
 #[derive(Debug, Default)]
@@ -47,6 +49,9 @@ impl Stalls {
     /// Bars a miner for 1, 3, 7 and up to [`BAR_MAX`] epochs after `epoch`.
     fn bar(&mut self, miner: Hotkey, epoch: u64) {
         let bar = self.bars.entry(miner).or_default();
+        if epoch > bar.last_epoch + FORGOTTEN_AFTER {
+            bar.epochs = 0;
+        }
         bar.epochs = (2 * bar.epochs + 1).min(BAR_MAX);
         bar.last_epoch = epoch + bar.epochs;
     }
@@ -126,7 +131,13 @@ impl Scoring<'_> {
             match self.assess(task, &[miner], Some(limit)).await {
                 Ok(((scored, ..), time)) => {
                     let has_score = scored.scores.iter().flatten().any(|score| *score > 0);
-                    has_quick_answer |= has_score && time <= limit / SLOWNESS;
+                    // A worker that sets its own weights may score an answer only later.
+                    let is_pending = self.context.weigher().is_some()
+                        && self.responses[miner]
+                            .outputs
+                            .get(task)
+                            .is_some_and(|all| !all.is_empty());
+                    has_quick_answer |= (has_score || is_pending) && time <= limit / SLOWNESS;
                 }
                 Err(ScoreError::Stalled) => suspects.push(miner),
                 Err(_) => {}
@@ -213,6 +224,8 @@ mod tests {
             assert!(stalls.is_barred(&hotkey(1), 10 + epochs));
             assert!(!stalls.is_barred(&hotkey(1), 11 + epochs));
         }
+        stalls.bar(hotkey(1), 2_000);
+        assert!(!stalls.is_barred(&hotkey(1), 2_002));
         stalls.end_round(&Tally::default(), |_| false);
         assert!(!stalls.is_barred(&hotkey(1), 10));
     }
