@@ -70,6 +70,7 @@ const LAYERS: &[Layer] = &[
             "ed25519-dalek",
             "fastrand",
             "futures",
+            "if-addrs",
             "libp2p",
             "metrics",
             "prometheus-client",

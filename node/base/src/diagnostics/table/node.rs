@@ -127,10 +127,10 @@ area! { DOCTOR "Doctor findings"
     EXTERNAL_PRIVATE "external-private" "The advertised address is not public."
         "Give the address at which other nodes can reach this machine.";
     NAT "nat" "The machine has only a private network address."
-        "This needs no setting. For faster transfers, open or forward the node's port. If its outside number \
+        "Forward or open the node's port for faster transfers; it also works without. If the outside number \
          differs, advertise it: --external /ip4/PUBLIC/tcp/PORT. `ganglion status` shows how peers reach the node.";
     HIDDEN "hidden" "Peers cannot connect to the node, and it has no relay."
-        "Open or forward the node's port, or enable relaying on a public node of the subnet.";
+        "Forward or open the node's port, or enable relaying on a public node of the subnet.";
     PEERS_UNREACHABLE "peers-unreachable" "The node cannot connect to validators whose tasks it should answer."
         "If `ganglion status` lists them as missing, they are offline. Otherwise open or forward this node's port, \
          and allow its outbound connections.";
