@@ -129,7 +129,8 @@ pub(crate) fn build(
             ),
             false,
         ),
-        relay: SubnetFilter::new(relay::Behaviour::new(peer, relay_config), false),
+        relay: SubnetFilter::new(relay::Behaviour::new(peer, relay_config), false)
+            .without_circuits(),
         // A malicious relay's response can make libp2p's relay client panic.
         circuits: PanicGuard(circuits),
         dcutr: SubnetFilter::new(dcutr::Behaviour::new(peer), true),

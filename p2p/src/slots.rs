@@ -25,6 +25,17 @@ const SEARCH_INTERVAL: Duration = Duration::from_secs(5);
 /// 64, which nodes behind NAT need, and a slot cannot be returned.
 pub(crate) const MANY_SLOTS: &str = "+slots";
 
+/// How far a relay can be relied on, best first. A stranger can grant slots and refuse circuits.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Standing {
+    /// A bootnode or a committee member.
+    Trusted,
+    /// This node has reached it at one of its addresses.
+    Dialed,
+    /// Its addresses are only its claim.
+    Claimed,
+}
+
 /// A requested or accepted reservation at a relay.
 #[derive(Debug)]
 struct Slot {
@@ -135,13 +146,19 @@ impl Service {
         self.swarm.remove_listener(listener);
     }
 
-    /// Ranks a relay, lowest first. Its addresses are only its claim unless this node dialed it or it
-    /// is known. Only a relay in both IP families connects a host without IPv4 to one without IPv6.
-    fn rank(&self, relay: &PeerId, bases: &[Multiaddr]) -> (bool, bool) {
-        let is_proven = self.peers.get(relay).is_some_and(|peer| {
-            peer.bootnode || peer.connected.as_ref().is_some_and(|all| all.dialed().is_some())
-        });
-        (!is_proven && !self.preferred.contains(relay), bases.len() == 1)
+    /// Ranks a relay, lowest first.
+    fn rank(&self, relay: &PeerId, bases: &[Multiaddr]) -> (Standing, bool) {
+        let peer = self.peers.get(relay);
+        let connected = peer.and_then(|peer| peer.connected.as_ref());
+        let standing = if self.preferred.contains(relay) || peer.is_some_and(|peer| peer.bootnode) {
+            Standing::Trusted
+        } else if connected.is_some_and(|connected| connected.dialed().is_some()) {
+            Standing::Dialed
+        } else {
+            Standing::Claimed
+        };
+        // Only a relay in both IP families connects a host without IPv4 to one without IPv6.
+        (standing, bases.len() == 1)
     }
 
     /// Requests a reservation from the best relay, and the nearest among equals. One that is better

@@ -26,6 +26,8 @@ pub(crate) struct SubnetFilter<B: NetworkBehaviour> {
     /// Whether addresses pass the filter whose number or content others control: observed and
     /// listen addresses, and confirmations of external addresses.
     pass_candidates: bool,
+    /// Whether the behaviour is told of connections through a relay.
+    pass_circuits: bool,
     members: HashSet<PeerId>,
     /// Buffered events of unidentified peers, bounded by the connection limit.
     buffered: HashMap<ConnectionId, (PeerId, Vec<THandlerOutEvent<B>>)>,
@@ -33,7 +35,19 @@ pub(crate) struct SubnetFilter<B: NetworkBehaviour> {
 
 impl<B: NetworkBehaviour> SubnetFilter<B> {
     pub(crate) fn new(inner: B, pass_candidates: bool) -> Self {
-        Self { inner, pass_candidates, members: HashSet::new(), buffered: HashMap::new() }
+        Self {
+            inner,
+            pass_candidates,
+            pass_circuits: true,
+            members: HashSet::new(),
+            buffered: HashMap::new(),
+        }
+    }
+
+    /// Hides connections through a relay. libp2p's relay sends a change of its status to every
+    /// connection that it knows, and the task of a relayed one then panics.
+    pub(crate) fn without_circuits(self) -> Self {
+        Self { pass_circuits: false, ..self }
     }
 
     pub(crate) fn inner_mut(&mut self) -> &mut B {
@@ -110,6 +124,11 @@ impl<B: NetworkBehaviour> NetworkBehaviour for SubnetFilter<B> {
                     self.members.remove(&closed.peer_id);
                 }
             }
+            FromSwarm::ConnectionEstablished(established)
+                if established.endpoint.is_relayed() && !self.pass_circuits =>
+            {
+                return;
+            }
             _ => {}
         }
         self.inner.on_swarm_event(event);
@@ -147,12 +166,12 @@ mod tests {
 
     use futures::task::noop_waker;
     use libp2p::core::ConnectedPoint;
-    use libp2p::ping;
-    use libp2p::swarm::behaviour::ConnectionClosed;
+    use libp2p::swarm::behaviour::{ConnectionClosed, ConnectionEstablished};
+    use libp2p::{ping, relay};
 
     use super::*;
 
-    fn events(filter: &mut SubnetFilter<ping::Behaviour>) -> usize {
+    fn events(filter: &mut SubnetFilter<impl NetworkBehaviour>) -> usize {
         let waker = noop_waker();
         let mut cx = Context::from_waker(&waker);
         std::iter::from_fn(|| filter.poll(&mut cx).is_ready().then_some(())).count()
@@ -174,6 +193,29 @@ mod tests {
             cause: None,
             remaining_established: 0,
         }));
+    }
+
+    #[test]
+    fn a_change_of_the_relays_status_reaches_only_direct_connections() {
+        let relay = relay::Behaviour::new(PeerId::random(), relay::Config::default());
+        let mut filter = SubnetFilter::new(relay, false).without_circuits();
+        let direct = "/ip4/127.0.0.1/tcp/1".to_owned();
+        let circuit = format!("{direct}/p2p/{}/p2p-circuit", PeerId::random());
+        for (number, address) in [direct, circuit].into_iter().enumerate() {
+            let endpoint = ConnectedPoint::Listener {
+                local_addr: address.parse().unwrap(),
+                send_back_addr: Multiaddr::empty(),
+            };
+            filter.on_swarm_event(FromSwarm::ConnectionEstablished(ConnectionEstablished {
+                peer_id: PeerId::random(),
+                connection_id: ConnectionId::new_unchecked(number),
+                endpoint: &endpoint,
+                failed_addresses: &[],
+                other_established: 0,
+            }));
+        }
+        filter.inner_mut().set_status(Some(relay::Status::Enable));
+        assert_eq!(events(&mut filter), 1);
     }
 
     #[test]

@@ -57,6 +57,11 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
         report.failure(format!("{error:#}"));
     }
     checks::leaks(&subnet.nodes, &mut report)?;
+    for node in &subnet.nodes {
+        if let Some(line) = node.first_panic() {
+            report.failure(format!("{}: {line}", node.name));
+        }
+    }
     drop(subnet);
     Ok(report.end(None, &mut cluster))
 }

@@ -104,6 +104,12 @@ impl Node {
         Ok(())
     }
 
+    /// Returns the log's first line about a panic. A task can panic while its process goes on.
+    pub(super) fn first_panic(&self) -> Option<String> {
+        let log = std::fs::read_to_string(self.log()).ok()?;
+        log.lines().find(|line| line.contains("panicked at")).map(str::to_owned)
+    }
+
     fn log(&self) -> PathBuf {
         Path::with_extension(&self.home, "log")
     }

@@ -108,7 +108,11 @@ fn choose(
     peers.sort_by_key(|(address, _)| Reverse(address.scope()));
     let is_public_ipv4 =
         |address: &PeerAddress| address.scope() == Scope::Public && !is_ipv6(address);
-    let is_on_internet = is_behind_nat || own.iter().any(is_public_ipv4);
+    // One peer's word can put this node behind NAT, which must not remove the only members.
+    let members = || peers.iter().filter(|(_, is_member)| *is_member).map(|peer| &peer.0);
+    let has_only_private_members = members().next().is_some() && !members().any(is_public_ipv4);
+    let is_on_internet =
+        (is_behind_nat && !has_only_private_members) || own.iter().any(is_public_ipv4);
     let mut all: Vec<_> = own.into_iter().chain(peers.into_iter().map(|peer| peer.0)).collect();
     if all.iter().any(|address| address.scope() > Scope::Loopback) {
         all.retain(|address| address.scope() > Scope::Loopback);
@@ -167,6 +171,8 @@ mod tests {
         assert_eq!(chosen_behind(&home, &peers[2..], true), ["2001:db8::1", "203.0.113.3"]);
         assert_eq!(chosen(&["2001:db8::1", "203.0.113.1", "10.0.0.1"], &peers[..1]).len(), 2);
         assert_eq!(chosen_behind(&home, &[], true), ["2001:db8::1", "10.0.0.1"]);
+        let vpn = chosen_behind(&["10.0.0.1"], &[peers[0], peers[2]], true);
+        assert_eq!(vpn, ["10.0.0.1", "203.0.113.3", "10.0.0.2"]);
         assert_eq!(chosen(&["127.0.0.1"], &[]), ["127.0.0.1"]);
     }
 }
