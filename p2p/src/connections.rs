@@ -16,7 +16,7 @@ use crate::service::Service;
 use crate::transport::wrong_peer;
 
 /// Age at which no dial from before a connection can still succeed.
-const SETTLED_AFTER: Duration = Duration::from_secs(12);
+pub(crate) const SETTLED_AFTER: Duration = Duration::from_secs(12);
 
 impl Service {
     pub(crate) fn on_established(

@@ -19,12 +19,13 @@ use crate::behaviour::SPARE_CONNECTIONS;
 use crate::bucket::Bucket;
 use crate::circuit::{is_circuit, relay_of};
 use crate::config::ip_of;
+use crate::connections::SETTLED_AFTER;
 use crate::identity;
 use crate::partners::{PARTNER_PEERS_MAX, Partners};
 use crate::scope::is_public;
 
 /// Maximum number of connections to one peer: two from simultaneous dials, possibly relayed, plus a
-/// direct connection or a dial-back.
+/// direct connection or a dial-back. One more is admitted to replace old ones.
 pub const CONNECTIONS_PER_PEER: usize = 3;
 /// Maximum number of connections from one public address. It allows a site behind one router,
 /// but limits an attacker with many keys.
@@ -103,6 +104,16 @@ fn host_prefix(ip: IpAddr) -> IpAddr {
 struct ConnectedPeer {
     connections: usize,
     redials: Bucket,
+    last_established: Instant,
+}
+
+impl ConnectedPeer {
+    /// Returns whether the peer is at its limit. One that has changed its address must get past
+    /// its dead connections.
+    fn is_full(&self, now: Instant) -> bool {
+        let is_settled = now.saturating_duration_since(self.last_established) >= SETTLED_AFTER;
+        self.connections >= CONNECTIONS_PER_PEER + usize::from(is_settled)
+    }
 }
 
 /// A behaviour that admits or denies connections and sends no messages.
@@ -209,11 +220,7 @@ impl Gate {
         if self.is_banned(peer, now) {
             return Err(Refusal::Banned);
         }
-        if self
-            .connected
-            .get(peer)
-            .is_some_and(|connected| connected.connections >= CONNECTIONS_PER_PEER)
-        {
+        if self.connected.get(peer).is_some_and(|connected| connected.is_full(now)) {
             return Err(Refusal::Peer);
         }
         let Some(origin) = origin.filter(|origin| !self.is_local(*origin)) else { return Ok(()) };
@@ -265,8 +272,10 @@ impl Gate {
 
     fn on_established(&mut self, peer: PeerId, now: Instant) {
         let redials = || Bucket::new(REDIAL_BURST, REDIAL_PER_SECOND, now);
-        let fresh = || ConnectedPeer { connections: 0, redials: redials() };
-        self.connected.entry(peer).or_insert_with(fresh).connections += 1;
+        let fresh = || ConnectedPeer { connections: 0, redials: redials(), last_established: now };
+        let connected = self.connected.entry(peer).or_insert_with(fresh);
+        connected.connections += 1;
+        connected.last_established = now;
     }
 
     fn on_closed(&mut self, peer: &PeerId) {
@@ -381,6 +390,20 @@ mod tests {
 
     fn peer(seed: u8) -> PeerId {
         identity::peer_of(&record(seed).signer).unwrap()
+    }
+
+    #[test]
+    fn a_peer_at_its_limit_may_open_one_replacement() {
+        let now = Instant::now();
+        let later = now + SETTLED_AFTER;
+        let mut gate = Gate::default();
+        for _ in 0..CONNECTIONS_PER_PEER {
+            gate.on_established(peer(1), now);
+        }
+        assert_eq!(gate.check(&peer(1), None, now), Err(Refusal::Peer));
+        assert_eq!(gate.check(&peer(1), None, later), Ok(()));
+        gate.on_established(peer(1), later);
+        assert_eq!(gate.check(&peer(1), None, later + SETTLED_AFTER), Err(Refusal::Peer));
     }
 
     #[test]

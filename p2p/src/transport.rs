@@ -31,6 +31,11 @@ const CONNECT_TIMEOUT: Duration = Duration::from_secs(10);
 /// Timeout for an inbound handshake. It is short because a silent peer occupies a handshake slot
 /// until then.
 const ACCEPT_TIMEOUT: Duration = Duration::from_secs(5);
+/// Time after which the kernel ends a connection whose data is not acknowledged. Pings take up to
+/// 40 s to notice that a router has changed its address, and the socket would then block the ports
+/// that the next hole punch needs.
+#[cfg(target_os = "linux")]
+const UNACKNOWLEDGED_TIMEOUT: Duration = Duration::from_secs(10);
 /// Maximum number of characters kept of a dial error.
 const CAUSE_CHARS: usize = 200;
 
@@ -114,10 +119,10 @@ fn ip_transport(keypair: &Keypair) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io
     let read = counter!(BYTES, "direction" => "in");
     let written = counter!(BYTES, "direction" => "out");
     let tcp = tcp::tokio::Transport::new(tcp::Config::default().nodelay(true))
-        .map(move |stream, _| CountingStream {
-            stream,
-            read: read.clone(),
-            written: written.clone(),
+        .map(move |stream, _| {
+            #[cfg(target_os = "linux")]
+            limit_unacknowledged_time(&stream);
+            CountingStream { stream, read: read.clone(), written: written.clone() }
         })
         .upgrade(Version::V1Lazy)
         .authenticate(noise::Config::new(keypair).map_err(io::Error::other)?)
@@ -136,6 +141,14 @@ fn ip_transport(keypair: &Keypair) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io
         })
     };
     Ok(tcp.boxed())
+}
+
+#[cfg(target_os = "linux")]
+fn limit_unacknowledged_time(stream: &tcp::tokio::TcpStream) {
+    let socket = socket2::SockRef::from(&stream.0);
+    if let Err(error) = socket.set_tcp_user_timeout(Some(UNACKNOWLEDGED_TIMEOUT)) {
+        tracing::debug!(%error, "only pings will notice if this connection dies");
+    }
 }
 
 /// A stream that counts its bytes, encryption and framing included.

@@ -75,6 +75,7 @@ const LAYERS: &[Layer] = &[
             "metrics",
             "prometheus-client",
             "prost",
+            "socket2",
             "thiserror",
             "tokio",
             "tracing",

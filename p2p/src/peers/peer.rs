@@ -85,7 +85,7 @@ impl Link {
 pub(crate) struct Connected {
     /// The direction of the first connection.
     pub(crate) direction: Direction,
-    /// The open connections, at most `CONNECTIONS_PER_PEER`.
+    /// The open connections, at most `CONNECTIONS_PER_PEER` and a replacement.
     links: Vec<Link>,
     /// Whether the peer acts as a circuit relay.
     pub(crate) relays: bool,

@@ -72,11 +72,20 @@ impl Fetcher {
     }
 
     pub(crate) async fn fetch(&self, wanted: Wanted) -> Result<Bundle, FetchError> {
+        self.fetch_starting_by(wanted, wanted.deadline).await
+    }
+
+    /// Like [`Self::fetch`], but gives up unless the first part has arrived by `start`.
+    pub(crate) async fn fetch_starting_by(
+        &self,
+        wanted: Wanted,
+        start: Instant,
+    ) -> Result<Bundle, FetchError> {
         if wanted.size > wanted.allowance {
             return Err(SpoolError::Quota(wanted.allowance).into());
         }
         let slow = &AtomicBool::new(false);
-        let first = self.part(wanted, 0, slow).await?;
+        let first = self.part(Wanted { deadline: start, ..wanted }, 0, slow).await?;
         let index = BundleIndex::from_bytes(&first.index).map_err(|_| FetchError::Mismatch)?;
         if index.digest() != wanted.digest || index.size() as u64 != wanted.size {
             return Err(FetchError::Mismatch);

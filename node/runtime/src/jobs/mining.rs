@@ -161,7 +161,13 @@ impl JobContext {
             let (peer, deadline) = (batch.caller.hotkey, batch.deadline);
             let (limit, allowance) = (worker.payloads().input, self.allowance());
             let wanted = Wanted { peer, digest, size, count, limit, allowance, deadline };
-            batch.bundle = Some(self.fetcher.fetch(wanted).await.map_err(|error| match error {
+            // Waiting for an unreachable validator until the deadline would put the commit, and so
+            // the answers to all others, at the mercy of one lost packet.
+            let schedule = self.schedule();
+            let margin = Duration::from_millis(schedule.commit_deadline - schedule.commit);
+            let left = deadline.saturating_duration_since(Instant::now());
+            let fetch = self.fetcher.fetch_starting_by(wanted, deadline - margin.min(left / 4));
+            batch.bundle = Some(fetch.await.map_err(|error| match error {
                 FetchError::Spool(error) => Failure::Storage(error.to_string()),
                 error => batch.input_failure(&error),
             })?);
