@@ -131,13 +131,7 @@ impl Scoring<'_> {
             match self.assess(task, &[miner], Some(limit)).await {
                 Ok(((scored, ..), time)) => {
                     let has_score = scored.scores.iter().flatten().any(|score| *score > 0);
-                    // A worker that sets its own weights may score an answer only later.
-                    let is_pending = self.context.weigher().is_some()
-                        && self.responses[miner]
-                            .outputs
-                            .get(task)
-                            .is_some_and(|all| !all.is_empty());
-                    has_quick_answer |= (has_score || is_pending) && time <= limit / SLOWNESS;
+                    has_quick_answer |= has_score && time <= limit / SLOWNESS;
                 }
                 Err(ScoreError::Stalled) => suspects.push(miner),
                 Err(_) => {}
