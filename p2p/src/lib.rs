@@ -64,6 +64,7 @@ mod confirmations;
 mod connections;
 mod dial_outcomes;
 mod dial_policy;
+mod dial_timeout;
 mod discovery;
 mod element_limits;
 mod error;

@@ -11,7 +11,7 @@ use futures::{AsyncRead, AsyncWrite, ready};
 use libp2p::core::ConnectedPoint;
 use libp2p::core::muxing::StreamMuxerBox;
 use libp2p::core::transport::Boxed;
-use libp2p::core::transport::timeout::{TransportTimeout, TransportTimeoutError};
+use libp2p::core::transport::timeout::TransportTimeout;
 use libp2p::core::upgrade::Version;
 use libp2p::identity::Keypair;
 use libp2p::multiaddr::Protocol;
@@ -20,6 +20,7 @@ use metrics::{Counter, counter};
 
 use crate::config::ip_of;
 use crate::dial_policy::DialPolicy;
+use crate::dial_timeout::DialTimeout;
 use crate::libp2p_metrics::MetricsBuilder;
 use crate::metrics::BYTES;
 use crate::muxer::Upgrade;
@@ -73,13 +74,7 @@ pub(crate) fn build(
         (peer, StreamMuxerBox::new(Connection::new(muxer)))
     });
     let all = TransportTimeout::with_ingoing_timeout(all, ACCEPT_TIMEOUT);
-    let all =
-        TransportTimeout::with_outgoing_timeout(all, CONNECT_TIMEOUT).map_err(
-            |error| match error {
-                TransportTimeoutError::Timeout => io::ErrorKind::TimedOut.into(),
-                other => io::Error::other(other),
-            },
-        );
+    let all = DialTimeout { inner: all.map_err(io::Error::other), limit: CONNECT_TIMEOUT };
     let all = all.and_then(|output, endpoint| future::ready(check_peer(output, &endpoint)));
     Ok(all.map_err(|error| error.into_inner()).boxed())
 }

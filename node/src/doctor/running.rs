@@ -1,6 +1,7 @@
 //! Checks of a running node, based on the status and readiness that its API reports.
 
 use ganglion_api::condition::{Notice, NoticeLevel, StatusReport};
+use ganglion_p2p::Nat;
 use ganglion_services::internal::{reached_text, unreachable_text};
 
 use super::{Report, Target};
@@ -88,9 +89,16 @@ fn check_status(
     } else if let Some(reached) = reached_text(now) {
         report.note("reached", format!("how peers reach this node: {reached}"));
     }
+    if status.reach == "behind_nat"
+        && target.config.nat == Nat::Auto
+        && let Some(address) = target.config.external.first()
+    {
+        report.warning(Code::NAT, format!("peers cannot dial `external`, which is {address}"));
+    }
     if let Some(peers) = unreachable_text(now) {
-        let message =
-            format!("this node cannot connect to {peers}, so they exchange no large tasks");
+        let message = format!(
+            "this node cannot connect to {peers}, so only tasks and answers that fit in gossip arrive"
+        );
         // Some miners are always offline, which costs a validator nothing.
         if status.role == "miner" {
             report.warning(Code::PEERS_UNREACHABLE, message);
