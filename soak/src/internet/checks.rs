@@ -20,6 +20,9 @@ const RECOVERY: Duration = Duration::from_secs(60);
 const PATIENCE: Duration = Duration::from_secs(120);
 /// The largest difference between two miners' pay, in percent of the higher.
 const PAY_SPREAD: f64 = 5.0;
+/// Epochs between a recovery and the next disturbance, so that each meets a steady subnet. Pay
+/// follows a moving average, in which the losses of several disturbances would add up.
+const CALM_EPOCHS: u64 = 4;
 const POLL: Duration = Duration::from_millis(1_500);
 
 /// Polls until `probe` returns a value.
@@ -63,6 +66,19 @@ impl Watch {
             self.certified.entry(status.epoch).or_insert_with(Instant::now);
         }
         Ok(self.certified.keys().next_back().copied().unwrap_or(0))
+    }
+
+    /// Lets the subnet run undisturbed.
+    pub(super) fn await_calm(&mut self, nodes: &mut [Node]) -> anyhow::Result<()> {
+        let last = self.poll(nodes)? + CALM_EPOCHS;
+        let began = Instant::now();
+        while self.poll(nodes)? < last {
+            if began.elapsed() > PATIENCE {
+                bail!("epoch {last} was not certified in time");
+            }
+            pause(POLL);
+        }
+        Ok(())
     }
 
     /// Waits until every validator has all answers of every miner, in a round that opened after

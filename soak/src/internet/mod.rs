@@ -84,10 +84,12 @@ fn disturb(subnet: &mut Subnet, report: &mut Report, epochs: usize) -> anyhow::R
             "relays restart and are dialed first",
         ),
     ] {
+        watch.await_calm(&mut subnet.nodes)?;
         let began = subnet.restart(&relays, first)?;
         watch.await_answers(&mut subnet.nodes, report, what, began)?;
     }
 
+    watch.await_calm(&mut subnet.nodes)?;
     let began = Instant::now();
     for name in ["home", "shared-1"] {
         hosts::change_address(subnet.node(name)?.site)?;
@@ -99,6 +101,7 @@ fn disturb(subnet: &mut Subnet, report: &mut Report, epochs: usize) -> anyhow::R
         began,
     )?;
 
+    watch.await_calm(&mut subnet.nodes)?;
     let began = Instant::now();
     let invitation = subnet.invitation.clone();
     let node = subnet.node("other-port")?;
