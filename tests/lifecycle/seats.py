@@ -63,7 +63,10 @@ def admission(founders: list[Operator], new: Operator) -> None:
     staked = new.attempt("stake", "8000", *keys)
     expect("too much stake is warned of", "return to the balance" in staked.stderr)
     until("the rest enters", lambda: seat(new, new)["stake_rao"] == 2000 * UNIT - 1)
-    until("it has a seat and no notice", lambda: seat(new, new)["seated"] and not new.notices())
+    until(
+        "it has a seat, and only the notice about its share",
+        lambda: seat(new, new)["seated"] and set(new.notices()) == {"stake_concentrated"},
+    )
     expect("nothing is lost", new.get(f"accounts/{new.coldkey}")["total_rao"] > 8999 * UNIT)
 
 

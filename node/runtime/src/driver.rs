@@ -11,8 +11,9 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, SyncSender, TrySendError, sync_channel};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
+use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_subnet::internal::awaits_guidance;
 use ganglion_subnet::runner::{Runner, Stopped};
@@ -20,6 +21,7 @@ use ganglion_subnet::{Channel, Input, Participant};
 use ganglion_types::{Hotkey, ItemId, proto};
 use tokio::sync::oneshot;
 
+use crate::fair_queue::{FairQueue, Lane};
 use crate::host::NodeHost;
 use crate::returning::PendingJump;
 use crate::signatures::CheckedEpochs;
@@ -159,17 +161,50 @@ impl Driver {
         result.await.map_err(|_| SubmitError::Busy)?.map_err(SubmitError::Refused)
     }
 
-    /// Waits until the driver has processed the messages now in its mailbox, by submitting an empty
+    /// Waits until the driver has processed the inputs now in its mailbox, by submitting an empty
     /// operation and awaiting its rejection. Returns at once if the mailbox is full.
     pub(crate) async fn flush(&self) {
         let _refused = self.submit(Vec::new()).await;
     }
 
-    /// Asks the driver to stop after it has processed the messages already in its mailbox.
+    /// Asks the driver to stop after it has processed the inputs already in its mailbox.
     pub fn stop(&self) {
         // A full mailbox is drained within milliseconds; blocking here is bounded by that.
         let _ = self.mailbox.send(DriverMessage::Stop);
     }
+}
+
+/// Returns the next message, and its lane if it has one. Operations, and all gossip and requests
+/// from outside the committee, wait in `queue` until the mailbox has nothing else.
+fn next_message(
+    mailbox: &Receiver<DriverMessage>,
+    queue: &mut FairQueue<DriverMessage>,
+    state: impl Fn() -> Arc<State>,
+    wait: Duration,
+) -> Result<(Option<Lane>, DriverMessage), RecvTimeoutError> {
+    for _ in 0..MAILBOX {
+        let message = if queue.is_empty() {
+            mailbox.recv_timeout(wait)?
+        } else {
+            let Ok(message) = mailbox.try_recv() else { break };
+            message
+        };
+        let lane = match &message {
+            // Anyone can make a member forward operations.
+            DriverMessage::Gossip { from, channel: Channel::Ops, .. } => {
+                Lane::of(from, &state()).or(Some(Lane::Uid(*from)))
+            }
+            DriverMessage::Gossip { from, .. } | DriverMessage::Request { from, .. } => {
+                Lane::of(from, &state())
+            }
+            _ => None,
+        };
+        let Some(lane) = lane else { return Ok((None, message)) };
+        // The network counts a dropped message as expired, and refuses it if it is a request.
+        drop(queue.push(lane, message));
+    }
+    let (lane, message) = queue.pop().ok_or(RecvTimeoutError::Timeout)?;
+    Ok((Some(lane), message))
 }
 
 /// Runs the participant until it receives a stop message, a write fails, or it raises a
@@ -204,6 +239,7 @@ fn run_loop(
 ) -> Result<(), Stopped<ganglion_storage::StoreError>> {
     runner.host().view().turn();
     runner.handle(clock.now(), Input::Started)?;
+    let mut queue = FairQueue::new();
     loop {
         runner.host().view().turn();
         while let Some(input) = runner.host_mut().take_pending() {
@@ -214,13 +250,17 @@ fn run_loop(
         let wait = runner
             .next_timer()
             .map_or(IDLE, |at| Duration::from_millis(at.saturating_sub(now.mono)).min(IDLE));
-        match mailbox.recv_timeout(wait) {
-            Ok(DriverMessage::Stop) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
-            Ok(message) => {
+        match next_message(mailbox, &mut queue, || runner.host().view().state(), wait) {
+            Ok((_, DriverMessage::Stop)) | Err(RecvTimeoutError::Disconnected) => return Ok(()),
+            Ok((lane, message)) => {
+                let began = Instant::now();
                 let input = runner.host_mut().translate(message);
                 if let Some(input) = input {
                     runner.host_mut().monitor_input(clock.now(), &input);
                     runner.handle(clock.now(), input)?;
+                }
+                if let Some(lane) = lane {
+                    queue.charge(lane, began.elapsed());
                 }
             }
             Err(RecvTimeoutError::Timeout) => {}

@@ -29,6 +29,7 @@ use tokio::sync::{Semaphore, mpsc, oneshot};
 use self::partners::prefer_committee;
 use crate::bridge::local_failure;
 use crate::driver::{Clock, DriverMessage};
+use crate::fair_queue::Lane;
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::host";
@@ -36,9 +37,9 @@ const LOG: &str = "ganglion::host";
 /// Maximum number of entries in each table of pending gossip verdicts, requests and submissions. It
 /// matches the number of gossip messages that the network keeps.
 const TOKENS: usize = 8_192;
-/// Maximum number of responses built from the store concurrently; further requests wait. Each
-/// response is at most 8 MiB, the size of the largest epoch.
-const CONCURRENT_RESPONSES: usize = 4;
+/// Maximum number of responses built from the store concurrently for one class of peers; further
+/// requests wait. Each response is at most 8 MiB, the size of the largest epoch.
+const CONCURRENT_RESPONSES: usize = 2;
 
 /// Carries out the participant's effects using the store, network, worker and view.
 #[derive(Debug)]
@@ -53,9 +54,10 @@ pub struct NodeHost {
     runtime: tokio::runtime::Handle,
     pending: VecDeque<Input>,
     gossip: BTreeMap<u64, p2p::MessageToken>,
-    answers: BTreeMap<u64, p2p::ResponseToken>,
-    /// Limits the number of responses that are built from the store concurrently.
-    building: Arc<Semaphore>,
+    answers: BTreeMap<u64, (Hotkey, p2p::ResponseToken)>,
+    /// Limits the responses that are built from the store concurrently: for members, for other
+    /// peers with a uid, and for the rest.
+    building: [Arc<Semaphore>; 3],
     asks: BTreeMap<p2p::RequestId, AskId>,
     tickets: BTreeMap<u64, oneshot::Sender<Result<ItemId, String>>>,
     next_token: u64,
@@ -142,7 +144,7 @@ impl NodeHost {
             pending: VecDeque::new(),
             gossip: BTreeMap::new(),
             answers: BTreeMap::new(),
-            building: Arc::new(Semaphore::new(CONCURRENT_RESPONSES)),
+            building: std::array::from_fn(|_| Arc::new(Semaphore::new(CONCURRENT_RESPONSES))),
             asks: BTreeMap::new(),
             tickets: BTreeMap::new(),
             next_token: 0,
@@ -217,7 +219,7 @@ impl NodeHost {
                 Input::Gossip { from, token: GossipToken(number), channel, bytes }
             }
             DriverMessage::Request { from, token, request } => {
-                bounded_insert(&mut self.answers, number, token, TOKENS);
+                bounded_insert(&mut self.answers, number, (from, token), TOKENS);
                 Input::Request { from, token: AnswerToken(number), request }
             }
             DriverMessage::Response { id, from, response } => {
@@ -410,16 +412,22 @@ impl Host for NodeHost {
     }
 
     fn answer(&mut self, token: AnswerToken, response: proto::Response) {
-        if let Some(token) = self.answers.remove(&token.0) {
+        if let Some((_, token)) = self.answers.remove(&token.0) {
             self.network.respond(token, response);
         }
     }
 
     fn answer_from_store(&mut self, token: AnswerToken, request: proto::Request) {
-        let Some(token) = self.answers.remove(&token.0) else { return };
+        let Some((from, token)) = self.answers.remove(&token.0) else { return };
+        let [members, registered, unregistered] = &self.building;
+        let permits = match Lane::of(&from, &self.view.state()) {
+            None => members,
+            Some(Lane::Uid(_)) => registered,
+            Some(Lane::Unregistered) => unregistered,
+        };
         let reader = self.writer.reader().clone();
         let network = self.network.clone();
-        spawn_limited(&self.runtime, &self.building, move || {
+        spawn_limited(&self.runtime, permits, move || {
             let response = stored_answer(&reader, request);
             network.respond(token, proto::Response { response: Some(response) });
         });

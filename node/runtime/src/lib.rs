@@ -10,6 +10,7 @@ mod bundles;
 mod calls;
 mod compat;
 pub mod driver;
+mod fair_queue;
 pub mod host;
 mod hosting;
 #[doc(hidden)]

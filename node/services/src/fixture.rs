@@ -41,6 +41,14 @@ pub fn genesis(with_miner: bool) -> State {
     State::genesis(Arc::new(manifest(with_miner))).unwrap()
 }
 
+/// Returns a genesis state with validators that have these units of stake.
+pub fn staked(units: &[u64]) -> State {
+    let validators = units.iter().zip(1..);
+    let participants =
+        validators.map(|(units, number)| participant(number, Role::Validator, *units)).collect();
+    State::genesis(Arc::new(Manifest { participants, ..manifest(false) })).unwrap()
+}
+
 /// Returns a genesis state like [`genesis`], but with an external registry.
 pub fn following(registry: RegistrySource) -> State {
     State::genesis(Arc::new(Manifest { registry: Some(registry), ..manifest(true) })).unwrap()

@@ -127,3 +127,100 @@ impl Signed {
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Arc;
+
+    use ed25519_dalek::SigningKey;
+    use ganglion_consensus::ledger::State;
+    use ganglion_types::manifest::ManifestExtensions;
+    use ganglion_types::sign::hotkey_of;
+    use ganglion_types::{
+        Body, Coldkey, Digest, Epoch, GenesisParticipant, Hyperparameters, Manifest, OutputCommit,
+        Phases, Rao, Role, TaskSpec,
+    };
+
+    use super::*;
+    use crate::{Behaviour, Config};
+
+    const VALIDATOR: u8 = 1;
+    const MINERS: std::ops::Range<u8> = 2..20;
+    const STRANGER: u8 = 99;
+
+    fn key(number: u8) -> SigningKey {
+        SigningKey::from_bytes(&[number; 32])
+    }
+
+    fn context() -> Context {
+        let participant = |number| {
+            let is_validator = number == VALIDATOR;
+            GenesisParticipant {
+                hotkey: hotkey_of(&key(number)),
+                coldkey: Coldkey::new(*hotkey_of(&key(!number)).as_bytes()),
+                role: if is_validator { Role::Validator } else { Role::Miner },
+                stake: Rao::new(if is_validator { Rao::PER_UNIT } else { 0 }),
+                seed_tail: is_validator.then(|| Digest::new([1; 32])),
+            }
+        };
+        let manifest = Arc::new(Manifest {
+            name: "early".into(),
+            salt: [1; 16],
+            genesis_time: 1_790_000_000_000,
+            epoch_ms: 12_000,
+            phases: Phases::default(),
+            task: TaskSpec::default(),
+            hyperparameters: Hyperparameters::default(),
+            participants: (VALIDATOR..MINERS.end).map(participant).collect(),
+            accounts: Vec::new(),
+            owner: None,
+            parent: None,
+            extensions: ManifestExtensions::default(),
+            registry: None,
+        });
+        let config = Config {
+            key: None,
+            manifest: Arc::clone(&manifest),
+            seed_chains: Vec::new(),
+            oldest: Epoch::new(0),
+            behaviour: Behaviour::Honest,
+            last: None,
+            forks: Vec::new(),
+            frozen: false,
+        };
+        Context::new(config, State::genesis(manifest).unwrap(), 0).unwrap()
+    }
+
+    /// Offers 40 messages that name `signer` and are signed by `author`. Returns how many are kept.
+    fn offer(buffer: &mut EarlyBuffer, ctx: &Context, signer: u8, author: u8) -> usize {
+        let kept = (0..40).filter(|seq| {
+            let commit = OutputCommit {
+                signer: hotkey_of(&key(signer)),
+                mechid: 0,
+                epoch: Epoch::new(2),
+                seq: *seq,
+                round: 0,
+                root: Digest::new([0; 32]),
+            };
+            let bytes =
+                Item::sign(ctx.subnet(), Body::OutputCommit(commit), &key(author)).to_bytes();
+            let from = hotkey_of(&key(author));
+            let token = GossipToken(*seq);
+            buffer.keep(ctx, EarlyMessage { from, token, channel: Channel::Outputs, bytes })
+        });
+        kept.count()
+    }
+
+    #[test]
+    fn miners_and_forgers_cannot_take_a_validators_share() {
+        let ctx = context();
+        let mut buffer = EarlyBuffer::default();
+        assert_eq!(offer(&mut buffer, &ctx, STRANGER, STRANGER), 0);
+        assert_eq!(offer(&mut buffer, &ctx, VALIDATOR, STRANGER), 0);
+        for miner in MINERS {
+            offer(&mut buffer, &ctx, miner, miner);
+        }
+        assert_eq!(buffer.messages.len(), UNPERMITTED.messages);
+        assert_eq!(offer(&mut buffer, &ctx, VALIDATOR, VALIDATOR), PER_SIGNER.messages);
+    }
+}

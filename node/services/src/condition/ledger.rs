@@ -77,6 +77,17 @@ fn size_notice(rules: Rules, accounts: usize, amounts: usize) -> Option<(Level, 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixture::staked;
+
+    #[test]
+    fn a_member_above_30_percent_is_named_among_four_or_more() {
+        assert_eq!(concentration(&staked(&[80, 10, 10])), None);
+        assert_eq!(concentration(&staked(&[20, 30, 30, 20])), None);
+        let (_, text) = concentration(&staked(&[20, 31, 29, 20])).unwrap();
+        assert_eq!(text.matches("Validator uid").count(), 1);
+        assert!(text.starts_with("Validator uid 1 "), "{text}");
+        assert!(text.contains("31.0 % its own and 0.0 % delegated"), "{text}");
+    }
 
     #[test]
     fn an_older_subnet_is_warned_at_a_quarter_of_the_snapshot_limit() {

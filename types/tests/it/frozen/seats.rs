@@ -16,6 +16,8 @@ pub(super) fn lines() -> Vec<Line> {
     let mut second = manifest.clone();
     let extensions = &mut second.hyperparameters.extensions;
     (extensions.rules, extensions.committee.voting_epochs) = (Rules::V2, 60_480);
+    let mut third = second.clone();
+    third.hyperparameters.extensions.rules = Rules::V3;
     let approve = Box::new(Operation::Approve { revision: 3 });
     vec![
         line("manifest/seats", &manifest, Some(id)),
@@ -25,5 +27,6 @@ pub(super) fn lines() -> Vec<Line> {
         line("manifest/rules", &second, Some(Digest::new(*second.subnet_id().as_bytes()))),
         line("extension/withdraw", &ExtensionOp::Withdraw { revision: 3 }, None),
         line("extension/by_hotkey", &ExtensionOp::ByHotkey(approve), None),
+        line("manifest/rules3", &third, Some(Digest::new(*third.subnet_id().as_bytes()))),
     ]
 }
