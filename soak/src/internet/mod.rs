@@ -101,7 +101,9 @@ fn disturb(subnet: &mut Subnet, report: &mut Report, epochs: usize) -> anyhow::R
         began,
     )?;
 
-    watch.await_calm(&mut subnet.nodes)?;
+    watch.compare_pay(&mut subnet.nodes, report, epochs)?;
+
+    // This comes after the comparison, because a miner that is killed in a round loses it.
     let began = Instant::now();
     let invitation = subnet.invitation.clone();
     let node = subnet.node("other-port")?;
@@ -110,7 +112,7 @@ fn disturb(subnet: &mut Subnet, report: &mut Report, epochs: usize) -> anyhow::R
     node.join(&invitation, &["--external", &external])?;
     watch.await_answers(&mut subnet.nodes, report, "`external` is set", began)?;
 
-    watch.compare_pay(&mut subnet.nodes, report, epochs)?;
+    watch.await_calm(&mut subnet.nodes)?;
     watch.check_pace(report);
     checks::other_port(subnet.node("other-port")?, report, "public")?;
     checks::connections(&subnet.nodes, report)
