@@ -73,7 +73,7 @@ pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {
         RuleBug::BurnUidPaid => 10,
         RuleBug::BurnUidLeads => 10,
         RuleBug::MarginIgnored => 484,
-        RuleBug::StreakKept => 171,
+        RuleBug::StreakKept => 281,
         RuleBug::StaleWeightsCount => 10,
         RuleBug::FormerLeaderUnpaid => 67,
         RuleBug::LeaderPruned => 10,

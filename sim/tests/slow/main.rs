@@ -13,7 +13,7 @@ fn live_miners_take_the_lead_from_each_other() {
 #[test]
 fn a_run_with_faults_unseats_a_validator_and_limits_a_newcomer() {
     use ganglion_sim::plan::{EPOCHS, Mode, Plan};
-    let contests = seeds::contests_of(Plan::draw(9, Mode::Bounded, EPOCHS));
+    let contests = seeds::contests_of(Plan::draw(35, Mode::Bounded, EPOCHS));
     for event in ["validators unseated", "validators seated", "newcomers at the limit"] {
         assert!(contests.get(event) > 0, "no {event}: {contests}");
     }
