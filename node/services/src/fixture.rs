@@ -42,7 +42,8 @@ pub fn genesis(with_miner: bool) -> State {
 }
 
 /// Returns a genesis state with validators that have these units of stake.
-pub fn staked(units: &[u64]) -> State {
+#[cfg(test)]
+pub(crate) fn staked(units: &[u64]) -> State {
     let validators = units.iter().zip(1..);
     let participants =
         validators.map(|(units, number)| participant(number, Role::Validator, *units)).collect();
