@@ -66,6 +66,11 @@ class Setup:
         return path
 
 
+def cpu_seconds(pid: int) -> float:
+    """Reads a process's CPU clock, which has nanosecond resolution and leaves out workers."""
+    return time.clock_gettime(~pid << 3 | 2)
+
+
 class Node(Api):
     """A running node, and its resource use."""
 
@@ -81,8 +86,7 @@ class Node(Api):
             return -1
 
     def cpu_seconds(self) -> float:
-        """Reads the process's CPU clock, which has nanosecond resolution and leaves out workers."""
-        return time.clock_gettime(~self.pid << 3 | 2)
+        return cpu_seconds(self.pid)
 
     def is_idle(self) -> bool:
         """Watches the node for a second."""
