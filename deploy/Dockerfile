@@ -15,9 +15,9 @@ FROM ${RUST} AS build
 ARG COMMIT=unknown
 WORKDIR /src
 COPY . .
-RUN GANGLION_COMMIT="${COMMIT}" cargo build --release --locked --bin ganglion --features ganglion/chains \
- && strip target/release/ganglion \
- && install -D -m 0755 target/release/ganglion /out/ganglion \
+RUN GANGLION_COMMIT="${COMMIT}" cargo build --profile dist --locked --bin ganglion --features ganglion/chains \
+ && strip target/dist/ganglion \
+ && install -D -m 0755 target/dist/ganglion /out/ganglion \
  && install -d -m 0770 /out/data
 
 FROM ${BINARY} AS binary

@@ -42,7 +42,8 @@ mkdir "$release" "$tree"
 
 notices=$tree/THIRD-PARTY-NOTICES.txt
 "$tools/python" "$root/scripts/notices.py" --features "${GANGLION_FEATURES-chains}" >"$notices"
-GANGLION_NOTICES=$notices PYTHON=$tools/python "$root/scripts/wheels.sh" "$release" >/dev/null
+GANGLION_PROFILE=${GANGLION_PROFILE:-dist} GANGLION_NOTICES=$notices PYTHON=$tools/python \
+  "$root/scripts/wheels.sh" "$release" >/dev/null
 
 # The wheel's tag names the glibc that the executable needs. auditwheel also checks its other
 # libraries, and knows only some glibc versions, so its verdict is final.

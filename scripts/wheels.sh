@@ -14,6 +14,7 @@ if that build is up to date.
 Environment:
   GANGLION_BINARY   pack this executable and do not run cargo
   GANGLION_FEATURES cargo features (default: chains); empty for a build without chain support
+  GANGLION_PROFILE  cargo profile (default: release); published files use dist
   GANGLION_NOTICES  absolute path of a file of licence notices to put into the node's wheel
   CARGO_TARGET_DIR  cargo's target directory
   PYTHON            Python 3.10 or later, with pip (default: python3)
@@ -38,8 +39,9 @@ if [ -n "${GANGLION_BINARY:-}" ]; then
   binary=$(absolute "$PWD" "$GANGLION_BINARY")
 else
   command -v cargo >/dev/null || fail "cargo not found: install Rust, or set GANGLION_BINARY"
-  (cd "$root" && cargo build --release --locked --bin ganglion --features "${GANGLION_FEATURES-chains}")
-  binary=$(absolute "$root" "${CARGO_TARGET_DIR:-target}")/release/ganglion
+  profile=${GANGLION_PROFILE:-release}
+  (cd "$root" && cargo build --profile "$profile" --locked --bin ganglion --features "${GANGLION_FEATURES-chains}")
+  binary=$(absolute "$root" "${CARGO_TARGET_DIR:-target}")/$profile/ganglion
 fi
 if [ ! -f "$binary" ] || [ ! -x "$binary" ]; then
   fail "$binary is not an executable; set GANGLION_BINARY to one"

@@ -32,11 +32,11 @@ jobs:
       - name: Install Rust
         run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - name: Build with chain support
-        run: cargo build --release --locked --bin ganglion --features chains
+        run: cargo build --profile dist --locked --bin ganglion --features chains
       - name: Check that Yuma Consensus gives the expected bits on this processor
         run: cargo test --locked --package ganglion-consensus yuma
       - name: Package, and run a subnet from the wheel and from the tarball
-        run: GANGLION_BINARY=target/release/ganglion .ci/run package
+        run: GANGLION_BINARY=target/dist/ganglion .ci/run package
       - uses: actions/upload-artifact@v4
         with:
           name: ganglion-linux-${{ matrix.arch }}
