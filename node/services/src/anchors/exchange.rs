@@ -29,6 +29,12 @@ const WITNESSES_MAX: usize = 64;
 const PAGES_MAX: u64 = 40;
 /// Delay before polling the next peer.
 const PAUSE: Duration = Duration::from_secs(5);
+/// The same in a subnet of more than [`FEW_WITNESSES`] participants, in which many nodes read each
+/// log.
+const LONG_PAUSE: Duration = Duration::from_secs(20);
+const FEW_WITNESSES: usize = 32;
+/// Number of entries whose signatures are checked without leaving the async thread.
+const INLINE_ENTRIES: usize = 4;
 /// Timeout for one request.
 const TIMEOUT: Duration = Duration::from_secs(8);
 const WITNESS_COUNT: &str = "ganglion_anchor_witnesses";
@@ -173,7 +179,8 @@ impl Exchange {
     pub async fn run(self) {
         let mut before = Hotkey::new([0; 32]);
         loop {
-            tokio::time::sleep(PAUSE).await;
+            let is_large = self.view.state().participants().count() > FEW_WITNESSES;
+            tokio::time::sleep(if is_large { LONG_PAUSE } else { PAUSE }).await;
             let Some(peer) = self.next(before) else { continue };
             before = peer;
             if let Err(error) = self.sync_peer(peer).await {
@@ -182,13 +189,17 @@ impl Exchange {
         }
     }
 
-    /// Returns the next connected, registered peer in round-robin order. Unregistered peers are
-    /// skipped, because anyone can create any number of them.
+    /// Returns the next connected, registered peer in round-robin order whose log can be stored.
+    /// Unregistered peers are skipped, because anyone can create any number of them.
     fn next(&self, before: Hotkey) -> Option<Hotkey> {
         let state = self.view.state();
         let peers = self.network.peers().into_iter().filter(|peer| peer.connected);
         let mut peers: Vec<Hotkey> =
             peers.map(|peer| peer.hotkey).filter(|hotkey| state.uid_of(hotkey).is_some()).collect();
+        let store = self.logs.store();
+        if store.copies.len() >= WITNESSES_MAX {
+            peers.retain(|peer| store.copies.contains_key(peer));
+        }
         peers.sort_unstable();
         let next = peers.iter().find(|peer| **peer > before).or_else(|| peers.first());
         next.copied()
@@ -197,7 +208,9 @@ impl Exchange {
     /// Fetches and stores the new entries of a peer's log.
     async fn sync_peer(&self, peer: Hotkey) -> Result<(), String> {
         let known = self.with_copy(peer, |copy| Ok(copy.last().map(|last| last.number)))?;
-        let mut from = match known.flatten() {
+        // There is no room for this peer's log.
+        let Some(known) = known else { return Ok(()) };
+        let mut from = match known {
             Some(last) => last,
             None => match self.fetch_page(peer, u64::MAX).await? {
                 // The peer keeps no witness log.
@@ -282,13 +295,14 @@ impl Exchange {
             return Err("the response contains no log".into());
         };
         let proto::Witness { count, entries } = page;
-        // Decoding verifies each entry's signature, which is too slow for an async thread.
+        // Decoding verifies each entry's signature, and many are too slow for an async thread.
+        let is_short = entries.len() <= INLINE_ENTRIES;
         let read = move || {
             let read = entries.iter().take(ENTRIES).map(|bytes| Entry::from_bytes(bytes));
             read.collect::<Option<Vec<_>>>()
         };
-        let entries = tokio::task::block_in_place(read).ok_or("invalid log entry")?;
-        Ok((count, entries))
+        let entries = if is_short { read() } else { tokio::task::block_in_place(read) };
+        Ok((count, entries.ok_or("invalid log entry")?))
     }
 }
 
