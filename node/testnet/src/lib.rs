@@ -25,6 +25,7 @@ pub mod control;
 pub mod deployment;
 mod export;
 pub mod fleet;
+mod folded;
 #[doc(hidden)]
 pub mod internal;
 pub mod layout;

@@ -263,8 +263,11 @@ pub fn ask(question: &Question) -> Reply {
         reply.details.push(detail);
         reply.budgets.insert(epoch, payouts.budget_rao.0);
     }
-    if !reply.held.is_empty() {
+    // Every node has the same metagraph, so the first to report an epoch suffices.
+    if !reply.details.is_empty() || (question.validator && !reply.held.is_empty()) {
         reply.metagraph = client.get("/v1/metagraph").ok();
+    }
+    if !reply.held.is_empty() {
         reply.usage = usage::ask(&client);
     }
     if !reply.held.is_empty() || status.worker == "failing" {

@@ -7,7 +7,7 @@ use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
 use super::observe::{Life, NodeView, Observation};
 use super::plural::counted;
 use super::spec::Role;
-use super::{burn, problems, report};
+use super::{burn, folded, problems, report};
 
 /// Formats a share out of 65535 as a percentage. Zero gives an empty string.
 #[must_use]
@@ -30,6 +30,9 @@ const COMMAND_CHARS_MAX: usize = 32;
 /// Maximum number of loading workers whose last log line is shown.
 const LOADING_LINES_MAX: usize = 4;
 
+/// Maximum number of an epoch's signers that are named.
+const SIGNERS_MAX: usize = 8;
+
 /// Columns that are hidden on a narrow terminal, least important first.
 const OPTIONAL_COLUMNS: [&str; 6] =
     ["role", "paid last", "stake/score", "paid total", "uid", "model"];
@@ -38,6 +41,19 @@ const OPTIONAL_COLUMNS: [&str; 6] =
 /// table is wider than `width`.
 #[must_use]
 pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
+    render_rows(seen, now_ms, width, false)
+}
+
+/// Like [`render`], with one row for each group of alike nodes if the testnet is large.
+pub(crate) fn render_short(seen: &Observation, now_ms: u64, width: usize) -> String {
+    if seen.nodes.len() < folded::FOLDED_FROM {
+        return render(seen, now_ms, width);
+    }
+    render_rows(seen, now_ms, width, true)
+        + "Rows with + add up alike nodes; `ganglion testnet status` lists each.\n"
+}
+
+fn render_rows(seen: &Observation, now_ms: u64, width: usize, is_folded: bool) -> String {
     let mut text = status_line(seen, now_ms);
     let header = [
         "uid",
@@ -70,8 +86,11 @@ pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
         .flat_map(|metagraph| &metagraph.rows)
         .map(|row| (row.hotkey.as_str(), row))
         .collect();
-    for node in &seen.nodes {
-        table.add_row(row(seen, node, rows.get(node.record.hotkey.as_str()).copied()));
+    if is_folded {
+        table.add_rows(folded::rows(seen, &rows));
+    } else {
+        let entry = |node: &NodeView| rows.get(node.record.hotkey.as_str()).copied();
+        table.add_rows(seen.nodes.iter().map(|node| row(seen, node, entry(node))));
     }
     let hide = |table: &mut comfy_table::Table, name: &str| {
         let at = header.iter().position(|known| *known == name);
@@ -187,7 +206,21 @@ fn ready(seen: &Observation) -> String {
     format!("{up}/{all} nodes respond, {ready}/{of} workers are ready")
 }
 
-fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<String> {
+/// Returns the node's state in a word or two.
+pub(crate) fn state(node: &NodeView) -> String {
+    let has_exited = node.problems.iter().any(|problem| problem.cause == problems::NEURON_EXITED);
+    match (&node.life, &node.status) {
+        (Life::Running, None) => "starting".to_owned(),
+        (Life::Running, Some(status)) if status.halted.is_some() => "HALTED".into(),
+        (Life::Running, _) if has_exited => "neuron ENDED".into(),
+        (Life::Running, Some(status)) if status.worker == "failing" => "worker failing".into(),
+        (Life::Running, Some(status)) if status.worker == "starting" => "loading".into(),
+        (Life::Running, Some(status)) if status.phase == "catching_up" => "catching up".into(),
+        (life, _) => life.word().into(),
+    }
+}
+
+pub(crate) fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<String> {
     let record = &node.record;
     let weight = match record.role {
         Role::Validator => units_short(row.map_or(record.stake_rao.0, |row| row.stake_rao.0)),
@@ -197,16 +230,6 @@ fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<S
         Role::Bootnode | Role::Observer => String::new(),
     };
     let total = seen.paid(&record.hotkey, u64::MAX);
-    let has_exited = node.problems.iter().any(|problem| problem.cause == problems::NEURON_EXITED);
-    let state = match (&node.life, &node.status) {
-        (Life::Running, None) => "starting".to_owned(),
-        (Life::Running, Some(status)) if status.halted.is_some() => "HALTED".into(),
-        (Life::Running, _) if has_exited => "neuron ENDED".into(),
-        (Life::Running, Some(status)) if status.worker == "failing" => "worker failing".into(),
-        (Life::Running, Some(status)) if status.worker == "starting" => "loading".into(),
-        (Life::Running, Some(status)) if status.phase == "catching_up" => "catching up".into(),
-        (life, _) => life.word().into(),
-    };
     let paid = |rao: u64| if row.is_some() { units(rao) } else { String::new() };
     vec![
         row.map(|row| row.uid.to_string()).unwrap_or_default(),
@@ -219,11 +242,11 @@ fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<S
         row.map(|row| share(row.dividends)).unwrap_or_default(),
         paid(row.map_or(0, |row| row.paid_rao.0)),
         paid(total),
-        state,
+        state(node),
     ]
 }
 
-fn units_short(rao: u64) -> String {
+pub(crate) fn units_short(rao: u64) -> String {
     let tenths = rao / 100_000_000;
     format!("{}.{}", tenths / 10, tenths % 10)
 }
@@ -341,6 +364,7 @@ fn list(names: &[String]) -> String {
     match names {
         [] => "unknown validators".into(),
         [only] => only.clone(),
+        all if all.len() > SIGNERS_MAX => format!("{} validators", all.len()),
         [all @ .., last] => format!("{} and {last}", all.join(", ")),
     }
 }

@@ -40,9 +40,9 @@ const EPOCH_MAX: u64 = 1_000_000;
 /// Maximum size of a testnet file.
 const BYTES_MAX: u64 = 1024 * 1024;
 /// Maximum number of validators. Each is a process on the local machine.
-pub const VALIDATORS_MAX: u64 = 32;
+pub const VALIDATORS_MAX: u64 = 64;
 /// Maximum number of miners. Each needs two local processes: its node and its worker.
-pub const MINERS_MAX: u64 = 192;
+pub const MINERS_MAX: u64 = 255;
 /// The models of the default task, assigned to the default miners round-robin.
 pub const MODELS: [&str; 5] = models::digits::DEFAULT_MINERS;
 /// The miner that `--learner` adds to the default task.

@@ -8,6 +8,7 @@ mod external;
 mod load_state;
 mod neurons;
 mod outcome;
+mod polling;
 mod preflight;
 mod prepare;
 mod progress;
@@ -31,6 +32,7 @@ use self::external::FirstWeights;
 use self::load_state::LoadState;
 use self::neurons::{Launch, Neurons};
 use self::outcome::WarmUp;
+use self::polling::Polls;
 use self::progress::ProgressReporter;
 use self::start::Start;
 use super::assertions::Assertion;
@@ -165,7 +167,7 @@ struct Run {
     budgets: BTreeMap<u64, u64>,
     /// The node polls in flight.
     replies: JoinSet<Reply>,
-    polls: BTreeMap<String, tokio::task::AbortHandle>,
+    polls: Polls,
     commands: JoinSet<()>,
     progress: ProgressReporter,
     /// `None` if the run is not extended while workers load.
@@ -210,7 +212,7 @@ impl Run {
                     start.advance(&fleet, screen)?;
                     self.take_offline();
                     self.load(screen).await;
-                    self.poll_nodes();
+                    self.poll_nodes(period);
                     self.progress.print(&fleet.seen(), self.contest.as_ref(), screen);
                     if let Some(contest) = &mut self.contest {
                         contest.advance(&fleet, screen);
@@ -275,14 +277,12 @@ impl Run {
         }
     }
 
-    fn poll_nodes(&mut self) {
-        for question in self.fleet.seen().questions() {
-            let in_flight = self.polls.get(&question.name).is_some_and(|task| !task.is_finished());
-            if !in_flight {
-                let name = question.name.clone();
-                let task = self.replies.spawn_blocking(move || observe::ask(&question));
-                self.polls.insert(name, task);
-            }
+    fn poll_nodes(&mut self, tick: Duration) {
+        let now = Instant::now();
+        for question in self.polls.due(&self.fleet.seen(), tick, now) {
+            let name = question.name.clone();
+            let task = self.replies.spawn_blocking(move || observe::ask(&question));
+            self.polls.started(name, task, now);
         }
     }
 

@@ -83,7 +83,7 @@ impl Run {
             batch_size: base.task.batch_size,
             replies: JoinSet::new(),
             budgets: BTreeMap::new(),
-            polls: BTreeMap::new(),
+            polls: super::Polls::default(),
             commands: JoinSet::new(),
             progress: ProgressReporter::new(is_external),
             warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),

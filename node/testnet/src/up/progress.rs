@@ -73,7 +73,7 @@ impl ProgressReporter {
             let explorer = explorer_url(running.map(|node| &node.record)).map(|line| line + "\n");
             let standings = contest.map(|contest| contest.standings(seen)).unwrap_or_default();
             screen.table(
-                &(table::render(seen, now, screen::width())
+                &(table::render_short(seen, now, screen::width())
                     + &standings
                     + &explorer.unwrap_or_default()),
             );
