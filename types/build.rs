@@ -8,7 +8,7 @@ const OPEN_MESSAGES: &str = "
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     Outage TrialScores
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
-    ScoresRequest ScoresResponse ScoreRow ScoreReason
+    ScoresRequest ScoresResponse ScoreRow ScoreReason DecidedRequest
     ManifestRequest ManifestResponse PackageRequest PackageResponse
 ";
 
@@ -29,6 +29,10 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     for message in OPEN_MESSAGES.split_whitespace() {
         config.type_attribute(format!(".ganglion.v1.{message}"), "#[non_exhaustive]");
+    }
+    // These would make every request larger.
+    for field in ["differences", "follow", "decided"] {
+        config.boxed(format!(".ganglion.v1.ExtensionRequest.{field}"));
     }
     config.btree_map(["."]).compile_fds(descriptors)?;
     Ok(())

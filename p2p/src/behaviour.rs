@@ -6,10 +6,11 @@ use libp2p::connection_limits::{self, ConnectionLimits};
 use libp2p::identity::Keypair;
 use libp2p::kad::store::{MemoryStore, MemoryStoreConfig};
 use libp2p::swarm::NetworkBehaviour;
-use libp2p::{PeerId, autonat, dcutr, identify, kad, ping, relay};
+use libp2p::{PeerId, autonat, dcutr, identify, kad, relay};
 
 use ganglion_types::{SubnetId, limits};
 
+use crate::carriers::SERVES_LEAN;
 use crate::config::{Nat, ValidatedConfig};
 use crate::gate::Gate;
 use crate::libp2p_metrics::MetricsBuilder;
@@ -17,7 +18,7 @@ use crate::panic_guard::PanicGuard;
 use crate::slots::MANY_SLOTS;
 use crate::subnet_filter::SubnetFilter;
 use crate::topics::{self, Topics};
-use crate::{calls, gossip, nat, request};
+use crate::{calls, gossip, nat, pings, request};
 
 /// Optional request kinds, appended to the agent version in `identify`. Peers send such a request
 /// only to nodes that advertise it, because an unknown request costs the sender fault points.
@@ -44,7 +45,7 @@ pub(crate) struct Behaviour {
     pub(crate) calls: calls::Behaviour,
     pub(crate) kad: kad::Behaviour<MemoryStore>,
     identify: identify::Behaviour,
-    ping: ping::Behaviour,
+    pub(crate) ping: pings::Behaviour,
     pub(crate) autonat: SubnetFilter<autonat::Behaviour>,
     pub(crate) relay: SubnetFilter<relay::Behaviour>,
     circuits: PanicGuard<relay::client::Behaviour>,
@@ -101,7 +102,7 @@ pub(crate) fn build(
     let limits = connection_limits(validated.config.max_peers);
     let identity = identify::Config::new(topics::identity_protocol(subnet), keypair.public())
         .with_agent_version(format!(
-            "ganglion/{} {AGENT_FEATURES} {MANY_SLOTS}",
+            "ganglion/{} {AGENT_FEATURES} {MANY_SLOTS} {SERVES_LEAN}",
             env!("CARGO_PKG_VERSION")
         ))
         // The message has 4 KiB, so it lists only the few addresses of this node's record.
@@ -111,17 +112,12 @@ pub(crate) fn build(
     Ok(Behaviour {
         limits: connection_limits::Behaviour::new(limits),
         gate: Gate::default(),
-        gossip: metrics_builder.instrument_gossip(gossip::behaviour(topics)?),
+        gossip: metrics_builder.instrument_gossip(gossip::behaviour(topics)?, topics),
         rpc: request::behaviour(subnet),
         calls: calls::Behaviour::new(topics::stream_protocol(topics::calls_protocol(subnet))),
         kad: kad_behaviour(peer, subnet, validated.config.discover),
         identify: identify::Behaviour::new(identity),
-        // Pings also detect dead connections; see `Service::on_ping`.
-        ping: ping::Behaviour::new(
-            ping::Config::new()
-                .with_interval(Duration::from_secs(10))
-                .with_timeout(Duration::from_secs(10)),
-        ),
+        ping: pings::Behaviour::default(),
         autonat: SubnetFilter::new(
             autonat::Behaviour::new(
                 peer,

@@ -40,7 +40,7 @@ pub(crate) fn parse(address: &Multiaddr) -> ParsedAddress {
         _ => return ParsedAddress::Bad,
     };
     let Some(Protocol::P2p(relay)) = head.iter().last() else { return ParsedAddress::Bad };
-    if identity::hotkey_of(&relay).is_none() || peer == Some(relay) {
+    if !identity::is_valid(&relay) || peer == Some(relay) {
         return ParsedAddress::Bad;
     }
     match split_address(&head) {

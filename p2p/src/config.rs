@@ -261,9 +261,7 @@ fn parse_bootnode(text: &str) -> Result<(PeerId, Multiaddr), StartError> {
         |rule| StartError::BadAddress { role: "bootnode", address: text.into(), rule, example };
     let address: Multiaddr = text.parse().map_err(|_| bad("is not a multiaddr"))?;
     match split_supported(&address) {
-        Some((address, Some(peer))) if crate::identity::hotkey_of(&peer).is_some() => {
-            Ok((peer, address))
-        }
+        Some((address, Some(peer))) if crate::identity::is_valid(&peer) => Ok((peer, address)),
         Some((_, Some(_))) => Err(bad("names a peer whose key is not ed25519")),
         Some((_, None)) => Err(bad("must end in /p2p/ and the bootnode's peer id")),
         None => Err(bad("is not a host and a TCP port")),

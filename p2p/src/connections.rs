@@ -1,11 +1,11 @@
-//! Handles connections that open and close, and ping results.
+//! Handles connections that open and close.
 
 use std::time::{Duration, Instant};
 
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::PortUse;
 use libp2p::swarm::{ConnectionId, DialError};
-use libp2p::{Multiaddr, PeerId, ping};
+use libp2p::{Multiaddr, PeerId};
 
 use crate::config::{ip_of, split_supported};
 use crate::handle::{Direction, Event};
@@ -91,7 +91,7 @@ impl Service {
         self.on_link(peer, link);
     }
 
-    fn connected_mut(&mut self, peer: &PeerId) -> Option<&mut Connected> {
+    pub(crate) fn connected_mut(&mut self, peer: &PeerId) -> Option<&mut Connected> {
         self.peers.get_mut(peer)?.connected.as_mut()
     }
 
@@ -99,9 +99,11 @@ impl Service {
         if link.transport == TransportKind::Relay {
             self.dial_policy.set_relayed(peer, true);
         }
+        let Link { id, since, .. } = link;
         if let Some(connected) = self.connected_mut(&peer) {
             connected.add(link);
         }
+        self.ping(peer, id, since);
     }
 
     /// Removes a connection of a peer that has others.
@@ -142,22 +144,6 @@ impl Service {
             self.event_queue.deliver(Event::Disconnected { peer: hotkey });
         }
         self.stale = true;
-    }
-
-    /// Records the round-trip time, or closes the connection if the ping failed.
-    ///
-    /// libp2p reports a failure only if it is the second in a row or the peer does not support
-    /// ping. The connection is then either dead or impossible to monitor.
-    pub(crate) fn on_ping(&mut self, event: &ping::Event) {
-        let Ok(rtt) = &event.result else {
-            metrics::connection("ping_lost");
-            self.swarm.close_connection(event.connection);
-            return;
-        };
-        let entry = self.peers.get_mut(&event.peer).and_then(|peer| peer.connected.as_mut());
-        if let Some(connected) = entry {
-            connected.rtt = Some(*rtt);
-        }
     }
 }
 

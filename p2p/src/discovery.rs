@@ -21,16 +21,20 @@ use ganglion_types::{Body, Canonical as _, Item, PeerRecord, limits};
 use crate::circuit::is_circuit;
 use crate::config::{is_loopback, split_supported};
 use crate::frame::Frame;
-use crate::handle::{Event, Fault, Verdict};
-use crate::peers::{Peer, TransportKind};
+use crate::handle::{Direction, Event, Fault, Verdict};
+use crate::peers::{Connected, Peer, TransportKind};
 use crate::record::{self, RecordContext, RecordError};
 use crate::request::{OutboundRequest, Reply};
 use crate::service::Service;
 use crate::topics::Topic;
 use crate::{metrics, peers};
 
-/// Interval at which this node signs a new peer record.
+/// Longest interval at which this node signs a new peer record.
 const RENEW_INTERVAL: Duration = Duration::from_secs(limits::PEER_TTL_SECONDS / 4);
+/// Number of peers, besides its partners, at which a miner stops dialing.
+const MINER_PEERS: usize = 4;
+/// The same for a miner that lacks a third of the committee, and may depend on other peers.
+const ISOLATED_MINER_PEERS: usize = 16;
 /// Subtracted from the lifetime of this node's record, so that a peer whose clock is five minutes
 /// behind still accepts it.
 const SKEW_SECONDS: u64 = 300;
@@ -69,6 +73,8 @@ pub(crate) struct Discovery {
     /// The wall clock at `own_signed`, in seconds.
     own_signed_unix: u64,
     own_published: bool,
+    /// Differs between nodes, so that those which started together do not renew together.
+    renew_interval: Duration,
     next_exchange: Instant,
     next_lookup: Instant,
     providing: bool,
@@ -86,6 +92,7 @@ impl Discovery {
             own_signed: now,
             own_signed_unix: 0,
             own_published: false,
+            renew_interval: RENEW_INTERVAL.mul_f64(1.0 - fastrand::f64() / 3.0),
             next_exchange: now + FAST_EXCHANGE_INTERVAL,
             next_lookup: now,
             providing: false,
@@ -96,7 +103,7 @@ impl Discovery {
     /// Returns whether this node's record is old, or the wall clock has jumped since it was signed.
     fn is_renewal_due(&self, now: Instant, unix: u64) -> bool {
         let age = now.saturating_duration_since(self.own_signed);
-        age >= RENEW_INTERVAL
+        age >= self.renew_interval
             || unix.abs_diff(self.own_signed_unix + age.as_secs()) > CLOCK_STEP_SECONDS
     }
 }
@@ -129,10 +136,48 @@ fn unix_millis() -> u64 {
 }
 
 impl Service {
-    /// Returns the peer count at which dialing stops. The rest of `max_peers` is left for inbound
-    /// connections.
-    fn target_peers(&self) -> usize {
-        (self.max_peers * 3).div_ceil(4)
+    /// Returns whether this node needs only its partners and a few other peers.
+    fn dials_few(&self) -> bool {
+        self.is_miner() && !self.position.needs.is_searching
+    }
+
+    /// Returns whether this node is a miner, and counts a peer among the few that it needs.
+    /// Strangers that connect must not keep it from choosing peers of its own.
+    pub(crate) fn is_chosen(&self, id: &PeerId, connected: &Connected) -> bool {
+        self.dials_few()
+            && (connected.direction == Direction::Outbound || self.registered.contains(id))
+    }
+
+    /// Returns how many more peers to dial. A quarter of `max_peers` is left for inbound connections.
+    fn missing_peers(&self, now: Instant) -> usize {
+        let dialing = self.peers.dialing_count();
+        let target = (self.max_peers * 3).div_ceil(4);
+        if !self.dials_few() {
+            return target.saturating_sub(self.peers.ordinary().count() + dialing);
+        }
+        let reached = self.preferred.iter().filter(|member| self.is_reached(member)).count();
+        let is_isolated = reached * 3 <= self.preferred.len() * 2
+            && now.saturating_duration_since(self.discovery.started) >= STARTUP_PERIOD;
+        let target = target.min(if is_isolated { ISOLATED_MINER_PEERS } else { MINER_PEERS });
+        let chosen =
+            self.peers.ordinary().filter(|(id, _, connected)| self.is_chosen(id, connected));
+        target.saturating_sub(chosen.count() + dialing)
+    }
+
+    /// Empties a miner's routing table, because Kademlia dials the peers that its lookups find.
+    pub(crate) fn limit_lookups(&mut self) {
+        if !self.dials_few() {
+            return;
+        }
+        let kad = &mut self.swarm.behaviour_mut().kad;
+        kad.iter_queries_mut().for_each(|mut query| query.finish());
+        let mut routes = Vec::new();
+        for bucket in kad.kbuckets() {
+            routes.extend(bucket.iter().map(|entry| *entry.node.key.preimage()));
+        }
+        for peer in routes {
+            kad.remove_peer(&peer);
+        }
     }
 
     /// Adds the configured bootnodes and saved records to the peer table.
@@ -175,7 +220,7 @@ impl Service {
 
     /// Adds a peer to Kademlia's routing table, unless discovery is off.
     fn add_route(&mut self, peer: &PeerId, address: Multiaddr) {
-        if self.discovery_enabled {
+        if self.discovery_enabled && !self.dials_few() {
             self.swarm.behaviour_mut().kad.add_address(peer, address);
         }
     }
@@ -194,7 +239,7 @@ impl Service {
                 self.request_records(peer);
             }
         }
-        if self.discovery_enabled && now >= self.discovery.next_lookup {
+        if self.discovery_enabled && !self.dials_few() && now >= self.discovery.next_lookup {
             self.look_up(now);
         }
     }
@@ -251,9 +296,8 @@ impl Service {
     }
 
     fn dial(&mut self, now: Instant) {
-        let dialing = self.peers.dialing_count();
-        let missing = self.target_peers().saturating_sub(self.peers.ordinary().count() + dialing);
-        let limit = missing.min(DIALS_MAX.saturating_sub(dialing));
+        let capacity = DIALS_MAX.saturating_sub(self.peers.dialing_count());
+        let limit = self.missing_peers(now).min(capacity);
         if limit == 0 {
             return;
         }
@@ -266,8 +310,14 @@ impl Service {
             (self.discovery_enabled || !peer.hints.is_empty())
                 && peer.known_addresses(self.loopback).iter().any(|address| may_use(id, address))
         };
+        // Members go first, because neighbours need not forward what comes straight from them.
+        let is_member =
+            |id: &PeerId, peer: &Peer| self.preferred.contains(id) && is_wanted(id, peer);
+        let mut picked = self.peers.pick_dials(limit.div_ceil(2), self.loopback, is_member, now);
+        let is_other = |id: &PeerId, peer: &Peer| !picked.contains(id) && is_wanted(id, peer);
+        picked.extend(self.peers.pick_dials(limit - picked.len(), self.loopback, is_other, now));
         let mut dials = Vec::new();
-        for id in self.peers.pick_dials(limit, self.loopback, is_wanted, now) {
+        for id in picked {
             let entry = self.peers.get(&id);
             let mut addresses = entry.map(|peer| peer.addresses(self.loopback)).unwrap_or_default();
             addresses.retain(|address| may_use(&id, address));
@@ -344,7 +394,8 @@ impl Service {
             }
         }
         let own_record = self.discovery.own_record.clone();
-        let mut records = self.peers.sample(limits::RESPONSE_PEERS, unix_seconds());
+        let mut records =
+            self.peers.sample(limits::RESPONSE_PEERS, &self.preferred, unix_seconds());
         records.truncate(limits::RESPONSE_PEERS - usize::from(own_record.is_some()));
         let records = own_record.iter().chain(&records).map(Item::to_proto).collect();
         proto::Response { response: Some(response::Response::Peers(proto::Peers { records })) }
@@ -475,6 +526,7 @@ impl Service {
             kad::Event::InboundRequest {
                 request: kad::InboundRequest::AddProvider { record: Some(record) },
             } => self.store_provider(record),
+            kad::Event::RoutingUpdated { .. } => self.limit_lookups(),
             kad::Event::OutboundQueryProgressed {
                 result:
                     QueryResult::GetProviders(Ok(GetProvidersOk::FoundProviders { providers, .. })),
@@ -501,8 +553,7 @@ impl Service {
     /// Dials an unknown provider if more peers are needed. Kademlia supplies its addresses to the
     /// swarm.
     fn dial_provider(&mut self, peer: PeerId) {
-        let wanted =
-            self.peers.ordinary().count() + self.peers.dialing_count() < self.target_peers();
+        let wanted = self.missing_peers(Instant::now()) > 0;
         if peer == self.peer_id || !wanted || self.peers.get(&peer).is_some() {
             return;
         }
@@ -542,6 +593,7 @@ impl Service {
         let agent = info.agent_version.chars().filter(|c| !c.is_control()).take(AGENT_CHARS_MAX);
         connected.agent = Some(agent.collect());
         connected.identified = true;
+        self.stale = true;
         for address in info.listen_addrs.iter().take(limits::PEER_ADDRESSES) {
             if let Some((base, _)) =
                 split_supported(address).filter(|_| self.loopback || !is_loopback(address))

@@ -83,7 +83,16 @@ impl ElementLimits for RequestShape {
                 repeated(4, limits::REQUEST_IDS),
             ],
         };
-        const EXTENSION: Shape = Shape { fields: &[message(1, 1, &LEAF)] };
+        const DECIDED: Shape =
+            Shape { fields: &[message(1, 1, &BUNDLE), message(2, limits::COMMITTEE, &AGREEMENT)] };
+        const EXTENSION: Shape = Shape {
+            fields: &[
+                message(1, 1, &LEAF),
+                message(5, 1, &DIFFERENCES),
+                message(6, 1, &STATUS),
+                message(7, 1, &DECIDED),
+            ],
+        };
         const REQUEST: Shape = Shape {
             fields: &[
                 message(1, 1, &STATUS),

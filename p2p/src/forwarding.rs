@@ -1,21 +1,25 @@
 //! Forwards less gossip where every receiver already has it from its author.
 //!
 //! An author sends to all its peers, so in a well connected subnet each forwarded message is a
-//! duplicate. A node announces that it is connected to the whole committee by subscribing to an
-//! empty topic. If a message comes straight from an author that announces this, and all mesh peers
-//! do too, it is forwarded only now and then. Any poorly connected or older peer gets every
-//! message.
+//! duplicate. Nodes [announce](crate::subscriptions) which members they are connected to. A message
+//! is forwarded to the mesh if one of its peers may lack a connection to the author, and otherwise
+//! only now and then. A member that is down therefore changes nothing for the others' messages.
+
+use std::time::Instant;
 
 use libp2p::PeerId;
 
 use ganglion_types::{AgreementMessage, Canonical as _, Hotkey, Item};
 
+use crate::identity;
 use crate::service::Service;
 use crate::topics::Topic;
 
-/// Average number of copies of a redundant message that a node still forwards, in case the author
+/// Average number of copies of a redundant vote that a node still forwards, in case the author
 /// skipped some peers.
-const REDUNDANT_COPIES: f64 = 0.75;
+const VOTE_COPIES: f64 = 0.75;
+/// The same for other messages, which are more numerous, and leave anti-entropy more time.
+const ITEM_COPIES: f64 = 0.25;
 
 /// Returns the signer that a message names. The signature is not verified.
 pub(crate) fn author(topic: Topic, bytes: &[u8]) -> Option<Hotkey> {
@@ -34,47 +38,69 @@ pub(crate) fn author(topic: Topic, bytes: &[u8]) -> Option<Hotkey> {
     }
 }
 
+/// Returns whether a message is an inclusion list of `signer`.
+pub(crate) fn is_list_of(signer: &Hotkey, topic: Topic, bytes: &[u8]) -> bool {
+    topic == Topic::Agreement
+        && matches!(
+            AgreementMessage::from_bytes(bytes, topic.limit()),
+            Ok(AgreementMessage::List(item)) if item.body().signer() == signer.as_bytes()
+        )
+}
+
 impl Service {
-    /// Announces whether this node is connected to every member of the committee.
-    pub(crate) fn announce_connectivity(&mut self) {
-        let is_reached = |member: &PeerId| {
-            let connected = self.peers.get(member).and_then(|peer| peer.connected.as_ref());
-            *member == self.peer_id || connected.is_some_and(|connected| connected.is_subscribed())
+    /// Returns whether one of two nodes is a member, to which the other announces a connection.
+    fn are_connected(&self, author: (&PeerId, &Hotkey), receiver: &PeerId) -> bool {
+        let announces = |peer: &PeerId, member: &Hotkey| {
+            self.subscriptions_of(peer).is_some_and(|all| all.reaches(member))
         };
-        let is_direct = !self.preferred.is_empty() && self.preferred.iter().all(is_reached);
-        if std::mem::replace(&mut self.is_direct, is_direct) == is_direct {
-            return;
+        let (id, hotkey) = author;
+        if self.preferred.contains(id) {
+            return announces(receiver, hotkey);
         }
-        let (gossip, topic) = (&mut self.swarm.behaviour_mut().gossip, self.topics.direct());
-        if is_direct {
-            // This cannot fail, because the subscription filter allows the topic.
-            let _ = gossip.subscribe(topic);
-        } else {
-            gossip.unsubscribe(topic);
-        }
+        self.preferred.contains(receiver)
+            && self.peers.get(receiver).is_some_and(|member| announces(id, &member.hotkey))
     }
 
-    fn announces_direct(&self, peer: &PeerId) -> bool {
-        let connected = self.peers.get(peer).and_then(|peer| peer.connected.as_ref());
-        connected.is_some_and(|connected| connected.is_direct)
+    /// Returns whether a message may need peers without a uid as bridges, because its author lacks
+    /// members. They have no other use for it, and anyone can be such a peer of every node.
+    fn needs_strangers(&self, author: &PeerId, topic: Topic) -> bool {
+        let Some(announced) = self.subscriptions_of(author) else { return true };
+        let members = self.preferred.iter().filter_map(identity::hotkey_of);
+        let lacked = members.filter(|member| !announced.reaches(member)).count();
+        match topic {
+            _ if self.registered.is_empty() => true,
+            Topic::Outputs => lacked > 0,
+            Topic::Tasks | Topic::Weights => lacked * 3 >= self.preferred.len(),
+            Topic::Agreement | Topic::Ops | Topic::Peers => true,
+        }
     }
 
     /// Decides whether a message received from `from` is forwarded if it is accepted.
     pub(crate) fn should_forward(
         &self,
-        from: (&PeerId, &Hotkey),
+        from: &PeerId,
         topic: Topic,
         bytes: &[u8],
+        now: Instant,
     ) -> bool {
-        let (peer, hotkey) = from;
-        let (gossip, hash) = (&self.swarm.behaviour().gossip, self.topics.hash(topic));
-        let receivers = || gossip.mesh_peers(&hash).filter(|other| *other != peer);
-        let count = u32::try_from(receivers().count()).unwrap_or(u32::MAX);
-        // Only messages that are sent to or by the committee can be redundant.
-        topic == Topic::Ops
-            || !self.announces_direct(peer)
-            || !receivers().all(|other| self.announces_direct(other))
-            || fastrand::f64() * f64::from(count) < REDUNDANT_COPIES
-            || author(topic, bytes).as_ref() != Some(hotkey)
+        // Only messages that are sent to or by the committee can be redundant. Announcements lag
+        // behind a change of the committee.
+        if topic == Topic::Ops || self.committee_settles_at.is_some_and(|at| now < at) {
+            return true;
+        }
+        let Some(hotkey) = author(topic, bytes) else { return true };
+        let Some(id) = identity::peer_of(&hotkey) else { return true };
+        let hash = self.topics.hash(topic);
+        let mesh = self.swarm.behaviour().gossip.mesh_peers(&hash);
+        let mut count = 0;
+        for receiver in mesh.filter(|peer| *peer != from) {
+            let has_it = *receiver == id || self.are_connected((&id, &hotkey), receiver);
+            if !has_it && (self.class_of(receiver).has_uid() || self.needs_strangers(&id, topic)) {
+                return true;
+            }
+            count += 1;
+        }
+        let copies = if topic == Topic::Agreement { VOTE_COPIES } else { ITEM_COPIES };
+        fastrand::f64() * f64::from(count) < copies
     }
 }

@@ -1,13 +1,13 @@
 //! Gossipsub configuration, and the messages that wait for validation or for a peer.
 
-use std::collections::{HashMap, HashSet, VecDeque};
+use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
 
 use libp2p::PeerId;
 use libp2p::gossipsub::{
     self, ConfigBuilder, IdentityTransform, MaxCountSubscriptionFilter, Message,
     MessageAuthenticity, MessageId, PeerScoreParams, PeerScoreThresholds, TopicScoreParams,
-    ValidationMode, WhitelistSubscriptionFilter,
+    ValidationMode,
 };
 
 use ganglion_types::limits;
@@ -15,9 +15,10 @@ use ganglion_types::limits;
 use crate::bucket::Bucket;
 use crate::class::Class;
 use crate::handle::MessageToken;
-use crate::topics::{Topic, Topics};
+use crate::subscriptions::SUBSCRIPTIONS_MAX;
+use crate::topics::{Subscription, Topic, Topics};
 
-/// Timeout for a verdict. Gossipsub keeps a message for at least `HISTORY - 1` heartbeats, or 4.9
+/// Timeout for a verdict. Gossipsub keeps a message for at least `HISTORY - 1` heartbeats, or 5.6
 /// s.
 pub const VERDICT_TIME: Duration = Duration::from_secs(4);
 /// Maximum number of messages awaiting a verdict: 4 s at 512 per second, which is more than two
@@ -27,8 +28,8 @@ pub const PENDING_MAX: usize = 2048;
 const INFLOW_BURST: f64 = 32.0 * 1024.0 * 1024.0;
 /// Sustained limit in bytes per second for the same two budgets.
 ///
-/// Gossipsub drops refused messages at once and caches the others for `HISTORY` heartbeats (5.6 s),
-/// which takes at most 32 + 6 * 4 = 56 MiB per budget. The copies awaiting a verdict take at most
+/// Gossipsub drops refused messages at once and caches the others for `HISTORY` heartbeats (7 s),
+/// which takes at most 32 + 7 * 4 = 60 MiB per budget. The copies awaiting a verdict take at most
 /// 32 + 4 * 4 = 48 MiB.
 const INFLOW_PER_SECOND: f64 = 4.0 * 1024.0 * 1024.0;
 /// Size of the separate budget for operations from peers with a uid, relative to the other two.
@@ -40,9 +41,14 @@ pub const UNSENT_MAX: usize = 64;
 /// How long a published message is buffered while no peer is subscribed.
 pub const UNSENT_TIME: Duration = Duration::from_secs(5);
 
-const HEARTBEAT: Duration = Duration::from_millis(700);
+/// Each heartbeat and each decay of the scores wakes the node and visits all of its peers.
+const HEARTBEAT: Duration = Duration::from_millis(1_400);
+const DECAY_INTERVAL: Duration = Duration::from_secs(3);
+/// Time after leaving a mesh in which neither peer may rejoin it. A miner that stops being lean needs
+/// its meshes back soon.
+const BACKOFF_SECONDS: u64 = 10;
 /// Number of heartbeats for which a message is cached.
-const HISTORY: usize = 8;
+const HISTORY: usize = 5;
 /// Bytes allowed for framing and the 84-byte topic name, in addition to the payload.
 const ENVELOPE_BYTES: usize = 1024;
 /// Slack in the size limit: gossipsub reads 8 KiB ahead and compares its whole buffer with the
@@ -54,6 +60,9 @@ const CONTROL_IDS_MAX: usize = 512;
 /// Length of each peer's send queue. Queued messages are copies, so a full queue takes 32 MiB with
 /// the largest items and under 1 MiB with typical ones. A peer that stays slow is disconnected.
 const SEND_QUEUE_MAX: usize = 256;
+/// Size from which a node tells its mesh that it has a message. For a smaller one, those packets
+/// cost more than the few copies that they save.
+const DECLINED_BYTES: usize = 32 * 1024;
 /// Score below which messages are not advertised to a peer.
 const GOSSIP_THRESHOLD: f64 = -20.0;
 /// Score below which this node's own messages are not sent to a peer.
@@ -61,24 +70,20 @@ const PUBLISH_THRESHOLD: f64 = -50.0;
 /// Score below which a peer's gossip is ignored.
 const GRAYLIST_THRESHOLD: f64 = -80.0;
 
-pub(crate) type Behaviour = gossipsub::Behaviour<
-    IdentityTransform,
-    MaxCountSubscriptionFilter<WhitelistSubscriptionFilter>,
->;
+pub(crate) type Behaviour =
+    gossipsub::Behaviour<IdentityTransform, MaxCountSubscriptionFilter<Topics>>;
 
-/// Builds a gossipsub behaviour that is subscribed to every topic.
+/// Builds a gossipsub behaviour that has no subscriptions yet.
 ///
 /// # Errors
 /// Returns gossipsub's error message if it rejects the configuration, which it does not with these
 /// constants.
 pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
-    let allowed = Topic::ALL.into_iter().map(|topic| topics.hash(topic));
-    let allowed: HashSet<_> = allowed.chain([topics.direct().hash()]).collect();
     let filter = MaxCountSubscriptionFilter {
-        max_subscribed_topics: allowed.len(),
+        max_subscribed_topics: SUBSCRIPTIONS_MAX,
         // Twice the number needed to subscribe to and unsubscribe from every topic.
-        max_subscriptions_per_request: allowed.len() * 4,
-        filter: WhitelistSubscriptionFilter(allowed),
+        max_subscriptions_per_request: SUBSCRIPTIONS_MAX * 4,
+        filter: topics.clone(),
     };
     let mut config = ConfigBuilder::default();
     config
@@ -93,11 +98,16 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         // recovers the rest.
         .history_gossip(2)
         .gossip_lazy(2)
-        // A mesh of 6 reaches 64 peers in two or three hops; subnets of up to 6 form a full one.
-        .mesh_n(6)
-        .mesh_n_low(4)
-        .mesh_n_high(12)
-        .mesh_outbound_min(2)
+        .gossip_factor(0.0)
+        // These must be equal, or a peer penalizes a node that subscribes again.
+        .prune_backoff(Duration::from_secs(BACKOFF_SECONDS))
+        .unsubscribe_backoff(Duration::from_secs(BACKOFF_SECONDS))
+        .idontwant_message_size_threshold(DECLINED_BYTES)
+        // Nothing is forwarded on topics other than those configured below.
+        .mesh_n(0)
+        .mesh_n_low(0)
+        .mesh_n_high(0)
+        .mesh_outbound_min(0)
         // Publish to every peer, so that mesh peers cannot censor this node and votes save a hop.
         .flood_publish(true)
         .max_transmit_size(limits::AGREEMENT_BYTES + ENVELOPE_BYTES + READ_AHEAD_BYTES)
@@ -108,16 +118,19 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         // A healthy but busy two-core host can take a second to forward a message.
         .forward_queue_duration(Duration::from_secs(3));
     for topic in Topic::ALL {
-        config.max_transmit_size_for_topic(topic.limit() + ENVELOPE_BYTES, topics.hash(topic));
+        // A mesh of 6 reaches 64 peers in two or three hops; subnets of up to 6 form a full one.
+        config
+            .mesh_n_for_topic(6, topics.hash(topic))
+            .mesh_n_low_for_topic(4, topics.hash(topic))
+            .mesh_n_high_for_topic(12, topics.hash(topic))
+            .mesh_outbound_min_for_topic(2, topics.hash(topic))
+            .max_transmit_size_for_topic(topic.limit() + ENVELOPE_BYTES, topics.hash(topic));
     }
-    config.max_transmit_size_for_topic(ENVELOPE_BYTES, topics.direct().hash());
+    config.max_transmit_size_for_topic(ENVELOPE_BYTES, topics.ident(Subscription::Direct).hash());
     let config = config.build().map_err(|error| error.to_string())?;
     let mut behaviour =
         Behaviour::new_with_subscription_filter(MessageAuthenticity::Anonymous, config, filter)?;
     behaviour.with_peer_score(score_params(topics), thresholds())?;
-    for topic in Topic::ALL {
-        behaviour.subscribe(&topics.ident(topic)).map_err(|error| error.to_string())?;
-    }
     Ok(behaviour)
 }
 
@@ -133,6 +146,7 @@ fn message_id(message: &Message) -> MessageId {
 
 /// Returns the peer scoring parameters, which the crate documentation summarizes.
 fn score_params(topics: &Topics) -> PeerScoreParams {
+    let decay = |per_second: f64| per_second.powf(DECAY_INTERVAL.as_secs_f64());
     let topic_params = TopicScoreParams {
         topic_weight: 1.0,
         // P1: up to 1 point for five minutes in the mesh.
@@ -141,14 +155,14 @@ fn score_params(topics: &Topics) -> PeerScoreParams {
         time_in_mesh_cap: 300.0,
         // P2: up to half a point for first deliveries.
         first_message_deliveries_weight: 0.05,
-        first_message_deliveries_decay: 0.97,
+        first_message_deliveries_decay: decay(0.97),
         first_message_deliveries_cap: 10.0,
         // P3 is off, because topics are silent for most of an epoch.
         mesh_message_deliveries_weight: 0.0,
         mesh_failure_penalty_weight: 0.0,
         // P4: the squared count of rejected messages. The count halves in about a minute.
         invalid_message_deliveries_weight: -5.0,
-        invalid_message_deliveries_decay: 0.99,
+        invalid_message_deliveries_decay: decay(0.99),
         ..TopicScoreParams::default()
     };
     PeerScoreParams {
@@ -162,10 +176,10 @@ fn score_params(topics: &Topics) -> PeerScoreParams {
         // P7: broken IHAVE promises and invalid grafts, beyond the first six.
         behaviour_penalty_weight: -2.0,
         behaviour_penalty_threshold: 6.0,
-        behaviour_penalty_decay: 0.9,
+        behaviour_penalty_decay: decay(0.9),
         // Slowness suggests load, not an attack. A peer that stays slow is disconnected instead.
         slow_peer_weight: 0.0,
-        decay_interval: Duration::from_secs(1),
+        decay_interval: DECAY_INTERVAL,
         retain_score: Duration::from_secs(600),
         ..PeerScoreParams::default()
     }

@@ -12,6 +12,7 @@ use ganglion_types::{Hotkey, Item, limits, proto};
 
 use crate::bucket::Bucket;
 use crate::calls::{Channels, StreamReply};
+use crate::carriers::{Needs, Neighbours, Position};
 use crate::dial_outcomes::{BootnodeFailure, Mismatch};
 use crate::error::{PublishError, RequestError};
 use crate::libp2p_metrics::MetricsReader;
@@ -204,7 +205,8 @@ pub enum Direction {
     Outbound,
 }
 
-/// A snapshot of a peer's state, at most a second old.
+/// A snapshot of a peer's state, at most a second old. While nothing else changes, the score and the
+/// round-trip time may be five seconds old.
 #[derive(Clone, Debug, PartialEq)]
 pub struct PeerInfo {
     /// The peer's hotkey.
@@ -219,7 +221,7 @@ pub struct PeerInfo {
     pub direction: Option<Direction>,
     /// Whether all connections go through relays.
     pub relayed: bool,
-    /// Whether the peer has subscribed to every topic, and so receives gossip.
+    /// Whether the peer has subscribed to every topic that its role needs, and so receives gossip.
     pub subscribed: bool,
     /// The gossip score, including fault points. It is about 0 for a new peer. Below -80 the peer's
     /// gossip is ignored.
@@ -243,6 +245,7 @@ pub(crate) struct Snapshot {
     pub(crate) mismatches: Vec<Mismatch>,
     pub(crate) unreachable: Vec<Hotkey>,
     pub(crate) bootnode_failures: Vec<BootnodeFailure>,
+    pub(crate) neighbours: Arc<Neighbours>,
 }
 
 #[derive(Debug)]
@@ -299,6 +302,7 @@ pub(crate) struct Shared {
     pub(crate) preferred: watch::Sender<Vec<Hotkey>>,
     pub(crate) partners: watch::Sender<Vec<Hotkey>>,
     pub(crate) registered: watch::Sender<Vec<Hotkey>>,
+    pub(crate) position: watch::Sender<Position>,
     pub(crate) next_request: AtomicU64,
     /// The message and byte rate limiters of each topic. The lock is never held across an await or
     /// together with another lock.
@@ -328,6 +332,27 @@ fn replace(list: &watch::Sender<Vec<Hotkey>>, peers: Vec<Hotkey>) {
 pub fn set_registered(network: &Handle, mut peers: Vec<Hotkey>) {
     peers.truncate(limits::UIDS);
     replace(&network.shared.registered, peers);
+}
+
+/// Replaces the hotkeys of the registered miners. A node that is among them dials few peers besides
+/// its partners.
+pub fn set_miners(network: &Handle, miners: impl IntoIterator<Item = Hotkey>) {
+    let miners = miners.into_iter().take(limits::UIDS).collect();
+    network.shared.position.send_if_modified(|position| {
+        std::mem::replace(&mut position.miners, miners) != position.miners
+    });
+}
+
+/// Sets which topics and how many peers this node needs.
+pub fn set_needs(network: &Handle, needs: Needs) {
+    let position = &network.shared.position;
+    position.send_if_modified(|position| std::mem::replace(&mut position.needs, needs) != needs);
+}
+
+/// Returns what the connected peers take and offer. The pointer changes only with the value.
+#[must_use]
+pub fn neighbours(network: &Handle) -> Arc<Neighbours> {
+    Arc::clone(&network.shared.snapshot.borrow().neighbours)
 }
 
 /// Returns the public addresses at which peers have dialed this node back, most trusted first.

@@ -2,32 +2,44 @@
 //! public key.
 
 use libp2p::PeerId;
-use libp2p::identity::{Keypair, PublicKey, ed25519};
+use libp2p::identity::{Keypair, ed25519};
+use libp2p::multihash::Multihash;
 
 use ed25519_dalek::SigningKey;
 use ganglion_types::Hotkey;
+
+/// The code of the multihash that contains its input.
+const IDENTITY: u64 = 0;
+/// What precedes the key in libp2p's protobuf encoding of an ed25519 public key.
+const KEY_PREFIX: [u8; 4] = [0x08, 0x01, 0x12, 0x20];
 
 /// Returns the peer id of a hotkey, as it appears after `/p2p/` in an address, or `None` if the
 /// hotkey is not a valid ed25519 key.
 #[must_use]
 pub fn peer_id(hotkey: &Hotkey) -> Option<String> {
+    ed25519::PublicKey::try_from_bytes(hotkey.as_bytes()).ok()?;
     peer_of(hotkey).map(|peer| peer.to_base58())
 }
 
+/// Like [`peer_id`], without checking that the key is a point on the curve. That would cost a tenth
+/// of a signature check, and no peer can complete a handshake with any other key.
 pub(crate) fn peer_of(hotkey: &Hotkey) -> Option<PeerId> {
-    let key = ed25519::PublicKey::try_from_bytes(hotkey.as_bytes()).ok()?;
-    Some(PublicKey::from(key).to_peer_id())
+    let encoded = [KEY_PREFIX.as_slice(), hotkey.as_bytes()].concat();
+    PeerId::from_multihash(Multihash::wrap(IDENTITY, &encoded).ok()?).ok()
 }
 
 /// Returns the hotkey in a peer id, or `None` if the peer's key is not ed25519.
 pub(crate) fn hotkey_of(peer: &PeerId) -> Option<Hotkey> {
-    const IDENTITY: u64 = 0;
     let hash = peer.as_ref();
     if hash.code() != IDENTITY {
         return None;
     }
-    let key = PublicKey::try_decode_protobuf(hash.digest()).ok()?.try_into_ed25519().ok()?;
-    Some(Hotkey::new(key.to_bytes()))
+    Hotkey::from_slice(hash.digest().strip_prefix(&KEY_PREFIX)?)
+}
+
+/// Returns whether a peer id in an address contains a valid ed25519 key.
+pub(crate) fn is_valid(peer: &PeerId) -> bool {
+    hotkey_of(peer).is_some_and(|key| ed25519::PublicKey::try_from_bytes(key.as_bytes()).is_ok())
 }
 
 pub(crate) fn keypair(key: &SigningKey) -> Keypair {

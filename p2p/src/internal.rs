@@ -1,7 +1,10 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+pub use crate::carriers::{Needs, Neighbours};
 pub use crate::config::has_ipv6;
 pub use crate::dial_outcomes::{BootnodeFailure, bootnode_failures};
-pub use crate::handle::{confirmed_addresses, forward, set_registered, unconnectable};
+pub use crate::handle::{
+    confirmed_addresses, forward, neighbours, set_miners, set_needs, set_registered, unconnectable,
+};
 pub use crate::scope::{is_public, local_address_for};
 pub use crate::service::{start_dialing_private, start_unlisted};

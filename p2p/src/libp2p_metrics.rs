@@ -12,7 +12,7 @@ use prometheus_client::encoding::text::encode_registry;
 
 use crate::behaviour::BehaviourEvent;
 use crate::gossip;
-use crate::topics::Topic;
+use crate::topics::{Topic, Topics};
 
 /// Prefix of all metric names.
 const PREFIX: &str = "ganglion";
@@ -30,10 +30,12 @@ impl MetricsBuilder {
         Self { registry, metrics }
     }
 
-    /// Enables gossipsub's metrics. Only this subnet's topics are accepted, which bounds the
-    /// labels. They were subscribed to before this call, so gossipsub counts them as never
-    /// subscribed.
-    pub(crate) fn instrument_gossip(&mut self, behaviour: gossip::Behaviour) -> gossip::Behaviour {
+    /// Enables gossipsub's metrics, for the six topics of [`Topic`] alone, which bounds the labels.
+    pub(crate) fn instrument_gossip(
+        &mut self,
+        behaviour: gossip::Behaviour,
+        topics: &Topics,
+    ) -> gossip::Behaviour {
         let registry = self.registry.sub_registry_with_prefix("libp2p");
         let mut config = gossipsub::MetricsConfig {
             max_topics: Topic::ALL.len(),
@@ -41,7 +43,10 @@ impl MetricsBuilder {
             ..gossipsub::MetricsConfig::default()
         };
         config.buckets_using_scoring_thresholds(&gossip::thresholds());
-        behaviour.with_metrics(registry.sub_registry_with_prefix("gossipsub"), config)
+        let mut behaviour =
+            behaviour.with_metrics(registry.sub_registry_with_prefix("gossipsub"), config);
+        behaviour.register_topics_for_metrics(Topic::ALL.map(|topic| topics.hash(topic)).into());
+        behaviour
     }
 
     /// Wraps `transport` to count the bytes of its streams.
@@ -59,6 +64,10 @@ impl MetricsBuilder {
 pub(crate) struct MetricsRecorder(Metrics);
 
 impl MetricsRecorder {
+    pub(crate) fn record_ping(&self, event: &libp2p::ping::Event) {
+        self.0.record(event);
+    }
+
     pub(crate) fn record(&self, event: &SwarmEvent<BehaviourEvent>) {
         match event {
             SwarmEvent::Behaviour(BehaviourEvent::Gossip(event)) => self.0.record(event),

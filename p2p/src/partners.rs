@@ -31,6 +31,10 @@ const IN_USE_TIME: Duration = Duration::from_secs(5);
 /// The partner may lack this node's IP family.
 const RELAYED_HEAD_START: Duration = Duration::from_secs(8);
 
+/// Time for which a member lets another participant that it has just learned of dial first, which
+/// that one does at once. Both dials would leave a duplicate connection.
+const NEWCOMER_HEAD_START: Duration = Duration::from_secs(8);
+
 /// The current partners, shared by the gate and the peer table.
 pub(crate) type Partners = Arc<HashSet<PeerId>>;
 
@@ -99,10 +103,16 @@ impl Service {
         let connected = self.peers.partners().filter(|(_, peer)| peer.connected.is_some()).count();
         let has_capacity = connected + dialing < PARTNER_PEERS_MAX;
         let gate = &self.swarm.behaviour().gate;
+        let can_wait = self.preferred.contains(&self.peer_id) && reach != Reach::Behind;
+        let has_head_start = |id: &PeerId, peer: &Peer| {
+            let is_new = !peer.is_proven() && now < peer.absent_since + NEWCOMER_HEAD_START;
+            can_wait && is_new && !self.preferred.contains(id)
+        };
         let mut due: Vec<(u32, PeerId, Vec<Multiaddr>)> = self
             .peers
             .partners()
             .filter(|(_, peer)| peer.is_due(now) && needs_dial(peer, reach, now))
+            .filter(|(id, peer)| !has_head_start(id, peer))
             .filter(|(id, _)| has_capacity || self.preferred.contains(id))
             .filter(|(id, _)| !gate.is_banned(id, now))
             .filter_map(|(id, peer)| {

@@ -49,6 +49,15 @@ fn lock(peers: &Mutex<HashSet<PeerId>>) -> MutexGuard<'_, HashSet<PeerId>> {
 }
 
 impl Relaying {
+    /// Returns whether a peer has a reservation at this node.
+    pub(crate) fn serves(&self, peer: &PeerId) -> bool {
+        self.served.contains(peer)
+    }
+
+    pub(crate) const fn has_circuits(&self) -> bool {
+        self.circuits > 0
+    }
+
     /// Returns the relay's limits. libp2p allows one more than its per-peer limits, so those are
     /// set one lower.
     pub(crate) fn config(&self) -> relay::Config {

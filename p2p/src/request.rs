@@ -108,6 +108,9 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
         request::Request::Snapshots(_) => "snapshots",
         request::Request::Chunk(_) => "chunk",
         request::Request::Cuts(_) => "cuts",
+        request::Request::Extension(body) if body.differences.is_some() => "differences",
+        request::Request::Extension(body) if body.follow.is_some() => "status",
+        request::Request::Extension(body) if body.decided.is_some() => "push",
         request::Request::Bundle(_) | request::Request::Extension(_) => BUNDLE,
         request::Request::Sample(_) => "sample",
     })

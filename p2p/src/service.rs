@@ -10,6 +10,7 @@ use ed25519_dalek::SigningKey;
 use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use libp2p::core::transport::TransportError;
+use libp2p::core::upgrade::Version;
 use libp2p::swarm::{ListenError, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, Swarm, identify, relay};
 use tokio::sync::{mpsc, watch};
@@ -17,6 +18,7 @@ use tokio::sync::{mpsc, watch};
 use ganglion_types::{Hotkey, SubnetId, sign};
 
 use crate::behaviour::{self, Behaviour, BehaviourEvent};
+use crate::carriers::Position;
 use crate::class::CLASSES;
 use crate::config::{self, Config, StartError, ValidatedConfig};
 use crate::connections::dial_label;
@@ -26,18 +28,18 @@ use crate::discovery::{Discovery, unix_seconds};
 use crate::event_queue::{EVENTS_MAX, EventQueue};
 use crate::gossip::{PENDING_MAX, Pending, Unsent, colocation_points};
 use crate::handle::{
-    COMMANDS_MAX, Command, Completion, Direction, Event, Fault, Handle, PeerInfo, Shared, Snapshot,
-    StopReason, rates,
+    COMMANDS_MAX, Command, Completion, Event, Fault, Handle, Shared, Snapshot, StopReason, rates,
 };
 use crate::libp2p_metrics::{MetricsBuilder, MetricsReader, MetricsRecorder};
-use crate::peers::{BAN_TIME, Connected, PEERS_MAX, PeerTable, TransportKind};
+use crate::peers::{BAN_TIME, PEERS_MAX, PeerTable};
 use crate::relaying::Relaying;
 use crate::repoll::repoll;
 use crate::request::{INBOUND_MAX, Inbound, Outbound};
 use crate::response_budget::ResponseBudget;
 use crate::slots::Slots;
+use crate::subscriptions::Subscriptions;
 use crate::ticks::{Due, Ticks};
-use crate::topics::{Topic, Topics};
+use crate::topics::Topics;
 use crate::uploads::Uploads;
 use crate::{identity, metrics, nat, transport};
 
@@ -48,6 +50,8 @@ const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(15);
 /// Idle timeout, long enough to keep connections without streams. Limits, pings and eviction close
 /// connections instead.
 const IDLE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
+/// Time that a change of the committee needs to show in the peers' announcements.
+const SETTLING_TIME: Duration = Duration::from_secs(3);
 /// Timeout for the listeners to report their addresses.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -76,8 +80,10 @@ pub(crate) struct Service {
     pub(crate) peers: PeerTable,
     pub(crate) preferred: HashSet<PeerId>,
     pub(crate) registered: HashSet<PeerId>,
-    /// Whether this node announces that it is connected to all preferred peers.
-    pub(crate) is_direct: bool,
+    pub(crate) position: Position,
+    pub(crate) subscriptions: Subscriptions,
+    /// When peers will have announced whether they reach the newest members.
+    pub(crate) committee_settles_at: Option<Instant>,
     pub(crate) discovery: Discovery,
     pub(crate) outcomes: DialOutcomes,
     pub(crate) pending: Pending,
@@ -87,7 +93,7 @@ pub(crate) struct Service {
     pub(crate) uploads: Uploads,
     pub(crate) outbound: Outbound,
     pub(crate) event_queue: EventQueue,
-    snapshot: watch::Sender<Snapshot>,
+    pub(crate) snapshot: watch::Sender<Snapshot>,
     /// Whether the snapshot is out of date. Peers can cause changes at any rate and an update
     /// copies the whole table, so updates wait for the next tick.
     pub(crate) stale: bool,
@@ -96,7 +102,7 @@ pub(crate) struct Service {
     /// on the next message or tick.
     pub(crate) deferred: mpsc::Receiver<Completion>,
     defer: mpsc::Sender<Completion>,
-    recorder: MetricsRecorder,
+    pub(crate) recorder: MetricsRecorder,
     metrics_reader: MetricsReader,
 }
 
@@ -108,6 +114,7 @@ struct Inputs {
     preferred: watch::Receiver<Vec<Hotkey>>,
     partners: watch::Receiver<Vec<Hotkey>>,
     registered: watch::Receiver<Vec<Hotkey>>,
+    position: watch::Receiver<Position>,
 }
 
 /// Starts the network of one node on the current tokio runtime and returns once it listens.
@@ -137,10 +144,16 @@ pub async fn start_unlisted(config: Config) -> Result<(Handle, mpsc::Receiver<Ev
     launch(ValidatedConfig::new(config)?, false).await
 }
 
-async fn launch(
-    mut validated: ValidatedConfig,
-    is_listed: bool,
-) -> Result<(Handle, mpsc::Receiver<Event>), StartError> {
+type Launched = Result<(Handle, mpsc::Receiver<Event>), StartError>;
+
+/// An `async fn` is compiled in the crate that awaits it. The box keeps libp2p's generic code in
+/// this one, which is optimised further.
+#[inline(never)]
+fn launch(validated: ValidatedConfig, is_listed: bool) -> BoxFuture<'static, Launched> {
+    Box::pin(listen_and_spawn(validated, is_listed))
+}
+
+async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> Launched {
     config::skip_unavailable_ipv6(&mut validated.listen);
     for address in &validated.listen {
         config::probe_port(address)?;
@@ -155,9 +168,11 @@ async fn launch(
     let (preferred, preferred_input) = watch::channel(Vec::new());
     let (partners, partners_input) = watch::channel(Vec::new());
     let (registered, registered_input) = watch::channel(Vec::new());
+    let (position, position_input) = watch::channel(Position::default());
     let (listen, bootnodes) = (validated.listen.clone(), validated.bootnodes.clone());
     let mut service = Service::new(&validated, sender, snapshot, now)?;
     service.discovery.is_listed = is_listed;
+    service.update_subscriptions();
     service.init_nat();
     service.seed(&bootnodes, validated.config.known, now);
     service.listen(listen).await?;
@@ -174,6 +189,7 @@ async fn launch(
             preferred,
             partners,
             registered,
+            position,
             next_request: AtomicU64::new(1),
             rates: rates(now),
             metrics_reader: service.metrics_reader.clone(),
@@ -187,6 +203,7 @@ async fn launch(
         preferred: preferred_input,
         partners: partners_input,
         registered: registered_input,
+        position: position_input,
     };
     tokio::spawn(repoll(Box::pin(service.run(inputs))));
     Ok((handle, events))
@@ -223,6 +240,8 @@ impl Service {
         let spawn = |task: BoxFuture<'static, ()>| drop(tokio::spawn(repoll(task)));
         let settings = libp2p::swarm::Config::with_executor(spawn)
             .with_idle_connection_timeout(IDLE_TIMEOUT)
+            // A request then leaves with its protocol's name, which saves a round trip.
+            .with_substream_upgrade_protocol_override(Version::V1Lazy)
             .with_dial_concurrency_factor(DIAL_CONCURRENCY);
         let (defer, deferred) = mpsc::channel(PENDING_MAX);
         Ok(Self {
@@ -245,7 +264,9 @@ impl Service {
             peers: PeerTable::new(),
             preferred: HashSet::new(),
             registered: HashSet::new(),
-            is_direct: false,
+            position: Position::default(),
+            subscriptions: Subscriptions::none(),
+            committee_settles_at: None,
             discovery: Discovery::new(now),
             outcomes: DialOutcomes::default(),
             pending: Pending::new(now),
@@ -338,6 +359,12 @@ impl Service {
                     let hotkeys = inputs.registered.borrow_and_update();
                     self.registered = hotkeys.iter().filter_map(identity::peer_of).collect();
                 }
+                Ok(()) = inputs.position.changed() => {
+                    self.position = inputs.position.borrow_and_update().clone();
+                    self.update_subscriptions();
+                    self.limit_lookups();
+                    self.ticks.wake();
+                }
                 () = &mut tick => {
                     let due = self.ticks.tick(Instant::now());
                     self.on_tick(due);
@@ -375,22 +402,32 @@ impl Service {
         self.expire_outcomes(now);
         self.fail_lost_requests(now);
         self.publish_unsent();
+        if due.pings {
+            self.check_liveness(now);
+        }
+        // A node that depends on relays has timers of a few seconds.
+        let uses_relays = self.nat.reach() == nat::Reach::Behind || !self.slots.is_empty();
+        if due.is_idle && !due.sweep && !uses_relays {
+            return self.snapshot.send_modify(|_| {});
+        }
         self.discover(now);
         self.dial_partners(now);
-        self.announce_connectivity();
+        self.update_subscriptions();
         if due.maintenance {
             self.run_maintenance(now);
-            self.stale = true;
-        }
-        if self.stale {
-            self.update_snapshot();
         }
         if due.sweep {
             self.peers.sweep(now, unix_seconds());
         }
+        // Fast ticks follow every change of the peer table.
+        if self.stale || due.sweep || (due.maintenance && self.ticks.is_fast(now)) {
+            self.update_snapshot();
+        } else if due.maintenance {
+            self.publish_snapshot(None);
+        }
     }
 
-    /// Runs once per second: expires bans, updates scores and circuits, and disconnects
+    /// Runs once per second, or less often while nothing changes: expires bans, updates scores and circuits, and disconnects
     /// unidentified and surplus peers.
     fn run_maintenance(&mut self, now: Instant) {
         self.swarm.behaviour_mut().gate.expire_bans(now);
@@ -418,37 +455,50 @@ impl Service {
             let _ = self.swarm.disconnect_peer_id(id);
         }
         self.trim_partners(now);
-        if self.peers.ordinary().count() > self.max_peers {
-            self.evict_peer(now);
-        }
+        self.evict_surplus(now);
     }
 
     fn prefer(&mut self, peers: &[Hotkey]) {
         let preferred: HashSet<PeerId> = peers.iter().filter_map(identity::peer_of).collect();
         let before = std::mem::replace(&mut self.preferred, preferred.clone());
+        if !before.is_empty() && !preferred.is_subset(&before) {
+            self.committee_settles_at = Some(Instant::now() + SETTLING_TIME);
+        }
         for peer in before.symmetric_difference(&preferred) {
             self.update_exemption(peer);
         }
         self.swarm.behaviour_mut().gate.preferred = preferred;
+        self.update_subscriptions();
     }
 
-    /// Disconnects the peer with the lowest score, or the newest among equals. This node's
-    /// relays and peers with open calls, and then preferred peers, are chosen last.
-    fn evict_peer(&mut self, now: Instant) {
+    /// Disconnects the peers beyond `max_peers`: those with the lowest scores, and the newest among
+    /// equals. This node's relays and peers with open calls, and then preferred peers, are chosen
+    /// last.
+    fn evict_surplus(&mut self, now: Instant) {
+        let surplus = self.peers.ordinary().count().saturating_sub(self.max_peers);
+        if surplus == 0 {
+            return;
+        }
         let gossip = &self.swarm.behaviour().gossip;
-        let victim = self
-            .peers
-            .ordinary()
-            .filter(|(_, _, connected)| now.duration_since(connected.since) > GRACE_PERIOD)
-            .min_by(|(a, _, first), (b, _, second)| {
-                let preferred =
-                    |id| (self.preferred.contains(id), self.has_calls(id) || self.slots.is_at(id));
-                let score = |id| gossip.peer_score(id).unwrap_or(0.0);
-                let by_score = score(a).total_cmp(&score(b));
-                preferred(a).cmp(&preferred(b)).then(by_score).then(second.since.cmp(&first.since))
-            })
-            .map(|(id, _, _)| *id);
-        if let Some(id) = victim {
+        let is_new = |since| now.duration_since(since) <= GRACE_PERIOD;
+        let mut settled = Vec::new();
+        for (id, _, connected) in self.peers.ordinary() {
+            if !is_new(connected.since) {
+                let is_in_use =
+                    self.has_calls(id) || self.slots.is_at(id) || self.is_chosen(id, connected);
+                let score = gossip.peer_score(id).unwrap_or(0.0);
+                settled.push((
+                    (self.preferred.contains(id), is_in_use),
+                    score,
+                    connected.since,
+                    *id,
+                ));
+            }
+        }
+        settled.sort_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)).then(b.2.cmp(&a.2)));
+        // Newcomers that leave again must not take many long-standing peers with them.
+        let count = settled.len().saturating_sub(self.max_peers).max(1);
+        for (.., id) in settled.into_iter().take(count) {
             metrics::connection("trimmed");
             let _ = self.swarm.disconnect_peer_id(id);
         }
@@ -458,6 +508,7 @@ impl Service {
     pub(crate) fn penalize(&mut self, id: PeerId, fault: Fault) {
         let now = Instant::now();
         let Some(peer) = self.peers.get_mut(&id) else { return };
+        self.ticks.wake();
         metrics::fault(fault.name());
         let banned = peer.penalize(fault, now);
         let points = peer.points(now);
@@ -559,7 +610,10 @@ impl Service {
             }
             BehaviourEvent::Identify(_) => {}
             BehaviourEvent::Ping(event) => self.on_ping(&event),
-            BehaviourEvent::Autonat(event) => self.on_autonat(event, now),
+            BehaviourEvent::Autonat(event) => {
+                self.ticks.wake();
+                self.on_autonat(event, now);
+            }
             BehaviourEvent::Relay(event) => self.on_relay(&event, now),
             BehaviourEvent::Circuits(event) => self.on_relay_client(&event),
             BehaviourEvent::Dcutr(event) => self.on_hole_punch(&event),
@@ -567,73 +621,6 @@ impl Service {
             | BehaviourEvent::Gate(never)
             | BehaviourEvent::Calls(never) => match never {},
         }
-    }
-
-    /// Updates the gauges for connected peers, mesh sizes and scores.
-    fn update_gauges(&self) {
-        let gossip = &self.swarm.behaviour().gossip;
-        let mut by_transport = [[0; TransportKind::ALL.len()]; 2];
-        let mut scores = Vec::new();
-        for (id, _, connected) in self.peers.connected() {
-            let inbound = connected.direction == Direction::Inbound;
-            let transport = connected.transport();
-            for (at, _) in
-                TransportKind::ALL.iter().enumerate().filter(|(_, other)| **other == transport)
-            {
-                by_transport[usize::from(inbound)][at] += 1;
-            }
-            scores.push(gossip.peer_score(id).unwrap_or(0.0));
-        }
-        metrics::peers_by_transport(by_transport);
-        metrics::scores(&scores);
-        for topic in Topic::ALL {
-            metrics::mesh(topic, gossip.mesh_peers(&self.topics.hash(topic)).count());
-        }
-    }
-
-    pub(crate) fn update_snapshot(&mut self) {
-        self.stale = false;
-        metrics::records(self.peers.records_count());
-        self.update_gauges();
-        let gossip = &self.swarm.behaviour().gossip;
-        let mut peers: Vec<PeerInfo> = self
-            .peers
-            .iter()
-            .map(|(id, peer)| {
-                let connected = peer.connected.as_ref();
-                PeerInfo {
-                    hotkey: peer.hotkey,
-                    peer_id: id.to_base58(),
-                    addresses: peer.known_addresses(true).iter().map(ToString::to_string).collect(),
-                    connected: connected.is_some(),
-                    direction: connected.map(|connected| connected.direction),
-                    relayed: connected
-                        .is_some_and(|connected| connected.transport() == TransportKind::Relay),
-                    subscribed: connected.is_some_and(Connected::is_subscribed),
-                    score: gossip.peer_score(id).unwrap_or(0.0),
-                    rtt: connected.and_then(|connected| connected.rtt),
-                    agent: connected.and_then(|connected| connected.agent.clone()),
-                    archive: peer.record.as_ref().is_some_and(|known| known.record.archive),
-                }
-            })
-            .collect();
-        peers.sort_unstable_by_key(|peer| (!peer.connected, peer.hotkey));
-        let circuits = self.slots.circuits();
-        let listen = self.listening.iter().chain(&circuits);
-        let listen = Arc::new(listen.map(ToString::to_string).collect());
-        let reach = self.nat.reach();
-        let (mismatches, unreachable) = (self.outcomes.mismatches(), self.outcomes.unreachable());
-        let peers = Arc::new(peers);
-        self.snapshot.send_replace(Snapshot {
-            peers,
-            listen,
-            reach,
-            confirmed: self.nat.confirmations.addresses().map(ToString::to_string).collect(),
-            unconnectable: self.unconnectable(),
-            mismatches,
-            unreachable,
-            bootnode_failures: self.outcomes.bootnode_failures(),
-        });
     }
 }
 

@@ -70,6 +70,10 @@ impl Slots {
         self.held.values().filter(|slot| slot.accepted)
     }
 
+    pub(crate) fn is_empty(&self) -> bool {
+        self.held.is_empty()
+    }
+
     pub(crate) fn is_slot(&self, listener: ListenerId) -> bool {
         self.held.contains_key(&listener)
     }
@@ -110,9 +114,7 @@ impl Service {
     fn has_spare_slots(&self, id: &PeerId) -> bool {
         let connected = self.peers.get(id).and_then(|peer| peer.connected.as_ref());
         connected.is_some_and(|connected| {
-            let mut words = connected.agent.iter().flat_map(|agent| agent.split(' '));
-            words.any(|word| word == MANY_SLOTS)
-                && connected.links().any(|link| link.observed.is_some())
+            connected.announces(MANY_SLOTS) && connected.links().any(|link| link.observed.is_some())
         })
     }
 

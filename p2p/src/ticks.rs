@@ -9,6 +9,10 @@ const FAST_INTERVAL: Duration = Duration::from_millis(200);
 const FAST_PERIOD: Duration = Duration::from_secs(5);
 /// Time between maintenance ticks, which are the only ticks of an idle node.
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(1);
+/// Time between passes over the peer table while nothing changes.
+const IDLE_INTERVAL: Duration = Duration::from_secs(5);
+/// Time between rounds of pings.
+pub(crate) const PING_INTERVAL: Duration = Duration::from_secs(10);
 /// Time between sweeps of the peer table.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 
@@ -16,6 +20,9 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Due {
     pub(crate) maintenance: bool,
+    /// Whether nothing has changed since a recent pass over the peer table.
+    pub(crate) is_idle: bool,
+    pub(crate) pings: bool,
     pub(crate) sweep: bool,
 }
 
@@ -24,6 +31,8 @@ pub(crate) struct Ticks {
     next: Instant,
     fast_until: Instant,
     maintenance: Instant,
+    idle_until: Option<Instant>,
+    pings: Instant,
     sweep: Instant,
 }
 
@@ -33,6 +42,8 @@ impl Ticks {
             next: now,
             fast_until: now + FAST_PERIOD,
             maintenance: now + MAINTENANCE_INTERVAL,
+            idle_until: None,
+            pings: now + PING_INTERVAL,
             sweep: now + SWEEP_INTERVAL,
         }
     }
@@ -40,6 +51,16 @@ impl Ticks {
     /// Returns when the next tick is due.
     pub(crate) fn next(&self) -> Instant {
         self.next
+    }
+
+    /// Returns whether something changed within the last few seconds.
+    pub(crate) fn is_fast(&self, now: Instant) -> bool {
+        now < self.fast_until
+    }
+
+    /// Makes the next maintenance pass over the peer table.
+    pub(crate) const fn wake(&mut self) {
+        self.idle_until = None;
     }
 
     /// Switches to fast ticks, after a change that needs follow-up work.
@@ -58,10 +79,16 @@ impl Ticks {
             is_due
         };
         let due = Due {
+            is_idle: !self.is_fast(now) && self.idle_until.is_some_and(|until| now < until),
             maintenance: is_due(&mut self.maintenance, MAINTENANCE_INTERVAL),
+            // Ticks are up to a second apart, which must not lengthen the interval.
+            pings: is_due(&mut self.pings, PING_INTERVAL - FAST_INTERVAL),
             sweep: is_due(&mut self.sweep, SWEEP_INTERVAL),
         };
-        self.next = if now < self.fast_until {
+        if due.maintenance && !due.is_idle {
+            self.idle_until = Some(now + IDLE_INTERVAL);
+        }
+        self.next = if self.is_fast(now) {
             self.maintenance.min(now + FAST_INTERVAL)
         } else {
             self.maintenance

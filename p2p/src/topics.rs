@@ -4,12 +4,10 @@
 //! The gossip protocol itself keeps libp2p's own ids (`/meshsub/1.x`): a custom id would turn off
 //! version 1.2, with which a peer can decline duplicates of a large message.
 
-use std::collections::HashMap;
-
 use libp2p::StreamProtocol;
-use libp2p::gossipsub::{IdentTopic, TopicHash};
+use libp2p::gossipsub::{IdentTopic, TopicHash, TopicSubscriptionFilter};
 
-use ganglion_types::{PROTOCOL_VERSION, SubnetId, limits};
+use ganglion_types::{Hotkey, PROTOCOL_VERSION, SubnetId, limits};
 
 /// Maximum encoded size of a peer record, enough for 8 addresses of 256 bytes and the other fields.
 pub const RECORD_BYTES: usize = 4 * 1024;
@@ -99,39 +97,64 @@ pub(crate) fn stream_protocol(name: String) -> StreamProtocol {
     StreamProtocol::try_from_owned(name).expect("our protocol names start with a slash")
 }
 
-/// Maps between a subnet's topics and their gossipsub hashes.
-#[derive(Debug)]
+/// Anything that a node can subscribe to.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Subscription {
+    Messages(Topic),
+    /// The inclusion lists alone, which a lean miner takes in place of [`Topic::Agreement`].
+    Lists,
+    /// No messages: announces that the node is connected to every committee member.
+    Direct,
+    /// No messages: announces that the node is connected to all members but those that it names so.
+    Lacks(Hotkey),
+}
+
+/// Maps between a subnet's subscriptions and their gossipsub topics.
+#[derive(Clone, Debug)]
 pub(crate) struct Topics {
-    subnet: SubnetId,
-    topics: HashMap<TopicHash, Topic>,
-    direct: IdentTopic,
+    /// The start of every topic's name.
+    prefix: String,
 }
 
 impl Topics {
     pub(crate) fn new(subnet: SubnetId) -> Self {
-        let topics = Topic::ALL
-            .into_iter()
-            .map(|topic| (IdentTopic::new(topic.path(&subnet)).hash(), topic))
-            .collect();
-        Self { subnet, topics, direct: IdentTopic::new(name(&subnet, "direct")) }
+        Self { prefix: name(&subnet, "") }
     }
 
-    /// Returns the topic that a node subscribes to while it is connected to the whole committee. It
-    /// carries no messages.
-    pub(crate) const fn direct(&self) -> &IdentTopic {
-        &self.direct
-    }
-
-    pub(crate) fn ident(&self, topic: Topic) -> IdentTopic {
-        IdentTopic::new(topic.path(&self.subnet))
+    pub(crate) fn ident(&self, subscription: Subscription) -> IdentTopic {
+        let prefix = &self.prefix;
+        IdentTopic::new(match subscription {
+            Subscription::Messages(topic) => [prefix, topic.name()].concat(),
+            Subscription::Lists => format!("{prefix}lists"),
+            Subscription::Direct => format!("{prefix}direct"),
+            Subscription::Lacks(member) => format!("{prefix}lacks/{member}"),
+        })
     }
 
     pub(crate) fn hash(&self, topic: Topic) -> TopicHash {
-        self.ident(topic).hash()
+        self.ident(Subscription::Messages(topic)).hash()
     }
 
-    pub(crate) fn of(&self, hash: &TopicHash) -> Option<Topic> {
-        self.topics.get(hash).copied()
+    pub(crate) fn of(&self, hash: &TopicHash) -> Option<Subscription> {
+        let last = hash.as_str().strip_prefix(&self.prefix)?;
+        if let Some(topic) = Topic::ALL.into_iter().find(|topic| topic.name() == last) {
+            return Some(Subscription::Messages(topic));
+        }
+        match last {
+            "lists" => Some(Subscription::Lists),
+            "direct" => Some(Subscription::Direct),
+            _ => {
+                let text = last.strip_prefix("lacks/")?;
+                let member: Hotkey = text.parse().ok()?;
+                (member.to_string() == text).then_some(Subscription::Lacks(member))
+            }
+        }
+    }
+}
+
+impl TopicSubscriptionFilter for Topics {
+    fn can_subscribe(&mut self, hash: &TopicHash) -> bool {
+        self.of(hash).is_some()
     }
 }
 
@@ -152,9 +175,12 @@ mod tests {
     #[test]
     fn every_topic_has_its_own_hash() {
         let topics = Topics::new(SubnetId::new([1; 32]));
-        for topic in Topic::ALL {
-            assert_eq!(topics.of(&topics.hash(topic)), Some(topic));
+        let lacks = Subscription::Lacks(crate::record::tests::record(1).signer);
+        let others = [Subscription::Lists, Subscription::Direct, lacks];
+        for subscription in Topic::ALL.map(Subscription::Messages).into_iter().chain(others) {
+            assert_eq!(topics.of(&topics.ident(subscription).hash()), Some(subscription));
         }
+        assert_eq!(topics.hash(Topic::Ops).as_str(), Topic::Ops.path(&SubnetId::new([1; 32])));
         let foreign = Topics::new(SubnetId::new([2; 32]));
         assert_eq!(topics.of(&foreign.hash(Topic::Tasks)), None);
     }

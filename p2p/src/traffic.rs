@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 use libp2p::PeerId;
+use libp2p::core::upgrade::NegotiationError;
 use libp2p::gossipsub::{self, MessageAcceptance, MessageId, TopicHash};
 use libp2p::request_response::{self, InboundRequestId, OutboundFailure, OutboundRequestId};
 use prost::Message as _;
@@ -13,13 +14,14 @@ use ganglion_types::proto::request::Request;
 
 use crate::circuit::is_circuit;
 use crate::error::RequestError;
+use crate::forwarding::is_list_of;
 use crate::frame::{BadFrame, Frame, Permits};
 use crate::gossip::{PendingMessage, UNSENT_TIME};
 use crate::handle::{Command, Completion, Event, Fault, MessageToken, ResponseToken, Verdict};
 use crate::request::{self, BUNDLE, Channel, OutboundRequest, Reply, Requester, refused};
 use crate::response_budget::{Sender, Source};
 use crate::service::Service;
-use crate::topics::Topic;
+use crate::topics::{Subscription, Topic};
 use crate::uploads::{Queued, Upload};
 use crate::{identity, metrics};
 
@@ -27,14 +29,29 @@ use crate::{identity, metrics};
 const UNREAD_BUSY: &str = "too many answers are not read yet";
 /// Refusal reason when no upload slot is available.
 const UPLOADS_BUSY: &str = "too many bundle parts are being sent";
-/// A peer is disconnected when its slowness count reaches this value. The count rises with each
-/// heartbeat in which the peer is slow, and falls by one per second.
+/// A peer is disconnected when its slowness count reaches this value. The count rises by two with
+/// each heartbeat in which the peer is slow, and falls by one per second.
 const SLOW_COUNT_MAX: u8 = 10;
+
+/// Returns whether a stream failed because the peer lacks its protocol. With lazy negotiation that
+/// shows only when the response is read.
+fn is_refused_protocol(error: &std::io::Error) -> bool {
+    let inner = error.get_ref().and_then(|inner| inner.downcast_ref());
+    matches!(inner, Some(NegotiationError::Failed))
+}
 
 impl Service {
     pub(crate) fn on_command(&mut self, command: Command, now: Instant) {
         match command {
-            Command::Publish { topic, bytes } => self.publish(topic, bytes, now + UNSENT_TIME),
+            Command::Publish { topic, bytes } => {
+                let list = is_list_of(&self.hotkey, topic, &bytes).then(|| bytes.clone());
+                self.publish(topic, bytes, now + UNSENT_TIME);
+                if let Some(list) = list {
+                    // Lean miners that miss it get it with the epoch.
+                    let lists = self.topics.ident(Subscription::Lists);
+                    let _ = self.swarm.behaviour_mut().gossip.publish(lists, list);
+                }
+            }
             Command::Request { peer, request, reply } => {
                 self.send_request(peer, request, reply, now);
             }
@@ -128,13 +145,12 @@ impl Service {
     }
 
     fn on_subscription(&mut self, peer: PeerId, topic: &TopicHash, subscribed: bool) {
-        let entry = self.peers.get_mut(&peer).and_then(|peer| peer.connected.as_mut());
-        let Some(connected) = entry else { return };
-        match self.topics.of(topic) {
-            Some(topic) => self.stale |= connected.subscribe(topic, subscribed),
-            // The only other topic that the subscription filter allows is `direct`.
-            None => connected.is_direct = subscribed,
-        }
+        let Some(subscription) = self.topics.of(topic) else { return };
+        let Some(connected) = self.connected_mut(&peer) else { return };
+        connected.subscriptions.set(subscription, subscribed);
+        // Announcements change often, and the next maintenance is soon enough for them.
+        self.stale |= subscription < Subscription::Direct;
+        self.ticks.wake();
     }
 
     fn on_slow(&mut self, peer: PeerId) {
@@ -142,7 +158,8 @@ impl Service {
         let Some(entry) = self.peers.get_mut(&peer).and_then(|p| p.connected.as_mut()) else {
             return;
         };
-        entry.slow = entry.slow.saturating_add(1);
+        entry.slow = entry.slow.saturating_add(2);
+        self.ticks.speed_up(Instant::now());
         if entry.slow >= SLOW_COUNT_MAX {
             metrics::connection("slow");
             let _ = self.swarm.disconnect_peer_id(peer);
@@ -157,11 +174,16 @@ impl Service {
         message: gossipsub::Message,
         now: Instant,
     ) {
-        let Some(topic) = self.topics.of(&message.topic) else {
-            // This must be the `direct` topic, on which no message is valid.
-            let gossip = &mut self.swarm.behaviour_mut().gossip;
-            gossip.report_message_validation_result(&id, &from, MessageAcceptance::Reject);
-            return self.penalize(from, Fault::Invalid);
+        let subscription = self.topics.of(&message.topic);
+        let topic = match subscription {
+            Some(Subscription::Messages(topic)) => topic,
+            Some(Subscription::Lists) => Topic::Agreement,
+            // No message is valid on a topic that only announces connections.
+            _ => {
+                let gossip = &mut self.swarm.behaviour_mut().gossip;
+                gossip.report_message_validation_result(&id, &from, MessageAcceptance::Reject);
+                return self.penalize(from, Fault::Invalid);
+            }
         };
         let size = message.data.len();
         let mut waiting = PendingMessage { id, from, topic, forward: true };
@@ -187,7 +209,8 @@ impl Service {
             let verdict = self.validate_record(from, &message.data);
             return self.apply_verdict(&waiting, verdict, metrics::verdict_label(verdict));
         }
-        waiting.forward = self.should_forward((&from, &hotkey), topic, &message.data);
+        waiting.forward = subscription != Some(Subscription::Lists)
+            && self.should_forward(&from, topic, &message.data, now);
         self.apply_deferred();
         // A message beyond the sender's rate was already charged to its reserve.
         let is_admitted = self.event_queue.has_capacity()
@@ -571,6 +594,7 @@ impl Service {
                 self.penalize_timeout(&outbound);
                 RequestError::TimedOut
             }
+            OutboundFailure::Io(error) if is_refused_protocol(error) => RequestError::Unsupported,
             OutboundFailure::ConnectionClosed | OutboundFailure::Io(_) => {
                 RequestError::ConnectionLost
             }

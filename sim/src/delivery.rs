@@ -130,7 +130,7 @@ impl Simulation {
     pub(crate) fn broadcast(&mut self, at: usize, mask: u64, channel: Channel, bytes: Arc<[u8]>) {
         let is_selective = mask != u64::MAX;
         for to in (0..self.nodes.len()).filter(|to| *to != at && mask >> (to % 64) & 1 == 1) {
-            if !self.is_running(to) {
+            if !self.is_running(to) || !self.is_subscribed(to, at, channel, &bytes) {
                 continue;
             }
             let delays = self.net.draw_delays(at, to, self.now, &mut self.random);

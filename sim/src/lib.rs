@@ -40,6 +40,7 @@ pub mod plan;
 mod random;
 pub mod report;
 pub mod returning;
+mod routing;
 pub mod seats;
 pub mod simulation;
 pub mod size;

@@ -82,6 +82,9 @@ pub(crate) struct Node {
     pub(crate) skill: u64,
     /// Whether the node emits lines for the readable trace.
     pub(crate) with_lines: bool,
+    /// The incarnation, and whether the node was lean, lacked votes and was a carrier, when its peers
+    /// were last told.
+    pub(crate) announced: Option<(u64, [bool; 3])>,
     pub(crate) asked: BTreeMap<AnswerToken, (usize, u64, AskId)>,
     pub(crate) pending: BTreeSet<AskId>,
     pub(crate) next_token: u64,
@@ -129,6 +132,7 @@ impl Node {
             twin_of: None,
             skill: 0,
             with_lines: false,
+            announced: None,
             asked: BTreeMap::new(),
             pending: BTreeSet::new(),
             next_token: 0,

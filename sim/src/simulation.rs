@@ -410,6 +410,7 @@ impl Simulation {
         node.set_due(now);
         self.handle_notes(at, honest, notes);
         self.checkers.check_pending_votes();
+        self.announce_routes(at);
         match result {
             Ok(()) => self.poll_jump(at),
             Err(Stopped::Store(error)) => self.store_failed(at, &error),

@@ -3,6 +3,7 @@
 use ganglion_types::{Digest, Epoch, Fork, Hotkey, Payload, Uid, proto};
 
 use crate::catch_up::guard::Guidance;
+use crate::context::Routes;
 use crate::effect::Timer;
 use crate::round::supplied::Supplied;
 
@@ -171,6 +172,9 @@ pub enum InputExtension {
     /// The host has determined which cuts to store.
     #[doc(hidden)]
     Guide(Guidance),
+    /// What the connected peers take and offer has changed.
+    #[doc(hidden)]
+    Routes(Routes),
 }
 
 /// Identifies a worker job.

@@ -2,6 +2,8 @@
 
 pub use crate::catch_up::guard::Guidance;
 pub use crate::close::marks::LOCAL_RESUMED;
+pub use crate::context::Routes;
 pub use crate::participant::hosting::{
-    LOCAL_MARKS, awaits_guidance, guard_history, is_mute, marks_epoch, restore_marks, resume_mark,
+    LOCAL_MARKS, awaits_guidance, guard_history, is_lean, is_mute, lacks_votes, marks_epoch,
+    restore_marks, resume_mark,
 };

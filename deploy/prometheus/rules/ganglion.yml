@@ -1123,7 +1123,7 @@ groups:
           runbook_url: docs/ALERTS.md#ganglionrequestsfailing
       - alert: GanglionMeshThin
         expr: >-
-          (ganglion_p2p_mesh_peers{job="ganglion"} < 2)
+          (ganglion_p2p_mesh_peers{job="ganglion", topic=~"tasks|ops|peers"} < 2)
           and on (job, namespace, subnet, instance) (ganglion_p2p_peers_connected{job="ganglion"} >= 4)
         for: 10m
         labels:

@@ -124,7 +124,7 @@ tests:
   - name: GanglionMeshThin fires
     interval: 1m
     input_series:
-      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="weights"}'
+      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="tasks"}'
         values: '1x60'
       - series: 'ganglion_p2p_peers_connected{job="ganglion",instance="v1"}'
         values: '8x60'
@@ -134,13 +134,15 @@ tests:
         exp_samples:
           - labels: >-
               ALERTS{alertname="GanglionMeshThin", alertstate="firing", job="ganglion", instance="v1",
-              topic="weights", severity="warning"}
+              topic="tasks", severity="warning"}
             value: 1
   - name: GanglionMeshThin does not fire
     interval: 1m
     input_series:
-      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="weights"}'
+      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="tasks"}'
         values: '6x60'
+      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="weights"}'
+        values: '0x60'
       - series: 'ganglion_p2p_peers_connected{job="ganglion",instance="v1"}'
         values: '8x60'
     promql_expr_test:

@@ -15,9 +15,9 @@ use std::time::{Duration, Instant};
 
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
-use ganglion_subnet::internal::awaits_guidance;
+use ganglion_subnet::internal::{awaits_guidance, is_lean, lacks_votes};
 use ganglion_subnet::runner::{Runner, Stopped};
-use ganglion_subnet::{Channel, Input, Participant};
+use ganglion_subnet::{Channel, Input, Now, Participant};
 use ganglion_types::{Hotkey, ItemId, proto};
 use tokio::sync::oneshot;
 
@@ -242,8 +242,10 @@ fn run_loop(
     let mut queue = FairQueue::new();
     loop {
         runner.host().view().turn();
+        update_routes(runner);
         while let Some(input) = runner.host_mut().take_pending() {
             runner.handle(clock.now(), input)?;
+            update_routes(runner);
         }
         is_waiting.store(awaits_guidance(runner.participant()), Ordering::Relaxed);
         let now = clock.now();
@@ -265,13 +267,32 @@ fn run_loop(
             }
             Err(RecvTimeoutError::Timeout) => {}
         }
+        // A timer may close the list's epoch.
+        if runner.host().has_new_list() {
+            monitor(runner, clock.now());
+        }
         runner.fire(clock.now())?;
         let now = clock.now();
         let deadline = runner.participant().deadline();
         runner.host_mut().look_around(now, deadline);
         if runner.host().wants_progress(now) {
-            let progress = runner.participant().closing_progress();
-            runner.host_mut().monitor_progress(now, deadline, &progress);
+            monitor(runner, now);
         }
     }
+}
+
+fn update_routes(runner: &mut Runner<NodeHost>) {
+    let participant = runner.participant();
+    let needs = p2p::internal::Needs {
+        is_lean: is_lean(participant),
+        lacks_votes: lacks_votes(participant),
+        is_searching: awaits_guidance(participant),
+    };
+    runner.host_mut().update_routes(needs);
+}
+
+fn monitor(runner: &mut Runner<NodeHost>, now: Now) {
+    let deadline = runner.participant().deadline();
+    let progress = runner.participant().closing_progress();
+    runner.host_mut().monitor_progress(now, deadline, &progress);
 }

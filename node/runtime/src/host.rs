@@ -83,6 +83,8 @@ pub struct NodeHost {
     next_assessment: u64,
     /// Whether an inclusion list has arrived that the monitor has not seen yet.
     has_new_list: bool,
+    /// What the participant was last told of its peers.
+    neighbours: Option<Arc<p2p::internal::Neighbours>>,
 }
 
 /// The components from which a `NodeHost` is built.
@@ -133,6 +135,7 @@ impl NodeHost {
             monitor: Monitor::new(view.clone()),
             next_assessment: 0,
             has_new_list: false,
+            neighbours: None,
             writer,
             records,
             network,

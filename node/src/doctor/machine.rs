@@ -33,6 +33,15 @@ pub(super) fn memory(report: &mut Report) {
     }
 }
 
+/// Returns the file descriptors for partners, whose connections do not count toward
+/// `max_connections`. In round format 2, each also has a spooled bundle.
+pub(super) fn partner_files(manifest: &ganglion_types::Manifest) -> u32 {
+    use ganglion_p2p::limits::{PARTNER_PEERS_MAX, SPARE_CONNECTIONS};
+    let uids = u32::from(manifest.hyperparameters.max_allowed_uids);
+    let budget = u32::try_from(PARTNER_PEERS_MAX + 2 * SPARE_CONNECTIONS).unwrap_or(u32::MAX);
+    if manifest.task.uses_bundles() { 2 * uids } else { uids.min(budget) }
+}
+
 pub(super) fn open_files(connections: u32, report: &mut Report) {
     let Some(limits) = ganglion_base::files::read_system("/proc/self/limits") else { return };
     let Some(limit) = open_files_limit(&limits) else { return };

@@ -170,11 +170,8 @@ pub(crate) async fn examine_config(
     let manifest = files::manifest(&config, &mut report);
     let key = files::key(&config, manifest.as_ref(), &mut report);
     machine::memory(&mut report);
-    // In round format 2, each transfer peer needs two more descriptors: a connection and a spooled
-    // bundle.
-    let partners = manifest.as_ref().filter(|manifest| manifest.task.uses_bundles());
-    let partners = partners.map_or(0, |manifest| manifest.hyperparameters.max_allowed_uids);
-    machine::open_files(config.max_connections + 2 * u32::from(partners), &mut report);
+    let partners = manifest.as_ref().map_or(0, machine::partner_files);
+    machine::open_files(config.max_connections + partners, &mut report);
     let Some(manifest) = manifest else {
         files::directory(&config, &mut report);
         return report;

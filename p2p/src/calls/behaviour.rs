@@ -8,7 +8,7 @@ use std::task::{Context, Poll, Waker};
 use futures::future::{Ready, ready};
 use libp2p::core::Endpoint;
 use libp2p::core::transport::PortUse;
-use libp2p::core::upgrade::{InboundUpgrade, ReadyUpgrade, UpgradeInfo};
+use libp2p::core::upgrade::{InboundUpgrade, OutboundUpgrade, UpgradeInfo};
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::handler::ConnectionEvent;
 use libp2p::swarm::{
@@ -159,7 +159,30 @@ impl InboundUpgrade<Stream> for Offer {
     }
 }
 
-type Outbound = ReadyUpgrade<StreamProtocol>;
+/// Asks for the protocol and waits for the peer's answer, so that a caller learns of a refusal
+/// before it sends a call. Lazy negotiation skips that wait for the last protocol in the list, so a
+/// placeholder follows the real one.
+pub(crate) struct Outbound(StreamProtocol);
+
+impl UpgradeInfo for Outbound {
+    type Info = StreamProtocol;
+    type InfoIter = [StreamProtocol; 2];
+
+    fn protocol_info(&self) -> Self::InfoIter {
+        [self.0.clone(), StreamProtocol::new("/ganglion/none")]
+    }
+}
+
+impl OutboundUpgrade<Stream> for Outbound {
+    type Output = Stream;
+    type Error = CallError;
+    type Future = Ready<Result<Stream, CallError>>;
+
+    fn upgrade_outbound(self, stream: Stream, chosen: StreamProtocol) -> Self::Future {
+        ready(if chosen == self.0 { Ok(stream) } else { Err(CallError::Unsupported) })
+    }
+}
+
 type HandlerEvent = ConnectionHandlerEvent<Outbound, (StreamReply, bool), Stream>;
 
 pub(crate) struct Handler {
@@ -186,7 +209,7 @@ impl ConnectionHandler for Handler {
     }
 
     fn on_behaviour_event(&mut self, request: (StreamReply, bool)) {
-        let protocol = SubstreamProtocol::new(ReadyUpgrade::new(self.protocol.clone()), request);
+        let protocol = SubstreamProtocol::new(Outbound(self.protocol.clone()), request);
         self.events.push_back(ConnectionHandlerEvent::OutboundSubstreamRequest { protocol });
     }
 
@@ -204,7 +227,10 @@ impl ConnectionHandler for Handler {
                 let _ = reply.send(Ok((new.protocol, relayed)));
             }
             ConnectionEvent::DialUpgradeError(failed)
-                if matches!(failed.error, StreamUpgradeError::NegotiationFailed) =>
+                if matches!(
+                    failed.error,
+                    StreamUpgradeError::NegotiationFailed | StreamUpgradeError::Apply(_)
+                ) =>
             {
                 let _ = failed.info.0.send(Err(CallError::Unsupported));
             }

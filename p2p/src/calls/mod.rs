@@ -100,6 +100,11 @@ impl Channels {
         self.incoming.get().is_some_and(|sender| !sender.is_closed())
     }
 
+    /// Returns whether a channel to or from `peer` is open, on which a call may start at any time.
+    pub(crate) fn has_channel(&self, peer: &Hotkey) -> bool {
+        lock(&self.live).get(peer).is_some_and(|channels| !channels.is_empty())
+    }
+
     /// Returns whether a call to or from `peer` is open.
     pub(crate) fn has_calls(&self, peer: &Hotkey) -> bool {
         lock(&self.live)

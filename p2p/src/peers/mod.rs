@@ -3,7 +3,7 @@
 mod peer;
 mod rates;
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::hash::{BuildHasher as _, Hasher as _, RandomState};
 use std::net::IpAddr;
 use std::time::{Duration, Instant};
@@ -328,16 +328,22 @@ impl PeerTable {
         picked.take(limit).map(|(_, _, id, _)| id).collect()
     }
 
-    /// Returns up to `limit` unexpired records to share: those of connected peers, then of
-    /// previously connected peers, then the rest. Each group is in random order.
-    pub(crate) fn sample(&mut self, limit: usize, unix: u64) -> Vec<Item> {
+    /// Returns up to `limit` unexpired records to share: those of `members`, of connected peers, of
+    /// previously connected peers, and then the rest. Each group is in random order.
+    pub(crate) fn sample(
+        &mut self,
+        limit: usize,
+        members: &HashSet<PeerId>,
+        unix: u64,
+    ) -> Vec<Item> {
         let mut random = self.random.fork();
         let mut records: Vec<(u8, u64, &Item)> = self
             .peers
-            .values()
-            .filter_map(|peer| {
+            .iter()
+            .filter_map(|(id, peer)| {
                 let record = peer.record.as_ref().filter(|r| r.record.expires > unix)?;
-                let class = if peer.connected.is_some() { 0 } else { 2 - u8::from(peer.proven) };
+                let class = if peer.connected.is_some() { 1 } else { 3 - u8::from(peer.proven) };
+                let class = if members.contains(id) { 0 } else { class };
                 Some((class, random.u64(..), &record.item))
             })
             .collect();
@@ -544,8 +550,8 @@ mod tests {
         let now = Instant::now();
         let mut table = PeerTable::new();
         table.insert(numbered(0, "/ip4/127.0.0.1/tcp/1"), now).unwrap();
-        assert_eq!(table.sample(64, NOW).len(), 1);
-        assert!(table.sample(64, NOW + 100).is_empty());
+        assert_eq!(table.sample(64, &HashSet::new(), NOW).len(), 1);
+        assert!(table.sample(64, &HashSet::new(), NOW + 100).is_empty());
         table.sweep(now, NOW + 100);
         assert_eq!(table.records_count(), 0);
         assert_eq!(table.pick_dials(8, true, |_, _| true, now).len(), 1);
@@ -562,7 +568,7 @@ mod tests {
         let verified = verified(record(3), &key(3));
         table.on_connected(verified.peer, Direction::Outbound, now);
         table.insert(verified, now).unwrap();
-        let sample = table.sample(10, NOW);
+        let sample = table.sample(10, &HashSet::new(), NOW);
         assert_eq!(sample.len(), 10);
         assert_eq!(sample[0], own);
     }

@@ -13,8 +13,9 @@ use super::rates::Rates;
 use crate::circuit::{is_circuit, relay_of};
 use crate::config::is_loopback;
 use crate::handle::{Direction, Fault};
+use crate::liveness::Pings;
 use crate::record::VerifiedRecord;
-use crate::topics::Topic;
+use crate::subscriptions::Subscriptions;
 
 /// Fault points at which a peer is banned.
 pub const BAN_POINTS: f64 = 100.0;
@@ -72,11 +73,13 @@ pub(crate) struct Link {
     pub(crate) observed: Option<IpAddr>,
     /// Whether the peer opened it although an older connection should do.
     pub(crate) is_replacement: bool,
+    pub(crate) pings: Pings,
 }
 
 impl Link {
-    pub(crate) const fn new(id: ConnectionId, transport: TransportKind, since: Instant) -> Self {
-        Self { id, transport, since, dialed: None, observed: None, is_replacement: false }
+    pub(crate) fn new(id: ConnectionId, transport: TransportKind, since: Instant) -> Self {
+        let pings = Pings::default();
+        Self { id, transport, since, dialed: None, observed: None, is_replacement: false, pings }
     }
 }
 
@@ -96,10 +99,7 @@ pub(crate) struct Connected {
     pub(crate) slow: u8,
     /// When a bundle was last requested by or received from the peer.
     pub(crate) last_transfer: Option<Instant>,
-    /// Bit set of the topics that the peer subscribes to.
-    pub(super) topics: u8,
-    /// Whether the peer announces that it is connected to the whole committee.
-    pub(crate) is_direct: bool,
+    pub(crate) subscriptions: Subscriptions,
     /// The dials that tried to replace a circuit with a direct connection. Each doubles the wait
     /// for the next, which bounds their number.
     pub(crate) upgrades: Vec<ConnectionId>,
@@ -117,8 +117,7 @@ impl Connected {
             identified: false,
             slow: 0,
             last_transfer: None,
-            topics: 0,
-            is_direct: false,
+            subscriptions: Subscriptions::none(),
             upgrades: Vec::new(),
         }
     }
@@ -163,18 +162,9 @@ impl Connected {
         self.direct().or(self.links.first()).map_or(TransportKind::Tcp, |link| link.transport)
     }
 
-    /// Records a subscription change. Returns true if it completes the peer's subscription to all
-    /// topics.
-    pub(crate) fn subscribe(&mut self, topic: Topic, subscribed: bool) -> bool {
-        let before = self.is_subscribed();
-        let at = Topic::ALL.iter().position(|other| *other == topic).unwrap_or(0);
-        let bit = 1 << at;
-        self.topics = if subscribed { self.topics | bit } else { self.topics & !bit };
-        !before && self.is_subscribed()
-    }
-
-    pub(crate) fn is_subscribed(&self) -> bool {
-        self.topics.count_ones() as usize == Topic::ALL.len()
+    /// Returns whether the peer's agent string contains the word `feature`.
+    pub(crate) fn announces(&self, feature: &str) -> bool {
+        self.agent.iter().flat_map(|agent| agent.split(' ')).any(|word| word == feature)
     }
 }
 

@@ -10,6 +10,9 @@ use crate::request::{LOST_AFTER, OUTBOUND_PEER_MAX, OutboundRequest, Reply};
 use ganglion_types::proto;
 use libp2p::gossipsub;
 
+use crate::handle::Direction;
+use crate::topics::Topic;
+
 #[tokio::test]
 async fn subscription_changes_update_the_snapshot_once_per_tick() {
     let (now, key) = (Instant::now(), SigningKey::from_bytes(&[3; 32]));

@@ -4,6 +4,7 @@ mod budgets;
 mod calls;
 mod gossip;
 mod hostile;
+mod lean;
 mod mesh;
 mod metrics;
 mod nat;

@@ -2,6 +2,7 @@
 //! divergences.
 
 pub mod divergence;
+pub(crate) mod following;
 pub(crate) mod guard;
 pub(crate) mod signatures;
 pub mod sync;

@@ -22,6 +22,11 @@ impl Close {
         self.own_list
     }
 
+    /// Iterates over the first list of each member.
+    pub(crate) fn first_lists(&self) -> impl Iterator<Item = &Item> {
+        self.first.values().filter_map(|id| self.lists.get(id)).map(|(_, item)| item)
+    }
+
     /// Logs and broadcasts this node's list, if it is a member that may sign and has none. A list
     /// that peers show of its key is used again if possible.
     pub(crate) fn sign_list(

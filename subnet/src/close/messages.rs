@@ -1,6 +1,6 @@
-//! Checks, buffers, sends and resends agreement messages.
+//! Checks, buffers and sends agreement messages.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ganglion_consensus::agreement::Ignored;
@@ -8,51 +8,18 @@ use ganglion_consensus::agreement::proposer::proposer_order;
 use ganglion_consensus::certificate::{verify_polka, verify_round_certificate};
 use ganglion_types::injected::{self, Bug};
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{
-    AgreementMessage, Canonical as _, Digest, Evidence, Hotkey, Kind, Proposal, VoteType, proto,
-};
+use ganglion_types::{AgreementMessage, Canonical as _, Digest, Evidence, Hotkey, Kind, Proposal};
 
+use super::Close;
 use super::voting::SlashingProtection;
-use super::{Close, RESENT_MESSAGES};
 use crate::behaviour::conflicting_message;
 use crate::context::Context;
-use crate::effect::{Effect, Report, Spoken, Timer};
+use crate::effect::{Effect, Report, Spoken};
 use crate::exchange::intake::Rejection;
 use crate::exchange::reconciliation::Differences;
 use crate::input::Channel;
 
-/// The longest wait for the data of a cut that a quorum has precommitted.
-const DECISION_WAIT_MS: u64 = 150;
-
 impl Close {
-    /// Brings the next resend forward if `message` completes a quorum of precommits that this node
-    /// cannot act on yet. The others have opened their next window, and their statuses let this
-    /// node fetch the epoch.
-    pub(crate) fn watch_for_decision(&mut self, ctx: &mut Context, message: &AgreementMessage) {
-        let precommit = |message: &AgreementMessage| match message {
-            AgreementMessage::Vote(vote) if vote.vote_type == VoteType::Precommit => {
-                Some(((vote.round, vote.cut?), vote.signer))
-            }
-            _ => None,
-        };
-        let (Some((value, _)), None) = (precommit(message), self.ask_decision_at) else { return };
-        let all = self.messages_seen.messages().filter_map(precommit);
-        let signers: BTreeSet<Hotkey> =
-            all.filter_map(|(other, signer)| (other == value).then_some(signer)).collect();
-        if ctx.committee().is_quorum(ctx.committee().stake_of_all(&signers)) {
-            let wait = DECISION_WAIT_MS.min(ctx.schedule().epoch / 50);
-            self.ask_decision_at = Some(ctx.now().mono.saturating_add(wait));
-            self.schedule_resend(ctx);
-        }
-    }
-
-    /// Schedules the first resend of this height.
-    pub(crate) fn schedule_resend(&self, ctx: &mut Context) {
-        let now = ctx.now().mono;
-        let at = self.ask_decision_at.unwrap_or(now.saturating_add(ctx.schedule().resend));
-        ctx.set_timer(Timer::Resend, at.max(now));
-    }
-
     /// Stores a verified message.
     pub(crate) fn buffer(&mut self, digest: Digest, message: &Arc<AgreementMessage>) {
         self.messages_seen.note(digest, message);
@@ -158,37 +125,6 @@ impl Close {
             }
             self.queue_resend(message);
             reconciliation.expedite_exchange(ctx);
-        }
-    }
-
-    /// Keeps a message for the next push.
-    pub(crate) fn queue_resend(&mut self, message: AgreementMessage) {
-        if self.to_resend.contains(&message) {
-            return;
-        }
-        if self.to_resend.len() >= RESENT_MESSAGES {
-            // Evict the oldest vote or proposal, and keep the inclusion list at index 0.
-            self.to_resend.remove(1);
-        }
-        self.to_resend.push(message);
-    }
-
-    /// Pushes this node's messages for the undecided height to every peer, or asks for their status
-    /// if there are none.
-    pub(crate) fn on_resend(&self, ctx: &mut Context, status: &proto::Status) {
-        let again = ctx.now().mono.saturating_add(ctx.schedule().resend.saturating_mul(2));
-        if !injected::is(Bug::SaidOnce) {
-            ctx.set_timer(Timer::Resend, again);
-        }
-        let messages: Vec<proto::AgreementMessage> =
-            self.to_resend.iter().map(ganglion_types::Canonical::to_proto).collect();
-        let peers: Vec<Hotkey> = ctx.connected().iter().copied().collect();
-        for peer in peers {
-            if messages.is_empty() {
-                ctx.ask_status(peer, status);
-            } else {
-                ctx.push(peer, messages.clone());
-            }
         }
     }
 }

@@ -17,6 +17,7 @@ mod messages;
 mod own_key;
 mod persistence;
 pub mod progress;
+mod resend;
 mod rounds;
 mod transfer;
 pub mod voting;
@@ -81,6 +82,12 @@ pub struct Close {
     third_at: Option<u64>,
     /// When to ask peers for the decision, set once a quorum has precommitted one cut.
     ask_decision_at: Option<u64>,
+    /// The members that sent a lean miner tasks of the next epoch, and so have the decision.
+    members_ahead: BTreeSet<Hotkey>,
+    /// When those came to have more than 1/3 of stake.
+    next_opened_at: Option<u64>,
+    /// The number of times that this height's messages were resent.
+    resends: u32,
     grace: Grace,
     engine: Option<Engine>,
     held_decision: Option<Decision>,
@@ -137,6 +144,9 @@ impl Close {
             deadline_passed: false,
             third_at: None,
             ask_decision_at: None,
+            members_ahead: BTreeSet::new(),
+            next_opened_at: None,
+            resends: 0,
             grace: Grace::Unset,
             engine: None,
             held_decision: None,

@@ -20,6 +20,9 @@ pub struct ClosingProgress {
     pub peers: usize,
     /// Whether the participant is applying fetched epochs and has no open window.
     pub catching_up: bool,
+    /// Whether the participant skips votes and some lists, so that it cannot tell who delays the epoch.
+    #[doc(hidden)]
+    pub is_lean: bool,
 }
 
 impl Close {
@@ -34,7 +37,7 @@ impl Close {
             }
         }
         let catching_up = ctx.phase() == Phase::CatchingUp;
-        ClosingProgress { steps, peers: ctx.connected().len(), catching_up }
+        ClosingProgress { steps, peers: ctx.connected().len(), catching_up, is_lean: ctx.is_lean() }
     }
 }
 

@@ -349,8 +349,8 @@ const fn one_epoch_later(ctx: &Context) -> u64 {
     ctx.now().mono.saturating_add(ctx.schedule().epoch)
 }
 
-/// Returns whether this node has no peers and is not a quorum by itself.
+/// Returns whether this node has no peer that would show it votes, and is not a quorum by itself.
 pub(crate) fn is_cut_off(ctx: &Context) -> bool {
     let own = ctx.me().and_then(|me| ctx.committee().stake_of(&me)).unwrap_or(0);
-    ctx.connected().is_empty() && !ctx.committee().is_quorum(own)
+    !ctx.connected().iter().any(|peer| ctx.is_witness(peer)) && !ctx.committee().is_quorum(own)
 }

@@ -2,6 +2,7 @@
 
 mod outbox;
 mod peers;
+mod routes;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::certificate::{Committee, Member};
@@ -20,7 +21,8 @@ use crate::participant::Config;
 use crate::round::event::RoundEvent;
 use crate::schedule::{Now, Schedule};
 
-pub(crate) use self::peers::RequestKind;
+pub(crate) use self::peers::{Comparison, RequestKind};
+pub use self::routes::Routes;
 
 /// The number of item sequence numbers that one durable write reserves.
 const SEQ_BLOCK: u64 = 64;
@@ -35,6 +37,9 @@ pub(crate) struct Context {
     ledger: Ledger,
     clock: Clock,
     peers: Peers,
+    routes: Option<Routes>,
+    is_lean: bool,
+    votes: routes::Votes,
     outbox: Outbox,
     counters: Counters,
 }
@@ -88,6 +93,9 @@ impl Context {
                 deadline: 0,
             },
             peers: Peers::default(),
+            routes: None,
+            is_lean: false,
+            votes: routes::Votes::All,
             outbox: Outbox::default(),
             counters: Counters {
                 seq: seq_reserved,

@@ -12,12 +12,20 @@ use crate::input::AskId;
 /// seconds.
 const IN_FLIGHT_MAX: usize = 1_024;
 
+/// What an anti-entropy request asked for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct Comparison {
+    /// The id after which the response's ids start.
+    pub(crate) after: Digest,
+    /// Whether it covers more than a lean miner keeps.
+    pub(crate) is_whole: bool,
+}
+
 /// The type of an outstanding request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum RequestKind {
     Status,
-    /// An anti-entropy request, with the id after which the response's ids start.
-    Differences(Digest),
+    Differences(Comparison),
     Trade,
     Items,
     Bodies,
@@ -27,6 +35,8 @@ pub(crate) enum RequestKind {
     Certificate,
     Push,
     Forks,
+    /// A request to push the next epoch.
+    Follow,
 }
 
 impl RequestKind {
@@ -133,6 +143,18 @@ impl Context {
     pub(crate) fn ask_certificate(&mut self, peer: Hotkey, epoch: Epoch) {
         let request = proto::EpochsRequest { from: epoch.get(), max: 1 };
         self.ask_once(peer, RequestKind::Certificate, proto::request::Request::Epochs(request));
+    }
+
+    /// Sends and records the request of the optional kind that `fill` sets.
+    pub(crate) fn ask_extension(
+        &mut self,
+        peer: Hotkey,
+        asked: RequestKind,
+        fill: impl FnOnce(&mut proto::ExtensionRequest),
+    ) {
+        let mut request = proto::ExtensionRequest::default();
+        fill(&mut request);
+        self.ask_for(peer, asked, proto::request::Request::Extension(request));
     }
 
     /// Sends agreement messages directly to a peer.

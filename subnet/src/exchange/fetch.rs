@@ -184,7 +184,11 @@ impl Fetch {
     }
 
     fn request_missing(&mut self, ctx: &mut Context, again: bool) {
-        let requests = self.requests(ctx.connected(), again);
+        if self.is_empty() {
+            return;
+        }
+        // Lean miners have neither list bodies nor weights.
+        let requests = self.requests(&ctx.full_peers(), again);
         for (peer, request) in requests {
             let Some(request) = request.request else { continue };
             let asked = match request {

@@ -5,5 +5,6 @@ pub(crate) mod arrival;
 pub(crate) mod early;
 pub mod fetch;
 pub mod intake;
+pub(crate) mod objects;
 pub mod pool;
 pub mod reconciliation;

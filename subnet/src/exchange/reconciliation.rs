@@ -18,65 +18,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
 use ganglion_types::injected::{self, Bug};
+use ganglion_types::internal::distance;
 use ganglion_types::sign::tagged_hash;
-use ganglion_types::{
-    AgreementMessage, Canonical as _, Digest, Hotkey, Item, ItemId, limits, proto,
-};
+use ganglion_types::{Digest, Hotkey, limits, proto};
 
 use super::intake::{PeerRates, Rejection};
-use super::pool::Pool;
-use crate::close::Close;
-use crate::context::{Context, RequestKind};
+use super::objects::{Id, LocalObjects, ObjectBatch, Section};
+use crate::context::{Comparison, Context, RequestKind};
 use crate::effect::{Effect, Phase, Timer};
-use crate::round::tasks::Round;
 
 /// Maximum number of peers contacted in one exchange.
 const PEERS: usize = 3;
+/// The same for a lean miner, which asks only members. These reconcile with each other too.
+const LEAN_PEERS: usize = 2;
 /// Maximum number of times that an object is offered to one peer per epoch. It is more than one
 /// because requests may be lost.
 const OFFERS: u8 = 2;
 /// Maximum number of entries in each per-object table: more than all sections of a large subnet
 /// contain together.
 const TRACKED_MAX: usize = 16_384;
-
-/// A set of objects that two nodes compare. The variants are in the order of a request's checksums.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Section {
-    /// Pooled items, which a cut can include.
-    Pool,
-    /// Tasks, commits and answers of the running round.
-    Round,
-    /// Inclusion lists, votes, proposals and certificates of the current height.
-    Agreement,
-}
-
-impl Section {
-    const ALL: [Self; limits::SECTIONS] = [Self::Pool, Self::Round, Self::Agreement];
-
-    const fn number(self) -> u32 {
-        match self {
-            Self::Pool => 1,
-            Self::Round => 2,
-            Self::Agreement => 3,
-        }
-    }
-
-    /// Returns the index of this section's checksum in a request.
-    const fn index(self) -> usize {
-        match self {
-            Self::Pool => 0,
-            Self::Round => 1,
-            Self::Agreement => 2,
-        }
-    }
-
-    fn from_number(number: u32) -> Option<Self> {
-        Self::ALL.into_iter().find(|section| section.number() == number)
-    }
-}
-
-/// The id of an item, or the digest of an agreement message.
-pub(crate) type Id = [u8; 32];
 
 /// The anti-entropy state between exchanges. The per-object tables and cached checksums are reset
 /// in each epoch.
@@ -103,6 +63,8 @@ pub struct Differences {
     sums: [Option<(Vec<Id>, Digest)>; limits::SECTIONS],
     /// Whether all answers since the last exchange showed no difference; `None` before the first one.
     agreed: Option<bool>,
+    /// Whether the exchange before the last one showed no difference.
+    is_quiet: bool,
     /// Per-peer rate limits on the objects served.
     serve_rates: PeerRates,
 }
@@ -204,17 +166,16 @@ impl Differences {
                 Some((at, _)) => ready.push((*at, *peer)),
             }
         }
-        ready.sort_by_cached_key(|(at, peer)| (*at, xor_distance(own, peer)));
+        ready.sort_by_cached_key(|(at, peer)| (*at, distance(own, peer)));
         ready.into_iter().take(PEERS).map(|(_, peer)| peer).collect()
     }
 
     /// The connected member that was asked longest ago, if none was asked in the last fifth of an
     /// epoch. New peers go first, so a stream of new keys would otherwise take every turn.
     fn neglected_member(&self, ctx: &Context) -> Option<Hotkey> {
-        let members =
-            ctx.connected().iter().filter(|peer| ctx.committee().stake_of(peer).is_some());
+        let members = ctx.members().filter(|peer| !ctx.is_lean() || ctx.serves_lean(peer));
         let asked: BTreeSet<_> =
-            members.map(|peer| (self.asked.get(peer).map(|(at, _)| *at), *peer)).collect();
+            members.map(|peer| (self.asked.get(&peer).map(|(at, _)| *at), peer)).collect();
         let since = ctx.now().mono.saturating_sub(ctx.schedule().epoch / 5);
         let (latest, _) = asked.last()?;
         let has_others = self.asked.values().any(|(at, _)| *at >= since);
@@ -240,46 +201,6 @@ impl Differences {
     }
 }
 
-fn xor_distance(one: &Hotkey, other: &Hotkey) -> [u8; 32] {
-    let mut distance = *one.as_bytes();
-    distance.iter_mut().zip(other.as_bytes()).for_each(|(byte, other)| *byte ^= other);
-    distance
-}
-
-/// The items and messages that one side sends in a reconciliation, within the size limits.
-#[derive(Debug, Default)]
-pub(crate) struct ObjectBatch {
-    pub(crate) items: Vec<proto::Item>,
-    pub(crate) messages: Vec<proto::AgreementMessage>,
-    bytes: usize,
-}
-
-impl ObjectBatch {
-    fn fits(&self, bytes: usize) -> bool {
-        self.bytes.saturating_add(bytes) <= limits::RECONCILIATION_BYTES
-    }
-
-    fn item(&mut self, item: &Item) {
-        let bytes = item.encoded_len();
-        if self.items.len() < limits::REQUEST_IDS && self.fits(bytes) {
-            self.bytes = self.bytes.saturating_add(bytes);
-            self.items.push(item.to_proto());
-        }
-    }
-
-    fn message(&mut self, message: &AgreementMessage) {
-        let bytes = message.encoded_len();
-        if self.messages.len() < limits::PUSH_MESSAGES && self.fits(bytes) {
-            self.bytes = self.bytes.saturating_add(bytes);
-            self.messages.push(message.to_proto());
-        }
-    }
-
-    fn is_empty(&self) -> bool {
-        self.items.is_empty() && self.messages.is_empty()
-    }
-}
-
 /// The ids that a peer reported for one section.
 #[derive(Clone, Copy, Debug)]
 struct RemoteSection<'a> {
@@ -290,60 +211,19 @@ struct RemoteSection<'a> {
     ids: &'a BTreeSet<Id>,
 }
 
-/// A read-only view of the objects that this node compares with its peers.
-#[derive(Debug)]
-pub(crate) struct LocalObjects<'a> {
-    pool: &'a Pool,
-    round: &'a Round,
-    close: &'a Close,
-}
-
-impl<'a> LocalObjects<'a> {
-    pub(crate) const fn new(pool: &'a Pool, round: &'a Round, close: &'a Close) -> Self {
-        Self { pool, round, close }
-    }
-
-    /// Returns the sorted ids of the objects in a section.
-    fn held(&self, section: Section) -> BTreeSet<Id> {
-        self.ids(section).copied().collect()
-    }
-
-    /// Iterates over the ids of the objects in a section, in storage order.
-    fn ids(&self, section: Section) -> Box<dyn Iterator<Item = &Id> + '_> {
-        match section {
-            Section::Pool => Box::new(self.pool.ids().map(ItemId::as_bytes)),
-            Section::Round => Box::new(self.round.ids().map(ItemId::as_bytes)),
-            Section::Agreement => Box::new(self.close.messages().ids().map(Digest::as_bytes)),
-        }
-    }
-
-    /// Adds the object with this id to `batch`, if this node has it and it fits.
-    fn pack(&self, batch: &mut ObjectBatch, id: Id) {
-        let item = ItemId::new(id);
-        if let Some(message) = self.close.messages().get(&Digest::new(id)) {
-            batch.message(message);
-        } else if let Some(item) = self.pool.get(&item).or_else(|| self.round.kept(&item)) {
-            batch.item(item);
-        }
-    }
-
-    /// Returns whether this node has already accepted an object that the section's ids do not
-    /// include.
-    fn has(&self, section: Section, id: &Id) -> bool {
-        match section {
-            Section::Pool => self.close.item(self.pool, &ItemId::new(*id)).is_some(),
-            // This section's ids already include every accepted item.
-            Section::Round => false,
-            Section::Agreement => self.close.messages().has_seen(&Digest::new(*id)),
-        }
-    }
-}
-
 impl Differences {
     /// Schedules the next periodic exchange.
     pub(crate) fn schedule_exchange(&mut self, ctx: &mut Context) {
-        let wait = self.exchange_pace(ctx);
-        self.exchange_at(ctx, ctx.now().mono.saturating_add(wait));
+        let now = ctx.now().mono;
+        let mut at = now.saturating_add(self.exchange_pace(ctx));
+        if ctx.is_lean() && now < ctx.deadline() {
+            // Once its answers are out, a lean miner can miss only operations.
+            if self.is_quiet && now > ctx.window_time(ctx.schedule().score) {
+                at = now.saturating_add(ctx.schedule().epoch / 4);
+            }
+            at = at.min(ctx.deadline().saturating_add(ctx.schedule().epoch / 40));
+        }
+        self.exchange_at(ctx, at);
     }
 
     fn exchange_at(&mut self, ctx: &mut Context, at: u64) {
@@ -388,10 +268,15 @@ impl Differences {
         let now = ctx.now().mono;
         let retry_after = ctx.schedule().epoch.checked_div(10).unwrap_or(0);
         let own = ctx.me().unwrap_or_default();
-        let mut peers = self.next_peers(&own, ctx.connected(), now, retry_after);
-        // While nothing differs, one peer is enough to notice when that changes.
-        if self.agreed.take() == Some(true) && now < ctx.deadline() {
+        let mut peers = self.next_peers(&own, &useful_peers(ctx), now, retry_after);
+        // While nothing differs, one peer is enough to notice when that changes. After the deadline,
+        // a lean miner only waits for a status.
+        let is_closing = now >= ctx.deadline();
+        self.is_quiet = self.agreed.take() == Some(true);
+        if (self.is_quiet && !is_closing) || (ctx.is_lean() && is_closing) {
             peers.truncate(1);
+        } else if ctx.is_lean() {
+            peers.truncate(LEAN_PEERS);
         }
         if let Some(member) = self.neglected_member(ctx).filter(|member| !peers.contains(member)) {
             peers.push(member);
@@ -400,8 +285,9 @@ impl Differences {
             return;
         }
         self.asked.retain(|peer, _| ctx.connected().contains(peer));
+        let local = local.kept_by(ctx.me().filter(|_| ctx.is_lean()));
         let sums =
-            Section::ALL.map(|section| self.sum(local, section).as_bytes().to_vec()).to_vec();
+            Section::ALL.map(|section| self.sum(&local, section).as_bytes().to_vec()).to_vec();
         for peer in peers {
             self.asked.insert(peer, (now, false));
             self.turn = self.turn.wrapping_add(1);
@@ -414,13 +300,21 @@ impl Differences {
                 sums: sums.clone(),
                 after: after.as_bytes().to_vec(),
             };
-            let request = proto::request::Request::Differences(request);
-            ctx.ask_for(peer, RequestKind::Differences(after), request);
+            let asked = RequestKind::Differences(Comparison { after, is_whole: local.is_whole() });
+            if local.is_whole() {
+                ctx.ask_for(peer, asked, proto::request::Request::Differences(request));
+            } else {
+                let request = Some(Box::new(request));
+                ctx.ask_extension(peer, asked, |extension| extension.differences = request);
+            }
         }
     }
 
     /// Returns a section's checksum, recomputing it only if the section's ids have changed.
     fn sum(&mut self, local: &LocalObjects<'_>, section: Section) -> Digest {
+        if !local.is_whole() {
+            return sum(section, &local.held(section));
+        }
         if let Some(Some((ids, sum))) = self.sums.get(section.index())
             && local.ids(section).eq(ids)
         {
@@ -481,7 +375,7 @@ impl Differences {
         ctx: &mut Context,
         local: &LocalObjects<'_>,
         from: Hotkey,
-        after: Digest,
+        Comparison { after, is_whole }: Comparison,
         peer_epoch: u64,
         sections: Vec<proto::Held>,
     ) {
@@ -500,6 +394,13 @@ impl Differences {
             };
             reported.insert(section, ids);
         }
+        let mut their_votes = reported.get(&Section::Agreement).into_iter().flatten();
+        if is_whole && their_votes.all(|id| local.has(Section::Agreement, id)) {
+            ctx.has_votes_of(&from);
+        }
+        // Between a lean miner and another node, only what the miner keeps is offered.
+        let is_narrow = ctx.is_lean() || ctx.is_lean_peer(&from);
+        let local = &local.kept_by(is_narrow.then(|| ctx.me().unwrap_or_default()));
         let mut wanted = Vec::new();
         let mut batch = ObjectBatch::default();
         // Agreement messages go first, because they are needed to close the epoch.
@@ -541,7 +442,7 @@ impl Differences {
         let mut lacked: Vec<Id> =
             ours.difference(theirs).copied().filter(|id| reported(id)).collect();
         // Send commits before the answers that reveal them.
-        lacked.sort_by_key(|id| local.round.kept(&ItemId::new(*id)).map(Item::kind));
+        lacked.sort_by_key(|id| local.round_kind(*id));
         for id in lacked {
             if self.may_offer(peer, id, now, wait) {
                 local.pack(batch, id);
@@ -579,6 +480,16 @@ impl Differences {
             }
         }
     }
+}
+
+/// Returns the peers that can fill this node's gaps. A lean miner has little to give to a node that
+/// reaches the committee, and needs members that understand its request.
+fn useful_peers(ctx: &Context) -> BTreeSet<Hotkey> {
+    if ctx.is_lean() {
+        return ctx.members().filter(|member| ctx.serves_lean(member)).collect();
+    }
+    let needs_all = !ctx.reaches_quorum() || ctx.members().next().is_none();
+    if needs_all { ctx.connected().clone() } else { ctx.full_peers() }
 }
 
 /// Returns the time allowed for gossip to reach all nodes: a fiftieth of the epoch, at least 20 ms.

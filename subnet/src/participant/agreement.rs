@@ -52,6 +52,9 @@ impl Participant {
                 self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
                 return;
             };
+            if self.skips(&message) {
+                continue;
+            }
             let kind = Some(kind_of(&message));
             let result = self.on_agreement_message(from, message, message_digest);
             self.ctx.report(Report::Item { kind, rejected: result.err() });
@@ -62,6 +65,11 @@ impl Participant {
                 return;
             }
         }
+    }
+
+    /// Returns whether this node is lean, and so has no use for a message that a peer offers.
+    pub(super) const fn skips(&self, message: &AgreementMessage) -> bool {
+        self.ctx.is_lean() && !matches!(message, AgreementMessage::List(_))
     }
 
     /// Runs the arrival checks on an agreement message, processes it and returns its digest. `hash`
@@ -130,6 +138,9 @@ impl Participant {
         if self.close.record_third_received(&self.ctx) && !self.close.is_past_deadline() {
             // More than 1/3 of stake has reached its deadline, so this node closes its window too.
             self.on_deadline();
+            return;
+        }
+        if self.ctx.is_lean() {
             return;
         }
         self.close.fetch_listed(&mut self.ctx, &self.pool);

@@ -159,6 +159,8 @@ impl Participant {
             (self.close.stake_seen(self.ctx.committee()), self.ctx.committee().total_stake());
         let settled = cut.items.clone();
         let third_received_at = self.close.third_received_at();
+        // A lean miner that gets the epoch late must still answer by the validators' times.
+        let opened_at = self.close.next_opened_at().unwrap_or(self.ctx.now().mono);
         let (time, witnessed) = (cut.time, !fetched || third_received_at.is_some());
         let feedback = feedback(&self.ctx, &result);
         let (shared, shared_result) = (Arc::new(state.clone()), Arc::new(result.clone()));
@@ -179,6 +181,7 @@ impl Participant {
         };
         self.divergence.decided(decided, Arc::clone(&shared), shared_result);
         let bundle = EpochBundle { cut, certificate, items };
+        let pushed = self.following.prepare(&self.close, &bundle);
         self.ctx.send(Effect::Commit(Box::new(Commit {
             bundle,
             id,
@@ -190,6 +193,8 @@ impl Participant {
         })));
         self.ctx.report(report);
         self.ctx.advance(state, time, witnessed);
+        let status = self.status();
+        self.following.push(&mut self.ctx, pushed.as_ref(), &status);
         self.sync.guard.epoch_stored(&self.ctx);
         self.begin_height();
         self.pool.settle(&settled, self.ctx.state());
@@ -201,7 +206,7 @@ impl Participant {
             }
             let deadline =
                 self.ctx.schedule().next_deadline(third_received_at, self.ctx.now().mono);
-            self.open_window(self.ctx.now().mono, deadline);
+            self.open_window(opened_at, deadline);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The parts of slashing protection and sync that need the host's help.
+//! The parts of slashing protection, sync and routing that need the host's help.
 
 use ganglion_types::{CutId, Epoch, Hotkey};
 
@@ -53,4 +53,16 @@ pub fn guard_history(
 #[must_use]
 pub fn awaits_guidance(participant: &Participant) -> bool {
     participant.sync.guard.is_waiting(&participant.ctx)
+}
+
+/// Whether a participant needs lists in place of other miners' answers, weights and votes.
+#[must_use]
+pub const fn is_lean(participant: &Participant) -> bool {
+    participant.ctx.is_lean()
+}
+
+/// Whether a participant is or was lean, and may still lack votes of the open epoch.
+#[must_use]
+pub const fn lacks_votes(participant: &Participant) -> bool {
+    participant.ctx.lacks_votes()
 }

@@ -28,7 +28,12 @@ impl Participant {
                 self.ctx.send(Effect::Verdict(token, Verdict::Accept));
             }
             Err(Rejection::Early)
-                if self.early.keep(&self.ctx, EarlyMessage { from, token, channel, bytes }) => {}
+                if self.early.keep(&self.ctx, EarlyMessage { from, token, channel, bytes }) =>
+            {
+                if channel == Channel::Tasks {
+                    self.close.expect_decision(&mut self.ctx, from);
+                }
+            }
             Err(rejection) => self.ctx.send(Effect::Verdict(token, rejection.verdict())),
         }
     }

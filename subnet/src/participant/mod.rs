@@ -18,6 +18,7 @@
 
 mod agreement;
 mod epoch;
+mod following;
 pub(crate) mod hosting;
 mod items;
 mod reconciliation;
@@ -33,6 +34,7 @@ use ganglion_types::{Digest, Epoch, Fork, Manifest, proto};
 
 use crate::behaviour::Behaviour;
 use crate::catch_up::divergence::{Decided, Divergence};
+use crate::catch_up::following::Following;
 use crate::catch_up::signatures::SignatureCache;
 use crate::catch_up::sync::Sync;
 use crate::close::Close;
@@ -43,8 +45,9 @@ use crate::context::Context;
 use crate::effect::{Effect, Timer, Verdict};
 use crate::exchange::arrival::Inbox;
 use crate::exchange::early::EarlyBuffer;
+use crate::exchange::objects::LocalObjects;
 use crate::exchange::pool::Pool;
-use crate::exchange::reconciliation::{Differences, LocalObjects};
+use crate::exchange::reconciliation::Differences;
 use crate::input::{Input, InputExtension};
 use crate::round::Validator;
 use crate::round::miner::{self, Miner};
@@ -118,6 +121,7 @@ pub struct Participant {
     evidence: EvidenceQueue,
     reconciliation: Differences,
     sync: Sync,
+    following: Following,
     divergence: Divergence,
 }
 
@@ -142,6 +146,7 @@ impl Participant {
             evidence: EvidenceQueue::default(),
             reconciliation: Differences::default(),
             sync: Sync::default(),
+            following: Following::default(),
             divergence,
         })
     }
@@ -201,6 +206,16 @@ impl Participant {
             self.step_stopping(input);
             return self.ctx.take_effects();
         }
+        let pushed = self.following.pushed.take();
+        self.route(input);
+        if let Some((from, bundle)) = pushed {
+            self.take_pushed(from, bundle);
+        }
+        self.update_lean();
+        self.ctx.take_effects()
+    }
+
+    fn route(&mut self, input: Input) {
         match input {
             Input::Started => self.on_started(),
             Input::Timer(timer) => self.on_timer(timer),
@@ -219,6 +234,7 @@ impl Participant {
                 self.inbox.forget(&peer);
                 self.reconciliation.forget(&peer);
                 self.sync.forget(&peer);
+                self.following.forget(&peer);
             }
             Input::TasksMade { job, inputs } => {
                 self.as_validator(|role, env| role.on_tasks_made(env, job, inputs))
@@ -245,9 +261,9 @@ impl Participant {
                 self.signing.resume(&mut self.ctx, epoch);
             }
             Input::Extension(InputExtension::Guide(guidance)) => self.on_guidance(guidance),
+            Input::Extension(InputExtension::Routes(routes)) => self.ctx.set_routes(routes),
             Input::Extension(input) => self.as_validator(|role, env| role.on_extension(env, input)),
         }
-        self.ctx.take_effects()
     }
 
     fn on_timer(&mut self, timer: Timer) {
@@ -275,6 +291,7 @@ impl Participant {
             Timer::Inquiry => {}
             Timer::Exchange => {
                 let status = self.status();
+                self.following.find_source(&mut self.ctx, &status);
                 self.reconciliation.on_exchange_timer(
                     &mut self.ctx,
                     &LocalObjects::new(&self.pool, &self.round, &self.close),

@@ -1,13 +1,14 @@
 //! Handles the messages of a reconciliation, whose objects take the same path as gossip.
 
-use ganglion_types::{AgreementMessage, Canonical as _, Digest, Hotkey, Item, limits, proto};
+use ganglion_types::{AgreementMessage, Canonical as _, Hotkey, Item, limits, proto};
 
 use super::Participant;
 use crate::close::{encoded_digest, kind_of};
+use crate::context::Comparison;
 use crate::effect::{Effect, Report};
 use crate::exchange::arrival::decode_item;
 use crate::exchange::intake::{self, Rejection};
-use crate::exchange::reconciliation::{Id, LocalObjects, ObjectBatch};
+use crate::exchange::objects::{Id, LocalObjects, ObjectBatch, is_kept_when_lean};
 use crate::input::Channel;
 
 /// Whether received data was requested. New objects that arrive unrequested are gossiped onwards.
@@ -22,6 +23,7 @@ impl Participant {
         &mut self,
         from: Hotkey,
         request: &proto::DifferencesRequest,
+        lean_miner: Option<Hotkey>,
     ) -> proto::response::Response {
         let (own, _) = self.ctx.head();
         let same = request.mine.as_ref().is_some_and(|mine| mine.epoch == own.get());
@@ -30,7 +32,7 @@ impl Participant {
         }
         let sections = if same {
             self.reconciliation.differing_sections(
-                &LocalObjects::new(&self.pool, &self.round, &self.close),
+                &LocalObjects::new(&self.pool, &self.round, &self.close).kept_by(lean_miner),
                 request,
             )
         } else {
@@ -63,7 +65,7 @@ impl Participant {
     pub(super) fn on_differences(
         &mut self,
         from: Hotkey,
-        after: Digest,
+        asked: Comparison,
         answer: proto::Differences,
     ) {
         let Some(status) = &answer.status else { return };
@@ -72,7 +74,7 @@ impl Participant {
             &mut self.ctx,
             &LocalObjects::new(&self.pool, &self.round, &self.close),
             from,
-            after,
+            asked,
             status.epoch,
             answer.sections,
         );
@@ -98,6 +100,11 @@ impl Participant {
                 return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
             };
             let (id, kind) = (*item.id().as_bytes(), item.kind());
+            // An author that offers its own item may have no other way to the committee.
+            let is_from_author = item.body().signer() == from.as_bytes();
+            if self.ctx.is_lean() && !is_kept_when_lean(kind) && !is_from_author {
+                continue;
+            }
             let result = self.take_reconciled_item(from, item, delivery);
             self.ctx.report(Report::Item { kind: Some(kind), rejected: result.err() });
             if !self.reconciliation.record_reconciled(&mut self.ctx, from, id, result) {
@@ -108,6 +115,9 @@ impl Participant {
             let Ok(message) = AgreementMessage::from_proto(message) else {
                 return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
             };
+            if self.skips(&message) {
+                continue;
+            }
             let (id, result) = self.take_reconciled_message(from, message, delivery);
             if !self.reconciliation.record_reconciled(&mut self.ctx, from, id, result) {
                 return;

@@ -1,5 +1,6 @@
 //! Answers peers' requests from memory or forwards them to the store, and routes their responses.
 
+use ganglion_types::proto::ExtensionRequest as Extension;
 use ganglion_types::{Hotkey, proto};
 
 use super::Participant;
@@ -57,7 +58,18 @@ impl Participant {
                 .rows_for_peer(&asked)
                 .map_or_else(unavailable_response, Response::StageRows),
             Some(Request::Forks(_)) => Response::Forks(self.divergence.forks_for_peer()),
-            Some(Request::Differences(asked)) => self.on_differences_request(from, &asked),
+            Some(Request::Differences(asked)) => self.on_differences_request(from, &asked, None),
+            Some(Request::Extension(Extension { differences: Some(asked), .. })) => {
+                self.on_differences_request(from, &asked, Some(from))
+            }
+            Some(Request::Extension(Extension { follow: Some(asked), .. })) => {
+                self.on_follow(from, &asked);
+                Response::Status(self.status())
+            }
+            Some(Request::Extension(Extension { decided: Some(decided), .. })) => {
+                self.on_decided(from, &decided);
+                Response::Pushed(proto::Pushed { status: Some(self.status()) })
+            }
             Some(Request::Trade(trade)) => self.on_reconciliation_request(from, trade),
             _ => Response::Refused(proto::Refused { code: 1, reason: "not answered here".into() }),
         };
@@ -102,7 +114,7 @@ impl Participant {
         let Some(asked) = self.ctx.finish_request(id) else { return };
         let answer = response.and_then(|response| response.response);
         match (asked, answer) {
-            (RequestKind::Status, Some(Response::Status(status)))
+            (RequestKind::Status | RequestKind::Follow, Some(Response::Status(status)))
             | (RequestKind::Push, Some(Response::Pushed(proto::Pushed { status: Some(status) }))) =>
             {
                 self.sync.on_status(&mut self.ctx, &self.divergence, from, &status);
@@ -119,9 +131,9 @@ impl Participant {
                     self.advance_agreement();
                 }
             }
-            (RequestKind::Differences(after), Some(Response::Differences(differences))) => {
+            (RequestKind::Differences(compared), Some(Response::Differences(differences))) => {
                 self.reconciliation.answered(&from);
-                self.on_differences(from, after, differences);
+                self.on_differences(from, compared, differences);
             }
             (RequestKind::Trade, Some(Response::Trade(trade))) => {
                 self.on_reconciliation(from, trade)
@@ -143,6 +155,7 @@ impl Participant {
                 self.sync.defer(&mut self.ctx, from);
             }
             (RequestKind::Epochs(_), _) => self.fetch_elsewhere(from),
+            (RequestKind::Follow, _) => self.following.drop_source(&from),
             // The request was refused or failed, or the response has the wrong type. The next timer
             // asks another peer.
             _ => {}

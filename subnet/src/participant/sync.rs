@@ -91,7 +91,12 @@ impl Participant {
     }
 
     /// Verifies and executes one fetched epoch. Returns whether to continue with the next one.
-    fn take_bundle(&mut self, from: Hotkey, bundle: EpochBundle, is_checked: bool) -> bool {
+    pub(super) fn take_bundle(
+        &mut self,
+        from: Hotkey,
+        bundle: EpochBundle,
+        is_checked: bool,
+    ) -> bool {
         let EpochBundle { cut, certificate, items } = bundle;
         let (own, head) = self.ctx.head();
         if cut.epoch == own && certificate.epoch == own {
@@ -112,6 +117,11 @@ impl Participant {
         }
         if self.sync.guard.admit(&self.ctx, &cut) != Admission::Store {
             return false;
+        }
+        // A lean miner gets every epoch this way, and is not behind if it has seen this one close.
+        let is_live = self.ctx.is_lean() && self.close.third_received_at().is_some();
+        if is_live && !self.close.has_engine() {
+            self.report_decided(certificate.round);
         }
         let executed = match execute(self.ctx.state(), cut.time, &items) {
             Ok(executed) => executed,
@@ -136,7 +146,7 @@ impl Participant {
         self.ctx.set_phase(Phase::CatchingUp);
         self.sync.record_delivery(&from);
         self.evidence.prove_buffered_offences(&mut self.ctx, &mut self.pool, &mut self.close);
-        self.commit_epoch(cut, certificate, items, executed, true);
+        self.commit_epoch(cut, certificate, items, executed, !is_live);
         true
     }
 }

@@ -125,7 +125,7 @@ impl Validator {
                 self.save_supplied(env.ctx);
             }
             // These are not for the validator.
-            InputExtension::Resume(_) | InputExtension::Guide(_) => {}
+            InputExtension::Resume(_) | InputExtension::Guide(_) | InputExtension::Routes(_) => {}
             InputExtension::Abstain => self.current.abstains = true,
             InputExtension::WeighFailed { job } => {
                 // An empty vector keeps the moving average from being published.

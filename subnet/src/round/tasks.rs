@@ -190,6 +190,11 @@ impl Round {
         self.seen.values()
     }
 
+    /// Like [`Self::ids`], with each item's kind and signer.
+    pub(crate) fn signed_ids(&self) -> impl Iterator<Item = (Kind, &Hotkey, &ItemId)> {
+        self.seen.iter().map(|((kind, signer), id)| (*kind, signer, id))
+    }
+
     /// Whether a validator has published tasks and no miner has committed to answers.
     pub(crate) fn is_unanswered(&self) -> bool {
         let has = |kind| self.seen.keys().any(|(seen, _)| *seen == kind);

@@ -9,6 +9,7 @@ mod commit_reveal;
 mod divergence;
 mod epochs;
 mod joining;
+mod lean;
 mod locks;
 mod marking;
 mod outage;

@@ -192,7 +192,7 @@ pub(super) const MAX_CONNECTIONS: Setting = setting!(
     "connections",
     "4 to 4096",
     "128",
-    "Maximum number of peer connections."
+    "Maximum number of peer connections. Those between committee members and other participants come on top."
 );
 pub(super) const METRICS_UIDS: Setting = setting!(
     "metrics_uids",

@@ -1,33 +1,50 @@
-//! Configures the peers for which the network reserves connections and budgets.
+//! Tells the network which peers and messages this node needs, and the participant what its peers
+//! take.
+
+use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
+use ganglion_p2p::internal::{Needs, Neighbours};
+use ganglion_subnet::internal::Routes;
+use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::{Hotkey, Role};
 
-/// Reserves connections for the committee and for the participants that this node exchanges bundles or submissions with,
-/// and budgets for all participants.
+use super::NodeHost;
+
+/// Reserves connections for the committee and for this node's partners, and budgets for all
+/// participants.
 pub(super) fn prefer_committee(network: &p2p::Handle, state: &State) {
     network.prefer(state.committee().into_iter().map(|member| member.hotkey).collect());
     let registered = state.participants().map(|(_, participant)| participant.hotkey);
     p2p::internal::set_registered(network, registered.collect());
-    let is_competition = state.hyperparameters().extensions.competition.is_some();
-    if is_competition || state.manifest().task.uses_bundles() {
-        network.set_partners(transfer_partners(state, &network.local_hotkey()));
-    }
+    let miners = state.participants().filter(|(_, participant)| participant.role == Role::Miner);
+    p2p::internal::set_miners(network, miners.map(|(_, miner)| miner.hotkey));
+    network.set_partners(partners(state, &network.local_hotkey()));
 }
 
-/// Returns the peers with which `me` exchanges bundles or submissions. For a miner, these are the
-/// committee members. For a committee member, they are the miners and the other members.
-fn transfer_partners(state: &State, me: &Hotkey) -> Vec<Hotkey> {
+/// Returns the peers with which `me` stays connected. For a committee member, these are all other
+/// participants. For those, they are the committee.
+fn partners(state: &State, me: &Hotkey) -> Vec<Hotkey> {
     let Some(own) = state.uid_of(me).and_then(|uid| state.participant(uid)) else {
         return Vec::new();
     };
     let all = state.participants().map(|(_, other)| other);
-    all.filter(|other| match (own.is_member(), other.is_member()) {
-        (true, true) => true,
-        (true, false) => other.role == Role::Miner,
-        (false, member) => member && own.role == Role::Miner,
-    })
-    .map(|other| other.hotkey)
-    .collect()
+    all.filter(|other| own.is_member() || other.is_member()).map(|other| other.hotkey).collect()
+}
+
+impl NodeHost {
+    /// Passes the participant's needs to the network, and queues an input if the peers have changed.
+    pub(crate) fn update_routes(&mut self, mut needs: Needs) {
+        needs.is_searching |= self.view.read(|view| view.stranded.is_some());
+        p2p::internal::set_needs(&self.network, needs);
+        let neighbours = p2p::internal::neighbours(&self.network);
+        if self.neighbours.as_ref().is_some_and(|known| Arc::ptr_eq(known, &neighbours)) {
+            return;
+        }
+        let Neighbours { serving, full, witnesses, is_carrier } = neighbours.as_ref().clone();
+        self.neighbours = Some(neighbours);
+        let routes = Routes { serving, full, witnesses, is_carrier };
+        self.push(Input::Extension(InputExtension::Routes(routes)));
+    }
 }

@@ -161,7 +161,7 @@ impl Monitor {
         if can_observe {
             self.listen(now, progress);
             let due = deadline.max(self.out_of_contact_at).saturating_add(grace);
-            let stuck = self.tracker.check_stuck(now.mono, due, epoch_ms);
+            let stuck = !progress.is_lean && self.tracker.check_stuck(now.mono, due, epoch_ms);
             // An isolated validator waits for peers before it signs, so do not report it as
             // missing.
             let exempt = (!in_contact).then_some(&self.me);

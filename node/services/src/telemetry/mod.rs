@@ -17,6 +17,7 @@ use self::limit::Limit;
 pub use self::limit::Withheld;
 pub(crate) use self::limit::begin_metrics;
 
+const KADEMLIA: &str = "libp2p_kad";
 const BFT_CORE: &str = "arc_malachitebft_core_consensus";
 /// Capacity of the log queue in lines, which amounts to a few MB.
 const LINES_MAX: usize = 8_192;
@@ -31,6 +32,10 @@ pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
     let mut directives = config.log_level.clone();
     if !directives.contains(BFT_CORE) {
         directives = format!("{directives},{BFT_CORE}=warn");
+    }
+    if !directives.contains(KADEMLIA) {
+        // It warns whenever it finds its table empty, as a miner's always is.
+        directives = format!("{directives},{KADEMLIA}=error");
     }
     // Below `warn`, the RPC clients log complete URLs, which contain API keys.
     let filter = EnvFilter::new(format!("{directives},jsonrpsee=warn,soketto=warn,ureq=warn"));

@@ -40,6 +40,8 @@ pub(crate) struct TestHost {
     pub(super) seq: u64,
     pub(crate) local: BTreeMap<&'static str, Vec<u8>>,
     pub(crate) certified_at: BTreeMap<u64, u64>,
+    /// The time from each epoch's deadline to its certificate, unless the node was catching up.
+    pub(crate) latencies: BTreeMap<u64, Option<u64>>,
     pub(crate) odd: Vec<String>,
     pub(crate) rejected: BTreeMap<Rejection, usize>,
     pub(crate) submitted: Vec<Result<ItemId, String>>,
@@ -232,6 +234,7 @@ impl Host for TestHost {
         match report {
             Report::Certified(certified) => {
                 let epoch = certified.cut.epoch.get();
+                self.latencies.insert(epoch, certified.latency_ms);
                 self.rounds.insert(epoch, certified.certificate.round.get());
                 self.certified_at.insert(epoch, now.wall.saturating_sub(GENESIS));
             }

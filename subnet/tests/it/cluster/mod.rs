@@ -1,6 +1,7 @@
 //! A seeded simulation of the clock, network, disks and workers of a few participants.
 
 mod host;
+mod routes;
 mod traffic;
 mod workers;
 
@@ -127,6 +128,12 @@ pub(crate) struct Cluster {
     pub(crate) clock_lag: u64,
     /// Whether all proposals are dropped.
     pub(crate) drops_proposals: bool,
+    /// The nodes whose release knows lean miners. If `None`, no node is told about routes.
+    pub(crate) serving: Option<BTreeSet<usize>>,
+    /// Each node's incarnation and whether it was lean and lacked votes, at the last announcement.
+    announced: Vec<(u64, bool, bool)>,
+    /// Whether all pushes of decided epochs are dropped.
+    pub(crate) drops_decisions: bool,
     pub(crate) workers: Workers,
     /// A node that answers its next request for epochs with these.
     forged_epochs: Option<(usize, proto::Epochs)>,
@@ -252,6 +259,9 @@ impl Cluster {
             withholds_bodies: false,
             clock_lag: 0,
             drops_proposals: false,
+            serving: None,
+            announced: Vec::new(),
+            drops_decisions: false,
             workers: Workers::default(),
             forged_epochs: None,
         };
@@ -550,7 +560,14 @@ impl Cluster {
                 let stages = matches!(request.request, Some(proto::request::Request::Stages(_)));
                 let bodies =
                     matches!(request.request, Some(proto::request::Request::ListBodies(_)));
-                if (self.ignores_stage_requests && stages) || (self.withholds_bodies && bodies) {
+                let is_decision = matches!(
+                    &request.request,
+                    Some(proto::request::Request::Extension(body)) if body.decided.is_some()
+                );
+                if (self.ignores_stage_requests && stages)
+                    || (self.withholds_bodies && bodies)
+                    || (self.drops_decisions && is_decision)
+                {
                     return self.push(20, Event::Answer { from: to, to: from, id, response: None });
                 }
                 if !self.is_running(to) || self.cut.contains(&(from, to)) {
@@ -589,6 +606,7 @@ impl Cluster {
         for out in std::mem::take(&mut runner.host_mut().out) {
             self.carry(at, out);
         }
+        self.announce_routes();
     }
 
     fn carry(&mut self, at: usize, mut out: Out) {
@@ -602,7 +620,8 @@ impl Cluster {
                     let lost = self.loss > 0 && self.random.below(1_000) < self.loss;
                     let lost = lost
                         || self.without_gossip.contains(&at)
-                        || self.without_gossip.contains(&to);
+                        || self.without_gossip.contains(&to)
+                        || !self.is_subscribed(to, at, channel, &bytes);
                     if to == at || lost || self.cut.contains(&(at, to)) || !self.is_running(to) {
                         continue;
                     }
@@ -676,6 +695,9 @@ fn asked_kind(request: &proto::Request) -> &'static str {
         Request::Stages(_) => "stages",
         Request::StageRows(_) => "stage rows",
         Request::Forks(_) => "forks",
+        Request::Extension(body) if body.differences.is_some() => "differences",
+        Request::Extension(body) if body.follow.is_some() => "status",
+        Request::Extension(body) if body.decided.is_some() => "push",
         _ => unreachable!("not of participants"),
     }
 }

@@ -1,0 +1,153 @@
+//! Decides whether this miner must carry votes and answers for a neighbour, and tells the node what
+//! its peers take.
+//!
+//! A lean miner forwards neither. A participant that lacks a member which this miner reaches may
+//! need it as a bridge. Anyone can claim that need, so each participant has only a few carriers.
+
+use std::collections::BTreeSet;
+
+use libp2p::PeerId;
+
+use ganglion_types::Hotkey;
+use ganglion_types::internal::distance;
+
+use crate::peers::{Connected, Peer};
+use crate::service::Service;
+use crate::subscriptions::Subscriptions;
+use crate::topics::Topic;
+
+/// The word in the agent string of nodes that publish lists to lean miners and answer their requests.
+pub(crate) const SERVES_LEAN: &str = "+lean";
+/// Number of miners, nearest by key, that carry for a validator.
+const VALIDATOR_CARRIERS: usize = 8;
+/// The same for a miner.
+const MINER_CARRIERS: usize = 3;
+
+/// What the network must know of the ledger and of this node's needs.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Position {
+    pub(crate) miners: BTreeSet<Hotkey>,
+    pub(crate) needs: Needs,
+}
+
+/// How a node's needs differ from those of a validator.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Needs {
+    /// Whether it takes lists in place of answers, weights and votes.
+    pub is_lean: bool,
+    /// Whether it is or was lean, and may still lack votes of the open epoch.
+    pub lacks_votes: bool,
+    /// Whether it needs more peers than a miner usually does, to find old epochs.
+    pub is_searching: bool,
+}
+
+/// What the connected peers take and offer.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Neighbours {
+    /// The peers that serve lean miners.
+    pub serving: BTreeSet<Hotkey>,
+    /// The peers that take every topic.
+    pub full: BTreeSet<Hotkey>,
+    /// Those among them that have skipped no votes of the open epoch.
+    pub witnesses: BTreeSet<Hotkey>,
+    /// Whether a peer needs this node to take and forward every topic.
+    pub is_carrier: bool,
+}
+
+/// Returns whether `own` is among the `count` miners whose keys are nearest to `other`.
+fn is_near<'a>(
+    miners: impl Iterator<Item = &'a Hotkey>,
+    own: &Hotkey,
+    other: &Hotkey,
+    count: usize,
+) -> bool {
+    let limit = distance(own, other);
+    let nearer = miners.filter(|miner| *miner != other && distance(miner, other) < limit);
+    nearer.take(count).count() < count
+}
+
+impl Service {
+    pub(crate) fn is_miner(&self) -> bool {
+        self.position.miners.contains(&self.hotkey)
+    }
+
+    pub(crate) fn neighbours(&self) -> Neighbours {
+        let mut neighbours = Neighbours::default();
+        for (id, peer, connected) in self.peers.connected() {
+            if connected.announces(SERVES_LEAN) {
+                neighbours.serving.insert(peer.hotkey);
+            }
+            if connected.subscriptions.is_full() {
+                neighbours.full.insert(peer.hotkey);
+                neighbours
+                    .witnesses
+                    .extend((!connected.subscriptions.lacks_votes()).then_some(peer.hotkey));
+                neighbours.is_carrier |= self.is_miner() && self.carries_for(id, peer, connected);
+            }
+        }
+        neighbours
+    }
+
+    /// Returns the known members to which a peer announces no connection.
+    fn lacked_by(&self, subscriptions: &Subscriptions) -> Vec<&PeerId> {
+        let is_lacked = |member: &&PeerId| {
+            self.peers.get(member).is_some_and(|member| !subscriptions.reaches(&member.hotkey))
+        };
+        self.preferred.iter().filter(is_lacked).collect()
+    }
+
+    fn carries_for(&self, id: &PeerId, peer: &Peer, connected: &Connected) -> bool {
+        if connected.subscriptions.is_direct() {
+            return false;
+        }
+        let lacked = self.lacked_by(&connected.subscriptions);
+        // Two members need only the carriers of the one that lacks more. Otherwise one member that
+        // is cut off would give carriers to all the others.
+        let needs_bridge = |member: &&PeerId| {
+            let other = self.subscriptions_of(member).filter(|other| other.is_complete());
+            other.is_some_and(|other| {
+                !self.preferred.contains(id) || self.lacked_by(other).len() <= lacked.len()
+            })
+        };
+        let mut others = lacked.iter().filter(|member| **member != id);
+        if !self.registered.contains(id) || !others.any(needs_bridge) {
+            return false;
+        }
+        let miners = &self.position.miners;
+        let count = if miners.contains(&peer.hotkey) { MINER_CARRIERS } else { VALIDATOR_CARRIERS };
+        // A miner without a current record has stopped, and must not take a carrier's place.
+        let running = self.peers.iter().filter(|(_, other)| other.record.is_some());
+        let running = running.map(|(_, other)| &other.hotkey).filter(|key| miners.contains(key));
+        is_near(running, &self.hotkey, &peer.hotkey, count) || self.is_rare_link(id, &peer.hotkey)
+    }
+
+    /// Returns whether `id` is a member in this node's mesh that at least half of the neighbouring
+    /// miners do not reach. The nearest miners may then be among those.
+    fn is_rare_link(&self, id: &PeerId, hotkey: &Hotkey) -> bool {
+        let tasks = self.topics.hash(Topic::Tasks);
+        let mut mesh = self.swarm.behaviour().gossip.mesh_peers(&tasks);
+        if !self.preferred.contains(id) || !mesh.any(|peer| peer == id) {
+            return false;
+        }
+        let connected = self.peers.connected();
+        let miners = connected.filter(|(_, peer, _)| self.position.miners.contains(&peer.hotkey));
+        let (reaching, lacking): (Vec<_>, Vec<_>) =
+            miners.partition(|(_, _, connected)| connected.subscriptions.reaches(hotkey));
+        lacking.len() >= reaching.len()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_participant_has_a_fixed_number_of_nearest_miners() {
+        let miners: BTreeSet<Hotkey> = (0..240).map(|byte| Hotkey::new([byte; 32])).collect();
+        for other in [Hotkey::new([7; 32]), Hotkey::new([250; 32])] {
+            let others = miners.iter().filter(|own| **own != other);
+            let near = others.filter(|own| is_near(miners.iter(), own, &other, VALIDATOR_CARRIERS));
+            assert_eq!(near.count(), VALIDATOR_CARRIERS);
+        }
+    }
+}

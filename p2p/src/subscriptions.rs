@@ -1,0 +1,154 @@
+//! What a node subscribes to, and what its peers' subscriptions say about them.
+//!
+//! Besides choosing messages, subscriptions announce which committee members a node is connected
+//! to. Gossipsub keeps them current on every connection, and older releases ignore those that they
+//! do not know.
+
+use std::collections::BTreeSet;
+
+use libp2p::PeerId;
+
+use ganglion_types::Hotkey;
+
+use crate::carriers::Needs;
+use crate::identity;
+use crate::service::Service;
+use crate::topics::{Subscription, Topic};
+
+/// Maximum number of members that a node names as missing. One that lacks more announces nothing,
+/// and counts as connected to none.
+const LACKS_MAX: usize = 8;
+/// Maximum number of subscriptions of one node. Release 0.1.0 accepts 24 in one frame.
+pub(crate) const SUBSCRIPTIONS_MAX: usize = Topic::ALL.len() + 2 + LACKS_MAX;
+/// The topics that a lean miner leaves.
+const SKIPPED: [Topic; 3] = [Topic::Outputs, Topic::Weights, Topic::Agreement];
+
+/// The subscriptions of one node.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct Subscriptions(BTreeSet<Subscription>);
+
+impl Subscriptions {
+    pub(crate) const fn none() -> Self {
+        Self(BTreeSet::new())
+    }
+
+    /// Returns those of a node that lacks connections to the members `lacked`, or knows no committee.
+    pub(crate) fn of(needs: Needs, lacked: Option<&[Hotkey]>) -> Self {
+        let Needs { is_lean, lacks_votes, .. } = needs;
+        let topics = Topic::ALL.into_iter().filter(|topic| !is_lean || !SKIPPED.contains(topic));
+        let mut all: BTreeSet<Subscription> = topics.map(Subscription::Messages).collect();
+        if is_lean || lacks_votes {
+            all.insert(Subscription::Lists);
+        }
+        match lacked {
+            Some([]) => all.extend([Subscription::Direct]),
+            Some(lacked) if lacked.len() <= LACKS_MAX => {
+                all.extend(lacked.iter().copied().map(Subscription::Lacks));
+            }
+            _ => {}
+        }
+        Self(all)
+    }
+
+    pub(crate) fn set(&mut self, subscription: Subscription, is_subscribed: bool) {
+        if is_subscribed {
+            self.0.insert(subscription);
+        } else {
+            self.0.remove(&subscription);
+        }
+    }
+
+    fn has(&self, topic: Topic) -> bool {
+        self.0.contains(&Subscription::Messages(topic))
+    }
+
+    /// Returns whether the node takes every topic, votes included.
+    pub(crate) fn is_full(&self) -> bool {
+        Topic::ALL.into_iter().all(|topic| self.has(topic))
+    }
+
+    /// Returns whether the node is lean, or was and has not recovered the votes that it skipped.
+    pub(crate) fn lacks_votes(&self) -> bool {
+        self.0.contains(&Subscription::Lists)
+    }
+
+    pub(crate) fn is_direct(&self) -> bool {
+        self.0.last() == Some(&Subscription::Direct)
+    }
+
+    /// Returns whether the node takes all that a full node or a lean miner does.
+    pub(crate) fn is_complete(&self) -> bool {
+        let is_lean = self.lacks_votes();
+        Topic::ALL.into_iter().all(|topic| self.has(topic) || (is_lean && SKIPPED.contains(&topic)))
+    }
+
+    /// Returns whether the node announces a connection to a committee member.
+    pub(crate) fn reaches(&self, member: &Hotkey) -> bool {
+        match self.0.last() {
+            Some(Subscription::Direct) => true,
+            Some(Subscription::Lacks(_)) => !self.0.contains(&Subscription::Lacks(*member)),
+            _ => false,
+        }
+    }
+}
+
+impl Service {
+    pub(crate) fn subscriptions_of(&self, peer: &PeerId) -> Option<&Subscriptions> {
+        Some(&self.peers.get(peer)?.connected.as_ref()?.subscriptions)
+    }
+
+    /// Returns whether this node is `member`, or exchanges gossip with it.
+    pub(crate) fn is_reached(&self, member: &PeerId) -> bool {
+        *member == self.peer_id
+            || self.subscriptions_of(member).is_some_and(Subscriptions::is_complete)
+    }
+
+    /// Brings this node's subscriptions in line with its role and its connections.
+    pub(crate) fn update_subscriptions(&mut self) {
+        let lacked = self.preferred.iter().filter(|member| !self.is_reached(member));
+        let lacked: Vec<Hotkey> = lacked.filter_map(identity::hotkey_of).collect();
+        let lacked = (!self.preferred.is_empty()).then_some(lacked.as_slice());
+        let wanted = Subscriptions::of(self.position.needs, lacked);
+        let gossip = &mut self.swarm.behaviour_mut().gossip;
+        // Peers limit the number of subscriptions, so the old announcements end first.
+        let ended = self.subscriptions.0.difference(&wanted.0);
+        let (announcements, topics): (Vec<Subscription>, Vec<Subscription>) =
+            ended.partition(|old| **old >= Subscription::Direct);
+        for old in announcements {
+            gossip.unsubscribe(&self.topics.ident(old));
+        }
+        for new in wanted.0.difference(&self.subscriptions.0) {
+            // This cannot fail, because the filter allows every `Subscription`.
+            let _ = gossip.subscribe(&self.topics.ident(*new));
+        }
+        for old in topics {
+            gossip.unsubscribe(&self.topics.ident(old));
+        }
+        self.subscriptions = wanted;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_node_announces_which_members_it_reaches_unless_it_lacks_many() {
+        let members: Vec<Hotkey> = (0..12).map(|byte| Hotkey::new([byte; 32])).collect();
+        for lacked in 0..=members.len() {
+            for is_lean in [false, true] {
+                let own = Subscriptions::of(
+                    Needs { is_lean, ..Needs::default() },
+                    Some(&members[..lacked]),
+                );
+                let reached = members.iter().filter(|member| own.reaches(member)).count();
+                let expected = if lacked <= LACKS_MAX { members.len() - lacked } else { 0 };
+                assert_eq!(reached, expected, "{lacked}");
+                assert!(own.is_complete() && own.0.len() <= SUBSCRIPTIONS_MAX);
+                assert_eq!(own.is_full(), !is_lean);
+            }
+        }
+        assert!(!Subscriptions::of(Needs::default(), None).reaches(&members[0]));
+        assert!(!Subscriptions::none().is_complete());
+    }
+}

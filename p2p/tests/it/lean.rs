@@ -1,0 +1,120 @@
+//! Miners that dial few peers and take few topics, and the neighbours that carry for others.
+
+use ganglion_p2p::internal::{Needs, neighbours, set_miners, set_needs, set_registered};
+use ganglion_p2p::{Config, Event, PeerInfo, Topic, Verdict};
+use ganglion_types::{
+    AgreementMessage, Body, Canonical as _, Digest, Epoch, Hotkey, InclusionList, Item, Round,
+    Vote, VoteType,
+};
+
+use crate::support::{Node, SUBNET, config, hotkey, key};
+
+/// Tells a node the roles, as its host would.
+fn assign(node: &Node, members: &[Hotkey], miners: &[Hotkey]) {
+    let all = [members, miners].concat();
+    node.handle.prefer(members.to_vec());
+    set_registered(&node.handle, all.clone());
+    set_miners(&node.handle, miners.iter().copied());
+    let is_member = members.contains(&node.hotkey());
+    node.handle.set_partners(if is_member { all } else { members.to_vec() });
+}
+
+fn is_connected(peers: &[PeerInfo], hotkey: &Hotkey) -> bool {
+    peers.iter().any(|peer| peer.hotkey == *hotkey && peer.subscribed)
+}
+
+fn vote(seed: u8, epoch: u64) -> Vec<u8> {
+    let epoch = Epoch::new(epoch);
+    let vote = Vote::sign(&SUBNET, VoteType::Prevote, epoch, Round::new(0), None, &key(seed));
+    AgreementMessage::Vote(vote).to_bytes()
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_lean_miner_gets_lists_and_tasks_but_votes_only_when_it_asks() {
+    let mut member = Node::start(config(1, &[])).await;
+    let mut miner = Node::start(config(2, &[member.address()])).await;
+    let is_full = |node: &Node| neighbours(&node.handle).full.contains(&hotkey(2));
+    member.wait_for_peers("a full miner", |_| is_full(&member)).await;
+    set_needs(&miner.handle, Needs { is_lean: true, lacks_votes: true, is_searching: false });
+    member.wait_for_peers("a lean miner", |peers| !is_full(&member) && peers[0].subscribed).await;
+    let list = InclusionList {
+        signer: hotkey(1),
+        epoch: Epoch::new(1),
+        time: 1,
+        body: Digest::ZERO,
+        count: 0,
+    };
+    let list = AgreementMessage::List(Item::sign(SUBNET, Body::InclusionList(list), &key(1)));
+    member.handle.publish(Topic::Outputs, b"answers".to_vec()).unwrap();
+    member.handle.publish(Topic::Agreement, vote(1, 1)).unwrap();
+    member.handle.publish(Topic::Agreement, list.to_bytes()).unwrap();
+    member.handle.publish(Topic::Tasks, b"tasks".to_vec()).unwrap();
+    assert_eq!(miner.validate_next(Verdict::Accept).await, (Topic::Agreement, list.to_bytes()));
+    assert_eq!(miner.validate_next(Verdict::Accept).await.0, Topic::Tasks);
+    miner.handle.publish(Topic::Outputs, b"own answers".to_vec()).unwrap();
+    assert_eq!(member.validate_next(Verdict::Accept).await.1, b"own answers");
+    set_needs(&miner.handle, Needs { lacks_votes: true, ..Needs::default() });
+    member.wait_for_peers("a full miner again", |_| is_full(&member)).await;
+    assert!(neighbours(&member.handle).witnesses.is_empty(), "it lacks the first vote");
+    member.handle.publish(Topic::Agreement, vote(1, 2)).unwrap();
+    let is_vote = |event| matches!(event, Event::Gossip { bytes, .. } if bytes == vote(1, 2));
+    miner.event("the vote", |event| is_vote(event).then_some(())).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_that_lacks_the_others_gets_eight_carriers_and_a_stopped_one_none() {
+    let fixed = |seed, bootnodes: &[String]| Config { discover: false, ..config(seed, bootnodes) };
+    let first = Node::start(fixed(1, &[])).await;
+    let second = Node::start(fixed(2, &[first.address()])).await;
+    let third = Node::start(fixed(3, &[first.address(), second.address()])).await;
+    let isolated = Node::start(fixed(4, &[])).await;
+    let mut addresses = Vec::from([&first, &second, &third, &isolated].map(Node::address));
+    let members = [1, 2, 3, 4].map(hotkey);
+    let keys: Vec<Hotkey> = (10..34).map(hotkey).collect();
+    let mut miners = Vec::new();
+    for seed in 10..34 {
+        // Each miner also has the first one as a neighbour.
+        miners.push(Node::start(fixed(seed, &addresses)).await);
+        addresses.extend((seed == 10).then(|| miners[0].address()));
+    }
+    for node in miners.iter().chain([&first, &second, &third, &isolated]) {
+        assign(node, &members, &keys);
+        // Without partners, the members dial nobody but their bootnodes.
+        if members.contains(&node.hotkey()) {
+            node.handle.set_partners(Vec::new());
+        }
+    }
+    let carriers = || miners.iter().filter(|miner| neighbours(&miner.handle).is_carrier).count();
+    let is_settled = || miners.iter().all(|miner| neighbours(&miner.handle).serving.len() >= 5);
+    first.wait_for_peers("eight carriers", |_| is_settled() && carriers() == 8).await;
+    isolated.stop().await;
+    first.wait_for_peers("no carriers", |_| carriers() == 0).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn miners_dial_few_peers_and_reach_a_member_that_strangers_have_filled() {
+    let member = Node::start(Config { max_peers: 4, ..config(1, &[]) }).await;
+    let keys: Vec<Hotkey> = (10..40).map(hotkey).collect();
+    assign(&member, &[hotkey(1)], &keys);
+    let mut strangers = Vec::new();
+    for seed in 2..6 {
+        let config = Config { discover: false, ..config(seed, &[member.address()]) };
+        strangers.push(Node::start(config).await);
+    }
+    member.wait_subscribed(4).await;
+    let mut miners = Vec::new();
+    for seed in 10..40 {
+        miners.push(Node::start(config(seed, &[member.address()])).await);
+        assign(miners.last().unwrap(), &[hotkey(1)], &keys);
+    }
+    member.wait_subscribed(34).await;
+    let count = |peers: &[PeerInfo]| peers.iter().filter(|peer| peer.connected).count();
+    for miner in &miners {
+        let knows_all = |peers: &[PeerInfo]| peers.len() >= 34 && count(peers) >= 5;
+        miner.wait_for_peers("every record", knows_all).await;
+        assert!(is_connected(&miner.handle.peers(), &hotkey(1)));
+    }
+    let total: usize = miners.iter().map(|miner| count(&miner.handle.peers())).sum();
+    assert!(total <= 10 * miners.len(), "{total} connections");
+    assert_eq!(count(&member.handle.peers()), 34, "nobody is evicted");
+}

@@ -1,0 +1,121 @@
+//! Resends this node's messages while the epoch is undecided, and asks peers for the decision.
+
+use std::collections::BTreeSet;
+
+use ganglion_types::injected::{self, Bug};
+use ganglion_types::internal::distance;
+use ganglion_types::{AgreementMessage, Canonical, Hotkey, VoteType, proto};
+
+use super::{Close, RESENT_MESSAGES};
+use crate::context::Context;
+use crate::effect::Timer;
+
+/// Number of peers in the first resend. It doubles each time, because a decision that is only slow
+/// would get slower if every node contacted all of its peers.
+const FIRST_PEERS: usize = 8;
+/// The longest wait for the data of a cut that a quorum has precommitted.
+const DECISION_WAIT_MS: u64 = 150;
+
+impl Close {
+    /// Brings the next resend forward if `message` completes a quorum of precommits that this node
+    /// cannot act on yet. The others have opened their next window, and their statuses let this
+    /// node fetch the epoch.
+    pub(crate) fn watch_for_decision(&mut self, ctx: &mut Context, message: &AgreementMessage) {
+        let precommit = |message: &AgreementMessage| match message {
+            AgreementMessage::Vote(vote) if vote.vote_type == VoteType::Precommit => {
+                Some(((vote.round, vote.cut?), vote.signer))
+            }
+            _ => None,
+        };
+        let (Some((value, _)), None) = (precommit(message), self.ask_decision_at) else { return };
+        let all = self.messages_seen.messages().filter_map(precommit);
+        let signers: BTreeSet<Hotkey> =
+            all.filter_map(|(other, signer)| (other == value).then_some(signer)).collect();
+        if ctx.committee().is_quorum(ctx.committee().stake_of_all(&signers)) {
+            let wait = DECISION_WAIT_MS.min(ctx.schedule().epoch / 50);
+            self.ask_decision_at = Some(ctx.now().mono.saturating_add(wait));
+            self.schedule_resend(ctx);
+        }
+    }
+
+    /// Schedules the first resend of this height.
+    pub(crate) fn schedule_resend(&self, ctx: &mut Context) {
+        let now = ctx.now().mono;
+        let at = self.ask_decision_at.unwrap_or(now.saturating_add(ctx.schedule().resend));
+        ctx.set_timer(Timer::Resend, at.max(now));
+    }
+
+    /// Records that a peer sent a lean miner tasks of the next epoch. Once members with more than 1/3
+    /// of stake have, an honest one has opened its window. The push of the decision then gets a
+    /// quarter of the margin to arrive.
+    pub(crate) fn expect_decision(&mut self, ctx: &mut Context, peer: Hotkey) {
+        if !ctx.is_lean() || !ctx.is_member(&peer) || self.next_opened_at.is_some() {
+            return;
+        }
+        self.members_ahead.insert(peer);
+        if ctx.committee().exceeds_third(ctx.committee().stake_of_all(&self.members_ahead)) {
+            let margin = ctx.schedule().batches.saturating_sub(ctx.schedule().commit_deadline);
+            self.next_opened_at = Some(ctx.now().mono);
+            self.ask_decision_at = Some(ctx.now().mono.saturating_add(margin / 4));
+            self.schedule_resend(ctx);
+        }
+    }
+
+    /// Returns when the committee had opened the next window, if this node has seen that.
+    pub(crate) const fn next_opened_at(&self) -> Option<u64> {
+        self.next_opened_at
+    }
+
+    /// Keeps a message for the next push.
+    pub(crate) fn queue_resend(&mut self, message: AgreementMessage) {
+        if self.to_resend.contains(&message) {
+            return;
+        }
+        if self.to_resend.len() >= RESENT_MESSAGES {
+            // Evict the oldest vote or proposal, and keep the inclusion list at index 0.
+            self.to_resend.remove(1);
+        }
+        self.to_resend.push(message);
+    }
+
+    /// Pushes this node's messages for the undecided height to some peers, or asks for their status
+    /// if there are none.
+    pub(crate) fn on_resend(&mut self, ctx: &mut Context, status: &proto::Status) {
+        let again = ctx.now().mono.saturating_add(ctx.schedule().resend.saturating_mul(2));
+        if !injected::is(Bug::SaidOnce) {
+            ctx.set_timer(Timer::Resend, again);
+        }
+        if ctx.is_lean() {
+            // Anti-entropy asks the members for their status anyway.
+            if self.ask_decision_at.take().is_some() {
+                let ahead = by_usefulness(ctx).into_iter();
+                for peer in ahead.filter(|peer| self.members_ahead.contains(peer)).take(2) {
+                    ctx.ask_status(peer, status);
+                }
+            }
+            return;
+        }
+        let messages: Vec<proto::AgreementMessage> =
+            self.to_resend.iter().map(Canonical::to_proto).collect();
+        let count = FIRST_PEERS.saturating_mul(2_usize.saturating_pow(self.resends));
+        self.resends = self.resends.saturating_add(1);
+        for peer in by_usefulness(ctx).into_iter().take(count) {
+            if messages.is_empty() {
+                ctx.ask_status(peer, status);
+            } else {
+                ctx.push(peer, messages.clone());
+            }
+        }
+    }
+}
+
+/// Returns the connected peers: members first and lean miners last, and each group from the key
+/// nearest to this node's, so that nodes choose different ones.
+fn by_usefulness(ctx: &Context) -> Vec<Hotkey> {
+    let own = ctx.me().unwrap_or_default();
+    let mut peers: Vec<Hotkey> = ctx.connected().iter().copied().collect();
+    peers.sort_by_cached_key(|peer| {
+        (!ctx.is_member(peer), ctx.is_lean_peer(peer), distance(&own, peer))
+    });
+    peers
+}
