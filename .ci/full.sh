@@ -128,6 +128,18 @@ step_internet() {
     limited 1500 "$CARGO_TARGET_DIR/release/ganglion-soak" internet --binary "$binary"
 }
 
+# Forty nodes with lean miners, and again with every second one on release 0.3.0: docs/TESTING.md.
+step_routing() {
+    need nft nftables
+    need ip iproute2
+    need_binary
+    need_release 244c934f GANGLION_RELEASE_244C934F
+    run cargo build --release --bin ganglion --bin ganglion-soak
+    local trial=("$CARGO_TARGET_DIR/release/ganglion-soak" routing --binary "$binary")
+    limited 600 "${trial[@]}"
+    limited 600 "${trial[@]}" --release "${GANGLION_RELEASE_244C934F:-$OUT/ganglion-244c934f}"
+}
+
 # Twenty minutes of absences, newcomers and an upgrade. The nodes' logs stay in $OUT/endurance.
 step_endurance() {
     need_binary

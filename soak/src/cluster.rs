@@ -17,6 +17,7 @@ use ganglion::testnet::process;
 use ganglion::testnet::setup::{self, Made, NodeRecord};
 use ganglion::testnet::spec::{Flags, Role, Spec};
 use ganglion::{config, files, manifest, units};
+use ganglion_types::Manifest;
 
 use crate::routers::{self, Position};
 use crate::{Options, namespaces};
@@ -94,11 +95,15 @@ impl Cluster {
 
     /// Creates a cluster with a network namespace for each node. Call [`namespaces::enter`] first.
     pub(crate) fn in_namespaces(options: &Options, name: &str, size: Size) -> anyhow::Result<Self> {
-        let mut cluster = Self::make(options, name, size)?;
-        namespaces::build(cluster.nodes.len())?;
-        cluster.net = Net::Bridge;
-        cluster.assign_addresses()?;
-        Ok(cluster)
+        Self::make(options, name, size)?.bridged()
+    }
+
+    /// Gives each node a network namespace. Call [`namespaces::enter`] first.
+    pub(crate) fn bridged(mut self) -> anyhow::Result<Self> {
+        namespaces::build(self.nodes.len())?;
+        self.net = Net::Bridge;
+        self.assign_addresses()?;
+        Ok(self)
     }
 
     /// Creates a cluster in namespaces with some nodes behind NAT. `positions` maps the nodes' roles
@@ -144,23 +149,38 @@ impl Cluster {
     }
 
     fn make(options: &Options, name: &str, size: Size) -> anyhow::Result<Self> {
-        let mut cluster = Self::empty(options, name, size.epoch_ms)?;
-        let layout = &cluster.layout;
         let text = format!(
             "[testnet]\nepoch_length = \"{}ms\"\nvalidators = {}\nminers = {}\n",
             size.epoch_ms, size.validators, size.miners
         );
         let spec = Spec::parse("soak", &text, &Flags::default())?;
-        let mut base = setup::base_manifest(&spec)?;
+        Self::from_spec(options, name, &spec, |_, _| {})
+    }
+
+    /// Creates the nodes of a testnet file. `change` may alter the manifest. Without a bootnode, the
+    /// first miner serves as one.
+    pub(crate) fn from_spec(
+        options: &Options,
+        name: &str,
+        spec: &Spec,
+        change: impl FnOnce(&mut Manifest, &[Made]),
+    ) -> anyhow::Result<Self> {
+        let mut cluster = Self::empty(options, name, spec.epoch_ms)?;
+        let layout = &cluster.layout;
+        let mut base = setup::base_manifest(spec)?;
         let mut ports = Ports::default();
         let made = spec.nodes.iter().map(|node| setup::make_node(layout, node, &mut ports));
         let made: Vec<Made> = made.collect::<Result<_, _>>()?;
         base.participants = made.iter().filter_map(|node| node.participant.clone()).collect();
         base.genesis_time = units::now_ms() + 5_000;
+        change(&mut base, &made);
         let rendered = manifest::render(&base);
-        let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
-        let bootnodes: Vec<&NodeRecord> =
-            made.iter().map(|node| &node.record).filter(is_boot).collect();
+        let with_role =
+            |role| made.iter().map(|node| &node.record).filter(move |node| node.role == role);
+        let mut bootnodes: Vec<&NodeRecord> = with_role(Role::Bootnode).collect();
+        if bootnodes.is_empty() {
+            bootnodes.extend(with_role(Role::Miner).next());
+        }
         for node in &made {
             setup::write_node(layout, &node.record, &bootnodes, &rendered, &Vec::new())?;
         }

@@ -29,6 +29,7 @@ mod reopen;
 mod report;
 mod restarts;
 mod routers;
+mod routing;
 mod served;
 mod specimen;
 mod stdio_worker;
@@ -99,6 +100,9 @@ struct Options {
     /// The `ganglion-soak` of release 3beb3b8f, which generates a larger directory to migrate
     #[arg(long, global = true, value_name = "FILE")]
     release_soak: Option<PathBuf>,
+    /// In `routing`, the `ganglion` of release 0.3.0, which every second node then runs
+    #[arg(long, global = true, value_name = "FILE")]
+    release: Option<PathBuf>,
     /// Keep the nodes' directories here [default: a temporary one, removed on success]
     #[arg(long, global = true, value_name = "DIR")]
     dir: Option<PathBuf>,
@@ -124,6 +128,8 @@ enum Trial {
     Nat,
     /// Fifteen nodes join from clouds, containers, homes and IPv6, over slow and lossy links
     Internet,
+    /// Forty nodes with lean miners, through which alone two validators reach the others
+    Routing,
     /// Clocks jump and drift, on one node and on all
     Clocks,
     /// A validator's disk is full, read-only or fails; a migration has too little space
@@ -140,7 +146,7 @@ enum Trial {
     Footprint,
     /// Twenty minutes of absences, newcomers and an upgrade, without manual repair
     Endurance,
-    /// Run every trial except `internet`, `footprint` and `endurance`
+    /// Run every trial except `internet`, `routing`, `footprint` and `endurance`
     All,
 }
 
@@ -165,6 +171,7 @@ impl Trial {
             Self::Partitions => "partitions",
             Self::Nat => "nat",
             Self::Internet => "internet",
+            Self::Routing => "routing",
             Self::Clocks => "clocks",
             Self::Disk => "disk",
             Self::Corruption => "corruption",
@@ -184,6 +191,7 @@ impl Trial {
             Self::Partitions => partitions::run(options),
             Self::Nat => nat::run(options),
             Self::Internet => internet::run(options),
+            Self::Routing => routing::run(options),
             Self::Clocks => clocks::run(options),
             Self::Disk => disk::run(options),
             Self::Corruption => corruption::run(options),

@@ -218,7 +218,10 @@ pub(super) fn connections(nodes: &[Node], report: &mut Report) -> anyhow::Result
                 |host: &Node| nodes.iter().filter(|any| any.site == host.site).count() == 1;
             let are_homes =
                 are_homes && (node.site == other.site || (is_alone(node) && is_alone(other)));
-            if has_ipv4 && (is_open(node) || is_open(other) || are_homes) {
+            // Miners dial only a few of each other, but two that do must end up connected directly.
+            let has_tasks = [node.role, other.role].contains(&Role::Validator);
+            let is_needed = has_tasks || peer.is_some();
+            if is_needed && has_ipv4 && (is_open(node) || is_open(other) || are_homes) {
                 report.require(peer.is_some_and(|peer| !peer.relayed), || {
                     format!("{} and {} are not connected directly", node.name, other.name)
                 });
