@@ -325,7 +325,7 @@ impl Repair {
         let path = dir.join(BALLAST);
         match fs::metadata(&path) {
             Ok(meta) if meta.len() == BALLAST_BYTES => Ok(()),
-            _ => write_zeroes(&path, BALLAST_BYTES).inspect_err(|_| {
+            _ => reserve(&path, BALLAST_BYTES).inspect_err(|_| {
                 // A partial ballast file only wastes space.
                 let _ = fs::remove_file(&path);
             }),
@@ -371,6 +371,15 @@ pub fn drop_history(dir: &Path, subnet: [u8; 32]) -> Result<(), OpenError> {
 
 fn is_first(path: &Path) -> bool {
     path.file_name().is_some_and(|name| name == "certificates-00000000.log")
+}
+
+/// Creates a file that occupies `bytes`, without writing them if the file system allows that.
+fn reserve(path: &Path, bytes: u64) -> io::Result<()> {
+    let file = fs::File::create(path)?;
+    match rustix::fs::fallocate(&file, rustix::fs::FallocateFlags::empty(), 0, bytes) {
+        Ok(()) => file.sync_all(),
+        Err(_) => write_zeroes(path, bytes),
+    }
 }
 
 fn write_zeroes(path: &Path, bytes: u64) -> io::Result<()> {

@@ -3,6 +3,7 @@
 //! - Its `flush` does not flush the drive's cache, so the database file is synced afterwards.
 //! - It never syncs its settings (`conf`) and does not open if they are torn, so they are synced at every open.
 //! - It panics on a damaged file, mostly in `open`, so panics are caught on every call and opening runs on its own thread.
+//! - Its seven IO threads wake every second for nothing, so their timers get slack.
 //! - A stray `snap.*.generating` file prevents opening, so those are removed first.
 //! - Pages over 128 KiB go to separate files that are never synced, so rows are kept small (see [`crate::table`]).
 
@@ -30,6 +31,23 @@ const CACHE_BYTES: u64 = 64 << 20;
 const OPEN_LIMIT: Duration = Duration::from_secs(300);
 /// Timeout for closing. After the last handle is dropped, sled writes only a few 512 KiB segments.
 const CLOSE_LIMIT: Duration = Duration::from_secs(10);
+
+/// Opens a database, and lets the kernel delay the timeouts of this thread and of the IO threads that
+/// sled starts from it. Work still wakes them at once.
+fn open_relaxed(config: &sled::Config) -> sled::Result<sled::Db> {
+    #[cfg(target_os = "linux")]
+    {
+        const SLACK_NANOS: u64 = 30_000_000_000;
+        // A failure only leaves the wake-ups.
+        let _ = rustix::thread::set_current_timer_slack(std::num::NonZeroU64::new(SLACK_NANOS));
+    }
+    let db = config.open()?;
+    // Recovery starts those threads, and so does the first write.
+    if !db.was_recovered() {
+        db.flush()?;
+    }
+    Ok(db)
+}
 
 /// The state database of one node.
 #[derive(Debug)]
@@ -60,7 +78,7 @@ impl SledBackend {
         // Open on a separate thread: a panic inside sled may leave its thread-locals in any state.
         thread::Builder::new()
             .name("sled-open".to_owned())
-            .spawn(move || drop(sender.send(guarded(|| config.open()))))
+            .spawn(move || drop(sender.send(guarded(|| open_relaxed(&config)))))
             .map_err(OpenError::io(dir))?;
         let damaged = |damage| OpenError::damaged(dir, Part::State, damage);
         let db = match receiver.recv_timeout(OPEN_LIMIT) {
