@@ -31,7 +31,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         config.type_attribute(format!(".ganglion.v1.{message}"), "#[non_exhaustive]");
     }
     // These would make every request larger.
-    for field in ["differences", "follow", "decided"] {
+    for field in ["differences", "follow", "decided", "records"] {
         config.boxed(format!(".ganglion.v1.ExtensionRequest.{field}"));
     }
     config.btree_map(["."]).compile_fds(descriptors)?;

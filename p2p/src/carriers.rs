@@ -54,16 +54,12 @@ pub struct Neighbours {
     pub is_carrier: bool,
 }
 
-/// Returns whether `own` is among the `count` miners whose keys are nearest to `other`.
-fn is_near<'a>(
-    miners: impl Iterator<Item = &'a Hotkey>,
-    own: &Hotkey,
-    other: &Hotkey,
-    count: usize,
-) -> bool {
-    let limit = distance(own, other);
-    let nearer = miners.filter(|miner| *miner != other && distance(miner, other) < limit);
-    nearer.take(count).count() < count
+/// Returns the `count` miners whose keys are nearest to `key`.
+fn nearest(miners: impl Iterator<Item = Hotkey>, key: &Hotkey, count: usize) -> Vec<Hotkey> {
+    let mut miners: Vec<Hotkey> = miners.filter(|miner| miner != key).collect();
+    miners.sort_by_cached_key(|miner| distance(miner, key));
+    miners.truncate(count);
+    miners
 }
 
 impl Service {
@@ -79,10 +75,12 @@ impl Service {
             }
             if connected.subscriptions.is_full() {
                 neighbours.full.insert(peer.hotkey);
-                neighbours
-                    .witnesses
-                    .extend((!connected.subscriptions.lacks_votes()).then_some(peer.hotkey));
-                neighbours.is_carrier |= self.is_miner() && self.carries_for(id, peer, connected);
+                if !connected.subscriptions.lacks_votes() {
+                    neighbours.witnesses.insert(peer.hotkey);
+                }
+                if self.is_miner() && !neighbours.is_carrier {
+                    neighbours.is_carrier = self.carries_for(id, peer, connected);
+                }
             }
         }
         neighbours
@@ -113,12 +111,17 @@ impl Service {
         if !self.registered.contains(id) || !others.any(needs_bridge) {
             return false;
         }
+        self.carriers_of(&peer.hotkey).contains(&self.hotkey) || self.is_rare_link(id, &peer.hotkey)
+    }
+
+    /// Returns the miners that carry for a participant which is connected to them and lacks a member.
+    pub(crate) fn carriers_of(&self, hotkey: &Hotkey) -> Vec<Hotkey> {
         let miners = &self.position.miners;
-        let count = if miners.contains(&peer.hotkey) { MINER_CARRIERS } else { VALIDATOR_CARRIERS };
+        let count = if miners.contains(hotkey) { MINER_CARRIERS } else { VALIDATOR_CARRIERS };
         // A miner without a current record has stopped, and must not take a carrier's place.
         let running = self.peers.iter().filter(|(_, other)| other.record.is_some());
-        let running = running.map(|(_, other)| &other.hotkey).filter(|key| miners.contains(key));
-        is_near(running, &self.hotkey, &peer.hotkey, count) || self.is_rare_link(id, &peer.hotkey)
+        let running = running.map(|(_, other)| other.hotkey).chain([self.hotkey]);
+        nearest(running.filter(|key| miners.contains(key)), hotkey, count)
     }
 
     /// Returns whether `id` is a member in this node's mesh that at least half of the neighbouring
@@ -129,11 +132,12 @@ impl Service {
         if !self.preferred.contains(id) || !mesh.any(|peer| peer == id) {
             return false;
         }
-        let connected = self.peers.connected();
+        // Older releases cannot say which member they lack.
+        let connected = self.peers.connected().filter(|(.., link)| link.announces(SERVES_LEAN));
         let miners = connected.filter(|(_, peer, _)| self.position.miners.contains(&peer.hotkey));
         let (reaching, lacking): (Vec<_>, Vec<_>) =
             miners.partition(|(_, _, connected)| connected.subscriptions.reaches(hotkey));
-        lacking.len() >= reaching.len()
+        !lacking.is_empty() && lacking.len() >= reaching.len()
     }
 }
 
@@ -142,12 +146,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_participant_has_a_fixed_number_of_nearest_miners() {
-        let miners: BTreeSet<Hotkey> = (0..240).map(|byte| Hotkey::new([byte; 32])).collect();
-        for other in [Hotkey::new([7; 32]), Hotkey::new([250; 32])] {
-            let others = miners.iter().filter(|own| **own != other);
-            let near = others.filter(|own| is_near(miners.iter(), own, &other, VALIDATOR_CARRIERS));
-            assert_eq!(near.count(), VALIDATOR_CARRIERS);
-        }
+    fn a_miner_is_not_among_its_own_nearest_miners() {
+        let key = |byte| Hotkey::new([byte; 32]);
+        assert_eq!(nearest((0..240).map(key), &key(7), MINER_CARRIERS), [6, 5, 4].map(key));
     }
 }

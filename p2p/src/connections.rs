@@ -104,6 +104,7 @@ impl Service {
             connected.add(link);
         }
         self.ping(peer, id, since);
+        self.stale = true;
     }
 
     /// Removes a connection of a peer that has others.
@@ -112,6 +113,7 @@ impl Service {
         connected.remove(id);
         let is_relayed = connected.links().any(|link| link.transport == TransportKind::Relay);
         self.dial_policy.set_relayed(peer, is_relayed);
+        self.stale = true;
     }
 
     /// Records at which address a peer sees this node.

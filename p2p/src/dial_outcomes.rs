@@ -198,7 +198,7 @@ impl Service {
         if self.preferred.contains(&peer) {
             self.outcomes.unreachable.insert(peer);
         }
-        self.stale = true;
+        self.stale |= !self.peers.is_down(&peer);
     }
 
     fn record_outage(

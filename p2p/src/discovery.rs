@@ -16,8 +16,9 @@ use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::{Multiaddr, PeerId, gossipsub, identify, relay};
 
 use ganglion_types::proto::{self, request, response};
-use ganglion_types::{Body, Canonical as _, Item, PeerRecord, limits};
+use ganglion_types::{Body, Canonical as _, Hotkey, Item, PeerRecord, limits};
 
+use crate::bucket::Bucket;
 use crate::circuit::is_circuit;
 use crate::config::{is_loopback, split_supported};
 use crate::frame::Frame;
@@ -27,7 +28,7 @@ use crate::record::{self, RecordContext, RecordError};
 use crate::request::{OutboundRequest, Reply};
 use crate::service::Service;
 use crate::topics::Topic;
-use crate::{metrics, peers};
+use crate::{metrics, participant_records, peers};
 
 /// Longest interval at which this node signs a new peer record.
 const RENEW_INTERVAL: Duration = Duration::from_secs(limits::PEER_TTL_SECONDS / 4);
@@ -78,6 +79,9 @@ pub(crate) struct Discovery {
     next_exchange: Instant,
     next_lookup: Instant,
     providing: bool,
+    pub(crate) first_records: Bucket,
+    /// Whether the last choice of dials found no peer missing.
+    has_enough_peers: bool,
     /// Whether the node signs a peer record.
     pub(crate) is_listed: bool,
 }
@@ -96,8 +100,14 @@ impl Discovery {
             next_exchange: now + FAST_EXCHANGE_INTERVAL,
             next_lookup: now,
             providing: false,
+            first_records: participant_records::forwarding_limit(now),
+            has_enough_peers: false,
             is_listed: true,
         }
+    }
+
+    pub(crate) fn is_exchange_due(&self, now: Instant) -> bool {
+        now >= self.next_exchange
     }
 
     /// Returns whether this node's record is old, or the wall clock has jumped since it was signed.
@@ -148,6 +158,13 @@ impl Service {
             && (connected.direction == Direction::Outbound || self.registered.contains(id))
     }
 
+    /// Returns whether this node has had time to connect, and still lacks a third of the members.
+    fn is_isolated(&self, now: Instant) -> bool {
+        let reached = self.preferred.iter().filter(|member| self.is_reached(member)).count();
+        reached * 3 <= self.preferred.len() * 2
+            && now.saturating_duration_since(self.discovery.started) >= STARTUP_PERIOD
+    }
+
     /// Returns how many more peers to dial. A quarter of `max_peers` is left for inbound connections.
     fn missing_peers(&self, now: Instant) -> usize {
         let dialing = self.peers.dialing_count();
@@ -155,10 +172,8 @@ impl Service {
         if !self.dials_few() {
             return target.saturating_sub(self.peers.ordinary().count() + dialing);
         }
-        let reached = self.preferred.iter().filter(|member| self.is_reached(member)).count();
-        let is_isolated = reached * 3 <= self.preferred.len() * 2
-            && now.saturating_duration_since(self.discovery.started) >= STARTUP_PERIOD;
-        let target = target.min(if is_isolated { ISOLATED_MINER_PEERS } else { MINER_PEERS });
+        let target =
+            target.min(if self.is_isolated(now) { ISOLATED_MINER_PEERS } else { MINER_PEERS });
         let chosen =
             self.peers.ordinary().filter(|(id, _, connected)| self.is_chosen(id, connected));
         target.saturating_sub(chosen.count() + dialing)
@@ -230,14 +245,17 @@ impl Service {
         self.renew_own_record(now);
         self.publish_own_record();
         self.dial(now);
-        if now >= self.discovery.next_exchange {
-            let starting = now.saturating_duration_since(self.discovery.started) < STARTUP_PERIOD;
+        if self.discovery.is_exchange_due(now) {
+            let is_settled = self.dials_few() && self.subscriptions.is_direct();
+            let starting = !is_settled
+                && now.saturating_duration_since(self.discovery.started) < STARTUP_PERIOD;
             let few_peers = self.peers.connected_count() < ENOUGH_PEERS;
             self.discovery.next_exchange = now
                 + if starting || few_peers { FAST_EXCHANGE_INTERVAL } else { EXCHANGE_INTERVAL };
             if let Some(peer) = self.peers.random_connected() {
                 self.request_records(peer);
             }
+            self.request_missing_records();
         }
         if self.discovery_enabled && !self.dials_few() && now >= self.discovery.next_lookup {
             self.look_up(now);
@@ -297,7 +315,9 @@ impl Service {
 
     fn dial(&mut self, now: Instant) {
         let capacity = DIALS_MAX.saturating_sub(self.peers.dialing_count());
-        let limit = self.missing_peers(now).min(capacity);
+        let missing = self.missing_peers(now);
+        self.discovery.has_enough_peers = missing == 0;
+        let limit = missing.min(capacity);
         if limit == 0 {
             return;
         }
@@ -311,9 +331,13 @@ impl Service {
                 && peer.known_addresses(self.loopback).iter().any(|address| may_use(id, address))
         };
         // Members go first, because neighbours need not forward what comes straight from them.
-        let is_member =
-            |id: &PeerId, peer: &Peer| self.preferred.contains(id) && is_wanted(id, peer);
-        let mut picked = self.peers.pick_dials(limit.div_ceil(2), self.loopback, is_member, now);
+        // A node that lacks them needs its carriers.
+        let carriers =
+            if self.is_isolated(now) { self.carriers_of(&self.hotkey) } else { Vec::new() };
+        let is_needed = |id: &PeerId, peer: &Peer| {
+            (self.preferred.contains(id) || carriers.contains(&peer.hotkey)) && is_wanted(id, peer)
+        };
+        let mut picked = self.peers.pick_dials(limit.div_ceil(2), self.loopback, is_needed, now);
         let is_other = |id: &PeerId, peer: &Peer| !picked.contains(id) && is_wanted(id, peer);
         picked.extend(self.peers.pick_dials(limit - picked.len(), self.loopback, is_other, now));
         let mut dials = Vec::new();
@@ -358,14 +382,18 @@ impl Service {
 
     /// Sends this node's record to a peer and requests the records that the peer knows.
     pub(crate) fn request_records(&mut self, peer: PeerId) {
+        let mine = self.discovery.own_record.iter().map(Item::to_proto).collect();
+        let request = request::Request::Peers(proto::PeersRequest { mine });
+        self.ask_for_records(peer, request);
+    }
+
+    pub(crate) fn ask_for_records(&mut self, peer: PeerId, request: request::Request) {
         let entry = self.peers.get_mut(&peer);
         let within_rate = entry.is_some_and(|entry| entry.rates.outbound.take(1, Instant::now()));
         let class = self.class_of(&peer);
         if !within_rate || !self.outbound.has_capacity(&peer, class, "peers") {
             return;
         }
-        let mine = self.discovery.own_record.iter().map(Item::to_proto).collect();
-        let request = request::Request::Peers(proto::PeersRequest { mine });
         let request = proto::Request { request: Some(request) };
         let id = self.swarm.behaviour_mut().rpc.send_request(&peer, Frame::new(request));
         self.outbound.insert(
@@ -405,26 +433,39 @@ impl Service {
     pub(crate) fn on_records(&mut self, from: PeerId, response: proto::Response) {
         let Some(response::Response::Peers(peers)) = response.response else { return };
         let mut any_invalid = false;
+        let mut fresh = 0;
         for item in peers.records {
             let result = record::from_proto(item)
                 .and_then(|item| self.receive_record(item, from, Source::Response));
+            fresh += usize::from(matches!(result, Ok(Accepted::Fresh)));
             any_invalid |= result.is_err_and(|fault| !fault.is_benign());
         }
         if any_invalid {
             self.penalize(from, Fault::Invalid);
         }
-        self.dial(Instant::now());
+        if fresh >= limits::RESPONSE_PEERS / 4 {
+            self.exchange_soon(Instant::now());
+        }
+        if fresh > 0 || !self.discovery.has_enough_peers {
+            self.dial(Instant::now());
+        }
     }
 
-    /// Validates and stores a gossiped record.
-    pub(crate) fn validate_record(&mut self, from: PeerId, bytes: &[u8]) -> Verdict {
-        match record::from_bytes(bytes)
-            .and_then(|item| self.receive_record(item, from, Source::Announcement))
-        {
-            // Forward a known record too: it may have arrived by request and not been gossiped yet.
-            Ok(Accepted::Known | Accepted::Fresh) => Verdict::Accept,
-            Err(fault) if fault.is_benign() => Verdict::Ignore,
-            Err(_) => Verdict::Reject,
+    /// Validates and stores a gossiped record. Also returns the signer of an accepted one.
+    pub(crate) fn validate_record(
+        &mut self,
+        from: PeerId,
+        bytes: &[u8],
+    ) -> (Verdict, Option<Hotkey>) {
+        let received = record::from_bytes(bytes).and_then(|item| {
+            let signer = record::claimed_signer(&item)?;
+            self.receive_record(item, from, Source::Announcement).map(|_| signer)
+        });
+        match received {
+            // Accept a known record too: it may have arrived by request and not been gossiped yet.
+            Ok(signer) => (Verdict::Accept, Some(signer)),
+            Err(fault) if fault.is_benign() => (Verdict::Ignore, None),
+            Err(_) => (Verdict::Reject, None),
         }
     }
 
@@ -477,7 +518,13 @@ impl Service {
         self.dial_policy.on_addresses(&verified.addresses);
         let record = verified.item.clone();
         let inserted = self.peers.insert(verified, now)?;
-        self.ticks.speed_up(now);
+        self.new_records.insert(signer);
+        // Most records are of peers that this node will not dial.
+        if self.connected_mut(&id).is_some() {
+            self.ticks.wake();
+        } else if self.peers.is_partner(&id) || !self.discovery.has_enough_peers {
+            self.hurry(now);
+        }
         if inserted == peers::Inserted::New && source == Source::Announcement && self.peer_id > id {
             let wait = self.dial_delay();
             self.peers.wait_until(&id, now + wait);

@@ -91,6 +91,7 @@ impl ElementLimits for RequestShape {
                 message(5, 1, &DIFFERENCES),
                 message(6, 1, &STATUS),
                 message(7, 1, &DECIDED),
+                message(8, 1, &IDS),
             ],
         };
         const REQUEST: Shape = Shape {

@@ -64,11 +64,13 @@ impl Service {
     /// Returns whether a message may need peers without a uid as bridges, because its author lacks
     /// members. They have no other use for it, and anyone can be such a peer of every node.
     fn needs_strangers(&self, author: &PeerId, topic: Topic) -> bool {
+        if self.registered.is_empty() {
+            return true;
+        }
         let Some(announced) = self.subscriptions_of(author) else { return true };
         let members = self.preferred.iter().filter_map(identity::hotkey_of);
         let lacked = members.filter(|member| !announced.reaches(member)).count();
         match topic {
-            _ if self.registered.is_empty() => true,
             Topic::Outputs => lacked > 0,
             Topic::Tasks | Topic::Weights => lacked * 3 >= self.preferred.len(),
             Topic::Agreement | Topic::Ops | Topic::Peers => true,

@@ -16,7 +16,7 @@ use crate::bucket::Bucket;
 use crate::class::Class;
 use crate::handle::MessageToken;
 use crate::subscriptions::SUBSCRIPTIONS_MAX;
-use crate::topics::{Subscription, Topic, Topics};
+use crate::topics::{Topic, Topics};
 
 /// Timeout for a verdict. Gossipsub keeps a message for at least `HISTORY - 1` heartbeats, or 5.6
 /// s.
@@ -43,7 +43,7 @@ pub const UNSENT_TIME: Duration = Duration::from_secs(5);
 
 /// Each heartbeat and each decay of the scores wakes the node and visits all of its peers.
 const HEARTBEAT: Duration = Duration::from_millis(1_400);
-const DECAY_INTERVAL: Duration = Duration::from_secs(3);
+const DECAY_INTERVAL: Duration = Duration::from_secs(7);
 /// Time after leaving a mesh in which neither peer may rejoin it. A miner that stops being lean needs
 /// its meshes back soon.
 const BACKOFF_SECONDS: u64 = 10;
@@ -110,6 +110,7 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         .mesh_outbound_min(0)
         // Publish to every peer, so that mesh peers cannot censor this node and votes save a hop.
         .flood_publish(true)
+        // The service checks each topic's limit: gossipsub copies its table whenever a connection wakes.
         .max_transmit_size(limits::AGREEMENT_BYTES + ENVELOPE_BYTES + READ_AHEAD_BYTES)
         .max_control_messages_sent(CONTROL_IDS_MAX)
         // Ganglion nodes send only one message per frame.
@@ -123,10 +124,8 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
             .mesh_n_for_topic(6, topics.hash(topic))
             .mesh_n_low_for_topic(4, topics.hash(topic))
             .mesh_n_high_for_topic(12, topics.hash(topic))
-            .mesh_outbound_min_for_topic(2, topics.hash(topic))
-            .max_transmit_size_for_topic(topic.limit() + ENVELOPE_BYTES, topics.hash(topic));
+            .mesh_outbound_min_for_topic(2, topics.hash(topic));
     }
-    config.max_transmit_size_for_topic(ENVELOPE_BYTES, topics.ident(Subscription::Direct).hash());
     let config = config.build().map_err(|error| error.to_string())?;
     let mut behaviour =
         Behaviour::new_with_subscription_filter(MessageAuthenticity::Anonymous, config, filter)?;

@@ -355,6 +355,12 @@ pub fn neighbours(network: &Handle) -> Arc<Neighbours> {
     Arc::clone(&network.shared.snapshot.borrow().neighbours)
 }
 
+/// Like [`Handle::peers`], without copying the table.
+#[must_use]
+pub fn shared_peers(network: &Handle) -> Arc<Vec<PeerInfo>> {
+    Arc::clone(&network.shared.snapshot.borrow().peers)
+}
+
 /// Returns the public addresses at which peers have dialed this node back, most trusted first.
 #[must_use]
 pub fn confirmed_addresses(network: &Handle) -> Vec<String> {

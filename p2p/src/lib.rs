@@ -70,6 +70,7 @@ mod discovery;
 mod element_limits;
 mod error;
 mod event_queue;
+mod eviction;
 mod forwarding;
 mod frame;
 #[cfg(feature = "fuzzing")]
@@ -86,6 +87,7 @@ mod metrics;
 mod muxer;
 mod nat;
 mod panic_guard;
+mod participant_records;
 mod partners;
 mod peers;
 mod pings;

@@ -22,12 +22,12 @@ const ANSWER_TIME: Duration = Duration::from_secs(30);
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Pings {
     /// When the ping in flight was sent.
-    sent: Option<Instant>,
+    pub(crate) sent: Option<Instant>,
     /// When the last answered ping was sent.
     answered: Option<Instant>,
     has_failed: bool,
     /// Whether the connection is being closed as a duplicate.
-    is_closing: bool,
+    pub(crate) is_closing: bool,
 }
 
 impl Pings {
@@ -158,6 +158,7 @@ impl Service {
             || self.swarm.behaviour().calls.channels.has_channel(&peer.hotkey)
             || self.outbound.has_request_to(id)
             || self.inbound.has_request_from(id)
+            || self.responses.is_sending_to(id)
             || self.uploads.is_serving(id);
         if !is_in_use {
             for connection in self.connected_mut(id).map(take_duplicates).unwrap_or_default() {

@@ -1,4 +1,4 @@
-//! Transfer partners: the participants that this node exchanges bundles with. Their connections
+//! Transfer partners: the participants that this node exchanges tasks, answers or votes with. Their connections
 //! have a separate budget, in addition to `max_peers`, and are opened before a round needs them.
 
 use std::cmp::Reverse;

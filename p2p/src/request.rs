@@ -111,6 +111,7 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
         request::Request::Extension(body) if body.differences.is_some() => "differences",
         request::Request::Extension(body) if body.follow.is_some() => "status",
         request::Request::Extension(body) if body.decided.is_some() => "push",
+        request::Request::Extension(body) if body.records.is_some() => "peers",
         request::Request::Bundle(_) | request::Request::Extension(_) => BUNDLE,
         request::Request::Sample(_) => "sample",
     })

@@ -73,6 +73,10 @@ impl<Id: Copy + Eq + Hash> ResponseBudget<Id> {
             .sum()
     }
 
+    pub(crate) fn is_sending_to(&self, peer: &PeerId) -> bool {
+        self.in_flight.values().any(|response| response.peer == *peer)
+    }
+
     /// Returns whether `bytes` more fit in the reserve of `peer`.
     fn fits_reserve(&self, peer: &PeerId, bytes: usize) -> bool {
         bytes + self.bytes(|response| response.peer == *peer && !response.shared) <= UNREAD_OWN

@@ -38,7 +38,7 @@ use crate::request::{INBOUND_MAX, Inbound, Outbound};
 use crate::response_budget::ResponseBudget;
 use crate::slots::Slots;
 use crate::subscriptions::Subscriptions;
-use crate::ticks::{Due, Ticks};
+use crate::ticks::{Due, Ticks, next_wake_up};
 use crate::topics::Topics;
 use crate::uploads::Uploads;
 use crate::{identity, metrics, nat, transport};
@@ -52,6 +52,8 @@ const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(15);
 const IDLE_TIMEOUT: Duration = Duration::from_secs(24 * 60 * 60);
 /// Time that a change of the committee needs to show in the peers' announcements.
 const SETTLING_TIME: Duration = Duration::from_secs(3);
+/// Number of known peers above which the table is passed over at most once a second.
+const MANY_PEERS: usize = 64;
 /// Timeout for the listeners to report their addresses.
 const LISTEN_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -97,6 +99,8 @@ pub(crate) struct Service {
     /// Whether the snapshot is out of date. Peers can cause changes at any rate and an update
     /// copies the whole table, so updates wait for the next tick.
     pub(crate) stale: bool,
+    /// The peers whose record the snapshot lacks, for which the next maintenance is soon enough.
+    pub(crate) new_records: HashSet<Hotkey>,
     pub(crate) ticks: Ticks,
     /// Verdicts that neither forward nor penalize. They do not wake the service, which reads them
     /// on the next message or tick.
@@ -278,6 +282,7 @@ impl Service {
             event_queue: EventQueue::new(sender),
             snapshot,
             stale: false,
+            new_records: HashSet::new(),
             ticks: Ticks::new(now),
             deferred,
             defer,
@@ -330,6 +335,9 @@ impl Service {
             if self.has_work_for_tick() {
                 self.ticks.speed_up(Instant::now());
             }
+            if self.stale {
+                self.ticks.wake();
+            }
             if tick.deadline() != self.ticks.next().into() {
                 tick.as_mut().reset(self.ticks.next().into());
             }
@@ -358,6 +366,7 @@ impl Service {
                 Ok(()) = inputs.registered.changed() => {
                     let hotkeys = inputs.registered.borrow_and_update();
                     self.registered = hotkeys.iter().filter_map(identity::peer_of).collect();
+                    self.peers.registered.clone_from(&self.registered);
                 }
                 Ok(()) = inputs.position.changed() => {
                     self.position = inputs.position.borrow_and_update().clone();
@@ -385,7 +394,7 @@ impl Service {
 
     /// Returns whether there is pending work that needs the fast tick rate.
     fn has_work_for_tick(&self) -> bool {
-        self.stale
+        (self.stale && self.peers.count() <= MANY_PEERS)
             || self.event_queue.has_backlog()
             || !self.unsent.is_empty()
             || self.uploads.has_queued()
@@ -405,9 +414,20 @@ impl Service {
         if due.pings {
             self.check_liveness(now);
         }
+        // A pass over a large table is too costly for every tick.
+        if !due.maintenance && !due.sweep && self.peers.count() > MANY_PEERS {
+            return self.dial_partners(now);
+        }
         // A node that depends on relays has timers of a few seconds.
         let uses_relays = self.nat.reach() == nat::Reach::Behind || !self.slots.is_empty();
-        if due.is_idle && !due.sweep && !uses_relays {
+        let wake_up = next_wake_up(now);
+        if !uses_relays && !self.peers.has_due_partner(wake_up) {
+            self.ticks.rest(now, wake_up);
+        }
+        if due.is_idle && !due.sweep && !uses_relays && !self.discovery.is_exchange_due(now) {
+            if self.peers.has_due_partner(now) {
+                self.dial_partners(now);
+            }
             return self.snapshot.send_modify(|_| {});
         }
         self.discover(now);
@@ -419,8 +439,9 @@ impl Service {
         if due.sweep {
             self.peers.sweep(now, unix_seconds());
         }
-        // Fast ticks follow every change of the peer table.
-        if self.stale || due.sweep || (due.maintenance && self.ticks.is_fast(now)) {
+        // Fast ticks follow every change of a connection.
+        let has_changed = !self.new_records.is_empty() || self.ticks.is_fast(now);
+        if self.stale || due.sweep || (due.maintenance && has_changed) {
             self.update_snapshot();
         } else if due.maintenance {
             self.publish_snapshot(None);
@@ -471,39 +492,6 @@ impl Service {
         self.update_subscriptions();
     }
 
-    /// Disconnects the peers beyond `max_peers`: those with the lowest scores, and the newest among
-    /// equals. This node's relays and peers with open calls, and then preferred peers, are chosen
-    /// last.
-    fn evict_surplus(&mut self, now: Instant) {
-        let surplus = self.peers.ordinary().count().saturating_sub(self.max_peers);
-        if surplus == 0 {
-            return;
-        }
-        let gossip = &self.swarm.behaviour().gossip;
-        let is_new = |since| now.duration_since(since) <= GRACE_PERIOD;
-        let mut settled = Vec::new();
-        for (id, _, connected) in self.peers.ordinary() {
-            if !is_new(connected.since) {
-                let is_in_use =
-                    self.has_calls(id) || self.slots.is_at(id) || self.is_chosen(id, connected);
-                let score = gossip.peer_score(id).unwrap_or(0.0);
-                settled.push((
-                    (self.preferred.contains(id), is_in_use),
-                    score,
-                    connected.since,
-                    *id,
-                ));
-            }
-        }
-        settled.sort_by(|a, b| a.0.cmp(&b.0).then(a.1.total_cmp(&b.1)).then(b.2.cmp(&a.2)));
-        // Newcomers that leave again must not take many long-standing peers with them.
-        let count = settled.len().saturating_sub(self.max_peers).max(1);
-        for (.., id) in settled.into_iter().take(count) {
-            metrics::connection("trimmed");
-            let _ = self.swarm.disconnect_peer_id(id);
-        }
-    }
-
     /// Adds fault points to a peer, and bans it if they reach the limit.
     pub(crate) fn penalize(&mut self, id: PeerId, fault: Fault) {
         let now = Instant::now();
@@ -523,18 +511,42 @@ impl Service {
         }
     }
 
+    /// Follows up on a change of the peers: with fast ticks, or within a second if there are many.
+    pub(crate) fn hurry(&mut self, now: Instant) {
+        if self.peers.count() <= MANY_PEERS {
+            self.ticks.speed_up(now);
+        } else {
+            self.ticks.wake();
+        }
+    }
+
+    /// Returns whether an event needs follow-up work. Redialing a partner that is down does not.
+    fn needs_fast_ticks(&self, event: &SwarmEvent<BehaviourEvent>) -> bool {
+        match event {
+            SwarmEvent::Behaviour(_) => false,
+            SwarmEvent::OutgoingConnectionError { peer_id: Some(peer), .. } => {
+                !self.peers.is_down(peer)
+            }
+            _ => true,
+        }
+    }
+
     /// Handles a swarm event. Returns true if the last listener has closed.
     fn on_swarm(&mut self, event: SwarmEvent<BehaviourEvent>) -> bool {
         let now = Instant::now();
         self.recorder.record(&event);
-        if !matches!(event, SwarmEvent::Behaviour(_)) {
-            self.ticks.speed_up(now);
+        if self.needs_fast_ticks(&event) {
+            self.hurry(now);
         }
         match event {
             SwarmEvent::Behaviour(event) => self.on_behaviour(event, now),
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {
                 self.swarm.behaviour_mut().update_connection_limit(self.max_peers);
                 self.on_established(peer_id, connection_id, &endpoint, now);
+                // A dial slot is free, and the next tick may be a second away.
+                if endpoint.is_dialer() && self.peers.is_partner(&peer_id) {
+                    self.dial_partners(now);
+                }
             }
             SwarmEvent::ConnectionClosed {
                 peer_id, connection_id, num_established, cause, ..

@@ -1,8 +1,11 @@
 //! Publishes the service's state for its handles, and the gauges that go with it.
 
+use std::collections::HashMap;
 use std::sync::Arc;
 
 use libp2p::PeerId;
+
+use ganglion_types::Hotkey;
 
 use crate::handle::{Direction, PeerInfo};
 use crate::metrics;
@@ -15,8 +18,16 @@ impl Service {
     pub(crate) fn update_snapshot(&mut self) {
         self.stale = false;
         metrics::records(self.peers.records_count());
-        let mut peers: Vec<PeerInfo> =
-            self.peers.iter().map(|(id, peer)| self.peer_info(id, peer)).collect();
+        let renewed = std::mem::take(&mut self.new_records);
+        let last = Arc::clone(&self.snapshot.borrow().peers);
+        let unchanged = last.iter().filter(|peer| !renewed.contains(&peer.hotkey));
+        let unchanged: HashMap<Hotkey, &PeerInfo> =
+            unchanged.map(|peer| (peer.hotkey, peer)).collect();
+        let info = |(id, peer): (&PeerId, &Peer)| {
+            // The addresses change when a record arrives or expires.
+            self.peer_info(id, peer, peer.record.as_ref().and(unchanged.get(&peer.hotkey).copied()))
+        };
+        let mut peers: Vec<PeerInfo> = self.peers.iter().map(info).collect();
         peers.sort_unstable_by_key(|peer| (!peer.connected, peer.hotkey));
         self.publish_snapshot(Some(peers));
     }
@@ -80,19 +91,23 @@ impl Service {
         }
     }
 
-    /// Returns a peer's entry. The score of a disconnected peer is the one that gossipsub retains.
-    fn peer_info(&self, id: &PeerId, peer: &Peer) -> PeerInfo {
+    /// Returns a peer's entry, with the texts of `last`, which are slow to format. The score of a
+    /// disconnected peer is the one that gossipsub retains, and the others' are filled in later.
+    fn peer_info(&self, id: &PeerId, peer: &Peer, last: Option<&PeerInfo>) -> PeerInfo {
         let connected = peer.connected.as_ref();
+        let addresses = || peer.known_addresses(true).iter().map(ToString::to_string).collect();
+        let has_left = connected.is_none() && peer.is_proven();
+        let score = if has_left { self.swarm.behaviour().gossip.peer_score(id) } else { None };
         PeerInfo {
             hotkey: peer.hotkey,
-            peer_id: id.to_base58(),
-            addresses: peer.known_addresses(true).iter().map(ToString::to_string).collect(),
+            peer_id: last.map_or_else(|| id.to_base58(), |last| last.peer_id.clone()),
+            addresses: last.map_or_else(addresses, |last| last.addresses.clone()),
             connected: connected.is_some(),
             direction: connected.map(|connected| connected.direction),
             relayed: connected
                 .is_some_and(|connected| connected.transport() == TransportKind::Relay),
             subscribed: connected.is_some_and(|connected| connected.subscriptions.is_complete()),
-            score: self.swarm.behaviour().gossip.peer_score(id).unwrap_or(0.0),
+            score: score.unwrap_or(0.0),
             rtt: connected.and_then(|connected| connected.rtt),
             agent: connected.and_then(|connected| connected.agent.clone()),
             archive: peer.record.as_ref().is_some_and(|known| known.record.archive),

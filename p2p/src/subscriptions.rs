@@ -13,15 +13,21 @@ use ganglion_types::Hotkey;
 use crate::carriers::Needs;
 use crate::identity;
 use crate::service::Service;
-use crate::topics::{Subscription, Topic};
+use crate::topics::{LACKS_MAX, Subscription, Topic};
 
-/// Maximum number of members that a node names as missing. One that lacks more announces nothing,
-/// and counts as connected to none.
-const LACKS_MAX: usize = 8;
-/// Maximum number of subscriptions of one node. Release 0.1.0 accepts 24 in one frame.
-pub(crate) const SUBSCRIPTIONS_MAX: usize = Topic::ALL.len() + 2 + LACKS_MAX;
+/// Maximum number of subscriptions of a peer. A node has eight, and the rest is for announcements
+/// whose end was lost with a duplicate connection.
+pub(crate) const SUBSCRIPTIONS_MAX: usize = 16;
+/// A node may name this many missing members, or a third of the committee. One that lacks more
+/// announces nothing, and counts as connected to none.
+const LACKS_FEW: usize = 8;
 /// The topics that a lean miner leaves.
 const SKIPPED: [Topic; 3] = [Topic::Outputs, Topic::Weights, Topic::Agreement];
+
+/// Returns the part of a key that names it in an announcement.
+fn short_key(hotkey: &Hotkey) -> u64 {
+    u64::from_be_bytes(std::array::from_fn(|at| hotkey.as_bytes()[at]))
+}
 
 /// The subscriptions of one node.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -32,7 +38,7 @@ impl Subscriptions {
         Self(BTreeSet::new())
     }
 
-    /// Returns those of a node that lacks connections to the members `lacked`, or knows no committee.
+    /// Returns those of a node that lacks connections to the members `lacked`, or announces none.
     pub(crate) fn of(needs: Needs, lacked: Option<&[Hotkey]>) -> Self {
         let Needs { is_lean, lacks_votes, .. } = needs;
         let topics = Topic::ALL.into_iter().filter(|topic| !is_lean || !SKIPPED.contains(topic));
@@ -40,18 +46,16 @@ impl Subscriptions {
         if is_lean || lacks_votes {
             all.insert(Subscription::Lists);
         }
-        match lacked {
-            Some([]) => all.extend([Subscription::Direct]),
-            Some(lacked) if lacked.len() <= LACKS_MAX => {
-                all.extend(lacked.iter().copied().map(Subscription::Lacks));
-            }
-            _ => {}
-        }
+        all.extend(
+            lacked.map(|lacked| Subscription::Lacks(lacked.iter().map(short_key).collect())),
+        );
         Self(all)
     }
 
     pub(crate) fn set(&mut self, subscription: Subscription, is_subscribed: bool) {
         if is_subscribed {
+            // The newest announcement replaces the last, whether or not its end arrives.
+            self.0.retain(|old| !(old.is_announcement() && subscription.is_announcement()));
             self.0.insert(subscription);
         } else {
             self.0.remove(&subscription);
@@ -73,7 +77,7 @@ impl Subscriptions {
     }
 
     pub(crate) fn is_direct(&self) -> bool {
-        self.0.last() == Some(&Subscription::Direct)
+        self.0.last() == Some(&Subscription::DIRECT)
     }
 
     /// Returns whether the node takes all that a full node or a lean miner does.
@@ -85,8 +89,7 @@ impl Subscriptions {
     /// Returns whether the node announces a connection to a committee member.
     pub(crate) fn reaches(&self, member: &Hotkey) -> bool {
         match self.0.last() {
-            Some(Subscription::Direct) => true,
-            Some(Subscription::Lacks(_)) => !self.0.contains(&Subscription::Lacks(*member)),
+            Some(Subscription::Lacks(members)) => !members.contains(&short_key(member)),
             _ => false,
         }
     }
@@ -107,21 +110,16 @@ impl Service {
     pub(crate) fn update_subscriptions(&mut self) {
         let lacked = self.preferred.iter().filter(|member| !self.is_reached(member));
         let lacked: Vec<Hotkey> = lacked.filter_map(identity::hotkey_of).collect();
-        let lacked = (!self.preferred.is_empty()).then_some(lacked.as_slice());
+        let most = (self.preferred.len() / 3).clamp(LACKS_FEW, LACKS_MAX);
+        let lacked =
+            (!self.preferred.is_empty() && lacked.len() <= most).then_some(lacked.as_slice());
         let wanted = Subscriptions::of(self.position.needs, lacked);
         let gossip = &mut self.swarm.behaviour_mut().gossip;
-        // Peers limit the number of subscriptions, so the old announcements end first.
-        let ended = self.subscriptions.0.difference(&wanted.0);
-        let (announcements, topics): (Vec<Subscription>, Vec<Subscription>) =
-            ended.partition(|old| **old >= Subscription::Direct);
-        for old in announcements {
-            gossip.unsubscribe(&self.topics.ident(old));
-        }
         for new in wanted.0.difference(&self.subscriptions.0) {
             // This cannot fail, because the filter allows every `Subscription`.
-            let _ = gossip.subscribe(&self.topics.ident(*new));
+            let _ = gossip.subscribe(&self.topics.ident(new));
         }
-        for old in topics {
+        for old in self.subscriptions.0.difference(&wanted.0) {
             gossip.unsubscribe(&self.topics.ident(old));
         }
         self.subscriptions = wanted;
@@ -133,7 +131,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_node_announces_which_members_it_reaches_unless_it_lacks_many() {
+    fn a_node_announces_which_members_it_reaches() {
         let members: Vec<Hotkey> = (0..12).map(|byte| Hotkey::new([byte; 32])).collect();
         for lacked in 0..=members.len() {
             for is_lean in [false, true] {
@@ -142,13 +140,22 @@ mod tests {
                     Some(&members[..lacked]),
                 );
                 let reached = members.iter().filter(|member| own.reaches(member)).count();
-                let expected = if lacked <= LACKS_MAX { members.len() - lacked } else { 0 };
-                assert_eq!(reached, expected, "{lacked}");
+                assert_eq!(reached, members.len() - lacked);
                 assert!(own.is_complete() && own.0.len() <= SUBSCRIPTIONS_MAX);
                 assert_eq!(own.is_full(), !is_lean);
             }
         }
         assert!(!Subscriptions::of(Needs::default(), None).reaches(&members[0]));
         assert!(!Subscriptions::none().is_complete());
+    }
+
+    #[test]
+    fn the_newest_announcement_counts() {
+        let member = Hotkey::new([1; 32]);
+        let mut peer = Subscriptions::of(Needs::default(), Some(&[member]));
+        peer.set(Subscription::DIRECT, true);
+        assert!(peer.is_direct() && peer.is_full() && peer.reaches(&member));
+        peer.set(Subscription::Lacks([short_key(&member)].into()), false);
+        assert!(peer.is_direct());
     }
 }

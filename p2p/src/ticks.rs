@@ -1,13 +1,14 @@
-//! The schedule of the service's periodic work: frequent while peers come and go, otherwise once a
-//! second.
+//! The schedule of the service's periodic work: frequent while peers come and go, otherwise every
+//! second or two.
 
+use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 /// Time between ticks after a change.
 const FAST_INTERVAL: Duration = Duration::from_millis(200);
 /// How long ticks stay fast after a change. This covers all short dial backoffs.
 const FAST_PERIOD: Duration = Duration::from_secs(5);
-/// Time between maintenance ticks, which are the only ticks of an idle node.
+/// Time between maintenance ticks.
 const MAINTENANCE_INTERVAL: Duration = Duration::from_secs(1);
 /// Time between passes over the peer table while nothing changes.
 const IDLE_INTERVAL: Duration = Duration::from_secs(5);
@@ -15,6 +16,21 @@ const IDLE_INTERVAL: Duration = Duration::from_secs(5);
 pub(crate) const PING_INTERVAL: Duration = Duration::from_secs(10);
 /// Time between sweeps of the peer table.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Seconds between the moments at which an idle process does all of its periodic work.
+const WAKE_UP_SECONDS: u64 = 2;
+
+/// Returns the next of the moments that idle tasks share. Waking a process costs more than their work.
+pub(crate) fn next_wake_up(now: Instant) -> Instant {
+    static ORIGIN: LazyLock<Instant> = LazyLock::new(Instant::now);
+    let passed = now.saturating_duration_since(*ORIGIN).as_secs() / WAKE_UP_SECONDS;
+    *ORIGIN + Duration::from_secs((passed + 1) * WAKE_UP_SECONDS)
+}
+
+/// Sleeps for up to two seconds, and wakes together with the other idle tasks of this process.
+pub async fn idle_pause() {
+    tokio::time::sleep_until(next_wake_up(tokio::time::Instant::now().into_std()).into()).await;
+}
 
 /// The infrequent jobs that are due at a tick.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -59,8 +75,21 @@ impl Ticks {
     }
 
     /// Makes the next maintenance pass over the peer table.
-    pub(crate) const fn wake(&mut self) {
+    pub(crate) fn wake(&mut self) {
         self.idle_until = None;
+        self.next = self.next.min(self.maintenance);
+    }
+
+    /// Moves the next maintenance to `until`, unless something has changed lately.
+    pub(crate) fn rest(&mut self, now: Instant, until: Instant) {
+        if !self.is_fast(now) && self.idle_until.is_some() {
+            self.maintenance = self.maintenance.min(until);
+            self.next = until;
+            // A round of pings moves to the shared moment before it, never to the one after.
+            if self.pings + FAST_INTERVAL < until + Duration::from_secs(WAKE_UP_SECONDS) {
+                self.pings = self.pings.min(until);
+            }
+        }
     }
 
     /// Switches to fast ticks, after a change that needs follow-up work.
@@ -81,7 +110,7 @@ impl Ticks {
         let due = Due {
             is_idle: !self.is_fast(now) && self.idle_until.is_some_and(|until| now < until),
             maintenance: is_due(&mut self.maintenance, MAINTENANCE_INTERVAL),
-            // Ticks are up to a second apart, which must not lengthen the interval.
+            // A tick that was late must not make the next round miss its tick.
             pings: is_due(&mut self.pings, PING_INTERVAL - FAST_INTERVAL),
             sweep: is_due(&mut self.sweep, SWEEP_INTERVAL),
         };
@@ -111,6 +140,24 @@ mod tests {
             counts[2] += u32::from(due.sweep);
         }
         counts
+    }
+
+    #[test]
+    fn a_resting_node_ticks_every_two_seconds_and_still_pings_every_ten() {
+        let start = next_wake_up(Instant::now());
+        let mut ticks = Ticks::new(start);
+        run(&mut ticks, start + PING_INTERVAL);
+        let mut pings = Vec::new();
+        for _ in 0..15 {
+            let now = ticks.next();
+            if ticks.tick(now).pings {
+                pings.push((now - start).as_secs());
+            }
+            ticks.rest(now, next_wake_up(now));
+        }
+        assert_eq!(pings, [10, 20, 30]);
+        ticks.wake();
+        assert_eq!((ticks.next() - start).as_secs(), 39);
     }
 
     #[test]

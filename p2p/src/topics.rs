@@ -4,10 +4,12 @@
 //! The gossip protocol itself keeps libp2p's own ids (`/meshsub/1.x`): a custom id would turn off
 //! version 1.2, with which a peer can decline duplicates of a large message.
 
+use std::collections::BTreeSet;
+
 use libp2p::StreamProtocol;
 use libp2p::gossipsub::{IdentTopic, TopicHash, TopicSubscriptionFilter};
 
-use ganglion_types::{Hotkey, PROTOCOL_VERSION, SubnetId, limits};
+use ganglion_types::{PROTOCOL_VERSION, SubnetId, limits};
 
 /// Maximum encoded size of a peer record, enough for 8 addresses of 256 bytes and the other fields.
 pub const RECORD_BYTES: usize = 4 * 1024;
@@ -97,16 +99,27 @@ pub(crate) fn stream_protocol(name: String) -> StreamProtocol {
     StreamProtocol::try_from_owned(name).expect("our protocol names start with a slash")
 }
 
+/// Maximum number of members that a node names as missing. With more down, no epoch is decided.
+pub(crate) const LACKS_MAX: usize = limits::COMMITTEE / 3;
+
 /// Anything that a node can subscribe to.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Subscription {
     Messages(Topic),
     /// The inclusion lists alone, which a lean miner takes in place of [`Topic::Agreement`].
     Lists,
-    /// No messages: announces that the node is connected to every committee member.
-    Direct,
-    /// No messages: announces that the node is connected to all members but those that it names so.
-    Lacks(Hotkey),
+    /// No messages: announces that the node is connected to all committee members except those
+    /// whose keys start with these eight bytes.
+    Lacks(BTreeSet<u64>),
+}
+
+impl Subscription {
+    /// Announces that the node is connected to every member.
+    pub(crate) const DIRECT: Self = Self::Lacks(BTreeSet::new());
+
+    pub(crate) const fn is_announcement(&self) -> bool {
+        matches!(self, Self::Lacks(_))
+    }
 }
 
 /// Maps between a subnet's subscriptions and their gossipsub topics.
@@ -121,18 +134,21 @@ impl Topics {
         Self { prefix: name(&subnet, "") }
     }
 
-    pub(crate) fn ident(&self, subscription: Subscription) -> IdentTopic {
+    pub(crate) fn ident(&self, subscription: &Subscription) -> IdentTopic {
         let prefix = &self.prefix;
         IdentTopic::new(match subscription {
             Subscription::Messages(topic) => [prefix, topic.name()].concat(),
             Subscription::Lists => format!("{prefix}lists"),
-            Subscription::Direct => format!("{prefix}direct"),
-            Subscription::Lacks(member) => format!("{prefix}lacks/{member}"),
+            Subscription::Lacks(members) if members.is_empty() => format!("{prefix}direct"),
+            Subscription::Lacks(members) => {
+                let names: Vec<String> = members.iter().map(|key| format!("{key:016x}")).collect();
+                format!("{prefix}lacks/{}", names.join(","))
+            }
         })
     }
 
     pub(crate) fn hash(&self, topic: Topic) -> TopicHash {
-        self.ident(Subscription::Messages(topic)).hash()
+        self.ident(&Subscription::Messages(topic)).hash()
     }
 
     pub(crate) fn of(&self, hash: &TopicHash) -> Option<Subscription> {
@@ -142,11 +158,13 @@ impl Topics {
         }
         match last {
             "lists" => Some(Subscription::Lists),
-            "direct" => Some(Subscription::Direct),
+            "direct" => Some(Subscription::DIRECT),
             _ => {
                 let text = last.strip_prefix("lacks/")?;
-                let member: Hotkey = text.parse().ok()?;
-                (member.to_string() == text).then_some(Subscription::Lacks(member))
+                let names = text.splitn(LACKS_MAX, ',');
+                let members = names.map(|name| u64::from_str_radix(name, 16).ok());
+                let lacks = Subscription::Lacks(members.collect::<Option<_>>()?);
+                (self.ident(&lacks).hash() == *hash).then_some(lacks)
             }
         }
     }
@@ -175,12 +193,17 @@ mod tests {
     #[test]
     fn every_topic_has_its_own_hash() {
         let topics = Topics::new(SubnetId::new([1; 32]));
-        let lacks = Subscription::Lacks(crate::record::tests::record(1).signer);
-        let others = [Subscription::Lists, Subscription::Direct, lacks];
+        let lacks = Subscription::Lacks((0..).take(LACKS_MAX).collect());
+        let others = [Subscription::Lists, Subscription::DIRECT, lacks];
         for subscription in Topic::ALL.map(Subscription::Messages).into_iter().chain(others) {
-            assert_eq!(topics.of(&topics.ident(subscription).hash()), Some(subscription));
+            assert_eq!(topics.of(&topics.ident(&subscription).hash()), Some(subscription));
         }
         assert_eq!(topics.hash(Topic::Ops).as_str(), Topic::Ops.path(&SubnetId::new([1; 32])));
+        let too_many = Subscription::Lacks((0..).take(LACKS_MAX + 1).collect());
+        assert_eq!(topics.of(&topics.ident(&too_many).hash()), None);
+        for last in ["lacks/", "lacks/1", "lacks/0000000000000001,"] {
+            assert_eq!(topics.of(&TopicHash::from_raw(format!("{}{last}", topics.prefix))), None);
+        }
         let foreign = Topics::new(SubnetId::new([2; 32]));
         assert_eq!(topics.of(&foreign.hash(Topic::Tasks)), None);
     }

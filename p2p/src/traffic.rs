@@ -29,7 +29,7 @@ use crate::{identity, metrics};
 const UNREAD_BUSY: &str = "too many answers are not read yet";
 /// Refusal reason when no upload slot is available.
 const UPLOADS_BUSY: &str = "too many bundle parts are being sent";
-/// A peer is disconnected when its slowness count reaches this value. The count rises by two with
+/// A peer is disconnected when its slowness count reaches this value. The count rises by four with
 /// each heartbeat in which the peer is slow, and falls by one per second.
 const SLOW_COUNT_MAX: u8 = 10;
 
@@ -48,7 +48,7 @@ impl Service {
                 self.publish(topic, bytes, now + UNSENT_TIME);
                 if let Some(list) = list {
                     // Lean miners that miss it get it with the epoch.
-                    let lists = self.topics.ident(Subscription::Lists);
+                    let lists = self.topics.ident(&Subscription::Lists);
                     let _ = self.swarm.behaviour_mut().gossip.publish(lists, list);
                 }
             }
@@ -60,6 +60,9 @@ impl Service {
                     let entry = self.peers.get(&id);
                     let addresses =
                         entry.map(|entry| entry.addresses(self.loopback)).unwrap_or_default();
+                    if addresses.is_empty() {
+                        self.exchange_soon(now);
+                    }
                     self.swarm.behaviour_mut().calls.open(id, addresses, reply);
                 }
             }
@@ -147,9 +150,10 @@ impl Service {
     fn on_subscription(&mut self, peer: PeerId, topic: &TopicHash, subscribed: bool) {
         let Some(subscription) = self.topics.of(topic) else { return };
         let Some(connected) = self.connected_mut(&peer) else { return };
+        let is_announcement = subscription.is_announcement();
         connected.subscriptions.set(subscription, subscribed);
         // Announcements change often, and the next maintenance is soon enough for them.
-        self.stale |= subscription < Subscription::Direct;
+        self.stale |= !is_announcement;
         self.ticks.wake();
     }
 
@@ -158,7 +162,7 @@ impl Service {
         let Some(entry) = self.peers.get_mut(&peer).and_then(|p| p.connected.as_mut()) else {
             return;
         };
-        entry.slow = entry.slow.saturating_add(2);
+        entry.slow = entry.slow.saturating_add(4);
         self.ticks.speed_up(Instant::now());
         if entry.slow >= SLOW_COUNT_MAX {
             metrics::connection("slow");
@@ -202,11 +206,12 @@ impl Service {
             }
             return;
         }
-        if size == 0 {
+        if size == 0 || size > topic.limit() {
             return self.apply_verdict(&waiting, Verdict::Reject, "reject");
         }
         if topic == Topic::Peers {
-            let verdict = self.validate_record(from, &message.data);
+            let (verdict, signer) = self.validate_record(from, &message.data);
+            waiting.forward = signer.is_some_and(|signer| self.should_forward_record(&signer, now));
             return self.apply_verdict(&waiting, verdict, metrics::verdict_label(verdict));
         }
         waiting.forward = subscription != Some(Subscription::Lists)
@@ -367,6 +372,10 @@ impl Service {
         match request.request {
             Some(Request::Peers(body)) => {
                 let response = self.serve_records(from, body);
+                self.send_within_budget(requester, kind, response);
+            }
+            Some(Request::Extension(proto::ExtensionRequest { records: Some(wanted), .. })) => {
+                let response = self.serve_named_records(&wanted.ids);
                 self.send_within_budget(requester, kind, response);
             }
             inner @ Some(Request::Bundle(_)) if self.peers.is_partner(&from) => {

@@ -1123,7 +1123,9 @@ groups:
           runbook_url: docs/ALERTS.md#ganglionrequestsfailing
       - alert: GanglionMeshThin
         expr: >-
-          (ganglion_p2p_mesh_peers{job="ganglion", topic=~"tasks|ops|peers"} < 2)
+          (ganglion_p2p_mesh_peers{job="ganglion"} < 2)
+          unless (ganglion_p2p_mesh_peers{job="ganglion",topic=~"outputs|weights|agreement"}
+          and on (job, namespace, subnet, instance) (ganglion_role{job="ganglion",role="miner"} == 1))
           and on (job, namespace, subnet, instance) (ganglion_p2p_peers_connected{job="ganglion"} >= 4)
         for: 10m
         labels:

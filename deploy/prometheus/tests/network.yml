@@ -124,7 +124,7 @@ tests:
   - name: GanglionMeshThin fires
     interval: 1m
     input_series:
-      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="tasks"}'
+      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="weights"}'
         values: '1x60'
       - series: 'ganglion_p2p_peers_connected{job="ganglion",instance="v1"}'
         values: '8x60'
@@ -134,15 +134,19 @@ tests:
         exp_samples:
           - labels: >-
               ALERTS{alertname="GanglionMeshThin", alertstate="firing", job="ganglion", instance="v1",
-              topic="tasks", severity="warning"}
+              topic="weights", severity="warning"}
             value: 1
   - name: GanglionMeshThin does not fire
     interval: 1m
     input_series:
-      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="tasks"}'
-        values: '6x60'
-      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="weights"}'
+      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="m1",topic="weights"}'
         values: '0x60'
+      - series: 'ganglion_p2p_peers_connected{job="ganglion",instance="m1"}'
+        values: '8x60'
+      - series: 'ganglion_role{job="ganglion",instance="m1",role="miner"}'
+        values: '1x60'
+      - series: 'ganglion_p2p_mesh_peers{job="ganglion",instance="v1",topic="weights"}'
+        values: '6x60'
       - series: 'ganglion_p2p_peers_connected{job="ganglion",instance="v1"}'
         values: '8x60'
     promql_expr_test:

@@ -44,6 +44,8 @@ const EVICTED_WAIT_MAX: Duration = Duration::from_secs(300);
 /// Consecutive failures after which a peer counts as offline and is rarely dialed. It is then
 /// removed if it has no valid record and has never connected.
 const OFFLINE_FAILURES: u32 = 10;
+/// Consecutive failures after which a peer's back-off is at least four seconds.
+const DOWN_FAILURES: u32 = 4;
 
 /// The effect of inserting a record.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -59,6 +61,8 @@ pub(crate) enum Inserted {
 pub(crate) struct PeerTable {
     peers: HashMap<PeerId, Peer>,
     partners: Partners,
+    /// The peers with a uid. A miner connects to few of them, but may have to call any.
+    pub(crate) registered: HashSet<PeerId>,
     /// Longest back-off for partners, if it is shorter than for others.
     partner_wait: Option<Duration>,
     random: fastrand::Rng,
@@ -68,7 +72,13 @@ impl PeerTable {
     pub(crate) fn new() -> Self {
         // Not cryptographic: used only for dial jitter and for sampling peers.
         let random = fastrand::Rng::with_seed(RandomState::new().build_hasher().finish());
-        Self { peers: HashMap::new(), partners: Partners::default(), partner_wait: None, random }
+        Self {
+            peers: HashMap::new(),
+            registered: HashSet::new(),
+            partners: Partners::default(),
+            partner_wait: None,
+            random,
+        }
     }
 
     pub(crate) fn get(&self, peer: &PeerId) -> Option<&Peer> {
@@ -118,6 +128,21 @@ impl PeerTable {
         self.partner_wait.filter(|_| self.is_partner(id)).unwrap_or(Duration::MAX)
     }
 
+    /// Returns whether a partner has failed so often that its back-off lasts seconds.
+    pub(crate) fn is_down(&self, id: &PeerId) -> bool {
+        let has_failed = |peer: &Peer| peer.is_unconnectable && peer.failures >= DOWN_FAILURES;
+        self.is_partner(id) && self.get(id).is_some_and(has_failed)
+    }
+
+    /// Returns whether the back-off of an unconnected partner has ended.
+    pub(crate) fn has_due_partner(&self, now: Instant) -> bool {
+        self.partners().any(|(_, peer)| peer.connected.is_none() && peer.is_due(now))
+    }
+
+    pub(crate) fn count(&self) -> usize {
+        self.peers.len()
+    }
+
     pub(crate) fn records_count(&self) -> usize {
         self.peers.values().filter(|peer| peer.record.is_some()).count()
     }
@@ -158,7 +183,7 @@ impl PeerTable {
     ) -> Result<Inserted, RecordError> {
         let id = record.peer;
         let is_new = !self.peers.contains_key(&id) && !self.is_partner(&id);
-        if is_new && self.prefix_full(&record.addresses) {
+        if is_new && !self.registered.contains(&id) && self.prefix_full(&record.addresses) {
             return Err(RecordError::Full);
         }
         let peer = self.entry(id, now).ok_or(RecordError::Full)?;
@@ -168,6 +193,7 @@ impl PeerTable {
             peer.failures = 0;
             peer.next_dial = now;
         }
+        peer.has_renewed = inserted == Inserted::Renewed;
         peer.record = Some(record);
         Ok(inserted)
     }
@@ -196,14 +222,16 @@ impl PeerTable {
     }
 
     /// Evicts an idle peer if the table is full, and returns whether an entry is now free. Eviction
-    /// prefers non-partners, then peers that never connected, then those with the most failures.
+    /// prefers non-partners, then peers without a uid, then those that never connected or failed most.
     fn evict_if_full(&mut self) -> bool {
         if self.peers.len() < PEERS_MAX {
             return true;
         }
         let idle = self.peers.iter().filter(|(_, peer)| peer.is_idle());
         let victim = idle
-            .max_by_key(|(id, peer)| (!self.is_partner(id), !peer.proven, peer.failures))
+            .max_by_key(|(id, peer)| {
+                (!self.is_partner(id), !self.registered.contains(id), !peer.proven, peer.failures)
+            })
             .map(|(id, _)| *id);
         victim.is_some_and(|id| self.peers.remove(&id).is_some())
     }
@@ -534,6 +562,16 @@ mod tests {
             table.on_disconnected(&id, now);
         }
         assert!(table.get(&id).unwrap().is_due(now + wait + DIAL_WAIT));
+    }
+
+    #[test]
+    fn participants_bypass_the_prefix_limit() {
+        let mut table = PeerTable::new();
+        for number in 0..2 * u32::try_from(UNPROVEN_PER_PREFIX).unwrap() {
+            let miner = numbered(number, "/ip4/198.51.100.1/tcp/1");
+            table.registered.insert(miner.peer);
+            assert_eq!(table.insert(miner, Instant::now()).ok(), Some(Inserted::New));
+        }
     }
 
     #[test]

@@ -173,6 +173,8 @@ impl Connected {
 pub(crate) struct Peer {
     pub(crate) hotkey: Hotkey,
     pub(crate) record: Option<VerifiedRecord>,
+    /// Whether a record has replaced an earlier one.
+    pub(crate) has_renewed: bool,
     /// Addresses from the configuration or an expired record.
     pub(crate) hints: Vec<Multiaddr>,
     pub(crate) bootnode: bool,
@@ -198,6 +200,7 @@ impl Peer {
         Self {
             hotkey,
             record: None,
+            has_renewed: false,
             hints: Vec::new(),
             bootnode: false,
             was_relay: false,

@@ -1,4 +1,5 @@
 mod gossip_budgets;
+mod liveness;
 
 use super::*;
 use crate::class::Class;

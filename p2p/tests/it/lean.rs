@@ -1,13 +1,13 @@
 //! Miners that dial few peers and take few topics, and the neighbours that carry for others.
 
 use ganglion_p2p::internal::{Needs, neighbours, set_miners, set_needs, set_registered};
-use ganglion_p2p::{Config, Event, PeerInfo, Topic, Verdict};
+use ganglion_p2p::{Config, Event, Fault, PeerInfo, Topic, Verdict};
 use ganglion_types::{
     AgreementMessage, Body, Canonical as _, Digest, Epoch, Hotkey, InclusionList, Item, Round,
-    Vote, VoteType,
+    Vote, VoteType, proto,
 };
 
-use crate::support::{Node, SUBNET, config, hotkey, key};
+use crate::support::{Node, SUBNET, WAIT_TIMEOUT, config, hotkey, key};
 
 /// Tells a node the roles, as its host would.
 fn assign(node: &Node, members: &[Hotkey], miners: &[Hotkey]) {
@@ -117,4 +117,65 @@ async fn miners_dial_few_peers_and_reach_a_member_that_strangers_have_filled() {
     let total: usize = miners.iter().map(|miner| count(&miner.handle.peers())).sum();
     assert!(total <= 10 * miners.len(), "{total} connections");
     assert_eq!(count(&member.handle.peers()), 34, "nobody is evicted");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_third_of_a_large_committee_may_be_down_without_any_carrier() {
+    let first = Node::start(config(1, &[])).await;
+    let second = Node::start(config(2, &[first.address()])).await;
+    let miner = Node::start(config(100, &[first.address(), second.address()])).await;
+    let mut others = Vec::new();
+    for seed in 3..=21 {
+        others.push(Node::start(config(seed, &[first.address()])).await);
+    }
+    let members: Vec<Hotkey> = (1..=30).map(hotkey).collect();
+    for node in others.iter().chain([&first, &second, &miner]) {
+        assign(node, &members, &[hotkey(100)]);
+    }
+    let is_settled = |_: &[PeerInfo]| {
+        let now = neighbours(&miner.handle);
+        now.full.len() == 21 && !now.is_carrier
+    };
+    miner.wait_for_peers("all running members, and no need to carry", is_settled).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_full_miner_evicts_an_idle_miner_and_not_the_one_that_it_calls() {
+    let fixed = |seed, bootnodes: &[String]| Config { discover: false, ..config(seed, bootnodes) };
+    let mut gateway = Node::start(Config { max_peers: 4, ..fixed(1, &[]) }).await;
+    assign(&gateway, &[hotkey(99)], &(1..=9).map(hotkey).collect::<Vec<_>>());
+    let mut miners = Vec::new();
+    for seed in 2..=5 {
+        miners.push(Node::start(fixed(seed, &[gateway.address()])).await);
+    }
+    gateway.wait_subscribed(4).await;
+    let _incoming = miners[3].handle.accept_calls().unwrap();
+    let _call = gateway.handle.call(hotkey(5), b"").await.unwrap();
+    // It now has the lowest score.
+    gateway.handle.penalize(hotkey(5), Fault::Invalid);
+    let _newcomer = Node::start(fixed(6, &[gateway.address()])).await;
+    let evicted = |event| match event {
+        Event::Disconnected { peer } => Some(peer),
+        _ => None,
+    };
+    assert_ne!(gateway.event("an eviction", evicted).await, hotkey(5));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_member_sends_exactly_the_records_that_are_asked_for() {
+    let member = Node::start(config(1, &[])).await;
+    let _other = Node::start(config(2, &[member.address()])).await;
+    let miner = Node::start(config(3, &[member.address()])).await;
+    let knows_both =
+        |peers: &[PeerInfo]| peers.iter().filter(|peer| !peer.addresses.is_empty()).count() == 2;
+    member.wait_for_peers("both records", knows_both).await;
+    let ids = vec![hotkey(9).as_bytes().to_vec(), vec![1], hotkey(2).as_bytes().to_vec()];
+    let mut extension = proto::ExtensionRequest::default();
+    extension.records = Some(Box::new(proto::ItemsRequest { ids }));
+    let request = proto::Request { request: Some(proto::request::Request::Extension(extension)) };
+    let response = miner.handle.ask(hotkey(1), request, WAIT_TIMEOUT).await.unwrap();
+    let Some(proto::response::Response::Peers(peers)) = response.response else { panic!() };
+    let signers =
+        peers.records.into_iter().map(|item| *Item::from_proto(item).unwrap().body().signer());
+    assert_eq!(signers.collect::<Vec<_>>(), [*hotkey(2).as_bytes()]);
 }

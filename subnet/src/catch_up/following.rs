@@ -74,19 +74,21 @@ impl Following {
         self.followers.remove(peer);
     }
 
-    /// Encodes a decided epoch with the lists of `close`, if it is awaited and not too large.
+    /// Encodes a decided epoch with the lists of `close`, if it is awaited. A large epoch is left out.
     pub(crate) fn prepare(
         &self,
         close: &Close,
         bundle: &EpochBundle,
     ) -> Option<proto::DecidedRequest> {
         let is_awaited = self.followers.values().any(|epoch| *epoch == bundle.cut.epoch);
-        if !is_awaited || bundle.encoded_len() > PUSHED_BYTES {
+        if !is_awaited {
             return None;
         }
         let lists = close.first_lists().take(limits::COMMITTEE).cloned();
         let mut decided = proto::DecidedRequest::default();
-        decided.epoch = bundle.to_bytes();
+        if bundle.encoded_len() <= PUSHED_BYTES {
+            decided.epoch = bundle.to_bytes();
+        }
         decided.lists = lists.map(|list| AgreementMessage::List(list).to_bytes()).collect();
         Some(decided)
     }
@@ -101,14 +103,16 @@ impl Following {
     ) {
         let stored = ctx.state().epoch();
         for (peer, _) in self.followers.iter().filter(|(_, epoch)| **epoch == stored) {
-            match decided {
-                Some(decided) if ctx.state().uid_of(peer).is_some() => {
-                    let decided = Some(Box::new(decided.clone()));
-                    ctx.ask_extension(*peer, RequestKind::Push, |request| {
-                        request.decided = decided
-                    });
-                }
-                _ => ctx.ask_status(*peer, status),
+            let mut has_epoch = false;
+            if let Some(decided) = decided
+                && ctx.state().uid_of(peer).is_some()
+            {
+                has_epoch = !decided.epoch.is_empty();
+                let decided = Some(Box::new(decided.clone()));
+                ctx.ask_extension(*peer, RequestKind::Push, |request| request.decided = decided);
+            }
+            if !has_epoch {
+                ctx.ask_status(*peer, status);
             }
         }
         self.followers.retain(|_, epoch| *epoch > stored);

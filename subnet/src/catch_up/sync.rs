@@ -89,6 +89,11 @@ impl Sync {
         claims.filter(move |(_, claim)| claim.last > own && claim.oldest <= own.next())
     }
 
+    /// Returns the same peers without their claims.
+    pub(crate) fn peers_ahead(&self, own: Epoch) -> impl Iterator<Item = Hotkey> {
+        self.candidate_peers(own).map(|(peer, _)| *peer)
+    }
+
     /// Returns the highest-priority peer without an overdue request, and the epoch that it claims.
     /// Priority depends neither on the claimed epoch nor on a clean record, because anyone can
     /// claim any epoch and use a fresh key each time.

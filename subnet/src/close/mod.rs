@@ -6,6 +6,7 @@
 //! own list, engine records ► log ► sync ► watermark ► sync ► send
 //! ```
 
+pub(crate) mod awaiting;
 mod complete_lists;
 mod cut;
 mod engine;
@@ -82,10 +83,7 @@ pub struct Close {
     third_at: Option<u64>,
     /// When to ask peers for the decision, set once a quorum has precommitted one cut.
     ask_decision_at: Option<u64>,
-    /// The members that sent a lean miner tasks of the next epoch, and so have the decision.
-    members_ahead: BTreeSet<Hotkey>,
-    /// When those came to have more than 1/3 of stake.
-    next_opened_at: Option<u64>,
+    awaiting: awaiting::Awaiting,
     /// The number of times that this height's messages were resent.
     resends: u32,
     grace: Grace,
@@ -144,8 +142,7 @@ impl Close {
             deadline_passed: false,
             third_at: None,
             ask_decision_at: None,
-            members_ahead: BTreeSet::new(),
-            next_opened_at: None,
+            awaiting: awaiting::Awaiting::default(),
             resends: 0,
             grace: Grace::Unset,
             engine: None,

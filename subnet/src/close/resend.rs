@@ -27,7 +27,10 @@ impl Close {
             }
             _ => None,
         };
-        let (Some((value, _)), None) = (precommit(message), self.ask_decision_at) else { return };
+        if self.ask_decision_at.is_some() {
+            return;
+        }
+        let Some((value, _)) = precommit(message) else { return };
         let all = self.messages_seen.messages().filter_map(precommit);
         let signers: BTreeSet<Hotkey> =
             all.filter_map(|(other, signer)| (other == value).then_some(signer)).collect();
@@ -43,27 +46,6 @@ impl Close {
         let now = ctx.now().mono;
         let at = self.ask_decision_at.unwrap_or(now.saturating_add(ctx.schedule().resend));
         ctx.set_timer(Timer::Resend, at.max(now));
-    }
-
-    /// Records that a peer sent a lean miner tasks of the next epoch. Once members with more than 1/3
-    /// of stake have, an honest one has opened its window. The push of the decision then gets a
-    /// quarter of the margin to arrive.
-    pub(crate) fn expect_decision(&mut self, ctx: &mut Context, peer: Hotkey) {
-        if !ctx.is_lean() || !ctx.is_member(&peer) || self.next_opened_at.is_some() {
-            return;
-        }
-        self.members_ahead.insert(peer);
-        if ctx.committee().exceeds_third(ctx.committee().stake_of_all(&self.members_ahead)) {
-            let margin = ctx.schedule().batches.saturating_sub(ctx.schedule().commit_deadline);
-            self.next_opened_at = Some(ctx.now().mono);
-            self.ask_decision_at = Some(ctx.now().mono.saturating_add(margin / 4));
-            self.schedule_resend(ctx);
-        }
-    }
-
-    /// Returns when the committee had opened the next window, if this node has seen that.
-    pub(crate) const fn next_opened_at(&self) -> Option<u64> {
-        self.next_opened_at
     }
 
     /// Keeps a message for the next push.
@@ -86,14 +68,7 @@ impl Close {
             ctx.set_timer(Timer::Resend, again);
         }
         if ctx.is_lean() {
-            // Anti-entropy asks the members for their status anyway.
-            if self.ask_decision_at.take().is_some() {
-                let ahead = by_usefulness(ctx).into_iter();
-                for peer in ahead.filter(|peer| self.members_ahead.contains(peer)).take(2) {
-                    ctx.ask_status(peer, status);
-                }
-            }
-            return;
+            return self.fetch_decision(ctx, status);
         }
         let messages: Vec<proto::AgreementMessage> =
             self.to_resend.iter().map(Canonical::to_proto).collect();

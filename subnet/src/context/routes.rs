@@ -29,7 +29,7 @@ pub(super) enum Votes {
     Skipped,
     /// Those that one member has, which may be a member that has lost its own.
     Of(Hotkey),
-    /// It was never lean, or has since been compared with two members.
+    /// It was not lean in this epoch, or has since been compared with two members.
     All,
 }
 
@@ -46,7 +46,7 @@ impl Context {
     /// Reconsiders [`Self::is_lean`]. Returns whether the node has just stopped being lean.
     pub(crate) fn update_lean(&mut self) -> bool {
         let was_lean = self.is_lean;
-        self.is_lean = self.may_be_lean();
+        self.is_lean = self.is_follower() && !self.is_overdue();
         if self.is_lean {
             self.votes = Votes::Skipped;
         }
@@ -56,6 +56,13 @@ impl Context {
     /// Whether this node is lean, or was and has not since been found to have two members' votes.
     pub(crate) const fn lacks_votes(&self) -> bool {
         !matches!(self.votes, Votes::All)
+    }
+
+    /// Starts the next epoch, of which this node has skipped no votes unless it is lean.
+    pub(crate) const fn reset_votes(&mut self) {
+        if !self.is_lean {
+            self.votes = Votes::All;
+        }
     }
 
     /// Records that a peer has no agreement message that this node lacks.
@@ -69,11 +76,12 @@ impl Context {
         }
     }
 
-    fn may_be_lean(&self) -> bool {
+    /// Whether this node is a miner that is lean unless the epoch is overdue.
+    pub(crate) fn is_follower(&self) -> bool {
         let is_needed = self.routes.as_ref().is_none_or(|routes| routes.is_carrier);
         let is_miner = self.own_entry().is_some_and(|(_, entry)| entry.role == Role::Miner);
         // A lazy miner copies the answers of others.
-        if is_needed || !is_miner || is_lazy(self) || self.is_overdue() {
+        if is_needed || !is_miner || is_lazy(self) {
             return false;
         }
         let serving: Vec<Hotkey> = self.members().filter(|peer| self.serves_lean(peer)).collect();

@@ -51,17 +51,15 @@ pub(crate) struct EarlyBuffer {
 }
 
 impl EarlyBuffer {
-    /// Buffers a message and defers its verdict. Returns false if it is not kept.
-    pub(crate) fn keep(&mut self, ctx: &Context, message: EarlyMessage) -> bool {
-        let is_kept = self.charge(ctx, &message).is_some();
-        if is_kept {
-            self.messages.push(message);
-        }
-        is_kept
+    /// Buffers a message and defers its verdict. Returns its signer, or `None` if it is not kept.
+    pub(crate) fn keep(&mut self, ctx: &Context, message: EarlyMessage) -> Option<Hotkey> {
+        let signer = self.charge(ctx, &message)?;
+        self.messages.push(message);
+        Some(signer)
     }
 
     /// Counts a message against its signer's quotas, if it fits and is authentic.
-    fn charge(&mut self, ctx: &Context, message: &EarlyMessage) -> Option<()> {
+    fn charge(&mut self, ctx: &Context, message: &EarlyMessage) -> Option<Hotkey> {
         let signed = Signed::decode(ctx, message)?;
         let signer = signed.signer().unwrap_or(message.from);
         let has_permit = ctx.state().participant(ctx.state().uid_of(&signer)?)?.permit;
@@ -77,7 +75,7 @@ impl EarlyBuffer {
         self.total = total;
         self.unpermitted = unpermitted;
         self.by_signer.insert(signer, own);
-        Some(())
+        Some(signer)
     }
 
     /// Takes the buffered messages, in order of arrival.

@@ -270,10 +270,10 @@ impl Differences {
         let own = ctx.me().unwrap_or_default();
         let mut peers = self.next_peers(&own, &useful_peers(ctx), now, retry_after);
         // While nothing differs, one peer is enough to notice when that changes. After the deadline,
-        // a lean miner only waits for a status.
+        // a miner mostly waits for a status, and must not add to the load that delays the epoch.
         let is_closing = now >= ctx.deadline();
         self.is_quiet = self.agreed.take() == Some(true);
-        if (self.is_quiet && !is_closing) || (ctx.is_lean() && is_closing) {
+        if (self.is_quiet && !is_closing) || (is_closing && ctx.is_follower()) {
             peers.truncate(1);
         } else if ctx.is_lean() {
             peers.truncate(LEAN_PEERS);
@@ -401,6 +401,10 @@ impl Differences {
         // Between a lean miner and another node, only what the miner keeps is offered.
         let is_narrow = ctx.is_lean() || ctx.is_lean_peer(&from);
         let local = &local.kept_by(is_narrow.then(|| ctx.me().unwrap_or_default()));
+        // In an overdue epoch a miner needs the votes, but still not the answers that it skipped.
+        if is_whole && ctx.is_follower() {
+            reported.remove(&Section::Round);
+        }
         let mut wanted = Vec::new();
         let mut batch = ObjectBatch::default();
         // Agreement messages go first, because they are needed to close the epoch.

@@ -33,10 +33,13 @@ impl Participant {
                 Verdict::Accept
             }
             Err(Rejection::Early)
-                if self.early.keep(
-                    &self.ctx,
-                    EarlyMessage { from, token, channel: Channel::Agreement, bytes },
-                ) =>
+                if self
+                    .early
+                    .keep(
+                        &self.ctx,
+                        EarlyMessage { from, token, channel: Channel::Agreement, bytes },
+                    )
+                    .is_some() =>
             {
                 return;
             }

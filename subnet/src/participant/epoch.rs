@@ -108,6 +108,7 @@ impl Participant {
         if needs_log && !self.signing.may_have_signed_unrecorded() && !self.signing.is_mute() {
             self.ctx.send(Effect::ResetLog(closing));
         }
+        self.ctx.reset_votes();
         self.close.advance(closing);
         self.close.restore_kept(&mut self.ctx, &mut self.pool);
         self.reconciliation.epoch_passed();

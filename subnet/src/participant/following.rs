@@ -6,9 +6,11 @@ use ganglion_types::{
 };
 
 use super::Participant;
+use super::sync::Arrival;
 use crate::catch_up::following::PUSHED_BYTES;
+use crate::close::awaiting::Sign;
 use crate::close::encoded_digest;
-use crate::effect::{Effect, Report, Timer};
+use crate::effect::{Effect, Phase, Report, Timer};
 use crate::exchange::arrival::defined_epoch;
 use crate::exchange::intake::Rejection;
 
@@ -27,10 +29,6 @@ impl Participant {
         }
         // Each request allows one push.
         self.following.drop_source(&from);
-        let bundle = EpochBundle::from_bytes(&decided.epoch, PUSHED_BYTES).ok();
-        let Some(bundle) = bundle.and_then(|bundle| defined_epoch(&self.ctx, bundle)) else {
-            return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
-        };
         let mut has_new_list = false;
         for bytes in decided.lists.iter().take(limits::COMMITTEE) {
             let digest = encoded_digest(bytes);
@@ -41,6 +39,14 @@ impl Participant {
                 has_new_list |= self.on_agreement_message(from, list, |_| digest).is_ok();
             }
         }
+        // A large epoch is left out, and the source's status follows.
+        if decided.epoch.is_empty() {
+            return;
+        }
+        let bundle = EpochBundle::from_bytes(&decided.epoch, PUSHED_BYTES).ok();
+        let Some(bundle) = bundle.and_then(|bundle| defined_epoch(&self.ctx, bundle)) else {
+            return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
+        };
         if has_new_list && bundle.cut.epoch == self.ctx.closing() {
             // The host reads between steps who has signed, and storing the epoch erases that.
             self.following.pushed = Some((from, bundle));
@@ -55,7 +61,7 @@ impl Participant {
         if self.ctx.is_halted() || self.divergence.is_stopping() {
             return;
         }
-        self.take_bundle(from, bundle, false);
+        self.take_bundle(from, bundle, Arrival::Pushed);
         if !self.divergence.is_stopping() {
             self.continue_sync();
         }
@@ -72,12 +78,26 @@ impl Participant {
         }
     }
 
-    /// Resumes agreement on the open epoch if this node has just stopped being lean.
+    /// Resumes agreement on the open epoch if this node has just stopped being lean. While it is
+    /// lean, follows the members' progress.
     pub(super) fn update_lean(&mut self) {
-        let is_running = !self.ctx.is_halted() && !self.divergence.is_stopping();
-        if is_running && self.ctx.update_lean() {
+        if self.ctx.is_halted() || self.divergence.is_stopping() {
+            return;
+        }
+        if self.ctx.update_lean() {
             self.reconciliation.expedite_exchange(&mut self.ctx);
             self.advance_agreement();
+        }
+        if !self.ctx.is_lean() {
+            return;
+        }
+        let committee = self.ctx.committee();
+        if self.ctx.phase() == Phase::Lists && committee.is_quorum(self.close.stake_seen(committee))
+        {
+            self.ctx.report_phase(Phase::Agreement);
+        }
+        for peer in self.sync.peers_ahead(self.ctx.state().epoch()) {
+            self.close.expect_decision(&mut self.ctx, peer, Sign::Status);
         }
     }
 }

@@ -4,6 +4,7 @@ use ganglion_consensus::ledger::admissible;
 use ganglion_types::{Hotkey, Item, ItemId};
 
 use super::Participant;
+use crate::close::awaiting::Sign;
 use crate::effect::{Effect, Report, Verdict};
 use crate::exchange::arrival::check_round;
 use crate::exchange::early::EarlyMessage;
@@ -27,11 +28,13 @@ impl Participant {
                 self.reconciliation.record_gossip(*id.as_bytes(), self.ctx.now().mono);
                 self.ctx.send(Effect::Verdict(token, Verdict::Accept));
             }
-            Err(Rejection::Early)
-                if self.early.keep(&self.ctx, EarlyMessage { from, token, channel, bytes }) =>
-            {
+            Err(Rejection::Early) => {
+                let message = EarlyMessage { from, token, channel, bytes };
+                let Some(signer) = self.early.keep(&self.ctx, message) else {
+                    return self.ctx.send(Effect::Verdict(token, Rejection::Early.verdict()));
+                };
                 if channel == Channel::Tasks {
-                    self.close.expect_decision(&mut self.ctx, from);
+                    self.close.expect_decision(&mut self.ctx, signer, Sign::Tasks);
                 }
             }
             Err(rejection) => self.ctx.send(Effect::Verdict(token, rejection.verdict())),

@@ -11,6 +11,15 @@ use crate::catch_up::sync::is_authentic;
 use crate::effect::{Effect, Phase};
 use crate::exchange::intake::Rejection;
 
+/// How a certified epoch reached this node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Arrival {
+    Fetched,
+    /// Fetched, and the host has verified its signatures.
+    Checked,
+    Pushed,
+}
+
 impl Participant {
     pub(super) fn on_sync_timer(&mut self) {
         if self.sync.on_overdue(&mut self.ctx, &self.divergence) {
@@ -70,7 +79,8 @@ impl Participant {
                 self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
                 break;
             };
-            if !self.take_bundle(from, bundle, is_checked) {
+            let arrival = if is_checked { Arrival::Checked } else { Arrival::Fetched };
+            if !self.take_bundle(from, bundle, arrival) {
                 break;
             }
             taken = taken.saturating_add(1);
@@ -95,8 +105,9 @@ impl Participant {
         &mut self,
         from: Hotkey,
         bundle: EpochBundle,
-        is_checked: bool,
+        arrival: Arrival,
     ) -> bool {
+        let is_checked = arrival == Arrival::Checked;
         let EpochBundle { cut, certificate, items } = bundle;
         let (own, head) = self.ctx.head();
         if cut.epoch == own && certificate.epoch == own {
@@ -118,8 +129,9 @@ impl Participant {
         if self.sync.guard.admit(&self.ctx, &cut) != Admission::Store {
             return false;
         }
-        // A lean miner gets every epoch this way, and is not behind if it has seen this one close.
-        let is_live = self.ctx.is_lean() && self.close.third_received_at().is_some();
+        // A follower gets every epoch this way, and is not behind if it has seen this one close.
+        let is_follower = self.ctx.is_lean() || arrival == Arrival::Pushed;
+        let is_live = is_follower && self.close.third_received_at().is_some();
         if is_live && !self.close.has_engine() {
             self.report_decided(certificate.round);
         }

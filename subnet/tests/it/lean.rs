@@ -2,7 +2,8 @@
 
 use std::ops::Range;
 
-use ganglion_subnet::Input;
+use ganglion_subnet::internal::lacks_votes;
+use ganglion_subnet::{Input, Phase};
 use ganglion_types::{Canonical as _, proto};
 
 use crate::cluster::{Cluster, EPOCH_MS, manifest};
@@ -75,7 +76,7 @@ fn a_source_that_pushes_nothing_costs_a_miner_no_round() {
     let mut cluster = cluster(&[]);
     cluster.drops_decisions = true;
     assert!(cluster.run_to_epoch(&ALL, 12, 14 * EPOCH_MS));
-    // The fetch takes two round trips of up to 130 ms.
+    // The window counts from the members' tasks, which arrive a quarter of the margin before the fetch.
     assert_lean_and_paid(&cluster, 12, 2 * HALF_MARGIN);
 }
 
@@ -153,4 +154,49 @@ fn miners_that_skipped_the_votes_and_reach_no_other_member_are_no_witnesses() {
     cluster.run_until(4 * EPOCH_MS, |_| false);
     assert!(MINERS.into_iter().all(|at| !cluster.is_lean(at)));
     assert!(!cluster.participant(3).may_sign());
+}
+
+#[test]
+fn a_peer_that_claims_epochs_and_sends_none_does_not_delay_a_miner_without_a_push() {
+    for (liar, delay) in [(8, 2 * HALF_MARGIN), (3, 6 * HALF_MARGIN)] {
+        let mut cluster = Cluster::new(68, manifest(&[25; 4], 4), &[10, 50, 85, 97], 1);
+        cluster.serving = Some(ALL.into());
+        cluster.drops_decisions = true;
+        cluster.byzantine = Some(liar);
+        assert!(cluster.run_to_epoch(&ALL, 12, 14 * EPOCH_MS));
+        assert_lean_and_paid(&cluster, 12, delay);
+    }
+}
+
+#[test]
+fn a_miner_that_reaches_one_member_is_a_witness_from_the_next_epoch() {
+    let mut cluster = cluster(&[]);
+    assert!(cluster.run_to_epoch(&ALL, 1, 3 * EPOCH_MS));
+    for member in 1..4 {
+        cluster.partition(4, member, true);
+        cluster.give(4, Input::Disconnected(cluster.nodes[member].hotkey));
+    }
+    assert!(lacks_votes(cluster.participant(4)));
+    assert!(cluster.run_to_epoch(&ALL, 2, 3 * EPOCH_MS));
+    assert!(!lacks_votes(cluster.participant(4)));
+}
+
+#[test]
+fn a_lean_miner_shows_the_phase_of_agreement() {
+    let mut cluster = cluster(&[]);
+    let agrees = |cluster: &Cluster| cluster.host(4).phase == Some(Phase::Agreement);
+    assert!(cluster.run_until(2 * EPOCH_MS, agrees));
+    assert!(cluster.is_lean(4));
+}
+
+#[test]
+fn a_validator_without_a_seat_takes_everything() {
+    let mut manifest = manifest(&[25, 25, 25, 25, 20], 3);
+    manifest.hyperparameters.max_allowed_validators = 4;
+    let mut cluster = Cluster::new(68, manifest, &[50, 85, 97], 0);
+    cluster.serving = Some(ALL.into());
+    assert!(cluster.run_to_epoch(&ALL, 3, 5 * EPOCH_MS));
+    assert_eq!(cluster.state(4).committee().len(), 4);
+    assert!(cluster.is_lean(5) && !cluster.is_lean(4));
+    assert!(cluster.host(4).received_steps["prevote"] >= 3 * 3);
 }

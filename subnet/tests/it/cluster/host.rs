@@ -70,6 +70,7 @@ pub(crate) struct TestHost {
     /// The numbers of agreement messages that the node signed and accepted, by message type.
     pub(crate) signed_steps: BTreeMap<&'static str, usize>,
     pub(crate) received_steps: BTreeMap<&'static str, usize>,
+    pub(crate) phase: Option<ganglion_subnet::Phase>,
     /// The number of expired agreement timeouts, by kind.
     pub(crate) timeouts: BTreeMap<TimerKind, usize>,
     /// How often the node reported that it is behind, or that no peer can serve its next epoch.
@@ -238,6 +239,7 @@ impl Host for TestHost {
                 self.rounds.insert(epoch, certified.certificate.round.get());
                 self.certified_at.insert(epoch, now.wall.saturating_sub(GENESIS));
             }
+            Report::Phase { phase, .. } => self.phase = Some(phase),
             Report::Odd(note) => self.odd.push(note),
             Report::Scored { miners, .. } => {
                 self.scored.push(miners.iter().map(|miner| (miner.hotkey, miner.score)).collect());

@@ -50,9 +50,11 @@ impl Cluster {
         channel: Channel,
         bytes: &[u8],
     ) -> bool {
+        if !self.is_lean(to) {
+            return true;
+        }
         let message = || AgreementMessage::from_bytes(bytes, limits::AGREEMENT_BYTES);
         match channel {
-            _ if !self.is_lean(to) => true,
             Channel::Tasks | Channel::Ops => true,
             Channel::Outputs | Channel::Weights => false,
             Channel::Agreement => {

@@ -45,7 +45,7 @@ pub(super) const NETWORK: Section = Section {
         gauge(
             "ganglion_p2p_mesh_peers",
             Unit::Of("peers"),
-            "Peers in the gossip mesh of a topic; 4 to 12 if enough peers are available",
+            "Peers in the gossip mesh of a topic; 4 to 12 if enough peers are available, and 0 in the topics that a lean miner has left",
         )
         .by(&[TOPIC]),
         gauge(

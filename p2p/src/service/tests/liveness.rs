@@ -1,0 +1,95 @@
+//! Pings and duplicates on real connections, with a clock that the test sets.
+
+use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
+
+use super::*;
+use crate::connections::SETTLED_AFTER;
+use crate::ticks::PING_INTERVAL;
+
+/// Two connected services. The first has the lower id, and so closes duplicates.
+struct Pair {
+    first: Service,
+    second: Service,
+    _events: [mpsc::Receiver<Event>; 2],
+}
+
+async fn listening(seed: u8) -> (Service, mpsc::Receiver<Event>) {
+    let config = Config::new(SigningKey::from_bytes(&[seed; 32]), SubnetId::new([1; 32]));
+    let validated = ValidatedConfig::new(config).unwrap();
+    let (sender, events) = mpsc::channel(EVENTS_MAX);
+    let (snapshot, _) = watch::channel(Snapshot::default());
+    let mut service = Service::new(&validated, sender, snapshot, Instant::now()).unwrap();
+    service.listen(vec!["/ip4/127.0.0.1/tcp/0".parse().unwrap()]).await.unwrap();
+    (service, events)
+}
+
+impl Pair {
+    async fn new(connections: usize) -> Self {
+        let mut both = [listening(3).await, listening(4).await];
+        both.sort_by_key(|(service, _)| service.peer_id);
+        let [(first, first_events), (second, second_events)] = both;
+        let mut pair = Self { first, second, _events: [first_events, second_events] };
+        for _ in 0..connections {
+            let options = DialOpts::peer_id(pair.first.peer_id).condition(PeerCondition::Always);
+            let options =
+                options.addresses(pair.first.listening.clone()).allocate_new_port().build();
+            pair.second.swarm.dial(options).unwrap();
+        }
+        let is_ready = |pair: &Self| pair.links().len() == connections && pair.is_answered();
+        pair.run_until(is_ready).await;
+        pair
+    }
+
+    fn links(&self) -> Vec<&crate::peers::Link> {
+        let identified = self.first.peers.connected().filter(|(.., peer)| peer.identified);
+        identified.flat_map(|(.., peer)| peer.links()).collect()
+    }
+
+    fn is_answered(&self) -> bool {
+        self.links().iter().all(|link| link.pings.sent.is_none())
+    }
+
+    /// The second swarm only answers: its service does not see the events.
+    async fn run_until(&mut self, is_done: impl Fn(&Self) -> bool) {
+        let run = async {
+            while !is_done(self) {
+                tokio::select! {
+                    event = self.first.swarm.select_next_some() => drop(self.first.on_swarm(event)),
+                    _ = self.second.swarm.select_next_some() => {}
+                }
+            }
+        };
+        tokio::time::timeout(Duration::from_secs(20), run).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn a_member_is_pinged_in_each_round_and_closed_after_three_without_an_answer() {
+    let mut pair = Pair::new(1).await;
+    let now = Instant::now();
+    pair.first.check_liveness(now + PING_INTERVAL);
+    assert!(pair.is_answered(), "another peer is not pinged yet");
+    pair.first.prefer(&[pair.second.hotkey]);
+    // The swarm does not run between these rounds, so the ping has no answer.
+    for round in 1..=4 {
+        pair.first.check_liveness(now + PING_INTERVAL * round);
+        assert!(!pair.is_answered());
+    }
+    pair.run_until(|pair| pair.links().is_empty()).await;
+}
+
+#[tokio::test]
+async fn a_duplicate_stays_while_its_peer_has_a_relay_slot() {
+    let mut pair = Pair::new(2).await;
+    let peer = pair.second.peer_id;
+    let later = Instant::now() + SETTLED_AFTER;
+    let reserved = relay::Event::ReservationReqAccepted { src_peer_id: peer, renewed: false };
+    pair.first.on_relay(&reserved, later);
+    pair.first.check_liveness(later);
+    pair.run_until(Pair::is_answered).await;
+    assert_eq!(pair.links().iter().filter(|link| !link.pings.is_closing).count(), 2);
+    pair.first.remove_served_reservation(&peer);
+    pair.first.check_liveness(later + PING_INTERVAL);
+    pair.run_until(|pair| pair.links().len() == 1).await;
+    assert!(!pair.links()[0].pings.is_closing);
+}

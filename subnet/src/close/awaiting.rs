@@ -1,0 +1,99 @@
+//! What a lean miner does when members have decided an epoch that was not pushed to it.
+//!
+//! It fetches the epoch from those members directly. Syncing asks one peer at a time, so any peer
+//! could delay it past the next round by claiming an epoch that it never sends.
+
+use std::collections::BTreeSet;
+
+use ganglion_types::internal::distance;
+use ganglion_types::{Hotkey, proto};
+
+use super::Close;
+use crate::context::{Context, RequestKind};
+use crate::effect::Timer;
+
+/// How a member has shown that it has the decision.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Sign {
+    /// It signed tasks of the next epoch. These often overtake another member's push.
+    Tasks,
+    /// Its status names the epoch.
+    Status,
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Awaiting {
+    /// The members that claim to have the decision.
+    ahead: BTreeSet<Hotkey>,
+    /// When those came to have more than 1/3 of stake, so that an honest one had opened its window.
+    opened_at: Option<u64>,
+    /// The members that were asked for the epoch.
+    asked: BTreeSet<Hotkey>,
+    /// Whether a fetch that was under way has had its extra time.
+    has_waited: bool,
+}
+
+impl Close {
+    /// Records that a member claims the decision. The epoch then has a quarter of the margin to arrive.
+    pub(crate) fn expect_decision(&mut self, ctx: &mut Context, member: Hotkey, sign: Sign) {
+        // A node that has seen no lists may be far behind, and is then better served by syncing.
+        if sign == Sign::Status && self.third_at.is_none() {
+            return;
+        }
+        let awaiting = &mut self.awaiting;
+        if !ctx.is_lean() || !ctx.is_member(&member) || !awaiting.ahead.insert(member) {
+            return;
+        }
+        if awaiting.opened_at.is_some() {
+            return;
+        }
+        let now = ctx.now().mono;
+        if ctx.committee().exceeds_third(ctx.committee().stake_of_all(&awaiting.ahead)) {
+            awaiting.opened_at = Some(now);
+        } else if sign == Sign::Tasks {
+            return;
+        }
+        self.ask_decision_at.get_or_insert(now.saturating_add(margin(ctx) / 4));
+        self.schedule_resend(ctx);
+    }
+
+    /// Returns when the committee had opened the next window, if this node has seen that.
+    pub(crate) const fn next_opened_at(&self) -> Option<u64> {
+        self.awaiting.opened_at
+    }
+
+    /// Asks one more member for the epoch, and the others whether they have opened the next window.
+    pub(super) fn fetch_decision(&mut self, ctx: &mut Context, status: &proto::Status) {
+        let awaiting = &mut self.awaiting;
+        let (ahead, others): (Vec<Hotkey>, Vec<Hotkey>) =
+            ctx.members().partition(|member| awaiting.ahead.contains(member));
+        if self.ask_decision_at.take().is_some() && awaiting.opened_at.is_none() {
+            for member in others {
+                ctx.ask_status(member, status);
+            }
+        }
+        if ahead.is_empty() {
+            return;
+        }
+        ctx.set_timer(Timer::Resend, ctx.now().mono.saturating_add(margin(ctx)));
+        let busy: BTreeSet<Hotkey> = ctx.busy_peers().copied().collect();
+        // A large epoch takes longer, and should not be downloaded twice.
+        if ahead.iter().any(|member| busy.contains(member)) && !awaiting.has_waited {
+            awaiting.has_waited = true;
+            return;
+        }
+        let own = ctx.me().unwrap_or_default();
+        let is_free = |member: &Hotkey| !busy.contains(member) && !awaiting.asked.contains(member);
+        let free = ahead.into_iter().filter(is_free);
+        if let Some(member) = free.min_by_key(|member| distance(&own, member)) {
+            awaiting.asked.insert(member);
+            let request = proto::EpochsRequest { from: ctx.closing().get(), max: 1 };
+            let asked = RequestKind::Epochs(ctx.closing());
+            ctx.ask_for(member, asked, proto::request::Request::Epochs(request));
+        }
+    }
+}
+
+const fn margin(ctx: &Context) -> u64 {
+    ctx.schedule().batches.saturating_sub(ctx.schedule().commit_deadline)
+}
