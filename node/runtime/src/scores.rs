@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
+use ganglion_p2p::internal::shared_peers;
 use ganglion_p2p::{Handle as Network, RequestError};
 use ganglion_services::rounds::{
     VALIDATORS_MAX, first_wanted, receive_rows, rows_for, update_notice,
@@ -30,6 +31,10 @@ const DIALS: usize = 4;
 const TIME: Duration = Duration::from_secs(3);
 /// Maximum delay between the end of an epoch and the score requests.
 const PAUSE_MAX: Duration = Duration::from_secs(10);
+/// With more participants, the requests wait until the round's answers are scored.
+const FEW_PARTICIPANTS: usize = 128;
+/// Maximum delay in such a subnet.
+const LATE_PAUSE_MAX: Duration = Duration::from_secs(120);
 
 /// Answers a request for `peer`'s own scores. The connection has already authenticated its hotkey.
 pub(crate) fn answer(view: &View, peer: &Hotkey, asked: &proto::ScoresRequest) -> Response {
@@ -46,8 +51,13 @@ pub(crate) async fn follow(view: View, network: Network) {
     let mut certified = view.certified();
     while certified.changed().await.is_ok() {
         // Validators may certify a little later, and should not get all miners' requests at once.
-        let pause = Duration::from_millis(view.state().timing().epoch_ms / 5).min(PAUSE_MAX);
-        sleep(pause.mul_f64(0.5 + fastrand::f64() / 2.0)).await;
+        let epoch = Duration::from_millis(view.state().timing().epoch_ms);
+        let pause = if view.state().participants().count() <= FEW_PARTICIPANTS {
+            (epoch / 5).min(PAUSE_MAX).mul_f64(0.5 + fastrand::f64() / 2.0)
+        } else {
+            epoch.min(LATE_PAUSE_MAX).mul_f64(0.55 + fastrand::f64() * 0.3)
+        };
+        sleep(pause).await;
         fetch(&view, &network).await;
     }
 }
@@ -58,7 +68,7 @@ async fn fetch(view: &View, network: &Network) {
     let wanted = committee.iter().take(VALIDATORS_MAX);
     let wanted =
         wanted.filter_map(|member| Some((member.hotkey, first_wanted(view, &member.hotkey)?)));
-    let peers = network.peers();
+    let peers = shared_peers(network);
     let (connected, mut others): (Vec<_>, Vec<_>) = wanted.partition(|(validator, _)| {
         peers.iter().any(|peer| peer.hotkey == *validator && peer.connected)
     });
@@ -99,7 +109,8 @@ async fn ask(
 /// Returns the agent string of `validator`. If necessary, connects to it first by sending a status
 /// request, which every release supports.
 async fn agent(network: &Network, validator: Hotkey) -> Result<String, RequestError> {
-    let known = || network.peers().into_iter().find(|peer| peer.hotkey == validator)?.agent;
+    let known =
+        || shared_peers(network).iter().find(|peer| peer.hotkey == validator)?.agent.clone();
     if let Some(agent) = known() {
         return Ok(agent);
     }

@@ -11,15 +11,15 @@ use std::time::Duration;
 use ed25519_dalek::SigningKey;
 use ganglion_config::invitation::{Invitation, PeerAddress};
 use ganglion_consensus::ledger::{State, SuccessorError};
+use ganglion_p2p::internal::idle_pause;
 use ganglion_p2p::{self as p2p, Mismatch, MismatchKind};
 use ganglion_services::notices::Level;
 use ganglion_services::view::View;
 use ganglion_types::{Hotkey, Manifest, Rao, SubnetId};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 use crate::manifests;
 
-const POLL: Duration = Duration::from_secs(1);
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 const FETCH_TIME: Duration = Duration::from_secs(60);
 /// Minimum interval between manifest requests to one peer.
@@ -48,7 +48,7 @@ struct Inquiry {
 pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<Hotkey>) {
     let (mut inquiries, mut epoch) = (BTreeMap::<Hotkey, Inquiry>::new(), view.state().epoch());
     loop {
-        sleep(POLL).await;
+        idle_pause().await;
         let state = view.state();
         let has_advanced = std::mem::replace(&mut epoch, state.epoch()) != epoch;
         if has_advanced {

@@ -139,25 +139,25 @@ impl Classifier for LogReg {
 #[derive(Clone, Copy, Debug)]
 struct InkDistance;
 
-impl Distance<Vec<i32>> for InkDistance {
-    fn distance(&self, a: &Vec<i32>, b: &Vec<i32>) -> f64 {
+impl Distance<Vec<i16>> for InkDistance {
+    fn distance(&self, a: &Vec<i16>, b: &Vec<i16>) -> f64 {
         let (Some(a), Some(b)) = (a.first_chunk::<PIXELS>(), b.first_chunk::<PIXELS>()) else {
             return f64::INFINITY;
         };
-        let mut sum = 0;
+        let mut sum: i32 = 0;
         let mut at = 0;
         // Indexing is five times as fast as iterators in debug builds, and this loop runs thousands
-        // of times per answer.
+        // of times per answer. Nothing wraps, but overflow checks would prevent vector instructions.
         while at < PIXELS {
-            let gap = a[at] - b[at];
-            sum += gap * gap;
+            let gap = i32::from(a[at].wrapping_sub(b[at]));
+            sum = sum.wrapping_add(gap.wrapping_mul(gap));
             at += 1;
         }
         f64::from(sum)
     }
 }
 
-type Neighbours = KNNClassifier<i32, u32, DenseMatrix<i32>, Vec<u32>, InkDistance>;
+type Neighbours = KNNClassifier<i16, u32, DenseMatrix<i16>, Vec<u32>, InkDistance>;
 
 /// A `smartcore` k-nearest-neighbours classifier over the training rows and shifted copies of some.
 pub struct Knn {
@@ -190,7 +190,7 @@ impl Knn {
         let images: Vec<Image> = examples.iter().map(|example| example.image).collect();
         let labels = examples.iter().map(|example| u32::from(example.label)).collect();
         // In 64 dimensions a search tree prunes too little to beat a linear search.
-        let parameters = KNNClassifierParameters::<i32, _>::default()
+        let parameters = KNNClassifierParameters::<i16, _>::default()
             .with_distance(InkDistance)
             .with_k(Self::K)
             .with_algorithm(KNNAlgorithmName::LinearSearch);
@@ -198,8 +198,8 @@ impl Knn {
         Ok(Self { model })
     }
 
-    fn matrix(images: &[Image]) -> Result<DenseMatrix<i32>, ModelError> {
-        let values = images.iter().flatten().map(|pixel| i32::from(*pixel)).collect();
+    fn matrix(images: &[Image]) -> Result<DenseMatrix<i16>, ModelError> {
+        let values = images.iter().flatten().map(|pixel| i16::from(*pixel)).collect();
         Ok(DenseMatrix::new(images.len(), PIXELS, values, false)?)
     }
 }

@@ -19,6 +19,7 @@ use ganglion_config::settings::{Conduct, Config};
 use ganglion_gateway::{Dispatcher, Gateway, GatewaySettings, Timeouts};
 use ganglion_openai::Server;
 use ganglion_p2p as p2p;
+use ganglion_p2p::internal::idle_pause;
 use ganglion_packs::ServerOptions;
 use tokio::task::JoinHandle;
 
@@ -131,7 +132,7 @@ impl Calls {
         let Self { gateway, server, prober, factors, network, .. } = self;
         let saving = async move {
             loop {
-                tokio::time::sleep(SAVE_EVERY).await;
+                idle_pause().await;
                 if gateway.has_unsaved_usage() {
                     let gateway = gateway.clone();
                     let _ = tokio::task::spawn_blocking(move || gateway.save_usage()).await;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ganglion_p2p::internal::idle_pause;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_subnet::internal::resume_mark;
@@ -16,6 +17,10 @@ const POLL: Duration = Duration::from_millis(500);
 pub(super) async fn watch(view: View, reader: SharedReader, driver: Driver) {
     let mut resumed = None;
     loop {
+        if view.read(|now| now.signing) {
+            idle_pause().await;
+            continue;
+        }
         tokio::time::sleep(POLL).await;
         let epoch = view.state().next_epoch();
         if resumed == Some(epoch) || view.read(|now| now.signing) {

@@ -28,6 +28,8 @@ use crate::workers::conditions;
 
 /// Maximum interval between reads of the consent file.
 const POLL_EVERY: Duration = Duration::from_secs(1);
+/// The same in a subnet without a package, to which only a new epoch can bring one.
+const UNUSED_POLL_EVERY: Duration = Duration::from_secs(30);
 /// Pause before a failed step is tried again. It doubles up to the maximum.
 const RETRY_MIN: Duration = Duration::from_secs(30);
 const RETRY_MAX: Duration = Duration::from_secs(30 * 60);
@@ -81,7 +83,8 @@ impl Packages {
         loop {
             let this = self.clone();
             let consent_changed = blocking(move || this.read_consent()).await;
-            let due = if self.is_syncing() { BTreeSet::new() } else { self.plan() };
+            let was_syncing = self.is_syncing();
+            let due = if was_syncing { BTreeSet::new() } else { self.plan() };
             running.retain(|key, task| {
                 // Renewing the consent retries a failed step immediately.
                 let is_retried = consent_changed && self.has_failed(&key.1.digest);
@@ -107,7 +110,10 @@ impl Packages {
                     () = self.0.wake.notified() => {}
                 }
             };
-            let _ = timeout(POLL_EVERY, woken).await;
+            let is_unused = !was_syncing && lock(&self.0.local).progress.is_empty();
+            let pause =
+                if is_unused && !self.is_syncing() { UNUSED_POLL_EVERY } else { POLL_EVERY };
+            let _ = timeout(pause, woken).await;
         }
     }
 

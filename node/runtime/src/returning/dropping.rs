@@ -40,6 +40,9 @@ fn is_requested(config: &Config) -> bool {
 
 /// Resolves when a running node must restart to drop its history.
 pub async fn restart_wanted(config: &Config) {
+    if config.checkpoint.is_none() {
+        return std::future::pending().await;
+    }
     // A request that is older than this process is completed as the node starts.
     loop {
         tokio::time::sleep(POLL).await;

@@ -23,6 +23,7 @@ use ganglion_config::internal::{bootnode_hotkeys, requires_checkpoint};
 use ganglion_config::settings::Config;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
+use ganglion_p2p::internal::idle_pause;
 use ganglion_persist::internal::{
     Jump, JumpError, Jumper, OBJECTION_TIME, Plan, contradicts_checkpoint,
 };
@@ -191,7 +192,11 @@ impl Returning {
                 self.forget_failures();
                 failures = 0;
             }
-            sleep(POLL).await;
+            if self.view.condition().current && !self.is_behind() {
+                idle_pause().await;
+            } else {
+                sleep(POLL).await;
+            }
             if self.view.state().epoch() > state.epoch() && self.obstacle.is_none() {
                 self.forget_failures();
             }

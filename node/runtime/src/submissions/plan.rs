@@ -78,7 +78,11 @@ impl Submissions {
                     () = self.0.wake.notified() => {}
                 }
             };
-            let _ = timeout(REPLAN, woken).await;
+            if self.0.view.state().hyperparameters().extensions.competition.is_some() {
+                let _ = timeout(REPLAN, woken).await;
+            } else {
+                woken.await;
+            }
         }
     }
 

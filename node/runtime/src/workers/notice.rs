@@ -1,16 +1,13 @@
 //! Keeps the notice `worker_unhealthy` current.
 
-use std::time::Duration;
-
+use ganglion_p2p::internal::idle_pause;
 use ganglion_services::notices::Level;
 use ganglion_services::view::View;
 
 use super::Workers;
 
-const EVERY: Duration = Duration::from_secs(1);
-
 impl Workers {
-    /// Updates the notice from the worker's health once per second. Never returns.
+    /// Updates the notice from the worker's health every two seconds. Never returns.
     pub(crate) async fn report_faults(self, view: View) {
         let hint = match self.model_server {
             Some(_) => "Read the server's log and restart it; the node resumes by itself.",
@@ -25,7 +22,7 @@ impl Workers {
             let fault = self.running().and_then(ganglion_worker::WorkerHandle::fault);
             view.notices()
                 .update("worker_unhealthy", fault.map(|fault| (Level::Problem, text(fault))));
-            tokio::time::sleep(EVERY).await;
+            idle_pause().await;
         }
     }
 }

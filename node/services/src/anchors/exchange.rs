@@ -29,10 +29,9 @@ const WITNESSES_MAX: usize = 64;
 const PAGES_MAX: u64 = 40;
 /// Delay before polling the next peer.
 const PAUSE: Duration = Duration::from_secs(5);
-/// The same in a subnet of more than [`FEW_WITNESSES`] participants, in which many nodes read each
-/// log.
-const LONG_PAUSE: Duration = Duration::from_secs(20);
-const FEW_WITNESSES: usize = 32;
+/// The delay grows by [`PAUSE`] for this many participants, because more nodes read each log.
+const WITNESSES_PER_PAUSE: usize = 20;
+const PAUSE_MAX: Duration = Duration::from_secs(60);
 /// Number of entries whose signatures are checked without leaving the async thread.
 const INLINE_ENTRIES: usize = 4;
 /// Timeout for one request.
@@ -179,8 +178,9 @@ impl Exchange {
     pub async fn run(self) {
         let mut before = Hotkey::new([0; 32]);
         loop {
-            let is_large = self.view.state().participants().count() > FEW_WITNESSES;
-            tokio::time::sleep(if is_large { LONG_PAUSE } else { PAUSE }).await;
+            let steps = self.view.state().participants().count() / WITNESSES_PER_PAUSE;
+            let pause = PAUSE.saturating_mul(u32::try_from(steps).unwrap_or(u32::MAX));
+            tokio::time::sleep(pause.clamp(PAUSE, PAUSE_MAX)).await;
             let Some(peer) = self.next(before) else { continue };
             before = peer;
             if let Err(error) = self.sync_peer(peer).await {
@@ -193,7 +193,8 @@ impl Exchange {
     /// Unregistered peers are skipped, because anyone can create any number of them.
     fn next(&self, before: Hotkey) -> Option<Hotkey> {
         let state = self.view.state();
-        let peers = self.network.peers().into_iter().filter(|peer| peer.connected);
+        let known = ganglion_p2p::internal::shared_peers(&self.network);
+        let peers = known.iter().filter(|peer| peer.connected);
         let mut peers: Vec<Hotkey> =
             peers.map(|peer| peer.hotkey).filter(|hotkey| state.uid_of(hotkey).is_some()).collect();
         let store = self.logs.store();

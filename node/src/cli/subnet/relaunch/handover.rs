@@ -11,7 +11,6 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 use std::{fs, io};
 
 use ganglion_base::internal::lock_settings;
@@ -38,7 +37,6 @@ const REJECTED: &str = "successor.rejected";
 /// Marker file in the parent's archived directory. It contains the successor's id.
 const MARK: &str = "relaunched-as";
 const SMALL_BYTES_MAX: u64 = 64 * 1024;
-const POLL: Duration = Duration::from_secs(2);
 
 /// An operator's request to switch the node to a successor, stored as `successor.json`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -95,8 +93,15 @@ fn is_requested(dir: &Path) -> bool {
 
 /// Waits until a switch request appears in the data directory.
 pub(crate) async fn requested(dir: &Path) {
-    while !is_requested(dir) {
-        tokio::time::sleep(POLL).await;
+    let dir = dir.to_owned();
+    // In a task, so that each check does not wake the main thread too.
+    let checks = tokio::spawn(async move {
+        while !is_requested(&dir) {
+            ganglion_p2p::internal::idle_pause().await;
+        }
+    });
+    if checks.await.is_err() {
+        std::future::pending().await
     }
 }
 
