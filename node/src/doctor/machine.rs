@@ -3,7 +3,9 @@
 use std::process::{Command, Stdio};
 use std::time::Duration;
 
+use ganglion_p2p::limits::{PARTNER_PEERS_MAX, SPARE_CONNECTIONS};
 use ganglion_services::internal::Memory;
+use ganglion_types::Manifest;
 
 use super::{Report, Target};
 use crate::diagnostics::Code;
@@ -33,32 +35,39 @@ pub(super) fn memory(report: &mut Report) {
     }
 }
 
-/// Returns the file descriptors for partners, whose connections do not count toward
-/// `max_connections`. In round format 2, each also has a spooled bundle.
-pub(super) fn partner_files(manifest: &ganglion_types::Manifest) -> u32 {
-    use ganglion_p2p::limits::{PARTNER_PEERS_MAX, SPARE_CONNECTIONS};
-    let uids = u32::from(manifest.hyperparameters.max_allowed_uids);
-    let budget = u32::try_from(PARTNER_PEERS_MAX + 2 * SPARE_CONNECTIONS).unwrap_or(u32::MAX);
-    if manifest.task.uses_bundles() { 2 * uids } else { uids.min(budget) }
-}
-
-pub(super) fn open_files(connections: u32, report: &mut Report) {
+pub(super) fn open_files(connections: u32, manifest: Option<&Manifest>, report: &mut Report) {
     let Some(limits) = ganglion_base::files::read_system("/proc/self/limits") else { return };
     let Some(limit) = open_files_limit(&limits) else { return };
-    let needed = u64::from(connections) + OWN_FILES;
+    let uids = manifest.map_or(0, |manifest| manifest.hyperparameters.max_allowed_uids);
+    let uses_bundles = manifest.is_some_and(|manifest| manifest.task.uses_bundles());
+    compare_open_files(limit, connections, uids, uses_bundles, report);
+}
+
+/// Counts the partners, whose connections come on top of `max_connections`. With bundles, each also
+/// has a spooled file. Without, only a committee member of a full subnet needs them all.
+fn compare_open_files(
+    limit: u64,
+    connections: u32,
+    uids: u16,
+    uses_bundles: bool,
+    report: &mut Report,
+) {
+    let basic = u64::from(connections) + OWN_FILES;
+    let budget = (PARTNER_PEERS_MAX + 2 * SPARE_CONNECTIONS) as u64;
+    let partners = if uses_bundles { 2 * u64::from(uids) } else { budget.min(uids.into()) };
+    let needed = basic + partners;
     let message = format!("the open-file limit is {limit}; up to {needed} may be needed");
-    if limit < needed {
-        report.error_with_hint(
-            Code::OPEN_FILES,
-            message,
-            format!(
-                "Raise the limit: `ulimit -n {0}`, LimitNOFILE={0} in a systemd unit, or lower \
-                 max_connections.",
-                needed.next_power_of_two()
-            ),
-        );
-    } else {
+    let hint = format!(
+        "Raise the limit: `ulimit -n {0}`, LimitNOFILE={0} in a systemd unit, or lower \
+         max_connections.",
+        needed.next_power_of_two()
+    );
+    if limit >= needed {
         report.good("open-files", message);
+    } else if uses_bundles || limit < basic {
+        report.error_with_hint(Code::OPEN_FILES, message, hint);
+    } else {
+        report.warning_with_hint(Code::OPEN_FILES, message + " by a committee member", hint);
     }
 }
 
@@ -136,6 +145,19 @@ mod tests {
         assert_eq!(
             [100_000, 600_000, 1_200_000].map(level),
             [Level::Error, Level::Note, Level::Good]
+        );
+    }
+
+    #[test]
+    fn partners_count_toward_open_files_in_every_round_format() {
+        let level = |(spare, uses_bundles): (u64, bool)| {
+            let mut report = Report::default();
+            compare_open_files(128 + OWN_FILES + spare, 128, 256, uses_bundles, &mut report);
+            report.findings[0].level
+        };
+        assert_eq!(
+            [(255, false), (256, false), (511, true), (512, true)].map(level),
+            [Level::Warning, Level::Good, Level::Error, Level::Good]
         );
     }
 

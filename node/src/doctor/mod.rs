@@ -170,8 +170,7 @@ pub(crate) async fn examine_config(
     let manifest = files::manifest(&config, &mut report);
     let key = files::key(&config, manifest.as_ref(), &mut report);
     machine::memory(&mut report);
-    let partners = manifest.as_ref().map_or(0, machine::partner_files);
-    machine::open_files(config.max_connections + partners, &mut report);
+    machine::open_files(config.max_connections, manifest.as_ref(), &mut report);
     let Some(manifest) = manifest else {
         files::directory(&config, &mut report);
         return report;
