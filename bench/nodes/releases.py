@@ -5,7 +5,7 @@ import signal
 import subprocess
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import TypeVar
@@ -23,6 +23,8 @@ T = TypeVar("T")
 WARM_UP = 1
 # Counters are read after this part of an epoch, when few messages are in flight.
 QUIET = 0.9
+# A subnet of more nodes is started as `testnet up` would start it.
+LARGE = 128
 CONNECTIONS = 'ganglion_p2p_connections_total{result="%s"}'
 
 
@@ -49,6 +51,12 @@ def testnet_file(shape: Shape) -> str:
             *(("[[node]]", group) for group in groups if group["count"]),
         ]
     )
+
+
+def lower_priority(pid: int) -> None:
+    for thread in Path(f"/proc/{pid}/task").iterdir():
+        with suppress(ProcessLookupError):
+            os.setpriority(os.PRIO_PROCESS, int(thread.name), os.nice(0) + 5)
 
 
 class Subnet:
@@ -85,6 +93,9 @@ class Subnet:
         port = next(row["p2p_port"] for row in self.net.records() if row["name"] == first.name)
         for node in others:
             self._start(node, "--bootnode", f"/ip4/{HOST}/tcp/{port}/p2p/{peer}")
+            if len(others) >= LARGE and node.role == "miner":
+                lower_priority(self.net.processes[-1].pid)
+                time.sleep(0.3)
         lines = (f"{node.role} {pid}\n" for pid, node in self.nodes.items())
         (self.net.home / "pids").write_text("".join(lines))
 
@@ -102,12 +113,12 @@ class Subnet:
         for epoch in epochs:
             # An epoch's certificate is usually there by then, so that one request is enough.
             self.wait_until(opened + 1.5 * length)
-            opened = self._cut_time(epoch)
+            opened = self.cut_time(epoch)
             progress(f"  epoch {epoch} is certified")
         self.wait_until(opened + QUIET * length)
         return opened
 
-    def _cut_time(self, epoch: int) -> float:
+    def cut_time(self, epoch: int) -> float:
         node, path = self.net.role("validator")[0], f"/v1/epochs?from={epoch}&limit=1"
         seconds = 60 + 10 * self.net.epoch_seconds
         return float(
@@ -174,7 +185,7 @@ def measure(binary: Path, shape: Shape, options: Options, directory: Path) -> Me
     net = Testnet(binary, directory)
     subnet = Subnet(net, options)
     epochs = range(WARM_UP + 1, WARM_UP + 1 + shape.epochs)
-    with net.running(testnet_file(shape), genesis_in=10 + (shape.validators + shape.miners) // 3):
+    with net.running(testnet_file(shape), genesis_in=10 + (shape.validators + shape.miners) // 2):
         subnet.start()
         names = {pid: (node.name, node.role) for pid, node in subnet.nodes.items()}
         progress(f"  started {len(names)} nodes; genesis is in {net.genesis - time.time():.0f} s")

@@ -75,10 +75,12 @@ class Testnet:
         self.subnet, self.genesis, self.epoch_seconds = "", 0.0, 0.0
 
     @contextmanager
-    def running(self, text: str, genesis_in: int) -> Iterator[None]:
+    def running(self, text: str, genesis_in: int | None) -> Iterator[None]:
         """Runs the text of a testnet file. Yields once the nodes are set up, not started."""
         self.file.write_text(text)
-        flags = ["--dir", str(self.home), "--genesis-in", f"{genesis_in}s"]
+        flags = ["--dir", str(self.home)]
+        if genesis_in is not None:
+            flags += ["--genesis-in", f"{genesis_in}s"]
         try:
             self._spawn(self.log, self.binary, "testnet", "up", self.file, *flags)
             records = wait_for("the list of nodes", self.records, 240, alive=self.processes)

@@ -116,7 +116,12 @@ impl Fleet {
     pub fn launch(&self, name: &str) -> std::io::Result<()> {
         let behaviour = self.seen().node(name).map(|node| node.record.behaviour);
         let behaviour = behaviour.and_then(Behaviour::of_process);
-        let process = Process::start(&self.ganglion, &self.layout, name, behaviour)?;
+        let is_large = self.seen().nodes.len() >= process::LARGE_FROM;
+        let is_miner = self.seen().node(name).is_some_and(|node| node.record.role == Role::Miner);
+        // A validator serves every miner, and falls behind with the same share of the cores.
+        let start =
+            if is_large && is_miner { Process::start_in_background } else { Process::start };
+        let process = start(&self.ganglion, &self.layout, name, behaviour)?;
         if let Some(node) = self.seen().node_mut(name) {
             node.begin_life(process.pid());
         }

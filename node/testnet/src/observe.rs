@@ -235,6 +235,11 @@ pub struct Reply {
 /// Polls one node, blocking. Failed requests leave their part of the reply empty.
 #[must_use]
 pub fn ask(question: &Question) -> Reply {
+    poll(question, true)
+}
+
+/// Like [`ask`]. A sample of the node's usage is optional, because it costs more than all the rest.
+pub(crate) fn poll(question: &Question, samples_usage: bool) -> Reply {
     let mut reply = Reply {
         name: question.name.clone(),
         starts: question.starts,
@@ -267,7 +272,7 @@ pub fn ask(question: &Question) -> Reply {
     if !reply.details.is_empty() || (question.validator && !reply.held.is_empty()) {
         reply.metagraph = client.get("/v1/metagraph").ok();
     }
-    if !reply.held.is_empty() {
+    if samples_usage && !reply.held.is_empty() {
         reply.usage = usage::ask(&client);
     }
     if !reply.held.is_empty() || status.worker == "failing" {

@@ -12,6 +12,8 @@ use super::spec::Role;
 
 /// Maximum number of causes kept per node. This exceeds the number of causes that nodes define.
 const CAUSES_MAX: usize = 32;
+/// Number of nodes for which one cause is shown as text. The JSON report lists all.
+pub(crate) const SHOWN_PER_CAUSE: usize = 8;
 /// Maximum length of a stored message, in characters.
 const MESSAGE_CHARS_MAX: usize = 600;
 /// Cause code for a zero score whose reason only the validator can see.

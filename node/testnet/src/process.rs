@@ -10,12 +10,18 @@ use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
+use rustix::process::{Pid, getpriority_process, setpriority_pgrp};
 use tokio::process::{Child, ChildStdin, Command};
 
 use super::layout::Layout;
 
 /// Grace period for a clean shutdown, after which a node is killed.
 const STOP_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Number of nodes from which a testnet starts them gradually, and lowers the miners' priority.
+pub(crate) const LARGE_FROM: usize = 64;
+/// Gives a process about a third of another's share of a busy core.
+const NICENESS: i32 = 5;
 
 /// A running node.
 #[derive(Debug)]
@@ -36,8 +42,29 @@ impl Process {
         name: &str,
         behaviour: Option<ganglion_subnet::Behaviour>,
     ) -> io::Result<Self> {
-        let log = append_to(&layout.log(name))?;
+        Self::spawn(command(ganglion, layout), layout, name, behaviour)
+    }
+
+    /// Like [`Self::start`], for one of many nodes per core. It gets one network thread, since a
+    /// second would only add wake-ups, and a lower priority.
+    pub(crate) fn start_in_background(
+        ganglion: &Path,
+        layout: &Layout,
+        name: &str,
+        behaviour: Option<ganglion_subnet::Behaviour>,
+    ) -> io::Result<Self> {
         let mut command = command(ganglion, layout);
+        command.env("TOKIO_WORKER_THREADS", "1");
+        Self::spawn(command, layout, name, behaviour).inspect(Self::lower_priority)
+    }
+
+    fn spawn(
+        mut command: Command,
+        layout: &Layout,
+        name: &str,
+        behaviour: Option<ganglion_subnet::Behaviour>,
+    ) -> io::Result<Self> {
+        let log = append_to(&layout.log(name))?;
         command
             .args(["run", "--exit-with-stdin", "--data-dir"])
             .arg(layout.node(name))
@@ -53,6 +80,16 @@ impl Process {
         let mut child = command.spawn()?;
         let stdin = child.stdin.take();
         Ok(Self { child, stdin })
+    }
+
+    /// Lets other processes go first when the cores are busy. The node's worker inherits that.
+    fn lower_priority(&self) {
+        let group = self.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?));
+        if group.is_some() {
+            let own = getpriority_process(None).unwrap_or(0);
+            // The node works at any priority.
+            let _ = setpriority_pgrp(group, own + NICENESS);
+        }
     }
 
     /// Returns the process id while the node runs.

@@ -302,8 +302,21 @@ impl Report {
             let all = self.problems.iter();
             let listed =
                 all.filter(|problem| (problem.cause == problems::SUBTENSOR_WARNING) == is_warning);
-            let lines: String =
-                listed.map(|problem| format!("  {}\n", problem.sentence())).collect();
+            let mut lines = String::new();
+            let mut counts = std::collections::BTreeMap::new();
+            for problem in listed {
+                let count = counts.entry(&problem.cause).or_insert(0);
+                *count += 1;
+                if is_warning || *count <= problems::SHOWN_PER_CAUSE {
+                    lines.push_str(&format!("  {}\n", problem.sentence()));
+                }
+            }
+            counts.retain(|_, count| !is_warning && *count > problems::SHOWN_PER_CAUSE);
+            for (cause, count) in counts {
+                lines.push_str(&format!(
+                    "  {count} nodes in all had `{cause}`; --json lists them\n"
+                ));
+            }
             if lines.is_empty() { lines } else { format!("{title}:\n{lines}\n") }
         };
         list("Problems in rounds", false) + &list("Warnings of the subtensor endpoints", true)

@@ -390,6 +390,7 @@ const LAYERS: &[Layer] = &[
             "comfy-table",
             "futures",
             "getrandom",
+            "rustix",
             "serde",
             "serde_json",
             "tempfile",

@@ -208,12 +208,12 @@ pub(super) use field;
 const VALIDATORS: Field = field!(
     "validators",
     "nodes",
-    "1 to 32",
+    "1 to 64",
     "4",
     "Number of validators, if no [[node]] is a validator."
 );
 const MINERS: Field =
-    field!("miners", "nodes", "0 to 192", "5", "Number of miners, if no [[node]] is a miner.");
+    field!("miners", "nodes", "0 to 255", "5", "Number of miners, if no [[node]] is a miner.");
 
 impl Spec {
     /// Reads the testnet file at `path`, if given, and applies the flags and defaults.

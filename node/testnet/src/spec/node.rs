@@ -77,7 +77,7 @@ const EQUIVOCATES: Field = field!(
     "The message kinds that an equivocator signs twice."
 );
 const COUNT: Field =
-    field!("count", "nodes", "1 to 192", "1", "Number of nodes with these settings.");
+    field!("count", "nodes", "1 to 255", "1", "Number of nodes with these settings.");
 
 /// The fields of a `[[node]]` table, before they are validated against each other.
 struct NodeFields {

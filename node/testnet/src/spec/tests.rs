@@ -69,7 +69,7 @@ fn unlisted_roles_get_default_nodes() {
 fn reports_each_error_with_its_line() {
     let node = |rest: &str| format!("[[node]]\nname = \"a\"\nrole = {rest}\n");
     for (text, sentence) in [
-        ("[testnet]\nminers = 193\n".to_owned(), "t.toml:2: testnet.miners = 193: must be"),
+        ("[testnet]\nminers = 256\n".to_owned(), "t.toml:2: testnet.miners = 256: must be"),
         ("[testnet]\nepoch = \"5s\"\n".into(), "t.toml:2: testnet.epoch: is not a known field"),
         (node("\"king\""), "t.toml:3: node[0].role = \"king\": must be bootnode"),
         (node("\"miner\""), "t.toml:1: node[0]: a miner needs a model"),
@@ -110,7 +110,7 @@ fn reports_each_error_with_its_line() {
             node("\"validator\"\nbehaviour = \"copier\"\nfrom_epoch = 3"),
             "t.toml:5: node[0].from_epoch = 3: does not apply to the behaviour copier",
         ),
-        (node("\"observer\"\ncount = 193"), "t.toml:4: node[0].count = 193: must be a whole"),
+        (node("\"observer\"\ncount = 256"), "t.toml:4: node[0].count = 256: must be a whole"),
         (
             format!("{0}{0}", node("\"observer\"")),
             "t.toml:5: node[1].name = \"a\": is already used by another",

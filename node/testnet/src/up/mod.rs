@@ -279,9 +279,11 @@ impl Run {
 
     fn poll_nodes(&mut self, tick: Duration) {
         let now = Instant::now();
-        for question in self.polls.due(&self.fleet.seen(), tick, now) {
+        let seen = self.fleet.seen();
+        for question in self.polls.due(&seen, tick, now) {
             let name = question.name.clone();
-            let task = self.replies.spawn_blocking(move || observe::ask(&question));
+            let samples_usage = polling::samples_usage(&seen, &name);
+            let task = self.replies.spawn_blocking(move || observe::poll(&question, samples_usage));
             self.polls.started(name, task, now);
         }
     }

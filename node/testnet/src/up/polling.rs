@@ -7,6 +7,7 @@ use tokio::task::AbortHandle;
 use tokio::time::Instant;
 
 use crate::observe::{NodeView, Observation, Question};
+use crate::process::LARGE_FROM;
 use crate::spec::Role;
 
 /// Number of polls per epoch of a node from which nothing new is expected.
@@ -27,6 +28,13 @@ fn is_changing(node: &NodeView, newest: u64) -> bool {
         || node.worker_is("starting")
         || node.worker_is("failing")
         || held < newest
+}
+
+/// Returns whether a node's usage is sampled. In a large testnet, every 16th miner stands for the others.
+pub(super) fn samples_usage(seen: &Observation, name: &str) -> bool {
+    let mut miners = seen.nodes.iter().filter(|node| node.record.role == Role::Miner);
+    seen.nodes.len() < LARGE_FROM
+        || miners.position(|node| node.record.name == name).is_none_or(|at| at % 16 == 0)
 }
 
 impl Polls {

@@ -65,7 +65,13 @@ impl ProgressReporter {
             if problem.cause != problems::SUBTENSOR_WARNING
                 && self.problems.insert((problem.node.clone(), problem.cause.clone()))
             {
-                screen.note(&problem.sentence());
+                let count =
+                    self.problems.iter().filter(|(_, cause)| *cause == problem.cause).count();
+                if count <= problems::SHOWN_PER_CAUSE {
+                    screen.note(&problem.sentence());
+                } else if count == problems::SHOWN_PER_CAUSE + 1 {
+                    screen.note(&format!("more nodes have the problem `{}`", problem.cause));
+                }
             }
         }
         if screen.is_live() {
