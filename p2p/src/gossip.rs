@@ -102,6 +102,8 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         // These must be equal, or a peer penalizes a node that subscribes again.
         .prune_backoff(Duration::from_secs(BACKOFF_SECONDS))
         .unsubscribe_backoff(Duration::from_secs(BACKOFF_SECONDS))
+        // A restarted peer has forgotten its back-offs, and must not be penalized twice for each.
+        .graft_flood_threshold(Duration::ZERO)
         .idontwant_message_size_threshold(DECLINED_BYTES)
         // Nothing is forwarded on topics other than those configured below.
         .mesh_n(0)

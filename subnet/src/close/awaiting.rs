@@ -23,6 +23,8 @@ pub(crate) enum Sign {
 
 #[derive(Debug, Default)]
 pub(super) struct Awaiting {
+    /// Whether this node was lean at any time in this epoch, and so may be unable to decide it.
+    pub(super) was_lean: bool,
     /// The members that claim to have the decision.
     ahead: BTreeSet<Hotkey>,
     /// When those came to have more than 1/3 of stake, so that an honest one had opened its window.
@@ -34,6 +36,12 @@ pub(super) struct Awaiting {
 }
 
 impl Close {
+    /// Notes whether this node is lean now, and returns whether it ever was in this epoch.
+    pub(crate) const fn note_lean(&mut self, ctx: &Context) -> bool {
+        self.awaiting.was_lean |= ctx.is_lean();
+        self.awaiting.was_lean
+    }
+
     /// Records that a member claims the decision. The epoch then has a quarter of the margin to arrive.
     pub(crate) fn expect_decision(&mut self, ctx: &mut Context, member: Hotkey, sign: Sign) {
         // A node that has seen no lists may be far behind, and is then better served by syncing.
@@ -41,7 +49,7 @@ impl Close {
             return;
         }
         let awaiting = &mut self.awaiting;
-        if !ctx.is_lean() || !ctx.is_member(&member) || !awaiting.ahead.insert(member) {
+        if !awaiting.was_lean || !ctx.is_member(&member) || !awaiting.ahead.insert(member) {
             return;
         }
         if awaiting.opened_at.is_some() {
@@ -62,7 +70,7 @@ impl Close {
         self.awaiting.opened_at
     }
 
-    /// Asks one more member for the epoch, and the others whether they have opened the next window.
+    /// Asks more members for the epoch, and the others whether they have opened the next window.
     pub(super) fn fetch_decision(&mut self, ctx: &mut Context, status: &proto::Status) {
         let awaiting = &mut self.awaiting;
         let (ahead, others): (Vec<Hotkey>, Vec<Hotkey>) =
@@ -84,8 +92,11 @@ impl Close {
         }
         let own = ctx.me().unwrap_or_default();
         let is_free = |member: &Hotkey| !busy.contains(member) && !awaiting.asked.contains(member);
-        let free = ahead.into_iter().filter(is_free);
-        if let Some(member) = free.min_by_key(|member| distance(&own, member)) {
+        let mut free: Vec<Hotkey> = ahead.into_iter().filter(is_free).collect();
+        free.sort_by_key(|member| distance(&own, member));
+        // The number triples, so that many small members cannot use up the next window.
+        free.truncate(awaiting.asked.len().saturating_mul(2).max(1));
+        for member in free {
             awaiting.asked.insert(member);
             let request = proto::EpochsRequest { from: ctx.closing().get(), max: 1 };
             let asked = RequestKind::Epochs(ctx.closing());

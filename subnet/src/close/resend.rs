@@ -67,8 +67,11 @@ impl Close {
         if !injected::is(Bug::SaidOnce) {
             ctx.set_timer(Timer::Resend, again);
         }
+        if self.awaiting.was_lean {
+            self.fetch_decision(ctx, status);
+        }
         if ctx.is_lean() {
-            return self.fetch_decision(ctx, status);
+            return;
         }
         let messages: Vec<proto::AgreementMessage> =
             self.to_resend.iter().map(Canonical::to_proto).collect();

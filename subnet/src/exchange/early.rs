@@ -204,7 +204,9 @@ mod tests {
                 Item::sign(ctx.subnet(), Body::OutputCommit(commit), &key(author)).to_bytes();
             let from = hotkey_of(&key(author));
             let token = GossipToken(*seq);
-            buffer.keep(ctx, EarlyMessage { from, token, channel: Channel::Outputs, bytes })
+            buffer
+                .keep(ctx, EarlyMessage { from, token, channel: Channel::Outputs, bytes })
+                .is_some()
         });
         kept.count()
     }

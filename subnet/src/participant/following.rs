@@ -78,7 +78,7 @@ impl Participant {
         }
     }
 
-    /// Resumes agreement on the open epoch if this node has just stopped being lean. While it is
+    /// Resumes agreement on the open epoch if this node has just stopped being lean. If it is or was
     /// lean, follows the members' progress.
     pub(super) fn update_lean(&mut self) {
         if self.ctx.is_halted() || self.divergence.is_stopping() {
@@ -88,7 +88,7 @@ impl Participant {
             self.reconciliation.expedite_exchange(&mut self.ctx);
             self.advance_agreement();
         }
-        if !self.ctx.is_lean() {
+        if !self.close.note_lean(&self.ctx) {
             return;
         }
         let committee = self.ctx.committee();

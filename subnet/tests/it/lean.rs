@@ -4,9 +4,10 @@ use std::ops::Range;
 
 use ganglion_subnet::internal::lacks_votes;
 use ganglion_subnet::{Input, Phase};
-use ganglion_types::{Canonical as _, proto};
+use ganglion_types::{Canonical as _, Operation, Rao, proto};
 
 use crate::cluster::{Cluster, EPOCH_MS, manifest};
+use crate::revision::submit_op;
 
 const MINERS: Range<usize> = 4..8;
 const ALL: [usize; 8] = [0, 1, 2, 3, 4, 5, 6, 7];
@@ -191,12 +192,14 @@ fn a_lean_miner_shows_the_phase_of_agreement() {
 
 #[test]
 fn a_validator_without_a_seat_takes_everything() {
-    let mut manifest = manifest(&[25, 25, 25, 25, 20], 3);
-    manifest.hyperparameters.max_allowed_validators = 4;
-    let mut cluster = Cluster::new(68, manifest, &[50, 85, 97], 0);
-    cluster.serving = Some(ALL.into());
-    assert!(cluster.run_to_epoch(&ALL, 3, 5 * EPOCH_MS));
-    assert_eq!(cluster.state(4).committee().len(), 4);
-    assert!(cluster.is_lean(5) && !cluster.is_lean(4));
-    assert!(cluster.host(4).received_steps["prevote"] >= 3 * 3);
+    let mut cluster = cluster(&[]);
+    assert!(cluster.run_to_epoch(&ALL, 1, 3 * EPOCH_MS));
+    let hotkey = cluster.nodes[3].hotkey;
+    submit_op(&mut cluster, 3, Operation::Unstake { hotkey, amount: Rao::new(25 * Rao::PER_UNIT) });
+    assert!(cluster.run_to_epoch(&ALL, 4, 5 * EPOCH_MS));
+    assert_eq!(cluster.state(3).committee().len(), 3);
+    let before = cluster.host(3).received_steps["precommit"];
+    assert!(cluster.run_to_epoch(&ALL, 6, 4 * EPOCH_MS));
+    assert!(cluster.is_lean(4) && !cluster.is_lean(3));
+    assert_eq!(cluster.host(3).received_steps["precommit"], before + 2 * 3);
 }

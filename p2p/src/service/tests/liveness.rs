@@ -65,7 +65,7 @@ impl Pair {
 
 #[tokio::test]
 async fn a_member_is_pinged_in_each_round_and_closed_after_three_without_an_answer() {
-    let mut pair = Pair::new(1).await;
+    let mut pair = Box::pin(Pair::new(1)).await;
     let now = Instant::now();
     pair.first.check_liveness(now + PING_INTERVAL);
     assert!(pair.is_answered(), "another peer is not pinged yet");
@@ -80,7 +80,7 @@ async fn a_member_is_pinged_in_each_round_and_closed_after_three_without_an_answ
 
 #[tokio::test]
 async fn a_duplicate_stays_while_its_peer_has_a_relay_slot() {
-    let mut pair = Pair::new(2).await;
+    let mut pair = Box::pin(Pair::new(2)).await;
     let peer = pair.second.peer_id;
     let later = Instant::now() + SETTLED_AFTER;
     let reserved = relay::Event::ReservationReqAccepted { src_peer_id: peer, renewed: false };
