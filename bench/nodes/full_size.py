@@ -49,7 +49,12 @@ class Round:
 
 def arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
-    for flag, default in [("--validators", 16), ("--miners", 240), ("--epochs", 10), ("--tasks", 16)]:
+    for flag, default in [
+        ("--validators", 16),
+        ("--miners", 240),
+        ("--epochs", 10),
+        ("--tasks", 16),
+    ]:
         text = f"default: {default}"
         parser.add_argument(flag, type=positive, default=default, metavar="N", help=text)
     parser.add_argument("--binary", help="default: GANGLION_BINARY, or the release build")
@@ -111,7 +116,9 @@ def report(shape: Shape, rounds: list[Round], histories: list[list[Json]]) -> No
     for one in rounds:
         stored = [row for history in histories for row in history if row["epoch"] == one.epoch]
         agreeing = sum(row["cut"] == stored[0]["cut"] and not row["missed"] for row in stored)
-        delay = median([row["latency_ms"] for row in stored if row["latency_ms"] is not None] or [0])
+        delay = median(
+            [row["latency_ms"] for row in stored if row["latency_ms"] is not None] or [0]
+        )
         counts = [one.epoch, agreeing, one.validators, one.least_scored, one.least_complete]
         counts.append(one.closed_connections)
         rows.append([*map(str, counts), f"{delay:,.0f}", f"{one.pss_gib:.2f}"])

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use ganglion_api::types::MetagraphRow;
 
 use crate::observe::{NodeView, Observation};
+use crate::report::{RowReport, row_cells};
 use crate::spec::Role;
 use crate::table::{row, share, state, units, units_short};
 
@@ -37,15 +38,14 @@ fn group_row(
     let entries: Vec<&MetagraphRow> = nodes.iter().filter_map(|node| entry(node)).collect();
     let total = |value: fn(&MetagraphRow) -> u64| entries.iter().map(|row| value(row)).sum::<u64>();
     let total_share = |value| share(u16::try_from(total(value)).unwrap_or(u16::MAX));
-    let [uid, name, _, _, _, weight, incentive, dividends, last, paid, _] = cells.as_mut_slice()
+    let [_, name, _, _, _, weight, incentive, dividends, last, paid, _] = cells.as_mut_slice()
     else {
         return cells;
     };
     if nodes.len() == 1 {
         return cells;
     }
-    uid.clear();
-    *name = format!("{name} +{}", nodes.len() - 1);
+    *name = format!("{name} +{} alike", nodes.len() - 1);
     let scores: Vec<f64> =
         nodes.iter().filter_map(|node| seen.score(&node.record.hotkey)).collect();
     if first.record.role == Role::Validator {
@@ -64,10 +64,51 @@ fn group_row(
     cells
 }
 
+/// Returns the rows of the final report, added up in the same way if there are many.
+pub(crate) fn report_rows(rows: Vec<&RowReport>, measured: bool) -> Vec<Vec<String>> {
+    let is_folded = rows.len() >= FOLDED_FROM;
+    let kind = |row: &RowReport| (row.model.clone(), row.behaviour.clone(), row.dividends > 0);
+    let mut groups: Vec<(RowReport, u32)> = Vec::new();
+    for row in rows {
+        match groups.iter_mut().find(|(sum, _)| is_folded && kind(sum) == kind(row)) {
+            Some((sum, count)) => {
+                sum.incentive = sum.incentive.saturating_add(row.incentive);
+                sum.dividends = sum.dividends.saturating_add(row.dividends);
+                sum.paid_rao.0 = sum.paid_rao.0.saturating_add(row.paid_rao.0);
+                sum.score = sum.score.into_iter().chain(row.score).reduce(|a, b| a + b);
+                *count += 1;
+            }
+            None => groups.push((row.clone(), 1)),
+        }
+    }
+    let cells = |(mut sum, count): (RowReport, u32)| {
+        sum.score = sum.score.map(|score| score / f64::from(count));
+        if count > 1 {
+            sum.name = Some(format!("{} +{} alike", sum.name.unwrap_or_default(), count - 1));
+        }
+        row_cells(&sum, measured)
+    };
+    groups.into_iter().map(cells).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use crate::observe::Life;
     use crate::table::{render, render_short, tests::observation};
+
+    #[test]
+    fn the_report_adds_up_only_many_alike_rows() {
+        let row = serde_json::json!({
+            "uid": 4, "name": "m", "behaviour": "honest", "hotkey": "", "model": "knn", "score": 0.5,
+            "incentive": 1_000, "dividends": 0, "paid_rao": "1000000000", "scored": 1,
+        });
+        let row = serde_json::from_value(row).unwrap();
+        assert_eq!(super::report_rows(vec![&row; 32], false).len(), 32);
+        assert_eq!(
+            super::report_rows(vec![&row; 40], false),
+            [["4", "m +39 alike", "knn", "0.500", "61.0 %", "", "40.000"]]
+        );
+    }
 
     #[test]
     fn a_large_testnet_fits_a_screen_and_shows_the_node_that_differs() {

@@ -4,6 +4,7 @@ use ganglion_api::types::{Amount, EpochDetail, Offence};
 use ganglion_types::Rao;
 use serde::{Deserialize, Serialize};
 
+use super::folded;
 use super::measure::{self, Group, Outcome};
 use super::observe::{Life, NodeView, Observation};
 use super::problems::{self, NodeProblem};
@@ -254,7 +255,7 @@ impl Report {
         let rows = self.metagraph.iter().filter(is_shown);
         text.push_str(&table::plain(
             &["uid", "name", "model", quality, "incentive", "dividends", "paid, units"],
-            rows.map(|row| row_cells(row, measured)),
+            folded::report_rows(rows.collect(), measured).into_iter(),
         ));
         let others = self.metagraph.iter().filter(|row| !is_shown(row)).count();
         if others > 0 {
@@ -432,7 +433,7 @@ fn seconds_of(ms: u64) -> f64 {
     u32::try_from(ms).map_or(f64::MAX, |ms| f64::from(ms) / 1_000.0)
 }
 
-fn row_cells(row: &RowReport, measured: bool) -> Vec<String> {
+pub(crate) fn row_cells(row: &RowReport, measured: bool) -> Vec<String> {
     let model = row.model.as_deref().map(|model| table::elide(model, 60));
     let percent = |share: f64| format!("{:.1} %", share * 100.0);
     vec![

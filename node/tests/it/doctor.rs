@@ -400,7 +400,7 @@ fn reports_file_limit_and_unsynchronised_clock() {
     let [(level, _, hint)] = &findings_with(&report, "open-files")[..] else {
         panic!("{report:#}")
     };
-    assert!(level == "error" && hint.contains("ulimit -n 512"), "{hint}");
+    assert!(level == "error" && hint.contains("ulimit -n 1024"), "{hint}");
 
     fs::create_dir(fixture.home.path("bin")).unwrap();
     fixture.home.file("bin/timedatectl", "#!/bin/sh\necho no\n", 0o700);

@@ -70,6 +70,7 @@ fn reports_each_error_with_its_line() {
     let node = |rest: &str| format!("[[node]]\nname = \"a\"\nrole = {rest}\n");
     for (text, sentence) in [
         ("[testnet]\nminers = 256\n".to_owned(), "t.toml:2: testnet.miners = 256: must be"),
+        ("[testnet]\nminers = 253\n".into(), "t.toml:1: testnet: needs 257 uids, and the subnet"),
         ("[testnet]\nepoch = \"5s\"\n".into(), "t.toml:2: testnet.epoch: is not a known field"),
         (node("\"king\""), "t.toml:3: node[0].role = \"king\": must be bootnode"),
         (node("\"miner\""), "t.toml:1: node[0]: a miner needs a model"),

@@ -162,11 +162,18 @@ impl Reserved {
 fn check_claims(notes: &mut Notes, spec: &Spec, claims: &[(usize, String)], count: usize) {
     let default = Hyperparameters::default().max_allowed_uids.into();
     let limit = spec.number("max_allowed_uids").unwrap_or(default).min(limits::UIDS);
+    let hint = "Raise max_allowed_uids in [manifest.hyperparameters], to at most 4096.";
+    if claims.is_empty() && count > limit.max(default) {
+        notes.broken(
+            "testnet",
+            format!("needs {count} uids, and the subnet has {limit}"),
+            hint.into(),
+        );
+    }
     let mut taken = BTreeSet::new();
     for (uid, at) in claims {
         let needed = count.max(uid + 1);
         if needed > limit {
-            let hint = "Raise max_allowed_uids in [manifest.hyperparameters], to at most 4096.";
             let rule = format!("needs {needed} uids, and the subnet has {limit}");
             return notes.broken(at, rule, hint.into());
         }
