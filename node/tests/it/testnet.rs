@@ -9,7 +9,7 @@ fn invalid_input_creates_no_directory() {
     let file = ganglion.file("t.toml", "[testnet]\nvalidators = 0\n", 0o644);
     for (args, code, part) in [
         (vec!["up", "--json"], 2, "Add --epochs N"),
-        (vec!["up", "--validators", "0"], 2, "0 is not in 1..=32"),
+        (vec!["up", "--validators", "0"], 2, "0 is not in 1..=64"),
         (vec!["up", &file], 2, "t.toml:2: testnet.validators = 0: must be"),
         (vec!["status"], 1, "no testnet is running in"),
         (vec!["stop", "validator-1"], 1, "ganglion testnet up"),
