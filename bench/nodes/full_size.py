@@ -14,13 +14,13 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
-from statistics import median
+from statistics import mean, median
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from bench.nodes.cost import positive, run_directory
 from bench.nodes.counters import Shape, children_pss_mib, mapped_mib
-from bench.nodes.nodes import table
+from bench.nodes.nodes import cpu_seconds, table
 from bench.nodes.releases import CONNECTIONS, Options, Subnet
 from tests.harness.api import Json
 from tests.harness.checks import CheckError, progress, require
@@ -45,6 +45,7 @@ class Round:
     least_complete: int
     closed_connections: int
     pss_gib: float
+    miner_cpu_ms: float
 
 
 def arguments() -> argparse.Namespace:
@@ -91,13 +92,19 @@ def follow(net: Testnet, shape: Shape) -> Iterator[Round]:
     *steady, absent = net.role("validator")
     running = [*steady, absent]
     opened = net.genesis
+    used = 0.0
     for epoch in range(1, shape.epochs + 1):
         subnet.wait_until(opened + 0.9 * shape.epoch_seconds)
         answers = [scored_answers(node, epoch) for node in running]
         least = min(map(len, answers))
         complete = min(counts.count(shape.tasks) for counts in answers)
         closed = sum(node.metrics().get(CONNECTIONS % "closed", 0) for node in steady)
-        found = Round(epoch, len(running), least, complete, int(closed), summed_pss_gib(net))
+        before = used
+        used = mean(cpu_seconds(row["pid"]) for row in net.records() if row["role"] == "miner")
+        cpu_ms = (used - before) * 1000
+        found = Round(
+            epoch, len(running), least, complete, int(closed), summed_pss_gib(net), cpu_ms
+        )
         progress(f"  {found}")
         yield found
         if shape.epochs > ABSENCE.stop and epoch == ABSENCE.start:
@@ -105,6 +112,8 @@ def follow(net: Testnet, shape: Shape) -> Iterator[Round]:
             running = steady
         elif running is steady and epoch == ABSENCE.stop:
             net.control("start", absent.name)
+        elif epoch > ABSENCE.stop:
+            # After an absence, it listens for its own key for one epoch, and so has no round.
             running = [*steady, absent]
         subnet.wait_until(opened + 1.2 * shape.epoch_seconds)
         opened = subnet.cut_time(epoch)
@@ -121,7 +130,9 @@ def report(shape: Shape, rounds: list[Round], histories: list[list[Json]]) -> No
         )
         counts = [one.epoch, agreeing, one.validators, one.least_scored, one.least_complete]
         counts.append(one.closed_connections)
-        rows.append([*map(str, counts), f"{delay:,.0f}", f"{one.pss_gib:.2f}"])
+        rows.append(
+            [*map(str, counts), f"{delay:,.0f}", f"{one.pss_gib:.2f}", f"{one.miner_cpu_ms:.0f}"]
+        )
         if agreeing < len(histories):
             problems.append(f"{len(histories) - agreeing} nodes lack or missed epoch {one.epoch}")
         if one.least_complete < SCORED_MIN * shape.miners:
@@ -129,7 +140,10 @@ def report(shape: Shape, rounds: list[Round], histories: list[list[Json]]) -> No
         if one.pss_gib >= PSS_GIB_MAX:
             problems.append(f"epoch {one.epoch} needed {one.pss_gib:.1f} GiB")
     headings = ["Epoch", "Nodes with the cut", "Validators", "Fewest scored", "With all answers"]
-    table([*headings, "Validators' closed connections", "Certificate ms", "PSS GiB"], rows)
+    table(
+        [*headings, "Validators' closed connections", "Certificate ms", "PSS GiB", "Miner CPU ms"],
+        rows,
+    )
     require(not problems, "; ".join(problems))
 
 

@@ -65,6 +65,17 @@ impl Close {
         self.schedule_resend(ctx);
     }
 
+    /// Returns the members whose list a lean miner would have received, and did not.
+    pub(crate) fn absent_members(&self, ctx: &Context) -> BTreeSet<Hotkey> {
+        if !self.awaiting.was_lean || !ctx.committee().is_quorum(self.stake_seen(ctx.committee())) {
+            return BTreeSet::new();
+        }
+        let is_older =
+            |member: &Hotkey| ctx.connected().contains(member) && !ctx.serves_lean(member);
+        let members = ctx.committee().members().iter().map(|member| member.hotkey);
+        members.filter(|member| !self.first.contains_key(member) && !is_older(member)).collect()
+    }
+
     /// Returns when the committee had opened the next window, if this node has seen that.
     pub(crate) const fn next_opened_at(&self) -> Option<u64> {
         self.awaiting.opened_at

@@ -15,6 +15,7 @@ use crate::catch_up::sync::schedule_status;
 use crate::close::voting::is_cut_off;
 use crate::effect::{Certified, Commit, Effect, Phase, Report, Timer};
 use crate::input::Job;
+use crate::round::miner;
 use crate::round::tasks::Round;
 use crate::round::{Validator, feedback};
 
@@ -162,6 +163,7 @@ impl Participant {
         let third_received_at = self.close.third_received_at();
         // A lean miner that gets the epoch late must still answer by the validators' times.
         let opened_at = self.close.next_opened_at().unwrap_or(self.ctx.now().mono);
+        let absent = self.close.absent_members(&self.ctx);
         let (time, witnessed) = (cut.time, !fetched || third_received_at.is_some());
         let feedback = feedback(&self.ctx, &result);
         let (shared, shared_result) = (Arc::new(state.clone()), Arc::new(result.clone()));
@@ -207,7 +209,12 @@ impl Participant {
             }
             let deadline =
                 self.ctx.schedule().next_deadline(third_received_at, self.ctx.now().mono);
+            let closing = self.ctx.closing();
             self.open_window(opened_at, deadline);
+            // Buffered messages may have decided that epoch too.
+            if self.ctx.closing() == closing {
+                self.as_miner(|_, env| miner::wait_less_for(env, absent));
+            }
         }
     }
 }

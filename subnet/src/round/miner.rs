@@ -1,6 +1,8 @@
 //! A miner's steps in a round: it answers tasks, commits to the answers and reveals them.
 
-use ganglion_types::{Body, ItemId, OutputBatch, OutputCommit, Payload, Role, TaskBatch};
+use std::collections::BTreeSet;
+
+use ganglion_types::{Body, Hotkey, ItemId, OutputBatch, OutputCommit, Payload, Role, TaskBatch};
 
 use super::RoundEnv;
 use super::event::RoundEvent;
@@ -63,13 +65,42 @@ impl Miner {
     }
 }
 
+/// Returns when a miner stops waiting for absent members: after two thirds of its time.
+fn absent_wait_end(ctx: &Context) -> u64 {
+    ctx.window_time((ctx.schedule().commit / 3).saturating_mul(2))
+}
+
+/// Shortens the wait for the tasks of members that seem to be down. A lean miner's window may have
+/// opened late, and a commit at its last moment would then count nowhere.
+pub(crate) fn wait_less_for(env: &mut RoundEnv<'_>, mut absent: BTreeSet<Hotkey>) {
+    for (_, signer, _) in env.round.signed_ids() {
+        absent.remove(signer);
+    }
+    let is_miner = env.ctx.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
+    if is_miner
+        && !absent.is_empty()
+        && env.ctx.state().hyperparameters().extensions.has_live_rounds()
+    {
+        env.round.down = absent;
+        env.ctx.set_timer(Timer::Commit, absent_wait_end(env.ctx));
+    }
+}
+
 pub(crate) fn on_forwarded(env: &mut RoundEnv<'_>, job: JobId, outputs: Vec<Payload>) {
     env.round.answered(job, outputs);
-    let validators = env.ctx.state().participants();
-    let validators =
-        validators.filter(|(_, member)| member.permit && member.role == Role::Validator).count();
-    let due = env.ctx.now().mono >= env.ctx.window_time(env.ctx.schedule().commit);
-    if env.round.is_complete(if due { 0 } else { validators }) {
+    commit_if_complete(env);
+}
+
+fn commit_if_complete(env: &mut RoundEnv<'_>) {
+    let now = env.ctx.now().mono;
+    let waits_for_all = now < absent_wait_end(env.ctx);
+    let awaited = env.ctx.state().participants().filter(|(_, member)| {
+        let is_validator = member.permit && member.role == Role::Validator;
+        is_validator && (waits_for_all || !env.round.down.contains(&member.hotkey))
+    });
+    let awaited = awaited.count();
+    let due = now >= env.ctx.window_time(env.ctx.schedule().commit);
+    if env.round.is_complete(if due { 0 } else { awaited }) {
         commit_answers(env);
     }
 }
@@ -78,6 +109,11 @@ pub(crate) fn on_forwarded(env: &mut RoundEnv<'_>, job: JobId, outputs: Vec<Payl
 /// is cut off at the deadline returns its finished answers a moment later; without the wait,
 /// one late answer would cost the entire batch.
 pub(crate) fn on_commit_timer(env: &mut RoundEnv<'_>) {
+    let due = env.ctx.window_time(env.ctx.schedule().commit);
+    if env.ctx.now().mono < due {
+        env.ctx.set_timer(Timer::Commit, due);
+        return commit_if_complete(env);
+    }
     let last = env.ctx.schedule().commit.midpoint(env.ctx.schedule().commit_deadline);
     let last = env.ctx.window_time(last);
     if env.round.unanswered() > 0 && env.ctx.now().mono < last {

@@ -32,6 +32,8 @@ pub struct Round {
     /// The accepted items, kept for peers that lack them.
     kept: BTreeMap<ItemId, Item>,
     kept_bytes: usize,
+    /// Miner: the members that signed no list in the last epoch, and have sent no tasks since.
+    pub(super) down: BTreeSet<Hotkey>,
     /// Validator: own tasks.
     pub made: Option<Made>,
     /// Validator: the root and latency in milliseconds of each miner's commit that arrived in time.
@@ -92,6 +94,7 @@ impl Round {
             seen: BTreeMap::new(),
             kept: BTreeMap::new(),
             kept_bytes: 0,
+            down: BTreeSet::new(),
             made: None,
             commits: BTreeMap::new(),
             opened: BTreeSet::new(),
@@ -207,6 +210,7 @@ impl Round {
         if self.committed.is_some() || self.asked.len() >= Self::ASKED {
             return false;
         }
+        self.down.remove(&tasks.signer);
         let count = self.count(&tasks.inputs);
         self.asked.insert(batch, ReceivedBatch { job, count, outputs: None });
         true

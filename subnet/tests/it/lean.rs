@@ -3,7 +3,7 @@
 use std::ops::Range;
 
 use ganglion_subnet::internal::lacks_votes;
-use ganglion_subnet::{Input, Phase};
+use ganglion_subnet::{Input, Phase, RoundEvent};
 use ganglion_types::{Canonical as _, Operation, Rao, proto};
 
 use crate::cluster::{Cluster, EPOCH_MS, manifest};
@@ -202,4 +202,24 @@ fn a_validator_without_a_seat_takes_everything() {
     assert!(cluster.run_to_epoch(&ALL, 6, 4 * EPOCH_MS));
     assert!(cluster.is_lean(4) && !cluster.is_lean(3));
     assert_eq!(cluster.host(3).received_steps["precommit"], before + 2 * 3);
+}
+
+#[test]
+fn a_miner_waits_less_for_a_stopped_member_than_for_one_that_sends_no_tasks() {
+    for (is_stopped, tenths) in [(true, 2), (false, 3)] {
+        let mut cluster = cluster(&[]);
+        cluster.workers.without_tasks.insert(3);
+        if is_stopped {
+            cluster.kill(3);
+        }
+        assert!(cluster.run_to_epoch(&[4], 1, 3 * EPOCH_MS));
+        let opened = cluster.now;
+        let before = cluster.host(4).round_events.len();
+        let has_committed = |cluster: &Cluster| {
+            let mut events = cluster.host(4).round_events.iter().skip(before);
+            events.any(|event| matches!(event, RoundEvent::Committed { .. }))
+        };
+        assert!(cluster.run_until(EPOCH_MS, has_committed));
+        assert!((cluster.now - opened).abs_diff(tenths * EPOCH_MS / 10) < HALF_MARGIN);
+    }
 }
