@@ -90,13 +90,6 @@ impl Context {
             && self.reaches_quorum()
     }
 
-    /// Whether this miner has no use for others' answers. A carrier has none once they are scored.
-    pub(crate) fn skips_answers(&self) -> bool {
-        let is_carrier = self.routes.as_ref().is_some_and(|routes| routes.is_carrier);
-        let is_scored = self.now().mono > self.window_time(self.schedule().weights);
-        (is_carrier && is_scored) || self.is_follower()
-    }
-
     /// Whether the epoch is later than one silent proposer can make it, and a quarter of its length.
     fn is_overdue(&self) -> bool {
         let schedule = self.schedule();

@@ -401,9 +401,8 @@ impl Differences {
         // Between a lean miner and another node, only what the miner keeps is offered.
         let is_narrow = ctx.is_lean() || ctx.is_lean_peer(&from);
         let local = &local.kept_by(is_narrow.then(|| ctx.me().unwrap_or_default()));
-        // A miner that stops being lean late in the epoch needs the votes. Verifying the answers
-        // that it skipped would only delay its next round.
-        if is_whole && ctx.skips_answers() {
+        // In an overdue epoch a miner needs the votes, but still not the answers that it skipped.
+        if is_whole && ctx.is_follower() {
             reported.remove(&Section::Round);
         }
         let mut wanted = Vec::new();

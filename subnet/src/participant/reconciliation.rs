@@ -102,9 +102,7 @@ impl Participant {
             let (id, kind) = (*item.id().as_bytes(), item.kind());
             // An author that offers its own item may have no other way to the committee.
             let is_from_author = item.body().signer() == from.as_bytes();
-            let is_skipped =
-                self.ctx.is_lean() || (!kind.is_cut_kind() && self.ctx.skips_answers());
-            if is_skipped && !is_kept_when_lean(kind) && !is_from_author {
+            if self.ctx.is_lean() && !is_kept_when_lean(kind) && !is_from_author {
                 continue;
             }
             let result = self.take_reconciled_item(from, item, delivery);
