@@ -92,7 +92,9 @@ fn start(options: &Options) -> anyhow::Result<Cluster> {
     note(&format!("{} nodes start, epochs of {} s", cluster.nodes.len(), EPOCH.as_secs()));
     let current = cluster.binary.clone();
     for at in (0..cluster.nodes.len()).rev() {
-        if let Some(release) = options.release.as_ref().filter(|_| at % 2 == 0) {
+        if at % 2 == 0
+            && let Some(release) = &options.release
+        {
             cluster.binary = std::path::absolute(release)?;
         }
         cluster.start_with(at, |command| {

@@ -285,7 +285,7 @@ impl Differences {
             return;
         }
         self.asked.retain(|peer, _| ctx.connected().contains(peer));
-        let local = local.kept_by(ctx.me().filter(|_| ctx.is_lean()));
+        let local = local.kept_by(if ctx.is_lean() { ctx.me() } else { None });
         let sums =
             Section::ALL.map(|section| self.sum(&local, section).as_bytes().to_vec()).to_vec();
         for peer in peers {

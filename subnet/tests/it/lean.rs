@@ -159,11 +159,11 @@ fn miners_that_skipped_the_votes_and_reach_no_other_member_are_no_witnesses() {
 
 #[test]
 fn a_peer_that_claims_epochs_and_sends_none_does_not_delay_a_miner_without_a_push() {
-    for (liar, delay) in [(8, 2 * HALF_MARGIN), (3, 6 * HALF_MARGIN)] {
+    for (peer, delay) in [(8, 2 * HALF_MARGIN), (3, 6 * HALF_MARGIN)] {
         let mut cluster = Cluster::new(68, manifest(&[25; 4], 4), &[10, 50, 85, 97], 1);
         cluster.serving = Some(ALL.into());
         cluster.drops_decisions = true;
-        cluster.byzantine = Some(liar);
+        cluster.byzantine = Some(peer);
         assert!(cluster.run_to_epoch(&ALL, 12, 14 * EPOCH_MS));
         assert_lean_and_paid(&cluster, 12, delay);
     }

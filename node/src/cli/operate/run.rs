@@ -128,7 +128,7 @@ pub(crate) fn runtime() -> Result<tokio::runtime::Runtime, NodeError> {
     let is_single = std::env::var_os("TOKIO_WORKER_THREADS").is_some_and(|count| count == "1");
     let built = tokio::runtime::Builder::new_multi_thread()
         .worker_threads(if is_single { 1 } else { 2 })
-        // Blocking work recurs in each epoch, and starting its threads anew costs more than the work.
+        // Blocking work recurs in each epoch, and starting its threads again costs more than the work.
         .thread_keep_alive(Duration::from_secs(90))
         .enable_all()
         .build();
