@@ -26,13 +26,15 @@ fn has_only_a_copier(plan: &Plan) -> bool {
 #[test]
 fn a_copier_is_penalised_and_no_honest_validator_is() {
     crate::remember();
-    let plan = (0..100_000).map(without_faults).find(has_only_a_copier).unwrap();
-    let mut events = Contests::default();
-    let outcome = crate::run_counting(plan.clone(), false, &mut events);
-    assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
-    for event in ["penalties of cheats", "epochs with pay withheld", "honest factors beside cheats"]
-    {
-        assert!(events.get(event) > 0, "no {event}: {plan}\n{events}");
+    for plan in (0..100_000).map(without_faults).filter(has_only_a_copier).take(3) {
+        let mut events = Contests::default();
+        let outcome = crate::run_counting(plan.clone(), false, &mut events);
+        assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
+        for event in
+            ["penalties of cheats", "epochs with pay withheld", "honest factors beside cheats"]
+        {
+            assert!(events.get(event) > 0, "no {event}: {plan}\n{events}");
+        }
+        assert_eq!(events.get("penalties of honest validators"), 0, "{plan}\n{events}");
     }
-    assert_eq!(events.get("penalties of honest validators"), 0, "{plan}\n{events}");
 }

@@ -64,7 +64,8 @@ impl Simulation {
         self.finish_job(at, 30, Input::Redrawn { job, inputs });
     }
 
-    /// Scores the selected tasks. One job in twenty is slow, and may miss its deadline.
+    /// Scores the selected tasks. In a run with faults, one job in twenty is slow, and may miss
+    /// its deadline.
     fn mark(
         &mut self,
         at: usize,
@@ -81,7 +82,11 @@ impl Simulation {
             });
             (response.hotkey, each.collect())
         });
-        let after = if self.random.permille(50) { self.random.below(2 * deadline_ms) } else { 50 };
+        let is_slow = self.random.permille(50) && !self.plan.faults.is_empty();
+        let after = if is_slow { self.random.below(2 * deadline_ms) } else { 50 };
+        if after > deadline_ms {
+            self.line(at, || "its marks miss the deadline".into());
+        }
         self.finish_job(at, after, Input::Scored { job, scores: scores.collect() });
     }
 
