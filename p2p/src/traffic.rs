@@ -29,7 +29,7 @@ use crate::{identity, metrics};
 const UNREAD_BUSY: &str = "too many answers are not read yet";
 /// Refusal reason when no upload slot is available.
 const UPLOADS_BUSY: &str = "too many bundle parts are being sent";
-/// A peer is disconnected when its slowness count reaches this value. The count rises by four with
+/// A peer is disconnected when its slowness count reaches this value. The count rises with
 /// each heartbeat in which the peer is slow, and falls by one per second.
 const SLOW_COUNT_MAX: u8 = 10;
 
@@ -159,10 +159,12 @@ impl Service {
 
     fn on_slow(&mut self, peer: PeerId) {
         metrics::slow_peer();
+        // A participant on a slow link may lag through a whole burst of answers.
+        let step = if self.class_of(&peer).has_uid() { 2 } else { 4 };
         let Some(entry) = self.peers.get_mut(&peer).and_then(|p| p.connected.as_mut()) else {
             return;
         };
-        entry.slow = entry.slow.saturating_add(4);
+        entry.slow = entry.slow.saturating_add(step);
         self.ticks.speed_up(Instant::now());
         if entry.slow >= SLOW_COUNT_MAX {
             metrics::connection("slow");

@@ -179,3 +179,19 @@ async fn a_member_sends_exactly_the_records_that_are_asked_for() {
         peers.records.into_iter().map(|item| *Item::from_proto(item).unwrap().body().signer());
     assert_eq!(signers.collect::<Vec<_>>(), [*hotkey(2).as_bytes()]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_miner_reaches_a_member_while_more_strangers_dial_it_than_it_has_spare_slots() {
+    let fixed = |seed, bootnodes: &[String]| Config { discover: false, ..config(seed, bootnodes) };
+    let member = Node::start(Config { max_peers: 4, ..fixed(1, &[]) }).await;
+    assign(&member, &[hotkey(1)], &[hotkey(2)]);
+    let mut strangers = Vec::new();
+    for seed in 10..54 {
+        strangers.push(Node::start(fixed(seed, &[member.address()])).await);
+    }
+    let mut miner = Node::start(fixed(2, &[member.address()])).await;
+    assign(&miner, &[hotkey(1)], &[hotkey(2)]);
+    member.wait_for_peers("the miner", |peers| is_connected(peers, &hotkey(2))).await;
+    member.handle.publish(Topic::Tasks, b"tasks".to_vec()).unwrap();
+    assert_eq!(miner.validate_next(Verdict::Accept).await.1, b"tasks");
+}
