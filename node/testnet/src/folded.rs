@@ -67,7 +67,11 @@ fn group_row(
 /// Returns the rows of the final report, added up in the same way if there are many.
 pub(crate) fn report_rows(rows: Vec<&RowReport>, measured: bool) -> Vec<Vec<String>> {
     let is_folded = rows.len() >= FOLDED_FROM;
-    let kind = |row: &RowReport| (row.model.clone(), row.behaviour.clone(), row.dividends > 0);
+    let kind = |row: &RowReport| {
+        let has =
+            [row.dividends > 0, row.incentive > 0, row.score.is_some(), row.accuracy.is_some()];
+        (row.model.clone(), row.behaviour.clone(), has)
+    };
     let mut groups: Vec<(RowReport, u32)> = Vec::new();
     for row in rows {
         match groups.iter_mut().find(|(sum, _)| is_folded && kind(sum) == kind(row)) {
@@ -76,6 +80,7 @@ pub(crate) fn report_rows(rows: Vec<&RowReport>, measured: bool) -> Vec<Vec<Stri
                 sum.dividends = sum.dividends.saturating_add(row.dividends);
                 sum.paid_rao.0 = sum.paid_rao.0.saturating_add(row.paid_rao.0);
                 sum.score = sum.score.into_iter().chain(row.score).reduce(|a, b| a + b);
+                sum.accuracy = sum.accuracy.into_iter().chain(row.accuracy).reduce(|a, b| a + b);
                 *count += 1;
             }
             None => groups.push((row.clone(), 1)),
@@ -83,6 +88,7 @@ pub(crate) fn report_rows(rows: Vec<&RowReport>, measured: bool) -> Vec<Vec<Stri
     }
     let cells = |(mut sum, count): (RowReport, u32)| {
         sum.score = sum.score.map(|score| score / f64::from(count));
+        sum.accuracy = sum.accuracy.map(|accuracy| accuracy / f64::from(count));
         if count > 1 {
             sum.name = Some(format!("{} +{} alike", sum.name.unwrap_or_default(), count - 1));
         }
@@ -108,6 +114,8 @@ mod tests {
             super::report_rows(vec![&row; 40], false),
             [["4", "m +39 alike", "knn", "0.500", "61.0 %", "", "40.000"]]
         );
+        let unpaid = super::RowReport { incentive: 0, ..row.clone() };
+        assert_eq!(super::report_rows([vec![&row; 40], vec![&unpaid]].concat(), false).len(), 2);
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! It fetches the epoch from those members directly. Syncing asks one peer at a time, so any peer
 //! could delay it past the next round by claiming an epoch that it never sends.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use ganglion_types::internal::distance;
@@ -33,6 +34,8 @@ pub(super) struct Awaiting {
     asked: BTreeSet<Hotkey>,
     /// Whether a fetch that was under way has had its extra time.
     has_waited: bool,
+    /// When more members may be asked.
+    next_turn_at: u64,
 }
 
 impl Close {
@@ -94,7 +97,11 @@ impl Close {
         if ahead.is_empty() {
             return;
         }
-        ctx.set_timer(Timer::Resend, ctx.now().mono.saturating_add(margin(ctx)));
+        if ctx.now().mono < awaiting.next_turn_at {
+            return ctx.set_timer(Timer::Resend, awaiting.next_turn_at);
+        }
+        awaiting.next_turn_at = ctx.now().mono.saturating_add(margin(ctx));
+        ctx.set_timer(Timer::Resend, awaiting.next_turn_at);
         let busy: BTreeSet<Hotkey> = ctx.busy_peers().copied().collect();
         // A large epoch takes longer, and should not be downloaded twice.
         if ahead.iter().any(|member| busy.contains(member)) && !awaiting.has_waited {
@@ -105,9 +112,18 @@ impl Close {
         let is_free = |member: &Hotkey| !busy.contains(member) && !awaiting.asked.contains(member);
         let mut free: Vec<Hotkey> = ahead.into_iter().filter(is_free).collect();
         free.sort_by_key(|member| distance(&own, member));
-        // The number triples, so that many small members cannot use up the next window.
-        free.truncate(awaiting.asked.len().saturating_mul(2).max(1));
-        for member in free {
+        if !awaiting.asked.is_empty() {
+            free.sort_by_key(|member| Reverse(ctx.committee().stake_of(member)));
+        }
+        // The number triples, so that silent members cannot use up the next window. Copies of an
+        // epoch with sheets would fill a slow link instead.
+        let more = if ctx.is_marking() { 1 } else { awaiting.asked.len().saturating_mul(2).max(1) };
+        let mut sending: Vec<Hotkey> = awaiting.asked.intersection(&busy).copied().collect();
+        for member in free.into_iter().take(more) {
+            if ctx.committee().exceeds_third(ctx.committee().stake_of_all(&sending)) {
+                break;
+            }
+            sending.push(member);
             awaiting.asked.insert(member);
             let request = proto::EpochsRequest { from: ctx.closing().get(), max: 1 };
             let asked = RequestKind::Epochs(ctx.closing());

@@ -90,6 +90,18 @@ impl Context {
             && self.reaches_quorum()
     }
 
+    /// Whether this miner has no use for others' answers.
+    pub(crate) fn skips_answers(&self) -> bool {
+        self.is_late_carrier() || self.is_follower()
+    }
+
+    /// Whether this miner is a carrier, and the answers have been scored.
+    pub(crate) fn is_late_carrier(&self) -> bool {
+        let is_carrier = self.routes.as_ref().is_some_and(|routes| routes.is_carrier);
+        let is_scored = self.now().mono > self.window_time(self.schedule().weights);
+        is_carrier && is_scored
+    }
+
     /// Whether the epoch is later than one silent proposer can make it, and a quarter of its length.
     fn is_overdue(&self) -> bool {
         let schedule = self.schedule();

@@ -69,6 +69,11 @@ pub struct Differences {
     serve_rates: PeerRates,
 }
 
+/// Removes the tasks and answers from a comparison.
+pub(crate) fn without_round(sections: &mut Vec<proto::Held>) {
+    sections.retain(|held| held.section != Section::Round.number());
+}
+
 impl Differences {
     /// Records that an object arrived by gossip and was accepted.
     pub(crate) fn record_gossip(&mut self, id: Id, now: u64) {
@@ -377,8 +382,13 @@ impl Differences {
         from: Hotkey,
         Comparison { after, is_whole }: Comparison,
         peer_epoch: u64,
-        sections: Vec<proto::Held>,
+        mut sections: Vec<proto::Held>,
     ) {
+        // A miner that stops being lean late in the epoch needs the votes. Verifying the answers
+        // that it skipped would only delay its next round.
+        if is_whole && ctx.skips_answers() {
+            without_round(&mut sections);
+        }
         let is_same_epoch = peer_epoch == ctx.head().0.get();
         *self.agreed.get_or_insert(true) &= is_same_epoch && sections.is_empty();
         if !is_same_epoch {
@@ -401,10 +411,6 @@ impl Differences {
         // Between a lean miner and another node, only what the miner keeps is offered.
         let is_narrow = ctx.is_lean() || ctx.is_lean_peer(&from);
         let local = &local.kept_by(is_narrow.then(|| ctx.me().unwrap_or_default()));
-        // In an overdue epoch a miner needs the votes, but still not the answers that it skipped.
-        if is_whole && ctx.is_follower() {
-            reported.remove(&Section::Round);
-        }
         let mut wanted = Vec::new();
         let mut batch = ObjectBatch::default();
         // Agreement messages go first, because they are needed to close the epoch.

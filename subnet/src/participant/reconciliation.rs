@@ -9,6 +9,7 @@ use crate::effect::{Effect, Report};
 use crate::exchange::arrival::decode_item;
 use crate::exchange::intake::{self, Rejection};
 use crate::exchange::objects::{Id, LocalObjects, ObjectBatch, is_kept_when_lean};
+use crate::exchange::reconciliation::without_round;
 use crate::input::Channel;
 
 /// Whether received data was requested. New objects that arrive unrequested are gossiped onwards.
@@ -30,7 +31,7 @@ impl Participant {
         if let Some(mine) = &request.mine {
             self.sync.on_status(&mut self.ctx, &self.divergence, from, mine);
         }
-        let sections = if same {
+        let mut sections = if same {
             self.reconciliation.differing_sections(
                 &LocalObjects::new(&self.pool, &self.round, &self.close).kept_by(lean_miner),
                 request,
@@ -38,6 +39,10 @@ impl Participant {
         } else {
             Vec::new()
         };
+        // Peers would otherwise keep offering the answers that a late carrier drops.
+        if self.ctx.is_late_carrier() {
+            without_round(&mut sections);
+        }
         let status = Some(self.status());
         proto::response::Response::Differences(proto::Differences { status, sections })
     }
@@ -102,7 +107,9 @@ impl Participant {
             let (id, kind) = (*item.id().as_bytes(), item.kind());
             // An author that offers its own item may have no other way to the committee.
             let is_from_author = item.body().signer() == from.as_bytes();
-            if self.ctx.is_lean() && !is_kept_when_lean(kind) && !is_from_author {
+            let is_skipped =
+                self.ctx.is_lean() || (!kind.is_cut_kind() && self.ctx.skips_answers());
+            if is_skipped && !is_kept_when_lean(kind) && !is_from_author {
                 continue;
             }
             let result = self.take_reconciled_item(from, item, delivery);

@@ -27,7 +27,8 @@ impl Miner {
         if !miner || !env.ctx.state().hyperparameters().extensions.has_live_rounds() {
             return;
         }
-        if env.ctx.now().mono >= due {
+        let is_given_up = env.round.down.contains(&batch.signer) && env.round.committed().is_some();
+        if env.ctx.now().mono >= due || is_given_up {
             return env.ctx.report_round(RoundEvent::TasksLate { validator: batch.signer });
         }
         let Some(uid) = env.ctx.state().uid_of(&batch.signer) else { return };

@@ -223,3 +223,16 @@ fn a_miner_waits_less_for_a_stopped_member_than_for_one_that_sends_no_tasks() {
         assert!((cluster.now - opened).abs_diff(tenths * EPOCH_MS / 10) < HALF_MARGIN);
     }
 }
+
+#[test]
+fn a_miner_that_becomes_a_carrier_after_scoring_fetches_weights_but_no_answers() {
+    let mut cluster = cluster(&[]);
+    assert!(cluster.run_to_epoch(&ALL, 1, 3 * EPOCH_MS));
+    cluster.run_until(EPOCH_MS * 65 / 100, |_| false);
+    let count = |cluster: &Cluster| cluster.host(4).items_seen;
+    let before = count(&cluster);
+    cluster.make_carrier(4);
+    cluster.run_until(EPOCH_MS / 4, |_| false);
+    assert!(!cluster.is_lean(4) && count(&cluster) > before);
+    assert_eq!(cluster.host(4).answers_seen, 0);
+}

@@ -70,6 +70,8 @@ pub(crate) struct TestHost {
     /// The numbers of agreement messages that the node signed and accepted, by message type.
     pub(crate) signed_steps: BTreeMap<&'static str, usize>,
     pub(crate) received_steps: BTreeMap<&'static str, usize>,
+    /// The number of other miners' batches of answers that were accepted.
+    pub(crate) answers_seen: usize,
     pub(crate) phase: Option<ganglion_subnet::Phase>,
     /// The number of expired agreement timeouts, by kind.
     pub(crate) timeouts: BTreeMap<TimerKind, usize>,
@@ -246,7 +248,9 @@ impl Host for TestHost {
             }
             Report::Work(event) => self.round_events.push(event),
             Report::Frozen(_) => self.frozen = true,
-            Report::Item { rejected, .. } => {
+            Report::Item { kind, rejected } => {
+                let is_answer = kind == Some(ganglion_types::Kind::OutputBatch);
+                self.answers_seen += usize::from(is_answer && rejected.is_none());
                 self.items_seen += 1;
                 self.last_item = Some(rejected.map_or(Ok(()), Err));
                 if let Some(rejection) = rejected {

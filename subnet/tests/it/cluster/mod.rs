@@ -132,6 +132,8 @@ pub(crate) struct Cluster {
     pub(crate) serving: Option<BTreeSet<usize>>,
     /// Each node's incarnation and whether it was lean and lacked votes, at the last announcement.
     announced: Vec<(u64, bool, bool)>,
+    /// The miner that a neighbour needs as a carrier.
+    carrier: Option<usize>,
     /// Whether all pushes of decided epochs are dropped.
     pub(crate) drops_decisions: bool,
     pub(crate) workers: Workers,
@@ -261,6 +263,7 @@ impl Cluster {
             drops_proposals: false,
             serving: None,
             announced: Vec::new(),
+            carrier: None,
             drops_decisions: false,
             workers: Workers::default(),
             forged_epochs: None,

@@ -15,6 +15,12 @@ impl Cluster {
         self.is_running(at) && lacks_votes(self.participant(at))
     }
 
+    pub(crate) fn make_carrier(&mut self, at: usize) {
+        self.carrier = Some(at);
+        self.announced.clear();
+        self.announce_routes();
+    }
+
     /// Tells every process what its peers take, if that has changed.
     pub(super) fn announce_routes(&mut self) {
         let Some(serving) = &self.serving else { return };
@@ -38,7 +44,8 @@ impl Cluster {
         };
         self.announced = now;
         for at in serving.clone() {
-            let input = Input::Extension(InputExtension::Routes(routes.clone()));
+            let routes = Routes { is_carrier: self.carrier == Some(at), ..routes.clone() };
+            let input = Input::Extension(InputExtension::Routes(routes));
             self.push(5, Event::Input(at, self.nodes[at].incarnation, input));
         }
     }
