@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Checks a proof file of Ganglion ("ganglion/proof/1") from a checkpoint on.
+"""Checks a proof file of Ganglion from a checkpoint: forward ("ganglion/proof/1") or backward ("ganglion/proof/2").
 
 A second verifier, written from docs/spec/proofs.md alone. It shares no code with the node.
 
@@ -13,11 +13,15 @@ Exit code 0: proven. 1: refused, with the reason's code. 2: wrong usage.
 import argparse
 import json
 import sys
+from typing import Any
 
 from cryptography.exceptions import InvalidSignature
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
 
 SCHEMA = "ganglion/proof/1"
+BACKWARD_SCHEMA = "ganglion/proof/2"
+BACKWARD_LEAVES = ("header", "era", "epoch", "claim")
+NOT_CHECKED = ["the checkpoint", "data availability", "execution", "anchors"]
 FILE_BYTES_MAX = 64 << 20
 LINKS_MAX = 65536
 PART_BYTES_MAX = 256 * 1024
@@ -445,8 +449,7 @@ def unhex(text, where, length=None):
     return bytes.fromhex(text)
 
 
-def read_file(data):
-    file = parse(data)
+def read_file(file):
     form = {"schema": str, "subnet": str, "checkpoint": dict, "links": list, "claim": dict, "header": dict}
     has_form(file, form, ("header",))
     if "header" in file:
@@ -482,6 +485,28 @@ def read_file(data):
     if proof["header"]:
         proof["header"]["merkle"] = canonical(read_merkle, proof["header"]["merkle"], "header.merkle")
     return proof
+
+
+def read_backward_file(file: dict[str, Any]) -> dict[str, Any]:
+    """Decodes the JSON of a backward proof. Its "rows" and "paths" are keyed by leaf name."""
+    form = {"schema": str, "subnet": str, "checkpoint": dict, **dict.fromkeys(BACKWARD_LEAVES, dict)}
+    has_form(file, form, ("era", "epoch"))
+    start, names = file["checkpoint"], [name for name in BACKWARD_LEAVES if name in file]
+    has_form(start, {"epoch": int, "cut_id": str, "cut": str})
+    for name in names:
+        has_form(file[name], {"row": str, "merkle": str})
+
+    subnet, cut_id = unhex(file["subnet"], "subnet", 32), unhex(start["cut_id"], "checkpoint.cut_id", 32)
+    cut = unhex(start["cut"], "checkpoint.cut")
+    rows = {name: unhex(file[name]["row"], f"{name}.row") for name in names}
+    paths = {name: unhex(file[name]["merkle"], f"{name}.merkle") for name in names}
+    for name, row in rows.items():
+        need(len(row) <= ROW_BYTES_MAX, "encoding", f"{name}.row is larger than {ROW_BYTES_MAX} bytes")
+    return {
+        "subnet": subnet, "epoch": start["epoch"], "cut_id": cut_id, "rows": rows,
+        "checkpoint": canonical(read_cut, cut, "checkpoint.cut"),
+        "paths": {name: canonical(read_merkle, path, f"{name}.merkle") for name, path in paths.items()},
+    }
 
 
 # ---- what it proves ----------------------------------------------------------------------------
@@ -525,9 +550,13 @@ def check_certificate(certificate, subnet, cut, committee):
 
 
 def check_merkle(root, row, proof, is_header=False):
+    need((proof["index"] == 0) == is_header, "merkle", "leaf 0 is the header")
+    check_path(root, row, proof, "the result root")
+
+
+def check_path(root: bytes, row: bytes, proof: dict[str, Any], root_name: str) -> None:
     digest = blake3(b"\0" + row)
     at, width, siblings = proof["index"], proof["count"], list(proof["siblings"])
-    need((at == 0) == is_header, "merkle", "leaf 0 is the header")
     while width > 1:
         if at % 2 or at + 1 < width:
             need(siblings, "merkle", "a node is missing")
@@ -537,18 +566,94 @@ def check_merkle(root, row, proof, is_header=False):
         at, width = at // 2, (width + 1) // 2
     need(not siblings, "merkle", "there are too many nodes")
     top = blake3(b"\2" + proof["count"].to_bytes(8, "big") + digest)
-    need(top == root, "merkle", "the row does not stand under the result root")
+    need(top == root, "merkle", f"the row does not stand under {root_name}")
 
 
-def verify(data, epoch, cut_id):
-    """What a file proves for whoever believes that `cut_id` is the cut of `epoch`."""
-    proof = read_file(data)
+def check_start(proof: dict[str, Any], epoch: int, cut_id: bytes) -> None:
     said = (proof["epoch"], proof["cut_id"])
     need(said == (epoch, cut_id), "checkpoint", "it starts from another cut")
     before, subnet = proof["checkpoint"], proof["subnet"]
     right = before["id"] == cut_id and before["epoch"] == epoch
     need(right, "checkpoint_cut", "the cut has another id or epoch than the file says")
     need(before["subnet"] == subnet, "subnet", "the checkpoint is of another subnet")
+
+
+def row_fields(row: bytes, name: str, kinds: dict[int, type]) -> list[Any]:
+    """The values of the fields in `kinds`, each int or bytes. Other fields are ignored."""
+    try:
+        values, before = {}, 0
+        for number, _, value in fields(row):
+            expect(number > before and value and isinstance(value, kinds.get(number, object)))
+            values[number], before = value, number
+    except NotCanonical:
+        raise Refused("row", f"{name}.row cannot be parsed") from None
+    return [values.get(number, kind()) for number, kind in kinds.items()]
+
+
+def row_id(row: bytes, name: str, number: int, field: str) -> bytes:
+    """A root or a key that the row must contain."""
+    value: bytes = row_fields(row, name, {number: bytes})[0]
+    need(len(value) == 32, "row", f"{name}.row has no valid {field}")
+    return value
+
+
+def header_root(row: bytes, number: int, field: str) -> bytes:
+    return row_id(row_fields(row, "header", {7: bytes})[0], "header", number, field)
+
+
+def pay_claim(row: bytes) -> dict[str, Any]:
+    amounts = row_fields(row, "claim", {2: int, 3: int, 4: int, 5: int})
+    pay = dict(zip(("mining_rao", "validating_rao", "delegators_rao", "share"), map(str, amounts)))
+    return {"coldkey": row_id(row, "claim", 1, "coldkey").hex(), "pay": pay}
+
+
+def payout_claim(row: bytes) -> dict[str, Any]:
+    uid, hotkey = row_owner(row)
+    paid = next((value for number, _, value in fields(row) if number == 4), 0)
+    marking = row_marking(row)
+    return {
+        "uid": uid, "hotkey": hotkey.hex(),
+        **({"paid_rao": str(paid)} if isinstance(paid, int) else {}),
+        **({"marking": marking} if marking else {}),
+    }
+
+
+def verify_backward(proof: dict[str, Any], epoch: int, cut_id: bytes) -> dict[str, Any]:
+    """Follows the Merkle paths from the trusted cut to a payout, or to a coldkey's pay in an era."""
+    check_start(proof, epoch, cut_id)
+    rows, paths, result_root = proof["rows"], proof["paths"], proof["checkpoint"]["result_root"]
+    report = {"holds": True, "cut": cut_id.hex(), "cuts": 0, "certificates": 0, "not_checked": NOT_CHECKED}
+
+    check_merkle(result_root, rows["header"], paths["header"], is_header=True)
+    if "era" in rows:
+        check_path(header_root(rows["header"], 3, "eras_root"), rows["era"], paths["era"], "eras_root")
+        first, last = row_fields(rows["era"], "era", {1: int, 2: int})
+        if "epoch" not in rows:
+            check_path(row_id(rows["era"], "era", 7, "pay_root"), rows["claim"], paths["claim"], "pay_root")
+            return {**report, "era": {"first": first, "last": last}, **pay_claim(rows["claim"])}
+    if "epoch" in rows:
+        if "era" in rows:
+            epochs_root = row_id(rows["era"], "era", 6, "epochs_root")
+        else:
+            epochs_root = header_root(rows["header"], 4, "epochs_root")
+        check_path(epochs_root, rows["epoch"], paths["epoch"], "epochs_root")
+        epoch, _ = row_fields(rows["epoch"], "epoch", {1: int, 2: int})
+        result_root = row_id(rows["epoch"], "epoch", 4, "result_root")
+    elif payout := header_payout(rows["header"]):
+        # The header's burn and standings describe only the checkpoint's own epoch.
+        report["header"] = payout
+    check_merkle(result_root, rows["claim"], paths["claim"])
+    return {**report, "epoch": epoch, **payout_claim(rows["claim"])}
+
+
+def verify(data, epoch, cut_id):
+    """What a file proves for whoever believes that `cut_id` is the cut of `epoch`."""
+    file = parse(data)
+    if isinstance(file, dict) and file.get("schema") == BACKWARD_SCHEMA:
+        return verify_backward(read_backward_file(file), epoch, cut_id)
+    proof = read_file(file)
+    check_start(proof, epoch, cut_id)
+    before, subnet = proof["checkpoint"], proof["subnet"]
 
     committee, root, certificates = None, None, 0
     for at, link in enumerate(proof["links"]):
@@ -583,10 +688,21 @@ def verify(data, epoch, cut_id):
     return {
         "holds": True, "epoch": before["epoch"], "uid": uid, "hotkey": hotkey.hex(),
         "cut": before["id"].hex(), "cuts": len(proof["links"]), "certificates": certificates,
-        "not_checked": ["the checkpoint", "data availability", "execution", "anchors"],
+        "not_checked": NOT_CHECKED,
         **({"marking": marking} if marking else {}),
         **({"header": header_payout(header["row"])} if header else {}),
     }
+
+
+def claim_text(outcome: dict[str, Any]) -> str:
+    if "pay" in outcome:
+        era, pay = outcome["era"], outcome["pay"]
+        return (f"coldkey {outcome['coldkey']}, epochs {era['first']} to {era['last']}, "
+                f"{pay['mining_rao']} rao for mining, {pay['validating_rao']} rao for validating, "
+                f"{pay['delegators_rao']} rao to delegators")
+    paid = f", {outcome['paid_rao']} rao paid" if "paid_rao" in outcome else ""
+    return (f"uid {outcome['uid']}, hotkey {outcome['hotkey']}, epoch {outcome['epoch']}{paid}"
+            f"{marking_text(outcome.get('marking'))}{payout_text(outcome.get('header', {}))}")
 
 
 def checkpoint(parser, arguments):
@@ -610,7 +726,7 @@ def checkpoint(parser, arguments):
 
 def main():
     parser = argparse.ArgumentParser(description="Check a proof file of Ganglion.")
-    parser.add_argument("file", nargs="+", help="one or more, all from this checkpoint on")
+    parser.add_argument("file", nargs="+", help="one or more, all for this checkpoint")
     believed = parser.add_mutually_exclusive_group(required=True)
     believed.add_argument("--checkpoint", metavar="EPOCH:CUTID", help="believe this cut")
     believed.add_argument("--genesis", metavar="MANIFEST", help="believe the genesis of this manifest")
@@ -627,9 +743,7 @@ def main():
         if arguments.json:
             print(json.dumps({"file": name, **outcome}))
         elif outcome["holds"]:
-            print(f"{name}: proven: uid {outcome['uid']}, hotkey {outcome['hotkey']}, "
-                  f"epoch {outcome['epoch']}{marking_text(outcome.get('marking'))}"
-                  f"{payout_text(outcome.get('header', {}))}; "
+            print(f"{name}: proven: {claim_text(outcome)}; "
                   f"NOT checked: {', '.join(outcome['not_checked'])}")
         else:
             print(f"{name}: refused ({outcome['code']}): {outcome['reason']}", file=sys.stderr)
