@@ -7,13 +7,15 @@ import { decodeCertificate, decodeCommittee, decodeCut, decodeMerklePath } from 
 import type { Certificate, Committee, Cut, MerklePath } from "./messages.ts";
 import type { Pacer } from "./pacer.ts";
 import { ensure, NotCanonical } from "./protobuf.ts";
-import { check, Refusal } from "./refusal.ts";
+import { check, LEAF_NAMES, Refusal, type LeafName } from "./refusal.ts";
 import { decodeText, plainSpaces } from "./text.ts";
 
 export const FILE_BYTES_MAX = 64 << 20;
 export const LINKS_MAX = 65_536;
+export const ROW_BYTES_MAX = 4096;
 const PART_BYTES_MAX = 256 << 10;
 const SCHEMA = "ganglion/proof/1";
+const BACKWARD_SCHEMA = "ganglion/proof/2";
 
 export interface Link {
   cut: Cut;
@@ -21,16 +23,35 @@ export interface Link {
   committee: Committee | null;
 }
 
-export interface Proof {
+interface ProofStart {
   subnet: Uint8Array;
   /** The checkpoint that the file names. Nothing vouches for it. */
   stated: Checkpoint;
   start: Cut;
+}
+
+export interface ForwardProof extends ProofStart {
   links: Link[];
   /** The row stays in hex until its length has been checked. */
   claim: { epoch: bigint; hotkey: Uint8Array; row: string; merkle: MerklePath };
   /** The header of the same result, which nodes add under `[payout]`. */
   header: { row: string; merkle: MerklePath } | null;
+}
+
+export interface Leaf {
+  row: Uint8Array;
+  merkle: MerklePath;
+}
+
+export interface BackwardProof extends ProofStart {
+  leaves: { header: Leaf; era?: Leaf; epoch?: Leaf; claim: Leaf };
+}
+
+export type Proof = ForwardProof | BackwardProof;
+
+interface LeafText {
+  row: string;
+  merkle: string;
 }
 
 interface LinkText {
@@ -39,13 +60,16 @@ interface LinkText {
   committee?: string;
 }
 
+/** The keys of both schemas, because `schema` may come last in the file. */
 interface ProofText {
   schema: string;
   subnet: string;
   checkpoint: { epoch: bigint; cut_id: string; cut: string };
-  links: LinkText[];
-  claim: { epoch: bigint; hotkey: string; row: string; merkle: string };
-  header?: { row: string; merkle: string };
+  links?: LinkText[];
+  claim: LeafText & { epoch?: bigint; hotkey?: string };
+  header?: LeafText;
+  era?: LeafText;
+  epoch?: LeafText;
 }
 
 type Form<T> = { [Key in keyof T]-?: () => T[Key] | Promise<T[Key]> };
@@ -66,6 +90,7 @@ async function readJson(text: string, pacer: Pacer): Promise<ProofText> {
   const json = new JsonReader(text);
   const string = () => json.string();
   const epoch = () => json.u64();
+  const leaf = () => readObject<LeafText>(json, { row: string, merkle: string });
   async function links(): Promise<LinkText[]> {
     const form = { cut: string, certificate: string, committee: string };
     const all: LinkText[] = [];
@@ -84,13 +109,29 @@ async function readJson(text: string, pacer: Pacer): Promise<ProofText> {
       subnet: string,
       checkpoint: () => readObject(json, { epoch, cut_id: string, cut: string }),
       links,
-      claim: () => readObject(json, { epoch, hotkey: string, row: string, merkle: string }),
-      header: () => readObject(json, { row: string, merkle: string }),
+      claim: () =>
+        readObject<ProofText["claim"]>(json, { epoch, hotkey: string, row: string, merkle: string }, [
+          "epoch",
+          "hotkey",
+        ]),
+      header: leaf,
+      era: leaf,
+      epoch: leaf,
     },
-    ["header"],
+    ["links", "header", "era", "epoch"],
   );
   json.end();
   return file;
+}
+
+function required<T>(key: string, value: T | undefined): T {
+  check(value !== undefined, "json", `the key "${key}" is missing`);
+  return value;
+}
+
+function checkAbsent(values: Record<string, unknown>): void {
+  for (const [key, value] of Object.entries(values))
+    check(value === undefined, "json", `unknown key "${key}"`);
 }
 
 function checkHex(field: string, text = "", bytes = text.length >> 1): void {
@@ -98,10 +139,8 @@ function checkHex(field: string, text = "", bytes = text.length >> 1): void {
   check(isValid, "hex", `invalid ${field}: expected lowercase hex of the correct length`);
 }
 
-async function checkAllHex(
-  { subnet, checkpoint, links, claim, header }: ProofText,
-  pacer: Pacer,
-): Promise<void> {
+async function checkAllHex(file: ProofText, pacer: Pacer): Promise<void> {
+  const { subnet, checkpoint, links = [], claim } = file;
   checkHex("subnet", subnet, 32);
   checkHex("checkpoint.cut_id", checkpoint.cut_id, 32);
   checkHex("checkpoint.cut", checkpoint.cut);
@@ -110,11 +149,11 @@ async function checkAllHex(
       checkHex(`links[${at}].${part}`, link[part]);
     await pacer.tick("reading", 1);
   }
-  checkHex("claim.hotkey", claim.hotkey, 32);
-  checkHex("claim.row", claim.row);
-  checkHex("claim.merkle", claim.merkle);
-  checkHex("header.row", header?.row);
-  checkHex("header.merkle", header?.merkle);
+  if (claim.hotkey !== undefined) checkHex("claim.hotkey", claim.hotkey, 32);
+  for (const name of LEAF_NAMES) {
+    checkHex(`${name}.row`, file[name]?.row);
+    checkHex(`${name}.merkle`, file[name]?.merkle);
+  }
 }
 
 function decodePart<T>(field: string, hex: string, decode: (bytes: Uint8Array) => T): T {
@@ -139,24 +178,57 @@ function decodeLink(link: LinkText, at: number): Link {
   };
 }
 
-async function decodeParts(file: ProofText, pacer: Pacer): Promise<Proof> {
-  const { checkpoint, claim, header } = file;
-  const start = decodePart("checkpoint.cut", checkpoint.cut, decodeCut);
+function decodeStart({ subnet, checkpoint }: ProofText): ProofStart {
+  return {
+    subnet: fromHex(subnet),
+    stated: { epoch: checkpoint.epoch, cut: checkpoint.cut_id },
+    start: decodePart("checkpoint.cut", checkpoint.cut, decodeCut),
+  };
+}
+
+async function decodeForward(file: ProofText, pacer: Pacer): Promise<ForwardProof> {
+  const { schema, claim, header } = file;
+  const texts = required("links", file.links);
+  const [epoch, hotkey] = [required("claim.epoch", claim.epoch), required("claim.hotkey", claim.hotkey)];
+  checkAbsent({ era: file.era, epoch: file.epoch });
+  check(schema === SCHEMA, "schema", `unsupported proof schema ${quote(schema)}: expected "${SCHEMA}"`);
+  check(texts.length <= LINKS_MAX, "bounds", "the file has more than 65,536 epochs");
+  await checkAllHex(file, pacer);
+  const start = decodeStart(file);
   const links: Link[] = [];
-  for (const [at, link] of file.links.entries()) {
+  for (const [at, link] of texts.entries()) {
     links.push(decodeLink(link, at));
-    await pacer.tick("decoding", at / file.links.length);
+    await pacer.tick("decoding", at / texts.length);
   }
   const merkle = decodePart("claim.merkle", claim.merkle, decodeMerklePath);
   return {
-    subnet: fromHex(file.subnet),
-    stated: { epoch: checkpoint.epoch, cut: checkpoint.cut_id },
-    start,
+    ...start,
     links,
-    claim: { ...claim, hotkey: fromHex(claim.hotkey), merkle },
+    claim: { epoch, hotkey: fromHex(hotkey), row: claim.row, merkle },
     header: header
       ? { ...header, merkle: decodePart("header.merkle", header.merkle, decodeMerklePath) }
       : null,
+  };
+}
+
+function decodeLeaf(name: LeafName, { row, merkle }: LeafText): Leaf {
+  check(row.length <= 2 * ROW_BYTES_MAX, "encoding", `${name}.row is larger than 4,096 bytes`);
+  return { row: fromHex(row), merkle: decodePart(`${name}.merkle`, merkle, decodeMerklePath) };
+}
+
+async function decodeBackward(file: ProofText, pacer: Pacer): Promise<BackwardProof> {
+  const { links, era, epoch, claim } = file;
+  const header = required("header", file.header);
+  checkAbsent({ links, "claim.epoch": claim.epoch, "claim.hotkey": claim.hotkey });
+  await checkAllHex(file, pacer);
+  return {
+    ...decodeStart(file),
+    leaves: {
+      header: decodeLeaf("header", header),
+      era: era && decodeLeaf("era", era),
+      epoch: epoch && decodeLeaf("epoch", epoch),
+      claim: decodeLeaf("claim", claim),
+    },
   };
 }
 
@@ -166,12 +238,5 @@ export async function parseProof(bytes: Uint8Array, pacer: Pacer): Promise<Proof
   const text = decodeText(bytes);
   check(text !== null, "json", "the file is not UTF-8 text");
   const file = await readJson(plainSpaces(text), pacer);
-  check(
-    file.schema === SCHEMA,
-    "schema",
-    `unsupported proof schema ${quote(file.schema)}: expected "${SCHEMA}"`,
-  );
-  check(file.links.length <= LINKS_MAX, "bounds", "the file has more than 65,536 epochs");
-  await checkAllHex(file, pacer);
-  return decodeParts(file, pacer);
+  return file.schema === BACKWARD_SCHEMA ? decodeBackward(file, pacer) : decodeForward(file, pacer);
 }

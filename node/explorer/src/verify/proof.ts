@@ -2,39 +2,22 @@
 
 import type { PayoutOutcome } from "../api/types.ts";
 import { encodeAddress } from "./address.ts";
+import { verifyBackward } from "./backward.ts";
 import { equal, fromHex, toHex } from "./bytes.ts";
 import type { Checkpoint } from "./checkpoint.ts";
-import { followPath, type MerkleTrace } from "./merkle.ts";
+import { followPath } from "./merkle.ts";
 import { decodeRowFigures, decodeRowOwner } from "./messages.ts";
-import type { Certificate, Committee, Cut, RowFigures, RowOwner } from "./messages.ts";
+import type { Certificate, Committee, Cut } from "./messages.ts";
 import type { Pacer } from "./pacer.ts";
-import type { Link, Proof } from "./proof-file.ts";
+import { ROW_BYTES_MAX, type ForwardProof, type Link, type Proof } from "./proof-file.ts";
 import { uintField } from "./protobuf.ts";
+import type { Proven, Tally } from "./proven.ts";
 import { check, Refusal } from "./refusal.ts";
 import { decodePayoutOutcome } from "./result-header.ts";
 import { signedMessage, verifyStrict } from "./signature.ts";
 
 const VOTE_KIND = 21;
 const PRECOMMIT = 2n;
-const ROW_BYTES_MAX = 4096;
-
-/** A certificate that has passed. Stake is in rao. */
-export interface Tally {
-  epoch: bigint;
-  signers: number;
-  members: number;
-  signed: bigint;
-  total: bigint;
-}
-
-export interface Proven extends RowOwner {
-  cut: Cut;
-  figures: RowFigures | null;
-  /** The burned pay and the standings, if the proof has them. */
-  payout: PayoutOutcome | null;
-  path: MerkleTrace;
-  tallies: Tally[];
-}
 
 function checkStart({ stated, start, subnet }: Proof, checkpoint: Checkpoint): void {
   check(
@@ -114,7 +97,7 @@ async function checkCertificate(
   return tally;
 }
 
-async function checkLinks({ start, links }: Proof, pacer: Pacer): Promise<Tally[]> {
+async function checkLinks({ start, links }: ForwardProof, pacer: Pacer): Promise<Tally[]> {
   const tallies: Tally[] = [];
   let before = start;
   let committee: Committee | null = null;
@@ -135,7 +118,7 @@ async function checkLinks({ start, links }: Proof, pacer: Pacer): Promise<Tally[
   return tallies;
 }
 
-function checkClaim({ epoch, hotkey, row: hex, merkle }: Proof["claim"], cut: Cut) {
+function checkClaim({ epoch, hotkey, row: hex, merkle }: ForwardProof["claim"], cut: Cut) {
   check(
     epoch === cut.epoch,
     "claim",
@@ -157,10 +140,10 @@ function checkClaim({ epoch, hotkey, row: hex, merkle }: Proof["claim"], cut: Cu
     "merkle",
     `the row's Merkle path does not lead to the result root of epoch ${epoch}`,
   );
-  return { ...owner, figures: decodeRowFigures(row), path };
+  return { ...owner, epoch, time: cut.time, figures: decodeRowFigures(row), paths: { claim: path } };
 }
 
-function checkHeader({ header }: Proof, cut: Cut): PayoutOutcome | null {
+function checkHeader({ header }: ForwardProof, cut: Cut): PayoutOutcome | null {
   if (!header) return null;
   const row = fromHex(header.row);
   const path = header.merkle.index === 0n ? followPath(row, header.merkle) : null;
@@ -175,6 +158,7 @@ function checkHeader({ header }: Proof, cut: Cut): PayoutOutcome | null {
 /** Returns what the proof shows to somebody who trusts `checkpoint`, or throws a `Refusal`. */
 export async function verifyProof(proof: Proof, checkpoint: Checkpoint, pacer: Pacer): Promise<Proven> {
   checkStart(proof, checkpoint);
+  if ("leaves" in proof) return verifyBackward(proof);
   const tallies = await checkLinks(proof, pacer);
   const cut = proof.links.at(-1)?.cut ?? proof.start;
   return { ...checkClaim(proof.claim, cut), payout: checkHeader(proof, cut), cut, tallies };

@@ -38,6 +38,14 @@ function readFields(bytes: Uint8Array): Field[] {
   return fields;
 }
 
+function ensureRowFields(fields: Field[], before: bigint): void {
+  for (const { number, value } of fields) {
+    ensure(number > before, "the fields are not in ascending order");
+    ensure(typeof value === "bigint" ? value > 0n : value.length > 0, "a zero is written out");
+    before = number;
+  }
+}
+
 /** Reads the fields of one message. They must be requested in ascending order. */
 export class Message {
   private readonly fields: Field[];
@@ -85,12 +93,7 @@ export class Message {
 
   /** Accepts any remaining fields after field `last` that are ascending and not zero. */
   skipAfter(last: number): void {
-    let before = BigInt(last);
-    for (const { number, value } of this.fields.splice(this.next)) {
-      ensure(number > before, "the fields are not in ascending order");
-      ensure(typeof value === "bigint" ? value > 0n : value.length > 0, "a zero is written out");
-      before = number;
-    }
+    ensureRowFields(this.fields.splice(this.next), BigInt(last));
   }
 
   end(): void {
@@ -99,6 +102,34 @@ export class Message {
 
   private take(number: number): Field["value"] | undefined {
     return this.fields[this.next]?.number === BigInt(number) ? this.fields[this.next++]?.value : undefined;
+  }
+}
+
+/** Reads only the wanted fields of a row, in any order. All its fields must be ascending and not zero. */
+export class Row {
+  private readonly fields: Field[];
+
+  constructor(bytes: Uint8Array) {
+    this.fields = readFields(bytes);
+    ensureRowFields(this.fields, 0n);
+  }
+
+  uint(number: number): bigint {
+    const value = this.find(number) ?? 0n;
+    ensure(typeof value === "bigint", `field ${number} is not a number`);
+    return value;
+  }
+
+  /** A byte string that must be present; of exactly `length` bytes, if that is given. */
+  bytes(number: number, length?: number): Uint8Array {
+    const value = this.find(number);
+    ensure(value instanceof Uint8Array, `field ${number} is missing`);
+    ensure(length === undefined || value.length === length, `field ${number} has the wrong length`);
+    return value;
+  }
+
+  private find(number: number): Field["value"] | undefined {
+    return this.fields.find((field) => field.number === BigInt(number))?.value;
   }
 }
 

@@ -26,11 +26,17 @@ export type ProofCode =
 
 export type ReceiptCode = "malformed" | "subnet" | "miner" | "request" | "output" | "signature";
 
+/** The rows that a proof places in Merkle trees, in the order in which a backward proof is checked. */
+export const LEAF_NAMES = ["header", "era", "epoch", "claim"] as const;
+export type LeafName = (typeof LEAF_NAMES)[number];
+
 /** A failed check of a proof or a receipt. */
 export class Refusal extends Error {
   constructor(
     readonly code: ProofCode | ReceiptCode,
     message: string,
+    /** The leaf of a backward proof whose check failed. */
+    readonly leaf?: LeafName,
   ) {
     super(message);
   }

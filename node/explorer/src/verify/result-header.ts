@@ -18,15 +18,19 @@ function readStandings(standings: Message): Standings {
   };
 }
 
+function readExtensions(extensions: Message): PayoutOutcome | null {
+  const [burned, standings] = [extensions.uint(1), extensions.message(2, readStandings)];
+  // Under rules 3, the roots of the history follow, also without `[payout]`.
+  for (const number of [3, 4]) extensions.repeated(number, 1, 32);
+  return burned > 0n || standings ? { burned_pay_rao: String(burned), standings } : null;
+}
+
 /** Null for a header without these fields, or of an unknown layout, which can still be proven. */
 export function decodePayoutOutcome(bytes: Uint8Array): PayoutOutcome | null {
   return orNull(() =>
     decode(bytes, (header) => {
       for (let number = 1; number <= 6; number++) header.uint(number);
-      return header.message(7, (extensions) => ({
-        burned_pay_rao: String(extensions.uint(1)),
-        standings: extensions.message(2, readStandings),
-      }));
+      return header.message(7, readExtensions);
     }),
   );
 }

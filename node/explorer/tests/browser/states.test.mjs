@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { existsSync, readdirSync } from "node:fs";
-import { join } from "node:path";
 import { describe, test } from "node:test";
 
 import { audit } from "./support/audit.mjs";
@@ -16,22 +14,9 @@ import {
   untilCondition,
   visit,
 } from "./support/pages.mjs";
+import { importSnapshot } from "./support/snapshot.mjs";
 import { startBeforeGenesis } from "./support/subnets.mjs";
 import { VIEWS } from "./support/views.mjs";
-
-/** Gives `node` a snapshot in place of the subnet's history, and returns its epoch. */
-async function importSnapshot(net, node) {
-  const { spare } = net.nodes;
-  const stop = await spare.run({ snapshot_every: "2" });
-  const directory = join(spare.directory, "snapshots");
-  const hasSnapshot = () =>
-    existsSync(directory) && readdirSync(directory).some((name) => name.endsWith(".snapshot"));
-  await net.waitFor("a snapshot", hasSnapshot).finally(stop);
-  const file = join(net.directory, "state.snapshot");
-  const { epoch, checkpoint } = await net.cli("snapshot", "export", "--node", spare.name, "--out", file);
-  await net.cli("snapshot", "import", "--node", node.name, file, "--checkpoint", checkpoint);
-  return epoch;
-}
 
 describe("states", () => {
   test("before the first epoch, every view opens and says that nothing has happened", async (t) => {

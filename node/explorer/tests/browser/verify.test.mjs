@@ -88,6 +88,7 @@ describe("verifying proofs", () => {
   test("each good and tampered file gets the verdict of `ganglion verify`", { skip }, async (t) => {
     await assertVerdicts(t, PROOFS, 75);
     await assertVerdicts(t, join(PROOFS, "leader"), 10);
+    await assertVerdicts(t, join(PROOFS, "backward"), 10);
   });
 
   async function assertVerdicts(t, directory, least) {

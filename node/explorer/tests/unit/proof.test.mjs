@@ -65,6 +65,16 @@ test("a proof's header gives the burned pay and the standings", async () => {
   assert.equal((await verify(short.text)).payout, null);
 });
 
+test("the roots of the history in a header do not change what it shows", async () => {
+  for (const [burned, payout] of [
+    [5, { burned_pay_rao: "5", standings: null }],
+    [0, null],
+  ]) {
+    const { text, checkpoint } = withHeader(message({ 1: burned, 3: Buffer.alloc(32), 4: Buffer.alloc(32) }));
+    assert.deepEqual((await verify(text, checkpoint)).payout, payout);
+  }
+});
+
 test("a header of an unknown layout is not shown, and one that is not leaf 0 is refused", async () => {
   const { text, checkpoint } = withHeader(message({ 1: 5, 3: 1 }));
   assert.equal((await verify(text, checkpoint)).payout, null);

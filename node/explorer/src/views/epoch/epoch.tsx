@@ -1,4 +1,5 @@
 // One epoch: `#/epoch/12`, or `#/epoch/latest`, which follows the subnet.
+import { useHasEras } from "../../api/eras.ts";
 import { useLoad, useNode, useStatus } from "../../api/hooks.ts";
 import { live } from "../../api/live.ts";
 import type { EpochDetail, Signers } from "../../api/types.ts";
@@ -82,11 +83,15 @@ function Complete({ detail, payouts, signers }: Extract<EpochRecord, { kind: "co
   );
 }
 
+function ProofLink({ epoch }: { epoch: number }) {
+  return useHasEras() && <a href={href("/verify", { epoch })}>Prove a payout of this epoch</a>;
+}
+
 function Stored({ record }: { record: EpochRecord }) {
   const oldest = (
     <>
       Its results begin with <EpochLink epoch={useNode().first_epoch} />; an archive node has the earlier
-      ones.
+      ones. <ProofLink epoch={record.epoch} />
     </>
   );
   if (record.kind === "complete") return <Complete {...record} />;

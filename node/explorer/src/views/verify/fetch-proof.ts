@@ -1,5 +1,6 @@
 // What the Verify view asks of this node. None of it is trusted.
 import { ApiError, get, request } from "../../api/client.ts";
+import { hasEras } from "../../api/eras.ts";
 import type { EpochCut, EpochDetail, NodeInfo, Subnet } from "../../api/types.ts";
 import { parseIndex } from "../../app/router.ts";
 import { formatCount } from "../../ui/format.ts";
@@ -23,26 +24,30 @@ export interface NodeState {
 export interface PayoutQuery {
   epoch: string;
   owner: string;
+  /** Whether `owner` is a coldkey, whose pay in the era that contains the epoch is wanted. */
+  isEra: boolean;
 }
 
 export interface Payout {
   epoch: number;
-  hotkey: string;
+  /** A coldkey for an era, and otherwise a hotkey. */
+  key: string;
+  isEra: boolean;
 }
 
 const invalid = (message: string) => new ApiError(-1, "invalid", message);
 
-function epochOf(text: string, { node, latest }: NodeState): number {
+const notStored = (epoch: number, { node }: NodeState) =>
+  invalid(
+    `Epoch ${epoch} is not stored on this node, whose results begin at epoch ${node.first_epoch}. Ask an archive node.`,
+  );
+
+function epochOf(text: string, { latest }: NodeState): number {
   const epoch = text === "" ? latest : parseIndex(text);
   if (epoch === null) throw invalid("The epoch must be a whole number.");
   if (latest === 0) throw invalid("No epoch has been certified yet. Try again after the first one.");
   if (epoch === 0) throw invalid("Epoch 0 is genesis, which pays nothing. Choose a later epoch.");
   if (epoch > latest) throw invalid(`This node has not certified epoch ${epoch} yet.`);
-  if (epoch < node.first_epoch) {
-    throw invalid(
-      `Epoch ${epoch} is not stored on this node, whose results begin at epoch ${node.first_epoch}. Ask an archive node.`,
-    );
-  }
   return epoch;
 }
 
@@ -54,17 +59,23 @@ export async function resolvePayout(
 ): Promise<Payout> {
   const epoch = epochOf(query.epoch, state);
   const key = decodeAddress(query.owner.replace(/^(?=[0-9a-f]{64}$)/i, "0x"));
-  if (key) return { epoch, hotkey: encodeAddress(key) };
+  const { isEra } = query;
+  if (key) return { epoch, key: encodeAddress(key), isEra };
+  if (isEra) throw invalid("That is not a coldkey. Check the address for typing errors.");
   const uid = parseIndex(query.owner);
   if (uid === null) throw invalid("That is neither a uid nor a hotkey. Check the address for typing errors.");
+  if (epoch < state.node.first_epoch) {
+    if (!(await hasEras(signal))) throw notStored(epoch, state);
+    throw invalid(`This node does not store the uids of epoch ${epoch}. Give the hotkey instead.`);
+  }
   const { rows } = await get<EpochDetail>(`v1/epochs/${epoch}`, signal);
   const row = rows.find((one) => one.uid === uid);
   if (!row) throw invalid(`Nobody held uid ${uid} in epoch ${epoch}.`);
-  return { epoch, hotkey: row.hotkey };
+  return { epoch, key: row.hotkey, isEra };
 }
 
 /** The epoch from which to ask for a proof: the checkpoint's, or else one that keeps the proof short. */
-export function startEpoch(epoch: number, checkpoint: Checkpoint | null, { node }: NodeState): number {
+function startEpoch(epoch: number, checkpoint: Checkpoint | null, { node }: NodeState): number {
   const oldest = node.first_epoch > 1 ? node.first_epoch : 0;
   if (!checkpoint) return Math.max(oldest, epoch <= GENESIS_SPAN ? 0 : epoch - RECENT_SPAN);
   const from = Number(checkpoint.epoch);
@@ -80,13 +91,32 @@ export function startEpoch(epoch: number, checkpoint: Checkpoint | null, { node 
   return from;
 }
 
-/** The node builds one proof at a time, and answers 503 meanwhile. */
-export async function fetchProof(
-  { epoch, hotkey }: Payout,
-  from: number,
+/** The route's query: a forward proof where one can reach the payout, and otherwise a backward one. */
+export async function proofQuery(
+  { epoch, isEra }: Payout,
+  checkpoint: Checkpoint | null,
+  state: NodeState,
   signal: AbortSignal,
-): Promise<Blob> {
-  const path = `v1/epochs/${epoch}/proof/${encodeURIComponent(hotkey)}?from=${from}`;
+): Promise<string> {
+  const isPruned = epoch < state.node.first_epoch;
+  const needsBackward = isEra || isPruned || (checkpoint !== null && checkpoint.epoch > epoch);
+  if (needsBackward && (await hasEras(signal))) {
+    // `at=latest` could give a cut newer than `state`, which `nodeCheckpoint` would not confirm.
+    const at = checkpoint?.epoch ?? state.latest;
+    if (at < epoch) {
+      const wanted = isEra ? "after the end of the era" : `of epoch ${epoch} or later`;
+      throw invalid(`This proof leads backwards: give a checkpoint ${wanted}.`);
+    }
+    return `at=${at}${isEra ? "&era=true" : ""}`;
+  }
+  if (isEra) throw invalid("This subnet has no eras: they need version 3 of the rules.");
+  if (isPruned) throw notStored(epoch, state);
+  return `from=${startEpoch(epoch, checkpoint, state)}`;
+}
+
+/** The node builds one proof at a time, and answers 503 meanwhile. */
+export async function fetchProof({ epoch, key }: Payout, query: string, signal: AbortSignal): Promise<Blob> {
+  const path = `v1/epochs/${epoch}/proof/${encodeURIComponent(key)}?${query}`;
   for (let attempt = 0; ; attempt++) {
     try {
       return await (await request(path, { signal })).blob();

@@ -8,9 +8,10 @@ import { toHex } from "../../verify/bytes.ts";
 import { formatCheckpoint, type Checkpoint } from "../../verify/checkpoint.ts";
 import { Pacer, type Progress } from "../../verify/pacer.ts";
 import { FILE_BYTES_MAX, parseProof, type Proof } from "../../verify/proof-file.ts";
-import { verifyProof, type Proven } from "../../verify/proof.ts";
+import { verifyProof } from "../../verify/proof.ts";
+import type { Proven } from "../../verify/proven.ts";
 import { check, Refusal } from "../../verify/refusal.ts";
-import { fetchProof, nodeCheckpoint, resolvePayout, startEpoch } from "./fetch-proof.ts";
+import { fetchProof, nodeCheckpoint, proofQuery, resolvePayout } from "./fetch-proof.ts";
 import type { NodeState, Payout, PayoutQuery } from "./fetch-proof.ts";
 
 export type Source = File | PayoutQuery;
@@ -47,25 +48,25 @@ async function basisOf(proof: Proof, { checkpoint, state, signal }: Context): Pr
 }
 
 /** A node could answer with a valid proof of some other payout. */
-function checkAsked({ claim, subnet }: Proof, { epoch, hotkey }: Payout, state: NodeState): void {
+function checkAsked(proven: Proven, { epoch, key, isEra }: Payout, state: NodeState): void {
   const sent = "the node sent a proof for";
-  check(toHex(subnet) === state.subnet.subnet, "subnet", `${sent} another subnet`);
-  check(claim.epoch === BigInt(epoch), "claim", `${sent} epoch ${claim.epoch} instead of epoch ${epoch}`);
-  const found = encodeAddress(claim.hotkey);
-  check(found === hotkey, "hotkey", `${sent} ${found} instead of ${hotkey}`);
+  const hasEra = "era" in proven;
+  check(toHex(proven.cut.subnet) === state.subnet.subnet, "subnet", `${sent} another subnet`);
+  check(hasEra === isEra, "claim", `${sent} ${hasEra ? "a whole era" : "a single payout"}`);
+  const { first, last } = hasEra ? proven.era : { first: proven.epoch, last: proven.epoch };
+  const span = hasEra ? `epochs ${first} to ${last}` : `epoch ${first}`;
+  check(first <= epoch && epoch <= last, "claim", `${sent} ${span} instead of epoch ${epoch}`);
+  const found = encodeAddress(hasEra ? proven.coldkey : proven.hotkey);
+  check(found === key, hasEra ? "claim" : "hotkey", `${sent} ${found} instead of ${key}`);
 }
 
-async function verifyFile(
-  file: File,
-  context: Context,
-  also?: (proof: Proof, proven: Proven) => void,
-): Promise<Outcome> {
+async function verifyFile(file: File, context: Context, also?: (proven: Proven) => void): Promise<Outcome> {
   let basis: Basis | undefined;
   try {
     const bytes = new Uint8Array(await file.slice(0, FILE_BYTES_MAX + 1).arrayBuffer());
     basis = await basisOf(await parseProof(bytes, context.pacer), context);
     const proven = await verifyProof(basis.proof, basis.checkpoint, context.pacer);
-    also?.(basis.proof, proven);
+    also?.(proven);
     return { file, basis, result: proven };
   } catch (error) {
     if (error instanceof Refusal) return { file, basis, result: error };
@@ -76,10 +77,15 @@ async function verifyFile(
 async function verifyPayout(query: PayoutQuery, context: Context): Promise<Outcome> {
   const { checkpoint, state, signal } = context;
   const payout = await resolvePayout(query, state, signal);
-  const body = await fetchProof(payout, startEpoch(payout.epoch, checkpoint, state), signal);
-  const file = new File([body], `proof-${payout.epoch}-${payout.hotkey.slice(0, 8)}.json`);
-  return verifyFile(file, context, (proof, { uid }) => {
-    checkAsked(proof, payout, state);
+  const body = await fetchProof(payout, await proofQuery(payout, checkpoint, state, signal), signal);
+  const file = new File(
+    [body],
+    `proof-${payout.isEra ? "era-" : ""}${payout.epoch}-${payout.key.slice(0, 8)}.json`,
+  );
+  return verifyFile(file, context, (proven) => {
+    checkAsked(proven, payout, state);
+    if ("era" in proven) return;
+    const { uid } = proven;
     const isAskedUid = (parseIndex(query.owner) ?? uid) === uid;
     check(isAskedUid, "hotkey", `the node sent a proof for uid ${uid} instead of uid ${query.owner}`);
   });

@@ -1,7 +1,8 @@
 import { useLayoutEffect, useMemo, useState } from "preact/hooks";
+import { useHasEras } from "../../api/eras.ts";
 import { useStatus } from "../../api/hooks.ts";
 import { parseIndex, setQuery, useParam, useQuery } from "../../app/router.ts";
-import { Bar, Card, Empty, Field, formatPercent, Notice, sentence } from "../../ui/index.ts";
+import { Bar, Card, Empty, Field, formatPercent, Notice, Segmented, sentence } from "../../ui/index.ts";
 import { parseCheckpoint } from "../../verify/checkpoint.ts";
 import type { Progress } from "../../verify/pacer.ts";
 import type { PayoutQuery } from "./fetch-proof.ts";
@@ -13,26 +14,43 @@ import { Results } from "./report.tsx";
 
 const STAGES = { reading: "Reading the file", decoding: "Hashing the cuts", checking: "Checking signatures" };
 
+const CLAIMS = [
+  { value: "payout", label: "One payout" },
+  { value: "era", label: "Pay in an era" },
+] as const;
+
 function PayoutForm({ asked, onAsk }: { asked: PayoutQuery; onAsk: (query: PayoutQuery) => void }) {
+  const hasEras = useHasEras();
   const latest = useStatus().epoch;
   const [draft, setDraft] = useState(asked);
   useLayoutEffect(() => setDraft(asked), [asked]);
   const submit = (event: Event) => {
     event.preventDefault();
-    onAsk({ epoch: draft.epoch.trim() || String(latest), owner: draft.owner.trim() });
+    onAsk({ ...draft, epoch: draft.epoch.trim() || String(latest), owner: draft.owner.trim() });
   };
   return (
     <form class="stack" onSubmit={submit}>
+      {(hasEras || draft.isEra) && (
+        <div>
+          <Segmented
+            label="What to prove"
+            options={CLAIMS}
+            value={draft.isEra ? "era" : "payout"}
+            onChange={(claim) => setDraft({ ...draft, isEra: claim === "era" })}
+          />
+        </div>
+      )}
       <div class="verify-payout">
         <Field label="Epoch">
           <input
             inputMode="numeric"
-            placeholder="latest"
+            required={draft.isEra}
+            placeholder={draft.isEra ? "" : "latest"}
             value={draft.epoch}
             onInput={(event) => setDraft({ ...draft, epoch: event.currentTarget.value })}
           />
         </Field>
-        <Field label="Uid or hotkey">
+        <Field label={draft.isEra ? "Coldkey" : "Uid or hotkey"}>
           <input
             required
             spellcheck={false}
@@ -41,6 +59,7 @@ function PayoutForm({ asked, onAsk }: { asked: PayoutQuery; onAsk: (query: Payou
           />
         </Field>
       </div>
+      {draft.isEra && <p class="hint">Give any epoch of an era that has ended.</p>}
       <button class="button primary">Fetch and verify</button>
     </form>
   );
@@ -74,6 +93,7 @@ function Working({ progress }: { progress: Progress | undefined }) {
     <Card>
       <div class="state loading verify-progress">
         <p role="status">{progress ? STAGES[progress.stage] : "Loading the proof"}…</p>
+        {!progress && <p class="hint">An old epoch can take a minute.</p>}
         <Bar share={progress?.done ?? 0} label={`${formatPercent(progress?.done ?? 0, 0)} done`} />
       </div>
     </Card>
@@ -93,29 +113,32 @@ function JobState({ job }: { job: Job | null }) {
         </div>
       ) : (
         <Empty title="Check that a payout was certified">
-          A proof leads from a checkpoint, through the cut of every later epoch and the validators'
-          signatures, to one row of an epoch's result. Fetch one from this node, or open a file.
+          A proof leads from a checkpoint that you trust to a row of the subnet's results. Fetch one from this
+          node, or open a file.
         </Empty>
       )}
     </Card>
   );
 }
 
+const NO_PAYOUT = { epoch: null, uid: null, hotkey: null, coldkey: null };
+
 /** The proof to verify: the payout in the URL, or else the file that was opened last. */
 function useSource() {
   const query = useQuery();
-  const [epoch, owner] = [query.get("epoch") ?? "", query.get("hotkey") ?? query.get("uid") ?? ""];
+  const [epoch, isEra] = [query.get("epoch") ?? "", query.has("coldkey")];
+  const owner = query.get("coldkey") ?? query.get("hotkey") ?? query.get("uid") ?? "";
   const [attempt, setAttempt] = useState(0);
   const [file, setFile] = useState<File | null>(null);
-  const asked = useMemo(() => ({ epoch, owner }), [epoch, owner, attempt]);
+  const asked = useMemo(() => ({ epoch, owner, isEra }), [epoch, owner, isEra, attempt]);
   const ask = (next: PayoutQuery) => {
-    const uid = parseIndex(next.owner);
-    setQuery({ epoch: next.epoch, uid, hotkey: uid === null ? next.owner : null });
+    const name = next.isEra ? "coldkey" : parseIndex(next.owner) === null ? "hotkey" : "uid";
+    setQuery({ ...NO_PAYOUT, epoch: next.epoch, [name]: next.owner });
     setAttempt(attempt + 1);
     setFile(null);
   };
   const open = (next: File) => {
-    setQuery({ epoch: null, uid: null, hotkey: null });
+    setQuery(NO_PAYOUT);
     setFile(next);
   };
   return { source: owner ? asked : file, asked, ask, open };

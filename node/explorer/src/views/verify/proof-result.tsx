@@ -7,16 +7,18 @@ import {
   EpochLink,
   Fact,
   Facts,
+  formatPercent,
   formatTime,
   Hash,
   Percent,
+  ratio,
   sentence,
   Text,
   UidLink,
 } from "../../ui/index.ts";
 import { encodeAddress } from "../../verify/address.ts";
 import { toHex } from "../../verify/bytes.ts";
-import type { Proven } from "../../verify/proof.ts";
+import type { Proven, ProvenEraPay, ProvenPayout } from "../../verify/proven.ts";
 import { Refusal } from "../../verify/refusal.ts";
 import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { StandingsCard } from "../leaderboard/standings.tsx";
@@ -46,16 +48,89 @@ const ACCEPTED = {
 } as const;
 
 const CHECKPOINT_LIMITS: Record<Origin, string> = {
-  user: "Everything depends on it. If it came in a link, it is the word of whoever sent the link. It should be younger than half the unbonding period.",
+  user: "Everything depends on it. If it came in a link, it is the word of whoever sent the link.",
   node: "It is this node's word. Compare it with a node that you run or trust.",
   file: "It is the word of whoever made the file.",
 };
 
+/** One epoch's whole miners' pay, in the units of an era's `share`. */
+const WHOLE_SHARE = 1n << 50n;
+
+interface FactsProps<T> {
+  proven: T;
+  isLocal: boolean;
+}
+
+function ColdkeyFact({ coldkey, isLocal }: { coldkey: Uint8Array; isLocal: boolean }) {
+  const address = encodeAddress(coldkey);
+  return (
+    <Fact label="Coldkey">
+      <Hash value={address} what="coldkey" href={isLocal ? links.account(address) : undefined} full />
+    </Fact>
+  );
+}
+
+function EraFacts({ proven: { era, coldkey, pay }, isLocal }: FactsProps<ProvenEraPay>) {
+  const amounts = { Mining: pay.mining, Validating: pay.validating, "To delegators": pay.delegators };
+  return (
+    <>
+      <Fact label="Era">{`Epochs ${era.first} to ${era.last}`}</Fact>
+      <ColdkeyFact coldkey={coldkey} isLocal={isLocal} />
+      {Object.entries(amounts).map(([label, rao]) => (
+        <Fact key={label} label={label}>
+          <Amount rao={rao} decimals={9} unit />
+        </Fact>
+      ))}
+      <Fact label="Share" hint="Of the miners’ pay, averaged over the era’s epochs.">
+        {formatPercent(ratio(pay.share, (era.last - era.first + 1n) * WHOLE_SHARE))}
+      </Fact>
+    </>
+  );
+}
+
+function PayoutFacts({ proven, isLocal }: FactsProps<ProvenPayout>) {
+  const { epoch, time, figures, uid } = proven;
+  return (
+    <>
+      {figures && (
+        <Fact label="Paid">
+          <Amount rao={figures.paid} decimals={9} unit />
+        </Fact>
+      )}
+      <Fact label="Epoch" hint={formatTime(Number(time))}>
+        {isLocal ? <EpochLink epoch={Number(epoch)} bare /> : String(epoch)}
+      </Fact>
+      <Fact label="Uid">{isLocal ? <UidLink uid={uid} bare /> : uid}</Fact>
+      <Fact label="Hotkey">
+        <Hash value={encodeAddress(proven.hotkey)} what="hotkey" full />
+      </Fact>
+      {figures && <ColdkeyFact coldkey={figures.coldkey} isLocal={isLocal} />}
+      {figures && (
+        <>
+          <Fact label="Incentive" hint={proven.payout?.standings && INCENTIVE_IS_NOT_PAY}>
+            <Percent value={figures.incentive} />
+          </Fact>
+          <Fact label="Dividends" hint={figures.marking && "Yuma’s value, before the factor."}>
+            <Percent value={figures.dividends} />
+          </Fact>
+          {figures.marking && (
+            <Fact label="Factor" hint={statusOf(figures.marking).meaning}>
+              <FactorWithStatus marking={figures.marking} />
+            </Fact>
+          )}
+          <Fact label="Consensus">
+            <Percent value={figures.consensus} />
+          </Fact>
+        </>
+      )}
+    </>
+  );
+}
+
 function ProvenRow({ proven, file }: { proven: Proven; file: File }) {
-  const { cut, figures, uid } = proven;
+  const { cut } = proven;
   const subnet = useSubnet();
   const isLocal = toHex(cut.subnet) === subnet.subnet;
-  const coldkey = figures && encodeAddress(figures.coldkey);
   const save = (
     <button type="button" class="button" onClick={() => download(clean(file.name), file)}>
       Download proof
@@ -64,45 +139,15 @@ function ProvenRow({ proven, file }: { proven: Proven; file: File }) {
   return (
     <Card title="The row" hint="Read from the proof itself." actions={save}>
       <Facts>
-        {figures && (
-          <Fact label="Paid">
-            <Amount rao={figures.paid} decimals={9} unit />
-          </Fact>
-        )}
-        <Fact label="Epoch" hint={formatTime(Number(cut.time))}>
-          {isLocal ? <EpochLink epoch={Number(cut.epoch)} bare /> : String(cut.epoch)}
-        </Fact>
-        <Fact label="Uid">{isLocal ? <UidLink uid={uid} bare /> : uid}</Fact>
-        <Fact label="Hotkey">
-          <Hash value={encodeAddress(proven.hotkey)} what="hotkey" full />
-        </Fact>
-        {coldkey && (
-          <Fact label="Coldkey">
-            <Hash value={coldkey} what="coldkey" href={isLocal ? links.account(coldkey) : undefined} full />
-          </Fact>
-        )}
-        {figures && (
-          <>
-            <Fact label="Incentive" hint={proven.payout?.standings && INCENTIVE_IS_NOT_PAY}>
-              <Percent value={figures.incentive} />
-            </Fact>
-            <Fact label="Dividends" hint={figures.marking && "Yuma’s value, before the factor."}>
-              <Percent value={figures.dividends} />
-            </Fact>
-            {figures.marking && (
-              <Fact label="Factor" hint={statusOf(figures.marking).meaning}>
-                <FactorWithStatus marking={figures.marking} />
-              </Fact>
-            )}
-            <Fact label="Consensus">
-              <Percent value={figures.consensus} />
-            </Fact>
-          </>
+        {"era" in proven ? (
+          <EraFacts proven={proven} isLocal={isLocal} />
+        ) : (
+          <PayoutFacts proven={proven} isLocal={isLocal} />
         )}
         <Fact label="Subnet" hint={isLocal ? <Text>{subnet.name}</Text> : "Not the subnet of this node"}>
           <Hash value={toHex(cut.subnet)} what="subnet id" />
         </Fact>
-        <Fact label="Cut">
+        <Fact label="Cut" hint={`Of epoch ${cut.epoch}`}>
           <Hash value={toHex(cut.id)} what="cut id" />
         </Fact>
       </Facts>
@@ -110,16 +155,19 @@ function ProvenRow({ proven, file }: { proven: Proven; file: File }) {
   );
 }
 
-function ProvenStandings({ proven: { payout, cut } }: { proven: Proven }) {
+function ProvenStandings({ proven: { payout, cut } }: { proven: Proven & ProvenPayout }) {
   const isLocal = toHex(cut.subnet) === useSubnet().subnet;
   return payout && <StandingsCard outcome={payout} hint="Read from the proof itself." linked={isLocal} />;
 }
 
-function Limits({ origin }: { origin: Origin }) {
+function Limits({ origin, isBackward }: { origin: Origin; isBackward: boolean }) {
   return (
     <NotChecked command="ganglion verify">
       <li>
-        <strong>The checkpoint.</strong> {CHECKPOINT_LIMITS[origin]}
+        <strong>The checkpoint.</strong> {CHECKPOINT_LIMITS[origin]}{" "}
+        {isBackward
+          ? "This proof has no signatures, and anyone can make one that fits an invented cut. The cut id must come from a source that you trust, never from the file."
+          : origin === "user" && "It should be younger than half the unbonding period."}
       </li>
       <li>
         <strong>Execution.</strong> The proof shows what was certified, not that it follows from the weights.{" "}
@@ -156,9 +204,9 @@ export function ProofResult({ outcome }: { outcome: Outcome }) {
         {text}
       </Verdict>
       <ProvenRow proven={result} file={file} />
-      <ProvenStandings proven={result} />
+      {"payout" in result && <ProvenStandings proven={result} />}
       {steps}
-      <Limits origin={origin} />
+      <Limits origin={origin} isBackward={basis !== undefined && "leaves" in basis.proof} />
     </>
   );
 }

@@ -15,8 +15,9 @@ import {
 import { equal, toHex } from "../../verify/bytes.ts";
 import { formatCheckpoint } from "../../verify/checkpoint.ts";
 import type { MerkleTrace } from "../../verify/merkle.ts";
-import type { Proven, Tally } from "../../verify/proof.ts";
-import { Refusal } from "../../verify/refusal.ts";
+import type { BackwardProof, ForwardProof, Proof } from "../../verify/proof-file.ts";
+import type { Proven, Tally } from "../../verify/proven.ts";
+import { LEAF_NAMES, Refusal, type LeafName } from "../../verify/refusal.ts";
 import type { Basis, Outcome } from "./proof-job.ts";
 import { Step } from "./report.tsx";
 
@@ -29,6 +30,7 @@ const ORIGINS = {
 interface Check {
   title: string;
   codes: Refusal["code"][];
+  leaf?: LeafName;
   /** Checks of one phase alternate link by link, so a failure of one leaves the others incomplete. */
   phase: number;
   describe: (known: Basis & { file: File; proven: Proven | null }) => ComponentChildren;
@@ -59,7 +61,7 @@ function MerklePath({ path }: { path: MerkleTrace }) {
   const nodes = [
     { label: "Hash of the row", digest: path.leaf },
     ...path.steps.map(({ side, sibling }) => ({ label: `Sibling on the ${side}`, digest: sibling })),
-    { label: "Result root", digest: path.root },
+    { label: "Root", digest: path.root },
   ];
   return (
     <details>
@@ -75,7 +77,7 @@ function MerklePath({ path }: { path: MerkleTrace }) {
   );
 }
 
-const CHECKS: Check[] = [
+const FIRST_CHECKS: Check[] = [
   {
     title: "File format",
     codes: ["size", "json", "schema", "bounds", "hex", "encoding"],
@@ -95,11 +97,14 @@ const CHECKS: Check[] = [
       </p>
     ),
   },
+];
+
+const forwardChecks = ({ start, links, claim, header }: ForwardProof): Check[] => [
   {
     title: "Chain of cuts",
     codes: ["subnet", "epoch", "prev"],
     phase: 2,
-    describe: ({ proof: { links, start } }) => (
+    describe: () => (
       <p>
         {plural(links.length, "cut")} after epoch {String(start.epoch)}
         {links.length > 0 && ", each in this subnet and linked to the hash of the one before"}.
@@ -110,8 +115,8 @@ const CHECKS: Check[] = [
     title: "Committees",
     codes: ["committee", "committee_missing"],
     phase: 2,
-    describe: ({ proof }) => {
-      const count = proof.links.filter((link) => link.committee).length;
+    describe: () => {
+      const count = links.filter((link) => link.committee).length;
       return (
         <p>
           {plural(count, "committee")}
@@ -130,8 +135,8 @@ const CHECKS: Check[] = [
     title: "Signatures",
     codes: ["signature"],
     phase: 2,
-    describe: ({ proof }) => {
-      const count = proof.links.reduce((sum, link) => sum + (link.certificate?.signatures.length ?? 0), 0);
+    describe: () => {
+      const count = links.reduce((sum, link) => sum + (link.certificate?.signatures.length ?? 0), 0);
       return (
         <p>
           {plural(count, "strict ed25519 signature")}
@@ -144,30 +149,62 @@ const CHECKS: Check[] = [
     title: "Row",
     codes: ["claim", "row", "hotkey"],
     phase: 3,
-    describe: ({ proof }) => (
-      <p>The row names the hotkey, and epoch {String(proof.claim.epoch)} is that of the last cut.</p>
-    ),
+    describe: () => <p>The row names the hotkey, and epoch {String(claim.epoch)} is that of the last cut.</p>,
   },
   {
     title: "Merkle path",
     codes: ["merkle"],
     phase: 4,
-    describe: ({ proof: { claim, header }, proven }) => (
+    describe: ({ proven }) => (
       <>
         <p>
           Leaf {formatCount(claim.merkle.index)} of {formatCount(claim.merkle.count)}, hashed with{" "}
           {plural(claim.merkle.siblings.length, "sibling")}, gives the result root of the last cut.
           {header && " So does the result’s header, which is leaf 0."}
         </p>
-        {proven && <MerklePath path={proven.path} />}
+        {proven?.paths.claim && <MerklePath path={proven.paths.claim} />}
       </>
     ),
   },
 ];
 
-function failedCheck({ code }: Refusal, basis: Basis | undefined): Check | undefined {
+function backwardChecks({ leaves }: BackwardProof): Check[] {
+  const { era, epoch } = leaves;
+  const cutRoot = "the result root of the checkpoint’s cut";
+  const steps = {
+    header: ["Result header", cutRoot],
+    era: ["Era", "the header’s root over all closed eras"],
+    epoch: ["Epoch", era ? "the era’s root over its epochs" : "the header’s root over the open era"],
+    claim: ["Row", epoch ? "that epoch’s result root" : era ? "the era’s root over its pay" : cutRoot],
+  } as const;
+  return LEAF_NAMES.flatMap((leaf, at): Check[] => {
+    const merkle = leaves[leaf]?.merkle;
+    if (!merkle) return [];
+    const [title, root] = steps[leaf];
+    const describe: Check["describe"] = ({ proven }) => (
+      <>
+        <p>
+          Leaf {formatCount(merkle.index)} of {formatCount(merkle.count)}, hashed with{" "}
+          {plural(merkle.siblings.length, "sibling")}, gives {root}.
+        </p>
+        {proven?.paths[leaf] && <MerklePath path={proven.paths[leaf]} />}
+      </>
+    );
+    // These codes mean that the node proved another row than the requested one.
+    const codes: Check["codes"] = leaf === "claim" ? ["subnet", "claim", "hotkey"] : [];
+    return [{ title, codes, leaf, phase: FIRST_CHECKS.length + at, describe }];
+  });
+}
+
+function checksOf(proof: Proof | undefined): Check[] {
+  if (!proof) return FIRST_CHECKS;
+  return [...FIRST_CHECKS, ...("leaves" in proof ? backwardChecks(proof) : forwardChecks(proof))];
+}
+
+function failedCheck(checks: Check[], { code, leaf }: Refusal, basis: Basis | undefined): Check | undefined {
+  if (leaf) return checks.find((check) => check.leaf === leaf);
   const isAtCheckpoint = code === "subnet" && basis && !equal(basis.proof.subnet, basis.proof.start.subnet);
-  return CHECKS.find(({ codes }) => codes.includes(isAtCheckpoint ? "checkpoint" : code));
+  return checks.find(({ codes }) => codes.includes(isAtCheckpoint ? "checkpoint" : code));
 }
 
 function Failure({ refusal, basis }: { refusal: Refusal; basis: Basis | undefined }) {
@@ -186,12 +223,13 @@ function Failure({ refusal, basis }: { refusal: Refusal; basis: Basis | undefine
 }
 
 export function ProofSteps({ outcome: { file, basis, result } }: { outcome: Outcome }) {
-  const failed = result instanceof Refusal ? failedCheck(result, basis) : undefined;
+  const checks = checksOf(basis?.proof);
+  const failed = result instanceof Refusal ? failedCheck(checks, result, basis) : undefined;
   const proven = result instanceof Refusal ? null : result;
   return (
     <Card title="What was checked">
       <ol class="verify-steps">
-        {CHECKS.map((check) => {
+        {checks.map((check) => {
           const passed = proven !== null || check.phase < (failed?.phase ?? 0);
           return (
             <Step

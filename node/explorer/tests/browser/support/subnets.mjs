@@ -63,12 +63,13 @@ const echoTables = [
   offline("newcomer"),
 ];
 
-/** A custom task, served by echo-worker.mjs. */
+/** A custom task, served by echo-worker.mjs, under rules 3 with eras of four epochs. */
 export function startEcho() {
-  return Testnet.start(echoTables, untilMinersArePaid);
+  const tables = [["", { rules: 3 }], ...echoTables, offline("latecomer"), ["[rewards]", { era_epochs: 4 }]];
+  return Testnet.start(tables, untilMinersArePaid);
 }
 
-/** The same, an hour before its first epoch. */
+/** The same task, an hour before its first epoch. */
 export function startBeforeGenesis() {
   return Testnet.start(echoTables, (net) => net.nodes.miner.untilEpoch(0), "1h");
 }
