@@ -6,7 +6,7 @@ const OPEN_MESSAGES: &str = "
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
     CommitteeRules RewardRules Heartbeat Admit Restake SeatRow Withdraw ByHotkey
     LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
-    Outage TrialScores
+    Outage TrialScores Root
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
     ScoresRequest ScoresResponse ScoreRow ScoreReason DecidedRequest
     ManifestRequest ManifestResponse PackageRequest PackageResponse
@@ -14,7 +14,14 @@ const OPEN_MESSAGES: &str = "
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let root = "../docs/spec/proto";
-    let files = ["items.proto", "agreement.proto", "proofs.proto", "rpc.proto", "state.proto"];
+    let files = [
+        "items.proto",
+        "agreement.proto",
+        "proofs.proto",
+        "rpc.proto",
+        "state.proto",
+        "history.proto",
+    ];
     for file in files {
         println!("cargo::rerun-if-changed={root}/{file}");
     }
@@ -31,7 +38,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         config.type_attribute(format!(".ganglion.v1.{message}"), "#[non_exhaustive]");
     }
     // These would make every request larger.
-    for field in ["differences", "follow", "decided", "records"] {
+    for field in ["differences", "follow", "decided", "records", "milestones", "epoch_rows"] {
         config.boxed(format!(".ganglion.v1.ExtensionRequest.{field}"));
     }
     config.btree_map(["."]).compile_fds(descriptors)?;

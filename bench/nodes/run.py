@@ -8,7 +8,17 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from bench.nodes import disk, earnings, histories, migration, profiles, returning, steps, testnets
+from bench.nodes import (
+    disk,
+    earnings,
+    histories,
+    migration,
+    profiles,
+    pruning,
+    returning,
+    steps,
+    testnets,
+)
 from bench.nodes.nodes import Setup, Size
 from tests.harness import REPOSITORY
 from tests.harness.checks import CheckError
@@ -20,6 +30,8 @@ BENCHMARKS = {
     "catch-up": histories.catch_up,
     "returning": returning.returning,
     "age": histories.age,
+    "pruning": pruning.pruning,
+    "years": pruning.years,
     "growth": histories.growth,
     "disk": disk.disk,
     "migration": migration.migration,

@@ -2,7 +2,10 @@
 
 pub use crate::agreement::wal::logged_signature;
 pub use crate::ledger::contest::outage::Outage;
-pub use crate::ledger::contest::{RoundScores, longest_trial};
+pub use crate::ledger::contest::{RoundScores, has_payout, history_roots, longest_trial};
+pub use crate::ledger::eras::{
+    ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, closed_eras, complete_era, epoch_row, first_era,
+};
 pub use crate::ledger::growth::{ENTRIES_FREE, ENTRIES_MAX, entries, opening_fee};
 pub use crate::ledger::revision::{
     approves, closes_registration, hotkeys_vote, lapses_at, owner_delay,

@@ -598,7 +598,9 @@ def row_id(row: bytes, name: str, number: int, field: str) -> bytes:
 
 
 def header_root(row: bytes, number: int, field: str) -> bytes:
-    return row_id(row_fields(row, "header", {7: bytes})[0], "header", number, field)
+    root: bytes = row_fields(row_fields(row, "header", {7: bytes})[0], "header", {number: bytes})[0]
+    need(len(root) == 36 and root[::9] == b"\x09\x11\x19\x21", "row", f"header.row has no valid {field}")
+    return bytes(byte for at, byte in enumerate(root) if at % 9)
 
 
 def pay_claim(row: bytes) -> dict[str, Any]:

@@ -263,6 +263,9 @@ pub fn all() -> BTreeMap<&'static str, Vec<Vec<u8>>> {
     text(&mut seeds);
     recorded(&mut seeds);
     chain(&mut seeds);
+    for (target, seed) in crate::targets::history::seeds() {
+        put(&mut seeds, target, seed);
+    }
     for seed in crate::targets::subtensor::extrinsics() {
         put(&mut seeds, "extrinsic", seed);
     }

@@ -92,6 +92,8 @@ impl ElementLimits for RequestShape {
                 message(6, 1, &STATUS),
                 message(7, 1, &DECIDED),
                 message(8, 1, &IDS),
+                message(9, 1, &LEAF),
+                message(11, 1, &LEAF),
             ],
         };
         const REQUEST: Shape = Shape {

@@ -9,6 +9,7 @@ use libp2p::PeerId;
 use libp2p::request_response::{self, InboundRequestId, OutboundRequestId, ResponseChannel};
 use tokio::sync::oneshot;
 
+use ganglion_types::internal::asks_for_rows;
 use ganglion_types::proto::{self, request, response};
 use ganglion_types::{SubnetId, limits};
 
@@ -112,6 +113,8 @@ pub(crate) fn kind(request: &proto::Request) -> Option<&'static str> {
         request::Request::Extension(body) if body.follow.is_some() => "status",
         request::Request::Extension(body) if body.decided.is_some() => "push",
         request::Request::Extension(body) if body.records.is_some() => "peers",
+        request::Request::Extension(body) if body.milestones.is_some() => "cuts",
+        request::Request::Extension(body) if asks_for_rows(body) => "chunk",
         request::Request::Bundle(_) | request::Request::Extension(_) => BUNDLE,
         request::Request::Sample(_) => "sample",
     })

@@ -1,17 +1,19 @@
 //! Answers peers' requests from the store.
 
 use ganglion_storage::Reader;
+use ganglion_types::internal::asks_for_rows;
 use ganglion_types::limits;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use prost::Message as _;
 
 use crate::snapshots::serve;
+use crate::{eras, milestones};
 
 /// Maximum bundles from which one request is served items. An honest peer asks for the items of one
 /// cut.
 const BUNDLES_READ_MAX: usize = 16;
 
-/// Answers a request for items, epochs, snapshots, chunks or cuts, and refuses any other.
+/// Answers a request for items, epochs, snapshots, chunks, cuts or old history, and refuses any other.
 #[must_use]
 pub fn stored_answer(reader: &Reader, request: proto::Request) -> Response {
     match request.request {
@@ -33,6 +35,10 @@ pub fn stored_answer(reader: &Reader, request: proto::Request) -> Response {
         Some(Request::Snapshots(_)) => serve::snapshots(reader),
         Some(Request::Chunk(asked)) => serve::chunk(reader, &asked),
         Some(Request::Cuts(asked)) => serve::cuts(reader, &asked),
+        Some(Request::Extension(proto::ExtensionRequest { milestones: Some(asked), .. })) => {
+            milestones::serve(reader, &asked)
+        }
+        Some(Request::Extension(asked)) if asks_for_rows(&asked) => eras::serve(reader, &asked),
         _ => Response::Refused(proto::Refused { code: 1, reason: "not stored".into() }),
     }
 }

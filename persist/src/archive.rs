@@ -476,6 +476,7 @@ fn import_epoch(
     let rows = next.changed_rows(state);
     let shared = Arc::new(next.clone());
     let commit = Commit { bundle, id, rows, result, receipts, weights, state: shared };
+    crate::eras::keep_complete(store.reader(), &commit.state)?;
     store.commit_epoch(epoch_commit(&commit))?;
     Ok(Some(next))
 }

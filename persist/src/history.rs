@@ -10,7 +10,7 @@ use crate::restart::is_fresh;
 /// Epochs of history that a new node keeps.
 pub const HISTORY_EPOCHS: u64 = 10_000;
 /// Name of the node-local value that marks a data directory as created with retention enabled.
-const LOCAL_MARK: &str = "retention";
+pub(crate) const LOCAL_MARK: &str = "retention";
 /// Epochs between pruning runs. Each run lists the snapshots, however little it removes.
 const PRUNE_EVERY: u64 = 16;
 /// Pruning budget in rows per elapsed epoch: twice the growth of the largest subnet, so that a
@@ -24,12 +24,16 @@ const ROWS_PER_EPOCH: usize = 8_192;
 /// Returns any error from the store.
 pub fn default_history(store: &mut Store, found: &Found) -> Result<Option<u64>, StoreError> {
     let is_marked = store.reader().local(LOCAL_MARK)?.is_some();
-    // A directory whose log was quarantined also looks fresh, but its watermark has advanced.
-    let is_new = is_fresh(found) && found.watermark.is_some_and(|watermark| watermark.epoch == 0);
+    let is_new = is_new(found);
     if is_new && !is_marked {
         store.put_local(LOCAL_MARK, &[])?;
     }
     Ok((is_new || is_marked).then_some(HISTORY_EPOCHS))
+}
+
+pub(crate) fn is_new(found: &Found) -> bool {
+    // A directory whose log was quarantined also looks fresh, but its watermark has advanced.
+    is_fresh(found) && found.watermark.is_some_and(|watermark| watermark.epoch == 0)
 }
 
 /// Applies the store's history setting after the epochs in `stored` were committed. Epochs from

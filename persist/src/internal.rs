@@ -1,12 +1,27 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
+pub use crate::eras::{Rows, keep_pay, stored_cut};
+pub use crate::milestones::{MILESTONE_EPOCHS, Milestone};
 pub use crate::moving::{MOVED_VALUES, moved_values};
+pub use crate::pruning::{Pruning, creation_time, is_created_under_rules_3, maintain_log};
 pub use crate::snapshots::join::jump::guiding::{
     Descent, Plan, contradicts_checkpoint, cut_past_checkpoint,
 };
 pub use crate::snapshots::join::jump::{
-    AnchorSource, Conflict, Jump, JumpError, Jumper, NoAnchors, OBJECTION_TIME, adopt,
+    AnchorSource, Conflict, Jump, JumpError, Jumper, NoAnchors, OBJECTION_TIME, OwnCuts, adopt,
 };
+use crate::snapshots::join::{Fetched, JoinError, Joiner, Surroundings};
+
+/// Joins from a snapshot near the checkpoint. `None` if the peers' snapshots are far from it, or
+/// they lack the cuts in between. The node then starts at genesis, and jumps.
+///
+/// # Errors
+/// As [`Joiner::join`].
+pub async fn join_nearby(
+    joiner: &Joiner<'_, impl Surroundings>,
+) -> Result<Option<Fetched>, JoinError> {
+    joiner.fetch(true).await
+}
 
 /// The id of an archive's cut of `epoch`; `None` if it neither has that cut nor builds on it.
 ///

@@ -21,10 +21,13 @@
 pub mod answer;
 pub mod archive;
 mod compat;
+mod eras;
 pub mod history;
 #[doc(hidden)]
 pub mod internal;
+mod milestones;
 mod moving;
+mod pruning;
 pub mod restart;
 pub mod retention;
 pub mod snapshots;

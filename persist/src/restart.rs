@@ -253,6 +253,7 @@ fn apply(store: &mut Store, state: &State, epoch: u64) -> Result<State, RestartE
     let next = executed.into_state(id);
     let rows = next.changed_rows(state);
     let state = Arc::new(next.clone());
+    crate::eras::keep_complete(store.reader(), &state)?;
     store.commit_epoch(epoch_commit(&Commit {
         bundle,
         id,
@@ -319,6 +320,7 @@ pub fn begin_with(
     let snapshots::Loaded { cut, certificate, committee, .. } = loaded;
     let epoch = cut.epoch.get();
     store.reader().snapshots().write(epoch, parts)?;
+    crate::eras::keep_complete(store.reader(), &loaded.state)?;
     if let Some(committee) = committee {
         // Store the committee, so that peers at the previous epoch can verify this cut.
         let committee = proof::members_of(committee).to_bytes();

@@ -22,7 +22,7 @@ use ganglion_types::{
 };
 
 use crate::retention::{self, Compaction};
-use crate::{history, snapshots, stored};
+use crate::{eras, history, snapshots, stored};
 
 #[allow(deprecated, reason = "released name")]
 pub use crate::compat::Keeper;
@@ -145,6 +145,7 @@ impl StoreWriter {
         if self.group.contains(&commit.bundle.cut.epoch.get()) {
             return Ok(());
         }
+        eras::keep_complete(self.reader(), &commit.state)?;
         self.store.commit_epoch(EpochCommit { state: changes(&[commit]), ..logged_parts(commit) })
     }
 
@@ -157,6 +158,7 @@ impl StoreWriter {
     /// # Errors
     /// Returns any error from the store.
     pub fn commit_group(&mut self, commits: &[&Commit]) -> Result<(), StoreError> {
+        commits.iter().try_for_each(|commit| eras::keep_complete(self.reader(), &commit.state))?;
         for group in commits.chunks(GROUP_EPOCHS_MAX) {
             let mut epochs: Vec<_> = group.iter().map(|commit| logged_parts(commit)).collect();
             // The store applies a group in one step, so the last epoch can carry all ledger

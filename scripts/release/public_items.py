@@ -93,6 +93,8 @@ def scan(root: Path) -> list[Item]:
             libraries[manifest["package"]["name"].replace("-", "_")] = path
     found = Surface(Workspace(libraries)).items
     for schema in root.glob("docs/spec/proto/*.proto"):
+        if schema.name == "history.proto":  # Its messages are in `internal::history`.
+            continue
         names = protobuf_names(tokenize(schema.read_text()), "ganglion_types::proto")
         found += [Item([name], False) for name in names]
     return found

@@ -5,6 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 use std::task::Poll;
 
+use ganglion_persist::internal::join_nearby;
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_persist::snapshots::join::{self, Fetched, JoinError, Joiner, Surroundings as _};
 use ganglion_storage::faulty::Crash;
@@ -19,7 +20,7 @@ use crate::simulation::Simulation;
 
 /// A process that is joining from a snapshot.
 pub(crate) struct Joining {
-    future: Task<Result<Fetched, JoinError>>,
+    future: Task<Result<Option<Fetched>, JoinError>>,
     env: AsyncEnv,
     /// The open store, which the participant takes over once the join completes.
     pub(crate) opened: (Store, Recovered),
@@ -36,17 +37,23 @@ impl Joining {
         opened: (Store, Recovered),
         manifest: Arc<Manifest>,
         checkpoint: Checkpoint,
+        can_jump: bool,
     ) -> Self {
         let env = AsyncEnv::default();
         let (files, world) = (opened.0.reader().snapshots().clone(), env.clone());
         let future = Box::pin(async move {
-            Joiner { world: &world, files, manifest: &manifest, checkpoint }.join().await
+            let joiner = Joiner { world: &world, files, manifest: &manifest, checkpoint };
+            if can_jump { join_nearby(&joiner).await } else { joiner.join().await.map(Some) }
         });
         Self { future, env, opened }
     }
 
     /// Delivers an input and polls the join.
-    pub(crate) fn feed(&mut self, now: Now, input: Input) -> Poll<Result<Fetched, JoinError>> {
+    pub(crate) fn feed(
+        &mut self,
+        now: Now,
+        input: Input,
+    ) -> Poll<Result<Option<Fetched>, JoinError>> {
         if let Some(Input::Request { token, .. }) = self.env.receive(input) {
             let response = Some(Response::Refused(join::not_yet()));
             self.env.note(Note::Out(Out::Answer(token, proto::Response { response })));
@@ -55,7 +62,7 @@ impl Joining {
     }
 
     /// Fires the timers that are due and polls the join.
-    pub(crate) fn poll(&mut self, now: Now) -> Poll<Result<Fetched, JoinError>> {
+    pub(crate) fn poll(&mut self, now: Now) -> Poll<Result<Option<Fetched>, JoinError>> {
         self.env.poll(now, &mut self.future)
     }
 
@@ -74,7 +81,11 @@ impl Joining {
 }
 
 impl Simulation {
-    pub(crate) fn after_joining(&mut self, at: usize, result: Poll<Result<Fetched, JoinError>>) {
+    pub(crate) fn after_joining(
+        &mut self,
+        at: usize,
+        result: Poll<Result<Option<Fetched>, JoinError>>,
+    ) {
         let now = self.now;
         let Some(node) = self.nodes.get_mut(at) else { return };
         let honest = node.is_honest();
@@ -88,7 +99,7 @@ impl Simulation {
     }
 
     /// Starts the participant after a successful join, or handles the error.
-    fn joined(&mut self, at: usize, result: Result<Fetched, JoinError>) {
+    fn joined(&mut self, at: usize, result: Result<Option<Fetched>, JoinError>) {
         let (keeping, now) = (self.plan.keeping, self.now);
         let node = &mut self.nodes[at];
         let Some(joining) = node.joining.take() else { return };

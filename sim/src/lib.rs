@@ -9,6 +9,7 @@
 //! fault model and how to replay a seed.
 
 mod after_faults;
+mod ages;
 mod async_env;
 mod bundles;
 mod byzantine;
@@ -145,6 +146,7 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
     if progressed == Some(true) {
         sim.check_seats_regained();
         sim.check_stranger();
+        sim.check_ages();
         if sim.violations().is_empty() {
             sim.run_epilogue();
         }
@@ -155,6 +157,7 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
     contests.add(&sim.checkers.contest.events);
     contests.add(&sim.checkers.supplied.events);
     contests.add(&sim.users.events);
+    contests.count("eras closed", sim.checkers.eras.closed.len());
     if sim.seat_rules.is_some() {
         contests.add(&sim.checkers.seats.events);
         contests.count("runs with seat rules", 1);

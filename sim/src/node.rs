@@ -192,25 +192,33 @@ impl Node {
         let (store, found) = self.open(&subnet, keeping.segment).map_err(StartError::Open)?;
         self.incarnation += 1;
         if let Some(checkpoint) = self.joins_from.filter(|_| restart::is_fresh(&found)) {
-            self.joining = Some(Joining::new((store, found), Arc::clone(manifest), checkpoint));
+            self.joining = Some(Joining::new(
+                (store, found),
+                Arc::clone(manifest),
+                checkpoint,
+                self.is_guided,
+            ));
             return Ok(());
         }
         self.begin((store, found), None, manifest, keeping).map_err(StartError::Restart)
     }
 
-    /// Starts the participant from a fetched snapshot.
+    /// Starts the participant from a fetched snapshot, or at genesis if it must jump.
     pub(crate) fn start_from_snapshot(
         &mut self,
         opened: (Store, Recovered),
-        fetched: Fetched,
+        fetched: Option<Fetched>,
         manifest: &Arc<Manifest>,
         keeping: Keeping,
     ) -> Result<(), StartError> {
         // Discard the responses to requests that were sent while joining.
         self.incarnation += 1;
         self.pending.clear();
-        self.since = fetched.0.state.epoch().get() + 1;
-        self.begin(opened, Some(fetched), manifest, keeping).map_err(StartError::Restart)
+        match &fetched {
+            Some((loaded, _)) => self.since = loaded.state.epoch().get() + 1,
+            None => self.checkpoint = self.joins_from,
+        }
+        self.begin(opened, fetched, manifest, keeping).map_err(StartError::Restart)
     }
 
     fn begin(

@@ -91,13 +91,15 @@ impl Simulation {
         let checkpoint = node.checkpoint;
         if attempt.is_none() && (runner.host().is_behind || is_waiting) {
             let (world, state) = (env.clone(), runner.participant().state().clone());
-            let files = runner.host().reader().snapshots().clone();
+            let reader = runner.host().reader().clone();
             *attempt = Some(Box::pin(async move {
                 world.sleep(RETRY).await;
                 let jumper = Jumper {
                     world: &world,
                     anchors: &NoAnchors,
-                    files,
+                    files: reader.snapshots().clone(),
+                    own_cuts: &reader,
+                    sync_max: None,
                     state: &state,
                     me,
                     bootnodes: &bootnodes,
@@ -164,7 +166,7 @@ impl Simulation {
             return self.checkers.report("checkpoint", format!("node {at} jumps to a false cut"));
         }
         node.skipped.push(own + 1..=epoch);
-        match adopt(&mut runner.host_mut().writer, &jump.fetched) {
+        match adopt(&mut runner.host_mut().writer, jump) {
             Ok(false) => {}
             Ok(true) => {
                 node.joined = self.now;

@@ -12,11 +12,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::State;
+use ganglion_persist::internal::{Pruning, maintain_log};
 use ganglion_persist::{Compaction, Removed};
 use ganglion_storage::StoreError;
 use ganglion_storage::faulty::Crash;
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{AskId, Channel, Halt, Input};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Canonical as _, Epoch, Hotkey, Manifest, SubnetId, proto};
 
 use crate::bundles::Transfer;
@@ -173,6 +175,9 @@ impl Simulation {
             manifest.hyperparameters.unbonding_epochs = crate::returning::RETAINED;
         }
         manifest.hyperparameters.extensions.rules = genesis::rules(plan.seed);
+        if genesis::rules(plan.seed) >= Rules::V3 {
+            manifest.hyperparameters.extensions.rewards.era_epochs = 2 + (plan.seed % 7) as u32;
+        }
         let marking = plan.marking().inspect(|marking| marking.apply(&mut manifest));
         let manifest = Arc::new(manifest);
         let subnet = manifest.subnet_id();
@@ -436,6 +441,26 @@ impl Simulation {
             }
             Err(error) => self.line(at, || format!("the items of old epochs stay: {error}")),
         }
+        let Some((pruning, runner)) = self.pruning(at).zip(self.nodes[at].runner.as_ref()) else {
+            return;
+        };
+        match maintain_log(runner.host().reader(), runner.participant().state(), Some(pruning)) {
+            Ok(segments) => self.users.events.count("segments deleted", segments),
+            Err(error) => self.line(at, || format!("the log is not pruned: {error}")),
+        }
+    }
+
+    /// Returns what a node keeps if it prunes its log. It differs between nodes, as do their
+    /// milestones.
+    fn pruning(&self, at: usize) -> Option<Pruning> {
+        let history_epochs = self.plan.keeping.retained + at as u64 % 4;
+        // A checkpoint works only while a peer has its cut.
+        let is_pinned = self.forger.is_some()
+            || self.nodes.iter().any(|node| {
+                node.joins_from.is_some() && node.epoch().is_none_or(|epoch| epoch == 0)
+            });
+        let pruning = Pruning { history_epochs, anchored: is_pinned.then_some(0) };
+        (crate::ages::prunes(&self.plan) && !self.nodes[at].archive).then_some(pruning)
     }
 
     /// Iterates over the honest nodes that have not stopped permanently.
@@ -517,6 +542,7 @@ impl Simulation {
                 epoch >= items_from && reader.bundle(epoch).is_ok_and(|bundle| bundle.is_some());
             (epoch, reader.cut(epoch).ok().flatten(), has_items)
         });
+        let from = if self.pruning(at).is_some() { from.max(retained) } else { from };
         self.checkers.check_stored(at, (from, items_from), held);
     }
 

@@ -90,9 +90,9 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         "lock" => "lock",
         "ballast" => "ballast",
         "watermark" | "retired" | "signer" => "watermark",
-        "state" | "state.journal" | "results" => "tables",
+        "state" | "state.journal" | "results" | "eras" => "tables",
         "snapshots" => "snapshots",
-        "certificates.log" => "certificate log",
+        "certificates.log" | "milestones" => "certificate log",
         "node.toml"
         | "subnet.toml"
         | "api.addr"

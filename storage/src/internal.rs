@@ -1,9 +1,11 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
 pub use crate::carried::{LOCAL_LOG, begin_signing, surviving_log};
+pub use crate::certificate_log::prune::{is_log_pruned, prune_log};
 pub use crate::history::pruned_before;
 pub use crate::jump::{begin_jump, gaps, inspect_gaps, run_start, runs, unfinished_jump};
 pub use crate::local_file::{read_local, write_local};
+pub use crate::record_file::{RecordFile, era_file, milestone_file};
 pub use crate::repair::drop_history;
 pub use crate::signing::moving::{export_log, open_history_on};
 pub use crate::sled_backend::system_error;

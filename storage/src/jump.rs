@@ -11,7 +11,8 @@ use std::{ops::RangeInclusive, path::Path, sync::Arc};
 
 use crate::{
     certificate_log::{
-        CertificateLog, FORMAT, FORMAT_WITH_JUMPS, Logged, OpenOptions, SEGMENT_EPOCHS,
+        CertificateLog, FORMAT, FORMAT_PRUNED, FORMAT_WITH_JUMPS, Logged, OpenOptions,
+        SEGMENT_EPOCHS,
     },
     disk::{Disk, ReadOnlyDisk},
     error::{OpenError, StoreError},
@@ -58,6 +59,9 @@ pub fn inspect_gaps(
     let options = OpenOptions { quick: true, ..OpenOptions::default() };
     let log = CertificateLog::open_with(&disk, dir, subnet, SEGMENT_EPOCHS, options)?;
     let gaps = between(&log.reader().runs());
+    if log.reader().is_pruned() {
+        return Ok((FORMAT_PRUNED, gaps));
+    }
     Ok((if gaps.is_empty() { FORMAT } else { FORMAT_WITH_JUMPS }, gaps))
 }
 

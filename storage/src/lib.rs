@@ -67,6 +67,7 @@ mod migrate_tables;
 mod open;
 mod partial;
 mod reader;
+mod record_file;
 mod relocate;
 mod repair;
 mod results;

@@ -13,6 +13,7 @@ use crate::{
     migrate,
     migrate_tables::migrate_tables,
     reader::Reader,
+    record_file::{ERAS, MILESTONES, RecordFile},
     results::{ResultFiles, ResultWriter},
     schema::{META, MetaKey, SCHEMA},
     signer,
@@ -258,6 +259,8 @@ pub(crate) fn open_and_recover(
         results: results.clone(),
         item_index: Arc::default(),
         snapshots: SnapshotFiles::new(disk, &dir),
+        milestones: RecordFile::new(&paths, MILESTONES),
+        eras: RecordFile::new(&paths, ERAS),
         _lock: lock,
     };
     let mut results = ResultWriter::new(results, paths.segment_epochs);

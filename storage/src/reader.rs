@@ -16,6 +16,7 @@ use crate::{
     local_file,
     lock::DirectoryLock,
     logged_items::ItemIndex,
+    record_file::RecordFile,
     results::ResultFiles,
     schema::{
         CERTIFICATES, COMMITTEES, COMMITTEES_BY_EPOCH, CUTS, EPOCHS, Key, META, MetaKey, PEERS,
@@ -44,6 +45,8 @@ pub struct Reader {
     pub(crate) results: ResultFiles,
     pub(crate) item_index: Arc<Mutex<ItemIndex>>,
     pub(crate) snapshots: SnapshotFiles,
+    pub(crate) milestones: Arc<RecordFile>,
+    pub(crate) eras: Arc<RecordFile>,
     // Declared last, so that the database is closed before another process can take the lock.
     pub(crate) _lock: Option<Arc<DirectoryLock>>,
 }

@@ -23,6 +23,7 @@ use crate::{
     error::{Damage, OpenError},
     lock::DirectoryLock,
     open::{from_store, open_tables},
+    record_file::{ERAS, MILESTONES},
     results::{RESULTS_DIR, first_epoch_of},
     store::Paths,
     table::Tables,
@@ -180,7 +181,9 @@ impl Repair {
         if Self::look(&staging, self.subnet).log_state()?.whole.is_none() {
             // The node starts over, possibly on the other side of a fork, so its results may not
             // apply.
-            self.quarantine(RESULTS_DIR)?;
+            for name in [RESULTS_DIR, MILESTONES, ERAS] {
+                self.quarantine(name)?;
+            }
         }
         fs::rename(&staging, self.dir.join(REPAIRED))
             .and_then(|()| disk.sync_dir(&self.dir))

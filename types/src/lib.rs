@@ -21,6 +21,7 @@
     deny(clippy::unwrap_used, clippy::expect_used, clippy::panic, clippy::indexing_slicing)
 )]
 
+mod accumulator;
 pub mod agreement;
 pub mod amount;
 pub mod average;

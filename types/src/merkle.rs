@@ -155,12 +155,12 @@ fn above(level: &[Digest]) -> Vec<Digest> {
         .collect()
 }
 
-fn close(count: usize, top: Digest) -> Digest {
+pub(crate) fn close(count: usize, top: Digest) -> Digest {
     let count = u64::try_from(count).unwrap_or(u64::MAX);
     hash(2, &[&count.to_be_bytes(), top.as_bytes()])
 }
 
-fn node(left: &Digest, right: &Digest) -> Digest {
+pub(crate) fn node(left: &Digest, right: &Digest) -> Digest {
     let mut preimage = [1; 65];
     preimage[1..33].copy_from_slice(left.as_bytes());
     preimage[33..].copy_from_slice(right.as_bytes());

@@ -107,7 +107,7 @@ pub(super) fn close(
         // `execute` fills these in after the operations have run.
         burned: Rao::ZERO,
         slashed: Rao::ZERO,
-        extensions: ResultExtensions { burned_pay, standings },
+        extensions: ResultExtensions { burned_pay, standings, history: None },
     };
     let payments: Vec<Payment> =
         payout.iter().zip(&paid).map(|(share, paid)| Payment::of(state, share, *paid)).collect();

@@ -31,6 +31,7 @@ mod committee;
 pub(crate) mod contest;
 mod entry_limit;
 mod epoch;
+pub(crate) mod eras;
 mod execute;
 mod external;
 #[cfg(test)]

@@ -13,6 +13,7 @@ use ganglion_types::{
 use super::commits::{Commit, CommitKey};
 use super::committee::{Member, committee_root};
 use super::contest::{Lead, Submission};
+use super::eras::Eras;
 use super::external::External;
 use super::former::Former;
 use super::links::Link;
@@ -208,6 +209,7 @@ pub struct State {
     pub(super) records: BTreeMap<(Uid, String), Record>,
     pub(super) links: BTreeMap<Hotkey, Link>,
     pub(super) seats: BTreeMap<Uid, Seat>,
+    pub(super) eras: Eras,
     /// An index from hotkey to uid, derived from `slots`.
     pub(super) uids: BTreeMap<Hotkey, Uid>,
     /// Cached table digests. Changing any row makes them stale, so modify only a copy made with
@@ -279,6 +281,7 @@ impl State {
             records: BTreeMap::new(),
             links: BTreeMap::new(),
             seats: BTreeMap::new(),
+            eras: Eras::default(),
             uids: index(&slots),
             digests: CachedDigests::default(),
             slots,

@@ -98,5 +98,5 @@ spec:
         name: data
       spec:
         accessModes: [ReadWriteOnce]
-        # Only the certificate log keeps growing: see "Sizing" in docs/MEASUREMENTS.md.
+        # The certificate log grows unless it is pruned: see "Sizing" in docs/MEASUREMENTS.md.
         resources: {requests: {storage: 10Gi}}

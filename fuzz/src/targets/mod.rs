@@ -7,6 +7,7 @@ pub(crate) mod chain;
 mod disk;
 #[cfg(feature = "full")]
 mod evm;
+pub(crate) mod history;
 mod http;
 mod inclusion;
 mod ledger;
@@ -46,6 +47,7 @@ pub const TARGETS: &[Target] = &[
     // Gossip, requests and the store: the canonical messages.
     target!("item", "gossip, requests, store", canonical::item, DECODER),
     target!("item_body", "the body of an item, by kind", canonical::item_body, DECODER),
+    target!("history_message", "milestones and old rows", history::history_message, 32 * MIB),
     target!("evidence", "gossip, cuts", canonical::evidence, DECODER),
     target!("registry_op", "gossip, HTTP", canonical::registry_op, DECODER),
     target!("list_body", "requests", canonical::list_body, DECODER),
@@ -89,6 +91,8 @@ pub const TARGETS: &[Target] = &[
     target!("certificate_log_edited", "certificates.log", disk::certificate_log_edited, DECODER),
     target!("watermark", "watermark", disk::watermark, DECODER),
     target!("fork_file", "fork-*", disk::fork_file, 16 * MIB),
+    target!("record_file_edited", "milestones, eras", history::record_file_edited, 16 * MIB),
+    target!("era_row", "the eras in a snapshot", history::era_row, 16 * MIB),
     target!("snapshot_file", "*.snapshot", disk::snapshot_file, DECODER),
     target!("joining_file", "snapshots/joining", disk::joining_file, 24 * MIB),
     target!("snapshot_edited", "*.snapshot of a state", disk::snapshot_edited, 16 * MIB),
@@ -127,6 +131,7 @@ pub const TARGETS: &[Target] = &[
     target!("key_file", "keys/*.json", text::key_file, DECODER),
     target!("wallet_file", "Bittensor hotkey files", text::wallet_file, DECODER),
     target!("secret_uri", "the phrase or URI of a key", text::secret_uri, DECODER),
+    target!("backward_proof", "proofs for `ganglion verify`", history::backward_proof, 16 * MIB),
     target!("proof_file", "proofs for `ganglion verify`", text::proof_file, 16 * MIB),
     target!("epoch_dump", "dumps for `ganglion epoch diff`", text::epoch_dump, 16 * MIB),
     target!("yuma_file", "vectors for `ganglion yuma`", text::yuma_file, 64 * MIB),

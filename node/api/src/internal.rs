@@ -6,6 +6,7 @@ pub use crate::ledger::LedgerReport;
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]
 pub use crate::privacy::{Privacy, private_epochs, reads_all};
+pub use crate::proof_cut::ProofCut;
 pub use crate::revisions::{HotkeyVoter, RevisionsReport};
 pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
 pub use crate::statement::{StatementPage, StatementPeriod, StatementRow, StatementTotals};

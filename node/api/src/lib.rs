@@ -35,6 +35,7 @@ mod parameter_descriptions;
 mod payout_text;
 #[cfg(feature = "consensus")]
 mod privacy;
+mod proof_cut;
 mod registry;
 mod revisions;
 pub mod rounds;

@@ -12,8 +12,8 @@ use crate::error::ApiError;
 ///
 /// Metrics, scores, weights and round reports are excluded, because they would show a validator's
 /// weights before it reveals them. So are the replay, stages and dump routes, and routes that query
-/// a chain on demand. Proofs and `/v1/ops/{id}`, which may replay epochs, are public and share the
-/// single audit permit, so visitors can make the operator's audits fail with 503.
+/// a chain on demand. Proofs and `/v1/ops/{id}`, which may replay epochs, are public, and visitors
+/// share one permit for them.
 const PUBLIC: &[&str] = &[
     "/healthz",
     "/v1/accounts/{coldkey}",

@@ -136,9 +136,10 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
                 return ApiError::new(StatusCode::REQUEST_TIMEOUT, message).into_response();
             }
         };
-    // A search for anchors waits for a chain's endpoint, which may be rate-limited.
+    // A search for anchors waits for a chain's endpoint, which may be rate-limited. A statement may
+    // wait for peers.
     let path = request.uri().path();
-    let is_slow = is_audit(path) || path.starts_with("/v1/anchors/find/");
+    let is_slow = is_audit(path) || path == "/v1/earnings" || path.starts_with("/v1/anchors/find/");
     let (permits, limit) = match (is_task, is_slow) {
         (true, _) => (&guard.tasks, TASK_TIMEOUT),
         (false, true) => (&guard.requests, AUDIT_TIMEOUT),

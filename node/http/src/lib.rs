@@ -45,6 +45,7 @@ pub use compat::{serve, serve_with};
 pub use error::ApiError;
 pub use futures::future::BoxFuture;
 pub use ganglion_api::{ApiToken, AskMiners, TokenError};
+use ganglion_services::internal::{Fetcher, Sources};
 pub use ganglion_services::network::{Network, PeerSeen};
 use ganglion_services::shared_reader::SharedReader;
 pub use ganglion_services::submit::{Submit, SubmitError};
@@ -140,6 +141,8 @@ pub(crate) struct App {
     /// Allows one re-execution of epochs at a time, since each needs a core and memory for a ledger
     /// state.
     audit_permit: Arc<tokio::sync::Semaphore>,
+    /// The same for visitors, who must not block the operator.
+    public_permit: Arc<tokio::sync::Semaphore>,
     /// Held while a posted weight vector is stored.
     weights_lock: tokio::sync::Mutex<()>,
     metrics_renderer: SharedRenderer,
@@ -160,6 +163,7 @@ impl App {
             package_store,
             replayed: v1::outcomes::Replayed::default(),
             audit_permit: Arc::new(tokio::sync::Semaphore::new(1)),
+            public_permit: Arc::new(tokio::sync::Semaphore::new(1)),
             weights_lock: tokio::sync::Mutex::default(),
             metrics_renderer: SharedRenderer::new(SCRAPE_PAUSE),
             events: v1::events::Events::new(),
@@ -186,6 +190,14 @@ impl App {
         self.context.library.reader().ok_or_else(closed)
     }
 
+    fn sources<'a>(&self, reader: &'a Reader) -> Sources<'a> {
+        let network = self.context.network.handle();
+        Sources {
+            reader,
+            fetcher: network.map(|network| Fetcher::new(network, &self.context.view.state())),
+        }
+    }
+
     /// Runs `read`, which may access the disk, on a blocking thread.
     async fn read<T: Send + 'static>(
         self: &Arc<Self>,
@@ -202,7 +214,20 @@ impl App {
         self: &Arc<Self>,
         audit: impl FnOnce(&Self) -> Result<T, ApiError> + Send + 'static,
     ) -> Result<T, ApiError> {
-        let permit = Arc::clone(&self.audit_permit).try_acquire_owned();
+        self.audit_for(access::Access::Full, audit).await
+    }
+
+    fn permit_for(&self, access: access::Access) -> Arc<tokio::sync::Semaphore> {
+        Arc::clone(if access.is_public() { &self.public_permit } else { &self.audit_permit })
+    }
+
+    /// Like [`Self::audit`], for a route that visitors may use.
+    async fn audit_for<T: Send + 'static>(
+        self: &Arc<Self>,
+        access: access::Access,
+        audit: impl FnOnce(&Self) -> Result<T, ApiError> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let permit = self.permit_for(access).try_acquire_owned();
         let permit =
             permit.map_err(|_| ApiError::busy("another audit is in progress; try again"))?;
         self.read(move |app| {

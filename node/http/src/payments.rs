@@ -3,6 +3,7 @@
 //! A result row has one payment, and Yuma's amounts before forfeits and cross-marking factors. The
 //! parts are estimated from these, and are exact for a uid that earned in one role only.
 
+use ganglion_consensus::internal::has_payout;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 
 /// An epoch's validator reward totals, before and after the applied cross-marking factors.
@@ -34,7 +35,7 @@ impl Payments {
         let (header, payments) = (&result.header, Self::of(&result.rows));
         let mining = result.rows.iter().map(|row| row.server_emission).fold(0, u64::saturating_add);
         let shared = header.emitted.get().saturating_sub(header.owner_part.get());
-        let is_replaced = header.extensions != Default::default();
+        let is_replaced = has_payout(&header.extensions);
         let scale = is_replaced.then(|| (shared, mining.saturating_add(payments.earned)));
         Self { scale, ..payments }
     }

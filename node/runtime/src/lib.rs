@@ -28,4 +28,5 @@ pub mod snapshots;
 mod submissions;
 mod successor;
 mod task_server;
+mod upkeep;
 pub mod workers;

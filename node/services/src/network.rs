@@ -56,9 +56,18 @@ pub trait Network: Send + Sync {
     fn metrics(&self) -> String {
         String::new()
     }
+    /// Returns the handle through which old history is fetched. Unsupported.
+    #[doc(hidden)]
+    fn handle(&self) -> Option<&p2p::Handle> {
+        None
+    }
 }
 
 impl Network for p2p::Handle {
+    fn handle(&self) -> Option<&p2p::Handle> {
+        Some(self)
+    }
+
     fn peers(&self) -> Vec<PeerSeen> {
         let mut peers: Vec<PeerSeen> = Self::peers(self)
             .into_iter()

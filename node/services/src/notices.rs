@@ -45,6 +45,7 @@ pub const CODES: &[&str] = &[
     "reloading",
     "stake_concentrated",
     "state_large",
+    "log_large",
 ];
 
 /// The notices whose text is safe to publish. Others may contain paths, addresses or a program's

@@ -546,6 +546,7 @@ const LAYERS: &[Layer] = &[
             "ganglion-p2p",
             "ganglion-persist",
             "ganglion-sandbox",
+            "ganglion-services",
             "ganglion-storage",
             "ganglion-subnet",
             "ganglion-subtensor",

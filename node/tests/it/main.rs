@@ -47,6 +47,7 @@ mod marking_manifest;
 mod metrics;
 mod model_download;
 mod model_server;
+mod old_history;
 mod openapi;
 mod paths;
 mod payments;

@@ -159,6 +159,11 @@ impl Node {
 /// Makes the keys `v`, `m` and `c`, and `s.toml`: a subnet of one validator and one miner that
 /// begins in a second.
 pub(crate) fn subnet_of_two(home: &Ganglion, epoch_length: &str) {
+    subnet_of_two_with(home, &["--epoch-length", epoch_length]);
+}
+
+/// Like [`subnet_of_two`], with flags for `subnet new`.
+pub(crate) fn subnet_of_two_with(home: &Ganglion, flags: &[&str]) {
     for (role, name) in [("hotkey", "v"), ("hotkey", "m"), ("coldkey", "c")] {
         home.ok(&["keys", "new", "--role", role, "--name", name, "--no-password"]);
     }
@@ -169,9 +174,8 @@ pub(crate) fn subnet_of_two(home: &Ganglion, epoch_length: &str) {
     let validator = entry("validator", "v", &["--stake", "100"]);
     let miner = entry("miner", "m", &[]);
     let args = ["subnet", "new", "--name", "s", "--genesis-in", "1s"];
-    let length = ["--epoch-length", epoch_length];
     let participants = ["--participants", validator.as_str(), "--participants", miner.as_str()];
-    home.ok(&[&args[..], &length, &participants].concat());
+    home.ok(&[&args[..], flags, &participants].concat());
 }
 
 /// Loads an unencrypted hotkey by name.

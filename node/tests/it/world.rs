@@ -168,6 +168,9 @@ impl Chain {
             weights: counted,
             state: Arc::clone(&state),
         };
+        if let Some((era, pay)) = ganglion_consensus::internal::complete_era(&state) {
+            ganglion_persist::internal::keep_pay(self.store.reader(), era.first, pay).unwrap();
+        }
         self.store.commit_epoch(ganglion_persist::epoch_commit(&commit)).unwrap();
         self.view.update(|view| {
             view.state = state;

@@ -22,6 +22,8 @@
 //! | `supplied` | external weights are published as supplied, while valid, and count once |
 //! | `relaunch` | a successor carries the state of its parent |
 //! | `sheets`, `marks`, `comparisons`, `factors`, `dividends` | the rules of cross-marking hold; see `marking` |
+//! | `eras` | each header commits to all earlier epochs under rules 3, and an era's totals are the sums of its payments |
+//! | `milestones` | nodes return and join among pruned peers, and never follow departed keys; see `ages` |
 //! | `seats` | only absent validators are unseated, never a connected honest one; no newcomer grows to a third; the emission halves on time |
 //!
 //! Liveness is checked by [`crate::simulation`].
@@ -29,6 +31,7 @@
 pub mod chain;
 mod contest;
 pub(crate) mod durability;
+mod eras;
 pub mod evidence;
 pub mod inclusion;
 pub mod justice;
@@ -110,6 +113,7 @@ pub struct Checkers {
     pub(crate) params: params::Params,
     pub(crate) contest: contest::Contest,
     pub(crate) seats: seats::Seats,
+    pub(crate) eras: eras::Eras,
     pub(crate) supplied: supplied::Supplied,
     pub(crate) marking: marking::Marking,
     /// The simulation time of the events being reported.
@@ -146,6 +150,7 @@ impl Checkers {
         let supplied = supplied::Supplied::new(&genesis);
         let seats = seats::Seats::new(&genesis);
         let marking = marking::Marking::new(&genesis);
+        let eras = eras::Eras::new(&genesis);
         let ledger = ledger::Ledger::new(genesis);
         Self {
             chain: chain::Chain::new(subnet),
@@ -160,6 +165,7 @@ impl Checkers {
             params,
             contest,
             seats,
+            eras,
             supplied,
             marking,
             now: 0,
@@ -413,6 +419,9 @@ impl Checkers {
             self.extend("seats", facts);
             let facts = self.supplied.committed(committed, self.ledger.rows(), &self.honest);
             self.extend("supplied", facts);
+            if let Some(facts) = self.eras.committed(committed, self.ledger.rows()) {
+                self.report("eras", facts);
+            }
         }
         if let Some(stakes) = self.ledger.committee(epoch)
             && self.safety

@@ -5,6 +5,7 @@ use ganglion_types::Extensions;
 use ganglion_types::internal::Rules;
 
 use super::RuleBug;
+use crate::ages::prunes;
 use crate::genesis;
 use crate::operators::Epilogue;
 use crate::plan::Plan;
@@ -102,6 +103,11 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::SyncUncompared, "subnet/src/catch_up/guard.rs", departures),
     (RuleBug::JumpIgnoresCheckpoint, "persist/src/snapshots/join/jump/mod.rs", departures),
     (RuleBug::JumpUncompared, "persist/src/snapshots/join/jump/cross_check.rs", departures),
+    (RuleBug::EraOmitsCut, "consensus/src/ledger/eras.rs", prunes),
+    (RuleBug::EraForgetsPay, "consensus/src/ledger/eras.rs", prunes),
+    (RuleBug::MilestoneUnlinked, "persist/src/snapshots/join/jump/history/skipping.rs", prunes),
+    (RuleBug::MilestonesTooSparse, "persist/src/milestones.rs", prunes),
+    (RuleBug::PrunedWithoutMarker, "storage/src/certificate_log/prune.rs", prunes),
 ];
 
 /// Returns a bug's source file and its predicate for plans. A test fails if a bug has no entry.

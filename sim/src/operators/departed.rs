@@ -5,14 +5,14 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use ganglion_consensus::ledger::{State, execute};
+use ganglion_consensus::ledger::{ExecuteError, State, execute};
 use ganglion_persist::snapshots::{Checkpoint, keep};
 use ganglion_persist::{StoreWriter, stored_answer};
 use ganglion_storage::Store;
 use ganglion_subnet::{AskId, Commit, Input};
 use ganglion_types::agreement::vote_hash;
 use ganglion_types::proto::{self, request::Request, response::Response};
-use ganglion_types::{Certificate, Cut, EpochBundle, Hotkey, Round, VoteType, sign};
+use ganglion_types::{Certificate, Cut, EpochBundle, Hotkey, Item, Round, VoteType, sign};
 
 use crate::genesis::hotkey;
 use crate::host::home;
@@ -39,14 +39,30 @@ pub(crate) struct Forger {
 
 /// Extends a history by an empty epoch, which `keys` certify.
 fn forge(writer: &mut StoreWriter, state: &State, keys: &[SigningKey]) -> Option<State> {
+    let commit = certify(state, Vec::new(), keys).ok()?;
+    let EpochBundle { cut, certificate, .. } = &commit.bundle;
+    if cut.epoch.get().is_multiple_of(4) {
+        keep(writer.reader().snapshots(), &commit.state, cut, certificate);
+    }
+    writer.commit(&commit).ok()?;
+    Some(State::clone(&commit.state))
+}
+
+/// Executes the next epoch, which the members among `keys` certify.
+pub(crate) fn certify(
+    state: &State,
+    mut items: Vec<Item>,
+    keys: &[SigningKey],
+) -> Result<Commit, ExecuteError> {
+    items.sort_by_key(Item::id);
     let (epoch, time) = (state.next_epoch(), state.chain().time + crate::plan::EPOCH_MS + 1);
-    let executed = execute(state, time, &[]).ok()?;
+    let executed = execute(state, time, &items)?;
     let cut = Cut {
         subnet: *state.subnet(),
         epoch,
         prev: state.head(),
         lists: Vec::new(),
-        items: Vec::new(),
+        items: items.iter().map(Item::id).collect(),
         time,
         registry: executed.state().registry_digest(),
         result_root: executed.roots.result_root,
@@ -66,14 +82,9 @@ fn forge(writer: &mut StoreWriter, state: &State, keys: &[SigningKey]) -> Option
     let (result, receipts, weights) =
         (executed.result.clone(), executed.receipts.clone(), executed.weights.clone());
     let next = executed.into_state(id);
-    if epoch.get().is_multiple_of(4) {
-        keep(writer.reader().snapshots(), &next, &cut, &certificate);
-    }
     let rows = next.changed_rows(state);
-    let bundle = EpochBundle { cut, certificate, items: Vec::new() };
-    let state = Arc::new(next.clone());
-    writer.commit(&Commit { bundle, id, rows, result, receipts, weights, state }).ok()?;
-    Some(next)
+    let bundle = EpochBundle { cut, certificate, items };
+    Ok(Commit { bundle, id, rows, result, receipts, weights, state: Arc::new(next) })
 }
 
 impl Simulation {
@@ -114,9 +125,11 @@ impl Simulation {
             self.switch_off(at);
         }
         if has_quorum || has_checkpoint {
-            let checkpoint = self.checkers.checkpoint(left + 2);
+            // Peers that prune may no longer have the first cuts that the node missed.
+            let trusted = if crate::ages::prunes(&self.plan) { back } else { left + 2 };
+            let checkpoint = self.checkers.checkpoint(trusted);
             self.nodes[at].checkpoint = checkpoint.map(|(epoch, id)| Checkpoint::Cut(epoch, id));
-            self.forger.iter_mut().for_each(|forger| forger.until = left + 2);
+            self.forger.iter_mut().for_each(|forger| forger.until = trusted);
         }
         self.meet_forger(at);
         let is_back = |sim: &Self| sim.nodes[at].epoch() >= Some(sim.checkers.last());

@@ -15,6 +15,7 @@ use clap::Args;
 use ganglion::config::MANIFEST_NAME;
 use ganglion::{files, manifest};
 use ganglion_persist::history::default_history;
+use ganglion_persist::internal::{Pruning, creation_time, maintain_log};
 use ganglion_persist::{StoreWriter, restart, snapshots};
 use ganglion_storage::Store;
 
@@ -57,6 +58,9 @@ pub(crate) struct Generate {
     /// Keep the results of this many epochs [default: as a new node]
     #[arg(long, value_name = "EPOCHS", conflicts_with = "all_history")]
     history_epochs: Option<u64>,
+    /// Use rules 3 with restaking, replace every validator's key once in this many epochs, and prune
+    #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u64).range(256..))]
+    replace_every: Option<u64>,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
@@ -75,7 +79,20 @@ pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
 impl Generate {
     /// Returns the options for a history with four validators and five miners.
     pub(crate) const fn small(epochs: u64, archive: bool) -> Self {
-        Self { validators: 4, miners: 5, epochs, archive, all_history: false, history_epochs: None }
+        Self {
+            validators: 4,
+            miners: 5,
+            epochs,
+            archive,
+            all_history: false,
+            history_epochs: None,
+            replace_every: None,
+        }
+    }
+
+    /// Keeps only the results of the last `epochs`.
+    pub(crate) const fn keeping(self, epochs: u64) -> Self {
+        Self { history_epochs: Some(epochs), ..self }
     }
 
     /// Writes the history to the new directory `dir`, and calls `stored` after each epoch.
@@ -86,6 +103,7 @@ impl Generate {
     ) -> anyhow::Result<()> {
         ensure!(!dir.exists(), "{} already exists", dir.display());
         let mut subnet = Subnet::new(self.validators, self.miners);
+        subnet.replace_every = self.replace_every;
         let manifest = Arc::new(subnet.manifest());
         let violations = manifest.violations();
         ensure!(violations.is_empty(), "invalid subnet: {violations:?}");
@@ -94,8 +112,13 @@ impl Generate {
         let id = *manifest.subnet_id().as_bytes();
         Store::init(dir, id)?;
         let (mut store, found) = Store::open(dir, id)?;
+        if self.replace_every.is_some() && !self.all_history {
+            creation_time(&mut store, &found, manifest.genesis_time)?;
+        }
         let history = if self.all_history { None } else { default_history(&mut store, &found)? };
         store.keep_history(self.history_epochs.or(history));
+        let pruning =
+            store.history_epochs().map(|history_epochs| Pruning { history_epochs, anchored: None });
         let mut state = Arc::new(restart::recover(&mut store, &found, &manifest)?);
         let mut writer = StoreWriter::new(store, self.archive);
         for epoch in 1..=self.epochs {
@@ -109,6 +132,9 @@ impl Generate {
                 snapshots::keep(files, &state, &bundle.cut, &bundle.certificate);
             }
             writer.compaction(&state).map(|compaction| compaction.run()).transpose()?;
+            if self.replace_every.is_some() && epoch.is_multiple_of(16) {
+                maintain_log(writer.reader(), &state, pruning)?;
+            }
             stored(epoch)?;
         }
         Ok(())

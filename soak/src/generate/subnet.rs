@@ -6,9 +6,11 @@ use anyhow::Context as _;
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::{State, execute};
 use ganglion_subnet::Commit;
-use ganglion_types::sign::{hotkey_of, tagged_hash};
+use ganglion_types::internal::Rules;
+use ganglion_types::op::consent_hash;
+use ganglion_types::sign::{hotkey_of, sign, tagged_hash};
 use ganglion_types::{
-    Body, Certificate, Coldkey, Cut, Digest, Epoch, EpochBundle, GenesisParticipant,
+    Body, Certificate, Coldkey, Cut, Digest, Epoch, EpochBundle, ExtensionOp, GenesisParticipant,
     Hyperparameters, Item, ItemId, Manifest, Operation, Phases, Rao, RegistryOp, Role, Round,
     TaskSpec, Vote, VoteType, WeightCommit, WeightReveal, seed,
 };
@@ -41,20 +43,33 @@ struct Validator {
     chain: Vec<Digest>,
     /// The reveal for the previous epoch's commit.
     reveal: Option<WeightReveal>,
+    /// The hotkey's next nonce.
+    nonce: u64,
+    /// The key that takes over after this epoch.
+    successor: Option<SigningKey>,
 }
 
 pub(crate) struct Subnet {
     validators: Vec<Validator>,
     miners: std::ops::Range<u16>,
+    /// With a number, the subnet has rules 3, and replaces its committee once in that many epochs.
+    pub(super) replace_every: Option<u64>,
 }
 
 impl Subnet {
     pub(crate) fn new(validators: u16, miners: u16) -> Self {
-        let validator =
-            |uid| Validator { uid, key: key("hot", uid), chain: chain(uid, 0), reveal: None };
+        let validator = |uid| Validator {
+            uid,
+            key: key("hot", uid),
+            chain: chain(uid, 0),
+            reveal: None,
+            nonce: 0,
+            successor: None,
+        };
         Self {
             validators: (0..validators).map(validator).collect(),
             miners: validators..validators + miners,
+            replace_every: None,
         }
     }
 
@@ -71,7 +86,11 @@ impl Subnet {
                 seed_tail: validator.map(|validator| validator.chain[0]),
             }
         };
-        let defaults = Hyperparameters::default();
+        let mut defaults = Hyperparameters::default();
+        if self.replace_every.is_some() {
+            defaults.extensions.rules = Rules::V3;
+            defaults.extensions.rewards.restaking = true;
+        }
         Manifest {
             name: "generated".into(),
             salt: [0; 16],
@@ -100,6 +119,14 @@ impl Subnet {
         let signed =
             self.validators.iter_mut().flat_map(|validator| validator.items(state, miners.clone()));
         let mut items: Vec<Item> = signed.collect();
+        if let Some(period) = self.replace_every {
+            let count = self.validators.len() as u64;
+            items.extend(
+                self.validators
+                    .iter_mut()
+                    .filter_map(|validator| validator.owner_item(state, period, count)),
+            );
+        }
         items.sort_by_key(Item::id);
         let list = |validator: &Validator| {
             ItemId::new(*derive("list", validator.uid.into(), epoch.get()).as_bytes())
@@ -149,7 +176,40 @@ impl Subnet {
 }
 
 impl Validator {
+    /// Turns on restaking for every second validator, so that stakes drift apart, and replaces this
+    /// validator's key when its turn comes.
+    fn owner_item(&mut self, state: &State, period: u64, validators: u64) -> Option<Item> {
+        let epoch = state.next_epoch();
+        // An odd epoch, in which no seed chain ends.
+        let is_turn = epoch.get() > 1
+            && epoch.get() % period == (u64::from(self.uid) * period / validators) | 1;
+        let is_start = epoch.get() == 1 && self.uid.is_multiple_of(2);
+        if !is_turn && !is_start {
+            return None;
+        }
+        let owner = key("cold", self.uid);
+        let coldkey = Coldkey::new(owner.verifying_key().to_bytes());
+        let from = hotkey_of(&self.key);
+        let operation = if is_start {
+            Operation::Extension(ExtensionOp::Restake { hotkey: from, on: true })
+        } else {
+            let next =
+                SigningKey::from_bytes(derive("hot", self.uid.into(), epoch.get()).as_bytes());
+            let to = hotkey_of(&next);
+            let consent = sign(&next, consent_hash(state.subnet(), &coldkey, &to).as_bytes());
+            self.successor = Some(next);
+            Operation::RotateHotkey { from, to, consent }
+        };
+        let nonce = state.accounts().get(&coldkey).map_or(0, |account| account.nonce);
+        let op = RegistryOp { signer: *coldkey.as_bytes(), nonce, valid_until: epoch, operation };
+        Some(Item::sign(*state.subnet(), Body::RegistryOp(op), &owner))
+    }
+
     fn items(&mut self, state: &State, miners: std::ops::Range<u16>) -> Vec<Item> {
+        if let Some(key) = self.successor.take() {
+            self.key = key;
+            self.nonce = 0;
+        }
         let (subnet, epoch, signer) = (*state.subnet(), state.next_epoch(), hotkey_of(&self.key));
         let position = (epoch.get() - 1) % CHAIN_EPOCHS + 1;
         let reveal = WeightReveal {
@@ -167,18 +227,23 @@ impl Validator {
         let commitment = reveal.commitment(&subnet);
         let commit = WeightCommit { signer, mechid: 0, epoch, seq: epoch.get() * 2, commitment };
         let mut bodies = vec![Body::WeightCommit(commit)];
-        bodies.extend(self.reveal.replace(reveal).map(Body::WeightReveal));
+        bodies.extend(
+            self.reveal
+                .replace(reveal)
+                .map(|reveal| Body::WeightReveal(WeightReveal { signer, ..reveal })),
+        );
         if position == CHAIN_EPOCHS {
             self.chain = chain(self.uid, epoch.get());
             bodies.push(Body::RegistryOp(RegistryOp {
                 signer: *signer.as_bytes(),
-                nonce: epoch.get() / CHAIN_EPOCHS - 1,
+                nonce: self.nonce,
                 valid_until: epoch,
                 operation: Operation::Serve {
                     role: Role::Validator,
                     seed_tail: Some(self.chain[0]),
                 },
             }));
+            self.nonce += 1;
         }
         bodies.into_iter().map(|body| Item::sign(subnet, body, &self.key)).collect()
     }

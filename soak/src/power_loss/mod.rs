@@ -8,13 +8,14 @@
 //!    served or signed by then.
 //!
 //! The processes are a validator in its subnet, an observer that catches up, one that jumps to a
-//! snapshot, a writer that keeps rewriting its database, and migrations of the releases'
-//! directories.
+//! snapshot, one that prunes its log, a writer that keeps rewriting its database, and migrations of
+//! the releases' directories.
 
 mod catch_up;
 mod disk_model;
 mod jump;
 mod migration;
+mod pruning;
 mod recording;
 pub(crate) mod rewrite;
 mod trace;
@@ -62,6 +63,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
     if !options.offline {
         catch_up::run(&mut trial, options, points * 3 / 20)?;
         jump::run(&mut trial, options, points / 6)?;
+        pruning::run(&mut trial, options, points / 8)?;
         cluster = Some(validator::run(&mut trial, options, points / 3)?);
     }
     trial.report.figure("panics", reopen::panics());

@@ -18,10 +18,11 @@
 //! it is read. The caller passes the last epoch known to be durable, so that a lost final record is
 //! reported as damage instead of being treated as a torn tail.
 //!
-//! Items are pruned, while cuts and certificates are kept: see [`Compactor`].
+//! Old items are removed by the [`Compactor`]. A node may later delete whole segments.
 
 mod compact;
 mod jump;
+pub(crate) mod prune;
 mod salvage;
 mod scan;
 mod segment;
@@ -40,6 +41,7 @@ pub(crate) use scan::OpenOptions;
 
 use ganglion_types::injected::{self, Bug, RuleBug};
 
+use self::prune::Start;
 use self::scan::{ScanResult, check_tail, last_epoch, scan};
 use self::segment::{
     HEADER_BYTES, RecordHeader, SegmentFile, SegmentHeader, encode_record, ordinals, path_of,
@@ -53,8 +55,10 @@ use crate::{
 
 /// The format that this release writes, until the node first jumps to a snapshot.
 pub const FORMAT: u32 = 2;
-/// The format of the segments from the first jump on, and the newest that this release reads.
+/// The format of the segments from the first jump on.
 pub(crate) const FORMAT_WITH_JUMPS: u32 = 3;
+/// The format of the marker that replaces deleted segments, and the newest that this release reads.
+pub(crate) const FORMAT_PRUNED: u32 = 4;
 /// Maximum size of one record's payload.
 pub const BUNDLE_BYTES_MAX: usize = 8 << 20;
 /// Payloads within this many bytes of the end of the log are verified at open. Earlier ones are
@@ -102,7 +106,7 @@ struct Shared {
     dir: PathBuf,
     subnet: [u8; 32],
     segment_epochs: u64,
-    /// All segments, indexed by ordinal. Only the last may be empty.
+    /// All segments, ascending by ordinal. Only the last may be empty.
     segments: RwLock<Vec<Segment>>,
     /// Locked for the duration of a compaction.
     compacting: Mutex<()>,
@@ -190,7 +194,11 @@ impl Shared {
         let Some((ordinal, first)) = self.segment_of(epoch) else { return Ok(None) };
         // The file is opened for each read: compaction may have replaced it, and there may be more
         // segments than file descriptors.
-        let file = self.open(ordinal)?;
+        let file = match self.open(ordinal) {
+            // The segment was deleted meanwhile.
+            Err(_) if self.segment_of(epoch).is_none() => return Ok(None),
+            opened => opened?,
+        };
         let failed = |source| StoreError::Io { path: path_of(&self.dir, ordinal), source };
         let header_at = |offset, at| {
             let header = file.record_at(offset).map_err(failed);
@@ -322,7 +330,8 @@ impl CertificateLog {
     /// # Errors
     /// As [`CertificateLog::open`].
     pub fn check_header(disk: &dyn Disk, dir: &Path, subnet: &[u8; 32]) -> Result<(), OpenError> {
-        SegmentFile::open(disk, dir, subnet, 0).map(drop)
+        let start = Start::read(disk, dir, subnet).map_err(OpenError::io(dir))?;
+        SegmentFile::open(disk, dir, subnet, start.ordinal).map(drop)
     }
 
     /// Appends the record of the next epoch. An empty log accepts any epoch. The record is neither
@@ -445,6 +454,11 @@ impl CertificateReader {
     #[must_use]
     pub fn range(&self) -> Option<(u64, u64)> {
         self.0.range()
+    }
+
+    pub(crate) fn is_pruned(&self) -> bool {
+        let segments = self.0.segments.read().unwrap_or_else(PoisonError::into_inner);
+        segments.first().is_some_and(|first| first.ordinal > 0)
     }
 
     /// The first epoch that compaction has not reached. It precedes [`Self::whole_from`] while the

@@ -4,6 +4,7 @@ use std::{path::Path, sync::Arc};
 
 use super::{
     CertificateLog, Logged,
+    prune::Start,
     segment::{SegmentFile, ordinals, path_of},
 };
 use crate::{
@@ -35,9 +36,12 @@ fn salvage_from(
     mut each: impl FnMut(u64, Logged) -> Result<(), StoreError>,
 ) -> Result<Option<(Damage, u64)>, StoreError> {
     let mut numbers = ordinals(disk, dir).map_err(StoreError::io(dir))?;
+    let start = Start::read(disk, dir, subnet).map_err(StoreError::io(dir))?;
+    let from = from.max(start.ordinal);
     numbers.retain(|ordinal| *ordinal >= from);
     // When starting after damage, the expected link to the previous segment is unknown.
-    let (mut last, mut link) = (None::<u64>, (from == 0).then_some([0; 32]));
+    let mut link = (from == start.ordinal).then_some(start.link);
+    let mut last = None::<u64>;
     let mut jumps = 0;
     if numbers.is_empty() {
         return Ok(Some((Damage::Missing, u64::MAX)));

@@ -1,9 +1,10 @@
 //! Checks the certificate log when it is opened, and truncates a torn tail.
 
-use std::path::Path;
+use std::{ops::Range, path::Path};
 
 use super::{
     Segment, VERIFIED_BYTES,
+    prune::Start,
     segment::{HEADER_BYTES, SegmentFile, WalkSummary, ordinals, path_of},
 };
 use crate::{
@@ -65,12 +66,12 @@ impl Sample {
     }
 }
 
-/// Finds the epoch ranges of the first `count` segments by bisecting until the samples imply the
+/// Finds the epoch ranges of the `old` segments by bisecting until the samples imply the
 /// rest. Returns them with the last one's link. `None` if a sample is damaged;
 /// the caller then walks all segments.
 fn skim(
     open: impl Fn(u64) -> Option<SegmentFile>,
-    count: u64,
+    old: Range<u64>,
     segment_epochs: u64,
 ) -> Option<(Vec<Segment>, [u8; 32])> {
     let sample = |ordinal| {
@@ -84,9 +85,9 @@ fn skim(
         };
         Some(Sample { segment, link: file.original_last_hash(&walked) })
     };
-    let mut known = sample(0)?;
+    let mut known = sample(old.start)?;
     let mut segments = vec![known.segment];
-    let mut pending = if count > 1 { vec![sample(count - 1)?] } else { Vec::new() };
+    let mut pending = if old.end - old.start > 1 { vec![sample(old.end - 1)?] } else { Vec::new() };
     while let Some(next) = pending.pop() {
         match known.infer(&next, segment_epochs) {
             Some(between) => {
@@ -110,18 +111,37 @@ pub(super) fn scan(
     subnet: &[u8; 32],
     skimmed: Option<u64>,
 ) -> Result<ScanResult, OpenError> {
+    let read_start = || Start::read(disk, dir, subnet).map_err(OpenError::io(dir));
+    loop {
+        let start = read_start()?;
+        let scanned = scan_from(start, disk, dir, subnet, skimmed);
+        // A running node may delete segments while another process inspects its log.
+        if scanned.is_ok() || read_start()? == start {
+            return scanned;
+        }
+    }
+}
+
+fn scan_from(
+    start: Start,
+    disk: &dyn Disk,
+    dir: &Path,
+    subnet: &[u8; 32],
+    skimmed: Option<u64>,
+) -> Result<ScanResult, OpenError> {
     let damaged = |damage| OpenError::damaged(dir, Part::CertificateLog, damage);
-    let numbers = ordinals(disk, dir).map_err(OpenError::io(dir))?;
-    let count = numbers.len() as u64;
-    if !numbers.into_iter().eq(0..count) {
+    let mut numbers = ordinals(disk, dir).map_err(OpenError::io(dir))?;
+    numbers.retain(|ordinal| *ordinal >= start.ordinal);
+    let end = start.ordinal.saturating_add(numbers.len() as u64);
+    if !numbers.into_iter().eq(start.ordinal..end) {
         return Err(damaged(Damage::Missing));
     }
     let open = |ordinal| SegmentFile::open(disk, dir, subnet, ordinal);
-    let old = count.saturating_sub(RECENT_SEGMENTS);
-    let skimmed = skimmed.filter(|_| old > 0);
+    let old = start.ordinal..end.saturating_sub(RECENT_SEGMENTS);
+    let skimmed = if old.is_empty() { None } else { skimmed };
     let skimmed = skimmed.and_then(|epochs| skim(|ordinal| open(ordinal).ok(), old, epochs));
-    let (mut segments, mut link) = skimmed.unwrap_or_default();
-    let rest = segments.len() as u64..count;
+    let (mut segments, mut link) = skimmed.unwrap_or((Vec::new(), start.link));
+    let rest = start.ordinal + segments.len() as u64..end;
     // Open one file at a time: there may be more segments than file descriptors.
     let size = |ordinal| open(ordinal)?.file.size().map_err(OpenError::io(&path_of(dir, ordinal)));
     let sizes: Vec<u64> = rest.clone().map(size).collect::<Result<_, _>>()?;
@@ -143,7 +163,7 @@ pub(super) fn scan(
             (Some((first, _)), Some(last)) => file.header.may_follow(first, last, jumps),
             _ => true,
         };
-        let is_last = ordinal.saturating_add(1) == count;
+        let is_last = ordinal.saturating_add(1) == end;
         if !follows || (!is_last && (walked.end != walked.size || walked.range.is_none())) {
             let lost = if follows { walked.range.map(|(_, last)| last).or(last) } else { last };
             let offset = if follows { walked.end } else { HEADER_BYTES as u64 };

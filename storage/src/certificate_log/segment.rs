@@ -6,7 +6,7 @@ use std::{
     sync::Arc,
 };
 
-use super::{BUNDLE_BYTES_MAX, FORMAT, FORMAT_WITH_JUMPS, Logged};
+use super::{BUNDLE_BYTES_MAX, FORMAT, FORMAT_PRUNED, FORMAT_WITH_JUMPS, Logged};
 use crate::{
     codec::{Context, Fields, hash, len_u32},
     disk::{Disk, DiskFile, write_atomic},
@@ -51,11 +51,49 @@ impl SegmentHeader {
         epoch == last.saturating_add(1) || (epoch > last && self.jumps > jumps)
     }
 
+    /// Reads the format, the header and its hash from the file that is named after `ordinal`.
+    pub(super) fn read(
+        file: &dyn DiskFile,
+        dir: &Path,
+        subnet: &[u8; 32],
+        ordinal: u64,
+    ) -> Result<(u32, Self, [u8; 32]), OpenError> {
+        let damaged = || OpenError::damaged(dir, Part::CertificateLog, Damage::Header);
+        let mut found = [0; HEADER_BYTES];
+        let read = file.read_at(0, &mut found);
+        let read = read.map_err(OpenError::io(&path_of(dir, ordinal)))?;
+        let (covered, digest) = found.split_last_chunk::<32>().ok_or_else(damaged)?;
+        let is_valid = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
+        let mut fields = Fields::new(covered);
+        if !is_valid || fields.array::<8>().as_ref() != Some(MAGIC) {
+            return Err(damaged());
+        }
+        let format = fields.u32().ok_or_else(damaged)?;
+        if format > FORMAT_PRUNED {
+            let part = Part::CertificateLog;
+            return Err(OpenError::Newer { part, found: format, known: FORMAT_PRUNED });
+        }
+        let jumps = fields.u32().ok_or_else(damaged)?;
+        let of = fields.array::<32>().ok_or_else(damaged)?;
+        let (Some(number), Some(link), Some(end)) = (fields.u64(), fields.array(), fields.array())
+        else {
+            return Err(damaged());
+        };
+        if of != *subnet {
+            return Err(OpenError::OtherSubnet { dir: dir.to_owned() });
+        }
+        Ok((format, Self { ordinal: number, link, end, jumps }, *digest))
+    }
+
     /// Returns the encoded header and its hash, which is also its last field.
     pub(super) fn encode(&self, subnet: &[u8; 32]) -> (Vec<u8>, [u8; 32]) {
+        self.encode_as(self.format(), subnet)
+    }
+
+    pub(super) fn encode_as(&self, format: u32, subnet: &[u8; 32]) -> (Vec<u8>, [u8; 32]) {
         let mut out = Vec::with_capacity(HEADER_BYTES);
         out.extend_from_slice(MAGIC);
-        out.extend_from_slice(&self.format().to_be_bytes());
+        out.extend_from_slice(&format.to_be_bytes());
         out.extend_from_slice(&self.jumps.to_be_bytes());
         out.extend_from_slice(subnet);
         out.extend_from_slice(&self.ordinal.to_be_bytes());
@@ -192,35 +230,12 @@ impl SegmentFile {
         subnet: &[u8; 32],
         ordinal: u64,
     ) -> Result<Self, OpenError> {
-        let damaged = || OpenError::damaged(dir, Part::CertificateLog, Damage::Header);
-        let mut found = [0; HEADER_BYTES];
-        let read = file.read_at(0, &mut found);
-        let read = read.map_err(OpenError::io(&path_of(dir, ordinal)))?;
-        let (covered, digest) = found.split_last_chunk::<32>().ok_or_else(damaged)?;
-        let is_valid = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
-        let mut fields = Fields::new(covered);
-        if !is_valid || fields.array::<8>().as_ref() != Some(MAGIC) {
-            return Err(damaged());
+        let (format, header, header_hash) =
+            SegmentHeader::read(file.as_ref(), dir, subnet, ordinal)?;
+        if format != header.format() || header.ordinal != ordinal {
+            return Err(OpenError::damaged(dir, Part::CertificateLog, Damage::Header));
         }
-        let format = fields.u32().ok_or_else(damaged)?;
-        if format > FORMAT_WITH_JUMPS {
-            let part = Part::CertificateLog;
-            return Err(OpenError::Newer { part, found: format, known: FORMAT_WITH_JUMPS });
-        }
-        let jumps = fields.u32().ok_or_else(damaged)?;
-        let of = fields.array::<32>().ok_or_else(damaged)?;
-        let (Some(number), Some(link), Some(end)) = (fields.u64(), fields.array(), fields.array())
-        else {
-            return Err(damaged());
-        };
-        if of != *subnet {
-            return Err(OpenError::OtherSubnet { dir: dir.to_owned() });
-        }
-        let header = SegmentHeader { ordinal, link, end, jumps };
-        if format != header.format() || number != ordinal {
-            return Err(damaged());
-        }
-        Ok(Self { file, header, header_hash: *digest })
+        Ok(Self { file, header, header_hash })
     }
 
     fn decode(&self, offset: u64, bytes: &[u8; RECORD_HEADER_BYTES]) -> Option<RecordHeader> {

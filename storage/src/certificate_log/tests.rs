@@ -196,13 +196,13 @@ fn another_subnet_and_a_newer_format_give_distinct_errors() {
     let refused = CertificateLog::open(&handle(&disk), &dir(), &[8; 32], 64, None).unwrap_err();
     assert!(matches!(refused, OpenError::OtherSubnet { .. }));
     let mut content = disk.content(&path()).unwrap();
-    content[FORMAT_AT] = 4;
+    content[FORMAT_AT] = 5;
     let context = crate::codec::Context::new("ganglion storage certificate log header");
     let digest = hash(&context, &[&content[..HASH_AT]]);
     content[HASH_AT..HEADER_BYTES].copy_from_slice(&digest);
     disk.plant(&path(), &content);
     let refused = open(&disk, None).unwrap_err();
-    assert!(matches!(refused, OpenError::Newer { found: 4, known: 3, .. }));
+    assert!(matches!(refused, OpenError::Newer { found: 5, known: 4, .. }));
 }
 
 #[test]

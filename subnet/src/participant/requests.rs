@@ -1,5 +1,6 @@
 //! Answers peers' requests from memory or forwards them to the store, and routes their responses.
 
+use ganglion_types::internal::asks_for_rows;
 use ganglion_types::proto::ExtensionRequest as Extension;
 use ganglion_types::{Hotkey, proto};
 
@@ -69,6 +70,12 @@ impl Participant {
             Some(Request::Extension(Extension { decided: Some(decided), .. })) => {
                 self.on_decided(from, &decided);
                 Response::Pushed(proto::Pushed { status: Some(self.status()) })
+            }
+            Some(Request::Extension(asked))
+                if asked.milestones.is_some() || asks_for_rows(&asked) =>
+            {
+                let request = Some(Request::Extension(asked));
+                return self.ctx.send(Effect::AnswerFromStore(token, proto::Request { request }));
             }
             Some(Request::Trade(trade)) => self.on_reconciliation_request(from, trade),
             _ => Response::Refused(proto::Refused { code: 1, reason: "not answered here".into() }),

@@ -3,6 +3,7 @@
 use crate::parameters::declared_default;
 use crate::proto;
 
+const ERA_EPOCHS: u32 = declared_default!("rewards.era_epochs");
 const VOTING_EPOCHS: u32 = declared_default!("committee.voting_epochs");
 
 /// Rules for joining the committee and for losing a seat on it. The default disables them all.
@@ -61,26 +62,38 @@ impl CommitteeRules {
 }
 
 /// Rules for halving the emission and for restaking rewards. The default disables both.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct RewardRules {
     /// The emission halves after each epoch whose number is a multiple of this; 0 means never.
     pub halving_epochs: u32,
     /// Whether a validator's owner may have its pay staked automatically.
     pub restaking: bool,
+    /// Under `rules = 3`, an era ends with each epoch whose number is a multiple of this.
+    pub era_epochs: u32,
+}
+
+impl Default for RewardRules {
+    fn default() -> Self {
+        Self { halving_epochs: 0, restaking: false, era_epochs: ERA_EPOCHS }
+    }
 }
 
 impl RewardRules {
     /// The rules that a new subnet gets.
-    pub const NEW: Self = Self { halving_epochs: 0, restaking: true };
+    pub const NEW: Self = Self { halving_epochs: 0, restaking: true, era_epochs: ERA_EPOCHS };
 
     pub(super) fn to_proto(self) -> Option<proto::RewardRules> {
-        let Self { halving_epochs, restaking } = self;
-        (self != Self::default()).then_some(proto::RewardRules { halving_epochs, restaking })
+        let Self { halving_epochs, restaking, era_epochs } = self;
+        let era_epochs = if era_epochs == ERA_EPOCHS { 0 } else { era_epochs };
+        let rules = proto::RewardRules { halving_epochs, restaking, era_epochs };
+        (self != Self::default()).then_some(rules)
     }
 
     pub(super) fn from_proto(proto: Option<proto::RewardRules>) -> Self {
-        let proto::RewardRules { halving_epochs, restaking } = proto.unwrap_or_default();
-        Self { halving_epochs, restaking }
+        let proto::RewardRules { halving_epochs, restaking, era_epochs } =
+            proto.unwrap_or_default();
+        let era_epochs = if era_epochs == 0 { ERA_EPOCHS } else { era_epochs };
+        Self { halving_epochs, restaking, era_epochs }
     }
 }

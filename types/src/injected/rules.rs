@@ -178,4 +178,14 @@ bugs! {
     SwapEndsLead = "swap-ends-lead",
     /// A member whose hotkey and coldkey both approve a revision counts twice.
     VoteCountedTwice = "vote-counted-twice",
+    /// An era does not commit to its cuts.
+    EraOmitsCut = "era-omits-cut",
+    /// An era has only the last payment for mining.
+    EraForgetsPay = "era-forgets-pay",
+    /// A milestone is accepted from any committee.
+    MilestoneUnlinked = "milestone-unlinked",
+    /// Milestones are chosen without regard to their signers.
+    MilestonesTooSparse = "milestones-too-sparse",
+    /// Segments are deleted without recording where the log starts.
+    PrunedWithoutMarker = "pruned-without-marker",
 }

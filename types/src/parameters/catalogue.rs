@@ -411,6 +411,12 @@ declare! {
             default needs rules = 2.",
         since: Rules::V2,
     }
+    166 "rewards.era_epochs" Committee Rewards => extension!(rewards.era_epochs) {
+        unit: Epochs, bounds: bounds!("2" to "4096"), default: "4096",
+        about: "Length of an era, whose pay every node keeps as totals. Eras need rules = 3. Use \
+            fewer epochs only in tests.",
+        since: Rules::V3,
+    }
     170 "serving.least_stake" Committee Serving => extension!(least_stake) {
         unit: Decimal, bounds: bounds!("0" to "0.5"), default: "0",
         about: "Share of the stake from which miners serve a validator's calls and those of its \

@@ -24,7 +24,7 @@ use ganglion_types::{Digest, Epoch, Hotkey, PayoutRules, Role, Uid};
 pub(super) use claims::redistribute;
 pub use queue::{Submission, SubmissionStatus, Tally};
 pub use round_scores::RoundScores;
-pub use standings::{Contender, ResultExtensions, Standings};
+pub use standings::{Contender, ResultExtensions, Standings, has_payout, history_roots};
 pub use streaks::Streak;
 pub use trials::TrialScores;
 pub use verdicts::longest_trial;

@@ -1,7 +1,9 @@
 //! The fields that `[payout]` adds to the header of an epoch's result.
 
+use ganglion_types::internal::{root_from_proto, root_to_proto};
 use ganglion_types::{Rao, Uid, proto};
 
+use super::super::eras::HistoryRoots;
 use super::super::message;
 
 /// The part of a result's header that comes from optional rules. The default adds no bytes to it.
@@ -12,6 +14,19 @@ pub struct ResultExtensions {
     pub burned_pay: Rao,
     /// The leader and the foremost challenger; `None` unless the leader rule is on.
     pub standings: Option<Standings>,
+    pub(in crate::ledger) history: Option<HistoryRoots>,
+}
+
+/// The roots over all earlier epochs; `None` before `rules = 3`.
+#[must_use]
+pub const fn history_roots(extensions: &ResultExtensions) -> Option<HistoryRoots> {
+    extensions.history
+}
+
+/// Whether `[payout]` burned pay or chose a leader.
+#[must_use]
+pub fn has_payout(extensions: &ResultExtensions) -> bool {
+    !extensions.burned_pay.is_zero() || extensions.standings.is_some()
 }
 
 /// The state of the contest when an epoch was paid.
@@ -62,7 +77,12 @@ impl ResultExtensions {
             })
         });
         (self != Self::default()).then(|| {
-            message!(ResultExtensions { burned_pay: self.burned_pay.get(), standings: table })
+            message!(ResultExtensions {
+                burned_pay: self.burned_pay.get(),
+                standings: table,
+                eras_root: self.history.map(|roots| root_to_proto(&roots.eras)),
+                epochs_root: self.history.map(|roots| root_to_proto(&roots.epochs)),
+            })
         })
     }
 
@@ -82,6 +102,8 @@ impl ResultExtensions {
                 challenger: standings.challenger.and_then(contender),
             })
         });
-        Self { burned_pay: Rao::new(proto.burned_pay), standings }
+        let roots = root_from_proto(proto.eras_root).zip(root_from_proto(proto.epochs_root));
+        let history = roots.map(|(eras, epochs)| HistoryRoots { eras, epochs });
+        Self { burned_pay: Rao::new(proto.burned_pay), standings, history }
     }
 }

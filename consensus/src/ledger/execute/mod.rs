@@ -6,6 +6,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use ganglion_types::internal::Rules;
 use ganglion_types::link::LinkOp;
 use ganglion_types::{
     Body, Coldkey, CutId, Digest, Epoch, Evidence, Hotkey, Item, ItemId, Operation, Rao,
@@ -210,8 +211,13 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     if terms.after.total() != terms.expected() {
         return Err(ExecuteError::Conservation { terms: Box::new(terms) });
     }
+    let result_root = if state.rules() >= Rules::V3 {
+        run.state.eras.record(state, time, &mut closed.result, &closed.payout)
+    } else {
+        closed.result.root()
+    };
     let roots = Roots {
-        result_root: closed.result.root(),
+        result_root,
         state_root: run.state.seal(),
         next_committee_root: run.state.committee_root(),
     };

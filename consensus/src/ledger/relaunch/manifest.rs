@@ -10,6 +10,7 @@ use ganglion_types::{
 };
 
 use super::super::contest::{Lead, Reign, SubmissionStatus};
+use super::super::eras::Eras;
 use super::super::state::State;
 use super::RelaunchError;
 
@@ -159,6 +160,7 @@ impl State {
         for uid in self.seats.keys().copied().collect::<Vec<_>>() {
             self.change_seat(uid, |seat| seat.heard = None);
         }
+        self.eras = Eras::default();
         self.records.values_mut().for_each(|record| record.epoch = Epoch::GENESIS);
         self.links.retain(|_, link| link.key.is_some());
         self.links.values_mut().for_each(|link| link.epoch = FIRST);

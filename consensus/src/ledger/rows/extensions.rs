@@ -1,15 +1,17 @@
-//! The rows of the leader, submissions, records, links and seats. They share the chain table, under key
+//! The rows of the leader, submissions, records, links, seats and eras. They share the chain table, under key
 //! prefixes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::extensions::{MILLION, RECORD_VALUE_BYTES, is_record_name};
+use ganglion_types::internal::history::EraRow;
 use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Role, Uid, limits, proto};
 
 use super::super::contest::outage::Outage;
 use super::super::contest::{
     FORMER_LEADERS_MAX, Lead, Reign, Streak, Submission, SubmissionStatus, Tally, TrialScores,
 };
+use super::super::eras::Eras;
 use super::super::links::Link;
 use super::super::message;
 use super::super::records::Record;
@@ -24,14 +26,19 @@ const SUBMISSION: u8 = 4;
 const RECORD: u8 = 5;
 const LINK: u8 = 6;
 const SEAT: u8 = 7;
+const OPEN_ERA: u8 = 8;
+const ERA: u8 = 9;
 
-/// The key of a lead, submission, record, link or seat row in the chain table.
+/// The key of a lead, submission, record, link, seat or era row in the chain table.
 pub(super) enum ExtensionKey {
     Lead,
     Submission(Uid),
     Record(Uid, String),
     Link(Hotkey),
     Seat(Uid),
+    OpenEra,
+    /// A closed era, by its first epoch.
+    Era(u64),
 }
 
 impl ExtensionKey {
@@ -46,6 +53,8 @@ impl ExtensionKey {
             }
             (&LINK, hotkey) => Hotkey::from_slice(hotkey).map(Self::Link),
             (&SEAT, uid) => Uid::from_key(uid).map(Self::Seat),
+            (&OPEN_ERA, []) => Some(Self::OpenEra),
+            (&ERA, first) => u64::from_key(first).map(Self::Era),
             _ => None,
         }
     }
@@ -57,6 +66,8 @@ impl ExtensionKey {
             Self::Record(uid, name) => [&[RECORD][..], &uid.to_key(), name.as_bytes()].concat(),
             Self::Link(hotkey) => [&[LINK][..], hotkey.as_bytes()].concat(),
             Self::Seat(uid) => [&[SEAT][..], &uid.to_key()].concat(),
+            Self::OpenEra => vec![OPEN_ERA],
+            Self::Era(first) => [&[ERA][..], &first.to_be_bytes()].concat(),
         }
     }
 
@@ -67,6 +78,8 @@ impl ExtensionKey {
             Self::Record(uid, name) => format!("record {name} of uid {uid}"),
             Self::Link(hotkey) => format!("the link of {hotkey}"),
             Self::Seat(uid) => format!("the seat of uid {uid}"),
+            Self::OpenEra => "the open era".into(),
+            Self::Era(first) => format!("the era from epoch {first}"),
         }
     }
 
@@ -83,6 +96,7 @@ pub(super) struct ExtensionRows {
     pub(super) records: BTreeMap<(Uid, String), Record>,
     pub(super) links: BTreeMap<Hotkey, Link>,
     pub(super) seats: BTreeMap<Uid, Seat>,
+    pub(super) eras: Eras,
 }
 
 impl ExtensionRows {
@@ -104,13 +118,21 @@ impl ExtensionRows {
             ExtensionKey::Seat(uid) => {
                 self.seats.insert(uid, Value::from_bytes(bytes)?);
             }
+            ExtensionKey::OpenEra => self.eras.open = Some(Value::from_bytes(bytes)?),
+            ExtensionKey::Era(first) => {
+                let era = EraRow::from_bytes(bytes)?;
+                if era.first != first {
+                    return Err("starts with another epoch");
+                }
+                self.eras.push_closed(era);
+            }
         }
         Ok(())
     }
 }
 
 impl State {
-    /// The lead, submission, record, link and seat rows, in ascending order of key.
+    /// The lead, submission, record, link, seat and era rows, in ascending order of key.
     pub(super) fn extension_rows(&self) -> Rows<'_> {
         let lead = Some(&self.lead).filter(|lead| **lead != Lead::default());
         let lead = lead.map(|lead| (ExtensionKey::Lead, Cell::Lead(lead)));
@@ -125,7 +147,10 @@ impl State {
         let seats =
             self.seats.iter().map(|(uid, seat)| (ExtensionKey::Seat(*uid), Cell::Seat(seat)));
         let rows = lead.into_iter().chain(submissions).chain(records).chain(links).chain(seats);
-        Box::new(rows.map(|(key, value)| (key.to_bytes(), value)))
+        let open = self.eras.open.iter().map(|era| (ExtensionKey::OpenEra, Cell::OpenEra(era)));
+        let closed =
+            self.eras.closed.iter().map(|era| (ExtensionKey::Era(era.first), Cell::Era(era)));
+        Box::new(rows.chain(open).chain(closed).map(|(key, value)| (key.to_bytes(), value)))
     }
 
     pub(super) fn check_extensions(&self) -> Result<(), StateError> {
@@ -162,6 +187,9 @@ impl State {
         }
         if let Some(uid) = self.seats.keys().find(|uid| is_vacant(uid)) {
             return Err(ExtensionKey::Seat(*uid).error("belongs to a vacant uid"));
+        }
+        if !self.eras.are_consecutive(self.epoch()) {
+            return Err(ExtensionKey::OpenEra.error("does not continue consecutive eras"));
         }
         let is_excess = |uid| self.records(uid).count() > usize::from(Extensions::RECORDS_MAX);
         match self.records.keys().find(|(uid, _)| is_vacant(uid) || is_excess(*uid)) {

@@ -10,10 +10,12 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use ganglion_types::internal::history::EraRow;
 use ganglion_types::{Coldkey, Epoch, Hotkey, Parameters, Rao, TaskParams, Uid, ids};
 
 use super::commits::{Commit, CommitKey};
 use super::contest::{Lead, Submission};
+use super::eras::OpenEra;
 use super::external::External;
 use super::former::Former;
 use super::links::Link;
@@ -25,6 +27,7 @@ use super::state::{Account, Chain, Participant, State};
 use crate::yuma::SparseRow;
 
 mod digests;
+mod eras;
 mod extensions;
 mod keys;
 mod marking;
@@ -40,7 +43,7 @@ use values::Value;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Table {
     /// One row with an empty key: [`Chain`]. If the manifest has a consensus mode, the last epoch's
-    /// consensus is a second row, with the key `0x02`. The leader, submissions, records, links and seats follow.
+    /// consensus is a second row, with the key `0x02`. The leader, submissions, records, links, seats and eras follow.
     Chain,
     /// By coldkey: [`Account`].
     Accounts,
@@ -250,6 +253,8 @@ enum Cell<'a> {
     Record(&'a Record),
     Link(&'a Link),
     Seat(&'a Seat),
+    OpenEra(&'a OpenEra),
+    Era(&'a EraRow),
 }
 
 /// Evaluates `$call` with `$value` bound to the content of any cell.
@@ -274,6 +279,8 @@ macro_rules! with_value {
             Cell::Record($value) => $call,
             Cell::Link($value) => $call,
             Cell::Seat($value) => $call,
+            Cell::OpenEra($value) => $call,
+            Cell::Era($value) => $call,
         }
     };
 }

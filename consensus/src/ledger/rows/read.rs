@@ -114,6 +114,7 @@ impl Reader {
             records: self.extensions.records,
             links: self.extensions.links,
             seats: self.extensions.seats,
+            eras: self.extensions.eras,
             uids: index(&slots),
             digests: super::CachedDigests::default(),
             slots,

@@ -96,6 +96,10 @@ pub struct CompetitionArgs {
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     require_checkpoint: Option<String>,
+    /// Whether old cuts and certificates are deleted: auto, true or false [default: auto]
+    #[arg(long, value_name = "WHEN", help_heading = "Settings")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    prune_log: Option<String>,
     /// Whether to dial private addresses of other networks too [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
@@ -116,6 +120,7 @@ impl CompetitionArgs {
             "metrics" => single(&self.metrics),
             "audit_calls" => single(&self.audit_calls),
             "require_checkpoint" => single(&self.require_checkpoint),
+            "prune_log" => single(&self.prune_log),
             "dial_private" => single(&self.dial_private),
             "gateway_hosts" => self.gateway_hosts.clone(),
             "runner_command" => single(&self.runner_command),

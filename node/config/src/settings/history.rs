@@ -12,8 +12,20 @@ pub(super) const HISTORY_EPOCHS: Setting = setting!(
     "auto, all, or 256 and more",
     "\"auto\"",
     "For how many epochs results, snapshots and witness log entries are kept. Payout proofs and the \
-     explorer's charts need the results; certificates are always kept. auto is 10000 for a new data \
+     explorer's charts need the results; `prune_log` applies it to cuts too. auto is 10000 for a new data \
      directory, and all for one that had epochs before this setting existed. An archive keeps all."
+);
+
+pub(super) const PRUNE_LOG: Setting = setting!(
+    "prune_log",
+    "GANGLION_PRUNE_LOG",
+    false,
+    "word",
+    "auto, true or false",
+    "\"auto\"",
+    "Whether cuts and certificates older than `history_epochs` and than unbonding are deleted, \
+     except for milestones. auto is true in a data directory that was created while its subnet had \
+     rules 3. An archive never prunes, and release 0.3.0 cannot open a pruned directory."
 );
 
 pub(super) const REQUIRE_CHECKPOINT: Setting = setting!(
@@ -41,15 +53,35 @@ pub enum History {
     Epochs(u64),
 }
 
+/// The settings that decide whether epochs may be missing from a node's log.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Gaps {
+    prune_log: Option<bool>,
+    require_checkpoint: bool,
+}
+
 /// Returns whether a node may skip epochs only from a checkpoint.
 #[must_use]
 pub fn requires_checkpoint(config: &Config) -> bool {
-    config.require_checkpoint || config.archive || config.serving.history == History::All
+    config.gaps.require_checkpoint || config.archive || config.serving.history == History::All
+}
+
+/// Returns the setting `prune_log`; `None` for auto.
+#[must_use]
+pub const fn prune_log(config: &Config) -> Option<bool> {
+    config.gaps.prune_log
 }
 
 impl Resolver<'_> {
-    pub(super) fn require_checkpoint(&mut self) -> bool {
-        self.single(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default()
+    pub(super) fn gaps(&mut self) -> Gaps {
+        let parse = |text: &str| match text {
+            "auto" => Ok(None),
+            _ => boolean(text).map(Some).map_err(|_| "must be auto, true or false".to_owned()),
+        };
+        Gaps {
+            prune_log: self.single(&PRUNE_LOG, parse).flatten(),
+            require_checkpoint: self.single(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default(),
+        }
     }
 
     pub(super) fn history(&mut self) -> History {

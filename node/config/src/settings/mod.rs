@@ -194,7 +194,7 @@ pub struct Config {
     package_worker: Option<Role>,
     gateway_hosts: Vec<String>,
     audit_calls: bool,
-    require_checkpoint: bool,
+    gaps: history::Gaps,
     dial_private: bool,
     packages: package::PackageSettings,
     metrics: Option<SocketAddr>,

@@ -97,7 +97,7 @@ pub fn resolve_with(
     let mut worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
     let package_worker = r.package_worker(&mut worker, &mut serving.worker_url);
     let (packages, (gateway_hosts, audit_calls)) = (r.packages(), r.gateway());
-    let (competition, require_checkpoint) = (r.competition(), r.require_checkpoint());
+    let (competition, gaps) = (r.competition(), r.gaps());
     let max_connections = r.single(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
     let metrics = r.single(&super::metrics::METRICS, super::serving::address);
     let metrics_uids = r.single(&METRICS_UIDS, |text| number(text, 0, 4_096));
@@ -141,7 +141,7 @@ pub fn resolve_with(
         package_worker,
         gateway_hosts,
         audit_calls,
-        require_checkpoint,
+        gaps,
         dial_private,
         packages,
         metrics,

@@ -248,7 +248,7 @@ pub(super) const REGISTRY_RPC: Setting = setting!(
 );
 
 /// Every setting, in the order of `node.toml`.
-pub const SETTINGS: [Setting; 64] = [
+pub const SETTINGS: [Setting; 65] = [
     MANIFEST,
     HOTKEY,
     PASSWORD_FILE,
@@ -293,6 +293,7 @@ pub const SETTINGS: [Setting; 64] = [
     metrics::METRICS,
     METRICS_UIDS,
     CHECKPOINT,
+    history::PRUNE_LOG,
     history::REQUIRE_CHECKPOINT,
     ARCHIVE,
     history::HISTORY_EPOCHS,

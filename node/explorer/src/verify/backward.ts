@@ -29,9 +29,12 @@ function readRow<T>(name: LeafName, { row }: Leaf, read: (row: Row) => T): T {
   throw new Refusal("row", `the ${name}'s row is malformed, or lacks a field that the proof needs`, name);
 }
 
+/** A `Root` is four words of 8 bytes, each after a tag. */
+const withoutTags = (root: Uint8Array): Uint8Array => root.filter((_, at) => at % 9 !== 0);
+
 const headerRoot = (header: Leaf, root: "erasRoot" | "epochsRoot") =>
   readRow("header", header, (row) =>
-    new Row(row.bytes(HEADER_FIELDS.extensions)).bytes(HEADER_FIELDS[root], 32),
+    withoutTags(new Row(row.bytes(HEADER_FIELDS.extensions)).bytes(HEADER_FIELDS[root], 36)),
   );
 
 const readEra = (era: Leaf, root: keyof typeof ERA_FIELDS) =>

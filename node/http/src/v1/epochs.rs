@@ -13,7 +13,7 @@ use ganglion_api::types::{
 use ganglion_consensus::ledger::{EpochResult, ResultRow as LedgerRow, State as Ledger};
 use ganglion_services::view::Snapshot;
 use ganglion_storage::Reader;
-use ganglion_storage::internal::gaps;
+use ganglion_storage::internal::{gaps, is_log_pruned};
 use ganglion_types::{Body, Epoch, Item, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -177,6 +177,11 @@ pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<D
                  and continued from a snapshot",
                 gap.start(),
                 gap.end()
+            ));
+        }
+        if epoch < last && is_log_pruned(reader) {
+            return ApiError::gone(format!(
+                "epoch {epoch} is not available on this node; it has pruned its log"
             ));
         }
         let cause = match epoch < last {

@@ -6,9 +6,9 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use axum::Json;
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
+use axum::{Extension, Json};
 use ganglion_api::types::{OUTCOME_GAP, OpStatus};
 use ganglion_consensus::ledger::{VALID_AHEAD_MAX, admissible};
 use ganglion_services::audit::{self, AuditError};
@@ -18,6 +18,7 @@ use ganglion_types::{Canonical as _, Cut, Epoch, Hotkey, Item, ItemId, Operation
 use serde::Deserialize;
 use utoipa::IntoParams;
 
+use crate::access::Access;
 use crate::submitted_ops::operation_of;
 use crate::{ApiError, App, Shared};
 
@@ -81,6 +82,7 @@ enum Found {
 )]
 pub(crate) async fn get(
     State(app): Shared,
+    Extension(access): Extension<Access>,
     path: Result<Path<String>, PathRejection>,
     search: Result<Query<Search>, QueryRejection>,
 ) -> Result<Json<OpStatus>, ApiError> {
@@ -102,7 +104,7 @@ pub(crate) async fn get(
         (Found::Included(epoch, outcome), open) => {
             let outcome = match outcome {
                 Some(outcome) => outcome,
-                None => replayed_outcome(&app, epoch, id).await?,
+                None => replayed_outcome(&app, access, epoch, id).await?,
             };
             if outcome.starts_with(OUTCOME_GAP) && matches!(open, Some(Ok(()))) {
                 return status("pending", None, Some(outcome));
@@ -169,12 +171,17 @@ fn search_cuts(
     Ok(Found::Absent)
 }
 
-async fn replayed_outcome(app: &Arc<App>, epoch: Epoch, id: ItemId) -> Result<String, ApiError> {
+async fn replayed_outcome(
+    app: &Arc<App>,
+    access: Access,
+    epoch: Epoch,
+    id: ItemId,
+) -> Result<String, ApiError> {
     if let Some(outcome) = app.replayed.get(epoch, &id) {
         return Ok(outcome);
     }
     let replaying = async {
-        let permit = Arc::clone(&app.audit_permit).acquire_owned().await;
+        let permit = app.permit_for(access).acquire_owned().await;
         app.read(move |app| {
             let _permit = permit;
             if app.replayed.get(epoch, &id).is_none() {

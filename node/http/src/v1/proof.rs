@@ -3,16 +3,19 @@
 use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::{Extension, Json};
-use ganglion_base::diagnostics::{Diagnose as _, Fault};
+use ganglion_api::internal::ProofCut;
+use ganglion_base::diagnostics::{Code, Diagnose as _, Fault};
+use ganglion_services::anchors::AnchorStatus;
+use ganglion_services::internal::{BackwardError, Payee, RowsError, forward_remedy};
 use ganglion_services::proof::{BuildError, HeaderProof, ProofFile, build};
-use ganglion_types::{Epoch, Hotkey};
+use ganglion_types::{Coldkey, Epoch, Hotkey};
 use serde::Deserialize;
 use serde_json::Value;
 use utoipa::IntoParams;
 
 use super::epochs::epoch_of;
 use crate::access::Access;
-use crate::{ApiError, Shared};
+use crate::{ApiError, App, Shared};
 
 /// Maximum number of epochs that a proof for a public caller may span, since its size grows with
 /// each.
@@ -24,9 +27,13 @@ const PUBLIC_EPOCHS_MAX: u64 = 1_024;
 pub(crate) struct ProofQuery {
     /// Epoch of the checkpoint, 0 if not given.
     from: Option<u64>,
+    /// Proves backwards from this cut instead: `latest`, `anchored` or an epoch. Needs rules 3.
+    at: Option<String>,
+    /// Proves a coldkey's pay in the epoch's era, backwards. The path then has the coldkey.
+    era: Option<bool>,
 }
 
-/// A reward proof starting at the checkpoint `from` (genesis by default).
+/// A reward proof starting at the checkpoint `from` (genesis by default), or backwards from `at`.
 #[utoipa::path(
     get, path = "/epochs/{epoch}/proof/{hotkey}", operation_id = "proof", tag = "epochs",
     params(
@@ -44,34 +51,105 @@ pub(crate) async fn get(
     State(app): Shared,
     Extension(access): Extension<Access>,
     path: Result<Path<(String, String)>, PathRejection>,
-    from: Result<Query<ProofQuery>, QueryRejection>,
+    query: Result<Query<ProofQuery>, QueryRejection>,
 ) -> Result<Json<Value>, ApiError> {
-    let Path((epoch, hotkey)) = path?;
-    let from = Epoch::new(from?.0.from.unwrap_or(0));
+    let Path((epoch, key)) = path?;
+    let Query(query) = query?;
     let epoch = epoch_of(&epoch)?;
-    if access.is_public() && epoch.get().saturating_sub(from.get()) > PUBLIC_EPOCHS_MAX {
-        return Err(ApiError::forbidden(format!(
-            "a public proof spans at most {PUBLIC_EPOCHS_MAX} epochs; use a later checkpoint"
-        )));
+    let is_era = query.era == Some(true);
+    let is_backward = is_era || query.at.is_some();
+    let from = Epoch::new(query.from.unwrap_or(0));
+    if is_backward && query.from.is_some() {
+        return Err(ApiError::bad_request("from cannot be used with at or era"));
     }
-    let hotkey: Hotkey = hotkey.parse().map_err(|_| {
-        ApiError::bad_request("invalid hotkey: expected an SS58 address or 64 hex characters")
+    if !is_backward
+        && access.is_public()
+        && epoch.get().saturating_sub(from.get()) > PUBLIC_EPOCHS_MAX
+    {
+        let error = ApiError::forbidden(format!(
+            "a public proof spans at most {PUBLIC_EPOCHS_MAX} epochs; use a later checkpoint"
+        ));
+        let remedy =
+            forward_remedy(&BuildError::TooFar { epoch }, &app.context.view.state(), epoch);
+        return Err(error.with_cause(remedy.unwrap_or(&Code::PROOF_TOO_FAR)));
+    }
+    let hotkey: Hotkey = key.parse().map_err(|_| {
+        let kind = if is_era { "coldkey" } else { "hotkey" };
+        ApiError::bad_request(format!(
+            "invalid {kind}: expected an SS58 address or 64 hex characters"
+        ))
     })?;
-    app.audit(move |app| {
-        let now = app.now();
-        let reader = app.reader()?;
-        let proof = build(&reader, now.state.manifest(), from, epoch, hotkey)?;
-        let header = HeaderProof::build(&reader, epoch)?;
-        Ok(Json(ProofFile::to_value_with(&proof, header.as_ref())))
-    })
-    .await
+    if !is_backward {
+        return app.audit_for(access, move |app| forward(app, from, epoch, hotkey)).await.map(Json);
+    }
+    let at = query.at.map_or(Ok(ProofCut::Latest), |text| text.parse());
+    let at = at.map_err(|rule| ApiError::bad_request(format!("invalid at: {rule}")))?;
+    let payee = if is_era {
+        Payee::Coldkey(Coldkey::new(*hotkey.as_bytes()))
+    } else {
+        Payee::Hotkey(hotkey)
+    };
+    app.audit_for(access, move |app| backward(app, at, epoch, payee)).await.map(Json)
+}
+
+fn forward(app: &App, from: Epoch, epoch: Epoch, hotkey: Hotkey) -> Result<Value, ApiError> {
+    let state = app.context.view.state();
+    let reader = app.reader()?;
+    let explain = |error: BuildError| match forward_remedy(&error, &state, epoch) {
+        Some(remedy) => ApiError::from(error).with_cause(remedy),
+        None => error.into(),
+    };
+    let proof = build(&reader, state.manifest(), from, epoch, hotkey).map_err(explain)?;
+    Ok(ProofFile::to_value_with(&proof, HeaderProof::build(&reader, epoch)?.as_ref()))
+}
+
+fn backward(app: &App, at: ProofCut, epoch: Epoch, payee: Payee) -> Result<Value, ApiError> {
+    let anchored =
+        app.context.anchors.as_ref().and_then(|anchors| last_anchored(&anchors.status()));
+    let state = app.context.view.state();
+    let at = match at {
+        ProofCut::Latest => state.epoch().get(),
+        ProofCut::Epoch(epoch) => epoch,
+        ProofCut::Anchored => anchored.ok_or_else(|| {
+            ApiError::not_found("this node knows no final anchor").with_cause(&Code::PROOF_CUT)
+        })?,
+    };
+    Ok(app.sources(&app.reader()?).prove(&state, epoch.get(), payee, at)?.to_value())
+}
+
+/// The field `done` also passes epochs that the node skipped, so this reads the settled anchors.
+/// Its own come first, because a verifier refuses a stranger's.
+fn last_anchored(status: &AnchorStatus) -> Option<u64> {
+    let newest = status.settled.iter().max_by_key(|anchor| (anchor.by.is_none(), anchor.last))?;
+    Some(newest.last.min(status.certified))
+}
+
+impl From<RowsError> for ApiError {
+    fn from(error: RowsError) -> Self {
+        match error {
+            RowsError::Missing(_) => {
+                Self::gone(error.to_string()).with_cause(&Code::HISTORY_MISSING)
+            }
+            RowsError::Store(error) => error.into(),
+        }
+    }
+}
+
+impl From<BackwardError> for ApiError {
+    fn from(error: BackwardError) -> Self {
+        match (error.cause(), error) {
+            (_, BackwardError::Rows(error)) => error.into(),
+            (Some(cause), error) => Self::not_found(error.to_string()).with_cause(cause),
+            (None, error) => Self::internal(&error),
+        }
+    }
 }
 
 impl From<BuildError> for ApiError {
     fn from(error: BuildError) -> Self {
         match error.fault() {
             _ if error.is_gone() => Self::gone(error.to_string()),
-            Fault::Input => Self::not_found(error.to_string()),
+            Fault::Input => Self::not_found(error.to_string()).with_cause(&Code::EPOCH_NOT_HERE),
             _ => Self::internal(&error),
         }
     }

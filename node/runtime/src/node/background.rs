@@ -19,6 +19,7 @@ use crate::driver::Driver;
 use crate::package::Packages;
 use crate::returning::Returning;
 use crate::submissions::Submissions;
+use crate::upkeep::{Retention, Upkeep};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::node::parts";
@@ -31,6 +32,7 @@ pub(super) struct BackgroundTasks {
     submissions: Option<Submissions>,
     packages: Option<Packages>,
     returning: Returning,
+    upkeep: Upkeep,
     reader: SharedReader,
     driver: Driver,
     bootnodes: BTreeSet<Hotkey>,
@@ -42,6 +44,7 @@ impl BackgroundTasks {
     /// Creates the tasks, and gives the peer request server and the HTTP context access to them.
     pub(super) fn new(
         config: &Config,
+        retention: Retention,
         hotkey: &KeyPair,
         network: &p2p::Handle,
         driver: &Driver,
@@ -49,6 +52,7 @@ impl BackgroundTasks {
         context: &mut http::Context,
     ) -> Self {
         let (anchors, anchoring) = open_anchors(config, hotkey, server.subnet, context).unzip();
+        anchors.iter().for_each(|anchors| anchors.keep_entries(retention.history_epochs));
         let witness_logs = anchors.as_ref().and_then(Anchors::witness_logs).cloned();
         let witness_exchange =
             witness_logs.map(|logs| Exchange::new(network.clone(), context.view.clone(), logs));
@@ -63,7 +67,8 @@ impl BackgroundTasks {
             registry_watcher,
             submissions: server.workers.submissions().cloned(),
             packages: server.workers.packages().cloned(),
-            returning: Returning::new(config, context, network, driver),
+            returning: Returning::new(config, retention, context, network, driver),
+            upkeep: Upkeep::new(config, retention, context, network),
             reader: context.library.clone(),
             driver: driver.clone(),
             bootnodes: ganglion_config::internal::bootnode_hotkeys(config),
@@ -80,6 +85,7 @@ impl BackgroundTasks {
             self.packages.map(|task| tokio::spawn(task.follow_ledger())),
             self.submissions.map(|task| tokio::spawn(task.follow_ledger())),
             Some(tokio::spawn(self.returning.run())),
+            Some(tokio::spawn(self.upkeep.run())),
             Some(tokio::spawn(super::resuming::watch(self.view.clone(), self.reader, self.driver))),
             Some(tokio::spawn(watch_bootnodes(
                 self.view.clone(),

@@ -163,8 +163,8 @@ impl DriverThread {
             (view.deadline, view.round, view.result) = (None, None, None);
             view.recent.clear();
         });
-        let Jump { fetched, trusted, confirmations } = jump;
-        if adopt(host.writer(), fetched)? {
+        let Jump { fetched, trusted, confirmations, .. } = jump;
+        if adopt(host.writer(), jump)? {
             let (epoch, cut) = (fetched.0.cut.epoch, fetched.0.cut.id());
             tracing::info!(target: returning::LOG, %epoch, %cut, %trusted, confirmations, "continuing from a snapshot");
         }

@@ -15,7 +15,7 @@ use ganglion_persist::restart;
 use ganglion_persist::snapshots::join::JoinError;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
-use ganglion_storage::{Reader, Store};
+use ganglion_storage::{Reader, Recovered, Store};
 use ganglion_types::{Fork, Hotkey, Item, ItemId, Manifest};
 use metrics_exporter_prometheus::PrometheusHandle;
 use tokio::sync::{mpsc, oneshot};
@@ -67,6 +67,7 @@ impl Joining<'_> {
     /// first.
     pub(super) async fn run(
         self,
+        recovered: &Recovered,
         listeners: &Listeners,
         events: &mut mpsc::Receiver<p2p::Event>,
         records: &mpsc::Sender<Item>,
@@ -90,7 +91,7 @@ impl Joining<'_> {
             checkpoint: self.checkpoint,
         };
         let joined = tokio::select! {
-            joined = joiner.join(events, records) => joined?.ok_or_else(network_ended).map(Some),
+            joined = joiner.join_nearby(events, records) => joined?.ok_or_else(network_ended).map(Some),
             () = shutdown => Ok(None),
             () = mismatches => Err(network_ended()),
         };
@@ -98,7 +99,12 @@ impl Joining<'_> {
         // The server holds a store reader and thus the directory lock, so it must stop before the
         // node continues or exits.
         let _ = serving.await;
-        let Some(((loaded, parts), connected)) = joined? else { return Ok(None) };
+        let Some((fetched, connected)) = joined? else { return Ok(None) };
+        let Some((loaded, parts)) = fetched else {
+            // The node now returns from genesis, with milestones and the comparison of histories.
+            let state = restart::recover(self.store, recovered, self.manifest)?;
+            return Ok(Some(StartingPoint { state, connected }));
+        };
         restart::begin_with(self.store, &loaded, &parts)?;
         Ok(Some(StartingPoint { state: loaded.state, connected }))
     }

@@ -37,6 +37,7 @@ use ganglion_http as http;
 use ganglion_http::{ApiToken, WorkerHealth};
 use ganglion_p2p as p2p;
 use ganglion_persist::KnownFork;
+use ganglion_persist::RestartError;
 use ganglion_persist::restart::{self, Who};
 use ganglion_services::metrics;
 use ganglion_services::shared_reader::SharedReader;
@@ -59,6 +60,7 @@ use crate::driver::Driver;
 use crate::host::NodeHost;
 use crate::jobs;
 use crate::snapshots::Checkpoint;
+use crate::upkeep::Retention;
 use crate::workers::Workers;
 
 /// Log target, which operators name in `log_level`.
@@ -259,7 +261,7 @@ async fn assemble(
     let (subnet, me) = (manifest.subnet_id(), hotkey.hotkey());
     crate::returning::dropping::complete(&config, subnet)?;
     let OpenedStore { mut store, recovered, .. } = open_to_sign(&config.data_dir, &subnet, &me)?;
-    let history_epochs = parts::history_epochs(&config, &mut store, &recovered)?;
+    let retention = Retention::new(&config, &mut store, &recovered).map_err(RestartError::from)?;
     driver_thread::take_ballast(&config.data_dir);
 
     let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;
@@ -272,7 +274,7 @@ async fn assemble(
         let (store, network, manifest) = (&mut store, &network, &manifest);
         let metrics = exporter.clone();
         let joining = Joining { store, network, manifest, me, checkpoint, metrics };
-        joining.run(&listeners, &mut events, &record_sender, shutdown).await?
+        joining.run(&recovered, &listeners, &mut events, &record_sender, shutdown).await?
     } else {
         let state = restart::recover(&mut store, &recovered, &manifest)?;
         Some(StartingPoint { state, connected: BTreeSet::new() })
@@ -299,16 +301,15 @@ async fn assemble(
         pending_jump: driver.pending_jump.clone(),
         awaits_guidance: Arc::clone(&driver.awaits_guidance),
         checkpoint: config.checkpoint,
-        history_epochs,
+        history_epochs: retention.history_epochs,
     };
 
     let mut server = parts::server(&config, &hotkey, &manifest, workers, view);
     let calls = Calls::new(&config, &server, &network)?;
-    let mut context = parts::context(&config, &server, &calls, reader, &driver, &network, exporter);
-    context.token = Some(token);
+    let mut api = parts::context(&config, &server, &calls, reader, &driver, &network, exporter);
+    api.token = Some(token);
     let background =
-        BackgroundTasks::new(&config, &hotkey, &network, &driver, &mut server, &mut context);
-    context.anchors.iter().for_each(|anchors| anchors.keep_entries(history_epochs));
+        BackgroundTasks::new(&config, retention, &hotkey, &network, &driver, &mut server, &mut api);
     connected.into_iter().for_each(|peer| driver.input(Input::Connected(peer)));
     tracing::info!(target: LOG, api = %listeners.api_address, hotkey = %me, %subnet, "running");
     Ok(Some(Assembly {
@@ -323,7 +324,7 @@ async fn assemble(
         server,
         listeners,
         calls,
-        context,
+        context: api,
         background,
     }))
 }

@@ -3,17 +3,15 @@
 use std::sync::Arc;
 
 use ganglion_config::keys::KeyPair;
-use ganglion_config::settings::History;
 use ganglion_config::settings::{Config, Worker};
 use ganglion_http as http;
 use ganglion_p2p as p2p;
-use ganglion_persist::restart::RestartError;
 use ganglion_persist::restart::Who;
 use ganglion_services::metrics::DriverMetrics;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::tasks::TaskClient;
 use ganglion_services::view::View;
-use ganglion_storage::{Recovered, Store};
+use ganglion_storage::Store;
 use ganglion_subnet::{Behaviour, Job};
 use ganglion_types::{Canonical as _, Item, Manifest, Role, SubnetId, limits};
 use metrics_exporter_prometheus::PrometheusHandle;
@@ -32,22 +30,6 @@ use crate::package::Packages;
 use crate::sandbox::{check_sandbox, sandbox_of};
 use crate::submissions::{self, Submissions};
 use crate::workers::{Setup, Workers, conditions, server_options};
-
-/// Returns the number of epochs of history to keep, or `None` to keep all.
-pub(super) fn history_epochs(
-    config: &Config,
-    store: &mut Store,
-    recovered: &Recovered,
-) -> Result<Option<u64>, NodeError> {
-    let default =
-        ganglion_persist::history::default_history(store, recovered).map_err(RestartError::from)?;
-    let epochs = match config.serving.history {
-        History::Auto => default,
-        History::All => None,
-        History::Epochs(epochs) => Some(epochs),
-    };
-    Ok(epochs.filter(|_| !config.archive))
-}
 
 pub(super) fn host(
     config: &Config,

@@ -13,7 +13,7 @@ use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_types::Hotkey;
 
-use super::sources::Peers;
+use super::sources::{Peers, StoredCuts};
 use super::{RETRY, RETRY_MAX, dropping};
 
 /// The checks after a start. They span about ten minutes, in which peers connect.
@@ -64,6 +64,8 @@ impl DescentCheck {
             anchors: &NoAnchors,
             files,
             state: &self.view.state(),
+            own_cuts: &StoredCuts(&self.reader),
+            sync_max: None,
             me: self.view.read(|now| now.hotkey),
             bootnodes: &self.bootnodes,
             checkpoint: Some(checkpoint),

@@ -40,8 +40,9 @@ use tokio::time::{Instant, sleep};
 
 use self::descent::DescentCheck;
 use self::obstacle::Obstacle;
-use self::sources::{ConfiguredAnchors, Peers};
+use self::sources::{ConfiguredAnchors, Peers, StoredCuts};
 use crate::driver::{Driver, DriverMessage};
+use crate::upkeep::Retention;
 
 /// Log target, which operators name in `log_level`.
 pub(crate) const LOG: &str = "ganglion::returning";
@@ -122,6 +123,7 @@ pub(crate) struct Returning {
     bootnodes: BTreeSet<Hotkey>,
     checkpoint: Option<Checkpoint>,
     requires_checkpoint: bool,
+    retention: Retention,
     peers: Peers,
     anchors: ConfiguredAnchors,
     view: View,
@@ -137,6 +139,7 @@ pub(crate) struct Returning {
 impl Returning {
     pub(crate) fn new(
         config: &Config,
+        retention: Retention,
         context: &http::Context,
         network: &p2p::Handle,
         driver: &Driver,
@@ -147,6 +150,7 @@ impl Returning {
             bootnodes: bootnode_hotkeys(config),
             checkpoint: config.checkpoint,
             requires_checkpoint: requires_checkpoint(config),
+            retention,
             peers: Peers::new(network.clone(), view.clone()),
             anchors: ConfiguredAnchors(context.anchors.clone()),
             view,
@@ -295,6 +299,8 @@ impl Returning {
             anchors: &self.anchors,
             files,
             state: &state,
+            own_cuts: &StoredCuts(&self.reader),
+            sync_max: self.retention.log_epochs(&state),
             me: self.view.read(|now| now.hotkey),
             bootnodes: &self.bootnodes,
             checkpoint: self.checkpoint,

@@ -56,7 +56,9 @@ impl Obstacle {
             };
         }
         let cause = match error {
-            JumpError::NoCheckpoint(_) => format!("This node stores no further epoch: {error}"),
+            JumpError::NoCheckpoint(_) => {
+                format!("This node stores no further epoch: {error}. Peers may have pruned it")
+            }
             JumpError::Unconfirmed(_) => format!(
                 "This node cannot tell which history to follow from epoch {next}: {error}. Unless \
                  it requires a checkpoint, it follows the only proven one after {} minutes",

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use ganglion_p2p as p2p;
+use ganglion_persist::internal::join_nearby;
 use ganglion_persist::snapshots::join::{self, Fetched, JoinError};
 use ganglion_services::view::View;
 use ganglion_storage::SnapshotFiles;
@@ -42,6 +44,24 @@ impl Joiner<'_> {
         events: &mut mpsc::Receiver<p2p::Event>,
         records: &mpsc::Sender<Item>,
     ) -> Result<Option<(Fetched, BTreeSet<Hotkey>)>, JoinError> {
+        self.run(events, records, |joiner| Box::pin(joiner.join())).await
+    }
+
+    /// Like [`Self::join`], but without a snapshot if that takes a jump.
+    pub(crate) async fn join_nearby(
+        &self,
+        events: &mut mpsc::Receiver<p2p::Event>,
+        records: &mpsc::Sender<Item>,
+    ) -> Result<Option<(Option<Fetched>, BTreeSet<Hotkey>)>, JoinError> {
+        self.run(events, records, |joiner| Box::pin(join_nearby(joiner))).await
+    }
+
+    async fn run<T>(
+        &self,
+        events: &mut mpsc::Receiver<p2p::Event>,
+        records: &mpsc::Sender<Item>,
+        fetch: for<'a> fn(&'a join::Joiner<'a, Peers>) -> BoxFuture<'a, Result<T, JoinError>>,
+    ) -> Result<Option<(T, BTreeSet<Hotkey>)>, JoinError> {
         let peers = Peers::new(self.network.clone(), self.view.clone());
         let mut connected = BTreeSet::new();
         let joiner = join::Joiner {
@@ -52,7 +72,7 @@ impl Joiner<'_> {
         };
         let fetched = tokio::select! {
             () = self.pump(events, records, &mut connected) => return Ok(None),
-            fetched = joiner.join() => fetched?,
+            fetched = fetch(&joiner) => fetched?,
         };
         self.view.update(|view| view.joining = None);
         Ok(Some((fetched, connected)))

@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
+use ganglion_consensus::internal::first_era;
+use ganglion_consensus::ledger::State;
 use ganglion_consensus::proof::{members_of, row_owner};
 use ganglion_persist::snapshots::read_committee;
 use ganglion_persist::{StoredResult, committee_of};
@@ -15,8 +17,12 @@ use ganglion_types::{
 };
 use prost::Message as _;
 
+use super::FILE_BYTES_MAX;
 use crate::audit::{ASK_AN_ARCHIVE, AuditError, Replay};
 use crate::codes::store::of_the_store;
+
+/// Links from which the size of a long proof is estimated.
+const SAMPLES: u64 = 128;
 
 /// An error from building a proof.
 #[derive(Debug, thiserror::Error)]
@@ -33,7 +39,7 @@ pub enum BuildError {
     },
     /// The checkpoint precedes the contiguous run of stored epochs.
     #[error(
-        "the cuts from epoch {from} on are not all stored: this node started from a snapshot of epoch {first}"
+        "the cuts from epoch {from} on are not all stored: this node started from a snapshot of epoch {first}, or has pruned its log up to there"
     )]
     TooEarly {
         /// The checkpoint's epoch.
@@ -42,7 +48,7 @@ pub enum BuildError {
         first: Epoch,
     },
     /// The epoch is too far after the checkpoint.
-    #[error("there are more than {LINKS_MAX} epochs between the checkpoint and epoch {epoch}")]
+    #[error("a proof from the checkpoint to epoch {epoch} would have more than {LINKS_MAX} epochs or {} MiB", FILE_BYTES_MAX >> 20)]
     TooFar {
         /// The epoch.
         epoch: Epoch,
@@ -148,14 +154,59 @@ pub fn build(
         return Err(BuildError::TooEarly { from, first: Epoch::new(first) });
     }
     let distance = usize::try_from(epoch.get().saturating_sub(from.get())).unwrap_or(usize::MAX);
-    if distance > LINKS_MAX {
+    let (row, proof) = row(reader, epoch, hotkey)?;
+    if distance > LINKS_MAX || is_too_large(reader, from, epoch)? {
         return Err(BuildError::TooFar { epoch });
     }
     let checkpoint: Cut = stored(from, reader.cut(from.get())?)?;
     let links = links(reader, manifest, &checkpoint, epoch)?;
-    let (row, proof) = row(reader, epoch, hotkey)?;
     let subnet = checkpoint.subnet;
     Ok(EpochProof { subnet, checkpoint, links, epoch, hotkey, row, merkle: proof })
+}
+
+/// The code whose hint names a proof of `epoch` that avoids `error`, if there is one.
+#[must_use]
+pub fn forward_remedy(error: &BuildError, state: &State, epoch: Epoch) -> Option<&'static Code> {
+    let is_too_far = matches!(error, BuildError::TooFar { .. });
+    if !is_too_far && !error.is_gone() {
+        None
+    } else if first_era(state).is_some_and(|era| era.first <= epoch.get()) {
+        Some(&Code::PROOF_BACKWARDS)
+    } else if is_too_far || matches!(error, BuildError::TooEarly { first, .. } if *first < epoch) {
+        Some(&Code::PROOF_TOO_FAR)
+    } else {
+        Some(&Code::EPOCH_PRUNED)
+    }
+}
+
+/// The size in a file of a link whose cut, certificate and committee have these sizes.
+fn link_bytes(parts: [Option<usize>; 3]) -> usize {
+    let keys = [r#"{"cut":""},"#, r#","certificate":"""#, r#","committee":"""#];
+    parts.into_iter().zip(keys).filter_map(|(bytes, key)| Some(2 * bytes? + key.len())).sum()
+}
+
+/// Whether a sample of a proof's links shows that its file would be too large. The largest ones
+/// are left out, so that a rare large cut does not refuse a proof that fits.
+fn is_too_large(reader: &Reader, from: Epoch, last: Epoch) -> Result<bool, BuildError> {
+    let distance = last.get() - from.get();
+    if distance <= 2 * SAMPLES {
+        return Ok(false);
+    }
+    let cut = |epoch| stored::<Cut>(Epoch::new(epoch), reader.cut(epoch)?);
+    let mut sizes = Vec::new();
+    for sample in 0..SAMPLES {
+        let epoch = from.get() + 1 + sample * distance / SAMPLES;
+        let own = cut(epoch)?;
+        let mut parts = [Some(own.to_bytes()), None, None];
+        if own.next_committee_root != cut(epoch - 1)?.next_committee_root {
+            parts[1] = reader.certificate(epoch)?;
+            parts[2] = reader.committee_of_epoch(epoch)?;
+        }
+        sizes.push(link_bytes(parts.map(|part| part.as_ref().map(Vec::len))) as u64);
+    }
+    sizes.sort_unstable();
+    let sum: u64 = sizes.iter().rev().skip(4).sum();
+    Ok(sum * distance / SAMPLES > FILE_BYTES_MAX as u64)
 }
 
 pub(super) fn stored<T: Canonical>(epoch: Epoch, bytes: Option<Vec<u8>>) -> Result<T, BuildError> {
@@ -175,6 +226,7 @@ fn links(
     let (mut root, mut included_root) = (checkpoint.next_committee_root, None);
     let mut committees = Committees { reader, manifest, replay: None };
     let mut epoch = checkpoint.epoch;
+    let mut bytes = 0;
     while epoch < last {
         epoch = epoch.next();
         let cut: Cut = stored(epoch, reader.cut(epoch.get())?)?;
@@ -189,6 +241,14 @@ fn links(
             false => None,
         };
         root = cut.next_committee_root;
+        bytes += link_bytes([
+            Some(cut.to_bytes().len()),
+            certificate.as_ref().map(|certificate| certificate.to_bytes().len()),
+            committee.as_ref().map(|committee| committee.to_bytes().len()),
+        ]);
+        if bytes > FILE_BYTES_MAX {
+            return Err(BuildError::TooFar { epoch: last });
+        }
         links.push(EpochLink { cut, certificate, committee });
     }
     Ok(links)

@@ -1,5 +1,6 @@
 //! The optional part of a proof file that proves the result's header.
 
+use ganglion_consensus::internal::has_payout;
 use ganglion_consensus::ledger::{ResultExtensions, ResultHeader};
 use ganglion_consensus::proof::ProofError;
 use ganglion_persist::StoredResult;
@@ -23,7 +24,7 @@ impl HeaderProof {
     /// If the store fails.
     pub fn build(reader: &Reader, epoch: Epoch) -> Result<Option<Self>, BuildError> {
         let header = StoredResult::read_header(reader, epoch)?;
-        let Some(row) = header.filter(|row| extensions(row) != ResultExtensions::default()) else {
+        let Some(row) = header.filter(|row| has_payout(&extensions(row))) else {
             return Ok(None);
         };
         let rows = StoredResult::read(reader, epoch)?.rows;

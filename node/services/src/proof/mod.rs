@@ -16,7 +16,8 @@
 //! }
 //! ```
 
-mod build;
+pub(crate) mod backward;
+pub(crate) mod build;
 mod fork;
 mod header;
 
@@ -233,13 +234,10 @@ impl ProofFile {
         if bytes.len() > FILE_BYTES_MAX {
             return Err(Refusal::Size);
         }
-        let json = |error: serde_json::Error| {
-            Refusal::Json(error.to_string().chars().take(1_024).collect())
-        };
-        let Outline { schema, links, .. } = serde_json::from_slice(bytes).map_err(json)?;
+        let Outline { schema, links, .. } = serde_json::from_slice(bytes).map_err(json_refusal)?;
         let read = || {
-            let file: File = serde_json::from_slice(bytes).map_err(json)?;
-            only_objects(&serde_json::from_slice(bytes).map_err(json)?).map(|()| file)
+            let file: File = serde_json::from_slice(bytes).map_err(json_refusal)?;
+            only_objects(&serde_json::from_slice(bytes).map_err(json_refusal)?).map(|()| file)
         };
         let file = (links.len() <= LINKS_MAX).then(read).transpose()?;
         if schema != SCHEMA {
@@ -248,6 +246,10 @@ impl ProofFile {
         let file = file.ok_or(Refusal::Bounds { links: links.len() })?;
         Raw::of(file)?.decode()
     }
+}
+
+fn json_refusal(error: impl std::fmt::Display) -> Refusal {
+    Refusal::Json(error.to_string().chars().take(1_024).collect())
 }
 
 /// Rejects structs that are encoded as JSON arrays, which serde would otherwise accept.

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use clap::Args;
 use ganglion_chain::{Anchor, AnchorPayload, ChainPoint, Finality};
-use ganglion_consensus::proof::Proven;
-use ganglion_types::{Canonical as _, EpochProof, MerkleProof};
+use ganglion_consensus::proof::Checkpoint;
+use ganglion_types::{Canonical as _, Hotkey, MerkleProof, SubnetId};
 use serde_json::{Value, json};
 
 use crate::anchors::chains;
@@ -26,6 +26,9 @@ pub(crate) struct AnchoredArgs {
     /// Also verify an anchor, from the output of `ganglion anchor find EPOCH --json`
     #[arg(long, value_name = "FILE", requires = "anchor_rpc")]
     anchor: Option<PathBuf>,
+    /// Accept only anchors from this account, and trust the cut that one names
+    #[arg(long, value_name = "ADDRESS", requires = "anchor", value_parser = publisher)]
+    pub(super) anchor_publisher: Option<String>,
     /// RPC URL of a chain node that you trust
     #[arg(long, value_name = "URL", requires = "anchor")]
     anchor_rpc: Option<String>,
@@ -43,6 +46,16 @@ pub(crate) struct AnchoredArgs {
     anchor_genesis: Option<String>,
 }
 
+/// Converts an EVM or Substrate address to the form in which publishers are shown.
+fn publisher(text: &str) -> Result<String, &'static str> {
+    let text = ganglion_base::text::trim(text);
+    let evm = hex::decode(text.trim_start_matches("0x"))
+        .ok()
+        .filter(|bytes| [20, 32].contains(&bytes.len()));
+    let bytes = evm.or_else(|| text.parse().ok().map(|key: Hotkey| key.as_bytes().to_vec()));
+    bytes.map(|bytes| format!("0x{}", hex::encode(bytes))).ok_or("expected an EVM or SS58 address")
+}
+
 impl AnchoredArgs {
     /// Verifies the anchors in `--anchor`, if given, and adds the first valid one to `report`.
     ///
@@ -50,8 +63,8 @@ impl AnchoredArgs {
     /// Fails if the file is unreadable or contains no valid anchor.
     pub(crate) fn check(
         &self,
-        proof: &EpochProof,
-        proven: &Proven,
+        subnet: SubnetId,
+        proven: Checkpoint,
         report: &mut Value,
     ) -> Result<(), Failure> {
         let Some(path) = &self.anchor else { return Ok(()) };
@@ -65,7 +78,17 @@ impl AnchoredArgs {
         let runtime = runtime.map_err(|error| verification_failure(&error.to_string()))?;
         let mut reasons = vec!["the file contains no anchors".to_owned()];
         for claim in &claims {
-            match runtime.block_on(verify_anchor(chain.as_ref(), claim, proof, proven)) {
+            match runtime.block_on(verify_anchor(chain.as_ref(), claim, subnet, proven)) {
+                Ok(summary)
+                    if self
+                        .anchor_publisher
+                        .as_ref()
+                        .is_some_and(|trusted| summary["publisher"] != **trusted) =>
+                {
+                    let found = summary["publisher"].as_str().unwrap_or_default();
+                    reasons
+                        .push(format!("the anchor is from {found}, not from --anchor-publisher"));
+                }
                 Ok(summary) => {
                     merge_into_report(report, &summary);
                     return Ok(());
@@ -119,8 +142,7 @@ impl AnchoredArgs {
 }
 
 fn verification_failure(reason: &str) -> Failure {
-    let message =
-        format!("anchor verification failed, although the row's proof is valid: {reason}");
+    let message = format!("anchor verification failed, although the proof fits its cut: {reason}");
     Failure::check(Code::ANCHOR_REFUSED, message)
 }
 
@@ -128,13 +150,13 @@ fn verification_failure(reason: &str) -> Failure {
 async fn verify_anchor(
     chain: &dyn Anchor,
     claim: &AnchorFound,
-    proof: &EpochProof,
-    proven: &Proven,
+    subnet: SubnetId,
+    proven: Checkpoint,
 ) -> Result<Value, String> {
     let undecodable = |what: &str| format!("cannot decode {what} of the anchor");
     let payload = hex::decode(&claim.payload).map_err(|_| undecodable("the payload"))?;
     let payload = AnchorPayload::from_bytes(&payload).map_err(|error| error.to_string())?;
-    if payload.subnet() != proof.subnet {
+    if payload.subnet() != subnet {
         return Err("the anchor belongs to another subnet".into());
     }
     let path = match &claim.path {
@@ -146,7 +168,7 @@ async fn verify_anchor(
         }
     };
     if !payload.names(proven.epoch, &proven.cut, path.as_ref()) {
-        return Err("the anchor does not name the proven cut".into());
+        return Err(format!("the anchor does not name the proven cut, of epoch {}", proven.epoch));
     }
     let hash = |text: &str, what| {
         let bytes = hex::decode(text.trim_start_matches("0x")).ok();

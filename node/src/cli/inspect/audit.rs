@@ -1,4 +1,4 @@
-//! `ganglion epoch prove`, `replay`, `export` and `diff`: audit an epoch through a running
+//! `ganglion epoch replay`, `export` and `diff`: audit an epoch through a running
 //! node's API or a stopped node's data directory.
 
 use std::fmt::Write as _;
@@ -18,40 +18,28 @@ use serde_json::{Value, json};
 use crate::api::Client;
 use crate::api::types::{ReplayReport, RowReport};
 use crate::audit::{self, ASK_AN_ARCHIVE, Dump, read_epoch, verdict};
-use crate::cli::common::api::{ApiArgs, Rows, hotkey, short_hash, with_hint};
+use crate::cli::common::api::{ApiArgs, Rows, short_hash, with_hint};
 use crate::cli::common::stopped_node::open_store;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::config::MANIFEST_NAME;
 use crate::diagnostics::Code;
 use crate::node::NodeError;
-use crate::proof::{HeaderProof, ProofFile, build};
 use crate::{files, manifest};
 
 /// Timeout for audit requests, slightly above the node's own.
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(65);
+pub(super) const REQUEST_TIMEOUT: Duration = Duration::from_secs(65);
+pub(super) const TIMEOUT_HINT: &str =
+    "Use --dir on a stopped node or a copy of its data directory; it has no time limit.";
 
 /// Flags that select a running node or a data directory as the source of an epoch.
 #[derive(Debug, Args)]
 pub(crate) struct SourceArgs {
     #[command(flatten)]
-    api: ApiArgs,
+    pub(super) api: ApiArgs,
     /// Read a stopped node's data directory instead of querying a running node
     #[arg(long, value_name = "DIR", conflicts_with = "api")]
-    dir: Option<PathBuf>,
-}
-
-#[derive(Debug, Args)]
-pub(crate) struct ProveArgs {
-    /// Epoch number
-    epoch: u64,
-    /// Hotkey of the row to prove: an address or a local key name
-    hotkey: String,
-    /// Start from this epoch's cut, whose id the verifier must trust; 0 is genesis
-    #[arg(long, value_name = "EPOCH", default_value_t = 0)]
-    from_checkpoint: u64,
-    #[command(flatten)]
-    from: SourceArgs,
+    pub(super) dir: Option<PathBuf>,
 }
 
 #[derive(Debug, Args)]
@@ -74,15 +62,15 @@ pub(crate) struct DiffArgs {
 }
 
 /// The open store and the manifest of a stopped node.
-struct StoppedNode {
-    reader: Reader,
-    manifest: Arc<Manifest>,
+pub(super) struct StoppedNode {
+    pub(super) reader: Reader,
+    pub(super) manifest: Arc<Manifest>,
     // Keeps the store open while `reader` is in use. Both hold the directory lock.
     _store: Store,
 }
 
 impl StoppedNode {
-    fn open(dir: &Path) -> Result<Self, Failure> {
+    pub(super) fn open(dir: &Path) -> Result<Self, Failure> {
         let manifest = manifest::load(&dir.join(MANIFEST_NAME))?;
         let subnet = *manifest.subnet_id().as_bytes();
         let (store, _) = open_store(dir, subnet).map_err(NodeError::from)?;
@@ -101,28 +89,10 @@ impl StoppedNode {
 fn get_with_long_timeout(client: &Client, path: &str) -> Result<Value, Failure> {
     let missing = "List the epochs with `ganglion epoch list`.";
     client.get_value_within(path, REQUEST_TIMEOUT).map_err(|error| match error.status() {
-        Some(504) => with_hint(
-            error,
-            504,
-            "Use --dir on a stopped node or a copy of its data directory; it has no time limit.",
-        ),
+        Some(504) => with_hint(error, 504, TIMEOUT_HINT),
         Some(410) => with_hint(error, 410, ASK_AN_ARCHIVE),
         _ => with_hint(error, 404, missing),
     })
-}
-
-pub(crate) fn prove(global: &Global, args: &ProveArgs) -> Result<(), Failure> {
-    let (hotkey, start) = (hotkey(global, &args.hotkey)?, args.from_checkpoint);
-    let Some(dir) = &args.from.dir else {
-        let client = args.from.api.client(global)?;
-        let path = format!("/v1/epochs/{}/proof/{hotkey}?from={start}", args.epoch);
-        return output::print_json(&get_with_long_timeout(&client, &path)?);
-    };
-    let stopped = StoppedNode::open(dir)?;
-    let (start, epoch) = (Epoch::new(start), Epoch::new(args.epoch));
-    let proof = build(&stopped.reader, &stopped.manifest, start, epoch, hotkey)?;
-    let header = HeaderProof::build(&stopped.reader, epoch)?;
-    output::print(&format!("{:#}\n", ProofFile::to_value_with(&proof, header.as_ref())))
 }
 
 pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {

@@ -33,10 +33,15 @@ Examples:
     Show(ShowArgs),
     /// Write a proof of one row that anyone can check with `ganglion verify`
     #[command(after_help = "\
+By default a proof runs forwards from a checkpoint, and grows with each epoch. With --at it runs
+backwards and stays small; the node fetches old rows from an archive if it needs them.
+
 Examples:
   ganglion epoch prove 12 m1 > proof.json
+  ganglion epoch prove 12 m1 --at anchored > proof.json
+  ganglion epoch prove 12 my-coldkey --era > proof.json
   ganglion epoch prove 12 m1 --from-checkpoint 8 --dir ~/.ganglion/nodes/v1 > proof.json")]
-    Prove(audit::ProveArgs),
+    Prove(super::prove::ProveArgs),
     /// Re-execute an epoch and compare every stage with the stored result
     #[command(after_help = "\
 Examples:
@@ -82,7 +87,7 @@ pub(crate) fn run(global: &Global, command: EpochCommand) -> Result<(), Failure>
     match command {
         EpochCommand::List(args) => list(global, &args),
         EpochCommand::Show(args) => show(global, &args),
-        EpochCommand::Prove(args) => audit::prove(global, &args),
+        EpochCommand::Prove(args) => super::prove::run(global, &args),
         EpochCommand::Replay(args) => audit::replay(global, &args),
         EpochCommand::Export(args) => audit::export(global, &args),
         EpochCommand::Diff(args) => audit::diff(global, &args),

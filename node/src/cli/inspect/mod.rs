@@ -9,6 +9,7 @@ mod marking;
 pub(crate) mod metagraph;
 mod payout;
 pub(crate) mod peers;
+mod prove;
 pub(crate) mod registry;
 pub(crate) mod rounds;
 pub(crate) mod scoreboard;

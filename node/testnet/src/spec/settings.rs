@@ -6,7 +6,7 @@ use ganglion_config::settings::SETTINGS;
 
 use super::Settings;
 
-const ALL_NODE_SETTINGS: [&str; 12] = [
+const ALL_NODE_SETTINGS: [&str; 13] = [
     "worker_api_key_file",
     "worker_model",
     "worker_concurrency",
@@ -19,6 +19,7 @@ const ALL_NODE_SETTINGS: [&str; 12] = [
     "explorer_hosts",
     "explorer_playground",
     "history_epochs",
+    "prune_log",
 ];
 
 /// Parses `[settings]`, which uses the keys of `node.toml`. `{name}` in a value is later replaced
@@ -36,7 +37,9 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
                 {
                     Ok(number.to_string())
                 }
-                _ if found.is_bool() && setting.field.key == "explorer_playground" => {
+                _ if found.is_bool()
+                    && ["explorer_playground", "prune_log"].contains(&setting.field.key) =>
+                {
                     Ok((found.as_bool() == Some(true)).to_string())
                 }
                 (_, true) => take::texts(found).map(|all| all.join(",")),

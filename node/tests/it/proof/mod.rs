@@ -1,6 +1,7 @@
 //! Tests that the independent Rust and Python verifiers accept valid proofs, and reject tampered
 //! ones with the same code.
 
+mod backward;
 mod tampering;
 
 use std::collections::BTreeMap;
@@ -9,6 +10,7 @@ use std::path::Path;
 use ganglion::api::types::Status;
 use ganglion::proof::{ProofFile, check};
 use ganglion_consensus::proof::Checkpoint;
+use ganglion_services::internal::BackwardProof;
 use ganglion_types::{
     Canonical, Certificate, CommitteeMembers, Cut, Epoch, EpochProof, Operation, Rao, Round,
     VoteType, limits,
@@ -139,12 +141,21 @@ fn both_verifiers_take_good_files_with_standings_and_refuse_tampered_ones() {
     assert_verdicts(&files.into(), checkpoint(&world, 1), "leader");
 }
 
+#[test]
+fn both_verifiers_take_good_files_that_run_backwards_and_refuse_tampered_ones() {
+    backward::check_both_verifiers();
+}
+
 /// Checks the files with both verifiers, and exports them to a subdirectory.
 fn assert_verdicts(files: &Files, checkpoint: Checkpoint, subdirectory: &str) {
     let dir = tempfile::tempdir().unwrap();
     let (mut numbers, mut wrong) = (BTreeMap::new(), Vec::new());
     for (number, (name, (bytes, code))) in files.iter().enumerate() {
-        let found = check(bytes, checkpoint);
+        let found = if BackwardProof::is_in(bytes) {
+            BackwardProof::parse(bytes).and_then(|proof| proof.verify(checkpoint)).map(drop)
+        } else {
+            check(bytes, checkpoint).map(drop)
+        };
         let found = found.as_ref().err().map(ganglion::proof::Refusal::code);
         if found != *code {
             wrong.push((name, found, *code));

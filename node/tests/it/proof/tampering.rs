@@ -117,7 +117,7 @@ fn tampered_form(forge: &mut Forge) {
     forge.json("a link as a list", "json", |file| {
         file["links"][1] = json!([file["links"][1]["cut"]]);
     });
-    forge.json("another schema", "schema", |file| file["schema"] = "ganglion/proof/2".into());
+    forge.json("another schema", "schema", |file| file["schema"] = "ganglion/proof/3".into());
     forge.json("too many epochs", "bounds", |file| {
         file["links"] = vec![json!({"cut": ""}); 65_537].into();
     });

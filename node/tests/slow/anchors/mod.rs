@@ -3,6 +3,7 @@
 mod evm;
 mod hosted;
 mod kills;
+mod old_payout;
 #[path = "../../../../chain/tests/slow/provider.rs"]
 mod provider;
 mod proxy;

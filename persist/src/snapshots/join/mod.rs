@@ -46,6 +46,8 @@ use super::{BadSnapshot, Checkpoint, Loaded, make, state_of};
 const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// Time after which joining fails if peers respond but offer no usable snapshot.
 const OFFER_DEADLINE: Duration = Duration::from_secs(60);
+/// Time for which a node that could jump asks again for cuts that its peers lack.
+const GAP_GRACE: Duration = Duration::from_secs(5);
 /// Timeout for one request.
 pub const ANSWER: Duration = Duration::from_secs(10);
 /// Back-off for a peer that failed, during which other peers are preferred.
@@ -56,6 +58,9 @@ const OFFER_GRACE: Duration = Duration::from_secs(1);
 /// one snapshot's chunks before another offer is tried. Without it, a peer could stall a joining
 /// node forever with valid but slow responses.
 const PEER_TIME_LIMIT: Duration = Duration::from_secs(30);
+
+/// Up to this distance a node verifies every cut. Beyond it, milestones are cheaper.
+const NEARBY_EPOCHS: u64 = 1_024;
 
 /// Why a node could not join from a snapshot.
 #[derive(Debug, thiserror::Error)]
@@ -159,13 +164,12 @@ impl<S: Surroundings> Joiner<'_, S> {
     /// # Errors
     /// See [`JoinError`].
     pub async fn join(&self) -> Result<Fetched, JoinError> {
-        tracing::info!(checkpoint = %self.checkpoint, "joining by a snapshot, trusting this cut");
-        let fetched = self.fetch().await?;
-        self.files.forget_partial()?;
-        Ok(fetched)
+        self.fetch(false).await?.ok_or(JoinError::Nobody { epoch: self.checkpoint.epoch() })
     }
 
-    async fn fetch(&self) -> Result<Fetched, JoinError> {
+    /// With `can_jump`, returns `None` instead of verifying many cuts or waiting for missing ones.
+    pub(crate) async fn fetch(&self, can_jump: bool) -> Result<Option<Fetched>, JoinError> {
+        tracing::info!(checkpoint = %self.checkpoint, "joining by a snapshot, trusting this cut");
         let genesis = State::genesis(Arc::clone(self.manifest)).map_err(|_| JoinError::Manifest)?;
         let begin = |targets| {
             CheckpointChain::from(self.checkpoint, &genesis, targets).ok_or(JoinError::Manifest)
@@ -177,12 +181,18 @@ impl<S: Surroundings> Joiner<'_, S> {
         let mut backoff = Backoff::default();
         let mut progress = Progress::default();
         let mut first_answer = None;
+        let mut first_gap = None;
         let mut chunks_time_limit = PEER_TIME_LIMIT;
         loop {
             let asked = backoff.available(self.world.connected(), self.world.elapsed());
             let mut peers = self.offers(&asked, chunks_time_limit).await;
             let targets = peers.epochs();
             let is_offered = !targets.is_empty();
+            let is_far =
+                |epoch: &Epoch| epoch.get() - self.checkpoint.epoch().get() > NEARBY_EPOCHS;
+            if can_jump && targets.first().is_some_and(is_far) {
+                return Ok(None);
+            }
             let (ahead, passed): (BTreeSet<_>, BTreeSet<_>) =
                 targets.into_iter().partition(|target| chain.can_reach(*target));
             chain.set_targets(ahead);
@@ -197,10 +207,15 @@ impl<S: Surroundings> Joiner<'_, S> {
                 let taken = self.try_offer(&header, chain, &mut peers, &mut progress).await?;
                 if let Some((loaded, parts)) = taken {
                     report(self.checkpoint, &loaded);
-                    return Ok((loaded, parts));
+                    self.files.forget_partial()?;
+                    return Ok(Some((loaded, parts)));
                 }
             }
             let now = self.world.elapsed();
+            // Peers that have the cuts may still connect.
+            if can_jump && peers.lack_cuts && now - *first_gap.get_or_insert(now) >= GAP_GRACE {
+                return Ok(None);
+            }
             // Back-off starts at the end of the round, so peers that it missed get their turn in
             // the next.
             backoff.add(&peers.dropped, now);
@@ -268,7 +283,15 @@ impl<S: Surroundings> Joiner<'_, S> {
         for peer in peers.of(header) {
             match self.sync_cuts(peer, chain, header.epoch, progress).await {
                 Ok(()) => break,
-                Err(error) => peers.drop_peer(self.world, peer, &error),
+                Err(error) => {
+                    peers.lack_cuts |= matches!(
+                        error,
+                        BadOffer::Empty
+                            | BadOffer::NoCommittee(_)
+                            | BadOffer::OtherCheckpoint { .. }
+                    );
+                    peers.drop_peer(self.world, peer, &error);
+                }
             }
         }
         let Some(certified) = chain.at(header.epoch).cloned() else { return Ok(None) };
@@ -356,6 +379,8 @@ struct Offers {
     /// Peers that failed and are not used again in this round.
     dropped: BTreeSet<Hotkey>,
     answered: bool,
+    /// Whether a peer lacked a cut between the checkpoint and its snapshot.
+    lack_cuts: bool,
     /// Time limit for downloading the chunks of one offer.
     chunks_time_limit: Duration,
     /// Whether a download exceeded `chunks_time_limit`.

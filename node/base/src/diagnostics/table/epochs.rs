@@ -41,7 +41,21 @@ area! { EPOCHS "Epochs, proofs and snapshots"
     CHECKPOINT_FORM "checkpoint-form" "The checkpoint is malformed."
         "Give the epoch, a colon and the 64 hex characters of its cut id.";
     PROOF_TOO_FAR "proof-too-far" "The epoch is too far from the checkpoint for a single proof."
-        "Start from a later checkpoint with --from-checkpoint.";
+        "Start from a later checkpoint with --from-checkpoint (`from` in the API). The epoch itself will do.";
+    PROOF_BACKWARDS "proof-backwards" "A forward proof would be too large, or needs data that the node has pruned."
+        "Use --at latest (`at=latest` in the API) for a backward proof, which is small at any age.";
+    PROOF_CUT "proof-cut" "A backward proof cannot start from that cut."
+        "Choose a cut that the node has, of the epoch or a later one, such as --at latest. `ganglion anchor status` \
+         shows how far the node has anchored.";
+    PROOF_NO_PAY "proof-no-pay" "The coldkey was not paid in that era."
+        "List the coldkeys that were paid with `ganglion earnings --eras`.";
+    NO_ERA "no-era" "Only epochs under rules 3 belong to eras."
+        "Ask a node that has kept the earlier epochs, without --at, --era or --eras.";
+    ERA_OPEN "era-open" "The era has not closed yet."
+        "Use a cut after the era's last epoch, or prove single epochs without --era.";
+    HISTORY_MISSING "history-missing" "Neither the node nor its peers have those old rows."
+        "Run the node with an archive among its peers; `ganglion peers` shows them. Without one, only eras' totals \
+         remain: `ganglion epoch prove EPOCH COLDKEY --era`.";
     PROOF_NO_ROW "proof-no-row" "The hotkey has no row in that epoch."
         "List the epoch's rows with `ganglion epoch show`.";
     PROOF_FORM "proof-form" "The file is not a valid proof, or cannot be read."

@@ -36,7 +36,12 @@ export function makeBackward(kind, rows = {}, indexes = {}) {
     return root;
   }
   const payout = { 1: 7, 2: HOTKEY, 3: COLDKEY, 4: AMOUNT };
-  const header = (roots) => ({ 1: 11, 7: encode("extensions", { 1: 5, 3: OTHER, 4: OTHER, ...roots }) });
+  const tagged = (root = OTHER) =>
+    Buffer.from([...root].flatMap((byte, at) => (at % 8 ? byte : [at + 9, byte])));
+  const header = (roots = {}) => ({
+    1: 11,
+    7: encode("extensions", { 1: 5, 3: tagged(roots[3]), 4: tagged(roots[4]) }),
+  });
   const era = (roots) => add("era", 0, { 1: 1, 2: 4, 5: OTHER, 6: OTHER, 7: OTHER, 8: 100, ...roots });
   const epoch = (number, index) =>
     add("epoch", index, { 1: number, 2: 1_000, 3: OTHER, 4: add("claim", 1, payout) });

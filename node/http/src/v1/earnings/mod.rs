@@ -1,5 +1,6 @@
 //! `GET /v1/earnings`. `docs/guides/sponsor.md` defines its figures.
 
+mod eras;
 mod period;
 
 use std::collections::BTreeMap;
@@ -36,13 +37,15 @@ pub(crate) struct Selection {
     pool_rao: Option<u64>,
     /// The previous page's `next`. It requires `to_ms`.
     page: Option<u64>,
+    /// Counts the whole eras that end in the period, which works at any age. Needs rules 3.
+    eras: Option<bool>,
 }
 
 /// A period's certified pay by coldkey, and each coldkey's part of a prize.
 #[utoipa::path(
     get, path = "/earnings", operation_id = "earnings", tag = "subnet",
     params(Selection),
-    responses((status = 200, description = "The sums of at most 256 epochs.", body = StatementPage))
+    responses((status = 200, description = "The sums of at most 256 epochs, or of some eras.", body = StatementPage))
 )]
 pub(crate) async fn get(
     State(app): Shared,
@@ -52,7 +55,11 @@ pub(crate) async fn get(
     app.read(move |app| {
         let now = app.now();
         super::shares::refuse_if_forked(&now)?;
-        read_page(&app.reader()?, &now.state, &selection).map(Json)
+        let reader = app.reader()?;
+        if selection.eras == Some(true) {
+            return eras::read_page(&mut app.sources(&reader), &now.state, &selection).map(Json);
+        }
+        read_page(&reader, &now.state, &selection).map(Json)
     })
     .await
 }

@@ -2,25 +2,26 @@
 //!
 //! Cut timestamps are certified and strictly increasing, so every node finds the same epochs.
 
+use std::ops::Range;
+
 use axum::http::StatusCode;
 use ganglion_api::internal::StatementPeriod;
 use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_storage::Reader;
-use ganglion_storage::internal::{pruned_before, runs};
+use ganglion_storage::internal::{is_log_pruned, pruned_before, runs};
 use ganglion_types::Epoch;
 
 use crate::ApiError;
 use crate::epochs::{cut, cut_time, first_stored, result};
 
-/// Resolves two timestamps to a range of epochs. Fails if a future epoch could still fall into it.
-pub(super) fn resolve(
-    reader: &Reader,
+/// Applies the defaults to a period's bounds. Fails if a future epoch could still fall into it.
+pub(super) fn times(
     state: &State,
     from_ms: Option<u64>,
     to_ms: Option<u64>,
-) -> Result<StatementPeriod, ApiError> {
+) -> Result<Range<u64>, ApiError> {
     let earliest = state.manifest().genesis_time.saturating_add(1);
     let latest = state.chain().time.saturating_add(1);
     let (from_ms, to_ms) = (from_ms.unwrap_or(earliest), to_ms.unwrap_or(latest));
@@ -47,6 +48,17 @@ pub(super) fn resolve(
         );
         return Err(ApiError::refused(message).with_cause(&Code::PERIOD_BEFORE_RELAUNCH));
     }
+    Ok(from_ms..to_ms)
+}
+
+/// Resolves two timestamps to a range of epochs.
+pub(super) fn resolve(
+    reader: &Reader,
+    state: &State,
+    from_ms: Option<u64>,
+    to_ms: Option<u64>,
+) -> Result<StatementPeriod, ApiError> {
+    let Range { start: from_ms, end: to_ms } = times(state, from_ms, to_ms)?;
     let (first_epoch, end) = (first_at(reader, state, from_ms)?, first_at(reader, state, to_ms)?);
     let epochs = end.saturating_sub(first_epoch);
     let last = if epochs > 0 { cut(reader, Epoch::new(end - 1))? } else { None };
@@ -100,6 +112,9 @@ fn missing(reader: &Reader, epoch: u64) -> ApiError {
     let start = runs.iter().find(|run| epoch <= *run.end()).map(|run| *run.start());
     let (first, last, cause) = match (before, start.filter(|start| epoch.max(2) <= *start)) {
         (Some(before), Some(start)) => (before + 1, start, "jumped to a snapshot after an absence"),
+        (None, Some(start)) if is_log_pruned(reader) => {
+            (1, start.max(kept_from) - 1, "pruned epochs older than history_epochs")
+        }
         (None, Some(start)) => (1, start, "joined from a snapshot, or was repaired from one"),
         _ if epoch < kept_from => (1, kept_from - 1, "pruned results older than history_epochs"),
         _ => (epoch, epoch, "dropped damaged results in a repair"),

@@ -21,13 +21,14 @@ use crate::diagnostics::Code;
 #[command(after_help = "\
 An epoch counts if its certified time is at or after --from, and before --to. Start each period at
 the end of the last, and every epoch counts once. The node must have all of the period's results.
+With --eras it needs none: an era counts as a whole if its last epoch is in the period.
 
 TIME is a date, which means 00:00, a date and time, a Unix time, or an age such as 7d or 12h.
 It is in UTC unless it has an offset.
 
 Examples:
   ganglion earnings --from 24h
-  ganglion earnings --from 2026-01-01 --to 2026-02-01 --pool 5000
+  ganglion earnings --from 2026-01-01 --to 2026-02-01 --pool 5000 --eras
   ganglion earnings --from 2026-01-05T09:00+01:00 --to 2026-01-12T09:00+01:00 --csv")]
 pub(crate) struct EarningsArgs {
     /// Start of the period, or `genesis`
@@ -39,6 +40,9 @@ pub(crate) struct EarningsArgs {
     /// Prize to divide, in any currency: an equal part per epoch, split by the miners' pay
     #[arg(long, value_name = "AMOUNT")]
     pool: Option<Rao>,
+    /// Round the period to whole eras, whose totals every node has at any age. Needs rules 3
+    #[arg(long)]
+    eras: bool,
     /// Print one line of CSV per coldkey, and the summary on standard error
     #[arg(long)]
     csv: bool,

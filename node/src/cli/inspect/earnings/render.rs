@@ -18,12 +18,17 @@ pub(super) fn json(statement: &Statement) -> Value {
     value
 }
 
-pub(super) fn summary(Statement { period, totals, pool, .. }: &Statement) -> String {
+pub(super) fn summary(
+    Statement { period, totals, pool, rounded_to_eras, .. }: &Statement,
+) -> String {
     let (from, to) = (show_time(period.from_ms), show_time(period.to_ms));
     let mut lines = vec![
         format!("subnet     {}", text::line(&period.subnet)),
         format!("period     {from} up to, but not including, {to}"),
     ];
+    if *rounded_to_eras {
+        lines.push("rounded    to whole eras: both ends moved back to the start of an era".into());
+    }
     if let Some(cut) = &period.last_cut {
         let (first, count) = (period.first_epoch, period.epochs);
         let last = first.saturating_add(count).saturating_sub(1);
@@ -45,9 +50,13 @@ pub(super) fn summary(Statement { period, totals, pool, .. }: &Statement) -> Str
     lines.join("\n")
 }
 
-pub(super) fn warnings(Statement { period, totals, .. }: &Statement) -> Vec<String> {
+pub(super) fn warnings(
+    Statement { period, totals, rounded_to_eras, .. }: &Statement,
+) -> Vec<String> {
     let mut warnings = Vec::new();
-    if period.epochs == 0 {
+    if period.epochs == 0 && *rounded_to_eras {
+        warnings.push("no era ended in this period; widen it, or leave out --eras".into());
+    } else if period.epochs == 0 {
         warnings.push("the subnet certified no epoch in this period".into());
     }
     if totals.epochs_without_leader_rule > 0 {

@@ -7,19 +7,22 @@ use ganglion_api::internal::{StatementPage, StatementPeriod, StatementRow, State
 use ganglion_types::{Coldkey, Rao};
 use serde::Serialize;
 
+use super::super::audit::REQUEST_TIMEOUT;
 use super::EarningsArgs;
 use crate::api::types::Amount;
 use crate::api::{ApiError, Client};
 use crate::cli::common::api::with_hint;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
+use crate::diagnostics::{Code, Diagnose as _};
 
 const COLDKEYS_MAX: usize = 100_000;
 
 #[derive(Debug, Serialize)]
 pub(super) struct Statement {
     pub(super) period: StatementPeriod,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) rounded_to_eras: bool,
     pub(super) totals: StatementTotals,
     pub(super) pool: Option<Pool>,
     /// One row per coldkey, sorted by descending pay.
@@ -44,8 +47,11 @@ impl Statement {
                 [("from_ms", args.from.0), ("to_ms", to), ("pool_rao", pool), ("page", page)];
             let query =
                 query.iter().filter_map(|(name, value)| Some(format!("{name}={}", (*value)?)));
+            let query = query.chain(args.eras.then(|| "eras=true".into()));
             let path = format!("/v1/earnings?{}", query.collect::<Vec<_>>().join("&"));
-            client.get::<StatementPage>(&path).map_err(statement_error)
+            let page = client.get_value_within(&path, REQUEST_TIMEOUT);
+            page.and_then(|page| client.typed::<StatementPage>(page))
+                .map_err(|error| statement_error(error, args.eras))
         };
         let mut page = get(args.to.0, None)?;
         let period = page.period.clone();
@@ -68,7 +74,13 @@ impl Statement {
         let divide = |amount| {
             Pool::of(amount, &totals, &rows).ok_or_else(|| invalid("its parts exceed the pool"))
         };
-        Ok(Self { pool: pool.map(divide).transpose()?, period, totals, rows })
+        Ok(Self {
+            pool: pool.map(divide).transpose()?,
+            period,
+            rounded_to_eras: args.eras,
+            totals,
+            rows,
+        })
     }
 }
 
@@ -135,9 +147,13 @@ fn invalid(reason: &str) -> Failure {
     Failure::check(Code::NODE_ANSWER, format!("the node sent an invalid statement: {reason}"))
 }
 
-fn statement_error(error: ApiError) -> Failure {
+fn statement_error(error: ApiError, with_eras: bool) -> Failure {
     match error.status() {
         Some(409) => Failure::input(Code::PERIOD_OPEN, error.to_string()),
+        Some(410) if !with_eras => {
+            let hint = format!("{} Under rules 3, --eras works on any node.", error.hint());
+            with_hint(error, 410, &hint)
+        }
         Some(422) => Failure::input(Code::PERIOD_BEFORE_RELAUNCH, error.to_string()),
         _ => with_hint(error, 404, "Use a node of this version; older ones have no statements."),
     }

@@ -67,11 +67,14 @@ impl<S: Surroundings> CrossCheck<'_, S> {
                 objecting.push(peer);
             }
         }
+        let mut is_bypassed = false;
         for group in objecting.chunks(PROOFS_AT_ONCE).take(PROOFS_MAX / PROOFS_AT_ONCE) {
             let proofs = join_all(group.iter().map(|peer| self.ask_for_proof(*peer, history)));
-            proofs.await.into_iter().collect::<Result<(), _>>()?;
+            for theirs in proofs.await {
+                is_bypassed |= history.bypasses(&theirs?);
+            }
         }
-        if self.is_disputed(&confirming, &objecting) {
+        if (is_bypassed && !self.needs_proof) || self.is_disputed(&confirming, &objecting) {
             return Err(JumpError::Unconfirmed(self.epoch));
         }
         let is_known =
@@ -89,12 +92,12 @@ impl<S: Surroundings> CrossCheck<'_, S> {
             || self.former.exceeds_third(self.former.stake_of_all(objecting))
     }
 
-    /// Verifies a peer's own history, and fails if that conflicts with `history`.
-    async fn ask_for_proof(&self, peer: Hotkey, history: &History) -> Result<(), JumpError> {
+    /// Returns a peer's verified history, and fails if that conflicts with `history`.
+    async fn ask_for_proof(&self, peer: Hotkey, history: &History) -> Result<History, JumpError> {
         let mut theirs = self.start.clone();
         {
             let verify = pin!(async {
-                theirs.follow(self.world, &[peer], self.epoch, None).await?;
+                theirs.reach(self.world, &[peer], self.epoch, None).await?;
                 theirs.bridge(self.world, &[peer], self.epoch).await;
                 Ok(())
             });
@@ -103,7 +106,7 @@ impl<S: Surroundings> CrossCheck<'_, S> {
                 return Err(error);
             }
         }
-        history.conflict(&theirs).map_or(Ok(()), |conflict| Err(JumpError::Conflict(conflict)))
+        history.conflict(&theirs).map_or(Ok(theirs), |conflict| Err(JumpError::Conflict(conflict)))
     }
 
     /// Compares the anchors of the first missed epoch and of the snapshot's. Anyone can publish an

@@ -12,10 +12,10 @@ use ganglion_types::{Canonical as _, Cut, CutId, Epoch, Hotkey, limits, proto};
 
 use super::cross_check::{CrossCheck, PROOFS_MAX};
 use super::history::{History, IDS_MAX, fetch};
-use super::{Ahead, AnchorSource, Jump, JumpError, Jumper};
+use super::{Ahead, AnchorSource, Jump, JumpError, Jumper, all_offers};
 use crate::committee_of;
 use crate::snapshots::Checkpoint;
-use crate::snapshots::join::{PEER_TIME_LIMIT, Surroundings};
+use crate::snapshots::join::{Joiner, PEER_TIME_LIMIT, Surroundings};
 
 /// How a node that waits for guidance continues.
 #[derive(Debug)]
@@ -146,9 +146,12 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let statuses = self.statuses().await;
         let next = self.state.next_epoch();
         let at_head = self.cuts_of(holders, self.state.epoch()).await;
+        let is_disputed = at_head.values().any(|id| *id != self.state.head());
+        if !is_disputed && let Some(plan) = self.shortcut(former, &statuses).await? {
+            return Ok(plan);
+        }
         // A jump needs none of the cuts before the checkpoint, so they are not fetched in vain.
-        let needs_lineage =
-            self.can_sync(&statuses) || at_head.values().any(|id| *id != self.state.head());
+        let needs_lineage = self.can_sync(&statuses) || is_disputed;
         let known = self.known(former);
         let ahead = self.ahead(&statuses);
         let others = ahead.keys().copied().filter(|peer| !holders.contains(peer));
@@ -163,6 +166,41 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
             return Ok(Plan::Sync(Guidance::Follow { first: next, ids }));
         }
         self.find(former, &known, &ahead).await.map(|jump| Plan::Jump(Box::new(jump)))
+    }
+
+    /// Tries a jump if the node could sync, but would not keep that many epochs.
+    async fn shortcut(
+        &self,
+        former: &Committee,
+        statuses: &BTreeMap<Hotkey, proto::Status>,
+    ) -> Result<Option<Plan>, JumpError> {
+        let most = if self.is_joining() { 0 } else { self.sync_max.unwrap_or(u64::MAX) };
+        let is_far = |epoch: &Epoch| epoch.get().saturating_sub(self.state.epoch().get()) > most;
+        let ahead = self.ahead(statuses);
+        if !self.can_sync(statuses) || !ahead.values().any(is_far) {
+            return Ok(None);
+        }
+        match self.find(former, &self.known(former), &ahead).await {
+            Ok(jump) if is_far(&jump.fetched.0.cut.epoch) => Ok(Some(Plan::Jump(Box::new(jump)))),
+            Err(error @ JumpError::Conflict(_)) => Err(error),
+            Ok(_) | Err(JumpError::NoCuts(_) | JumpError::CheckpointRequired) => Ok(None),
+            Err(_) if self.overrules_claims => Ok(None),
+            // One failed download must not commit the node to years of epochs.
+            Err(error) if self.offered_by_bootnodes(&ahead).await.iter().any(is_far) => Err(error),
+            Err(_) => Ok(None),
+        }
+    }
+
+    /// The epochs of the bootnodes' snapshots from the checkpoint on.
+    async fn offered_by_bootnodes(&self, ahead: &Ahead) -> BTreeSet<Epoch> {
+        let joiner = Joiner {
+            world: self.world,
+            files: self.files.clone(),
+            manifest: self.state.manifest(),
+            checkpoint: self.checkpoint.unwrap_or(Checkpoint::Genesis),
+        };
+        let peers = ahead.keys().copied().filter(|peer| self.bootnodes.contains(peer));
+        all_offers(&joiner, &peers.collect::<Vec<_>>(), PEER_TIME_LIMIT).await.epochs()
     }
 
     /// Whether a peer claims to have the items of the next epoch.
@@ -232,6 +270,9 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         };
         if !self.can_sync(&statuses) {
             return self.jump_or(level, former, &ahead).await;
+        }
+        if let Some(plan) = self.shortcut(former, &statuses).await? {
+            return Ok(plan);
         }
         // The comparison is made at a cut that a bootnode can confirm.
         let target = furthest(self.bootnodes).map_or(present, |epoch| *epoch);

@@ -14,13 +14,14 @@ mod history;
 mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use ganglion_consensus::certificate::Committee;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::internal::begin_jump;
-use ganglion_storage::{SnapshotFiles, StoreError};
+use ganglion_storage::{Reader, SnapshotFiles, StoreError};
 use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{CutId, Epoch, Hotkey};
@@ -28,8 +29,9 @@ use ganglion_types::{CutId, Epoch, Hotkey};
 use self::cross_check::CrossCheck;
 use self::history::History;
 use super::{Fetched, Joiner, Offers, PEER_TIME_LIMIT, Progress, Surroundings, ask};
+use crate::milestones::{self, Chooser, MILESTONE_EPOCHS, Milestone};
 use crate::snapshots::{Checkpoint, commit_of};
-use crate::{StoreWriter, committee_of};
+use crate::{StoreWriter, committee_of, eras};
 
 /// Time for bootnodes and former committee members to connect before the first attempt.
 const CONNECT_TIME: Duration = Duration::from_secs(10);
@@ -63,7 +65,7 @@ pub enum JumpError {
     #[error("no peer has delivered a later snapshot")]
     NoSnapshot,
     /// The cuts that lead to a snapshot are not available.
-    #[error("no peer has the certified cuts after {0}")]
+    #[error("no peer has the certified cuts after {0}, or milestones that replace them")]
     NoCuts(Checkpoint),
     /// Bootnodes or former committee members disagree, but have not proved it.
     #[error("its bootnodes or former committee members do not confirm the cut of epoch {0}")]
@@ -101,6 +103,18 @@ impl AnchorSource for NoAnchors {
     }
 }
 
+/// The cuts that a node has stored.
+pub trait OwnCuts: Sync + std::fmt::Debug {
+    /// The id of the cut of `epoch`, if it can be read.
+    fn id(&self, epoch: Epoch) -> Option<CutId>;
+}
+
+impl OwnCuts for Reader {
+    fn id(&self, epoch: Epoch) -> Option<CutId> {
+        Some(eras::stored_cut(self, epoch.get()).ok()??.id())
+    }
+}
+
 /// A snapshot that the node may continue from.
 #[derive(Debug)]
 pub struct Jump {
@@ -110,6 +124,8 @@ pub struct Jump {
     pub trusted: Checkpoint,
     /// The number of bootnodes and former committee members that have its cut.
     pub confirmations: usize,
+    /// The chain of trust from `trusted` to the snapshot.
+    pub milestones: Vec<Arc<Milestone>>,
 }
 
 /// One attempt to find a snapshot.
@@ -123,6 +139,10 @@ pub struct Jumper<'a, S, A> {
     pub files: SnapshotFiles,
     /// The node's state.
     pub state: &'a State,
+    /// The node's earlier cuts.
+    pub own_cuts: &'a dyn OwnCuts,
+    /// The most epochs that the node would rather sync than skip; `None` for any number.
+    pub sync_max: Option<u64>,
     /// The node's hotkey.
     pub me: Hotkey,
     /// The hotkeys of the configured bootnodes.
@@ -224,6 +244,11 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         statuses
     }
 
+    /// Whether the node has no epoch yet, and was told to join from a snapshot.
+    fn is_joining(&self) -> bool {
+        self.checkpoint.is_some() && self.state.epoch() == Epoch::GENESIS
+    }
+
     /// The history that consists of the trusted cut.
     async fn trusted(&self, former: &Committee, peers: &[Hotkey]) -> Result<History, JumpError> {
         if injected::has(RuleBug::JumpIgnoresCheckpoint) {
@@ -235,7 +260,9 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
                 let found = History::from_checkpoint(self.world, peers, subnet, epoch, id).await;
                 found.ok_or(JumpError::NoCuts(checkpoint))
             }
-            _ if self.requires_checkpoint => Err(JumpError::CheckpointRequired),
+            _ if self.requires_checkpoint && !self.is_joining() => {
+                Err(JumpError::CheckpointRequired)
+            }
             _ => Ok(History::from_state(self.state, former.clone())),
         }
     }
@@ -246,9 +273,31 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         known: &BTreeSet<Hotkey>,
         ahead: &Ahead,
     ) -> Result<Jump, JumpError> {
-        let (world, mut verifying) = (self.world, Duration::ZERO);
         let peers = self.by_trust(ahead.keys().copied(), known);
-        let start = self.trusted(former, &peers).await?;
+        let mut start = self.trusted(former, &peers).await?;
+        let found = self.search(&start, former, known, ahead).await;
+        // Older committees may have left since, so they are trusted only as a last resort, and
+        // never those before a checkpoint.
+        let earliest = self.checkpoint.as_ref().map_or(Epoch::GENESIS, Checkpoint::epoch);
+        let own_cut = |epoch| if epoch < earliest { None } else { self.own_cuts.id(epoch) };
+        if matches!(found, Err(JumpError::NoCuts(_)))
+            && start.look_back(self.world, &peers, own_cut).await
+        {
+            return self.search(&start, former, known, ahead).await;
+        }
+        found
+    }
+
+    async fn search(
+        &self,
+        start: &History,
+        former: &Committee,
+        known: &BTreeSet<Hotkey>,
+        ahead: &Ahead,
+    ) -> Result<Jump, JumpError> {
+        let world = self.world;
+        let mut verifying = Duration::ZERO;
+        let peers = self.by_trust(ahead.keys().copied(), known);
         let (files, manifest, trusted) = (self.files.clone(), self.state.manifest(), start.head());
         let joiner = Joiner { world, files, manifest, checkpoint: trusted };
         let time_limit = PEER_TIME_LIMIT * (1 << self.failures.min(6));
@@ -270,7 +319,8 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
                 continue;
             }
             let began = world.elapsed();
-            history.follow(world, &peers, header.epoch, Some(&mut progress)).await?;
+            history.rewind(start, header.epoch);
+            history.reach(world, &peers, header.epoch, Some(&mut progress)).await?;
             verifying += world.elapsed() - began;
             history.bridge(world, &offering, header.epoch).await;
             let Some(certified) = history.certified(header.epoch).cloned() else {
@@ -281,7 +331,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
             };
             let check = CrossCheck {
                 world,
-                start: &start,
+                start,
                 is_from_checkpoint: trusted.epoch() > self.state.epoch(),
                 needs_proof: self.overrules_objections,
                 former,
@@ -298,11 +348,12 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
                 }
                 checked => checked?,
             };
+            let milestones = history.trail(header.epoch);
             check.with_anchors(&mut history, self.anchors).await?;
             let fetched = joiner.download(&header, certified, &mut offers, &mut progress).await?;
             if let Some(fetched) = fetched {
                 self.files.forget_partial()?;
-                return Ok(Jump { fetched, trusted, confirmations });
+                return Ok(Jump { fetched, trusted, confirmations, milestones });
             }
         }
         Err(failure)
@@ -330,15 +381,21 @@ async fn all_offers(
 ///
 /// # Errors
 /// Returns any error from the store.
-pub fn adopt(writer: &mut StoreWriter, fetched: &Fetched) -> Result<bool, StoreError> {
-    let ((loaded, parts), store) = (fetched, &mut writer.store);
+pub fn adopt(writer: &mut StoreWriter, jump: &Jump) -> Result<bool, StoreError> {
+    let (loaded, parts) = &jump.fetched;
+    let store = &mut writer.store;
     let epoch = loaded.cut.epoch.get();
     let is_reached = store.reader().certified().is_some_and(|(_, last)| last >= epoch);
     let is_retired = store.mute_through() == Some(u64::MAX);
     if is_reached || is_retired || !store.forks()?.is_empty() {
         return Ok(false);
     }
-    store.reader().snapshots().write(epoch, parts)?;
+    let reader = store.reader();
+    let chooser = Chooser { reader, manifest: loaded.state.manifest(), spacing: MILESTONE_EPOCHS };
+    chooser.extend(true)?;
+    milestones::store(reader, jump.milestones.iter().map(Arc::as_ref))?;
+    eras::keep_complete(reader, &loaded.state)?;
+    reader.snapshots().write(epoch, parts)?;
     begin_jump(store, epoch, commit_of(loaded).bundle)?;
     Ok(true)
 }

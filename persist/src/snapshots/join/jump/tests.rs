@@ -90,6 +90,8 @@ fn attempt_with(network: &MockNetwork<'_>, settings: &Settings) -> Result<Jump, 
         anchors: settings,
         files: store.reader().snapshots().clone(),
         state: &state,
+        own_cuts: store.reader(),
+        sync_max: None,
         me: Hotkey::new([0; 32]),
         bootnodes: &(BOOTNODE..BOOTNODE + 3).map(|peer| Hotkey::new([peer; 32])).collect(),
         checkpoint: settings.checkpoint,
@@ -224,9 +226,9 @@ fn an_unregistered_peers_claim_is_ignored_while_the_committee_is_not_ahead() {
     assert!(matches!(attempt(&network), Err(JumpError::NotNeeded)));
 }
 
-fn snapshot() -> Fetched {
+fn snapshot() -> Jump {
     let store = honest(40);
-    attempt(&MockNetwork::default().with(1, peer(&store))).unwrap().fetched
+    attempt(&MockNetwork::default().with(1, peer(&store))).unwrap()
 }
 
 #[test]
@@ -245,8 +247,8 @@ fn a_store_never_jumps_backwards_or_while_frozen_or_retired() {
 }
 
 /// Jumps as a node does; `None` if the disk fails.
-fn jump(disk: &FaultyDisk, store: Store, fetched: &Fetched) -> Option<State> {
-    adopt(&mut StoreWriter::new(store, false), fetched).ok()?;
+fn jump(disk: &FaultyDisk, store: Store, found: &Jump) -> Option<State> {
+    adopt(&mut StoreWriter::new(store, false), found).ok()?;
     let subnet = *manifest().subnet_id().as_bytes();
     let (mut store, found) =
         Store::open_on(Arc::new(disk.clone()), Path::new("/node"), subnet).ok()?;
@@ -266,7 +268,7 @@ fn assert_intact(store: &Store, left: u64) {
 
 #[test]
 fn a_crash_at_any_point_of_a_jump_keeps_the_history_and_the_watermark() {
-    let fetched = snapshot();
+    let found = snapshot();
     let crashes = [Crash::Killed, Crash::LoseAll, Crash::Seeded(1), Crash::TornAt(9)];
     let cases = crashes.map(|crash| (LEFT, crash));
     for (left, crash) in cases.into_iter().chain([(0, Crash::LoseAll), (31, Crash::Seeded(2))]) {
@@ -277,12 +279,12 @@ fn a_crash_at_any_point_of_a_jump_keeps_the_history_and_the_watermark() {
             store.persist(Position { round: 3, ..Position::default() }).unwrap();
             let signed = store.watermark().copied();
             disk.cut_power_at(disk.operations() + point);
-            let is_complete = jump(&disk, store, &fetched).is_some();
+            let is_complete = jump(&disk, store, &found).is_some();
             disk.crash(crash);
             let (store, state) = node(&disk, 0);
             let epoch = state.epoch().get();
             assert!(epoch == 32 || (epoch == left && !is_complete), "{point}, {crash:?}: {epoch}");
-            assert_eq!(jump(&disk, store, &fetched).unwrap().root(), fetched.0.cut.state_root);
+            assert_eq!(jump(&disk, store, &found).unwrap().root(), found.fetched.0.cut.state_root);
             let (store, _) = node(&disk, 34);
             assert_eq!(store.watermark().copied(), signed);
             assert_intact(&store, left);

@@ -1,5 +1,7 @@
 //! `ganglion verify`: checks a reward proof against a trusted checkpoint, without a node.
 
+mod backward;
+
 use std::fmt::Write as _;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
@@ -8,8 +10,9 @@ use std::sync::Arc;
 use clap::Args;
 use ganglion_base::text;
 use ganglion_consensus::ledger::{ResultRow, State};
-use ganglion_consensus::proof::{Checkpoint, Proven};
-use ganglion_types::{CutId, Epoch, EpochProof};
+use ganglion_consensus::proof::{Checkpoint, ProofError, Proven};
+use ganglion_services::internal::BackwardProof;
+use ganglion_types::{CutId, Epoch, EpochProof, SubnetId};
 use serde_json::{Value, json};
 
 use crate::api::competition::PayoutOutcome;
@@ -18,7 +21,7 @@ use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::manifest;
-use crate::proof::{FILE_BYTES_MAX, Refusal, check_with_header};
+use crate::proof::{FILE_BYTES_MAX, ProofFile, Refusal, check_with_header};
 
 /// Properties that a proof cannot establish, listed in every report.
 const NOT_CHECKED: [&str; 4] = [
@@ -27,19 +30,22 @@ const NOT_CHECKED: [&str; 4] = [
     "that the roots follow from the items: replay the epoch for that",
     "that the last cut was anchored anywhere outside the subnet",
 ];
+const PUBLISHER_NOT_CHECKED: &str =
+    "that the publisher anchors only true cuts: you named it, and everything else depends on it";
 
 /// Verify a proof of one row, without a node or keys
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A proof shows that the payment in one row was certified, provided that you trust one cut id: the
 checkpoint. Get the checkpoint from an independent source, never from the sender of the proof.
+Anyone can publish an anchor, so an anchor replaces the checkpoint only with --anchor-publisher.
 
 Examples:
   ganglion epoch prove 12 m1 > proof.json
   ganglion verify proof.json --genesis subnet.toml
   ganglion verify proof.json --checkpoint 8:9f86d0...
   ganglion anchor find 12 --json > anchors.json
-  ganglion verify proof.json --checkpoint 8:9f86d0... --anchor anchors.json \\
+  ganglion verify proof.json --anchor-publisher 0xf39f... --anchor anchors.json \\
     --anchor-rpc http://127.0.0.1:8545 --anchor-chain-id 31337 --anchor-contract 0x5fbd...
   ganglion verify proof.json --checkpoint 8:9f86d0... --anchor anchors.json \\
     --anchor-rpc wss://node.example.org --anchor-genesis 0x91b1...")]
@@ -47,7 +53,7 @@ pub(crate) struct VerifyArgs {
     /// Proof file
     file: PathBuf,
     /// Trust this cut, given by its epoch and id
-    #[arg(long, value_name = "EPOCH:CUTID", required_unless_present = "genesis")]
+    #[arg(long, value_name = "EPOCH:CUTID", required_unless_present_any = ["genesis", "anchor_publisher"])]
     checkpoint: Option<String>,
     /// Trust the genesis of this manifest
     #[arg(long, value_name = "MANIFEST", conflicts_with = "checkpoint")]
@@ -56,48 +62,85 @@ pub(crate) struct VerifyArgs {
     anchored: super::anchored::AnchoredArgs,
 }
 
-pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
-    let checkpoint = checkpoint(args)?;
-    let bytes = read(&args.file)?;
-    match check_with_header(&bytes, checkpoint) {
-        Ok((proof, proven, header)) => {
-            let mut report = report(&proof, &proven, checkpoint);
-            let header = header.map(PayoutOutcome::from);
-            if let Some(header) = header {
-                report["header"] = json!(header);
-            }
-            args.anchored.check(&proof, &proven, &mut report)?;
-            match global.json {
-                true => output::print_json(&report),
-                false => output::print(&text(&report, &header.unwrap_or_default())),
-            }
-        }
-        Err(refusal) => {
-            if global.json {
-                output::print_json(&refusal_json(&refusal))?;
-            }
-            let code = refusal.code();
-            Err(Failure::check(
-                Code::PROOF_REFUSED,
-                format!("proof verification failed ({code}): {refusal}"),
-            ))
-        }
-    }
+/// The outcome of a valid proof.
+struct Verified {
+    report: Value,
+    header: PayoutOutcome,
+    subnet: SubnetId,
+    /// The cut that an anchor must name.
+    cut: Checkpoint,
 }
 
-fn checkpoint(args: &VerifyArgs) -> Result<Checkpoint, Failure> {
-    if let Some(path) = &args.genesis {
-        let manifest = manifest::load(path)?;
-        let state = State::genesis(Arc::new(manifest));
-        let state = state.map_err(|_| {
-            Failure::input(
-                Code::MANIFEST_NO_SUBNET,
-                "cannot build a genesis state from the manifest",
-            )
-        })?;
-        return Ok(Checkpoint { epoch: Epoch::GENESIS, cut: state.head() });
+pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
+    let genesis = args.genesis.as_deref().map(genesis).transpose()?;
+    let mut trusted = args.checkpoint.as_deref().map(checkpoint).transpose()?;
+    let bytes = read(&args.file)?;
+    let is_backward = BackwardProof::is_in(&bytes);
+    // With a trusted publisher, the manifest only names the subnet of a backward proof.
+    if let Some(state) = &genesis
+        && !(is_backward && args.anchored.anchor_publisher.is_some())
+    {
+        trusted = Some(Checkpoint { epoch: Epoch::GENESIS, cut: state.head() });
     }
-    let text = text::trim(args.checkpoint.as_deref().unwrap_or_default());
+    let verified =
+        if is_backward { backward::verify(&bytes, trusted) } else { forward(&bytes, trusted) };
+    let Verified { mut report, header, subnet, cut } = match verified {
+        Ok(found) if genesis.is_some_and(|state| *state.subnet() != found.subnet) => {
+            return refuse(
+                global,
+                &ProofError::Subnet { epoch: found.cut.epoch }.into(),
+                is_backward,
+            );
+        }
+        Ok(found) => found,
+        Err(refusal) => return refuse(global, &refusal, is_backward),
+    };
+    if trusted.is_none() {
+        report["not_checked"][0] = PUBLISHER_NOT_CHECKED.into();
+    }
+    args.anchored.check(subnet, cut, &mut report)?;
+    if global.json { output::print_json(&report) } else { output::print(&text(&report, &header)) }
+}
+
+/// Verifies a forward proof. Without a trusted cut, the caller must check its anchor.
+fn forward(bytes: &[u8], trusted: Option<Checkpoint>) -> Result<Verified, Refusal> {
+    let checkpoint = match trusted {
+        Some(checkpoint) => checkpoint,
+        None => ProofFile::parse(bytes)?.checkpoint,
+    };
+    let (proof, proven, header) = check_with_header(bytes, checkpoint)?;
+    let mut report = report(&proof, &proven, checkpoint);
+    let header = header.map(PayoutOutcome::from);
+    if let Some(header) = header {
+        report["header"] = json!(header);
+    }
+    let cut = Checkpoint { epoch: proven.epoch, cut: proven.cut };
+    Ok(Verified { report, header: header.unwrap_or_default(), subnet: proof.subnet, cut })
+}
+
+fn refuse(global: &Global, refusal: &Refusal, is_backward: bool) -> Result<(), Failure> {
+    if global.json {
+        output::print_json(&refusal_json(refusal))?;
+    }
+    let message = format!("proof verification failed ({}): {refusal}", refusal.code());
+    let failure = Failure::check(Code::PROOF_REFUSED, message);
+    if is_backward && let Refusal::Proof(ProofError::Checkpoint { epoch, .. }) = refusal {
+        return Err(failure.with_hint(format!(
+            "This proof runs backwards. Give --checkpoint the cut from `ganglion epoch show {epoch}` \
+             on a node that you trust, or use --anchor with --anchor-publisher."
+        )));
+    }
+    Err(failure)
+}
+
+fn genesis(path: &Path) -> Result<State, Failure> {
+    State::genesis(Arc::new(manifest::load(path)?)).map_err(|_| {
+        Failure::input(Code::MANIFEST_NO_SUBNET, "cannot build a genesis state from the manifest")
+    })
+}
+
+fn checkpoint(text: &str) -> Result<Checkpoint, Failure> {
+    let text = text::trim(text);
     let parsed = text.split_once(':').and_then(|(epoch, cut)| {
         Some(Checkpoint { epoch: Epoch::new(epoch.parse().ok()?), cut: CutId::from_hex(cut)? })
     });
@@ -134,8 +177,8 @@ fn refusal_json(refusal: &Refusal) -> Value {
     })
 }
 
-fn report(proof: &EpochProof, proven: &Proven, checkpoint: Checkpoint) -> Value {
-    let row = ResultRow::from_bytes(&proof.row).map(|row| {
+fn row_json(row: &[u8]) -> Option<Value> {
+    ResultRow::from_bytes(row).map(|row| {
         let mut shown = json!({
             "coldkey": row.coldkey.to_string(),
             "paid_rao": output::rao_json(row.paid),
@@ -148,7 +191,10 @@ fn report(proof: &EpochProof, proven: &Proven, checkpoint: Checkpoint) -> Value 
             shown["marking"] = json!(MarkingReport::from(assessment));
         }
         shown
-    });
+    })
+}
+
+fn report(proof: &EpochProof, proven: &Proven, checkpoint: Checkpoint) -> Value {
     json!({
         "schema": "ganglion/verify/1",
         "holds": true,
@@ -158,7 +204,7 @@ fn report(proof: &EpochProof, proven: &Proven, checkpoint: Checkpoint) -> Value 
         "cut": proven.cut.to_hex(),
         "uid": proven.uid.get(),
         "hotkey": proof.hotkey.to_string(),
-        "row": row,
+        "row": row_json(&proof.row),
         "checked": checked(proven),
         "not_checked": NOT_CHECKED,
     })
@@ -184,8 +230,16 @@ fn text(report: &Value, header: &PayoutOutcome) -> String {
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:11} {}", text::line(&value));
     };
-    line("proven", format!("epoch {}, uid {}", report["epoch"], report["uid"]));
-    line("hotkey", string(&report["hotkey"]));
+    if let Some(era) = report.get("era") {
+        line("proven", format!("the era of epochs {} to {}", era["first"], era["last"]));
+        line("coldkey", string(&report["coldkey"]));
+        for name in ["mining", "validating", "delegators"] {
+            line(name, format!("{} units", string(&report["pay"][name])));
+        }
+    } else {
+        line("proven", format!("epoch {}, uid {}", report["epoch"], report["uid"]));
+        line("hotkey", string(&report["hotkey"]));
+    }
     if report["row"].is_object() {
         let row = &report["row"];
         line("paid", format!("{} units to {}", string(&row["paid"]), string(&row["coldkey"])));
@@ -196,7 +250,10 @@ fn text(report: &Value, header: &PayoutOutcome) -> String {
     for (name, value) in super::payout::lines(header) {
         line(name, value);
     }
-    line("cut", string(&report["cut"]));
+    line("subnet", string(&report["subnet"]));
+    if report["direction"] != "backward" {
+        line("cut", string(&report["cut"]));
+    }
     let start = &report["checkpoint"];
     line("checkpoint", format!("epoch {}, cut {}", start["epoch"], string(&start["cut_id"])));
     if report["anchor"].is_object() {

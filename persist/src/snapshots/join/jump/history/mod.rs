@@ -5,7 +5,11 @@
 //! nearly all signature checks, and bridges epochs that no peer has. It trusts nobody new, because
 //! that quorum could certify any history.
 
+mod skipping;
+mod trail;
+
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::sync::Arc;
 
 use ganglion_consensus::certificate::{Committee, verify_certificate};
 use ganglion_consensus::ledger::State;
@@ -14,7 +18,9 @@ use ganglion_types::{
     Canonical as _, Certificate, Cut, CutId, Digest, Epoch, Hotkey, SubnetId, limits,
 };
 
+use self::trail::Trail;
 use super::{Conflict, JumpError};
+use crate::milestones::Milestone;
 use crate::snapshots::join::{Certified, PEER_TIME_LIMIT, Progress, Surroundings, ask};
 use crate::snapshots::{Checkpoint, read_committee};
 
@@ -25,6 +31,9 @@ pub(super) const IDS_MAX: usize = 1 << 20;
 const SHORT_PASSES_MAX: usize = 8;
 /// Cuts after a snapshot that are searched for a quorum of the last trusted committee.
 const BRIDGE_CUTS: u64 = 32;
+/// Verified committees to which a milestone may link. Peers choose different milestones, so the
+/// newest is not enough.
+const COMMITTEES_MAX: usize = 16;
 
 /// A cut as a peer sent it.
 pub(super) struct Received {
@@ -37,9 +46,15 @@ pub(super) struct Received {
 impl Received {
     /// Whether more than 2/3 of `committee` signed the cut. Other signers are ignored.
     fn is_signed_by(&self, committee: &Committee) -> bool {
+        self.quorum_of(committee).is_some()
+    }
+
+    /// The signatures of `committee`, if they are valid and a quorum.
+    fn quorum_of(&self, committee: &Committee) -> Option<Certificate> {
         let mut certificate = self.certificate.clone();
         certificate.signatures.retain(|(signer, _)| committee.stake_of(signer).is_some());
-        verify_certificate(&certificate, &self.cut.subnet, self.cut.epoch, committee).is_ok()
+        verify_certificate(&certificate, &self.cut.subnet, self.cut.epoch, committee).ok()?;
+        Some(certificate)
     }
 
     fn is_certified_by(&self, committee: &Committee) -> bool {
@@ -87,8 +102,13 @@ pub(super) struct History {
     epoch: Epoch,
     head: CutId,
     next_committee_root: Digest,
-    /// The newest committee whose members are known and verified.
-    committee: Option<Committee>,
+    /// The newest verified committees, by the epoch that they certify.
+    committees: BTreeMap<Epoch, Committee>,
+    /// The cut whose id is `head`, if it was fetched.
+    last_cut: Option<Cut>,
+    trail: Trail,
+    /// The signatures by which it last bridged epochs.
+    bridged_by: Option<Certificate>,
     /// The epoch of the checkpoint at which it starts.
     checkpoint: Option<Epoch>,
     ids: VecDeque<(Epoch, CutId)>,
@@ -97,6 +117,8 @@ pub(super) struct History {
     kept: BTreeMap<Epoch, Certified>,
     /// Peers that did not respond or sent cuts that could not be verified.
     failed: BTreeSet<Hotkey>,
+    /// Likewise for milestones, which older releases refuse.
+    without_milestones: BTreeSet<Hotkey>,
     short_passes: usize,
 }
 
@@ -107,12 +129,16 @@ impl History {
             epoch,
             head,
             next_committee_root,
-            committee: None,
+            committees: BTreeMap::new(),
+            last_cut: None,
+            trail: Trail::default(),
+            bridged_by: None,
             checkpoint: None,
             ids: VecDeque::from([(epoch, head)]),
             targets: BTreeSet::new(),
             kept: BTreeMap::new(),
             failed: BTreeSet::new(),
+            without_milestones: BTreeSet::new(),
             short_passes: 0,
         }
     }
@@ -120,7 +146,8 @@ impl History {
     /// Starts at a node's last cut, whose successor `committee` certifies.
     pub(super) fn from_state(state: &State, committee: Committee) -> Self {
         let start = Self::new(*state.subnet(), state.epoch(), state.head(), committee.digest());
-        Self { committee: Some(committee), ..start }
+        let last_cut = if state.epoch() == Epoch::GENESIS { state.genesis_cut() } else { None };
+        Self { committees: BTreeMap::from([(state.next_epoch(), committee)]), last_cut, ..start }
     }
 
     /// Starts at a checkpoint; `None` if no peer has its cut.
@@ -132,10 +159,14 @@ impl History {
         id: CutId,
     ) -> Option<Self> {
         for peer in peers {
-            let found = fetch(world, *peer, epoch, 1).await.and_then(|mut chain| chain.pop());
-            let found = found.filter(|found| (found.id, found.cut.subnet) == (id, subnet));
+            let mut chain = fetch(world, *peer, epoch, 2).await.unwrap_or_default().into_iter();
+            let found = chain.next().filter(|found| (found.id, found.cut.subnet) == (id, subnet));
             if let Some(Received { cut, certificate, .. }) = found {
                 let mut start = Self::new(subnet, epoch, id, cut.next_committee_root);
+                if let Some(committee) = chain.next().and_then(|next| start.next_committee(&next)) {
+                    start.trust(epoch.next(), committee);
+                }
+                start.last_cut = Some(cut.clone());
                 start.kept.insert(epoch, (cut, certificate, None));
                 return Some(Self { checkpoint: Some(epoch), ..start });
             }
@@ -225,7 +256,7 @@ impl History {
 
     /// The committee that certifies the next cut, if it is known or came with that cut.
     fn next_committee(&self, next: &Received) -> Option<Committee> {
-        let mut candidates = next.committee.iter().chain(&self.committee);
+        let mut candidates = next.committee.iter().chain(self.committee());
         candidates.find(|committee| committee.digest() == self.next_committee_root).cloned()
     }
 
@@ -233,7 +264,7 @@ impl History {
     /// that was all of it.
     fn extend(&mut self, chain: Vec<Received>) -> Result<bool, Conflict> {
         let Some((first, last)) = chain.first().zip(chain.last()) else { return Ok(true) };
-        let trusted = self.next_committee(first).or_else(|| self.committee.clone());
+        let trusted = self.next_committee(first).or_else(|| self.committee().cloned());
         let Some(trusted) = trusted.filter(|_| first.cut.subnet == self.subnet) else {
             return Ok(false);
         };
@@ -265,7 +296,10 @@ impl History {
 
     /// Skips to the cut of epoch `to`, if a quorum of the newest verified committee has built on it.
     pub(super) async fn bridge(&mut self, world: &impl Surroundings, peers: &[Hotkey], to: Epoch) {
-        let Some(trusted) = self.committee.clone().filter(|_| self.epoch < to) else { return };
+        if self.epoch >= to {
+            return;
+        }
+        let Some(trusted) = self.committee().cloned() else { return };
         for peer in peers {
             let chain = fetch(world, *peer, to, BRIDGE_CUTS + 1).await;
             let mut chain = chain.unwrap_or_default().into_iter();
@@ -273,8 +307,9 @@ impl History {
                 cut.subnet == self.subnet && (cut.prev == self.head || to != self.epoch.next())
             };
             if let Some(target) = chain.next().filter(|target| fits(&target.cut))
-                && chain.any(|descendant| descendant.is_signed_by(&trusted))
+                && let Some(quorum) = chain.find_map(|descendant| descendant.quorum_of(&trusted))
             {
+                self.bridged_by = Some(quorum);
                 self.failed.remove(peer);
                 self.short_passes = 0;
                 return self.push(target, None);
@@ -285,15 +320,39 @@ impl History {
     /// Appends a verified cut, with the committee against which its certificate was checked.
     fn push(&mut self, received: Received, committee: Option<Committee>) {
         let Received { id, cut, certificate, .. } = received;
-        (self.epoch, self.head, self.next_committee_root) =
-            (cut.epoch, id, cut.next_committee_root);
+        self.epoch = cut.epoch;
+        self.head = id;
+        self.next_committee_root = cut.next_committee_root;
+        self.push_id(cut.epoch, id);
+        if self.targets.contains(&cut.epoch) {
+            self.kept.insert(cut.epoch, (cut.clone(), certificate.clone(), committee.clone()));
+        }
+        let previous = self.last_cut.replace(cut.clone());
+        let Some(committee) = committee else { return };
+        self.trust(cut.epoch, committee.clone());
+        if let Some(milestone) =
+            previous.and_then(|previous| Milestone::new(previous, committee, cut, certificate))
+        {
+            self.trail.push(Arc::new(milestone));
+        }
+    }
+
+    fn push_id(&mut self, epoch: Epoch, id: CutId) {
         if self.ids.len() == IDS_MAX {
             self.ids.pop_front();
         }
-        self.ids.push_back((cut.epoch, id));
-        if self.targets.contains(&cut.epoch) {
-            self.kept.insert(cut.epoch, (cut, certificate, committee.clone()));
+        self.ids.push_back((epoch, id));
+    }
+
+    /// The newest committee whose members are known and verified.
+    fn committee(&self) -> Option<&Committee> {
+        self.committees.values().next_back()
+    }
+
+    fn trust(&mut self, epoch: Epoch, committee: Committee) {
+        self.committees.insert(epoch, committee);
+        if self.committees.len() > COMMITTEES_MAX {
+            self.committees.pop_first();
         }
-        self.committee = committee.or(self.committee.take());
     }
 }

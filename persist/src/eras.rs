@@ -1,0 +1,127 @@
+//! Stores each era's pay, and reads the rows that an era commits to (`docs/spec/history.md`).
+
+use ganglion_consensus::internal::{complete_era, epoch_row};
+use ganglion_consensus::ledger::State;
+use ganglion_storage::internal::era_file;
+use ganglion_storage::{Reader, StoreError};
+use ganglion_types::internal::history::Leaves;
+use ganglion_types::proto::{self, request::Request, response::Response};
+use ganglion_types::{Canonical as _, Cut, Epoch, limits};
+use prost::Message as _;
+
+use crate::StoredResult;
+
+/// The most epoch rows in one response.
+const PAGE_EPOCHS: u32 = 256;
+
+/// The leaves of one Merkle tree of the history.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Rows {
+    /// The pay of the era that starts with this epoch.
+    Pay(u64),
+    /// The rows of consecutive epochs.
+    Epochs {
+        /// The first epoch.
+        first: u64,
+        /// The epoch after the last.
+        end: u64,
+    },
+    /// The header and the result rows of an epoch.
+    Result(u64),
+}
+
+impl Rows {
+    /// Reads the rows; `None` unless the store has all of them.
+    ///
+    /// # Errors
+    /// Returns any error from the store.
+    pub fn read(self, reader: &Reader) -> Result<Option<Vec<Vec<u8>>>, StoreError> {
+        match self {
+            Self::Pay(first) => Ok(era_file(reader).get(first)?.and_then(|bytes| decode(&bytes))),
+            Self::Epochs { first, end } => {
+                let row =
+                    |cut: Cut| epoch_row(cut.epoch.get(), cut.time, &cut.prev, &cut.result_root);
+                (first..end).map(|epoch| Ok(stored_cut(reader, epoch)?.map(row))).collect()
+            }
+            Self::Result(epoch) => {
+                let StoredResult { header, rows, .. } =
+                    StoredResult::read(reader, Epoch::new(epoch))?;
+                let rows = rows.into_iter().map(|(_, row)| row);
+                Ok(header.map(|header| std::iter::once(header).chain(rows).collect()))
+            }
+        }
+    }
+
+    /// The requests whose responses together have the rows.
+    #[must_use]
+    pub fn requests(self) -> Vec<Request> {
+        let mut request = proto::ExtensionRequest::default();
+        match self {
+            Self::Pay(first) => request.era_pay = first,
+            Self::Result(epoch) => request.result_rows = epoch,
+            Self::Epochs { first, end } => {
+                let page = |from| {
+                    let max = u32::try_from(end - from).unwrap_or(u32::MAX).min(PAGE_EPOCHS);
+                    request.epoch_rows = Some(Box::new(proto::CutsRequest { from, max }));
+                    Request::Extension(request.clone())
+                };
+                return (first..end).step_by(PAGE_EPOCHS as usize).map(page).collect();
+            }
+        }
+        vec![Request::Extension(request)]
+    }
+
+    /// Decodes the response to one of [`Self::requests`]; `None` if it has no rows or too many.
+    #[must_use]
+    pub fn in_response(self, response: proto::Response) -> Option<Vec<Vec<u8>>> {
+        let Response::Chunk(chunk) = response.response? else { return None };
+        let rows = decode(&chunk.bytes)?;
+        let is_long = matches!(self, Self::Epochs { .. }) && rows.len() > PAGE_EPOCHS as usize;
+        (!rows.is_empty() && !is_long).then_some(rows)
+    }
+}
+
+fn decode(bytes: &[u8]) -> Option<Vec<Vec<u8>>> {
+    if bytes.len() > limits::SNAPSHOT_CHUNK_BYTES {
+        return None;
+    }
+    Leaves::decode(bytes).ok().map(|decoded| decoded.leaves)
+}
+
+/// The cut of an epoch, if the store has it.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn stored_cut(reader: &Reader, epoch: u64) -> Result<Option<Cut>, StoreError> {
+    Ok(reader.cut(epoch)?.and_then(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok()))
+}
+
+pub(crate) fn serve(reader: &Reader, asked: &proto::ExtensionRequest) -> Response {
+    let rows = if let Some(page) = &asked.epoch_rows {
+        let end = page.from.saturating_add(page.max.min(PAGE_EPOCHS).into());
+        Rows::Epochs { first: page.from, end }
+    } else if asked.era_pay > 0 {
+        Rows::Pay(asked.era_pay)
+    } else {
+        Rows::Result(asked.result_rows)
+    };
+    let leaves = rows.read(reader).ok().flatten().unwrap_or_default();
+    Response::Chunk(proto::Chunk { bytes: Leaves { leaves }.encode_to_vec() })
+}
+
+/// Stores the verified pay of the era that starts with epoch `first`.
+///
+/// # Errors
+/// Returns any I/O error.
+pub fn keep_pay(reader: &Reader, first: u64, leaves: Vec<Vec<u8>>) -> Result<(), StoreError> {
+    era_file(reader).put([(first, Leaves { leaves }.encode_to_vec())])
+}
+
+/// Stores the pay of an era that ends with `state`, because the next state no longer has it.
+pub(crate) fn keep_complete(reader: &Reader, state: &State) -> Result<(), StoreError> {
+    let Some((era, leaves)) = complete_era(state) else { return Ok(()) };
+    if Rows::Pay(era.first).read(reader)?.as_ref() == Some(&leaves) {
+        return Ok(());
+    }
+    keep_pay(reader, era.first, leaves)
+}

@@ -1,0 +1,66 @@
+//! Decides which segments of the certificate log are deleted (`docs/spec/history.md`, section 4).
+
+use ganglion_consensus::internal::first_era;
+use ganglion_consensus::ledger::State;
+use ganglion_storage::internal::{prune_log, pruned_before};
+use ganglion_storage::{Reader, Recovered, Store, StoreError};
+use ganglion_types::internal::Rules;
+
+use crate::history::{LOCAL_MARK, is_new};
+use crate::milestones::{Chooser, MILESTONE_EPOCHS};
+
+/// What a node that prunes its log must keep.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Pruning {
+    /// The setting `history_epochs`.
+    pub history_epochs: u64,
+    /// The last anchored epoch, if the node anchors.
+    pub anchored: Option<u64>,
+}
+
+/// Stores the milestones that are due, and then deletes the log that `pruning` does not keep.
+/// Returns the number of deleted segments. It can run on any thread.
+///
+/// # Errors
+/// Returns any error from the store. A failure does not harm the log.
+pub fn maintain_log(
+    reader: &Reader,
+    state: &State,
+    pruning: Option<Pruning>,
+) -> Result<usize, StoreError> {
+    let kept = pruning.map_or(u64::MAX, |pruning| pruning.history_epochs);
+    let kept = kept.max(state.hyperparameters().unbonding_epochs);
+    // A young subnet needs close milestones to prune at all, but they are kept for ever.
+    let spacing = kept.max(state.epoch().get() / 16).min(MILESTONE_EPOCHS);
+    let chooser = Chooser { reader, manifest: state.manifest(), spacing };
+    let Some((newest, pruning)) = chooser.extend(false)?.zip(pruning) else { return Ok(0) };
+    let expired = state.epoch().get().saturating_sub(kept).min(pruned_before(reader)?);
+    // The last anchored cut stays too, so that proofs can start from it.
+    prune_log(reader, expired.min(newest).min(pruning.anchored.unwrap_or(u64::MAX)))
+}
+
+/// The time of a directory's first start in Unix milliseconds, which is `now` for a new one. `None`
+/// if release 0.3.0 or an earlier one created it.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn creation_time(
+    store: &mut Store,
+    found: &Recovered,
+    now: u64,
+) -> Result<Option<u64>, StoreError> {
+    match store.reader().local(LOCAL_MARK)? {
+        Some(mark) => Ok(mark.try_into().ok().map(u64::from_be_bytes)),
+        None if is_new(found) => {
+            store.put_local(LOCAL_MARK, &now.to_be_bytes()).map(|()| Some(now))
+        }
+        None => Ok(None),
+    }
+}
+
+/// Whether the subnet had `rules = 3` at a directory's [`creation_time`].
+#[must_use]
+pub fn is_created_under_rules_3(state: &State, created: u64) -> bool {
+    state.manifest().hyperparameters.extensions.rules >= Rules::V3
+        || first_era(state).is_some_and(|era| era.time_before <= created)
+}

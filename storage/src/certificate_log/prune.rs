@@ -1,0 +1,93 @@
+//! Deletes the oldest segments of the certificate log.
+//!
+//! ```text
+//!  certificates-0.log := a marker that names the first kept segment ─ sync ─ remove the segments before it
+//! ```
+//!
+//! The marker is the commit point: opening ignores the segments before it. It takes the place of
+//! segment 0, whose format every release checks first.
+
+use std::{io, path::Path};
+
+use ganglion_types::injected::{self, RuleBug};
+
+use super::{
+    FORMAT_PRUNED, Segment, Shared,
+    segment::{SegmentHeader, ordinals, path_of},
+};
+use crate::{
+    disk::{Disk, remove_if_exists, write_atomic},
+    error::{OpenError, StoreError},
+    reader::Reader,
+};
+
+/// The first segment of a log, and the link that it must have.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Start {
+    pub(super) ordinal: u64,
+    pub(super) link: [u8; 32],
+}
+
+impl Start {
+    /// Reads the marker. Without a valid one the log starts at segment 0, and opening that reports
+    /// any damage.
+    pub(super) fn read(disk: &dyn Disk, dir: &Path, subnet: &[u8; 32]) -> io::Result<Self> {
+        let file = match disk.open_to_read(&path_of(dir, 0)) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Self::default()),
+            opened => opened?,
+        };
+        match SegmentHeader::read(file.as_ref(), dir, subnet, 0) {
+            Ok((FORMAT_PRUNED, SegmentHeader { ordinal, link, .. }, _)) => {
+                Ok(Self { ordinal, link })
+            }
+            Err(OpenError::Io { source, .. }) => Err(source),
+            _ => Ok(Self::default()),
+        }
+    }
+}
+
+/// Whether the log's oldest segments were deleted.
+#[must_use]
+pub fn is_log_pruned(reader: &Reader) -> bool {
+    reader.certificates.is_pruned()
+}
+
+/// Deletes the segments that end before epoch `before` and have no items. The last epoch without
+/// items stays, because a rebuild may start there. Returns the number of segments.
+///
+/// # Errors
+/// Returns any I/O error, which does not harm the log.
+pub fn prune_log(reader: &Reader, before: u64) -> Result<usize, StoreError> {
+    let shared = reader.certificates.0.as_ref();
+    let Shared { disk, dir, subnet, .. } = shared;
+    let Ok(_guard) = shared.compacting.try_lock() else { return Ok(0) };
+    let before = before.min(shared.complete_from().unwrap_or(0).saturating_sub(1));
+    let is_due = |segment: &&Segment| {
+        segment.range.is_some_and(|(_, last)| last < before && segment.last_cut == Some(last))
+    };
+    let segments = shared.segments();
+    let count = segments.iter().take_while(is_due).count();
+    let Some(kept) = segments.get(count) else { return Ok(0) };
+    if count == 0 {
+        return Ok(0);
+    }
+    let (marker, _) = shared.open(kept.ordinal)?.header.encode_as(FORMAT_PRUNED, subnet);
+    let path = path_of(dir, 0);
+    // Readers must stop using segment 0 before it is replaced.
+    shared.change(|segments| drop(segments.drain(..count)));
+    let delete = || {
+        if !injected::has(RuleBug::PrunedWithoutMarker) {
+            write_atomic(disk.as_ref(), &path, &marker, |_| Ok(()))?;
+        }
+        disk.sync_dir(dir)?;
+        // This includes the segments that an interrupted run left behind.
+        for ordinal in ordinals(disk.as_ref(), dir)? {
+            if (1..kept.ordinal).contains(&ordinal) {
+                remove_if_exists(disk.as_ref(), &path_of(dir, ordinal))?;
+            }
+        }
+        disk.sync_dir(dir)
+    };
+    delete().map_err(StoreError::io(&path))?;
+    Ok(count)
+}
