@@ -40,7 +40,8 @@ fn coldkey_of(key: &SigningKey) -> Coldkey {
 }
 
 impl History {
-    pub(super) fn new(random: &mut Random) -> Result<Self, Failure> {
+    /// With a `scale` of 1 for the stakes, the restaking validator soon has a quorum by itself.
+    pub(super) fn new(scale: u64, random: &mut Random) -> Result<Self, Failure> {
         let count = random.between(4, 7);
         let hotkeys: Vec<_> = (0..count).map(|_| new_key(random)).collect();
         let coldkeys: Vec<_> = (0..count).map(|_| new_key(random)).collect();
@@ -49,7 +50,7 @@ impl History {
             hotkey: hotkey_of(hot),
             coldkey: coldkey_of(cold),
             role: Role::Validator,
-            stake: Rao::new(random.between(20, 40) * Rao::PER_UNIT),
+            stake: Rao::new(random.between(20, 40) * scale * Rao::PER_UNIT),
             seed_tail: Some(Digest::new([1; 32])),
         };
         manifest.participants = hotkeys.iter().zip(&coldkeys).map(validator).collect();
@@ -102,10 +103,12 @@ impl History {
     /// Starts a second history with a new committee. Without a quorum, one member hands over.
     pub(super) fn fork(&mut self, has_quorum: bool, random: &mut Random) -> Result<(), Failure> {
         let common = self.epochs();
+        // Not uid 0, which restakes and may have a quorum by itself.
+        let member = hotkey_of(&self.hotkeys[1]);
         self.replace_committee(random)?;
         if !has_quorum {
             for commit in &mut self.commits[common..] {
-                commit.bundle.certificate.signatures.truncate(1);
+                commit.bundle.certificate.signatures.retain(|(signer, _)| *signer == member);
             }
         }
         Ok(())

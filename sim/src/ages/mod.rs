@@ -45,7 +45,7 @@ fn require(holds: bool, facts: &str) -> Result<(), Failure> {
 
 fn run(seed: u64, events: &mut Contests) -> Result<(), Failure> {
     let random = &mut Random::new(seed ^ 0xa9e5);
-    let mut real = History::new(random)?;
+    let mut real = History::new(if seed % 4 == 3 { 1 } else { 100 }, random)?;
     real.extend(random.index(16) + 1, random)?;
     let departed = real.clone();
     real.replace_committee(random)?;
@@ -115,7 +115,8 @@ mod tests {
     #[test]
     fn nodes_return_and_join_among_pruned_peers_and_departed_keys() {
         let mut events = Contests::default();
-        for seed in 0..4 {
+        // In seed 91, the committee changes between the last milestone and the snapshot.
+        for seed in [0, 1, 2, 91] {
             run(seed, &mut events).unwrap_or_else(|facts| panic!("seed {seed}: {facts}"));
         }
         assert!(events.get("peers with different milestones") > 0);

@@ -282,7 +282,10 @@ impl History {
         for (at, received) in chain.into_iter().enumerate() {
             // The certificate of a kept cut may be stored and served, so it must be valid too.
             if at < ancestors && !self.targets.contains(&received.cut.epoch) {
-                self.push(received, None);
+                // The first cut's committee vouches for the rest, so the trail needs its milestone.
+                let first = if at == 0 { self.next_committee(&received) } else { None };
+                let first = first.filter(|committee| received.is_certified_by(committee));
+                self.push(received, first);
                 continue;
             }
             let committee = self.next_committee(&received);
