@@ -108,13 +108,15 @@ def hotkey(binary: Path, data_dir: Path) -> Path:
 
 
 @contextmanager
-def observer(binary: Path, data_dir: Path, manifest: Path, *flags: str) -> Iterator[Node]:
+def observer(
+    binary: Path, data_dir: Path, manifest: Path, *flags: str, **variables: str
+) -> Iterator[Node]:
     """Runs an observer. The node may not be listening yet when it is yielded."""
     home, port = hotkey(binary, data_dir), free_port()
     command: list[str | Path] = [binary, "run", "--init", "--exit-with-stdin", *flags]
     command += ["--data-dir", data_dir, "--manifest", manifest, "--api", f"127.0.0.1:{port}"]
     command += ["--listen", "/ip4/127.0.0.1/tcp/0"]
-    env = environment(GANGLION_HOME=home)
+    env = environment(GANGLION_HOME=home, **variables)
     with Process(command, home / "log", env=env, stdin=subprocess.PIPE) as process:
         yield Node(process.pid, port)
 

@@ -23,7 +23,7 @@ ERAS_PER_YEAR = 365 * 8640 / ERA_EPOCHS
 MB = 1_000_000
 FLAG = "replace-every=10000"
 # A node would first anchor all of a generated history, and keep it until then.
-NO_ANCHORS = "--anchor=none"
+NO_ANCHORS = {"GANGLION_ANCHOR": "none"}
 RATIOS = ["Start, ms", "Memory, MiB", "Return, s", "Return's peak, MiB", "Verification, ms"]
 
 Figures = dict[str, float]
@@ -73,8 +73,8 @@ def measure_return(setup: Setup, size: Size, peer: Node) -> Figures:
     with copy_of(own) as data, counting(status["listen"][0]) as relay:
         hotkey(setup.binary, data)
         began = time.monotonic()
-        flags = [NO_ANCHORS, f"--bootnode={relay.address}"]
-        with observer(setup.binary, data, own / MANIFEST, *flags) as node:
+        bootnode = f"--bootnode={relay.address}"
+        with observer(setup.binary, data, own / MANIFEST, bootnode, **NO_ANCHORS) as node:
             wait_for("the last epoch", lambda: node.epoch() == size.epochs, 300, pause=0.05)
             seconds = time.monotonic() - began
             require(node.get("/v1/status")["cut"] == status["cut"], "the cuts differ")
@@ -88,7 +88,7 @@ def measure_return(setup: Setup, size: Size, peer: Node) -> Figures:
 
 def measure_proofs(binary: Path, node: Node, epochs: int, scratch: Path) -> Figures:
     """Proves a miner's pay in the first era, and its payout in the last closed one."""
-    miner = node.get("/v1/metagraph")["participants"][-1]
+    miner = node.get("/v1/metagraph")["rows"][-1]
     paths = {
         "Era proof, KB": f"1/proof/{miner['coldkey']}?era=true",
         "Payout proof, KB": f"{epochs - ERA_EPOCHS}/proof/{miner['hotkey']}?at=latest",
@@ -116,7 +116,7 @@ def measure_once(setup: Setup, size: Size) -> Figures:
     with copy_of(history) as data:
         hotkey(setup.binary, data)
         began = time.monotonic()
-        with observer(setup.binary, data, history / MANIFEST, NO_ANCHORS) as node:
+        with observer(setup.binary, data, history / MANIFEST, **NO_ANCHORS) as node:
             wait_for("the node", lambda: node.epoch() == size.epochs, 300, pause=0.002)
             figures["Start, ms"] = (time.monotonic() - began) * 1000
             figures |= measure_return(setup, size, node)

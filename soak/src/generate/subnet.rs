@@ -43,8 +43,6 @@ struct Validator {
     chain: Vec<Digest>,
     /// The reveal for the previous epoch's commit.
     reveal: Option<WeightReveal>,
-    /// The hotkey's next nonce.
-    nonce: u64,
     /// The key that takes over after this epoch.
     successor: Option<SigningKey>,
 }
@@ -63,7 +61,6 @@ impl Subnet {
             key: key("hot", uid),
             chain: chain(uid, 0),
             reveal: None,
-            nonce: 0,
             successor: None,
         };
         Self {
@@ -200,7 +197,7 @@ impl Validator {
             self.successor = Some(next);
             Operation::RotateHotkey { from, to, consent }
         };
-        let nonce = state.accounts().get(&coldkey).map_or(0, |account| account.nonce);
+        let nonce = state.account(&coldkey).nonce;
         let op = RegistryOp { signer: *coldkey.as_bytes(), nonce, valid_until: epoch, operation };
         Some(Item::sign(*state.subnet(), Body::RegistryOp(op), &owner))
     }
@@ -208,7 +205,6 @@ impl Validator {
     fn items(&mut self, state: &State, miners: std::ops::Range<u16>) -> Vec<Item> {
         if let Some(key) = self.successor.take() {
             self.key = key;
-            self.nonce = 0;
         }
         let (subnet, epoch, signer) = (*state.subnet(), state.next_epoch(), hotkey_of(&self.key));
         let position = (epoch.get() - 1) % CHAIN_EPOCHS + 1;
@@ -234,16 +230,16 @@ impl Validator {
         );
         if position == CHAIN_EPOCHS {
             self.chain = chain(self.uid, epoch.get());
+            let own = state.uid_of(&signer).and_then(|uid| state.participant(uid));
             bodies.push(Body::RegistryOp(RegistryOp {
                 signer: *signer.as_bytes(),
-                nonce: self.nonce,
+                nonce: own.map_or(0, |own| own.nonce),
                 valid_until: epoch,
                 operation: Operation::Serve {
                     role: Role::Validator,
                     seed_tail: Some(self.chain[0]),
                 },
             }));
-            self.nonce += 1;
         }
         bodies.into_iter().map(|body| Item::sign(subnet, body, &self.key)).collect()
     }
