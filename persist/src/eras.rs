@@ -120,7 +120,7 @@ pub fn keep_pay(reader: &Reader, first: u64, leaves: Vec<Vec<u8>>) -> Result<(),
 /// Stores the pay of an era that ends with `state`, because the next state no longer has it.
 pub(crate) fn keep_complete(reader: &Reader, state: &State) -> Result<(), StoreError> {
     let Some((era, leaves)) = complete_era(state) else { return Ok(()) };
-    if Rows::Pay(era.first).read(reader)?.as_ref() == Some(&leaves) {
+    if Rows::Pay(era.first).read(reader).is_ok_and(|stored| stored.as_ref() == Some(&leaves)) {
         return Ok(());
     }
     keep_pay(reader, era.first, leaves)

@@ -92,6 +92,24 @@ fn a_late_node_proves_and_totals_epochs_that_it_never_had() {
     drop(archive);
     assert!(prove(&["h1", "--at", "latest"]).err.contains("archive"));
     assert_eq!(verify(&[&coldkey(1).to_string(), "--era"])["era"]["last"], ERA);
+
+    let mistyped = format!("{LAST}:{}", "ab".repeat(32));
+    for (checkpoint, warns) in [(&trusted, false), (&mistyped, true)] {
+        let invite = home.run(&["subnet", "invite", "--api", &own.api, "--checkpoint", checkpoint]);
+        assert_eq!((invite.code, invite.err.contains("another cut")), (0, warns), "{invite:?}");
+    }
+
+    // A backup is the archive and the file of totals.
+    let start = LAST / 128 * 128;
+    let checkpoint = format!("{start}:{}", node.cut(start).unwrap());
+    drop(node);
+    assert!(home.run(&["db", "export", "--node", "h4", "--out", "backup"]).err.contains("`eras`"));
+    let restored = init_node(&home, "h5", &[]);
+    home.ok(&["db", "import", "--node", "h5", "backup", "--checkpoint", &checkpoint]);
+    std::fs::copy(data_dir(&home, "h4").join("eras"), data_dir(&home, "h5").join("eras")).unwrap();
+    let node = Node::run(&home, "h5", &restored.api, &[]);
+    node.until_epoch(LAST);
+    assert_eq!(statement(&restored.api, &["--eras"])["rows"], eras["rows"]);
 }
 
 #[test]

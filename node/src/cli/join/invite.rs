@@ -55,6 +55,12 @@ pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
     }
     invitation.checkpoint =
         args.checkpoint.or(invitation.checkpoint).filter(|_| !args.no_checkpoint);
+    if let Some(Checkpoint::Cut(epoch, id)) = args.checkpoint
+        && let Ok(own) = client.get_value(&format!("/v1/epochs/{epoch}/cut"))
+        && own["cut"] != id.to_hex()
+    {
+        output::note(&format!("Warning: this node has another cut for epoch {epoch}."));
+    }
     match invitation.scope() {
         Scope::Loopback => output::note(
             "Warning: this invitation works only on this machine. Run the node with --listen \

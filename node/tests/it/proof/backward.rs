@@ -47,7 +47,7 @@ fn an_impossible_proof_names_its_cause() {
         (5, hotkey(3).to_string(), "at=anchored", "no final anchor"),
         (5, hotkey(3).to_string(), "at=soon", "invalid at"),
         (5, hotkey(3).to_string(), "at=9&from=1", "cannot be used"),
-        (0, hotkey(3).to_string(), "at=9", "in no era"),
+        (0, hotkey(3).to_string(), "at=9", "not among the certified"),
         (5, hotkey(8).to_string(), "at=9", "has no row"),
         (5, coldkey(8).to_string(), "era=true", "not paid"),
         (9, coldkey(3).to_string(), "era=true", "still open"),

@@ -50,12 +50,12 @@ area! { EPOCHS "Epochs, proofs and snapshots"
     PROOF_NO_PAY "proof-no-pay" "The coldkey was not paid in that era."
         "List the coldkeys that were paid with `ganglion earnings --eras`.";
     NO_ERA "no-era" "Only epochs under rules 3 belong to eras."
-        "Ask a node that has kept the earlier epochs, without --at, --era or --eras.";
+        "Run the command without --at, --era or --eras, on a node that has kept those epochs.";
     ERA_OPEN "era-open" "The era has not closed yet."
-        "Use a cut after the era's last epoch, or prove single epochs without --era.";
+        "Wait for the epoch after the next multiple of `rewards.era_epochs`, or prove single epochs without --era.";
     HISTORY_MISSING "history-missing" "Neither the node nor its peers have those old rows."
-        "Run the node with an archive among its peers; `ganglion peers` shows them. Without one, only eras' totals \
-         remain: `ganglion epoch prove EPOCH COLDKEY --era`.";
+        "Ask a running node that has peers. Any of them may have an era's totals, but a single old payout needs an \
+         archive; `ganglion peers` shows them.";
     PROOF_NO_ROW "proof-no-row" "The hotkey has no row in that epoch."
         "List the epoch's rows with `ganglion epoch show`.";
     PROOF_FORM "proof-form" "The file is not a valid proof, or cannot be read."

@@ -28,6 +28,8 @@ pub enum Payee {
 pub enum BackwardError {
     #[error("epoch {0} is in no era, because it was not executed under rules 3")]
     NoEra(u64),
+    #[error("epoch {0} is not among the certified epochs")]
+    NoEpoch(u64),
     #[error("cannot prove epoch {epoch} backwards from the earlier cut of epoch {at}")]
     NotReached { epoch: u64, at: u64 },
     #[error("this node does not have the cut of epoch {0}")]
@@ -50,6 +52,7 @@ impl BackwardError {
     pub const fn cause(&self) -> Option<&'static Code> {
         match self {
             Self::NoEra(_) => Some(&Code::NO_ERA),
+            Self::NoEpoch(_) => Some(&Code::EPOCH_NOT_HERE),
             Self::NotReached { .. } | Self::NoCut(_) => Some(&Code::PROOF_CUT),
             Self::EraOpen { .. } => Some(&Code::ERA_OPEN),
             Self::NoRow { .. } => Some(&Code::PROOF_NO_ROW),
@@ -92,6 +95,9 @@ impl Sources<'_> {
         payee: Payee,
         at: u64,
     ) -> Result<BackwardProof, BackwardError> {
+        if epoch == 0 || epoch > state.epoch().get() {
+            return Err(BackwardError::NoEpoch(epoch));
+        }
         let start = first_era(state).map(|era| era.first).filter(|first| *first <= epoch);
         let start = start.ok_or(BackwardError::NoEra(epoch))?;
         if at < epoch {

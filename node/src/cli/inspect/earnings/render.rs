@@ -27,7 +27,9 @@ pub(super) fn summary(
         format!("period     {from} up to, but not including, {to}"),
     ];
     if *rounded_to_eras {
-        lines.push("rounded    to whole eras: both ends moved back to the start of an era".into());
+        lines.push(
+            "rounded    to the whole eras that end in the period; an open era is left out".into(),
+        );
     }
     if let Some(cut) = &period.last_cut {
         let (first, count) = (period.first_epoch, period.epochs);

@@ -88,6 +88,12 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
         false => to_file(&args.out, write)?,
     };
     meter.end();
+    if !global.json && moved.snapshot.is_some() {
+        output::note(
+            "Warning: this archive lacks the earlier history. Also copy the data directory's files \
+             `eras` and `milestones`, if it has them.",
+        );
+    }
     report(global, &moved, "written", to_stdout)
 }
 
