@@ -360,8 +360,14 @@ impl Report {
                 seconds_of(self.longest_gap_ms)
             ),
         });
-        for failure in &self.failures {
+        // A line for each of hundreds of miners would push the tables off the screen.
+        let count = self.failures.len();
+        let shown = if count > 64 { 8 } else { count };
+        for failure in self.failures.iter().take(shown) {
             text.push_str(&format!("FAILED: {failure}\n"));
+        }
+        if shown < count {
+            text.push_str(&format!("FAILED: and {} more, which --json lists\n", count - shown));
         }
         if self.held {
             text.push_str("All nodes have the same cuts and the same results: the run passed.\n");
@@ -579,6 +585,10 @@ epochs = \"last\"
         assert_eq!(json["assertions"][1]["measured"], 1.0);
         assert_eq!(json["assertions"][1]["figures"]["m1"], 1.0);
         assert_eq!(json["behaviours"][0]["behaviour"], "honest");
+
+        let text = Report::of(&seen, 1, vec!["late".into(); 200], Vec::new()).text();
+        assert_eq!(text.matches("FAILED: late").count(), 8);
+        assert!(text.contains("and 192 more"), "{text}");
     }
 
     #[test]
