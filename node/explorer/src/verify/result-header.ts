@@ -21,7 +21,7 @@ function readStandings(standings: Message): Standings {
 function readExtensions(extensions: Message): PayoutOutcome | null {
   const [burned, standings] = [extensions.uint(1), extensions.message(2, readStandings)];
   // Under rules 3, the roots of the history follow, also without `[payout]`.
-  for (const number of [3, 4]) extensions.repeated(number, 1, 32);
+  for (const number of [3, 4]) extensions.repeated(number, 1, 36);
   return burned > 0n || standings ? { burned_pay_rao: String(burned), standings } : null;
 }
 

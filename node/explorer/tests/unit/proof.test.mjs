@@ -70,7 +70,7 @@ test("the roots of the history in a header do not change what it shows", async (
     [5, { burned_pay_rao: "5", standings: null }],
     [0, null],
   ]) {
-    const { text, checkpoint } = withHeader(message({ 1: burned, 3: Buffer.alloc(32), 4: Buffer.alloc(32) }));
+    const { text, checkpoint } = withHeader(message({ 1: burned, 3: Buffer.alloc(36), 4: Buffer.alloc(36) }));
     assert.deepEqual((await verify(text, checkpoint)).payout, payout);
   }
 });

@@ -36,11 +36,11 @@ export function makeBackward(kind, rows = {}, indexes = {}) {
     return root;
   }
   const payout = { 1: 7, 2: HOTKEY, 3: COLDKEY, 4: AMOUNT };
-  const tagged = (root = OTHER) =>
+  const asRoot = (root = OTHER) =>
     Buffer.from([...root].flatMap((byte, at) => (at % 8 ? byte : [at + 9, byte])));
   const header = (roots = {}) => ({
     1: 11,
-    7: encode("extensions", { 1: 5, 3: tagged(roots[3]), 4: tagged(roots[4]) }),
+    7: encode("extensions", { 1: 5, 3: asRoot(roots[3]), 4: asRoot(roots[4]) }),
   });
   const era = (roots) => add("era", 0, { 1: 1, 2: 4, 5: OTHER, 6: OTHER, 7: OTHER, 8: 100, ...roots });
   const epoch = (number, index) =>
