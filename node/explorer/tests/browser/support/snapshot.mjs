@@ -9,7 +9,7 @@ export async function importSnapshot(net, node) {
   const hasSnapshot = () =>
     existsSync(directory) && readdirSync(directory).some((name) => name.endsWith(".snapshot"));
   await net.waitFor("a snapshot", hasSnapshot).finally(stop);
-  const file = join(net.directory, "state.snapshot");
+  const file = join(net.directory, `${node.name}.snapshot`);
   const { epoch, checkpoint } = await net.cli("snapshot", "export", "--node", spare.name, "--out", file);
   await net.cli("snapshot", "import", "--node", node.name, file, "--checkpoint", checkpoint);
   return epoch;
