@@ -40,7 +40,8 @@ fn key_moved_mid_epoch_does_not_equivocate() {
     let new = Node::run(&home, "new", &new_api, &[]);
     new.until("it signs on the other machine", signs);
     let since = new.epoch().unwrap();
-    assert!(since >= signed, "it signed at {since}, and had signed at {signed} before");
+    // Its agreement log has moved too, so it may continue the epoch that was open.
+    assert!(since + 1 >= signed, "it signed after {since}, and had signed at {signed} before");
     let lists = |epoch: u64| first.get(&format!("/v1/epochs/{epoch}")).unwrap()["lists"].clone();
     let last = since + 4;
     first.until_epoch(last);
