@@ -84,11 +84,7 @@ export function App() {
       <a class="skip button primary" href="#main" onClick={skip}>
         Skip to content
       </a>
-      <Header
-        path={path}
-        hasPayout={basics.data?.board.payout != null}
-        hasRounds={!basics.data?.subnet.external_weights}
-      />
+      <Header path={path} basics={basics.data} />
       <Banners />
       <main id="main" class="frame stack" ref={main} tabIndex={-1}>
         {basics.data ? <Page key={subnetId} path={path} /> : <Pending status={status} basics={basics} />}

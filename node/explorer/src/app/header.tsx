@@ -1,18 +1,20 @@
 import { useCondition, type Condition } from "../api/condition.ts";
+import type { Basics } from "../api/hooks.ts";
 import { live } from "../api/live.ts";
 import { useStore } from "../api/store.ts";
 import { clean, Icon, type Tone } from "../ui/index.ts";
+import { answersTasks, isCompetition } from "../views/leaderboard/contest.ts";
 import { Search } from "./search.tsx";
 import { chooseTheme, useTheme } from "./theme.ts";
 
 const SECTIONS = [
-  { label: "Overview", path: "/" },
+  { label: "Overview", path: "/overview" },
   { label: "Leaderboard", path: "/leaderboard", needsPayout: true },
   { label: "Metagraph", path: "/metagraph", within: /^\/(uid|account)\// },
   { label: "Epochs", path: "/epochs", within: /^\/(epoch|operation)\// },
   { label: "Network", path: "/network" },
   { label: "Parameters", path: "/parameters" },
-  { label: "Playground", path: "/playground", needsRounds: true },
+  { label: "Playground", path: "/playground", needsTasks: true },
   { label: "Verify", path: "/verify" },
   { label: "Join", path: "/join" },
 ];
@@ -61,17 +63,14 @@ function ThemeSwitch() {
   );
 }
 
-interface HeaderProps {
-  path: string;
-  hasPayout: boolean;
-  hasRounds: boolean;
-}
-
-export function Header({ path, hasPayout, hasRounds }: HeaderProps) {
+export function Header({ path, basics }: { path: string; basics: Basics | undefined }) {
   const { status } = useStore(live);
+  const home = basics && isCompetition(basics.board) ? "/leaderboard" : "/overview";
+  const hasTasks = !basics || (!basics.subnet.external_weights && answersTasks(basics.board));
   const sections = SECTIONS.filter(
-    ({ needsPayout, needsRounds }) => (hasPayout || !needsPayout) && (hasRounds || !needsRounds),
-  );
+    ({ needsPayout, needsTasks }) => (basics?.board.payout || !needsPayout) && (hasTasks || !needsTasks),
+  ).sort((a, b) => Number(b.path === home) - Number(a.path === home));
+  const current = path === "/" ? home : path;
   return (
     <header class="header">
       <div class="frame header-grid">
@@ -87,8 +86,8 @@ export function Header({ path, hasPayout, hasRounds }: HeaderProps) {
           {sections.map((section) => (
             <a
               key={section.path}
-              href={`#${section.path}`}
-              aria-current={section.path === path ? "page" : section.within?.test(path)}
+              href={section.path === home ? "#/" : `#${section.path}`}
+              aria-current={section.path === current ? "page" : section.within?.test(path)}
             >
               {section.label}
             </a>

@@ -10,11 +10,11 @@ function NotFound({ path }: { path: string }) {
     <>
       <PageHeader title="Page not found">
         The explorer has no page at <Text>{path}</Text>. Search for a uid, address, epoch or operation id, or
-        start at the overview.
+        start at the front page.
       </PageHeader>
       <p>
         <a class="button primary" href="#/">
-          Go to the overview
+          Go to the front page
         </a>
       </p>
     </>

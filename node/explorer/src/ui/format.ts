@@ -15,16 +15,17 @@ export const formatCount = (count: number | bigint): string => grouped.format(co
 export const plural = (count: number, one: string, many = `${one}s`): string =>
   `${formatCount(count)} ${count === 1 ? one : many}`;
 
-/** Rao as units, rounded down as the command line does. With 9 decimals it is exact. */
+const SIGNIFICANT_DIGITS = 3;
+
+/** Rao as units, rounded down as the command line does. A small amount gets more than `decimals`. */
 export function formatAmount(rao: Rao | bigint, decimals = 4): string {
   const value = BigInt(rao);
   if (value === 0n) return "0";
   if (value < 0n) return `−${formatAmount(-value, decimals)}`;
-  const smallest = 10n ** BigInt(UNIT_DECIMALS - decimals);
-  if (value < smallest) return `<${formatAmount(smallest, decimals)}`;
+  const shown = Math.max(decimals, UNIT_DECIMALS + SIGNIFICANT_DIGITS - String(value).length);
   const whole = formatCount(value / RAO_PER_UNIT);
   const fraction = String(value % RAO_PER_UNIT).padStart(UNIT_DECIMALS, "0");
-  return decimals === 0 ? whole : `${whole}.${fraction.slice(0, decimals)}`;
+  return shown === 0 ? whole : `${whole}.${fraction.slice(0, shown)}`;
 }
 
 /** Rao as an approximate number of units, for charts. */

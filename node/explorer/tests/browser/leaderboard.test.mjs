@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe, test } from "node:test";
 
-import { board, challenger, lead, queued, scores, verdict } from "../unit/support/boards.mjs";
+import { board, challenger, lead, LIMITS, queued, scores, verdict } from "../unit/support/boards.mjs";
 import { audit } from "./support/audit.mjs";
 import { assertInert, MARKUP } from "./support/markup.mjs";
 import { card, figure, go, openPage, readTable, readVerdict, visit } from "./support/pages.mjs";
@@ -53,6 +53,7 @@ describe("the leader rule", () => {
     await go(page, "/metagraph");
     const rows = await readTable(page, "Participants");
     assert.match(rows.find(({ uid }) => Number(uid) === leader.uid).role, /leader/);
+    assert.equal(rows.find(({ uid }) => Number(uid) === leader.uid).rank, "1");
     await go(page, `/uid/${rival.uid}`);
     await page.getByText(`goes to the leader, uid ${leader.uid}, so its incentive`).waitFor();
   });
@@ -70,6 +71,75 @@ describe("the leader rule", () => {
     assert.deepEqual(await readVerdict(page), { verdict: "consistent", code: null });
     assert.equal(await card(page, "Standings").locator("dl").textContent(), standings);
     assert.equal(await rao(page, "Burned pay"), BigInt(burned_pay_rao));
+  });
+
+  /** Opens the front page of a competition whose README is hostile. */
+  async function openFront(t, width, fields) {
+    const readme = [
+      `# ${MARKUP.name}`,
+      "![image](image.png) [link](javascript:1) \u202e",
+      "```",
+      MARKUP.output,
+      "```",
+      MARKUP.error,
+      "x".repeat(20_000),
+    ];
+    const replies = {
+      competition: board("submissions", {
+        rules: 3,
+        competition: { ...LIMITS, private_epochs: 24 },
+        leader: lead(7, 11, 10, { until: null, share_ppm: 1_000_000, scores: scores(750_000) }),
+        former_leaders: [lead(7, 4, 7, { scores: scores(500_000, { metrics_withheld: true }) })],
+        challengers: [challenger(2, 1, 100_000, { second_trial: true, scores: scores(900_000) })],
+        ...fields,
+      }),
+      package: {
+        current: { digest: "ab", size: 1, state: "ready", links: [], runner: MARKUP.name, python: "3.12" },
+      },
+      "package/ab/readme": { text: readme.join("\n"), truncated: true },
+    };
+    const { context, open } = await visit(t, node, { width });
+    for (const [route, json] of Object.entries(replies))
+      await context.route(`**/v1/${route}`, (request) => request.fulfill({ json }));
+    return open("/");
+  }
+
+  for (const width of [1360, 390]) {
+    test(`a competition opens with its ranks, a README as text, and how to enter, at ${width} px`, async (t) => {
+      const page = await openFront(t, width);
+      assert.deepEqual(
+        (await readTable(page, "Scores")).map(({ rank, status }) => `${rank} ${status}`),
+        ["1 leading", "2 replaced", "– second trial"],
+      );
+      const { y, height } = await page.getByRole("table", { name: "Scores" }).boundingBox();
+      assert.ok(y + height < 700, `the scores end at ${y + height} px`);
+      await page.getByText("Metrics are withheld").waitFor();
+
+      const readme = page.getByRole("group", { name: "README" });
+      assert.equal(await readme.getByRole("heading").textContent(), MARKUP.name);
+      assert.match(await readme.textContent(), /\(javascript:1\) \ufffd.*The rest of this README/s);
+      assert.equal(await readme.locator(":not(h3, p, pre, bdi)").count(), 0);
+      assert.equal(await text(page, "Runner"), MARKUP.name);
+      assert.match(await text(page, "Access"), /^Private.* 24 epochs/);
+      for (const route of ["/", "/join"]) {
+        await go(page, route);
+        await page.getByText(/^ganglion join \S{32,} --submit PATH$/).waitFor();
+        await assertInert(page);
+        await audit(page);
+      }
+    });
+  }
+
+  test("only a node that hosts the leader offers to try it", async (t) => {
+    for (const hosts_leader of [undefined, true]) {
+      const page = await openFront(t, 1360, { hosts_leader });
+      for (const route of ["/", "/overview"]) {
+        await go(page, route);
+        assert.equal(await page.locator('a[href="#/playground"]').count(), hosts_leader ? 2 : 0, route);
+      }
+      await go(page, "/playground");
+      assert.equal(await page.getByText("does not run the leader").count(), hosts_leader ? 0 : 1);
+    }
   });
 
   test("a competition is accessible in both themes and widths, and names are text", async (t) => {
@@ -96,7 +166,7 @@ describe("the leader rule", () => {
     assert.deepEqual(await readTable(page, "Validators’ means for uid 2"), [
       { uid: "0", epochs: "3", lead: "−1.25%" },
     ]);
-    assert.equal((await readTable(page, "Queue"))[0].miner, `3key 3 “${MARKUP.name}”`);
+    assert.equal((await readTable(page, "Queue"))[0].miner, `uid 3key 3 “${MARKUP.name}”`);
     assert.equal((await readTable(page, "Verdicts"))[0].status, "lost");
     assert.deepEqual(
       (await readTable(page, "Leaders")).map((row) => row.lead),
@@ -104,8 +174,8 @@ describe("the leader rule", () => {
     );
     const [{ score, source }] = await readTable(page, "Scores");
     assert.deepEqual([score, source], ["0.7500", "certified"]);
-    await page.getByText("0.7575").waitFor();
-    await page.getByText("+1.00% in score").waitFor();
+    await figure(page, "Score to beat").getByText("0.7575").waitFor();
+    await page.getByText("1% in score").waitFor();
     await assertInert(page);
     await audit(page);
     await page.setViewportSize({ width: 390, height: 900 });

@@ -12,7 +12,14 @@ test("amounts above 2^53 keep every digit", () => {
 
 test("amounts round down, and only zero looks like zero", () => {
   assert.equal(formatAmount(999_999_999), "0.9999");
-  assert.equal(formatAmount(1), "<0.0001");
+  assert.deepEqual(
+    [1, 45_678, 4_567_890, 4_567_890_123].map((rao) => formatAmount(rao, 2)),
+    ["0.000000001", "0.0000456", "0.00456", "4.56"],
+  );
+  assert.deepEqual(
+    [12.34e9, 1_234.5e9].map((rao) => formatAmount(rao, 0)),
+    ["12.3", "1,234"],
+  );
   assert.equal(formatAmount(0), "0");
   assert.notEqual(formatFraction(1), formatFraction(0));
   assert.equal(formatFraction(65_535), "100.00%");

@@ -11,17 +11,22 @@ const {
   formatMetric,
   formatPpm,
   formatTrueLead,
+  leadCap,
+  leaderFirst,
   outlook,
   paidOut,
   periods,
   placeOf,
+  prizePerDay,
+  rankedEntries,
   replacementRisk,
   scaleLimit,
-  scoredEntries,
   scoreMargin,
+  standingsHints,
 } = await load(
   "views/epoch/matrix.ts",
   "views/leaderboard/contest.ts",
+  "views/leaderboard/ranking.ts",
   "views/participant/miner-rules.ts",
   "views/participant/replacement.ts",
 );
@@ -171,7 +176,7 @@ test("replacement spares the contest's uids, and ranks the others by incentive",
 });
 
 test("a lead is the one in score, and a capped one is shown as a bound", () => {
-  const text = (lead_ppm, scores) => formatTrueLead({ lead_ppm, scores }, 20_000);
+  const text = (lead_ppm, scores) => formatTrueLead({ lead_ppm, scores }, 250_000);
   assert.equal(text(250_000, scores(740_000, { lead_ppm: 13_800_000 })), "+1380.00%");
   assert.deepEqual(
     [text(250_000), text(-250_000), text(31_400)],
@@ -192,9 +197,87 @@ test("each scored submission is listed once, and metrics are short", () => {
     ],
   });
   assert.deepEqual(
-    scoredEntries(state).map(({ uid }) => uid),
+    rankedEntries(state).map(({ uid }) => uid),
     [1, 4, 3],
   );
   const shown = [0, 0.012344, 12345.6].map((value) => formatMetric({ value, unit: "ms" }));
   assert.deepEqual(shown, ["0 ms", "0.01234 ms", "12346 ms"]);
+});
+
+test("no entry ranks higher for few or easy rounds", () => {
+  const lost = (uid, own, leader_score_ppm, fields) =>
+    verdict(uid, "lost", 0, { decided_at: 15, scores: scores(own, { leader_score_ppm }), ...fields });
+  const state = board("submissions", {
+    leader: { ...leader, scores: scores(600) },
+    former_leaders: [lead(1, 4, 7, { scores: scores(400) })],
+    challengers: [challenger(2, 1, 0, { scores: scores(999) })],
+    decided: [
+      lost(3, 700, 1_000, { epochs: 2 }),
+      lost(4, 550, 600),
+      lost(5, 900, 400, { decided_at: 11 }),
+      lost(6, 950, null, { epochs: 1 }),
+    ],
+  });
+  const entries = rankedEntries(state);
+  assert.deepEqual(
+    entries.map(({ uid }) => uid),
+    [1, 4, 3, 1, 5, 6, 2],
+  );
+  assert.deepEqual(
+    entries.map(({ rank }) => rank),
+    [1, 2, 3, 4, 5, 6, null],
+  );
+});
+
+test("an entry that lost within the margin ranks above a copy", () => {
+  const lost = (uid, own, lead_ppm) =>
+    verdict(uid, "lost", 0, { decided_at: 15, scores: scores(own, { leader_score_ppm: 600, lead_ppm }) });
+  const state = board("submissions", {
+    leader: { ...leader, scores: scores(600) },
+    decided: [lost(2, 603, 5_000), lost(3, 600, 0)],
+  });
+  assert.deepEqual(
+    rankedEntries(state).map(({ uid }) => uid),
+    [1, 2, 3],
+  );
+});
+
+test("the metagraph ranks the leader first", () => {
+  const rows = [null, 3, 1, 2, 4].map((rank, uid) => ({ uid, rank }));
+  assert.deepEqual(
+    leaderFirst({ rows, standings: LED }).rows.map(({ rank }) => rank),
+    [null, 1, 2, 3, 4],
+  );
+  assert.equal(leaderFirst({ rows }).rows, rows);
+});
+
+test("a competition under rules 3 has no capped lead", () => {
+  const cap = leadCap(board("submissions", { rules: 3 }));
+  assert.deepEqual(
+    [250_000, -1_000_000, 2 ** 31 - 1].map((lead_ppm) => formatTrueLead({ lead_ppm }, cap)),
+    ["+25.00%", "−100.00%", "+∞"],
+  );
+  assert.equal(leadCap(board("live", { rules: 3 })), 250_000);
+});
+
+test("standings have the true leads that are known for their epoch", () => {
+  const capped = { epochs: 2, lead_ppm: 250_000 };
+  const standings = { leader: { uid: 1, ...capped }, challenger: { uid: 2, ...capped }, margin_ppm: 20_000 };
+  const state = board("submissions", {
+    task: { score_power: 2 },
+    leader: { ...leader, ...capped, scores: scores(1, { lead_ppm: 500_000 }) },
+    challengers: [challenger(2, 2, 250_000, { scores: scores(1, { lead_ppm: 1_800_000 }) })],
+  });
+  const won = "For 2 epochs; won by +50.00%";
+  assert.deepEqual(standingsHints(standings, state, 20), [won, "Lead +180.00%; needs over 1%"]);
+  assert.deepEqual(standingsHints(standings, { ...state, rules: 3 }, 12), [
+    won,
+    "Lead +25.00% or more; needs over 2%",
+  ]);
+});
+
+test("the prize is the leader's share after the owner, the validators and the burn", () => {
+  const state = board("submissions", { leader, payout: { burn_ppm: 250_000 } });
+  const prize = (owner) => prizePerDay(state, { owner, epoch_ms: 864_000 }, 65_535);
+  assert.deepEqual([prize(null), prize("key")], [30n * 65_535n, 30n * 53_739n]);
 });

@@ -65,7 +65,7 @@ function Complete({ detail, payouts, signers }: Extract<EpochRecord, { kind: "co
   return (
     <>
       <Headline detail={detail} signers={signers} />
-      <StandingsCard outcome={detail} />
+      <StandingsCard outcome={detail} epoch={detail.epoch} />
       <WeightsCard detail={detail} />
       <FactorsCard rows={detail.rows} />
       {payouts && <FlowCard payouts={payouts} rows={detail.rows} />}

@@ -1,42 +1,27 @@
 // How to take part in the subnet, and what a registration costs.
-import { useApi, useNode, useOptional, type Resource } from "../../api/hooks.ts";
+import { useApi, useBoard, useNode, useOptional, type Resource } from "../../api/hooks.ts";
 import type { InvitationReport, Registration } from "../../api/types.ts";
 import {
   Amount,
   Async,
   Card,
-  CopyButton,
   Empty,
   Fact,
   Facts,
   formatCount,
-  Notice,
   PageHeader,
   plural,
   UidLink,
 } from "../../ui/index.ts";
+import { isCompetition } from "../leaderboard/contest.ts";
+import { JoinCommand } from "./commands.tsx";
+import { EnterCard, FormatCard } from "./entering.tsx";
 import { AboutCard, usePackages } from "./package.tsx";
-import { shellWord } from "./text.ts";
 
-const SCOPES = new Map([
-  ["loopback", "on the machine of this node"],
-  ["private", "within the private network of this node"],
-]);
-
-function Invitation({ line, scope }: InvitationReport) {
-  const command = `ganglion join ${shellWord(line)}`;
-  const only = SCOPES.get(scope);
+function Invitation(invitation: InvitationReport) {
   return (
     <>
-      <div class="join-command">
-        <code>{command}</code>
-        <CopyButton text={command} what="command" />
-      </div>
-      {only && (
-        <Notice tone="warn" title={`This invitation works only ${only}.`}>
-          The node knows no public address. Its operator can name one with the setting <code>external</code>.
-        </Notice>
-      )}
+      <JoinCommand {...invitation} />
       <p class="muted">
         The command checks the subnet against its id, shows what it is, creates keys and starts a node. It
         runs the subnet’s code only with your consent. <code>ganglion join --help</code> shows how to mine or
@@ -86,11 +71,19 @@ function RegistrationCard({ terms }: { terms: Resource<Registration> }) {
 
 export function Join() {
   const invitation = useOptional<InvitationReport>("v1/invitation");
+  const packages = usePackages().data;
+  const takesEntries = isCompetition(useBoard());
   const terms = useApi<Registration>(useNode().registry ? null : "v1/registration");
   return (
     <>
       <PageHeader title="How to join">Install Ganglion, and run one command.</PageHeader>
-      <Card title="Invitation">
+      {takesEntries && (
+        <div class="grid-2">
+          <EnterCard />
+          <FormatCard current={packages?.current} />
+        </div>
+      )}
+      <Card title={takesEntries ? "Join without an entry" : "Invitation"}>
         <Async of={invitation} what="the invitation">
           {(data) =>
             data ? (
@@ -102,7 +95,7 @@ export function Join() {
         </Async>
       </Card>
       <RegistrationCard terms={terms} />
-      <AboutCard packages={usePackages().data} />
+      <AboutCard packages={packages} withReadme />
     </>
   );
 }

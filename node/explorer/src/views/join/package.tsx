@@ -14,6 +14,7 @@ import {
   Text,
 } from "../../ui/index.ts";
 import "./join.css";
+import { Readme } from "./readme.tsx";
 import { httpsUrl } from "./text.ts";
 
 /** Fetching and preparing go on between epochs. */
@@ -46,7 +47,7 @@ function Upgrade({ upcoming }: { upcoming: PackageUpgrade }) {
   );
 }
 
-function Current({ current }: { current: PackageStatus }) {
+function Current({ current, withReadme }: { current: PackageStatus; withReadme?: boolean }) {
   const { description, links, state } = current;
   return (
     <>
@@ -58,6 +59,7 @@ function Current({ current }: { current: PackageStatus }) {
       {!description && (state === "fetching" || state === "failed") && (
         <p class="muted">The description is unknown, because this node could not read the package yet.</p>
       )}
+      {withReadme && state !== "fetching" && <Readme digest={current.digest} />}
       <Facts>
         {links.map(({ name, url }) => {
           const address = httpsUrl(url);
@@ -82,13 +84,18 @@ function Current({ current }: { current: PackageStatus }) {
   );
 }
 
+interface AboutProps {
+  packages: SubnetPackages | null | undefined;
+  withReadme?: boolean;
+}
+
 /** Renders nothing in a subnet without a package. */
-export function AboutCard({ packages }: { packages: SubnetPackages | null | undefined }) {
+export function AboutCard({ packages, withReadme }: AboutProps) {
   if (!packages) return null;
   return (
     <Card title="About this subnet" hint="In the words of those who publish its package">
       {packages.upcoming && <Upgrade upcoming={packages.upcoming} />}
-      {packages.current && <Current current={packages.current} />}
+      {packages.current && <Current current={packages.current} withReadme={withReadme} />}
     </Card>
   );
 }

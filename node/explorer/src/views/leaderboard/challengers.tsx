@@ -1,7 +1,17 @@
 // The live miners or submissions that are being compared with the leader.
 import type { ChallengerRow, Leaderboard, ValidatorLead } from "../../api/types.ts";
-import { Card, Empty, formatCount, Pager, Table, UidLink, usePage, type Column } from "../../ui/index.ts";
-import { formatLead, formatScore, isCompetition, outlook, scaleLimit } from "./contest.ts";
+import {
+  Badge,
+  Card,
+  Empty,
+  formatCount,
+  Pager,
+  Table,
+  UidLink,
+  usePage,
+  type Column,
+} from "../../ui/index.ts";
+import { comparesScores, formatScore, isCompetition, outlook, scaleLimit, SECOND_TRIAL } from "./contest.ts";
 import { formatProgress, HoldGauge, LeadGauge, LeadLegend } from "./gauges.tsx";
 import { LabelBadge, Lead, sourceOf, Submission, Who } from "./parts.tsx";
 
@@ -27,12 +37,11 @@ function Challenger({ row, board, limit }: ChallengerProps) {
       <div class="challenger-about">
         <div class="row">
           <Who {...row} /> <LabelBadge label={outlook(row, board)} />
+          {row.second_trial && <Badge tone="accent">second trial</Badge>}
         </div>
         {row.scores && (
           <p>
-            Score <strong>{formatScore(row.scores.score_ppm)}</strong>
-            {row.scores.lead_ppm !== null && `, ${formatLead(row.scores.lead_ppm)} against the leader`};{" "}
-            {sourceOf(row.scores)}
+            Score <strong>{formatScore(row.scores.score_ppm)}</strong>; {sourceOf(row.scores)}
           </p>
         )}
         {row.commitment !== null && (
@@ -45,8 +54,8 @@ function Challenger({ row, board, limit }: ChallengerProps) {
         {board.leader && (
           <>
             <p class="challenger-figure">
-              <span class="muted">{row.scores ? "Lead in weight" : "Lead"}</span>{" "}
-              <strong>{lead === null ? "unknown" : <Lead lead_ppm={lead} />}</strong>
+              <span class="muted">{row.scores ? "Lead in score" : "Lead"}</span>{" "}
+              <strong>{lead === null ? "unknown" : <Lead {...row} />}</strong>
             </p>
             <LeadGauge lead={lead} margin={board.margin_ppm} limit={limit} validators={row.validators} />
           </>
@@ -100,7 +109,7 @@ export function ChallengersCard({ board }: { board: Leaderboard }) {
     ? "Trials are decided in this order. A trial’s lead is the highest mean that over half of the stake reaches."
     : "A streak grows while a miner’s weight exceeds the leader’s by more than the margin, and otherwise returns to 0.";
   return (
-    <Card title="Challengers" hint={hint}>
+    <Card title="Challengers" hint={comparesScores(board) ? `${hint} ${SECOND_TRIAL}` : hint}>
       {shown.length === 0 ? (
         <NoChallenger board={board} />
       ) : (

@@ -6,6 +6,8 @@ import type {
   LeaderRow,
   PayoutOutcome,
   Rao,
+  Standings,
+  Subnet,
 } from "../../api/types.ts";
 import { formatDuration, plural } from "../../ui/format.ts";
 import type { Tone } from "../../ui/layout.tsx";
@@ -13,6 +15,15 @@ import type { Tone } from "../../ui/layout.tsx";
 export const hasLeaderRule = ({ mode }: Leaderboard): boolean => mode !== "proportional";
 export const isCompetition = ({ mode }: Leaderboard): boolean => mode === "submissions";
 
+/** Whether the ledger's leads and margins are in score and uncapped, rather than in weight. */
+export const comparesScores = (board: Leaderboard): boolean => isCompetition(board) && board.rules >= 3;
+
+/** A competition has no live miners, so only a node that runs the leader answers tasks. */
+export const answersTasks = (board: Leaderboard): boolean => !isCompetition(board) || board.hosts_leader;
+
+export const SECOND_TRIAL = "A lead under 25% must be confirmed by a second trial.";
+export const WITHHELD =
+  "Metrics are withheld if an entry left tasks unanswered or unmeasured, because they would flatter it.";
 export const INCENTIVE_IS_NOT_PAY = "Incentive is Yuma’s value; the leader rule decides who is paid.";
 
 /** The uid whose incentive is burned, if there is one. */
@@ -25,14 +36,24 @@ export const burnNote = (board: Leaderboard): string =>
 /** Millionths as an exact percentage: "2%", "0.25%". */
 export const formatPpm = (ppm: number): string => `${ppm / 10_000}%`;
 
+/** The lead over a score of 0. */
+const INFINITE_LEAD = 2 ** 31 - 1;
+
 /** A lead in millionths as a signed percentage: "+3.14%". */
 export function formatLead(ppm: number): string {
+  if (ppm === INFINITE_LEAD) return "+∞";
   return ppm === 0 ? "0%" : `${ppm < 0 ? "−" : "+"}${(Math.abs(ppm) / 10_000).toFixed(2)}%`;
 }
 
+export const capAt = (margin: number): number => Math.max(250_000, 2 * margin);
+
+/** The limit of the ledger's leads, or null if they have none. */
+export const leadCap = (board: Leaderboard): number | null =>
+  comparesScores(board) ? null : capAt(board.payout?.margin_ppm ?? 0);
+
 /** A lead of the ledger, which is only a bound if it is at a cap: "+25.00% or more". */
-export function formatCappedLead(ppm: number, margin: number): string {
-  const isCapped = [Math.max(250_000, 2 * margin), 1_000_000].includes(Math.abs(ppm));
+export function formatCappedLead(ppm: number, cap: number | null): string {
+  const isCapped = cap !== null && [cap, 1_000_000].includes(Math.abs(ppm));
   return formatLead(ppm) + (isCapped ? ` or ${ppm > 0 ? "more" : "less"}` : "");
 }
 
@@ -41,9 +62,11 @@ export interface Compared {
   scores?: EntryScores | null;
 }
 
-/** The uncapped lead in score if it is known, and otherwise the ledger's lead in weight. */
-export const formatTrueLead = ({ lead_ppm, scores }: Compared, margin: number): string =>
-  scores?.lead_ppm == null ? formatCappedLead(lead_ppm, margin) : formatLead(scores.lead_ppm);
+/** The uncapped lead in score if it is known, and otherwise the ledger's lead. */
+export function formatTrueLead({ lead_ppm, scores }: Compared, cap: number | null): string {
+  if (!scores) return formatCappedLead(lead_ppm, cap);
+  return formatLead(scores.lead_ppm ?? (scores.score_ppm > 0 ? INFINITE_LEAD : 0));
+}
 
 export const formatScore = (ppm: number): string => (ppm / 1e6).toFixed(4);
 
@@ -51,21 +74,62 @@ export const formatScore = (ppm: number): string => (ppm / 1e6).toFixed(4);
 export const scoreMargin = (margin: number, power: number): number =>
   ((1 + margin / 1e6) ** (1 / power) - 1) * 1e6;
 
+/** The lead that a challenger needs: in score for a submission, and in weight for a live miner. */
+export function formatMargin(board: Leaderboard): string {
+  const { task, margin_ppm } = board;
+  if (!task || comparesScores(board)) return formatPpm(margin_ppm);
+  return formatPpm(100 * Math.round(scoreMargin(margin_ppm, task.score_power) / 100));
+}
+
 /** At least four significant digits, and the unit. */
 export function formatMetric({ value, unit }: { value: number; unit: string }): string {
   const isWhole = value === 0 || (Math.abs(value) >= 1_000 && Math.abs(value) < 1e9);
   return `${isWhole ? value.toFixed(0) : value.toPrecision(4)} ${unit}`.trimEnd();
 }
 
-/** The submissions that have scores: the leader, the trials, and then the others by score. */
-export function scoredEntries({ leader, challengers, former_leaders, decided }: Leaderboard) {
-  type Row = Pick<LeaderRow, "uid" | "hotkey" | "name" | "scores">;
-  const as = (status: string, rows: (Row | null)[]) =>
-    rows.flatMap((row) => (row?.scores ? [{ ...row, status, scores: row.scores }] : []));
-  const lost = decided.filter(({ status }) => status === "lost");
-  const ended = [...as("replaced", former_leaders), ...as("lost", lost)];
-  ended.sort((a, b) => b.scores.score_ppm - a.scores.score_ppm);
-  return [...as("leading", [leader]), ...as("on_trial", challengers), ...ended];
+/** The leader after an epoch, if the ledger still lists it. */
+export const leaderIn = ({ leader, former_leaders }: Leaderboard, epoch: number) =>
+  [leader, ...former_leaders].find((row) => row && row.since <= epoch && epoch < (row.until ?? Infinity));
+
+/** The texts below an epoch's leader and challenger. Without `epoch`, no scores are added from `board`. */
+export function standingsHints(
+  { leader, challenger, margin_ppm }: Standings,
+  board: Leaderboard,
+  epoch = -1,
+): string[] {
+  if (!leader) return ["The miners’ pay is burned"];
+  // An epoch from before a revision to rules 3 has the larger margin in weight.
+  const isInScore =
+    comparesScores(board) && margin_ppm * (board.task?.score_power ?? 1) <= (board.payout?.margin_ppm ?? 0);
+  const cap = isInScore ? null : capAt(margin_ppm);
+  const reign = leaderIn(board, epoch);
+  const scores = reign?.lead_ppm === leader.lead_ppm ? reign.scores : null;
+  const won = leader.lead_ppm === 0 ? "" : `; won by ${formatTrueLead({ ...leader, scores }, cap)}`;
+  const trial = board.challengers.find(
+    (row) => epoch === board.epoch && row.uid === challenger?.uid && row.scores,
+  );
+  const margin = trial ? formatMargin(board) : formatPpm(margin_ppm);
+  return [
+    `For ${plural(leader.epochs, "epoch")}${won}`,
+    challenger && (challenger.epochs > 0 || challenger.lead_ppm !== 0)
+      ? `Lead ${formatTrueLead(trial ?? challenger, cap)}; needs over ${margin}`
+      : `Needs over ${margin}`,
+  ];
+}
+
+const OWNER_SHARE = 11_796 / 65_535;
+const DAY_MS = 86_400_000;
+
+/** The leader's pay in 24 hours. Miners get half of what the owner leaves (docs/spec/ledger.md). */
+export function prizePerDay(
+  { payout, leader }: Leaderboard,
+  { owner, epoch_ms }: Subnet,
+  budget: Rao,
+): bigint {
+  const share = leader?.share_ppm ?? payout?.shares_ppm[0] ?? 0;
+  const miners = (Number(budget) * (owner ? 1 - OWNER_SHARE : 1)) / 2;
+  const pay = miners * (1 - (payout?.burn_ppm ?? 0) / 1e6) * (share / 1e6);
+  return BigInt(Math.round((pay * DAY_MS) / epoch_ms));
 }
 
 /** "12 epochs, about 24 min". */
@@ -116,9 +180,11 @@ function lacksScore({ scores }: Compared, { task, margin_ppm }: Leaderboard): bo
 /** Where a challenger stands if nothing changes. */
 export function outlook(row: Pick<ChallengerRow, "epochs"> & Compared, board: Leaderboard): Label {
   if (row.epochs === 0 && isCompetition(board)) return NO_RESULT;
+  if (!board.leader && row.scores?.score_ppm) return { text: "qualifying", tone: "ok" };
   // A live miner with a streak is ahead, although its lead is 0 without a leader.
   const isAhead = isCompetition(board) ? row.lead_ppm > board.margin_ppm : row.epochs > 0;
-  if (isAhead && lacksScore(row, board)) return { text: "mean score too low", tone: "warn" };
+  if (isAhead && !comparesScores(board) && lacksScore(row, board))
+    return { text: "mean score too low", tone: "warn" };
   if (isAhead) return { text: board.leader ? "above the margin" : "qualifying", tone: "ok" };
   if (!board.leader) return isCompetition(board) ? { text: "scores 0", tone: "bad" } : NO_RESULT;
   if (row.lead_ppm < 0) return { text: "behind the leader", tone: "bad" };

@@ -1,7 +1,8 @@
 // A challenger's lead and progress as pictures.
+import { useBoard } from "../../api/hooks.ts";
 import type { ValidatorLead } from "../../api/types.ts";
 import { Bar, classes, formatCount, plural } from "../../ui/index.ts";
-import { formatCappedLead, formatPpm } from "./contest.ts";
+import { formatCappedLead, formatPpm, leadCap } from "./contest.ts";
 
 interface LeadGaugeProps {
   /** Null before the first comparison. */
@@ -14,8 +15,9 @@ interface LeadGaugeProps {
 
 export function LeadGauge({ lead, margin, limit, validators }: LeadGaugeProps) {
   const at = (ppm: number) => 50 + 50 * Math.max(-1, Math.min(1, ppm / limit));
+  const cap = leadCap(useBoard());
   const end = at(lead ?? 0);
-  const label = `Lead ${lead === null ? "unknown" : formatCappedLead(lead, margin)}; the margin is ${formatPpm(margin)}`;
+  const label = `Lead ${lead === null ? "unknown" : formatCappedLead(lead, cap)}; the margin is ${formatPpm(margin)}`;
   return (
     <div class="lead-gauge" role="img" aria-label={label}>
       <div class="lead-track">
@@ -31,7 +33,7 @@ export function LeadGauge({ lead, margin, limit, validators }: LeadGaugeProps) {
             key={uid}
             class="lead-validator"
             style={{ left: `${at(lead_ppm)}%` }}
-            title={`uid ${uid}: ${formatCappedLead(lead_ppm, margin)}`}
+            title={`uid ${uid}: ${formatCappedLead(lead_ppm, cap)}`}
           />
         ))}
       </div>
@@ -48,7 +50,7 @@ export function LeadLegend({ margin, withValidators }: { margin: number; withVal
   return (
     <p class="lead-legend">
       <span>
-        <span class="lead-fill" /> Lead
+        <span class="lead-fill" /> Lead in {leadCap(useBoard()) ? "weight, capped" : "score"}
       </span>
       <span>
         <span class="lead-margin" /> Margin of {formatPpm(margin)}

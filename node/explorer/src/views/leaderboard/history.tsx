@@ -3,6 +3,7 @@ import type { Leaderboard, LeaderRow } from "../../api/types.ts";
 import {
   Card,
   classes,
+  CopyButton,
   EpochLink,
   formatCount,
   None,
@@ -57,6 +58,21 @@ const SUBMISSION: Column<LeaderRow> = {
   render: (row) => <Submission {...row} />,
 };
 
+const download = (commitment: string) => `ganglion submission download ${commitment} --output DIR`;
+const isDownloadable = (row: LeaderRow) => row.size !== null && !row.private;
+
+const DOWNLOAD: Column<LeaderRow> = {
+  key: "download",
+  label: "Download",
+  hide: "phone",
+  render: (row) =>
+    row.commitment && isDownloadable(row) ? (
+      <CopyButton text={download(row.commitment)} what="download command" />
+    ) : (
+      <None />
+    ),
+};
+
 const FIGURES: Column<LeaderRow>[] = [
   {
     key: "since",
@@ -99,12 +115,17 @@ export function HistoryCard({ board }: { board: Leaderboard }) {
       <Timeline board={board} />
       <Table
         label="Leaders"
-        columns={[miner, ...(isCompetition(board) ? [SUBMISSION] : []), ...FIGURES]}
+        columns={[miner, ...(isCompetition(board) ? [SUBMISSION, DOWNLOAD] : []), ...FIGURES]}
         rows={shown}
         rowKey={(_, index) => index}
         highlight={(row) => row === board.leader}
       />
       <Pager {...paging} />
+      {rows.some(isDownloadable) && (
+        <p class="hint">
+          Download an entry with <code>{download("COMMITMENT")}</code>.
+        </p>
+      )}
     </Card>
   );
 }

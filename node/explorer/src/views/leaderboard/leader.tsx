@@ -2,7 +2,7 @@
 import { useNode, useSubnet } from "../../api/hooks.ts";
 import type { Leaderboard, LeaderRow } from "../../api/types.ts";
 import { Amount, EpochLink, Hash, plural, Stat, Text, UidLink } from "../../ui/index.ts";
-import { formatEpochs, formatPpm, formatScore, isCompetition } from "./contest.ts";
+import { answersTasks, formatEpochs, formatPpm, formatScore, isCompetition } from "./contest.ts";
 import { Command, Lead, sourceOf, Submission } from "./parts.tsx";
 
 const DOWNLOAD = "ganglion submission download --output leader";
@@ -96,7 +96,9 @@ export function LeaderCard({ board }: { board: Leaderboard }) {
           ) : (
             <Command text={DOWNLOAD} />
           )}
-          {playground && !leader.private && <a href="#/playground">Try it in the playground</a>}
+          {playground && answersTasks(board) && !leader.private && (
+            <a href="#/playground">Try it in the playground</a>
+          )}
         </div>
       )}
     </section>

@@ -14,8 +14,11 @@ import {
   Stats,
   Text,
 } from "../../ui/index.ts";
+import { RecordNotice } from "../account/record-notice.tsx";
+import { EnterCard, FormatCard, Prize } from "../join/entering.tsx";
+import { AboutCard, usePackages } from "../join/package.tsx";
 import { ChallengersCard } from "./challengers.tsx";
-import { formatPpm, hasLeaderRule, isCompetition } from "./contest.ts";
+import { formatPpm, formatScore, hasLeaderRule, isCompetition } from "./contest.ts";
 import { HistoryCard } from "./history.tsx";
 import { LeaderCard } from "./leader.tsx";
 import { Progress, ScoresCard } from "./scores.tsx";
@@ -53,6 +56,45 @@ function Proportional({ board: { payout, burned_pay_rao, epoch } }: { board: Boa
   );
 }
 
+/** The top of a competition's front page. */
+function ForEntrants({ board }: { board: Board }) {
+  const packages = usePackages().data;
+  const target = board.score_to_beat;
+  return (
+    <>
+      <PageHeader
+        title="Leaderboard"
+        actions={
+          <a class="button primary" href="#/join">
+            Submit an entry
+          </a>
+        }
+      >
+        The leader earns{" "}
+        <strong>
+          <Prize />
+        </strong>
+        .{" "}
+        {target ? (
+          <>
+            After <EpochLink epoch={board.epoch} />, the score to beat is{" "}
+            <strong>{formatScore(target.score_ppm)}</strong>.
+          </>
+        ) : (
+          !board.leader && "The lead is vacant."
+        )}
+      </PageHeader>
+      <ScoresCard board={board} />
+      <AboutCard packages={packages} withReadme />
+      <div class="grid-2">
+        <FormatCard current={packages?.current} />
+        <EnterCard />
+      </div>
+      <RecordNotice />
+    </>
+  );
+}
+
 function Contest({ board }: { board: Board }) {
   return (
     <>
@@ -62,12 +104,7 @@ function Contest({ board }: { board: Board }) {
           {NOT_COUNTED}
         </Notice>
       )}
-      {isCompetition(board) && (
-        <>
-          <Progress board={board} />
-          <ScoresCard board={board} />
-        </>
-      )}
+      {isCompetition(board) && <Progress board={board} />}
       <ChallengersCard board={board} />
       {isCompetition(board) && (
         <div class="grid-2 leaderboard-submissions">
@@ -84,9 +121,13 @@ export function Leaderboard() {
   const board = useBoard();
   return (
     <>
-      <PageHeader title="Leaderboard">
-        The standings after <EpochLink epoch={board.epoch} />.{hasLeaderRule(board) && ` ${NAMES_NOTE}`}
-      </PageHeader>
+      {isCompetition(board) ? (
+        <ForEntrants board={board} />
+      ) : (
+        <PageHeader title="Leaderboard">
+          The standings after <EpochLink epoch={board.epoch} />.{hasLeaderRule(board) && ` ${NAMES_NOTE}`}
+        </PageHeader>
+      )}
       {hasLeaderRule(board) ? <Contest board={board} /> : <Proportional board={board} />}
       {board.payout && (
         <Card title="The rule" actions={<a href="#/parameters">All parameters</a>}>

@@ -1,7 +1,7 @@
 // Small pieces that the leaderboard shares with other views.
 import { useBoard } from "../../api/hooks.ts";
 import { Badge, CopyButton, formatBytes, Hash, Named, None, UidLink } from "../../ui/index.ts";
-import { formatTrueLead, placeOf, type Compared, type Label } from "./contest.ts";
+import { formatTrueLead, leadCap, placeOf, type Compared, type Label } from "./contest.ts";
 import "./leaderboard.css";
 
 export interface Entrant {
@@ -13,7 +13,7 @@ export interface Entrant {
 export function Who({ uid, hotkey, name }: Entrant) {
   return (
     <span class="entrant">
-      {uid === null ? <Badge>left</Badge> : <UidLink uid={uid} bare />}
+      {uid === null ? <Badge>left</Badge> : <UidLink uid={uid} />}
       <Named hotkey={hotkey} name={name} />
     </span>
   );
@@ -29,11 +29,11 @@ export function PlaceBadge({ uid }: { uid: number }) {
 }
 
 export function Lead({ lead_ppm, scores }: Compared) {
-  const margin = useBoard().payout?.margin_ppm ?? 0;
-  const title = scores?.lead_ppm == null ? "In weight; certified" : `In score; ${sourceOf(scores)}`;
+  const cap = leadCap(useBoard());
+  const title = scores ? `In score; ${sourceOf(scores)}` : `In ${cap ? "weight" : "score"}; certified`;
   return (
     <data class="number" value={scores?.lead_ppm ?? lead_ppm} title={title}>
-      {formatTrueLead({ lead_ppm, scores }, margin)}
+      {formatTrueLead({ lead_ppm, scores }, cap)}
     </data>
   );
 }

@@ -7,6 +7,7 @@ import {
   Fact,
   Facts,
   formatCount,
+  NAMES_NOTE,
   None,
   Pager,
   Table,
@@ -15,16 +16,23 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { usePackages } from "../join/package.tsx";
-import { formatLead, formatMetric, formatPpm, formatScore, scoredEntries, scoreMargin } from "./contest.ts";
+import {
+  comparesScores,
+  formatLead,
+  formatMargin,
+  formatMetric,
+  formatPpm,
+  formatScore,
+  SECOND_TRIAL,
+  WITHHELD,
+} from "./contest.ts";
 import { sourceOf, Who } from "./parts.tsx";
+import { rankedEntries, type Entry } from "./ranking.ts";
 import { StatusBadge } from "./submissions.tsx";
 
 const PAGE_SIZE = 10;
 const METRICS_SHOWN = 8;
 const PARAMS_CHARS = 240;
-
-type Entry = ReturnType<typeof scoredEntries>[number];
 
 const metricLabel = ({ name, better }: Pick<MetricValue, "name" | "better">) =>
   `${name} ${better === "lower" ? "↓" : "↑"}`;
@@ -36,8 +44,10 @@ function Miner(row: Entry) {
       <Who {...row} />
       <div class="entry-details">
         <p>
-          <StatusBadge status={row.status} /> Score is {sourceOf(row.scores)}
+          <StatusBadge {...row} /> {sourceOf(row.scores)}
+          {row.scores.lead_ppm !== null && `, ${formatLead(row.scores.lead_ppm)}`}
         </p>
+        {row.scores.metrics_withheld && <p>Metrics withheld</p>}
         {row.scores.metrics.slice(0, METRICS_SHOWN).map((metric) => (
           <p>
             <Text>{`${metricLabel(metric)} ${formatMetric(metric)}`}</Text>
@@ -49,8 +59,9 @@ function Miner(row: Entry) {
 }
 
 const COLUMNS: Column<Entry>[] = [
+  { key: "rank", label: "Rank", render: ({ rank }) => rank ?? <None /> },
   { key: "miner", label: "Miner", render: (row) => <Miner {...row} /> },
-  { key: "status", label: "Status", hide: "phone", render: ({ status }) => <StatusBadge status={status} /> },
+  { key: "status", label: "Status", hide: "phone", render: (row) => <StatusBadge {...row} /> },
   {
     key: "score",
     label: "Score",
@@ -89,24 +100,18 @@ const metricColumn = ({ name, better }: MetricValue): Column<Entry> => ({
   numeric: true,
   render: ({ scores }) => {
     const metric = scores.metrics.find((one) => one.name === name);
+    if (scores.metrics_withheld) return <span class="muted">withheld</span>;
     return metric ? <Text>{formatMetric(metric)}</Text> : <None />;
   },
 });
 
 export function ScoresCard({ board }: { board: Leaderboard }) {
-  const [shown, paging] = usePage(scoredEntries(board), PAGE_SIZE, "scores");
+  const [shown, paging] = usePage(rankedEntries(board), PAGE_SIZE, "scores");
   const metrics = shown
     .flatMap(({ scores }) => scores.metrics)
     .filter((one, at, all) => all.findIndex(({ name }) => name === one.name) === at);
-  const arrows =
-    metrics.length > 0
-      ? " Metrics are reported, and leave out failed tasks. Their arrows point toward better values."
-      : "";
   return (
-    <Card
-      title="Scores"
-      hint={`The validators’ median by stake. Certified figures are in the ledger; reported ones are not signed.${arrows}`}
-    >
+    <Card class="scores">
       {shown.length === 0 ? (
         <Empty title="No scores yet">
           They appear once validators have revealed a round of a trial and this node can reach them.
@@ -121,23 +126,29 @@ export function ScoresCard({ board }: { board: Leaderboard }) {
         />
       )}
       <Pager {...paging} />
+      {shown.some(({ scores }) => scores.metrics_withheld) && <p class="hint">{WITHHELD}</p>}
+      <details>
+        <summary>Trials have different tasks, so a higher score can rank lower</summary>
+        <p class="hint">
+          The leader is first, and the others follow by score once their trial has ended. A failed task scores
+          0. An entry that lost ranks below the leader that it faced, and its score counts for less if its
+          rounds were easier for that leader too. Scores are the validators’ median by stake. Certified
+          figures are in the ledger; reported ones, such as metrics, are not signed. Arrows point toward
+          better values. {NAMES_NOTE}
+        </p>
+      </details>
     </Card>
   );
 }
 
-function TaskCard({ board: { task, score_to_beat: target, margin_ppm } }: { board: Leaderboard }) {
-  const description = usePackages().data?.current?.description;
+function TaskCard({ board }: { board: Leaderboard }) {
+  const { task, score_to_beat: target, margin_ppm } = board;
   if (!task) return null;
   const params = Object.entries(task.params ?? {})
     .map(([key, value]) => `${key} = ${JSON.stringify(value)}`)
     .join(", ");
   return (
     <Card title="Task">
-      {description && (
-        <p>
-          <Text>{description}</Text>
-        </p>
-      )}
       <Facts>
         <Fact label="Name">
           <Text>{task.name}</Text>
@@ -155,9 +166,13 @@ function TaskCard({ board: { task, score_to_beat: target, margin_ppm } }: { boar
             </Fact>
             <Fact
               label="Margin"
-              hint={`${formatPpm(margin_ppm)} in weight, the score to the power ${task.score_power}.`}
+              hint={
+                comparesScores(board)
+                  ? SECOND_TRIAL
+                  : `${formatPpm(margin_ppm)} in weight, the score to the power ${task.score_power}.`
+              }
             >
-              {formatLead(scoreMargin(margin_ppm, task.score_power))} in score
+              {formatMargin(board)} in score
             </Fact>
           </>
         )}

@@ -1,8 +1,9 @@
 // The standings in the header of an epoch's result.
 import type { ComponentChildren } from "preact";
+import { useBoard } from "../../api/hooks.ts";
 import type { Contender, PayoutOutcome, Standings } from "../../api/types.ts";
-import { Amount, Card, Named, plural, Stat, UidLink } from "../../ui/index.ts";
-import { burnedPay, formatCappedLead, formatPpm, formatTrueLead } from "./contest.ts";
+import { Amount, Card, Named, Stat, UidLink } from "../../ui/index.ts";
+import { burnedPay, standingsHints } from "./contest.ts";
 import { formatProgress, HoldGauge } from "./gauges.tsx";
 import "./leaderboard.css";
 
@@ -25,28 +26,15 @@ function Name({ uid, linked = true, identityOf }: Naming & Contender) {
   );
 }
 
-function leaderHint({ leader, margin_ppm }: Standings): string {
-  if (!leader) return "The miners’ pay is burned";
-  const won = leader.lead_ppm === 0 ? "" : `; won by ${formatTrueLead(leader, margin_ppm)}`;
-  return `For ${plural(leader.epochs, "epoch")}${won}`;
-}
-
-function challengerHint({ leader, challenger, margin_ppm }: Standings): string | null {
-  if (!leader) return null;
-  const margin = formatPpm(margin_ppm);
-  return challenger && (challenger.epochs > 0 || challenger.lead_ppm !== 0)
-    ? `Lead ${formatCappedLead(challenger.lead_ppm, margin_ppm)}; needs over ${margin}`
-    : `Needs over ${margin}`;
-}
-
-function Contenders({ standings, ...naming }: Naming & { standings: Standings }) {
+function Contenders({ standings, epoch, ...naming }: Naming & { standings: Standings; epoch?: number }) {
   const { leader, challenger, hold } = standings;
+  const [leaderHint, challengerHint] = standingsHints(standings, useBoard(), epoch);
   return (
     <>
-      <Stat label="Leader" hint={leaderHint(standings)}>
+      <Stat label="Leader" hint={leaderHint}>
         {leader ? <Name {...leader} {...naming} /> : "None"}
       </Stat>
-      <Stat label="Challenger" hint={challengerHint(standings)}>
+      <Stat label="Challenger" hint={challengerHint}>
         {challenger ? <Name {...challenger} {...naming} /> : "None"}
       </Stat>
       {challenger && (
@@ -60,19 +48,21 @@ function Contenders({ standings, ...naming }: Naming & { standings: Standings })
 
 interface StandingsCardProps extends Naming {
   outcome: PayoutOutcome;
+  /** The epoch of this subnet, to add the true leads that the leaderboard has for it. */
+  epoch?: number;
   hint?: string;
   actions?: ComponentChildren;
 }
 
 /** Renders nothing for an epoch in which `[payout]` had no effect. */
-export function StandingsCard({ outcome, hint, actions, ...naming }: StandingsCardProps) {
+export function StandingsCard({ outcome, epoch, hint, actions, ...naming }: StandingsCardProps) {
   const { standings } = outcome;
   const burned = burnedPay(outcome);
   if (!standings && burned === 0n) return null;
   return (
     <Card title={standings ? "Standings" : "Burn"} hint={hint} actions={actions}>
       <dl class="standings">
-        {standings && <Contenders standings={standings} {...naming} />}
+        {standings && <Contenders standings={standings} epoch={epoch} {...naming} />}
         <Stat label="Burned pay" hint="Of the miners’ part">
           <Amount rao={burned} unit />
         </Stat>

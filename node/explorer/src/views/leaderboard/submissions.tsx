@@ -77,10 +77,15 @@ const TONES = new Map<string, Tone>([
   ["lost", "bad"],
 ]);
 
-export function StatusBadge({ status }: { status: string }) {
+const IN_SECOND_TRIAL = new Map([
+  ["on_trial", "second trial"],
+  ["lost", "lost second trial"],
+]);
+
+export function StatusBadge({ status, second_trial }: { status: string; second_trial?: boolean }) {
   return (
     <Badge tone={TONES.get(status)}>
-      <Text>{status.replaceAll("_", " ")}</Text>
+      <Text>{second_trial ? (IN_SECOND_TRIAL.get(status) ?? status) : status.replaceAll("_", " ")}</Text>
     </Badge>
   );
 }
@@ -92,7 +97,7 @@ function wasUnopposed({ commitment }: VerdictRow, { leader, former_leaders }: Le
 
 const verdictColumns = (board: Leaderboard): Column<VerdictRow>[] => [
   { key: "miner", label: "Miner", render: (row) => <Who {...row} /> },
-  { key: "status", label: "Verdict", render: ({ status }) => <StatusBadge status={status} /> },
+  { key: "status", label: "Verdict", render: (row) => <StatusBadge {...row} /> },
   {
     key: "decided",
     label: "Decided in",

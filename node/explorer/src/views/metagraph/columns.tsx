@@ -121,7 +121,7 @@ const figureColumns = (isMarked: boolean, hasStandings: boolean): Column<Row>[] 
   {
     key: "rank",
     label: "Rank",
-    help: "Position among miners, by incentive",
+    help: `Position among miners, by incentive${hasStandings ? " after the leader" : ""}`,
     numeric: true,
     ascending: true,
     hide: "phone",

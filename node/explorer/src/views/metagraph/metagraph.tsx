@@ -1,5 +1,6 @@
 import { useMemo } from "preact/hooks";
-import { useApi, useBoard, useStatus, useSubnet } from "../../api/hooks.ts";
+import { get } from "../../api/client.ts";
+import { useBoard, useLoad, useStatus, useSubnet } from "../../api/hooks.ts";
 import { withHotkey } from "../../api/links.ts";
 import type { Metagraph as Snapshot, MetagraphRow } from "../../api/types.ts";
 import { parseAddress } from "../../app/address.ts";
@@ -29,6 +30,7 @@ import {
 import { RecordNotice } from "../account/record-notice.tsx";
 import { burnNote, INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { CurrentStandings } from "../leaderboard/current.tsx";
+import { leaderFirst } from "../leaderboard/ranking.ts";
 import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { useSeats } from "../network/seats.tsx";
 import { sortableColumns, trendColumn } from "./columns.tsx";
@@ -177,7 +179,7 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
 
 export function Metagraph() {
   const { max_uids } = useSubnet();
-  const metagraph = useApi<Snapshot>("v1/metagraph");
+  const metagraph = useLoad("metagraph", (signal) => get<Snapshot>("v1/metagraph", signal).then(leaderFirst));
   const { data } = metagraph;
   return (
     <>

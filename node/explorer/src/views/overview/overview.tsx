@@ -4,7 +4,7 @@ import type { Metagraph, MetagraphRow } from "../../api/types.ts";
 import { Badge, useTitle } from "../../ui/index.ts";
 import { RecordNotice } from "../account/record-notice.tsx";
 import { AboutCard, usePackages } from "../join/package.tsx";
-import { hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
+import { answersTasks, hasLeaderRule, isCompetition } from "../leaderboard/contest.ts";
 import { CurrentStandings } from "../leaderboard/current.tsx";
 import { EpochDial } from "./dial.tsx";
 import { Emission, Quorum } from "./figures.tsx";
@@ -26,7 +26,7 @@ function Summary({ rows }: { rows: MetagraphRow[] | undefined }) {
       <h1>{purpose(subnet, rows)}.</h1>
       <p class="muted">{mechanism(subnet, board)}</p>
       <div class="row">
-        {useNode().playground && !subnet.external_weights && (
+        {useNode().playground && !subnet.external_weights && answersTasks(board) && (
           <a class="button primary" href="#/playground">
             {isCompetition(board) ? "Try the leader" : "Try the miners"}
           </a>

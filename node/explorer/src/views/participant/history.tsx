@@ -51,7 +51,7 @@ function fraction(
 const INCENTIVE = fraction("Incentive", "% of all incentive", "incentive");
 const RANK: Measure = {
   label: "Rank",
-  unit: "Rank among miners",
+  unit: "Rank by incentive",
   read: ({ rank }) => rank,
   format: formatCount,
   stepped: true,

@@ -13,6 +13,7 @@ import type {
 } from "../../api/types.ts";
 import { hasResult, optional } from "../epoch/load.ts";
 import { buildMatrix, withRoles, type Matrix } from "../epoch/matrix.ts";
+import { leaderFirst } from "../leaderboard/ranking.ts";
 
 /** The participant's part in the latest epoch. */
 export interface Standing {
@@ -44,7 +45,7 @@ export async function loadProfile(
   node: NodeInfo,
   signal: AbortSignal,
 ): Promise<Profile | null> {
-  const metagraph = await get<Metagraph>("v1/metagraph", signal);
+  const metagraph = leaderFirst(await get<Metagraph>("v1/metagraph", signal));
   const { epoch, rows } = metagraph;
   const row =
     rows.find(({ uid, hotkey }) => uid === key || hotkey === key) ??

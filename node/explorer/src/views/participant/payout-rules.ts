@@ -2,7 +2,15 @@
 import type { Leaderboard, Standings } from "../../api/types.ts";
 import { formatPercent, plural } from "../../ui/format.ts";
 import { formatShare } from "../epoch/matrix.ts";
-import { formatCappedLead, formatPpm, formatTrueLead } from "../leaderboard/contest.ts";
+import {
+  comparesScores,
+  formatMargin,
+  formatPpm,
+  formatTrueLead,
+  isCompetition,
+  leadCap,
+  SECOND_TRIAL,
+} from "../leaderboard/contest.ts";
 import { units, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
 
@@ -19,7 +27,7 @@ export function paidByLeaderRule({ result }: Standing, { leader }: Standings): F
       : `The miners’ pay goes to the leader, uid ${leader.uid}${unpaid}.`;
     return { title, text };
   }
-  if (result.consensus === 0)
+  if (result.consensus === 0 && !isPaid)
     return {
       title,
       text: "It leads, but its share was burned because its consensus weight is 0.",
@@ -36,11 +44,11 @@ const holdOf = (board: Leaderboard) => plural(board.payout?.hold ?? 0, "counted 
 function defend(board: Leaderboard, advice: string): Finding {
   const rival = board.challengers.find(({ epochs }) => epochs > 0);
   const threat = rival
-    ? ` Uid ${rival.uid} has a lead of ${formatCappedLead(rival.lead_ppm, board.margin_ppm)} after ${plural(rival.epochs, "epoch")}.`
+    ? ` Uid ${rival.uid} has a lead of ${formatTrueLead(rival, leadCap(board))} after ${plural(rival.epochs, "epoch")}.`
     : "";
   return {
     title: "Keep the lead",
-    text: `A challenger needs over ${formatPpm(board.margin_ppm)} more weight for ${holdOf(board)}.${threat} ${advice}`,
+    text: `A challenger needs over ${formatMargin(board)} more ${isCompetition(board) ? "score" : "weight"} for ${holdOf(board)}.${threat} ${advice}`,
     urgent: rival !== undefined && rival.lead_ppm > board.margin_ppm,
   };
 }
@@ -108,20 +116,17 @@ function pendingEntry(board: Leaderboard, uid: number): Entry | undefined {
   const trial = board.challengers.find((row) => row.uid === uid);
   if (!trial) return undefined;
   const lead =
-    board.leader && trial.epochs > 0
-      ? `, with a lead of ${formatCappedLead(trial.lead_ppm, board.margin_ppm)}`
-      : "";
-  const goal = board.leader
-    ? `its mean lead in weight exceeds ${formatPpm(board.margin_ppm)}`
-    : "it scores above 0";
+    board.leader && trial.epochs > 0 ? `, with a lead of ${formatTrueLead(trial, leadCap(board))}` : "";
+  const goal = board.leader ? `its lead in score exceeds ${formatMargin(board)}` : "it scores above 0";
+  const confirmation = board.leader && comparesScores(board) && !trial.second_trial ? ` ${SECOND_TRIAL}` : "";
   return {
     status: {
-      title: "Its submission is on trial",
+      title: `Its submission is on ${trial.second_trial ? "its second " : ""}trial`,
       text: `It has ${trial.epochs} of ${holdOf(board)}${lead}.`,
     },
     advice: {
       title: "Wait for the verdict",
-      text: `It wins if ${goal}. A submission on trial cannot be replaced.`,
+      text: `It wins if ${goal}.${confirmation} A submission on trial cannot be replaced.`,
     },
   };
 }
@@ -151,9 +156,9 @@ export function entryOf(board: Leaderboard, uid: number): Entry {
     verdict.status === "lost"
       ? {
           title: `Its submission lost in epoch ${verdict.decided_at}`,
-          text: `Its lead was ${formatTrueLead(verdict, board.margin_ppm)} after ${plural(verdict.epochs, "counted epoch")}.`,
+          text: `Its lead was ${formatTrueLead(verdict, leadCap(board))} after ${plural(verdict.epochs, "counted epoch")}.`,
         }
       : { title: "Its submission was replaced", text: `${won}, and no longer leads.` };
-  const goal = board.leader ? `beat the leader by more than ${formatPpm(board.margin_ppm)}` : "score above 0";
+  const goal = board.leader ? `beat the leader by more than ${formatMargin(board)}` : "score above 0";
   return { status, advice: { title: "Submit a better one", text: `It must ${goal}. ${RESUBMIT}` } };
 }

@@ -21,7 +21,7 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { formatLead, formatMetric, formatPpm, formatScore } from "../leaderboard/contest.ts";
+import { formatLead, formatMargin, formatMetric, formatScore, WITHHELD } from "../leaderboard/contest.ts";
 import { formatProgress } from "../leaderboard/gauges.tsx";
 import { Command, Lead, sourceOf, Submission } from "../leaderboard/parts.tsx";
 import { StatusBadge } from "../leaderboard/submissions.tsx";
@@ -104,10 +104,11 @@ function Reports({ submission, validators, holding_stake_rao, total_stake_rao }:
 
 function Details(submission: SubmissionDetail) {
   const { uid, status, place, starts, epochs, hold, lead_ppm, margin_ppm, decided_at, scores } = submission;
+  const board = useBoard();
   return (
     <Facts>
       <Fact label="Status">
-        <StatusBadge status={status} />
+        <StatusBadge {...submission} />
         {status === "queued" && ` in place ${place}`}
         {decided_at !== null && (
           <>
@@ -142,9 +143,10 @@ function Details(submission: SubmissionDetail) {
           <Text>{formatMetric(metric)}</Text>
         </Fact>
       ))}
+      {scores?.metrics_withheld && <Fact label="Metrics">{WITHHELD}</Fact>}
       {status === "on_trial" && epochs > 0 && margin_ppm > 0 && (
-        <Fact label="Lead in weight" hint={`It must exceed ${formatPpm(margin_ppm)}.`}>
-          <Lead lead_ppm={lead_ppm} />
+        <Fact label="Lead" hint={`It must exceed ${formatMargin(board)} in score.`}>
+          <Lead lead_ppm={lead_ppm} scores={scores} />
         </Fact>
       )}
       {submission.private && (

@@ -1,7 +1,7 @@
 import { useBoard, useNode, useSubnet } from "../../api/hooks.ts";
 import { href } from "../../app/router.ts";
 import { Card, Empty, PageHeader, Text } from "../../ui/index.ts";
-import { isCompetition } from "../leaderboard/contest.ts";
+import { answersTasks, isCompetition } from "../leaderboard/contest.ts";
 import { Chat } from "./chat.tsx";
 import { Digits } from "./digits.tsx";
 import { JsonTask } from "./json-task.tsx";
@@ -33,10 +33,21 @@ function WithoutRounds() {
   );
 }
 
+function NotHosted() {
+  return (
+    <Card>
+      <Empty title="This node does not run the leader">
+        The <a href="#/leaderboard">leaderboard</a> shows how to download a public submission.
+      </Empty>
+    </Card>
+  );
+}
+
 export function Playground() {
   const { task, external_weights } = useSubnet();
   const { playground } = useNode();
-  const isHosted = isCompetition(useBoard());
+  const board = useBoard();
+  const isHosted = isCompetition(board);
   if (external_weights) return <WithoutRounds />;
   // The chat calls the gateway, which needs live miners.
   const Form = task === "chat" && !isHosted ? Chat : task === "digits" ? Digits : JsonTask;
@@ -56,7 +67,7 @@ export function Playground() {
           </>
         )}
       </PageHeader>
-      {playground ? <Form /> : <Unpublished />}
+      {!answersTasks(board) ? <NotHosted /> : playground ? <Form /> : <Unpublished />}
     </>
   );
 }

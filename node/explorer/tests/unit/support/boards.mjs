@@ -32,12 +32,21 @@ export const scores = (score_ppm, fields) => ({
   ...fields,
 });
 
+export const LIMITS = {
+  trials: 3,
+  max_bytes: 2 ** 20,
+  time_limit_ms: 2_000,
+  memory_bytes: 2 ** 29,
+  scratch_bytes: 2 ** 28,
+  processes: 64,
+};
+
 export const board = (mode, fields) => ({
   epoch: 20,
   mode,
   rule: ["The leader gets 100 % of the miners' pay."],
-  payout: { burn_ppm: 0, leader: true, margin_ppm: 20_000, hold: 4 },
-  competition: mode === "submissions" ? { trials: 3 } : null,
+  payout: { burn_ppm: 0, leader: true, margin_ppm: 20_000, hold: 4, shares_ppm: [1_000_000] },
+  competition: mode === "submissions" ? LIMITS : null,
   margin_ppm: fields?.leader ? 20_000 : 0,
   counted: true,
   burned_pay_rao: 0,

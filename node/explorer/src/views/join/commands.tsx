@@ -1,0 +1,41 @@
+// Commands for visitors to copy.
+import { CopyButton, Notice } from "../../ui/index.ts";
+import { shellWord } from "./text.ts";
+
+const SCOPES = new Map([
+  ["loopback", "on the machine of this node"],
+  ["private", "within the private network of this node"],
+]);
+
+export function CommandLine({ text }: { text: string }) {
+  return (
+    <div class="join-command">
+      <code>
+        {text.split(/(--\w+ PATH)$/).map((part, at) => (at % 2 ? <span class="nowrap">{part}</span> : part))}
+      </code>
+      <CopyButton text={text} what="command" />
+    </div>
+  );
+}
+
+export function JoinCommand({
+  line,
+  scope = "",
+  flags = "",
+}: {
+  line: string;
+  scope?: string;
+  flags?: string;
+}) {
+  const only = SCOPES.get(scope);
+  return (
+    <>
+      <CommandLine text={`ganglion join ${shellWord(line)}${flags}`} />
+      {only && (
+        <Notice tone="warn" title={`This invitation works only ${only}.`}>
+          The node knows no public address. Its operator can name one with the setting <code>external</code>.
+        </Notice>
+      )}
+    </>
+  );
+}
