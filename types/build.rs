@@ -5,7 +5,8 @@ const OPEN_MESSAGES: &str = "
     ManifestExtensions Succession CarriedMember CarriedAmount CarriedRow
     Extensions PayoutRules Competition ExtensionOp SetRecord Submit Link LinkRow
     CommitteeRules RewardRules Heartbeat Admit Restake SeatRow Withdraw ByHotkey
-    LeadRow Reign Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
+    LeadRow RecentScore Reign WinningEntry
+    Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     Outage TrialScores Root
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
     ScoresRequest ScoresResponse ScoreRow ScoreReason DecidedRequest

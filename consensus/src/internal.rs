@@ -2,7 +2,9 @@
 
 pub use crate::agreement::wal::logged_signature;
 pub use crate::ledger::contest::outage::Outage;
-pub use crate::ledger::contest::{RoundScores, has_payout, history_roots, longest_trial};
+pub use crate::ledger::contest::{
+    RoundScores, fetch_epochs, has_payout, history_roots, longest_trial, winning_submission,
+};
 pub use crate::ledger::eras::{
     ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, closed_eras, complete_era, epoch_row, first_era,
 };

@@ -7,3 +7,4 @@ pub use crate::participant::hosting::{
     LOCAL_MARKS, awaits_guidance, guard_history, is_lean, is_mute, lacks_votes, marks_epoch,
     restore_marks, resume_mark,
 };
+pub use crate::round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot};

@@ -32,9 +32,11 @@ def command(load_seconds: float) -> list[str]:
 @dataclass(frozen=True)
 class CrowdSpec(Spec):
     head: str = ""
+    rules: int = 2
 
     def toml(self) -> str:
-        return f"rules = 2\nrunner = {json.dumps(command(0))}\n{self.head}\n{super().toml()}"
+        runner = json.dumps(command(0))
+        return f"rules = {self.rules}\nrunner = {runner}\n{self.head}\n{super().toml()}"
 
 
 def submit(net: Workload, name: str, word: str) -> Json:
@@ -75,6 +77,7 @@ def crowded(
     context: Context,
     episodes: bool = False,
     load_time: str = "",
+    rules: int = 2,
 ) -> Figures:
     """`void_rounds` is the number that the specification allows for this crowd."""
     names = [f"entry-{number}" for number in range(len(crowd))]
@@ -86,7 +89,7 @@ def crowded(
         limits |= {"load_time": load_time, "keep_loaded": True, "time_limit": "300ms"}
     tables: dict[str, Json] = {"payout": {"leader": True, "hold": HOLD}, "competition": limits}
     params = server_param(context) if episodes else {}
-    spec = CrowdSpec({}, nodes, task(4), params, genesis_in=20, extensions=tables)
+    spec = CrowdSpec({}, nodes, task(4), params, genesis_in=20, extensions=tables, rules=rules)
     with running(context, spec) as net:
         judge = net.nodes["v-1"]
         net.first_round(net.role("validator"))
@@ -211,9 +214,23 @@ SCENARIOS = [
         600,
     ),
     Scenario(
+        "bad-entries-3",
+        "crowd",
+        "bad-entries under rules 3",
+        partial(crowded, CROWD, 0, 0, rules=3),
+        600,
+    ),
+    Scenario(
+        "bad-agents-3",
+        "crowd",
+        "bad-agents under rules 3",
+        partial(crowded, AGENTS, 0, 0, episodes=True, rules=3),
+        600,
+    ),
+    Scenario(
         "scorer-outages",
         "crowd",
-        "the same behind entries that stop a scorer which loads for longer than an epoch",
+        "bad-entries behind entries that stop a scorer which loads for longer than an epoch",
         partial(crowded, BREAKERS, 12, 8 * len(BREAKERS)),
         600,
     ),

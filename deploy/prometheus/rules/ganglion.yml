@@ -661,7 +661,7 @@ groups:
             {{ $labels.instance }} lacks the memory to keep submissions loaded
           runbook: >-
             `ganglion status` shows the memory that is needed. Until the machine, service or
-            container has it, all submissions load in every round and may miss turns.
+            container has it, all submissions load in every round and may slow the trials.
           runbook_url: docs/ALERTS.md#ganglionsubmissionsreloading
       - alert: GanglionStakeConcentrated
         expr: ganglion_notice{job="ganglion",code="stake_concentrated"} == 1

@@ -53,6 +53,13 @@ pub struct Leaderboard {
     /// score.
     #[serde(default)]
     pub best_scores: Vec<BestScore>,
+    /// The version of the ledger's rules. From 3, a competition's leads and `margin_ppm` are in score,
+    /// without a cap. Otherwise they are in weight.
+    #[serde(default)]
+    pub rules: u32,
+    /// Whether this node answers tasks by running the leading submission.
+    #[serde(default)]
+    pub hosts_leader: bool,
 }
 
 /// The table `[payout]`.
@@ -183,8 +190,8 @@ pub struct LeaderRow {
     pub share_ppm: u32,
     /// Commitment of the winning submission, hex; null for a live miner.
     pub commitment: Option<String>,
-    /// Size of the winning submission in bytes; null for a live miner, and once its author has
-    /// submitted again.
+    /// Size of the winning submission in bytes; null for a live miner, and once the ledger no
+    /// longer has it.
     pub size: Option<u64>,
     /// Scores and metrics of the submission's trial; null if none are known.
     pub scores: Option<EntryScores>,
@@ -221,6 +228,9 @@ pub struct ChallengerRow {
     pub size: Option<u64>,
     /// In a trial, each validator's own comparison, by uid.
     pub validators: Vec<ValidatorLead>,
+    /// Whether the figures are those of the second trial, which confirms a win under `rules = 3`.
+    #[serde(default)]
+    pub second_trial: bool,
     /// Scores and metrics of the trial; null if none are known.
     pub scores: Option<EntryScores>,
 }
@@ -288,6 +298,9 @@ pub struct VerdictRow {
     /// Number of counted epochs in the trial. A submission that is clearly behind loses in fewer
     /// than `hold`.
     pub epochs: u16,
+    /// Whether the figures are those of the second trial, which confirms a win under `rules = 3`.
+    #[serde(default)]
+    pub second_trial: bool,
     /// Scores and metrics of the trial; null if none are known.
     pub scores: Option<EntryScores>,
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrialScores};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, Epoch, Uid};
 
 use crate::scoreboard::{BestScore, CompetitionTask, EntryScores, MetricValue, ScoreToBeat};
@@ -37,6 +38,8 @@ pub struct Medians {
     pub recent: u32,
     /// The subnet's own metrics.
     pub metrics: Vec<MetricValue>,
+    /// Whether metrics are left out, because they do not cover tasks that the submission failed.
+    pub metrics_withheld: bool,
     /// The share of the committee's stake that reported.
     pub stake_ppm: u32,
 }
@@ -49,12 +52,15 @@ fn combine(certified: Option<TrialScores>, reported: Option<&Medians>) -> Option
         .map(|scores| (scores.own, scores.leader))
         .or(reported.map(|scores| scores.trial))?;
     let reported = reported.cloned().unwrap_or_default();
+    let ratio = ((i64::from(own) - i64::from(leader)) * 1_000_000).checked_div(leader.into());
+    let deciding = certified.and_then(|scores| scores.lead).filter(|lead| *lead < i32::MAX);
     Some(EntryScores {
         score_ppm: own,
         leader_score_ppm: (leader > 0).then_some(leader),
-        lead_ppm: ((i64::from(own) - i64::from(leader)) * 1_000_000).checked_div(leader.into()),
+        lead_ppm: ratio.map(|ratio| deciding.map_or(ratio, i64::from)),
         certified: certified.is_some(),
         metrics: reported.metrics,
+        metrics_withheld: reported.metrics_withheld,
         reporting_stake_ppm: reported.stake_ppm,
     })
 }
@@ -83,7 +89,8 @@ pub(crate) fn score_to_beat(state: &State, reported: &Reported) -> Option<ScoreT
     let leader = state.leader()?;
     let medians = reported.get(&EntryId::Won(leader.since, leader.submission?));
     let leader_score_ppm = state.leader_score().or(medians.map(|medians| medians.recent))?;
-    let root = 1.0 / f64::from(state.manifest().task.score_power);
+    let is_in_score = state.hyperparameters().extensions.rules >= Rules::V3;
+    let root = if is_in_score { 1.0 } else { 1.0 / f64::from(state.manifest().task.score_power) };
     let factor = (1.0 + f64::from(state.margin()) / 1e6).powf(root);
     let score_ppm = (f64::from(leader_score_ppm) * factor).round() as u32;
     Some(ScoreToBeat { score_ppm, leader_score_ppm, certified: state.leader_score().is_some() })

@@ -3,9 +3,10 @@
 #[cfg(feature = "consensus")]
 pub use crate::entry_scores::{EntryId, Medians, Reported, entry_scores};
 pub use crate::ledger::LedgerReport;
+pub use crate::package_readme::PackageReadme;
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]
-pub use crate::privacy::{Privacy, private_epochs, reads_all};
+pub use crate::privacy::{Privacy, former_winners, private_epochs, reads_all};
 pub use crate::proof_cut::ProofCut;
 pub use crate::revisions::{HotkeyVoter, RevisionsReport};
 pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};

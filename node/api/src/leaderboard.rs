@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 
 use ganglion_base::text;
-use ganglion_consensus::internal::longest_trial;
+use ganglion_consensus::internal::{longest_trial, winning_submission};
 use ganglion_consensus::ledger::{self, EpochResult, Reign, ResultExtensions, State};
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
 use ganglion_types::internal::Rules;
@@ -84,6 +84,8 @@ impl Leaderboard {
             task: extensions.competition.map(|_| task(state)),
             score_to_beat: score_to_beat(state, reported),
             best_scores: best_scores(state, reported),
+            rules: extensions.rules.number(),
+            hosts_leader: false,
         }
     }
 }
@@ -122,6 +124,8 @@ impl RowBuilder<'_> {
         let end = reign.until.unwrap_or_else(|| self.state.next_epoch());
         let submission = reign.uid.and_then(|uid| self.state.submissions().get(&uid));
         let submission = submission.filter(|row| Some(row.commitment) == reign.submission);
+        let winner = winning_submission(reign).map(|(_, row)| row);
+        let submission = winner.as_ref().or(submission);
         let privacy = submission.map(|row| Privacy::of(self.state, row));
         LeaderRow {
             uid: reign.uid.map(Uid::get),
@@ -156,6 +160,7 @@ impl RowBuilder<'_> {
             commitment: None,
             size: None,
             validators: Vec::new(),
+            second_trial: false,
             scores: None,
         }
     }
@@ -202,6 +207,7 @@ impl RowBuilder<'_> {
                 commitment: Some(submission.commitment.to_hex()),
                 size: Some(submission.size),
                 validators: validators.collect(),
+                second_trial: submission.is_second_trial,
                 scores: entry_scores(uid, submission, self.reported),
                 ..self.challenger(uid, submission.epochs, submission.lead)
             }
@@ -244,6 +250,7 @@ impl RowBuilder<'_> {
                 status: submission.status.name().into(),
                 lead_ppm: submission.lead,
                 epochs: submission.epochs,
+                second_trial: submission.is_second_trial,
                 scores: entry_scores(*uid, submission, self.reported),
             })
         };

@@ -31,6 +31,7 @@ mod marking_reason;
 mod miners;
 pub mod own_weights;
 pub mod package;
+mod package_readme;
 mod parameter_descriptions;
 mod payout_text;
 #[cfg(feature = "consensus")]

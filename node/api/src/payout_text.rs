@@ -51,8 +51,13 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
         if table.private_epochs > 0 {
             sentences.push(format!(
                 "Submissions are private: only the author and the committee get one, until it has \
-                 led for {} or is replaced as leader. This trusts the validators.",
-                epochs(table.private_epochs)
+                 led for {} or {}. This trusts the validators.",
+                epochs(table.private_epochs),
+                if extensions.rules >= Rules::V3 {
+                    "its lead ends"
+                } else {
+                    "is replaced as leader"
+                }
             ));
         }
     }
@@ -117,7 +122,13 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
     let mut text = format!(
         "A challenger takes the lead if its weight exceeds the leader's by more than {margin} {how}."
     );
-    if extensions.competition.is_some() && extensions.rules >= Rules::V2 {
+    if extensions.competition.is_some() && extensions.rules >= Rules::V3 {
+        text = format!(
+            "A challenger takes the lead if, over {hold} on the same tasks, its mean score exceeds \
+             the leader's by more than {margin} divided by score_power. A second trial must confirm \
+             a lead under 25 %. A clear result can end a trial early."
+        );
+    } else if extensions.competition.is_some() && extensions.rules >= Rules::V2 {
         text += " Its mean score must also lead by half of the margin in score. A clear result can \
                  end a trial early.";
     }

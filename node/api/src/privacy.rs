@@ -1,12 +1,19 @@
 //! Decides who may read a submission (`docs/spec/submissions.md`, "Private submissions").
 
-use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
+use ganglion_consensus::internal::winning_submission;
+use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
 use ganglion_types::{Hotkey, Uid};
 
 /// Returns the parameter `competition.private_epochs`; 0 outside a competition.
 #[must_use]
 pub fn private_epochs(state: &State) -> u32 {
     state.hyperparameters().extensions.competition.map_or(0, |rules| rules.private_epochs)
+}
+
+/// Returns the former leaders' submissions that outlive their rows, newest first. Each comes with the
+/// uid that its miner had.
+pub fn former_winners(state: &State) -> impl Iterator<Item = (Uid, Submission)> {
+    state.former_leaders().iter().filter_map(winning_submission)
 }
 
 /// The access rule for one submission's content, and for messages that may quote it.
@@ -36,10 +43,16 @@ impl<'a> Privacy<'a> {
             .filter(|(_, entry)| entry.commitment == row.commitment && entry.author == row.author)
             .min_by_key(|(uid, entry)| (entry.submitted_at, Some(**uid) == signer));
         let author = first.map(|(uid, _)| *uid);
-        let reign = state.leader().filter(|reign| reign.uid == author);
+        // Under rules 3, bytes that have led are released whichever row they led with.
+        let has_won = |reign: &Reign| {
+            reign.submission == Some(row.commitment)
+                && winning_submission(reign).is_some_and(|(_, winner)| winner.author == row.author)
+        };
+        let reign = state.leader().filter(|reign| reign.uid == author || has_won(reign));
         let released_at = reign.map(|reign| reign.since.get().saturating_add(epochs));
         let is_released = first
             .is_some_and(|(_, entry)| entry.status == SubmissionStatus::Replaced)
+            || state.former_leaders().iter().any(has_won)
             || released_at.is_some_and(|epoch| epoch <= state.next_epoch().get());
         Self { state, author, is_private: !is_released, released_at }
     }

@@ -13,6 +13,9 @@ pub fn show_score(millionths: u32) -> String {
 /// `+25.00 % or more`.
 #[must_use]
 pub fn show_capped_lead(lead_ppm: i32, margin_ppm: u32) -> String {
+    if lead_ppm == i32::MAX {
+        return "over +200000 %".into();
+    }
     let caps = [margin_ppm.saturating_mul(2).max(250_000), 1_000_000];
     let bound = if lead_ppm > 0 { " or more" } else { " or less" };
     show_lead(lead_ppm) + if caps.contains(&lead_ppm.unsigned_abs()) { bound } else { "" }

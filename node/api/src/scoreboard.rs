@@ -30,13 +30,17 @@ pub struct EntryScores {
     pub score_ppm: u32,
     /// The leader's mean score in the same rounds; null if there was no leader or it scored 0.
     pub leader_score_ppm: Option<u32>,
-    /// The relative lead of `score_ppm` over `leader_score_ppm`, without a cap.
+    /// The relative lead of `score_ppm` over `leader_score_ppm`, without a cap. Under `rules = 3`
+    /// it is the median of the validators' own leads, which decides the trial.
     pub lead_ppm: Option<i64>,
     /// Whether the scores and the lead are certified, rather than only reported by validators.
     pub certified: bool,
     /// The subnet's own metrics, which are never certified. For the leader they cover its recent
     /// rounds.
     pub metrics: Vec<MetricValue>,
+    /// Whether metrics are left out, because they do not cover tasks that the submission failed.
+    #[serde(default)]
+    pub metrics_withheld: bool,
     /// The share of the committee's stake that reported on the submission; 0 unless it exceeds a
     /// third.
     pub reporting_stake_ppm: u32,

@@ -70,6 +70,12 @@ pub struct SubmissionDetail {
     pub epochs: u16,
     /// Number of counted epochs after which a trial is decided.
     pub hold: u16,
+    /// Whether the figures are those of the second trial, which confirms a win under `rules = 3`.
+    #[serde(default)]
+    pub second_trial: bool,
+    /// Whether `lead_ppm` is a lead in score, without a cap, as under `rules = 3`.
+    #[serde(default)]
+    pub lead_in_score: bool,
     /// The submission's lead over the leader so far, or at the verdict.
     pub lead_ppm: i32,
     /// The lead that a challenger must exceed now; 0 without a leader.
@@ -262,7 +268,11 @@ impl SubmissionDetail {
     pub fn of(state: &State, uid: Uid, row: &Submission) -> Self {
         let rules = state.hyperparameters().extensions;
         let hold = rules.payout.map_or(0, |payout| payout.hold);
-        let ahead = state.queue().iter().position(|other| *other == uid).map(|at| at as u64);
+        // A former winner's uid may have another submission by now, or another miner.
+        let holder = (state.submissions().get(&uid) == Some(row)).then_some(uid);
+        let ahead =
+            state.queue().iter().position(|other| Some(*other) == holder).map(|at| at as u64);
+        let miner = holder.and_then(|uid| state.participant(uid));
         let waiting = ahead.filter(|_| row.status == SubmissionStatus::Queued);
         let wait = rules.competition.zip(waiting).map(|(rules, ahead)| match row.starts {
             // A trial slot is free, so the submission waits only for its start epoch.
@@ -275,7 +285,7 @@ impl SubmissionDetail {
         Self {
             epoch: state.epoch().get(),
             uid: uid.get(),
-            hotkey: state.participant(uid).map_or(row.author, |miner| miner.hotkey).to_string(),
+            hotkey: miner.map_or(row.author, |miner| miner.hotkey).to_string(),
             author: row.author.to_string(),
             commitment: row.commitment.to_hex(),
             size: row.size,
@@ -286,6 +296,8 @@ impl SubmissionDetail {
             longest_wait_epochs: wait,
             epochs: row.epochs,
             hold,
+            second_trial: row.is_second_trial,
+            lead_in_score: row.scores.is_some_and(|scores| scores.lead.is_some()),
             lead_ppm: row.lead,
             margin_ppm: state.margin(),
             decided_at: row.decided_at.map(|epoch| epoch.get()),

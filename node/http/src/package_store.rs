@@ -1,6 +1,7 @@
 //! The storage interface behind the package routes.
 
 use futures::future::BoxFuture;
+use ganglion_api::internal::PackageReadme;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::submissions::Holding;
 use ganglion_types::Digest;
@@ -16,6 +17,12 @@ pub trait PackageStore: Send + Sync + std::fmt::Debug {
     /// Returns a verified part, or the encoded index if `part` is `None`, provided that this node
     /// stores it.
     fn content(&self, digest: Digest, part: Option<u32>) -> BoxFuture<'_, Option<Vec<u8>>>;
+
+    /// Returns the README of a package that this node has unpacked.
+    #[doc(hidden)]
+    fn readme(&self, _digest: Digest) -> Option<PackageReadme> {
+        None
+    }
 
     /// Begins or resumes the upload of a package that is about to be proposed.
     fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>>;

@@ -49,6 +49,12 @@ pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
     /// Asks each member of the committee for its report.
     fn reports<'a>(&'a self, row: &'a Submission) -> BoxFuture<'a, Vec<ValidatorReport>>;
 
+    /// Whether this node has the setting `host_leader`.
+    #[doc(hidden)]
+    fn hosts_leader(&self) -> bool {
+        false
+    }
+
     /// Returns the medians of the validators' reports. Any visitor can trigger this call, so
     /// implementations must not send peer requests for each one.
     #[doc(hidden)]

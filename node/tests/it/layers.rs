@@ -43,7 +43,7 @@ const LAYERS: &[Layer] = &[
     Layer {
         name: "ganglion-subnet",
         ours: &["ganglion-consensus", "ganglion-types"],
-        others: &["ed25519-dalek", "thiserror"],
+        others: &["ed25519-dalek", "serde", "thiserror"],
         build: &[],
     },
     Layer {

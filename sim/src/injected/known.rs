@@ -157,6 +157,9 @@ pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {
         RuleBug::MilestoneUnlinked => 90,
         RuleBug::MilestonesTooSparse => 90,
         RuleBug::PrunedWithoutMarker => 90,
+        RuleBug::OldScoreMeetsNewTasks => 1,
+        RuleBug::SharedZeroDefeats => 0,
+        RuleBug::StalledTurnExcused => 2,
         _ => 0,
     }
 }

@@ -104,7 +104,13 @@ fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
     remember();
     ganglion_types::memo::forget();
     bug.choose();
-    let outcome = run(Plan::draw(seed, Mode::Bounded, EPOCHS), false);
+    let violation = if matches!(bug, AnyBug::Rule(bug) if rules::OF_STRATEGIES.contains(&bug)) {
+        crate::leader::strategies::check(seed)
+            .err()
+            .map(|facts| Violation { checker: "strategies", facts })
+    } else {
+        run(Plan::draw(seed, Mode::Bounded, EPOCHS), false).violations.into_iter().next()
+    };
     injected::choose(None);
-    outcome.violations.into_iter().next()
+    violation
 }

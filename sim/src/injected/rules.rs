@@ -108,7 +108,14 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::MilestoneUnlinked, "persist/src/snapshots/join/jump/history/skipping.rs", prunes),
     (RuleBug::MilestonesTooSparse, "persist/src/milestones.rs", prunes),
     (RuleBug::PrunedWithoutMarker, "storage/src/certificate_log/prune.rs", prunes),
+    (RuleBug::OldScoreMeetsNewTasks, "subnet/src/round/turns/mod.rs", any),
+    (RuleBug::SharedZeroDefeats, "consensus/src/ledger/contest/comparisons.rs", any),
+    (RuleBug::StalledTurnExcused, "subnet/src/round/turns/mod.rs", any),
 ];
+
+/// The bugs that `leader::strategies` must find, in place of a simulated network.
+pub(super) const OF_STRATEGIES: [RuleBug; 3] =
+    [RuleBug::OldScoreMeetsNewTasks, RuleBug::SharedZeroDefeats, RuleBug::StalledTurnExcused];
 
 /// Returns a bug's source file and its predicate for plans. A test fails if a bug has no entry.
 pub(super) fn entry(bug: RuleBug) -> (&'static str, Needs) {

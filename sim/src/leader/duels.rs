@@ -73,6 +73,7 @@ impl Duel {
             S::Ahead => better(|r| [r.model(900), r.model(800)]),
             S::JustAhead => better(|r| [r.model(970), r.model(950)]),
             S::NoisyAhead => better(|r| [r.model(550), r.model(500)]),
+            S::HardAhead => better(|r| [r.model(450), r.model(300)]),
             S::Identical => other(|r| [r.model(950); 2]),
             S::Behind => other(|r| [r.model(800), r.model(950)]),
             S::Level => other(|r| [r.model(950), r.model(950)]),
@@ -126,8 +127,11 @@ impl Run {
         let uids @ [challenger, leader, third] = [0, 1, 2].map(|at| Uid::new(validators + at));
         let (tasks, random) = (options.tasks, Random::new(u64::MAX));
         let mut run = Self { duel, subnet, uids, validators, cartel, tasks, random };
-        run.subnet.submit(leader, 0);
         while run.subnet.state.leader().is_none() {
+            // Under the older rules, an entry that often scores 0 can lose even without a leader.
+            if run.subnet.state.queue().is_empty() {
+                run.subnet.submit(leader, 0);
+            }
             run.close(None)?;
         }
         run.subnet.submit(challenger, 1);

@@ -8,6 +8,8 @@ mod live;
 mod queue;
 mod report;
 mod scores;
+#[doc(hidden)]
+pub mod strategies;
 pub(crate) mod subnet;
 mod trials;
 
@@ -112,6 +114,8 @@ pub enum Scenario {
     ThirdHides,
     /// Duel: `far-ahead` with scores divided by 500, and a third entry scores 1
     ThirdDwarfs,
+    /// Duel: challenger 45 % accurate, leader 30 %; with few tasks, both often score 0
+    HardAhead,
 }
 
 /// The leader rule's margin, and whether a cartel of validators reports false scores.
@@ -151,6 +155,9 @@ pub struct Options {
     /// Scenarios to run [default: all]
     #[arg(long, value_enum, value_delimiter = ',')]
     pub scenario: Vec<Scenario>,
+    /// Run all duels, and no other scenario
+    #[arg(long, conflicts_with = "scenario")]
+    pub duels: bool,
     /// Settings in which to run each scenario
     #[arg(long, value_enum, value_delimiter = ',', default_value = "default,floor-cartel")]
     pub setting: Vec<Setting>,
@@ -167,7 +174,7 @@ pub struct Options {
     #[arg(long, value_name = "N", default_value_t = 100, value_parser = clap::value_parser!(u16).range(1..=200))]
     pub queued: u16,
     /// Version of the ledger's rules
-    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=2))]
+    #[arg(long, value_name = "N", default_value_t = 2, value_parser = clap::value_parser!(u8).range(1..=3))]
     pub rules: u8,
     /// Validators in a duel
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = clap::value_parser!(u16).range(2..=16))]
@@ -181,7 +188,7 @@ impl Options {
     /// Returns the rules for a subnet with live miners.
     fn extensions(&self, setting: Setting) -> Extensions {
         let mut extensions = Extensions::default();
-        extensions.rules = if self.rules == 1 { Rules::V1 } else { Rules::V2 };
+        extensions.rules = Rules::from_number(self.rules.into()).unwrap_or(Rules::V2);
         extensions.payout = Some(setting.rules());
         extensions
     }
@@ -218,7 +225,10 @@ pub fn measure(
 ) -> Result<Report, String> {
     let is_chosen =
         |scenario: &&Scenario| options.scenario.is_empty() || options.scenario.contains(scenario);
-    let scenarios = Scenario::value_variants().iter().filter(is_chosen);
+    let scenarios = Scenario::value_variants()
+        .iter()
+        .filter(is_chosen)
+        .filter(|scenario| !options.duels || duels::Duel::of(**scenario).is_some());
     let cases: Vec<(Scenario, Setting)> = scenarios
         .flat_map(|scenario| options.setting.iter().map(|setting| (*scenario, *setting)))
         .collect();

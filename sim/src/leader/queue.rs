@@ -28,8 +28,13 @@ pub(super) fn measure(
     options: &Options,
 ) -> Result<Figures, String> {
     let mut arena = Arena::new(models.len(), models, setting, options)?;
-    // Under rules 2, a trial skips up to three epochs in which the leader fails.
-    let longest_trial = setting.rules().hold + if options.rules == 1 { 0 } else { 3 };
+    let hold = setting.rules().hold;
+    // Rules 2 skip up to three epochs in which the leader fails, and rules 3 have a second trial.
+    let longest_trial = match options.rules {
+        1 => hold,
+        2 => hold + 3,
+        _ => 2 * hold,
+    };
     for place in 1..models.len() {
         arena.subnet.submit(miner(place), place as u8);
     }

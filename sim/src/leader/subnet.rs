@@ -1,5 +1,6 @@
 //! A ledger with validators and miners, driven one cut at a time.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, LazyLock};
 
 use ganglion_consensus::internal::RoundScores;
@@ -116,17 +117,33 @@ impl Subnet {
         self.publish(weights.into_iter().map(|entries| (entries, Vec::new())))
     }
 
-    /// Executes the next cut of a competition. Under rules 2, reveals also carry the scores.
+    /// Executes the next cut of a competition. A contestant that `means` omits scores 0.
     pub(super) fn evaluate(&mut self, means: &[Means]) -> Result<(), String> {
-        let has_scores = RoundScores::are_revealed(&self.state);
-        let rows = means.iter().map(|means| {
-            let scored = means.iter().filter(|(_, mean)| **mean > 0);
-            let means = scored.map(|(uid, mean)| (*uid, *mean as u32)).collect();
-            let scores = RoundScores { leaves: Digest::new([1; 32]), means };
-            let sheet = if has_scores { scores.to_bytes() } else { Vec::new() };
-            (scores.weights(TaskSpec::default().score_power), sheet)
+        let contestants = self.state.contestants();
+        let sheets = means.iter().map(|means| {
+            let score = |uid: &Uid| (*uid, means.get(uid).map_or(0, |mean| *mean as u32));
+            (!contestants.is_empty()).then(|| contestants.iter().map(score).collect())
         });
-        self.publish(rows).map(drop)
+        self.reveal(sheets.collect()).map(drop)
+    }
+
+    /// Executes the next cut with the scores of the validators that have any. From rules 2, reveals
+    /// carry them beside the weights.
+    pub(super) fn reveal(
+        &mut self,
+        sheets: Vec<Option<BTreeMap<Uid, u32>>>,
+    ) -> Result<EpochResult, String> {
+        let has_scores = RoundScores::are_revealed(&self.state);
+        let vacant = self.state.hyperparameters().max_allowed_uids - 1;
+        let row = |means| {
+            let scores = RoundScores { leaves: Digest::new([1; 32]), means };
+            let mut weights = scores.weights(TaskSpec::default().score_power);
+            if weights.is_empty() {
+                weights.push((vacant, u16::MAX));
+            }
+            (weights, if has_scores { scores.to_bytes() } else { Vec::new() })
+        };
+        self.publish(sheets.into_iter().map(|means| means.map(row).unwrap_or_default()))
     }
 
     /// Executes the next cut with each validator's weights and sheet.

@@ -70,3 +70,10 @@ fn a_live_leader_survives_one_outage_but_not_skipping_hard_rounds() {
     });
     assert_eq!(changes.collect::<Vec<_>>(), [0, 1], "{report}");
 }
+
+#[test]
+fn no_strategy_breaks_an_invariant_of_competitions() {
+    for seed in 0..100 {
+        assert_eq!(ganglion_sim::leader::strategies::check(seed), Ok(()), "seed {seed}");
+    }
+}

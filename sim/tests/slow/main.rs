@@ -1,5 +1,6 @@
 //! More simulation runs of each kind: `cargo test --workspace --test slow`.
 
+mod competitions;
 #[path = "../it/seeds.rs"]
 mod seeds;
 

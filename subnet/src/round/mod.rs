@@ -15,6 +15,7 @@ pub mod scores;
 pub(crate) mod seed_chain;
 pub mod supplied;
 pub mod tasks;
+pub(crate) mod turns;
 mod validator;
 mod weights;
 mod withdrawal;

@@ -188,4 +188,10 @@ bugs! {
     MilestonesTooSparse = "milestones-too-sparse",
     /// Segments are deleted without recording where the log starts.
     PrunedWithoutMarker = "pruned-without-marker",
+    /// After a missed turn, scores from different tasks are compared.
+    OldScoreMeetsNewTasks = "old-score-meets-new-tasks",
+    /// A round in which both score 0 counts as the challenger's defeat.
+    SharedZeroDefeats = "shared-zero-defeats",
+    /// A submission that stalls the environment is excused, and runs first again.
+    StalledTurnExcused = "stalled-turn-excused",
 }

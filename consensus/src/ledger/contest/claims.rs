@@ -64,8 +64,12 @@ fn prizes(
     let former = state.share_holders().chain(std::iter::repeat(None));
     for (uid, part) in std::iter::once(None).chain(former).zip(parts) {
         let uid = uid.filter(|_| !injected::has(RuleBug::FormerLeaderUnpaid)).unwrap_or(leader);
-        let has_weight = consensus.get(uid.index()).is_some_and(|weight| *weight > 0);
-        if has_weight || (is_competition && uid != leader) {
+        let is_working = if state.compares_mean_scores() {
+            !super::recent::has_failed(state, rules.hold)
+        } else {
+            consensus.get(uid.index()).is_some_and(|weight| *weight > 0)
+        };
+        if is_working || (is_competition && uid != leader) {
             let prize: &mut u64 = prizes.entry(uid).or_default();
             *prize = prize.saturating_add(part);
         }

@@ -6,13 +6,16 @@
 //! ```
 
 mod claims;
+mod comparisons;
 pub(crate) mod outage;
 mod queue;
+mod recent;
 mod round_scores;
 mod standings;
 mod streaks;
 mod trials;
 mod verdicts;
+mod winners;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,12 +25,15 @@ use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, Epoch, Hotkey, PayoutRules, Role, Uid};
 
 pub(super) use claims::redistribute;
-pub use queue::{Submission, SubmissionStatus, Tally};
+pub use queue::{Submission, SubmissionStatus, Tally, fetch_epochs};
+pub(super) use recent::RecentScore;
 pub use round_scores::RoundScores;
 pub use standings::{Contender, ResultExtensions, Standings, has_payout, history_roots};
 pub use streaks::Streak;
 pub use trials::TrialScores;
 pub use verdicts::longest_trial;
+pub(super) use winners::WinningEntry;
+pub use winners::winning_submission;
 
 use super::external::stake_of;
 use super::state::State;
@@ -76,6 +82,7 @@ pub struct Reign {
     pub submission: Option<Digest>,
     /// The scores of the trial that it won; `None` for a live miner, and under `rules = 1`.
     pub scores: Option<TrialScores>,
+    pub(super) entry: Option<WinningEntry>,
 }
 
 /// The state of `[payout]`.
@@ -92,6 +99,8 @@ pub(super) struct Lead {
     pub(super) incentives: BTreeMap<Uid, u16>,
     /// The moving average of the leading submission's score, under `rules = 2`.
     pub(super) score: Option<u32>,
+    /// Under `rules = 3`, the leading submission's recent scores by validator.
+    pub(super) recent: BTreeMap<Uid, RecentScore>,
     /// The validators that have set a new vector since the last counted epoch, where those
     /// accumulate.
     pub(super) evaluated: BTreeSet<Uid>,
@@ -131,12 +140,21 @@ impl State {
     }
 
     /// The margin that a challenger must exceed in the next epoch, in millionths; 0 without a leader.
+    /// It is a lead in weight, or in a competition under `rules = 3` a lead in score.
     #[must_use]
     pub fn margin(&self) -> u32 {
         let rules = self.hyperparameters().extensions.leader_rule();
-        rules.zip(self.lead.leader).map_or(0, |(rules, reign)| {
+        let margin = rules.zip(self.lead.leader).map_or(0, |(rules, reign)| {
             rules.margin_at(self.next_epoch().get().saturating_sub(reign.since.get()))
-        })
+        });
+        if self.compares_mean_scores() {
+            return margin.checked_div(self.manifest().task.score_power).unwrap_or(margin);
+        }
+        margin
+    }
+
+    fn compares_mean_scores(&self) -> bool {
+        self.rules() >= Rules::V3 && self.hyperparameters().extensions.competition.is_some()
     }
 
     /// A uid's payment in the last epoch or, with `[payout]`, its incentive.
@@ -174,6 +192,7 @@ impl State {
         self.withdraw_miner(uid);
         self.lead.evaluated.remove(&uid);
         self.lead.outages.remove(&uid);
+        self.lead.recent.remove(&uid);
         for submission in self.submissions.values_mut() {
             submission.tallies.remove(&uid);
         }
@@ -183,12 +202,16 @@ impl State {
     /// reset them by leaving.
     fn end_lead(&mut self) {
         self.lead.outages.clear();
+        self.lead.recent.clear();
         let Some(reign) = self.lead.leader.take() else { return };
         self.lead.former.insert(0, Reign { until: Some(self.next_epoch()), ..reign });
         self.lead.score = None;
-        // Leaders that come and go must not push out one that is still paid.
+        // Leaders that come and go must not push out one that is still paid. Under rules 3 the
+        // oldest goes if enough others remain, so that a departed winner's entry stays listed.
+        let has_spare_holder = self.share_holders().count() > PayoutRules::LEADER.shares.len();
         if self.lead.former.len() > FORMER_LEADERS_MAX
             && self.rules() >= Rules::V2
+            && !(self.compares_mean_scores() && has_spare_holder)
             && let Some(departed) = self.lead.former.iter().rposition(|reign| reign.uid.is_none())
         {
             self.lead.former.remove(departed);
@@ -218,6 +241,7 @@ impl State {
             lead,
             submission: self.submissions.get(&uid).map(|submission| submission.commitment),
             scores,
+            entry: self.submissions.get(&uid).and_then(|row| WinningEntry::of(uid, row)),
         });
     }
 
@@ -283,7 +307,10 @@ pub(super) fn advance(
         state.end_lead();
     }
     let counted = state.count_epoch(evaluations);
-    let challenger = if extensions.competition.is_some() {
+    let challenger = if state.compares_mean_scores() {
+        comparisons::advance(state, rules.hold, evaluations);
+        trials::top_challenger(state)
+    } else if extensions.competition.is_some() {
         trials::advance(state, &rules, evaluations);
         trials::top_challenger(state)
     } else {

@@ -4,11 +4,14 @@ use std::collections::BTreeMap;
 
 use ganglion_types::injected::{self, RuleBug};
 use ganglion_types::internal::Rules;
-use ganglion_types::{Digest, Epoch, Hotkey, Uid};
+use ganglion_types::{Competition, Digest, Epoch, Hotkey, Uid};
 
 use super::super::receipt::ExtensionRefusal;
 use super::super::state::State;
 use super::TrialScores;
+
+/// The wait of the smallest submissions, unless `fetch_epochs` is lower.
+const FETCH_EPOCHS_MIN: u64 = 2;
 
 /// A miner's submission. It is stored until the miner submits again or leaves.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,6 +43,10 @@ pub struct Submission {
     pub scores: Option<TrialScores>,
     /// Under `rules = 2`, the epochs of the trial in which the leader failed, counted up to 4.
     pub leader_failures: u8,
+    /// Under `rules = 3`, whether the figures are those of the second trial, which confirms a win.
+    pub is_second_trial: bool,
+    /// Whether a win keeps the submission available after this row is gone.
+    pub(in crate::ledger) is_kept_as_winner: bool,
 }
 
 /// The stage that a submission has reached.
@@ -64,13 +71,14 @@ pub enum SubmissionStatus {
 pub struct Tally {
     /// The number of comparisons, one per counted epoch.
     pub epochs: u16,
-    /// The sum of the leads, in millionths.
+    /// The sum of the leads, in millionths. Under `rules = 3`, `epochs` times the lead of the sums.
     pub sum: i64,
     /// Under `rules = 2`, the sum of the submission's scores, in millionths.
     pub own: u64,
     /// Under `rules = 2`, the sum of the leader's scores.
     pub leader: u64,
-    /// Under `rules = 2`, the sum of the squared differences between the two.
+    /// Under `rules = 2`, the sum of the squared differences between the two. Under `rules = 3`,
+    /// each difference is less the margin.
     pub squares: u64,
 }
 
@@ -113,10 +121,49 @@ impl SubmissionStatus {
     }
 }
 
+/// The epochs that validators have to fetch a submission of `size` bytes.
+#[must_use]
+pub fn fetch_epochs(rules: Rules, table: &Competition, size: u64) -> u64 {
+    let most = u64::from(table.fetch_epochs);
+    if rules < Rules::V3 {
+        return most;
+    }
+    let needed = most.saturating_mul(size).div_ceil(table.max_bytes.max(1));
+    needed.max(FETCH_EPOCHS_MIN).min(most)
+}
+
 impl Submission {
+    pub(super) const fn queued(
+        author: Hotkey,
+        commitment: Digest,
+        size: u64,
+        epoch: Epoch,
+    ) -> Self {
+        Self {
+            author,
+            commitment,
+            size,
+            submitted_at: epoch,
+            status: SubmissionStatus::Queued,
+            starts: None,
+            epochs: 0,
+            lead: 0,
+            decided_at: None,
+            tallies: BTreeMap::new(),
+            scores: None,
+            leader_failures: 0,
+            is_second_trial: false,
+            is_kept_as_winner: false,
+        }
+    }
+
     /// Discards the comparisons made so far.
     pub(in crate::ledger) fn restart(&mut self) {
-        (self.epochs, self.lead, self.scores, self.leader_failures) = (0, 0, None, 0);
+        self.epochs = 0;
+        self.lead = 0;
+        self.scores = None;
+        self.leader_failures = 0;
+        self.is_second_trial = false;
         self.tallies.clear();
     }
 }
@@ -195,20 +242,8 @@ impl State {
                 is_leading: status == SubmissionStatus::Leading,
             });
         }
-        let submission = Submission {
-            author,
-            commitment,
-            size,
-            submitted_at: self.next_epoch(),
-            status: SubmissionStatus::Queued,
-            starts: None,
-            epochs: 0,
-            lead: 0,
-            decided_at: None,
-            tallies: BTreeMap::new(),
-            scores: None,
-            leader_failures: 0,
-        };
+        let mut submission = Submission::queued(author, commitment, size, self.next_epoch());
+        submission.is_kept_as_winner = self.rules() >= Rules::V3;
         self.submissions.insert(uid, submission);
         Ok(())
     }
@@ -218,16 +253,16 @@ impl State {
     pub(in crate::ledger) fn advance_queue(&mut self) {
         let Some(rules) = self.hyperparameters().extensions.competition else { return };
         let (next, trials) = (self.next_epoch().next(), usize::from(rules.trials));
-        let fetched = Epoch::new(next.get().saturating_add(rules.fetch_epochs.into()));
+        let version = self.rules();
         let mut may_run = true;
         for (position, uid) in self.queue().into_iter().enumerate() {
             let Some(submission) = self.submissions.get_mut(&uid) else { continue };
             if position < trials.saturating_mul(2) {
-                submission.starts.get_or_insert(if injected::has(RuleBug::FetchTimeSkipped) {
-                    next
-                } else {
-                    fetched
-                });
+                let mut wait = fetch_epochs(version, &rules, submission.size);
+                if injected::has(RuleBug::FetchTimeSkipped) {
+                    wait = 0;
+                }
+                submission.starts.get_or_insert(Epoch::new(next.get().saturating_add(wait)));
             }
             let is_due = submission.starts.is_some_and(|starts| starts <= next);
             may_run &= position < trials && is_due;

@@ -1,4 +1,5 @@
-//! Trials of submissions against the leader (`docs/spec/competitions.md`, "Trials").
+//! Trials under rules 1 and 2 (`docs/spec/competitions.md`, "Older rules"), and the steps that
+//! `comparisons` shares with them.
 
 use std::cmp::Reverse;
 
@@ -22,6 +23,8 @@ pub struct TrialScores {
     pub own: u32,
     /// The leader's score on the same tasks; 0 without a leader.
     pub leader: u32,
+    /// Under `rules = 3`, the highest lead in mean score that over half of the stake reaches.
+    pub lead: Option<i32>,
 }
 
 /// Adds the new evaluations to every trial, and decides those that are due.
@@ -35,23 +38,30 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
     let hold = rules.hold.saturating_sub(injected::has(RuleBug::TrialDecidedEarly).into());
     let mut terms = Terms { is_first: true, hold, cap };
     for uid in trials {
-        let Some(mut trial) = state.submissions.get(&uid).cloned() else { continue };
+        let Some(trial) = state.submissions.get(&uid).cloned() else { continue };
         let Some(has_won) = verdict(state, &trial, terms) else {
             terms.is_first = false;
             continue;
         };
-        if has_won {
-            // Without a previous leader, the winning lead is recorded as 0.
-            trial.lead = state.leader().map_or(0, |_| trial.lead);
-            state.take_lead(uid, trial.lead);
-        }
-        trial.status = if has_won { SubmissionStatus::Leading } else { SubmissionStatus::Lost };
-        trial.decided_at = Some(state.next_epoch());
-        trial.tallies.clear();
-        state.submissions.insert(uid, trial);
+        decide(state, uid, trial, has_won);
         if has_won {
             return;
         }
+    }
+}
+
+/// Ends a trial. A winner takes the lead.
+pub(super) fn decide(state: &mut State, uid: Uid, mut trial: Submission, has_won: bool) {
+    if has_won && state.leader().is_none() {
+        trial.lead = 0;
+    }
+    let lead = trial.lead;
+    trial.status = if has_won { SubmissionStatus::Leading } else { SubmissionStatus::Lost };
+    trial.decided_at = Some(state.next_epoch());
+    trial.tallies.clear();
+    state.submissions.insert(uid, trial);
+    if has_won {
+        state.take_lead(uid, lead);
     }
 }
 
@@ -119,14 +129,14 @@ fn compare(row: &[(u16, u16)], challenger: Uid, leader: Option<Uid>) -> i32 {
     }
 }
 
-fn mean_scores(state: &State, trial: &Submission) -> TrialScores {
+pub(super) fn mean_scores(state: &State, trial: &Submission) -> TrialScores {
     let mean = |sum: fn(&Tally) -> u64| {
         let means = trial.tallies.iter().filter_map(|(uid, tally)| {
             Some((*uid, u32::try_from(sum(tally).checked_div(tally.epochs.into())?).ok()?))
         });
         median(state, means).unwrap_or(0)
     };
-    TrialScores { own: mean(|tally| tally.own), leader: mean(|tally| tally.leader) }
+    TrialScores { own: mean(|tally| tally.own), leader: mean(|tally| tally.leader), lead: None }
 }
 
 /// Moves the leader's recent score an eighth of the way to this epoch's median.
@@ -140,7 +150,7 @@ fn update_leader_score(state: &mut State, evaluations: &Evaluations) {
 }
 
 /// The highest value that members with over half of the committee's stake reach.
-fn median<T: Ord>(state: &State, values: impl Iterator<Item = (Uid, T)>) -> Option<T> {
+pub(super) fn median<T: Ord>(state: &State, values: impl Iterator<Item = (Uid, T)>) -> Option<T> {
     let mut values: Vec<_> = values.map(|(uid, value)| (Reverse(value), uid)).collect();
     values.sort_unstable();
     let total = u128::from(state.committee_stake().get());
@@ -188,6 +198,7 @@ impl State {
         }
         self.lead.streaks.clear();
         self.lead.score = None;
+        self.lead.recent.clear();
         let starts = Some(self.next_epoch().next());
         let trials = self.submissions.values_mut();
         for trial in trials.filter(|submission| submission.status == SubmissionStatus::OnTrial) {

@@ -1,4 +1,4 @@
-//! When a trial is won or lost (`docs/spec/competitions.md`, "Trials").
+//! When a trial is won or lost under rules 1 and 2 (`docs/spec/competitions.md`, "Older rules").
 
 use ganglion_types::extensions::MILLION;
 use ganglion_types::injected::{self, RuleBug};
@@ -22,7 +22,13 @@ pub(in crate::ledger) const EXCUSED_FAILURES: u8 = 3;
 #[must_use]
 pub fn longest_trial(state: &State) -> u16 {
     let hold = state.hyperparameters().extensions.leader_rule().map_or(0, |rules| rules.hold);
-    if state.rules() >= Rules::V2 { hold.saturating_add(EXCUSED_FAILURES.into()) } else { hold }
+    if state.rules() >= Rules::V3 {
+        hold.saturating_mul(2)
+    } else if state.rules() >= Rules::V2 {
+        hold.saturating_add(EXCUSED_FAILURES.into())
+    } else {
+        hold
+    }
 }
 
 /// What a verdict depends on, besides the state.

@@ -9,7 +9,7 @@ use ganglion_types::{
     TaskSpec, Uid,
 };
 
-use super::super::contest::{Lead, Reign, SubmissionStatus};
+use super::super::contest::{Lead, Reign, SubmissionStatus, WinningEntry};
 use super::super::eras::Eras;
 use super::super::state::State;
 use super::RelaunchError;
@@ -140,8 +140,12 @@ impl State {
     /// Rebases the epochs in the carried rows to the successor's genesis, and drops the data that
     /// depends on the parent's weights.
     fn restart_epochs(&mut self) {
-        let restart =
-            |reign: &Reign| Reign { since: FIRST, until: reign.until.map(|_| FIRST), ..*reign };
+        let restart = |reign: &Reign| Reign {
+            since: FIRST,
+            until: reign.until.map(|_| FIRST),
+            entry: reign.entry.map(|entry| WinningEntry { submitted_at: Epoch::GENESIS, ..entry }),
+            ..*reign
+        };
         self.lead = Lead {
             leader: self.lead.leader.as_ref().map(restart),
             former: self.lead.former.iter().map(restart).collect(),

@@ -9,7 +9,8 @@ use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Role, Uid, limi
 
 use super::super::contest::outage::Outage;
 use super::super::contest::{
-    FORMER_LEADERS_MAX, Lead, Reign, Streak, Submission, SubmissionStatus, Tally, TrialScores,
+    FORMER_LEADERS_MAX, Lead, RecentScore, Reign, Streak, Submission, SubmissionStatus, Tally,
+    TrialScores, WinningEntry,
 };
 use super::super::eras::Eras;
 use super::super::links::Link;
@@ -161,7 +162,7 @@ impl State {
         let reigns = self.lead.leader.iter().chain(&self.lead.former).filter_map(|reign| reign.uid);
         if !reigns.chain(self.lead.streaks.keys().copied()).all(is_miner)
             || self.lead.incentives.keys().chain(&self.lead.evaluated).any(is_vacant)
-            || self.lead.outages.keys().any(is_vacant)
+            || self.lead.outages.keys().chain(self.lead.recent.keys()).any(is_vacant)
         {
             return Err(ExtensionKey::Lead.error("names a uid that is vacant or not a miner"));
         }
@@ -216,11 +217,37 @@ impl Value for TrialScores {
     type Proto = proto::TrialScores;
 
     fn to_proto(&self) -> proto::TrialScores {
-        message!(TrialScores { own: self.own, leader: self.leader })
+        message!(TrialScores { own: self.own, leader: self.leader, lead: self.lead })
     }
 
     fn from_proto(proto: proto::TrialScores) -> Option<Self> {
-        Some(Self { own: proto.own.min(MILLION), leader: proto.leader.min(MILLION) })
+        Some(Self {
+            own: proto.own.min(MILLION),
+            leader: proto.leader.min(MILLION),
+            lead: proto.lead,
+        })
+    }
+}
+
+impl Value for WinningEntry {
+    type Proto = proto::WinningEntry;
+
+    fn to_proto(&self) -> proto::WinningEntry {
+        message!(WinningEntry {
+            uid: self.uid.get().into(),
+            author: self.author.as_bytes().to_vec(),
+            size: self.size,
+            submitted_at: self.submitted_at.get(),
+        })
+    }
+
+    fn from_proto(proto: proto::WinningEntry) -> Option<Self> {
+        Some(Self {
+            uid: uid(proto.uid)?,
+            author: Hotkey::from_slice(&proto.author)?,
+            size: proto.size.max(1),
+            submitted_at: Epoch::new(proto.submitted_at),
+        })
     }
 }
 
@@ -239,6 +266,7 @@ impl Value for Reign {
                 .map(|digest| digest.as_bytes().to_vec())
                 .unwrap_or_default(),
             scores: self.scores.as_ref().map(Value::to_proto),
+            entry: self.entry.as_ref().map(Value::to_proto),
         })
     }
 
@@ -251,6 +279,7 @@ impl Value for Reign {
             lead: proto.lead,
             submission: Digest::from_slice(&proto.submission),
             scores: proto.scores.and_then(Value::from_proto),
+            entry: proto.entry.and_then(Value::from_proto),
         })
     }
 }
@@ -269,6 +298,19 @@ fn decode_outage(proto: &proto::Outage) -> Option<(Uid, Outage)> {
     let proto::Outage { validator, average, missed, owed, excused, .. } = *proto;
     let is_valid = average <= ganglion_types::average::ONE && (missed > 0 || owed > 0);
     is_valid.then_some((uid(validator)?, Outage { average, missed, owed, excused }))
+}
+
+fn encode_recent((validator, recent): (&Uid, &RecentScore)) -> proto::RecentScore {
+    message!(RecentScore {
+        validator: validator.get().into(),
+        average: recent.average,
+        zeros: recent.zeros.into()
+    })
+}
+
+fn decode_recent(proto: &proto::RecentScore) -> Option<(Uid, RecentScore)> {
+    let average = proto.average.min(MILLION);
+    Some((uid(proto.validator)?, RecentScore { average, zeros: proto.zeros.try_into().ok()? }))
 }
 
 impl Value for Lead {
@@ -292,6 +334,7 @@ impl Value for Lead {
             score: self.score,
             streaks: streaks.collect(),
             outages: self.outages.iter().map(encode_outage).collect(),
+            recent: self.recent.iter().map(encode_recent).collect(),
             incentives: sparse,
             evaluated: self.evaluated.iter().map(|uid| uid.get().into()).collect(),
         })
@@ -314,6 +357,7 @@ impl Value for Lead {
             score: proto.score.filter(|score| *score <= MILLION),
             streaks: streaks.collect::<Option<_>>()?,
             outages: proto.outages.iter().map(decode_outage).collect::<Option<_>>()?,
+            recent: proto.recent.iter().map(decode_recent).collect::<Option<_>>()?,
             incentives: incentives.collect::<Option<_>>()?,
             evaluated: proto.evaluated.into_iter().map(uid).collect::<Option<_>>()?,
         })
@@ -351,6 +395,8 @@ impl Value for Submission {
             tallies: tallies.collect(),
             scores: self.scores.as_ref().map(Value::to_proto),
             leader_failures: self.leader_failures.into(),
+            second_trial: self.is_second_trial,
+            kept_as_winner: self.is_kept_as_winner,
         })
     }
 
@@ -373,6 +419,8 @@ impl Value for Submission {
             tallies: tallies.collect::<Option<_>>()?,
             scores: proto.scores.and_then(Value::from_proto),
             leader_failures: proto.leader_failures.try_into().ok()?,
+            is_second_trial: proto.second_trial,
+            is_kept_as_winner: proto.kept_as_winner,
         })
     }
 }

@@ -8,6 +8,7 @@ mod properties;
 mod records;
 mod relaunch;
 mod rules_2;
+mod rules_3;
 mod submissions;
 
 use std::collections::BTreeMap;
@@ -96,7 +97,10 @@ impl Contest {
             let scores =
                 evaluated.iter().map(|uid| Some((uid.get(), score(validator, uid.get())?)));
             let Some(mut scores) = scores.collect::<Option<Vec<_>>>() else { continue };
-            scores.retain(|(_, score)| *score > 0);
+            // From rules 3, a missing score is no longer read as 0.
+            let has_zeros = RoundScores::are_revealed(&self.state)
+                && self.state.hyperparameters().extensions.rules.number() >= 3;
+            scores.retain(|(_, score)| *score > 0 || has_zeros);
             scores.sort_unstable();
             let unused = self.state.hyperparameters().max_allowed_uids - 1;
             if RoundScores::are_revealed(&self.state) {

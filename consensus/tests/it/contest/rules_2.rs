@@ -8,7 +8,7 @@ use ganglion_types::{Manifest, Operation, Role, Sheet, Uid, WeightReveal};
 use super::{A, B, C, Contest, D, competition, payout};
 
 /// A competition with a `hold` of 24, in which A has won with a score of 0.5.
-fn led_by_a(rules: Rules, miners: usize, change: impl FnOnce(&mut Manifest)) -> Contest {
+pub(super) fn led_by_a(rules: Rules, miners: usize, change: impl FnOnce(&mut Manifest)) -> Contest {
     let mut contest = Contest::of_submissions(miners, |manifest| {
         (manifest.hyperparameters.extensions.rules, payout(manifest).hold) = (rules, 24);
         change(manifest);
@@ -20,7 +20,11 @@ fn led_by_a(rules: Rules, miners: usize, change: impl FnOnce(&mut Manifest)) -> 
 impl Contest {
     /// Runs the trial of `miner`, with its and the leader's scores by round. Returns the verdict
     /// and the counted epochs.
-    fn trial(&mut self, miner: u16, scores: impl Fn(u64) -> (u64, u64)) -> (SubmissionStatus, u16) {
+    pub(super) fn trial(
+        &mut self,
+        miner: u16,
+        scores: impl Fn(u64) -> (u64, u64),
+    ) -> (SubmissionStatus, u16) {
         self.enter(&[], &[miner]);
         self.run(1, &[]);
         for round in 0..40 {

@@ -18,7 +18,10 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<Leaderboard>, ApiErro
     app.read(move |app| {
         let now = app.now();
         let result = last_result(app, &now)?;
-        Ok(Json(Leaderboard::with_reports(&now.state, &result, &reported)))
+        let mut board = Leaderboard::with_reports(&now.state, &result, &reported);
+        board.hosts_leader =
+            app.submission_store.as_ref().is_some_and(|store| store.hosts_leader());
+        Ok(Json(board))
     })
     .await
 }

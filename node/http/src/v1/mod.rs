@@ -102,6 +102,7 @@ fn read_routes() -> Routes {
         .routes(routes!(ops::check))
         .routes(routes!(outcomes::get))
         .routes(routes!(package::get))
+        .routes(routes!(package::readme))
         .routes(routes!(package::index))
         .routes(routes!(package::part))
         .routes(routes!(parameters::get))

@@ -6,6 +6,7 @@ use axum::extract::{Path, State};
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 use axum::{Extension, Json};
+use ganglion_api::internal::PackageReadme;
 use ganglion_api::package::SubnetPackages;
 use ganglion_api::submissions::Holding;
 use ganglion_types::Digest;
@@ -63,6 +64,21 @@ pub(crate) async fn get(
         }
     }
     Ok(Json(packages))
+}
+
+/// The README of a package that this node holds.
+#[utoipa::path(
+    get, path = "/package/{digest}/readme", operation_id = "package_readme", tag = "subnet",
+    params(("digest" = String, Path, description = "The package's digest.")),
+    responses((status = 200, description = "Its text.", body = PackageReadme))
+)]
+pub(crate) async fn readme(
+    State(app): Shared,
+    path: Result<Path<String>, PathRejection>,
+) -> Result<Json<PackageReadme>, ApiError> {
+    let digest = digest(&path?.0)?;
+    let readme = store(&app)?.readme(digest);
+    readme.map(Json).ok_or_else(|| ApiError::not_found("this node does not hold that package"))
 }
 
 /// The index of a package that this node holds: its size and the hashes of its parts.

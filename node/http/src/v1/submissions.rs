@@ -7,10 +7,12 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
-use ganglion_api::internal::{Reported, entry_scores};
+use ganglion_api::internal::{Reported, entry_scores, former_winners};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports, SubmissionTerms};
-use ganglion_consensus::ledger::{ExtensionRefusal, Inadmissible, State as Ledger, Submission};
-use ganglion_types::Uid;
+use ganglion_consensus::ledger::{
+    ExtensionRefusal, Inadmissible, State as Ledger, Submission, SubmissionStatus,
+};
+use ganglion_types::{Digest, Uid};
 
 use super::history::find;
 use crate::{ApiError, App, Shared, SubmissionStore, privacy};
@@ -37,6 +39,18 @@ pub(super) fn store(app: &App) -> Result<&dyn SubmissionStore, ApiError> {
 fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiError> {
     let state = app.context.view.state();
     terms_of(&state)?;
+    if let Some(commitment) = Digest::from_hex(id) {
+        let rows = state.submissions().iter().map(|(uid, row)| (*uid, row.clone()));
+        // Only winners are found, because anybody can repeat a commitment in a new record.
+        let won = rows.filter(|(_, row)| {
+            matches!(row.status, SubmissionStatus::Leading | SubmissionStatus::Replaced)
+        });
+        if let Some((uid, row)) =
+            won.chain(former_winners(&state)).find(|(_, row)| row.commitment == commitment)
+        {
+            return Ok((SubmissionDetail::of(&state, uid, &row), row));
+        }
+    }
     let uid = match id {
         "leader" => state.leader_uid().ok_or_else(|| app.absent("there is no leader yet"))?,
         _ => find(app, &state, id)?.0,
@@ -85,7 +99,7 @@ pub(crate) async fn terms(State(app): Shared) -> Result<Json<SubmissionTerms>, A
 /// A miner's latest submission, with its place in the queue or its verdict.
 #[utoipa::path(
     get, path = "/submissions/{participant}", operation_id = "submission", tag = "competition",
-    params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
+    params(("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment.")),
     responses((status = 200, description = "The submission.", body = SubmissionDetail))
 )]
 pub(crate) async fn get(
@@ -100,7 +114,7 @@ pub(crate) async fn get(
 #[utoipa::path(
     get, path = "/submissions/{participant}/reports", operation_id = "submission_reports",
     tag = "competition",
-    params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
+    params(("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment.")),
     responses((status = 200, description = "The reports.", body = SubmissionReports))
 )]
 pub(crate) async fn reports(
@@ -122,7 +136,7 @@ pub(crate) async fn reports(
 #[utoipa::path(
     post, path = "/submissions/{participant}/fetch", operation_id = "fetch_submission",
     tag = "competition", security(("token" = [])),
-    params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
+    params(("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment.")),
     responses((status = 200, description = "How much the node holds.", body = Holding))
 )]
 pub(crate) async fn fetch(
@@ -139,7 +153,7 @@ pub(crate) async fn fetch(
 #[utoipa::path(
     get, path = "/submissions/{participant}/index", operation_id = "submission_index",
     tag = "competition",
-    params(("participant" = String, Path, description = "A uid, a hotkey or `leader`.")),
+    params(("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment.")),
     responses((
         status = 200, description = "See docs/spec/submissions.md.",
         body = String, content_type = "application/octet-stream"
@@ -158,7 +172,7 @@ pub(crate) async fn index(
     get, path = "/submissions/{participant}/parts/{part}", operation_id = "submission_part",
     tag = "competition",
     params(
-        ("participant" = String, Path, description = "A uid, a hotkey or `leader`."),
+        ("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment."),
         ("part" = u32, Path, description = "The part's number, from 0.")
     ),
     responses((

@@ -5,36 +5,50 @@
 //! submission may be able to keep voiding rounds (`docs/spec/competitions.md`, "A validator's
 //! round").
 
+mod answers;
 mod episodes;
+mod history;
 
-use std::io;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
-use ganglion_sandbox::{Answer, Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
+use ganglion_sandbox::{Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
+use ganglion_subnet::internal::{Excuse, Incident, RoundEnd, Scheduler, Slot};
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_subnet::{JobId, Response};
-use ganglion_types::{Canonical as _, Competition};
+use ganglion_types::{Canonical as _, Competition, Uid};
 use ganglion_worker::WorkerHandle;
 use ganglion_worker::internal::{ERROR_CODES, Means};
 use ganglion_worker::reasons::Reasons;
 use tokio::time::{Instant, timeout_at};
 
+pub(super) use self::history::History;
+use self::history::OpenRound;
 use super::JobContext;
 use super::scoring::Scores;
-use super::turns::{Excuse, History, Problem, Slot};
 use super::validating::RoundTasks;
-use crate::bundles::{Bundle, BundleWriter, SpoolError};
 use crate::submissions::{self, Submissions, Unavailable, Unpacked, blocking};
 use crate::workers::conditions;
 
-/// Maximum number of times that a submission's last result is reused because the scorer declared
-/// its evaluation void.
-const VOID_TURNS_MAX: u32 = 2;
+/// Why a submission lost some or all of its score in a round.
+#[derive(Clone, Debug)]
+struct Problem {
+    /// A stable error code, listed in `docs/spec/sandbox.md`.
+    code: String,
+    /// The error message. It may quote the submission's output, and therefore a task's input.
+    text: String,
+}
+
+impl Problem {
+    fn new(code: &str, text: impl Into<String>) -> Self {
+        Self { code: code.into(), text: text.into() }
+    }
+}
 
 /// Why a round is void; `None` if the round report already contains the reason.
 struct VoidRound(Option<(Cause, String)>);
@@ -59,8 +73,8 @@ impl From<MachineFault> for VoidRound {
 enum Stop {
     /// The submission scores 0.
     Failed(Problem),
-    /// The submission is not at fault, so its last result is reused.
-    Missed,
+    /// The submission is not at fault, so it gets its turn in the next epoch.
+    Postponed,
     Void(VoidRound),
 }
 
@@ -71,74 +85,69 @@ impl Stop {
 }
 
 /// One submission's scores in the current round.
-struct Entry<'a> {
-    submission: &'a Submission,
+#[derive(Debug)]
+struct Entry {
+    submission: Submission,
     response: Response,
     scores: Vec<Option<i64>>,
     problem: Option<Problem>,
     reasons: Reasons,
     metrics: Means,
+    /// Whether the metrics leave out no task that the submission failed.
+    is_measured: bool,
+    /// Whether the submission answered, but got no score.
+    is_unscored: bool,
 }
 
-impl Entry<'_> {
-    /// Returns the submission's key in the [`History`]. The commitment would not be unique, because
-    /// another miner can copy it.
-    fn key(&self) -> String {
-        format!("{}/{}", self.response.uid, self.submission.submitted_at)
+impl Entry {
+    fn new(submission: Submission, response: Response, tasks: usize) -> Self {
+        Self {
+            submission,
+            response,
+            scores: vec![None; tasks],
+            problem: None,
+            reasons: Reasons::default(),
+            metrics: Means::default(),
+            is_measured: false,
+            is_unscored: false,
+        }
+    }
+
+    const fn uid(&self) -> Uid {
+        self.response.uid
     }
 
     fn is_leader(&self) -> bool {
         self.submission.status == SubmissionStatus::Leading
     }
 
-    fn mean(&self) -> i64 {
+    fn scored(&self) -> usize {
+        self.scores.iter().flatten().count()
+    }
+
+    fn mean(&self) -> u32 {
         let count = i64::try_from(self.scores.len()).unwrap_or(i64::MAX).max(1);
-        self.scores.iter().flatten().sum::<i64>() / count
+        u32::try_from(self.scores.iter().flatten().sum::<i64>() / count).unwrap_or(0)
     }
 
     fn report(&self, epoch: u64) -> submissions::Round {
         let (problem, problem_code) =
             self.problem.clone().map(|problem| (problem.text, problem.code)).unzip();
-        let (reasons, metrics) = (self.reasons.most_frequent(), self.metrics.get());
-        submissions::Round { epoch, score: self.mean(), problem, problem_code, reasons, metrics }
-    }
-}
-
-/// Feeds the round's inputs to a runner and collects its answers.
-struct Exchange<'a> {
-    inputs: &'a Bundle,
-    answers: BundleWriter,
-    task: usize,
-    /// The reason why an answer was dropped, if one was.
-    dropped: Option<String>,
-}
-
-impl Batch for Exchange<'_> {
-    async fn next_input(&mut self) -> io::Result<Option<Vec<u8>>> {
-        if self.task == self.inputs.index.count() {
-            return Ok(None);
+        submissions::Round {
+            epoch,
+            score: self.mean().into(),
+            problem,
+            problem_code,
+            reasons: self.reasons.most_frequent(),
+            metrics: self.metrics.get(),
+            has_gaps: !self.is_measured,
         }
-        self.inputs.read(self.task).await.map(Some)
-    }
-
-    async fn answered(&mut self, answer: Answer) -> io::Result<()> {
-        let task = self.task;
-        self.task += 1;
-        let Ok(output) = answer.output else { return Ok(()) };
-        match self.answers.put(task, output).await {
-            Err(SpoolError::Io(error)) => return Err(error),
-            // Drop only this answer: a submission must not be able to void the round with large
-            // answers.
-            Err(full) => self.dropped = Some(format!("an answer was dropped: {full}")),
-            Ok(()) => {}
-        }
-        Ok(())
     }
 }
 
 impl JobContext {
     /// Runs and scores the contestants. Returns one row of scores for each, or no rows if the round
-    /// is void.
+    /// is void or continues in the next epoch.
     pub(super) async fn evaluate(
         &self,
         made: JobId,
@@ -155,89 +164,145 @@ impl JobContext {
             *stored = Some(blocking(move || History::load(&path)).await);
         }
         let history = stored.get_or_insert_default();
-        let entries = Box::pin(self.evaluate_all(&made, contestants, history, deadline)).await;
-        tokio::task::spawn_blocking(move || stored.get_or_insert_default().save(&path));
-        match entries {
-            Ok(entries) => self.conclude(entries),
-            Err(VoidRound(reason)) => {
-                if let Some((cause, reason)) = reason {
-                    self.problem(cause, format!("the round is void: {reason}"));
-                }
-                Vec::new()
+        let scores = Box::pin(self.play_round(made, &contestants, history, deadline)).await;
+        if let Err(VoidRound(Some((cause, reason)))) = &scores {
+            self.problem(*cause, format!("the round is void: {reason}"));
+            if *cause == Cause::Storage {
+                history.abandon();
             }
         }
+        tokio::task::spawn_blocking(move || stored.get_or_insert_default().save(&path));
+        scores.unwrap_or_default()
     }
 
-    async fn evaluate_all(
+    /// Starts a round on the tasks `made`, or continues the open one.
+    async fn play_round(
         &self,
-        made: &RoundTasks,
-        contestants: Vec<Response>,
+        made: Arc<RoundTasks>,
+        contestants: &[Response],
         history: &mut History,
         deadline: Instant,
-    ) -> Result<Vec<Entry<'_>>, VoidRound> {
-        let entry = |response: Response| {
-            let submission = self.state.submissions().get(&response.uid).ok_or(VoidRound(None))?;
-            let scores = vec![None; made.inputs.index.count()];
-            let (problem, reasons, metrics) = Default::default();
-            Ok(Entry { submission, response, scores, problem, reasons, metrics })
-        };
-        let mut entries =
-            contestants.into_iter().map(entry).collect::<Result<Vec<_>, VoidRound>>()?;
-        if !entries.is_empty() {
-            let runners = self.workers.runners().ok_or(VoidRound(None))?;
-            let (sandbox, _) =
-                runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
-            let round = Round::new(self, made, sandbox, history, deadline);
-            round.ok_or(VoidRound(None))?.play(&mut entries).await?;
+    ) -> Result<Scores, VoidRound> {
+        if contestants.is_empty() {
+            history.abandon();
+            return Ok(Vec::new());
         }
-        Ok(entries)
+        let runners = self.workers.runners().ok_or(VoidRound(None))?;
+        let (sandbox, _) =
+            runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
+        let drawn = history.scheduler.begin(&self.state, self.conditions_digest());
+        let new = OpenRound {
+            tasks: made,
+            scoring_limit: deadline.saturating_duration_since(Instant::now())
+                / u32::try_from(contestants.len()).unwrap_or(1),
+            finished: BTreeMap::new(),
+        };
+        let continued = history.round.take().filter(|round| round.tasks.epoch == drawn);
+        let open = history.round.insert(continued.unwrap_or(new));
+        // Unused tasks would take the space of the answers.
+        self.made().retain(|made| made.epoch >= self.epoch().next() || made.epoch == drawn);
+        let round = Round::new(self, &open.tasks, sandbox, &mut history.scheduler, deadline);
+        let round = round.ok_or(VoidRound(None))?;
+        round.play(contestants, open.scoring_limit, &mut open.finished).await?;
+        let text = match history.scheduler.close(&self.state) {
+            RoundEnd::Scores(means) => return self.conclude(history, &means),
+            RoundEnd::Void => {
+                history.abandon();
+                return Err(VoidRound(None));
+            }
+            RoundEnd::Held => "its scores wait for those of the other validators".into(),
+            RoundEnd::Waiting(uids) => {
+                let uids: Vec<_> = uids.iter().map(Uid::to_string).collect();
+                format!("uid {} must still run on its tasks", uids.join(", "))
+            }
+        };
+        self.problem(
+            Cause::Late,
+            format!(
+                "the round of epoch {drawn} continues in the next epoch: {text}. If this recurs, \
+                 check this machine's load and the speed of make_task and score, or propose a \
+                 longer epoch"
+            ),
+        );
+        Ok(Vec::new())
     }
 
-    /// Adds each submission's result to the report for its author, and returns all scores.
-    fn conclude(&self, entries: Vec<Entry<'_>>) -> Scores {
+    /// Identifies the limits, the task params and the package, under which scores are comparable.
+    fn conditions_digest(&self) -> String {
+        let rules = self.state.hyperparameters().extensions.competition;
+        let params = conditions(&self.state).map(|(_, subnet)| subnet.params);
+        let mut bytes = rules.map(|rules| rules.to_bytes()).unwrap_or_default();
+        bytes.extend(serde_json::to_vec(&params).unwrap_or_default());
+        bytes.extend(crate::package::of(&self.state).iter().flat_map(|id| *id.digest.as_bytes()));
+        blake3::hash(&bytes).to_string()
+    }
+
+    fn hold(&self) -> u32 {
+        self.state.hyperparameters().extensions.payout.map_or(0, |payout| payout.hold.into())
+    }
+
+    /// Adds each submission's result to the report for its author, and returns all scores. `means`
+    /// has the mean scores to publish.
+    fn conclude(
+        &self,
+        history: &mut History,
+        means: &BTreeMap<Uid, u32>,
+    ) -> Result<Scores, VoidRound> {
+        let mut entries = history.round.take().ok_or(VoidRound(None))?.finished;
+        entries.retain(|uid, _| means.contains_key(uid));
+        let scored = entries.values().map(Entry::scored).max().unwrap_or(0);
+        self.report(|round| round.scored(scored));
+        if scored == 0
+            && let Some(leader) = entries.values().find(|entry| entry.is_leader())
+            && leader.is_unscored
+            && history.scheduler.excuse(
+                leader.uid(),
+                Excuse::Unscored,
+                VOID_ROUNDS.max(self.hold()),
+            )
+        {
+            let reason = "the scorer gave no score to any answer. See the node's log";
+            return Err(VoidRound::new(Cause::ScorerFailed, reason.into()));
+        }
         if let Some(submissions) = self.workers.submissions() {
             let only_codes =
                 self.workers.running().is_none_or(|worker| worker.has_feature(ERROR_CODES));
             let rounds =
-                entries.iter().map(|entry| (entry.submission, entry.report(self.epoch().get())));
+                entries.values().map(|entry| (&entry.submission, entry.report(self.epoch().get())));
             submissions.note_rounds(rounds.collect(), only_codes);
         }
-        entries.into_iter().map(|entry| (entry.response.hotkey, entry.scores)).collect()
+        let row = |(uid, mut entry): (Uid, Entry)| {
+            if means[&uid] != entry.mean() {
+                entry.scores.fill(Some(means[&uid].into()));
+            }
+            // The miner may have rotated its hotkey since its turn.
+            Some((self.state.participant(uid)?.hotkey, entry.scores))
+        };
+        Ok(entries.into_iter().filter_map(row).collect())
     }
 }
 
-/// The state of one round of evaluations. Submissions run one at a time, so that none can take CPU
-/// time or memory from another.
+/// One epoch's part of a round. Submissions run one at a time, so that none can take CPU time or
+/// memory from another.
 struct Round<'a> {
     context: &'a JobContext,
     made: &'a RoundTasks,
-    history: &'a mut History,
+    scheduler: &'a mut Scheduler,
     scorer: &'a WorkerHandle,
     submissions: &'a Submissions,
     sandbox: Sandbox,
     rules: Competition,
     limits: Limits,
     subnet: Subnet,
-    /// Number of rounds for which the leader's failures are excused. Also the number of evaluations
-    /// with a positive score after which a submission's incidents are reset.
-    probation: u32,
     /// The deadline for all submissions' answers.
     answers_due: Instant,
     deadline: Instant,
     /// The scorer or environment time that is guaranteed to each submission.
     scoring_time: Duration,
-    /// `true` until the round's first submission starts to run.
-    is_unused: bool,
-    /// Whether a scorer restart may have delayed the generation of this round's tasks.
-    is_delayed: bool,
-    /// Whether the runner was started in this round, either with a submission or in a self-test.
+    /// Whether the runner was started in this epoch, either with a submission or in a self-test.
     is_runner_tested: bool,
     /// Whether the episode environment must pass a health check before the next submission runs.
     needs_check: bool,
-    /// The highest number of scored answers of any submission in this round.
-    scored: usize,
-    /// Whether the leader answered, but got no score.
-    is_leader_unscored: bool,
 }
 
 impl<'a> Round<'a> {
@@ -245,27 +310,24 @@ impl<'a> Round<'a> {
         context: &'a JobContext,
         made: &'a RoundTasks,
         sandbox: Sandbox,
-        history: &'a mut History,
+        scheduler: &'a mut Scheduler,
         deadline: Instant,
     ) -> Option<Self> {
-        let (extensions, schedule) =
-            (context.state.hyperparameters().extensions, context.schedule());
-        let (rules, (limits, subnet)) = extensions.competition.zip(conditions(&context.state))?;
+        let schedule = context.schedule();
+        let rules = context.state.hyperparameters().extensions.competition?;
+        let (limits, subnet) = conditions(&context.state)?;
         let reserve = Duration::from_millis(schedule.weights - schedule.score);
         let share = Duration::from_millis(schedule.weights) / (u32::from(rules.trials) + 1);
         Some(Self {
             context,
             made,
-            is_unused: true,
-            is_delayed: history.suspect.is_some(),
-            history,
+            scheduler,
             scorer: context.workers.running()?,
             submissions: context.workers.submissions()?,
             sandbox,
             rules,
             limits,
             subnet,
-            probation: VOID_ROUNDS.max(extensions.payout?.hold.into()),
             answers_due: deadline - reserve,
             deadline,
             scoring_time: match rules.environment_time_ms {
@@ -274,77 +336,41 @@ impl<'a> Round<'a> {
             },
             is_runner_tested: false,
             needs_check: rules.max_steps > 0,
-            scored: 0,
-            is_leader_unscored: false,
         })
     }
 
-    async fn play(mut self, entries: &mut [Entry<'_>]) -> Result<(), VoidRound> {
-        let params = serde_json::to_vec(&self.subnet.params).unwrap_or_default();
-        let conditions = blake3::hash(&[self.rules.to_bytes(), params].concat()).to_string();
-        let keys: Vec<_> = entries.iter().map(Entry::key).collect();
-        self.history.begin(self.context.epoch().get(), conditions, &keys);
+    /// Offers a turn to each contestant that has had none, and adds the results to `finished`.
+    async fn play(
+        mut self,
+        contestants: &[Response],
+        scoring_limit: Duration,
+        finished: &mut BTreeMap<Uid, Entry>,
+    ) -> Result<(), VoidRound> {
         self.context.plan_loading(&self.sandbox, &self.rules).await;
         let loaded = self.context.loaded.lock().await.uids();
-        entries.sort_by_key(|entry| {
-            self.history.of(&entry.key()).rank(loaded.contains(&entry.response.uid))
-        });
-        let mut missed = Vec::new();
-        // Every submission gets the same time limit for scoring. Otherwise a copy of the leader
-        // that runs last could have more tasks scored than the leader.
-        let scoring_limit =
-            (self.left() / u32::try_from(keys.len()).unwrap_or(1)).max(self.scoring_time);
-        for entry in entries.iter_mut() {
-            match self.turn(entry, scoring_limit).await {
+        for uid in self.scheduler.waiting(&loaded) {
+            let response = contestants.iter().find(|response| response.uid == uid).cloned();
+            let submission = self.context.state.submissions().get(&uid).cloned();
+            let (submission, response) = submission.zip(response).ok_or(VoidRound(None))?;
+            let mut entry = Entry::new(submission, response, self.made.inputs.index.count());
+            match self.turn(&mut entry, scoring_limit.max(self.scoring_time)).await {
                 Ok(()) => {}
                 Err(Stop::Failed(problem)) => entry.problem = Some(problem),
                 Err(Stop::Void(void)) => return Err(void),
-                Err(Stop::Missed) => {
-                    self.history.of(&entry.key()).miss();
-                    missed.push(entry);
-                    continue;
-                }
+                Err(Stop::Postponed) => continue,
             }
-            self.history.of(&entry.key()).finish(
-                entry.mean(),
-                entry.problem.clone(),
-                self.probation,
-            );
+            self.scheduler.finish(uid, entry.mean(), entry.problem.is_some());
             if let Some(Problem { text, .. }) = entry.problem.clone() {
                 self.context.report(|round| round.miner_problem(&entry.response.hotkey, text));
             }
+            finished.insert(uid, entry);
         }
-        self.context.report(|round| round.scored(self.scored));
-        missed.into_iter().try_for_each(|entry| self.reuse_last_result(entry))?;
-        let is_broken = self.is_leader_unscored && self.scored == 0;
-        let leader = entries.iter().find(|entry| is_broken && entry.is_leader());
-        if leader.is_some_and(|leader| {
-            self.history.of(&leader.key()).excuse(Excuse::Unscored, self.probation)
-        }) {
-            let reason = "the scorer gave no score to any answer. See the node's log";
-            return Err(VoidRound::new(Cause::ScorerFailed, reason.into()));
-        }
-        self.history.count_round();
         Ok(())
     }
 
-    /// Reuses the last result of a submission that was not evaluated in this round. Voids the round
-    /// if the submission has no result yet.
-    fn reuse_last_result(&mut self, entry: &mut Entry<'_>) -> Result<(), VoidRound> {
-        let uid = entry.response.uid;
-        let text = |effect| {
-            format!(
-                "uid {uid} missed its turn and {effect}. If this recurs, check this machine's load \
-                 and the speed of make_task and score, or propose a longer epoch"
-            )
-        };
-        let Some((mean, problem)) = self.history.of(&entry.key()).last.clone() else {
-            return Err(VoidRound::new(Cause::Late, text("has no result yet")));
-        };
-        self.context.problem(Cause::Late, text("repeats its last result"));
-        entry.scores.fill(Some(mean));
-        entry.problem = problem;
-        Ok(())
+    /// Records an incident, and ends the turn if it is to be repeated.
+    fn incident(&mut self, entry: &Entry, incident: Incident) -> Result<(), Stop> {
+        if self.scheduler.repeats(entry.uid(), incident) { Err(Stop::Postponed) } else { Ok(()) }
     }
 
     fn left(&self) -> Duration {
@@ -370,24 +396,24 @@ impl<'a> Round<'a> {
 
     async fn wait_for_scorer(&mut self) -> Result<(), Stop> {
         if !self.is_scorer_ready().await {
-            return Err(Stop::Missed);
+            return Err(Stop::Postponed);
         }
         if self.needs_check {
             Box::pin(self.check_before_turn()).await?;
         }
-        self.history.suspect = None;
+        self.scheduler.scorer_is_ready();
         Ok(())
     }
 
     /// Runs and scores one submission.
-    async fn turn(&mut self, entry: &mut Entry<'_>, scoring_limit: Duration) -> Result<(), Stop> {
+    async fn turn(&mut self, entry: &mut Entry, scoring_limit: Duration) -> Result<(), Stop> {
         if entry.submission.size > self.rules.max_bytes {
             let (size, max_bytes) =
                 (show_bytes(entry.submission.size), show_bytes(self.rules.max_bytes));
             let text = format!("it has {size}, and max_bytes was lowered to {max_bytes}");
             return Err(Stop::failed("too_large", text));
         }
-        if self.history.of(&entry.key()).suspended > 0 {
+        if self.scheduler.is_suspended(entry.uid()) {
             let text = "it is suspended, because its answers stopped the scorer for a whole round";
             return Err(Stop::failed("scorer_failed", text));
         }
@@ -395,56 +421,43 @@ impl<'a> Round<'a> {
         // A scorer that is loading would take CPU time from the submission.
         self.wait_for_scorer().await?;
         if Instant::now() >= self.answers_due {
-            return Err(Stop::Missed);
+            return Err(Stop::Postponed);
         }
         // The load time counts even for a loaded submission, because its process may have died. It
         // is then reloaded without penalty.
         let running = self.limits.time + self.subnet.load_time.unwrap_or_default();
         let entitlement = running * 11 / 10 + self.scoring_time;
-        let slot = match (self.is_unused, self.is_delayed) {
-            _ if self.left() >= entitlement => Slot::Full,
-            (true, false) => Slot::Full,
-            (true, true) => Slot::Delayed,
-            (false, _) => Slot::Short,
+        let slot = self.scheduler.start(entry.uid(), self.left(), entitlement);
+        let slot = slot.ok_or(Stop::Postponed)?;
+        let played = if self.rules.max_steps > 0 {
+            Box::pin(self.play_episodes(entry, &files, slot)).await
+        } else {
+            self.answer_and_score(entry, &files, slot, scoring_limit).await
         };
-        if !self.history.of(&entry.key()).may_start(slot) {
-            return Err(Stop::Missed);
+        if matches!(played, Err(Stop::Postponed | Stop::Void(_))) {
+            self.context.loaded.lock().await.unload(entry.uid()).await;
         }
-        self.is_unused = false;
-        if self.rules.max_steps > 0 {
-            return Box::pin(self.play_episodes(entry, &files, slot)).await;
-        }
-        let answers = self.collect_answers(entry, &files, slot).await?;
-        if answers.index.size() == 0 {
-            return Ok(());
-        }
-        self.score(entry, answers, slot, scoring_limit).await
+        played
     }
 
     /// Returns the submission's unpacked files. If the leader's files are missing, the round is
     /// void, because other validators have them. After `hold` such rounds the leader scores 0
     /// instead, so that it can be replaced if all nodes have lost its files.
-    async fn files(&mut self, entry: &Entry<'_>) -> Result<Arc<Unpacked>, Stop> {
-        let unpacked = timeout_at(self.answers_due, self.submissions.unpacked(entry.submission));
-        let unpacked = unpacked.await.map_err(|_| Stop::Missed)?;
+    async fn files(&mut self, entry: &Entry) -> Result<Arc<Unpacked>, Stop> {
+        let unpacked = timeout_at(self.answers_due, self.submissions.unpacked(&entry.submission));
+        let unpacked = unpacked.await.map_err(|_| Stop::Postponed)?;
         if matches!(unpacked, Err(Unavailable::Missing(_)))
-            && let Some(why) = self.submissions.excuse_for(&self.context.state, entry.submission)
+            && let Some(why) = self.submissions.excuse_for(&self.context.state, &entry.submission)
         {
             return Err(Stop::Void(VoidRound::new(Cause::InputUnavailable, why.into())));
         }
-        let record = self.history.of(&entry.key());
-        let hold =
-            self.context.state.hyperparameters().extensions.payout.map_or(0, |payout| payout.hold);
+        let mut is_excused = |limit| self.scheduler.excuse(entry.uid(), Excuse::Files, limit);
         unpacked.map_err(|unavailable| match unavailable {
-            Unavailable::Missing(why)
-                if entry.is_leader() && record.excuse(Excuse::Files, hold.into()) =>
-            {
+            Unavailable::Missing(why) if entry.is_leader() && is_excused(self.context.hold()) => {
                 let reason = format!("the leader's submission is not here yet: {why}");
                 Stop::Void(VoidRound::new(Cause::InputUnavailable, reason))
             }
-            Unavailable::Machine(why)
-                if entry.is_leader() || record.excuse(Excuse::Files, VOID_ROUNDS) =>
-            {
+            Unavailable::Machine(why) if entry.is_leader() || is_excused(VOID_ROUNDS) => {
                 Stop::Void(VoidRound::new(Cause::Storage, why))
             }
             Unavailable::Machine(why) => {
@@ -456,21 +469,20 @@ impl<'a> Round<'a> {
         })
     }
 
-    async fn run(
+    async fn run<B: Batch>(
         &mut self,
-        entry: &Entry<'_>,
+        entry: &Entry,
         files: &Arc<Unpacked>,
         slot: Slot,
-        batch: &mut impl Batch,
+        batch: &mut B,
+        has_started: fn(&B) -> bool,
     ) -> Result<Evaluation, Stop> {
         let Self { sandbox, limits, subnet, .. } = &*self;
         let (uid, setup) = (entry.response.uid, (sandbox, limits, subnet));
         let run = Box::pin(self.context.run_submission(uid, files, setup, batch));
         let Ok(run) = timeout_at(self.answers_due, run).await else {
-            return Err(match self.history.of(&entry.key()).interrupt(slot) {
-                true => Stop::failed("timeout", "it did not finish in the time that a round has"),
-                false => Stop::Missed,
-            });
+            self.incident(entry, Incident::Interrupted { slot, saw_tasks: has_started(batch) })?;
+            return Err(Stop::failed("timeout", "it did not finish in the time that a round has"));
         };
         let (run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
         if !is_loaded && !self.is_runner_tested {
@@ -480,81 +492,5 @@ impl<'a> Round<'a> {
         // Resuming an already loaded submission does not prove that the runner can start.
         self.is_runner_tested |= !run.load_time.is_zero();
         Ok(run)
-    }
-
-    async fn collect_answers(
-        &mut self,
-        entry: &mut Entry<'_>,
-        files: &Arc<Unpacked>,
-        slot: Slot,
-    ) -> Result<Bundle, Stop> {
-        let spool = &self.context.blobs.bundles.spool;
-        let answers = BundleWriter::new(spool, entry.scores.len(), spool.share(2));
-        let mut exchange = Exchange { inputs: &self.made.inputs, answers, task: 0, dropped: None };
-        let run = self.run(entry, files, slot, &mut exchange).await?;
-        if let Some(failure) = run.failure {
-            return Err(Stop::failed(failure.reason.code(), failure.message));
-        }
-        let unanswered = |why| format!("it left {} tasks unanswered: {why}", run.unanswered);
-        let problem = run.first_error.map(unanswered).or(exchange.dropped);
-        entry.problem = problem.map(|text| Problem::new("unanswered", text));
-        let answers = exchange.answers.finish();
-        let outputs = self.context.digests(&answers).await;
-        entry.response.outputs = outputs.map_err(|error| Stop::Void(VoidRound::storage(error)))?;
-        entry.response.latency_ms = u64::try_from(run.time.as_millis()).unwrap_or(u64::MAX);
-        Ok(answers)
-    }
-
-    /// Scores one submission's answers, then clears any abandoned calls from the scorer.
-    async fn score(
-        &mut self,
-        entry: &mut Entry<'_>,
-        answers: Bundle,
-        slot: Slot,
-        limit: Duration,
-    ) -> Result<(), Stop> {
-        self.wait_for_scorer().await?;
-        let (mut restarts, left, key) = (self.scorer.state(), self.left(), entry.key());
-        restarts.mark_unchanged();
-        let time = limit.min(left);
-        let (tasks, response) = (0..entry.scores.len(), std::slice::from_ref(&entry.response));
-        self.made.answers().insert(entry.response.hotkey, answers);
-        let tally = self.context.tally(self.made, tasks.collect(), response, Instant::now() + time);
-        let tally = tally.await;
-        let has_crashed = restarts.has_changed().unwrap_or(false);
-        let is_slow = tally.as_ref().is_some_and(|tally| tally.unfinished().next().is_some());
-        if is_slow || has_crashed || tally.is_none() {
-            self.unblock_scorer().await;
-        }
-        let record = self.history.of(&key);
-        let is_excused = match tally {
-            _ if has_crashed => false,
-            Some(_) => is_slow && time < self.scoring_time && !record.interrupt(slot),
-            None => record.last.is_some() && record.excuse(Excuse::Void, VOID_TURNS_MAX),
-        };
-        if is_excused {
-            return Err(Stop::Missed);
-        }
-        if let Some(mut tally) = tally {
-            entry.reasons = tally.submission_reasons(&entry.response);
-            entry.metrics = tally.metrics.pop().unwrap_or_default();
-            entry.scores =
-                tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
-        }
-        let scored = entry.scores.iter().flatten().count();
-        self.scored = self.scored.max(scored);
-        self.is_leader_unscored |= entry.is_leader() && scored == 0;
-        self.history.suspect = (has_crashed || is_slow).then_some(key);
-        if has_crashed && scored < entry.scores.len() {
-            entry.problem =
-                Some(Problem::new("scorer_failed", "the scorer crashed on its answers"));
-        } else if is_slow {
-            let text = "the scorer did not finish with its answers in time";
-            self.context.problem(Cause::ScorerSlow, format!("uid {}: {text}", entry.response.uid));
-            entry.problem = Some(Problem::new("scorer_slow", text));
-        } else if scored == 0 && entry.problem.is_none() {
-            entry.problem = Some(Problem::new("no_score", "the scorer gave its answers no score"));
-        }
-        Ok(())
     }
 }

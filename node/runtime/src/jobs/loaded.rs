@@ -133,6 +133,13 @@ impl Loaded {
         self.unload_except(&continuing(&have_run, &contestants(state))).await;
     }
 
+    /// Ends a submission's process, so that it forgets the tasks of a turn that is repeated.
+    pub(super) async fn unload(&mut self, uid: Uid) {
+        if let Some(kept) = self.kept.get_mut(&uid) {
+            kept.resident.unload().await;
+        }
+    }
+
     async fn unload_except(&mut self, uids: &[Uid]) {
         for (_, mut kept) in
             self.kept.extract_if(.., |uid, _| !uids.contains(uid)).collect::<Vec<_>>()
@@ -160,8 +167,7 @@ impl JobContext {
             tracing::info!(target: LOG, "{reason}");
             loaded.unload_except(&[]).await;
         }
-        let advice =
-            "They may miss turns. Free memory, or raise the service's or container's limit.";
+        let advice = "Rounds may take several epochs. Free memory, or raise the service's or container's limit.";
         let shortage = decision.err().filter(|_| can_pause(sandbox));
         self.view
             .notices()

@@ -41,7 +41,7 @@ impl JobContext {
         } else {
             self.digests(&inputs).await.ok()?
         };
-        self.store_tasks(RoundTasks::new(job, false, inputs, secrets));
+        self.store_tasks(RoundTasks::new(job, self.epoch(), false, inputs, secrets));
         Some(payloads)
     }
 

@@ -13,7 +13,6 @@ mod mining;
 mod reasons;
 mod scoring;
 mod shares;
-mod turns;
 mod validating;
 mod weighing;
 
@@ -68,7 +67,7 @@ struct JobContext {
     batches: Arc<RwLock<()>>,
     shares: Arc<shares::Shares>,
     /// A validator's state from earlier rounds of a competition, read from disk on first use.
-    history: Arc<tokio::sync::Mutex<Option<turns::History>>>,
+    history: Arc<tokio::sync::Mutex<Option<evaluating::History>>>,
     loaded: Arc<tokio::sync::Mutex<loaded::Loaded>>,
     view: View,
     /// The certified state at the time when the job started.

@@ -54,6 +54,8 @@ pub(super) struct Tally {
     pub(super) reasons: Vec<Reasons>,
     /// For each miner, the means of the custom metrics that the scorer reports.
     pub(super) metrics: Vec<Means>,
+    /// Number of answers that got a metric, or a score above 0.
+    pub(super) measured: usize,
     /// Miners whose answer crashed or stalled the scorer. Their remaining answers are not scored.
     excluded: BTreeSet<usize>,
     /// Miners that are excluded because an answer stalled the scorer, now or in an earlier round.
@@ -166,7 +168,7 @@ impl JobContext {
         responses: &[Response],
         deadline: Instant,
     ) -> Option<Tally> {
-        let worker = &self.workers.running()?.in_epoch(self.epoch().get());
+        let worker = &self.workers.running()?.in_epoch(made.epoch.get());
         let (count, started) = (made.inputs.index.count(), Instant::now());
         // Fetch the blobs of all tasks. Otherwise a miner could see which tasks are being marked.
         let fetched = match self.task().uses_bundles() || self.is_competition() {
@@ -453,7 +455,10 @@ impl Scoring<'_> {
         let tally = &mut *self.tally();
         tally.last_reply = Some(Instant::now());
         tally.void = tally.void.take().or(findings.void);
-        miners.iter().zip(metrics).for_each(|(miner, sample)| tally.metrics[*miner].add(&sample));
+        for ((miner, sample), score) in miners.iter().zip(metrics).zip(&scores) {
+            tally.metrics[*miner].add(&sample);
+            tally.measured += usize::from(!sample.is_empty() || *score > Some(0));
+        }
         for ((miner, score), mut reason) in miners.into_iter().zip(scores).zip(reasons) {
             tally.scores[miner][task] = score.filter(|_| !self.is_withheld(task, miner));
             let Response { hotkey, uid, outputs, .. } = &self.responses[miner];

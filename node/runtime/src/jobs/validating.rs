@@ -8,7 +8,7 @@ use ganglion_base::units::show_seconds;
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::JobId;
 use ganglion_types::marking::AUTHORS;
-use ganglion_types::{Digest, Hotkey, Payload, Role, limits};
+use ganglion_types::{Digest, Epoch, Hotkey, Payload, Role, limits};
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::time::Instant;
 
@@ -28,6 +28,8 @@ pub(super) struct Draw {
 #[derive(Debug)]
 pub(super) struct RoundTasks {
     job: JobId,
+    /// The epoch in which the tasks were made. The scorer is told this one.
+    pub(super) epoch: Epoch,
     /// `false` for another validator's tasks, which the round report does not cover.
     pub(super) is_own: bool,
     pub(super) inputs: Arc<Bundle>,
@@ -36,8 +38,14 @@ pub(super) struct RoundTasks {
 }
 
 impl RoundTasks {
-    pub(super) fn new(job: JobId, is_own: bool, inputs: Arc<Bundle>, secrets: Bundle) -> Self {
-        Self { job, is_own, inputs, secrets, answers: Mutex::default() }
+    pub(super) fn new(
+        job: JobId,
+        epoch: Epoch,
+        is_own: bool,
+        inputs: Arc<Bundle>,
+        secrets: Bundle,
+    ) -> Self {
+        Self { job, epoch, is_own, inputs, secrets, answers: Mutex::default() }
     }
 
     pub(super) fn answers(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Bundle>> {
@@ -76,7 +84,7 @@ impl JobContext {
             let (inputs, secrets) = self.draw(worker, draw, deadline).await?;
             let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;
             self.blobs.bundles.set_samples(Arc::clone(&inputs));
-            self.store_tasks(RoundTasks::new(job, true, inputs, secrets));
+            self.store_tasks(RoundTasks::new(job, self.epoch(), true, inputs, secrets));
             self.report(|round| round.made(draw.count));
             self.workers.service().follow(&self.state);
             self.workers.service().round_began.notify_one();
@@ -84,6 +92,12 @@ impl JobContext {
         };
         made.await.unwrap_or_else(|error| {
             self.report_no_tasks(&error);
+            // A competition's unfinished round may hold the space that these tasks need.
+            if matches!(error, MakeError::Spool(_))
+                && let Ok(Some(history)) = self.history.try_lock().as_deref_mut()
+            {
+                history.abandon();
+            }
             Vec::new()
         })
     }
@@ -161,7 +175,7 @@ impl JobContext {
         if self.is_marking() { 1 + AUTHORS } else { 1 }
     }
 
-    fn made(&self) -> MutexGuard<'_, Vec<Arc<RoundTasks>>> {
+    pub(super) fn made(&self) -> MutexGuard<'_, Vec<Arc<RoundTasks>>> {
         self.made.lock().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -1,6 +1,7 @@
 //! Gives the HTTP server access to packages: their status, downloads and uploads.
 
 use futures::future::BoxFuture;
+use ganglion_api::internal::PackageReadme;
 use ganglion_api::package::{
     PackageLink, PackageState, PackageStatus, PackageUpgrade, SubnetPackages,
 };
@@ -71,6 +72,10 @@ impl PackageStore for Packages {
 
     fn content(&self, digest: Digest, part: Option<u32>) -> BoxFuture<'_, Option<Vec<u8>>> {
         Box::pin(Self::content(self, digest, part))
+    }
+
+    fn readme(&self, digest: Digest) -> Option<PackageReadme> {
+        lock(&self.0.local).progress.get(&digest)?.readme.clone()
     }
 
     fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>> {

@@ -183,8 +183,12 @@ impl Packages {
                 blocking(move || install::unpack(entry.reader(), entry.index.size(), &dir)).await?,
             );
             tracing::info!(target: LOG, digest = %id.digest, bytes = id.size, "holding a package");
+            let dir = self.dir_of(id);
+            let readme = blocking(move || install::readme(&dir)).await;
             self.note(&id.digest, |progress| {
-                (progress.project, progress.failure) = (Some(project), None)
+                progress.project = Some(project);
+                progress.readme = Some(readme);
+                progress.failure = None;
             });
         }
         Ok(())

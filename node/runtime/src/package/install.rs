@@ -2,10 +2,12 @@
 //!
 //! Unpacking runs no code. Everything else here does, and is called only with the operator's consent.
 
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::{fs, io};
 
+use ganglion_api::internal::PackageReadme;
 use ganglion_base::text;
 use ganglion_config::package::{FILE_NAME, PackageError, Project};
 use ganglion_config::paths::absolute_text;
@@ -148,6 +150,23 @@ pub(super) fn unpack(archive: impl io::Read, size: u64, dir: &Path) -> Result<Pr
         PackageError::NoProject(_) => format!("it has no {FILE_NAME}"),
         error => text::lines(&format!("its {FILE_NAME} is invalid:\n{error}")).into_owned(),
     })
+}
+
+/// Reads the README of the package that was just unpacked below `dir`. Later, the package's own code
+/// could have replaced the file with a link.
+pub(super) fn readme(dir: &Path) -> PackageReadme {
+    const BYTES_MAX: u64 = 64 << 10;
+    let read = |name| {
+        let file = fs::File::open(dir.join(FILES).join(name)).ok()?;
+        let truncated = file.metadata().ok()?.len() > BYTES_MAX;
+        let mut bytes = Vec::new();
+        file.take(BYTES_MAX).read_to_end(&mut bytes).ok()?;
+        let raw = String::from_utf8_lossy(&bytes).replace("\r\n", "\n").replace('\t', "    ");
+        let text = text::lines(raw.trim_start_matches('\u{feff}')).into_owned();
+        Some(PackageReadme { text: Some(text), truncated })
+    };
+    let names = ["README.md", "readme.md", "Readme.md", "README.rst", "README.txt", "README"];
+    names.into_iter().find_map(read).unwrap_or_default()
 }
 
 pub(super) fn remove_dir(dir: &Path) -> io::Result<()> {

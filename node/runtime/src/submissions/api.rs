@@ -74,6 +74,10 @@ impl SubmissionStore for Submissions {
         Box::pin(self.validator_reports(row))
     }
 
+    fn hosts_leader(&self) -> bool {
+        self.0.host_leader
+    }
+
     fn reported(&self) -> BoxFuture<'_, Arc<Reported>> {
         Box::pin(self.medians())
     }

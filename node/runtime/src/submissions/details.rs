@@ -21,6 +21,8 @@ pub(super) struct Details {
     /// The moving average of the score.
     pub(super) recent_score: Option<i64>,
     pub(super) metrics: Vec<Measure>,
+    /// Whether the metrics leave out a task that the submission failed.
+    pub(super) has_gaps: bool,
     pub(super) problem_code: Option<String>,
     /// The scorer's most recent explanations, with their epoch. Sent only to the submission's
     /// author.

@@ -3,7 +3,7 @@
 use ganglion_api::internal::Medians;
 use ganglion_types::proto;
 use ganglion_worker::SCORE_ONE;
-use ganglion_worker::internal::{METRICS_MAX, Measure};
+use ganglion_worker::internal::{Better, METRICS_MAX, Measure};
 
 use super::details::{Details, metric_value};
 
@@ -17,6 +17,7 @@ pub(super) struct Figures {
     /// span several leaders.
     is_one_trial: bool,
     metrics: Vec<Measure>,
+    has_gaps: bool,
 }
 
 impl Figures {
@@ -31,6 +32,7 @@ impl Figures {
             recent: score(details.recent_score.unwrap_or(report.score)),
             is_one_trial: details.trial_score.is_some(),
             metrics: details.metrics,
+            has_gaps: details.has_gaps,
         })
     }
 }
@@ -63,7 +65,13 @@ pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians
     for metric in reports.iter().flat_map(|(report, _)| &report.metrics) {
         if metrics.len() < METRICS_MAX && metrics.iter().all(|known| known.name != metric.name) {
             let is_same = |other: &&Measure| other.is_same_metric(metric);
-            let value = of(&|report| Some(report.metrics.iter().find(is_same)?.value));
+            // Failed tasks could have had any value, so a report without them counts as the worst.
+            let worst =
+                if metric.better == Better::Lower { f64::INFINITY } else { f64::NEG_INFINITY };
+            let value = of(&|report| {
+                let value = report.metrics.iter().find(is_same)?.value;
+                Some(if report.has_gaps { worst } else { value })
+            });
             metrics.extend(value.map(|value| Measure { value, ..metric.clone() }));
         }
     }
@@ -71,6 +79,7 @@ pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians
     Some(Medians {
         trial: (score(|report| report.own), score(|report| report.leader)),
         recent,
+        metrics_withheld: metrics.iter().any(|metric| metric.value.is_infinite()),
         metrics: metrics.into_iter().filter_map(metric_value).collect(),
         stake_ppm: (stake * 1_000_000 / u128::from(total.max(1))) as u32,
     })
@@ -104,6 +113,16 @@ mod tests {
         let loss = json!({"name": "loss", "unit": "", "better": "lower", "value": 2.0});
         assert_eq!(json!(found.metrics), json!([loss]));
         assert_eq!(medians(&[(&low, 33)], 100), None);
+    }
+
+    #[test]
+    fn skipping_hard_tasks_improves_no_metric() {
+        let whole = figures(500_000, Some(("loss", 2.0)));
+        let easy = Figures { has_gaps: true, ..figures(400_000, Some(("loss", 1.0))) };
+        let found = medians(&[(&easy, 60), (&whole, 40)], 100).unwrap();
+        assert!(found.metrics.is_empty() && found.metrics_withheld);
+        let found = medians(&[(&easy, 30), (&whole, 70)], 100).unwrap();
+        assert_eq!(found.metrics[0].value.as_f64(), Some(2.0));
     }
 
     #[test]

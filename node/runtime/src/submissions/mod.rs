@@ -155,7 +155,7 @@ impl Submissions {
         .await
     }
 
-    /// Returns the path of the file in which a validator keeps each contestant's last result.
+    /// Returns the path of the file in which a validator keeps its record of each contestant.
     pub(crate) fn turns_file(&self) -> PathBuf {
         self.0.store.dir().join("turns.json")
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use ganglion_api::internal::{Privacy, private_epochs};
+use ganglion_api::internal::{Privacy, former_winners, private_epochs};
 use ganglion_api::rounds::ScoreReason;
 use ganglion_api::submissions::ValidatorReport;
 use ganglion_consensus::ledger::Submission;
@@ -33,7 +33,12 @@ impl Submissions {
         asked: proto::SubmissionRequest,
     ) -> proto::SubmissionResponse {
         let state = self.0.view.state();
-        let rows = state.submissions().iter().filter(|(_, row)| {
+        let winners: Vec<_> = former_winners(&state).collect();
+        // Identify the author by the uid's current hotkey. After a rotation, `row.author` is the
+        // former hotkey, which may have been stolen.
+        let own = state.uid_of(&peer);
+        let rows = state.submissions().iter().map(|(uid, row)| (own == Some(*uid), row));
+        let rows = rows.chain(winners.iter().map(|(_, row)| (false, row))).filter(|(_, row)| {
             row.commitment.as_bytes()[..] == asked.commitment
                 && row.author.as_bytes()[..] == asked.author
         });
@@ -48,10 +53,10 @@ impl Submissions {
             response.content = Some(Content::Report(report));
             return response;
         }
-        // Identify the author by the uid's current hotkey. After a rotation, `row.author` is the
-        // former hotkey, which may have been stolen.
-        let rows = rows.map(|(uid, row)| (state.uid_of(&peer) == Some(*uid), row));
-        let Some((is_author, row)) = rows.min_by_key(|(is_author, _)| !is_author) else {
+        // A winner must not hide its archive behind a new row that has the wrong size.
+        let rank =
+            |(is_author, row): &(bool, &Submission)| (self.0.store.of(row).is_none(), !is_author);
+        let Some((is_author, row)) = rows.min_by_key(rank) else {
             return response;
         };
         response.held = self.0.store.held(row);

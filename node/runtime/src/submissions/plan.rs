@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ganglion_api::internal::{Privacy, reads_all};
+use ganglion_api::internal::{Privacy, former_winners, reads_all};
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::{State, Submission};
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
@@ -135,9 +135,10 @@ impl Submissions {
         // A former leader needs a job too, which verifies its archive after a restart.
         let former =
             state.former_leaders().iter().filter_map(|reign| state.submissions().get(&reign.uid?));
+        let former = former_winners(&state).map(|(_, row)| row).chain(former.cloned());
         for row in former.filter(|row| kept.contains(&row.commitment)) {
             if !jobs.iter().any(|job| job.row.commitment == row.commitment) {
-                jobs.push(Job { row: row.clone(), steps: Steps::KEEP });
+                jobs.push(Job { row, steps: Steps::KEEP });
             }
         }
         // Evaluated while the store is locked, since an upload may begin at any time.
@@ -203,7 +204,21 @@ impl Submissions {
                 steps: Steps { fetch_from: fetch.then_some(miner), is_urgent, unpack },
             })
         };
-        all.filter(|uid| seen.insert(*uid)).filter_map(job).collect()
+        let mut jobs: Vec<Job> = all.filter(|uid| seen.insert(*uid)).filter_map(job).collect();
+        // Recent winners get their space before the rest of the queue, which their miners could
+        // otherwise fill to prevent a release.
+        let mut place = jobs.iter().rposition(|job| job.steps.unpack).map_or(0, |last| last + 1);
+        for (age, (_, row)) in former_winners(state).enumerate() {
+            let key = reports::key(&row);
+            let is_urgent = demands.contains_key(&key);
+            let is_kept = age < FORMER_LEADERS_KEPT && self.0.store.of(&row).is_some();
+            if (is_urgent || is_kept) && jobs.iter().all(|job| reports::key(&job.row) != key) {
+                let steps = Steps { fetch_from: Some(row.author), is_urgent, unpack: false };
+                jobs.insert(place, Job { row, steps });
+                place += 1;
+            }
+        }
+        jobs
     }
 
     /// Disables fetching for the jobs that do not fit on disk, and returns the commitments that may
@@ -249,9 +264,11 @@ impl Submissions {
                 self.set_machine_problem(&job.row, None);
             }
         }
-        let former = state.former_leaders().iter().take(FORMER_LEADERS_KEPT);
+        // Only validators had a private winner, so they keep it for as long as it is listed.
+        let count = if rules.private_epochs > 0 { usize::MAX } else { FORMER_LEADERS_KEPT };
+        let former = state.former_leaders().iter().take(count);
         for entry in former.filter_map(|reign| self.0.store.get(&reign.submission?)) {
-            needed += entry.index.size();
+            needed += if kept.contains(&entry.commitment) { 0 } else { entry.index.size() };
             kept.extend((needed <= capacity).then_some(entry.commitment));
         }
         kept

@@ -34,6 +34,8 @@ pub(crate) struct Round {
     pub(crate) problem_code: Option<String>,
     pub(crate) reasons: CountedReasons,
     pub(crate) metrics: Vec<Measure>,
+    /// Whether the metrics leave out a task that the submission failed.
+    pub(crate) has_gaps: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
@@ -68,6 +70,8 @@ struct Report {
     leader_score: Mean,
     recent_score: Option<i64>,
     metrics: Means,
+    /// The number of rounds since the last one with gaps, while that still affects `metrics`.
+    since_gap: Option<u32>,
     /// The epoch in which the submission took the lead.
     won_at: Option<u64>,
     last_epoch: u64,
@@ -93,6 +97,7 @@ impl Report {
             if self.trial.replace((starts, leader)) != Some((starts, leader)) {
                 (self.score, self.trial_score, self.leader_score, self.metrics) =
                     Default::default();
+                self.since_gap = None;
             }
             self.trial_score.add(round.score);
             leader_score.into_iter().for_each(|score| self.leader_score.add(score));
@@ -115,6 +120,9 @@ impl Report {
     fn count(&mut self, round: &Round, window: u32) {
         self.score.add(round.score);
         self.metrics.add_recent(&round.metrics, window);
+        // After four windows, a round has under 2 % of its weight in the moving average.
+        let older = self.since_gap.map(|rounds| rounds + 1).filter(|rounds| rounds / 4 < window);
+        self.since_gap = if round.has_gaps { Some(0) } else { older };
         self.last_epoch = round.epoch;
     }
 
@@ -133,6 +141,7 @@ impl Report {
             trial_score: self.trial_score.get(),
             recent_score: self.recent_score,
             metrics: self.metrics.get(),
+            has_gaps: self.since_gap.is_some(),
             problem_code: self.problem_code.clone(),
             reasons: self.reasons.clone().filter(|_| is_for_author),
         };

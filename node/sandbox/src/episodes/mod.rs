@@ -26,6 +26,8 @@ pub struct Played {
     pub reasons: Reasons,
     /// The means of the metrics that the environment reported.
     pub metrics: Means,
+    /// Number of episodes that got a metric, or a score above 0.
+    pub measured: usize,
     /// The code and message of the problem that ended the evaluation, or else of the first problem.
     pub problem: Option<(&'static str, String)>,
     /// The first task on which the environment failed. The error may quote secrets.
@@ -90,6 +92,11 @@ impl<T: Tasks> Episodes<T> {
         Ok(Some(if self.is_exhausted() { reply.and(Err(late)) } else { reply }))
     }
 
+    /// Whether the first episode has started.
+    pub const fn has_started(&self) -> bool {
+        !self.played.scores.is_empty()
+    }
+
     fn is_exhausted(&self) -> bool {
         self.played.environment_time >= self.budget
     }
@@ -110,6 +117,7 @@ impl<T: Tasks> Batch for Episodes<T> {
                 Ok(Transition::Outcome { score, reason, metrics }) => {
                     played.scores[task] = Some(score);
                     played.metrics.add(&metrics);
+                    played.measured += usize::from(!metrics.is_empty() || score > 0);
                     if let Some(reason) = reason {
                         played.reasons.add(&reason);
                     }

@@ -4,9 +4,11 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use clap::Args;
+use ganglion_api::competition::Leaderboard;
 use ganglion_api::submissions::{Holding, SubmissionDetail};
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
+use ganglion_types::Digest;
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
 use serde_json::json;
 
@@ -31,12 +33,13 @@ files, or the file itself if the submission is one file with the same extension 
 
 A submission is a stranger's code or data: run it only in a sandbox.
 Until a private one is released, only the nodes of its author and of the committee can get it.
+If a miner's latest submission is private or gone, this takes its last released winner, and says so.
 
 Examples:
   ganglion submission download --output leader
   ganglion submission download 7 --output model.onnx")]
 pub(crate) struct DownloadArgs {
-    /// The miner: a uid, a hotkey or `leader`
+    /// The miner: a uid, a hotkey or `leader`; or a winner's commitment
     #[arg(value_name = "UID|HOTKEY", default_value = "leader")]
     miner: String,
     /// Where to put it; must not exist
@@ -58,7 +61,8 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     terms(&client)?;
     let miner = match args.miner.as_str() {
         "leader" => "leader".into(),
-        miner => participant(global, miner)?,
+        commitment if Digest::from_hex(commitment).is_some() => commitment.into(),
+        miner => readable_entry(&client, participant(global, miner)?),
     };
     let (row, index) = download(&client, &miner, output, Duration::from_millis(args.timeout))?;
     let path = output.display().to_string();
@@ -77,6 +81,39 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     ))
 }
 
+/// Returns `miner` if this node may read its latest submission. Otherwise returns the commitment of
+/// its last winner, if that is released.
+fn readable_entry(client: &Client, miner: String) -> String {
+    let detail =
+        |id: &str| unless_busy(|| client.get::<SubmissionDetail>(&format!("/v1/submissions/{id}")));
+    let is_readable = match detail(&miner) {
+        Ok(row) if row.private => {
+            let index =
+                client.get_bytes(&format!("/v1/submissions/{miner}/index"), INDEX_BYTES_MAX as u64);
+            !index.is_err_and(|error| error.status() == Some(403))
+        }
+        Ok(_) => true,
+        Err(error) => error.status() != Some(404),
+    };
+    if is_readable {
+        return miner;
+    }
+    let board = unless_busy(|| client.get::<Leaderboard>("/v1/competition"));
+    for reign in board.map(|board| board.former_leaders).unwrap_or_default() {
+        if let Some(Ok(row)) = reign.commitment.as_deref().map(detail)
+            && !row.private
+            && [row.uid.to_string(), row.author, reign.hotkey].contains(&miner)
+        {
+            output::note(&format!(
+                "The latest submission of {miner} is private or gone. Taking the one that led from epoch {}.",
+                reign.since
+            ));
+            return row.commitment;
+        }
+    }
+    miner
+}
+
 /// Verifies the submission of `miner`, and unpacks it as `output`.
 pub(crate) fn download(
     client: &Client,
@@ -86,7 +123,9 @@ pub(crate) fn download(
 ) -> Result<(SubmissionDetail, SubmissionIndex), Failure> {
     let row: SubmissionDetail = unless_busy(|| client.get(&format!("/v1/submissions/{miner}")))
         .map_err(submission_error)?;
-    let route = format!("/v1/submissions/{}", row.uid);
+    // The leader can change during the download.
+    let id = if miner == "leader" { row.uid.to_string() } else { miner.into() };
+    let route = format!("/v1/submissions/{id}");
     let last = row.size.saturating_sub(1) / PART_BYTES;
     // A node that holds a public submission needs no token.
     match client.get_bytes(&format!("{route}/parts/{last}"), PART_BYTES) {

@@ -70,16 +70,25 @@ fn percent(millionths: i64) -> String {
 
 /// Describes a submission's queue position, trial or verdict.
 pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
-    let lead = show_capped_lead(row.lead_ppm, row.margin_ppm);
+    let lead = if row.lead_in_score {
+        show_true_lead(row.scores.as_ref(), row.lead_ppm, row.margin_ppm)
+    } else {
+        show_capped_lead(row.lead_ppm, row.margin_ppm)
+    };
     let margin = percent(row.margin_ppm.into());
     let (place, decided) = (row.place.unwrap_or(0), row.decided_at.unwrap_or(0));
     let (epochs, hold) = (row.epochs, row.hold);
     let is_compared =
         row.scores.as_ref().is_some_and(|scores| scores.certified && scores.lead_ppm.is_some());
-    let also = match is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm) {
-        true => " A winner's mean score must also lead by half of the margin in score.",
-        false => "",
+    let is_ahead = is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm);
+    let also = if row.second_trial {
+        " It passed its first trial; this is the second, which must confirm a lead under 25 %."
+    } else if is_ahead && !row.lead_in_score {
+        " A winner's mean score must also lead by half of the margin in score."
+    } else {
+        ""
     };
+    let unit = if row.lead_in_score { "score" } else { "weight" };
     match row.status.as_str() {
         "queued" => {
             let wait = row.longest_wait_epochs.unwrap_or(0);
@@ -94,16 +103,20 @@ pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
             format!("It is number {place} in the queue. Its trial {start}.")
         }
         "on_trial" if epochs == 0 => format!(
-            "It is on trial, number {place} to be decided: none of {hold} epochs has counted yet."
+            "It is on trial, number {place} to be decided: none of {hold} epochs has counted yet.{also}"
+        ),
+        "on_trial" if row.margin_ppm == 0 && row.lead_in_score => format!(
+            "It is on trial, number {place} to be decided, after {epochs} of {hold} epochs. There is \
+             no leader, so it needs a mean score above 0."
         ),
         "on_trial" => format!(
             "It is on trial, number {place} to be decided: after {epochs} of {hold} epochs its lead \
-             in weight is {lead}, and must exceed {margin}.{also}"
+             in {unit} is {lead}, and must exceed {margin}.{also}"
         ),
         "leading" => format!("It leads, since it won its trial in epoch {decided}."),
-        "replaced" => "It led until another submission won.".into(),
+        "replaced" => "It won its trial, and its lead has ended.".into(),
         "lost" => format!(
-            "It lost in epoch {decided}: after {epochs} of {hold} epochs its lead in weight was \
+            "It lost in epoch {decided}: after {epochs} of {hold} epochs its lead in {unit} was \
              {lead}; the margin is now {margin}.{also}"
         ),
         other => format!("Its status is {other}."),
@@ -140,6 +153,9 @@ fn scores(row: &SubmissionDetail) -> String {
         let _ = write!(text, ", {lead} against the leader's {}", show_score(leader));
     }
     text += if scores.certified { "; certified\n" } else { "; reported\n" };
+    if scores.metrics_withheld {
+        text += "metrics     withheld, because they leave out tasks that it failed\n";
+    }
     if !scores.metrics.is_empty() {
         let _ = writeln!(text, "metrics     {}; reported", metrics_text(&scores.metrics));
     }
@@ -149,7 +165,11 @@ fn scores(row: &SubmissionDetail) -> String {
 pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
     let row = &reports.submission;
     let is_needed = !matches!(row.status.as_str(), "lost" | "replaced");
-    let held = if is_needed { holders(reports) } else { "validators no longer keep it".into() };
+    let held = if is_needed || reports.holding_stake_rao.0 > 0 {
+        holders(reports)
+    } else {
+        "validators no longer keep it".into()
+    };
     let access = access(row, clock).map(|text| format!("access      {text}\n")).unwrap_or_default();
     let mut text = format!(
         "miner       uid {}, {}\ncommitment  {}\nsize        {}; {held}\nrecorded    epoch {}\n\
@@ -186,6 +206,9 @@ pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
     let problems: String = reports.validators.iter().map(problems).collect();
     if !problems.is_empty() {
         let _ = write!(text, "\n{problems}");
+    }
+    if reports.validators.iter().any(|report| report.problem.is_some()) {
+        text += "For details, run it yourself: ganglion worker check --submission PATH\n";
     }
     text + &reasons(&reports.validators)
 }

@@ -163,7 +163,8 @@ impl Page<'_> {
             let is_compared = board.leader.is_some() && (row.starts.is_none() || row.epochs > 0);
             let lead = scoreboard::lead(board, row.scores.as_ref(), row.lead_ppm);
             let lead = or_dash(is_compared.then_some(lead));
-            let mut cells = vec![lead, format!("{} of {}", row.epochs, row.hold)];
+            let trial = if row.second_trial { ", second trial" } else { "" };
+            let mut cells = vec![lead, format!("{} of {}{trial}", row.epochs, row.hold)];
             let means = row.validators.iter();
             let means = means.map(|mean| {
                 format!("uid {} {}", mean.uid, show_capped_lead(mean.lead_ppm, board.margin_ppm))

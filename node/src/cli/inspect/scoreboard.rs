@@ -45,6 +45,9 @@ pub(super) fn lead(board: &Leaderboard, scores: Option<&EntryScores>, lead_ppm: 
 /// Formats the winning margin in weight, and also in score if the two differ.
 pub(super) fn margin(board: &Leaderboard) -> String {
     let margin = show_percent(board.margin_ppm);
+    if board.rules >= 3 && board.competition.is_some() {
+        return format!("{margin} in score");
+    }
     let task = board.task.as_ref().filter(|_| board.score_to_beat.is_some());
     let Some(power @ 2..) = task.map(|task| task.score_power) else { return margin };
     let factor = (1.0 + f64::from(board.margin_ppm) / 1e6).powf(1.0 / f64::from(power));
@@ -136,7 +139,10 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
     if !metrics.is_empty() {
         let all: Vec<_> =
             metrics.iter().map(|column| format!("{} {}", column.better, column.name)).collect();
-        text += &wrapped(&format!("Better: {}. Metrics leave out failed tasks.", all.join(", ")));
+        text += &wrapped(&format!("Better: {}.", all.join(", ")));
+    }
+    if all.iter().take(limit).any(|(.., scores)| scores.metrics_withheld) {
+        text += "An entry that failed tasks has no metrics, because they would leave those out.\n";
     }
     text += "Figures with * are only reported by validators. All others are certified.\n";
     text + &chart(&board.best_scores[board.best_scores.len().saturating_sub(limit)..])

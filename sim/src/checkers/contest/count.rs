@@ -1,4 +1,4 @@
-//! The tallies of a trial, and the verdict that they give (`docs/spec/competitions.md`, "Trials").
+//! The tallies of a trial, and the verdict that they give (`docs/spec/competitions.md`, "Older rules").
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -16,8 +16,9 @@ pub(super) const EXCUSED: u32 = 3;
 /// The running totals of one trial.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(super) struct Count {
-    epochs: u32,
-    leader_failures: u32,
+    pub(super) epochs: u32,
+    pub(super) leader_failures: u32,
+    pub(super) is_second: bool,
     pub(super) scores: Option<proto::TrialScores>,
     /// Tallies by validator uid.
     pub(super) tallies: BTreeMap<u32, Tally>,
@@ -29,6 +30,7 @@ impl Count {
         Self {
             epochs: row.epochs,
             leader_failures: row.leader_failures,
+            is_second: row.second_trial,
             scores: row.scores,
             tallies,
         }
@@ -71,13 +73,16 @@ impl Count {
         count
     }
 
-    fn mean(&self, step: &Step, sum: fn(&Tally) -> u64) -> u32 {
+    pub(super) fn mean(&self, step: &Step, sum: fn(&Tally) -> u64) -> u32 {
         let means =
             self.tallies.iter().map(|(uid, tally)| (*uid, sum(tally) / u64::from(tally.epochs)));
         median(step, means.collect()).unwrap_or(0)
     }
 
-    fn validators_where(&self, predicate: impl Fn(&Tally) -> bool) -> impl Iterator<Item = u32> {
+    pub(super) fn validators_where(
+        &self,
+        predicate: impl Fn(&Tally) -> bool,
+    ) -> impl Iterator<Item = u32> {
         self.tallies.values().filter(move |tally| predicate(tally)).map(|tally| tally.validator)
     }
 

@@ -103,7 +103,8 @@ fn history(step: &Step) -> Check {
     if expected.len() > FORMER_MAX && step.before.has_rules_2() {
         // The order of this cut's operations decides which departed leader is dropped.
         let departed = step.before.lead.former.iter().filter(|reign| reign.uid.is_none());
-        let is_full = expected.len() - departed.count() > FORMER_MAX;
+        let is_full =
+            step.before.compares_means() || expected.len() - departed.count() > FORMER_MAX;
         expected.retain(Option::is_some);
         former.retain(Option::is_some);
         expected.truncate(if is_full { former.len() } else { FORMER_MAX });

@@ -3,6 +3,7 @@
 //! Each one compares the state before an epoch, its cut, its result and the state after it. Streaks
 //! and tallies are recomputed from the previous state in every epoch, so they hold for the whole run.
 
+mod comparisons;
 mod count;
 mod events;
 mod leader;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::step::{MILLION, Step};
-use super::{Check, require};
+use super::{Check, comparisons, require};
 
 /// The tolerance for rounding errors, as a share of the emission.
 const TOLERANCE: f64 = 1e-6;
@@ -46,8 +46,12 @@ fn shares(step: &Step) -> BTreeMap<u32, f64> {
         let prizes = [rules.share_1, rules.share_2, rules.share_3, rules.share_4];
         for (rank, prize) in prizes.map(|share| kept * fraction(share)).into_iter().enumerate() {
             let uid = rank.checked_sub(1).and_then(|at| *former.get(at)?).unwrap_or(leader);
-            let has_weight = step.results.get(&uid).is_some_and(|row| row.consensus > 0);
-            if is_paid(uid) && (has_weight || (step.before.is_competition() && uid != leader)) {
+            let works = if step.before.compares_means() {
+                comparisons::leader_works(step, leader)
+            } else {
+                step.results.get(&uid).is_some_and(|row| row.consensus > 0)
+            };
+            if is_paid(uid) && (works || (step.before.is_competition() && uid != leader)) {
                 *shares.entry(uid).or_default() += prize;
             }
             proportional -= prize;

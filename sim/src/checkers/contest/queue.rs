@@ -54,9 +54,13 @@ fn schedule(step: &Step) -> Check {
     for (place, (uid, row)) in step.after.queue().into_iter().enumerate() {
         let before = step.before.submissions.get(&uid).filter(|before| is_same(before, row));
         let restarts = step.restarts() && before.is_some_and(|before| before.status == ON_TRIAL);
+        let mut wait = u64::from(rules.fetch_epochs);
+        if step.after.compares_means() {
+            wait = wait.min((wait * row.size).div_ceil(rules.max_bytes).max(2));
+        }
         let scheduled = match before.map_or(0, |before| before.starts) {
             _ if restarts => next,
-            0 if place < 2 * trials => next + u64::from(rules.fetch_epochs),
+            0 if place < 2 * trials => next + wait,
             starts => starts,
         };
         is_open &= place < trials && (1..=next).contains(&scheduled);

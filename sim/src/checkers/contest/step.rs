@@ -120,6 +120,10 @@ impl View {
         self.extensions().rules >= 2
     }
 
+    pub(super) fn compares_means(&self) -> bool {
+        self.is_competition() && self.extensions().rules >= 3
+    }
+
     pub(super) fn is_competition(&self) -> bool {
         self.extensions().competition.is_some()
     }
@@ -170,7 +174,7 @@ pub(super) struct Evaluation {
     /// The revealed weights by uid. Empty without commit-reveal, which competitions always use.
     pub(super) weights: BTreeMap<u32, u64>,
     /// The revealed scores by uid. Empty except in a competition under rules 2.
-    scores: BTreeMap<u32, u64>,
+    pub(super) scores: BTreeMap<u32, u64>,
 }
 
 impl Evaluation {
@@ -287,7 +291,7 @@ impl Step {
         let [before, after] = [&self.before, &self.after].map(|view| {
             let mut limits = view.extensions().competition.unwrap_or_default();
             (limits.trials, limits.fetch_epochs, limits.work, limits.private_epochs) = (0, 0, 0, 0);
-            (view.has_rules_2(), &view.task_params, limits)
+            (view.extensions().rules, &view.task_params, limits)
         });
         self.after.has_rules_2() && before != after
     }
@@ -299,7 +303,9 @@ impl Step {
         reign.map_or(0, |reign| {
             let (margin, decay) = (i64::from(rules.margin), i64::from(rules.margin_decay));
             let age = ((self.epoch - reign.since) as i64).min(decay);
-            margin - (margin - i64::from(rules.margin_floor)) * age / decay.max(1)
+            let power = if self.before.compares_means() { self.score_power } else { 1 };
+            (margin - (margin - i64::from(rules.margin_floor)) * age / decay.max(1))
+                / i64::from(power)
         })
     }
 

@@ -7,7 +7,7 @@ use ganglion_types::proto;
 
 use super::count::{Count, SURE_EPOCHS, median};
 use super::step::{Evaluation, LEADING, LOST, ON_TRIAL, REPLACED, Step};
-use super::{Check, require};
+use super::{Check, comparisons, require};
 
 pub(super) fn check(step: &Step) -> Check {
     if !step.before.is_competition() {
@@ -28,8 +28,14 @@ fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
     for (uid, _) in
         step.before.queue().into_iter().filter(|(_, submission)| submission.status == ON_TRIAL)
     {
-        let count = Count::next(step, evaluations, uid);
-        let Some(wins) = count.verdict(step, is_first).filter(|_| winner.is_none()) else {
+        let (count, verdict) = if step.before.compares_means() {
+            comparisons::judge(step, evaluations, uid, is_first)
+        } else {
+            let count = Count::next(step, evaluations, uid);
+            let verdict = count.verdict(step, is_first);
+            (count, verdict)
+        };
+        let Some(wins) = verdict.filter(|_| winner.is_none()) else {
             is_first = false;
             undecided.push((uid, count));
             continue;
@@ -68,6 +74,11 @@ fn leader_scores(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check 
             let scores =
                 evaluations.iter().map(|(uid, evaluation)| (*uid, evaluation.score(leader)));
             let old = step.before.lead.score;
+            if step.before.compares_means() {
+                let recent = comparisons::recent(step, evaluations).into_iter();
+                return median(step, recent.map(|(uid, (average, _))| (uid, average)).collect())
+                    .or(old);
+            }
             median(step, scores.collect()).map(|new| (7 * old.unwrap_or(new) + new) / 8).or(old)
         });
     require(stored.score == expected, || {
@@ -82,7 +93,9 @@ fn verdicts_with_evidence(step: &Step) -> Check {
     let row = step.before.submissions.get(&winner).filter(|row| row.status == ON_TRIAL);
     let hold = step.before.payout().hold;
     let least = if step.before.has_rules_2() { hold.min(SURE_EPOCHS) } else { hold };
-    let is_due = row.is_some_and(|row| row.epochs + 1 >= least);
+    let is_due = row.is_some_and(|row| {
+        row.tallies.iter().map(|tally| tally.epochs).fold(row.epochs, u32::max) + 1 >= least
+    });
     let lead = step.standings().and_then(|all| all.leader).map_or(0, |leader| leader.lead);
     require(is_due && (step.incumbent().is_none() || i64::from(lead) > step.margin()), || {
         format!("uid {winner} takes the lead without having won a trial")

@@ -6,6 +6,7 @@
 use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
 use ganglion_api::internal::show_capped_lead;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Extensions, Rao};
 
 use crate::payments::Payments;
@@ -85,7 +86,9 @@ impl<'a> Contest<'a> {
         let uid = row.uid.get();
         let mut text = match standings.leader {
             None => " There is no leader, so the miners' part was burned.".into(),
-            Some(leader) if leader.uid == uid => return leading(row, mining, leader.epochs),
+            Some(leader) if leader.uid == uid => {
+                return leading(row, mining, leader.epochs, &self.rules);
+            }
             Some(leader) => {
                 let pay = match (mining, row.incentive) {
                     (0, 0) => "",
@@ -115,9 +118,13 @@ impl<'a> Contest<'a> {
     }
 }
 
-fn leading(row: &ResultRow, mining: u64, epochs: u64) -> String {
+fn leading(row: &ResultRow, mining: u64, epochs: u64, rules: &Extensions) -> String {
+    let follows_scores = rules.competition.is_some() && rules.rules >= Rules::V3;
     let pay = match (row.consensus, mining) {
-        (0, _) => "its share was burned, because its consensus weight is 0",
+        (0, 0) if follows_scores => {
+            "its share was burned, because it has scored 0 for payout.hold rounds in a row, and at least 12"
+        }
+        (0, 0) => "its share was burned, because its consensus weight is 0",
         (_, 0) => "nothing was left for it after the burn, or nothing was emitted",
         (_, _) => "it is paid the leader's share, whatever its incentive",
     };

@@ -7,12 +7,12 @@ use std::time::Duration;
 
 use ganglion_sandbox::internal::{Episodes, Tasks};
 use ganglion_services::rounds::Cause;
+use ganglion_subnet::internal::{Incident, Slot};
 use ganglion_worker::MadeTask;
 use ganglion_worker::internal::Environment;
 use tokio::time::{Instant, timeout_at};
 
-use super::{Entry, Round, Stop, VOID_TURNS_MAX, VoidRound};
-use crate::jobs::turns::{Excuse, Problem, Slot};
+use super::{Entry, Problem, Round, Stop, VoidRound};
 use crate::jobs::validating::RoundTasks;
 use crate::submissions::Unpacked;
 
@@ -33,24 +33,27 @@ impl Tasks for &RoundTasks {
 
 impl Round<'_> {
     fn environment(&self) -> (Environment, Duration) {
-        let worker = self.scorer.in_epoch(self.context.epoch().get());
+        let worker = self.scorer.in_epoch(self.made.epoch.get());
         (Environment(worker), Duration::from_millis(self.rules.environment_time_ms))
     }
 
     pub(super) async fn play_episodes(
         &mut self,
-        entry: &mut Entry<'_>,
+        entry: &mut Entry,
         files: &Arc<Unpacked>,
         slot: Slot,
     ) -> Result<(), Stop> {
         let (environment, budget) = self.environment();
         let mut episodes = Episodes::new(environment, self.made, self.rules.max_steps, budget);
-        let mut run = match self.run(entry, files, slot, &mut episodes).await {
+        let mut run = match self.run(entry, files, slot, &mut episodes, Episodes::has_started).await
+        {
             Ok(run) => run,
             Err(stop) => {
                 // The round may have ended while the environment was still executing a step.
                 self.unblock_scorer().await;
-                self.history.suspect = matches!(stop, Stop::Failed(_)).then(|| entry.key());
+                if matches!(stop, Stop::Failed(_)) {
+                    self.incident(entry, Incident::ScorerStopped)?;
+                }
                 return Err(stop);
             }
         };
@@ -69,7 +72,7 @@ impl Round<'_> {
         }
         let finished = played.scores.iter().flatten().count();
         self.context.report(|round| round.miner_answered(&entry.response.hotkey, finished));
-        self.scored = self.scored.max(finished);
+        entry.is_measured = played.measured >= entry.scores.len();
         entry.scores.splice(..played.scores.len(), played.scores);
         (entry.reasons, entry.metrics) = (played.reasons, played.metrics);
         entry.problem = played.problem.map(|(code, text)| Problem::new(code, text));
@@ -79,39 +82,37 @@ impl Round<'_> {
     pub(super) async fn check_before_turn(&mut self) -> Result<(), Stop> {
         match self.check(0).await {
             Ok(()) => self.needs_check = false,
-            Err(stop) if self.is_unused => {
-                self.history.suspend_suspect();
+            Err(stop) if !self.scheduler.has_started() => {
+                self.scheduler.scorer_is_down();
                 return Err(stop);
             }
-            Err(_) => return Err(Stop::Missed),
+            Err(_) => return Err(Stop::Postponed),
         }
         Ok(())
     }
 
     /// Checks the environment on `task` after a submission has used it. Returns an error if the
     /// check fails and the failure is not attributed to the submission.
-    async fn check_after_turn(&mut self, entry: &Entry<'_>, task: usize) -> Result<(), Stop> {
+    async fn check_after_turn(&mut self, entry: &Entry, task: usize) -> Result<(), Stop> {
         self.unblock_scorer().await;
         let Err(stop) = self.check(task).await else { return Ok(()) };
         self.needs_check = true;
-        // The leader is excused more often, because it usually runs first and so encounters most
-        // outages of the environment.
-        let excuses = if entry.is_leader() { self.probation } else { VOID_TURNS_MAX };
-        if self.history.of(&entry.key()).excuse(Excuse::Void, excuses) {
-            return Err(stop);
-        }
-        self.history.suspect = Some(entry.key());
-        Ok(())
+        let Stop::Void(VoidRound(Some((cause, reason)))) = stop else {
+            // The check has no result, so nothing clears the submission.
+            return self.incident(entry, Incident::ScorerStopped);
+        };
+        self.context.problem(cause, reason);
+        self.incident(entry, Incident::EnvironmentDown)
     }
 
     /// Checks the environment on `task`, without any submission. After a failure, restarts the
     /// environment and retries once, since a submission may have damaged the old process. Returns
-    /// `Stop::Missed` if the round ends before a check completes.
+    /// `Stop::Postponed` if the round ends before a check completes.
     async fn check(&mut self, task: usize) -> Result<(), Stop> {
         let task = self.made.task(task).await;
         let task = task.map_err(|error| Stop::Void(VoidRound::storage(error)))?;
         let (environment, budget) = self.environment();
-        let mut stop = Stop::Missed;
+        let mut stop = Stop::Postponed;
         for is_second in [false, true] {
             if is_second {
                 let _ = timeout_at(self.deadline, environment.restart()).await;

@@ -242,3 +242,27 @@ async fn reports_quote_a_private_submission_only_to_its_readers() {
         assert_eq!(report.transfer_problem.is_empty(), !may_read);
     }
 }
+
+#[tokio::test]
+async fn under_rules_3_a_leader_that_gives_up_is_released_and_its_next_entry_is_not() {
+    let mut subnet = private_subnet();
+    subnet.revise(0, "rules", 3);
+    let [a, b, c] = dirs();
+    let miner = subnet.honest(3, &a).await;
+    let validator = subnet.honest(1, &b).await;
+    let observer = subnet.honest(9, &c).await;
+    let won = subnet.submit(3, &miner, &archive(1)).await;
+    validator.until_held(&won).await;
+    subnet.decide(3);
+    assert_eq!(validator.readers(&won).await, [1, 2, 3]);
+
+    // The same commitment with another size must not hide the archive.
+    subnet.record(3, won.commitment, 7);
+    validator.submissions.plan();
+    assert_eq!(validator.readers(&won).await.len(), 9);
+    let next = subnet.submit(3, &miner, &archive(2)).await;
+    assert_eq!(miner.readers(&next).await, [1, 2, 3]);
+    miner.stop().await;
+    observer.submissions.demand(&won);
+    observer.until_held(&won).await;
+}

@@ -46,6 +46,7 @@ impl Contest {
         let loss =
             Measure { name: "loss".into(), unit: String::new(), better: Better::Lower, value: 2.0 };
         let round = |score: u16| Round {
+            has_gaps: false,
             epoch: epoch.get(),
             score: score.into(),
             problem: Some("it quotes a test input".into()),

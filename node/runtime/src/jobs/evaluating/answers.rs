@@ -1,0 +1,148 @@
+//! Evaluates a submission on tasks that have one answer each.
+
+use std::io;
+use std::sync::Arc;
+use std::time::Duration;
+
+use ganglion_sandbox::{Answer, Batch};
+use ganglion_services::rounds::Cause;
+use ganglion_subnet::internal::{Incident, Slot};
+use ganglion_worker::protocol::SAMPLING;
+use tokio::time::Instant;
+
+use super::{Entry, Problem, Round, Stop, VoidRound};
+use crate::bundles::{Bundle, BundleWriter, SpoolError};
+use crate::submissions::Unpacked;
+
+/// Feeds the round's inputs to a runner and collects its answers.
+struct Exchange<'a> {
+    inputs: &'a Bundle,
+    answers: BundleWriter,
+    task: usize,
+    has_started: bool,
+    /// The reason why an answer was dropped, if one was.
+    dropped: Option<String>,
+}
+
+impl Batch for Exchange<'_> {
+    async fn next_input(&mut self) -> io::Result<Option<Vec<u8>>> {
+        if self.task == self.inputs.index.count() {
+            return Ok(None);
+        }
+        self.has_started = true;
+        self.inputs.read(self.task).await.map(Some)
+    }
+
+    async fn answered(&mut self, answer: Answer) -> io::Result<()> {
+        let task = self.task;
+        self.task += 1;
+        let Ok(output) = answer.output else { return Ok(()) };
+        match self.answers.put(task, output).await {
+            Err(SpoolError::Io(error)) => return Err(error),
+            // Drop only this answer: a submission must not be able to void the round with large
+            // answers.
+            Err(full) => self.dropped = Some(format!("an answer was dropped: {full}")),
+            Ok(()) => {}
+        }
+        Ok(())
+    }
+}
+
+impl Round<'_> {
+    pub(super) async fn answer_and_score(
+        &mut self,
+        entry: &mut Entry,
+        files: &Arc<Unpacked>,
+        slot: Slot,
+        scoring_limit: Duration,
+    ) -> Result<(), Stop> {
+        let answers = self.collect_answers(entry, files, slot).await?;
+        if answers.index.size() == 0 {
+            return Ok(());
+        }
+        self.score(entry, answers, slot, scoring_limit).await
+    }
+
+    async fn collect_answers(
+        &mut self,
+        entry: &mut Entry,
+        files: &Arc<Unpacked>,
+        slot: Slot,
+    ) -> Result<Bundle, Stop> {
+        let spool = &self.context.blobs.bundles.spool;
+        let answers = BundleWriter::new(spool, entry.scores.len(), spool.share(2));
+        let mut exchange = Exchange {
+            inputs: &self.made.inputs,
+            answers,
+            task: 0,
+            has_started: false,
+            dropped: None,
+        };
+        let run =
+            self.run(entry, files, slot, &mut exchange, |exchange| exchange.has_started).await?;
+        if let Some(failure) = run.failure {
+            return Err(Stop::failed(failure.reason.code(), failure.message));
+        }
+        let unanswered = |why| format!("it left {} tasks unanswered: {why}", run.unanswered);
+        let problem = run.first_error.map(unanswered).or(exchange.dropped);
+        entry.problem = problem.map(|text| Problem::new("unanswered", text));
+        let answers = exchange.answers.finish();
+        let outputs = self.context.digests(&answers).await;
+        entry.response.outputs = outputs.map_err(|error| Stop::Void(VoidRound::storage(error)))?;
+        entry.response.latency_ms = u64::try_from(run.time.as_millis()).unwrap_or(u64::MAX);
+        Ok(answers)
+    }
+
+    /// Scores one submission's answers, then clears any abandoned calls from the scorer.
+    async fn score(
+        &mut self,
+        entry: &mut Entry,
+        answers: Bundle,
+        slot: Slot,
+        limit: Duration,
+    ) -> Result<(), Stop> {
+        self.wait_for_scorer().await?;
+        let mut restarts = self.scorer.state();
+        restarts.mark_unchanged();
+        let time = limit.min(self.left());
+        let (tasks, response) = (0..entry.scores.len(), std::slice::from_ref(&entry.response));
+        self.made.answers().insert(entry.response.hotkey, answers);
+        let tally = self.context.tally(self.made, tasks.collect(), response, Instant::now() + time);
+        let tally = tally.await;
+        let has_crashed = restarts.has_changed().unwrap_or(false);
+        let is_slow = tally.as_ref().is_some_and(|tally| tally.unfinished().next().is_some());
+        if is_slow || has_crashed || tally.is_none() {
+            self.unblock_scorer().await;
+        }
+        if !has_crashed && tally.is_none() {
+            self.incident(entry, Incident::Void)?;
+        } else if !has_crashed && is_slow && time < self.scoring_time {
+            self.incident(entry, Incident::Interrupted { slot, saw_tasks: true })?;
+        }
+        if has_crashed || is_slow {
+            self.incident(entry, Incident::ScorerStopped)?;
+        }
+        if let Some(mut tally) = tally {
+            entry.reasons = tally.submission_reasons(&entry.response);
+            // A sampling scorer leaves out tasks of its own choice.
+            let is_sampled = self.scorer.has_feature(SAMPLING) && entry.problem.is_none();
+            entry.is_measured = is_sampled || tally.measured >= entry.scores.len();
+            entry.metrics = tally.metrics.pop().unwrap_or_default();
+            entry.scores =
+                tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
+        }
+        let scored = entry.scored();
+        entry.is_unscored = scored == 0;
+        if has_crashed && scored < entry.scores.len() {
+            entry.problem =
+                Some(Problem::new("scorer_failed", "the scorer crashed on its answers"));
+        } else if is_slow {
+            let text = "the scorer did not finish with its answers in time";
+            self.context.problem(Cause::ScorerSlow, format!("uid {}: {text}", entry.response.uid));
+            entry.problem = Some(Problem::new("scorer_slow", text));
+        } else if scored == 0 && entry.problem.is_none() {
+            entry.problem = Some(Problem::new("no_score", "the scorer gave its answers no score"));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,310 @@
+//! Schedules the turns of a competition (`docs/spec/competitions.md`, "A validator's round").
+//!
+//! A *turn* runs one submission and scores its answers. A *round* gives every contestant one turn on
+//! the same tasks. If the time runs out, the round continues in the next epoch with those tasks. So
+//! using up time only delays a round: it changes no score, and avoids no task.
+//!
+//! ```text
+//! each epoch:  begin ──► for each of waiting: start ──► finish, or an incident that repeats ──► close
+//! ```
+
+mod older_rules;
+mod record;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use ganglion_consensus::ledger::State;
+use ganglion_types::injected::{self, RuleBug};
+use ganglion_types::internal::Rules;
+use ganglion_types::{Epoch, Uid};
+use serde::{Deserialize, Serialize};
+
+use self::older_rules::{Alignment, tie_at_zero};
+pub use self::record::{Excuse, Slot};
+use self::record::{LastTurn, Record};
+use super::scores::VOID_ROUNDS;
+
+/// Number of void turns that a submission may repeat.
+const VOID_TURNS_MAX: u32 = 2;
+/// A round is abandoned after this many epochs without a finished turn.
+const IDLE_EPOCHS_MAX: u64 = 64;
+
+/// Something that went wrong in a turn, for which the submission may not be to blame.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Incident {
+    /// The epoch's time ran out.
+    Interrupted {
+        /// The time that the turn had.
+        slot: Slot,
+        /// Whether the submission had received a task.
+        saw_tasks: bool,
+    },
+    /// The scorer declared the turn void.
+    Void,
+    /// The environment failed, and after a restart failed again without any submission.
+    EnvironmentDown,
+    /// The scorer or the environment crashed or stayed busy, and has not recovered yet.
+    ScorerStopped,
+}
+
+/// The state of the round when an epoch's turns are over.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum RoundEnd {
+    /// Every contestant's score in millionths, to be published now.
+    Scores(BTreeMap<Uid, u32>),
+    /// These contestants get their turns in the next epoch.
+    Waiting(Vec<Uid>),
+    /// The round is complete, and is published in an epoch in which the other validators do so.
+    Held,
+    /// The scorer judged nobody's answers, so the next round has new tasks.
+    Void,
+}
+
+#[derive(Clone, Debug)]
+struct OpenRound {
+    /// The epoch whose tasks the round uses.
+    drawn: Epoch,
+    /// The last epoch in which a turn finished, or else `drawn`.
+    advanced: Epoch,
+    has_started: bool,
+    scores: BTreeMap<String, u32>,
+}
+
+/// What holds for the current epoch only.
+#[derive(Clone, Debug, Default)]
+struct Current {
+    /// The contestants, the leader first, each with the key of its record.
+    keys: Vec<(Uid, String)>,
+    /// Positive scores after which a submission's incidents are forgotten.
+    probation: u32,
+    /// Whether a restart of the scorer may have delayed the first turn.
+    is_delayed: bool,
+    has_started: bool,
+    voided: BTreeSet<Uid>,
+}
+
+/// A validator's schedule. The records are persisted, so that a restart renews no excuse.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Scheduler {
+    /// Identifies the competition's limits and task params under which the records were made.
+    conditions: String,
+    /// The last epoch in which this validator had tasks.
+    epoch: u64,
+    records: BTreeMap<String, Record>,
+    /// The submission that stopped the scorer, until that is ready again. Not persisted, because
+    /// epochs lost to a restart of the node must not count against a submission.
+    #[serde(skip)]
+    suspect: Option<String>,
+    #[serde(skip)]
+    round: Option<OpenRound>,
+    #[serde(skip)]
+    current: Current,
+    #[serde(skip)]
+    alignment: Alignment,
+}
+
+impl Scheduler {
+    /// Begins the epoch after `state`. Returns the epoch whose tasks its turns use.
+    pub fn begin(&mut self, state: &State, conditions: String) -> Epoch {
+        let epoch = state.next_epoch();
+        if self.conditions != conditions {
+            *self = Self { conditions, ..Self::default() };
+        }
+        // The commitment would not be unique, because another miner can copy it.
+        let keys = state.contestants().into_iter().filter_map(|uid| {
+            Some((uid, format!("{uid}/{}", state.submissions().get(&uid)?.submitted_at)))
+        });
+        let hold = state.hyperparameters().extensions.payout.map_or(0, |payout| payout.hold);
+        self.current = Current {
+            keys: keys.collect(),
+            probation: VOID_ROUNDS.max(hold.into()),
+            is_delayed: self.suspect.is_some(),
+            ..Current::default()
+        };
+        self.records.retain(|key, _| self.current.keys.iter().any(|(_, other)| other == key));
+        if epoch.get() > self.epoch.saturating_add(1) {
+            self.scorer_is_down();
+        }
+        self.epoch = epoch.get();
+        let continued = self.round.take().filter(|round| {
+            round.has_started && epoch.get().saturating_sub(round.advanced.get()) <= IDLE_EPOCHS_MAX
+        });
+        let new = OpenRound {
+            drawn: epoch,
+            advanced: epoch,
+            has_started: false,
+            scores: BTreeMap::new(),
+        };
+        let round = self.round.insert(continued.unwrap_or(new));
+        round.scores.retain(|key, _| self.records.contains_key(key));
+        if injected::has(RuleBug::OldScoreMeetsNewTasks) {
+            round.drawn = epoch;
+        }
+        round.drawn
+    }
+
+    /// The contestants that still need a turn, in the order in which they run.
+    #[must_use]
+    pub fn waiting(&self, loaded: &[Uid]) -> Vec<Uid> {
+        let mut waiting: Vec<_> =
+            self.current.keys.iter().filter(|(_, key)| self.score(key).is_none()).collect();
+        waiting.sort_by_key(|(uid, key)| {
+            let last_turn =
+                self.records.get(key).map(|record| record.last_turn).unwrap_or_default();
+            (last_turn == LastTurn::StoppedScorer, !loaded.contains(uid), last_turn)
+        });
+        waiting.into_iter().map(|(uid, _)| *uid).collect()
+    }
+
+    /// Whether a contestant scores 0 without being run.
+    pub fn is_suspended(&mut self, uid: Uid) -> bool {
+        self.record(uid).suspended > 0
+    }
+
+    /// Whether a turn has started in this epoch.
+    #[must_use]
+    pub const fn has_started(&self) -> bool {
+        self.current.has_started
+    }
+
+    /// Starts a turn, which may take `entitlement`, with the time that is `left`. Returns `None` if
+    /// the contestant must wait for the next epoch, which the first never does.
+    pub fn start(&mut self, uid: Uid, left: Duration, entitlement: Duration) -> Option<Slot> {
+        let slot = if left >= entitlement {
+            Slot::Full
+        } else if self.current.has_started {
+            Slot::Short
+        } else if self.current.is_delayed {
+            Slot::Delayed
+        } else {
+            Slot::Full
+        };
+        if !self.record(uid).may_start(slot) {
+            return None;
+        }
+        self.current.has_started = true;
+        self.round.as_mut()?.has_started = true;
+        Some(slot)
+    }
+
+    /// Records an incident. Returns whether the turn is repeated in the next epoch; if not, its
+    /// result stands.
+    pub fn repeats(&mut self, uid: Uid, incident: Incident) -> bool {
+        let probation = self.current.probation;
+        let record = self.record(uid);
+        let mut repeats = match incident {
+            Incident::Interrupted { slot: Slot::Short, saw_tasks: false } => true,
+            Incident::Interrupted { slot, .. } => record.interrupt(slot),
+            Incident::Void => record.zeros.is_some() && record.excuse(Excuse::Void, VOID_TURNS_MAX),
+            Incident::EnvironmentDown => record.excuse(Excuse::Void, VOID_TURNS_MAX),
+            Incident::ScorerStopped => false,
+        };
+        if injected::has(RuleBug::StalledTurnExcused) && incident == Incident::ScorerStopped {
+            repeats = record.excuse(Excuse::Void, probation);
+        }
+        match incident {
+            Incident::Void if repeats => drop(self.current.voided.insert(uid)),
+            Incident::EnvironmentDown | Incident::ScorerStopped if !repeats => {
+                self.suspect = Some(self.key(uid));
+            }
+            _ => {}
+        }
+        repeats
+    }
+
+    /// Records a failure that voids the epoch if it is excused, as it is up to `limit` times.
+    pub fn excuse(&mut self, uid: Uid, cause: Excuse, limit: u32) -> bool {
+        self.record(uid).excuse(cause, limit)
+    }
+
+    /// Records a turn's mean score, in millionths.
+    pub fn finish(&mut self, uid: Uid, score: u32, has_problem: bool) {
+        let key = self.key(uid);
+        let record = self.records.entry(key.clone()).or_default();
+        record.finish(score, self.current.probation);
+        record.suspended = record.suspended.saturating_sub(1);
+        record.last_turn = if self.suspect.as_ref() == Some(&key) {
+            LastTurn::StoppedScorer
+        } else if has_problem {
+            LastTurn::Problem
+        } else {
+            LastTurn::Clean
+        };
+        if let Some(round) = &mut self.round {
+            round.scores.insert(key, score);
+            round.advanced = Epoch::new(self.epoch);
+        }
+    }
+
+    /// Records that the scorer works, so that nobody is blamed for a later outage.
+    pub fn scorer_is_ready(&mut self) {
+        self.suspect = None;
+    }
+
+    /// Records that the scorer's outage has cost an epoch. This may suspend the submission that
+    /// stopped it.
+    pub fn scorer_is_down(&mut self) {
+        if let Some(record) = self.suspect.take().and_then(|key| self.records.get_mut(&key)) {
+            record.suspend();
+        }
+    }
+
+    /// Gives up the round, whose tasks this machine has lost.
+    pub fn abandon(&mut self) {
+        self.round = None;
+    }
+
+    /// Ends the epoch's turns.
+    pub fn close(&mut self, state: &State) -> RoundEnd {
+        let Some(round) = &self.round else { return RoundEnd::Void };
+        let length = round.advanced.next().get().saturating_sub(round.drawn.get());
+        let keys = self.current.keys.iter();
+        let mut scores: BTreeMap<Uid, u32> =
+            keys.filter_map(|(uid, key)| Some((*uid, self.score(key)?))).collect();
+        let zeros = scores.values().filter(|score| **score == 0).count();
+        let waiting = self.waiting(&[]);
+        if !waiting.is_empty() {
+            // If anybody has a score, or may still get one, the tasks are not at fault.
+            if zeros < scores.len() || waiting.iter().any(|uid| !self.current.voided.contains(uid))
+            {
+                return RoundEnd::Waiting(waiting);
+            }
+            self.round = None;
+            return RoundEnd::Void;
+        }
+        if state.hyperparameters().extensions.rules < Rules::V3 {
+            if !self.alignment.publishes(state, length) {
+                return RoundEnd::Held;
+            }
+            if zeros > 1 && self.is_hard_for_leader(state, zeros == scores.len()) {
+                tie_at_zero(&mut scores, state.manifest().task.score_power);
+            }
+        }
+        self.round = None;
+        RoundEnd::Scores(scores)
+    }
+
+    /// Whether the leader scored 0 because of the tasks, and not because it has stopped working.
+    fn is_hard_for_leader(&mut self, state: &State, is_hard_for_all: bool) -> bool {
+        let Some(leader) = state.leader_uid() else { return false };
+        let recently = 1..=self.current.probation;
+        let record = self.record(leader);
+        record.zeros.is_some_and(|zeros| recently.contains(&zeros))
+            && (is_hard_for_all || record.last_turn == LastTurn::Clean)
+    }
+
+    fn score(&self, key: &str) -> Option<u32> {
+        self.round.as_ref()?.scores.get(key).copied()
+    }
+
+    fn key(&self, uid: Uid) -> String {
+        let found = self.current.keys.iter().find(|(other, _)| *other == uid);
+        found.map(|(_, key)| key.clone()).unwrap_or_default()
+    }
+
+    fn record(&mut self, uid: Uid) -> &mut Record {
+        self.records.entry(self.key(uid)).or_default()
+    }
+}
