@@ -70,3 +70,9 @@ pub fn process_logs(layout: &Layout, node: &str) -> BTreeMap<String, PathBuf> {
     };
     layout.node(node).read_dir().into_iter().flatten().flatten().filter_map(log).collect()
 }
+
+/// Returns the project directory that the testnet file names as its package.
+#[must_use]
+pub fn package_dir(parts: &Entrants) -> Option<PathBuf> {
+    parts.package.as_ref().map(|source| source.dir.clone())
+}

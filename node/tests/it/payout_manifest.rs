@@ -101,6 +101,39 @@ fn new_writes_valid_tables_and_an_epoch_in_which_the_trials_fit() {
     let table = episodes.hyperparameters.extensions.competition.unwrap();
     assert_eq!((table.max_steps, table.environment_time_ms), (9, 60_000));
     assert!(episodes.epoch_ms > 280_000);
+    let private = new(&["--competition", "--rules=3", "--private-epochs=9", "--max-steps=2"]);
+    let table = private.hyperparameters.extensions.competition.unwrap();
+    assert_eq!((table.private_epochs, table.environment_time_ms), (9, table.time_limit_ms));
+}
+
+#[test]
+fn new_launches_what_a_testnet_file_tested() {
+    let ganglion = Ganglion::new();
+    ganglion.ok(&["new", "--competition", "--rules", "3", "demo"]);
+    let genesis = manifest::Genesis { participants: plain().participants, accounts: Vec::new() };
+    let entries = ganglion.file("entries.toml", &manifest::render_genesis(&genesis), 0o644);
+    let new = |more: &[&str]| {
+        let args =
+            ["subnet", "new", "--name=a", "--out=-", "--public", "--testnet=demo/testnet.toml"];
+        let output = ganglion.run(&[&args[..], &["--participants", &entries], more].concat());
+        assert!(output.out.contains("# private_epochs = 0"), "{output:?}");
+        (manifest::parse("a.toml", &output.out).unwrap(), output.err)
+    };
+    let text = std::fs::read_to_string(ganglion.path("demo/testnet.toml")).unwrap();
+    let spec = ganglion_testnet::spec::Spec::parse("", &text, &Default::default()).unwrap();
+    let tested = ganglion_testnet::setup::base_manifest(&spec).unwrap();
+    let taken = |manifest: &Manifest| {
+        let Extensions { rules, payout, competition, .. } = manifest.hyperparameters.extensions;
+        let params = manifest.task.params.as_ref().map(ganglion_api::worker_params);
+        let task = ganglion_types::TaskSpec { params: None, ..manifest.task.clone() };
+        (rules, payout, competition, task, params, manifest.epoch_ms, manifest.phases)
+    };
+    let (same, notes) = new(&[]);
+    assert_eq!(taken(&same), taken(&tested));
+    assert!(same.task.params.as_ref().and_then(ganglion_types::package::PackageId::of).is_some());
+    assert!(same.hyperparameters.extensions.committee.approval && notes.contains("--hold 3"));
+    let (slower, notes) = new(&["--hold=48", "--time-limit=1m"]);
+    assert!(slower.epoch_ms > 180_000 && !notes.contains("--hold"), "{notes}");
 }
 
 #[test]

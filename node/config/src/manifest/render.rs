@@ -181,8 +181,16 @@ fn marking(text: &mut String, manifest: &Manifest) {
 fn extensions(text: &mut String, manifest: &Manifest) {
     for (table, values) in super::extensions::values(&manifest.hyperparameters.extensions) {
         let _ = writeln!(text, "\n[{table}]");
-        for (field, value) in values {
-            line(text, &field, value);
+        for (field, value) in &values {
+            line(text, field, value);
+        }
+        if table == "competition" {
+            // Older releases refuse these keys even with their defaults, so they are comments.
+            let fields = super::declared::declared_in(table).map(super::declared::field_of);
+            for field in fields.filter(|field| values.iter().all(|(set, _)| set.key != field.key)) {
+                comment(text, field.about);
+                let _ = writeln!(text, "# {} = {}", field.key, field.default);
+            }
         }
     }
 }

@@ -46,7 +46,7 @@ const SUBNET_NEW: [Row; 6] = [
     (
         "Competition",
         "competition time-limit load-time keep-loaded max-steps environment-time \
-         max-submission-bytes cores",
+         max-submission-bytes cores private-epochs submission-work fetch-epochs",
     ),
     ("Committee", "absence absence-epochs no-entry-limit approval"),
     ("Bittensor", "external-weights links registry-netuid registry-genesis registry-every"),
@@ -68,7 +68,7 @@ const COMMON: [Row; 13] = [
     ("snapshot list", "node"),
     (
         "subnet new",
-        "name participants owner public genesis-in task package param leader competition",
+        "name participants owner public genesis-in testnet task package leader competition",
     ),
     ("subnet revise", "param package effective coldkey dry-run node"),
     ("worker check", "validator manifest testnet rounds submission runner leader"),

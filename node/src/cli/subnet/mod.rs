@@ -8,6 +8,7 @@ mod json;
 mod lifecycle;
 mod marking;
 mod marking_warnings;
+mod new;
 mod payout;
 mod periods;
 mod registry;
@@ -18,29 +19,26 @@ mod serving;
 mod show;
 pub(crate) mod task;
 mod task_params;
+mod tested;
 mod upgrade;
 mod voter;
 mod win_time;
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 
 use clap::{Args, Subcommand, ValueEnum};
-use ganglion_types::{
-    ConsensusMode, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Phases, Rao, Role,
-};
+use ganglion_types::{GenesisParticipant, Hotkey, Rao, Role};
 use serde_json::json;
 
 use self::json::participant_json;
 use super::common::address;
 use super::common::api::ApiArgs;
-use super::exit::{Failure, no_randomness};
+use super::exit::Failure;
 use super::keys::PasswordArgs;
 use super::{Global, output};
 use crate::diagnostics::Code;
-use crate::files::{Access, write_atomic};
 use crate::keys::{KeyFile, KeyKind};
 use crate::manifest::{self, Genesis};
-use crate::{models, units};
 
 /// Write and check manifests; show and revise a running subnet's parameters.
 #[derive(Debug, Subcommand)]
@@ -59,13 +57,14 @@ Examples:
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m
   ganglion subnet new --name demo --public --unbonding 7d
   ganglion subnet new --name demo --task demo --package demo
+  ganglion subnet new --name demo --public --testnet testnet.toml
   ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --leader --burn 0.25
   ganglion subnet new --name demo --external-weights --links --burn-uid 0
   ganglion subnet new --name demo --task routes --competition --time-limit 30s
   ganglion subnet new --name demo --task captions --answer-time 30s --scoring-time 60s
   ganglion subnet new --name demo --task captions --max-input-bytes 2MB --param model=org/name")]
-    New(Box<NewArgs>),
+    New(Box<new::NewArgs>),
     /// Check a manifest and show its schedule, stake and rules
     #[command(after_help = "\
 For an invalid manifest, prints the line, the rule and a hint for every problem, and exits with 2.
@@ -172,69 +171,6 @@ pub(crate) struct ShowArgs {
     api: ApiArgs,
 }
 
-#[derive(Debug, Args)]
-pub(crate) struct NewArgs {
-    /// Name of the subnet
-    #[arg(long)]
-    name: String,
-    /// Output file; - for standard output [default: NAME.toml]
-    #[arg(long, value_name = "FILE")]
-    out: Option<PathBuf>,
-    /// Replace an existing file
-    #[arg(long)]
-    force: bool,
-    /// Time from now to the first epoch
-    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = units::parse_ms)]
-    genesis_in: u64,
-    /// When the first epoch begins, such as 2026-01-31T12:00:00Z
-    #[arg(long, value_name = "TIME", value_parser = units::parse_time, conflicts_with = "genesis_in")]
-    genesis_time: Option<u64>,
-    /// Time from one epoch close to the next, 2s to 24h
-    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = units::parse_ms)]
-    #[arg(conflicts_with_all = ["answer_time", "scoring_time"])]
-    #[arg(default_value_if("competition", "true", None))]
-    epoch_length: Option<u64>,
-    /// File with `[[validator]]`, `[[miner]]` and `[[account]]` tables, as `subnet entry` prints them;
-    /// may be given more than once
-    #[arg(long, value_name = "FILE")]
-    participants: Vec<PathBuf>,
-    /// Coldkey that receives the owner's share of the emission: an address, or the name of a local key
-    #[arg(long, value_name = "ADDRESS")]
-    owner: Option<String>,
-    /// The task type: a built-in one, or any name of a-z, 0-9 and -
-    #[arg(long, default_value = models::DEFAULT_PACK.task())]
-    #[arg(default_value_if("external_weights", "true", "external"))]
-    task: String,
-    /// How answers are scored [default: TASK-scorer; TASK-fidelity for chat and embeddings]
-    #[arg(long)]
-    scorer: Option<String>,
-    /// Which consensus liquid alpha uses: current, previous or auto. Without this flag it is
-    /// current and cannot be revised
-    #[arg(long, value_name = "MODE")]
-    liquid_alpha_consensus_mode: Option<ConsensusMode>,
-    /// Add cross-marking, in which validators check each other's scores. Its factors are only
-    /// published until you set enforce = true
-    #[arg(long)]
-    marking: bool,
-    /// Let miners serve only validators with this share of the stake, such as 0.02, and their
-    /// gateways. Without it, a miner can pass its tasks to the others
-    #[arg(long, value_name = "SHARE", value_parser = serving::parse_share)]
-    least_stake: Option<u32>,
-    /// Project with a ganglion.toml, whose code and description nodes fetch
-    #[arg(long, value_name = "DIR")]
-    package: Option<PathBuf>,
-    #[command(flatten)]
-    periods: periods::PeriodFlags,
-    #[command(flatten)]
-    flags: task::TaskFlags,
-    #[command(flatten)]
-    payout: payout::PayoutFlags,
-    #[command(flatten)]
-    lifecycle: lifecycle::LifecycleFlags,
-    #[command(flatten)]
-    registry: registry::RegistryFlags,
-}
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 enum RoleArg {
     /// Creates tasks, scores answers and votes
@@ -269,7 +205,7 @@ pub(crate) struct EntryArgs {
 
 pub(crate) fn run(global: &Global, command: SubnetCommand) -> Result<(), Failure> {
     match command {
-        SubnetCommand::New(args) => new(global, *args),
+        SubnetCommand::New(args) => new::run(global, *args),
         SubnetCommand::Show(args) => show::run(global, &args),
         SubnetCommand::Id(args) => id(global, &args),
         SubnetCommand::Invite(args) => super::join::invite::run(global, &args),
@@ -283,135 +219,6 @@ pub(crate) fn run(global: &Global, command: SubnetCommand) -> Result<(), Failure
         SubnetCommand::VerifySuccessor(args) => relaunch::verify_successor(global, &args),
         SubnetCommand::Switch(args) => relaunch::switch::run(global, &args),
     }
-}
-
-fn new(global: &Global, args: NewArgs) -> Result<(), Failure> {
-    let mut genesis = Genesis::default();
-    for path in &args.participants {
-        let more = read_participants(path)?;
-        genesis.participants.extend(more.participants);
-        genesis.accounts.extend(more.accounts);
-    }
-    genesis.accounts.sort_by_key(|account| account.0);
-    let mut salt = [0; 16];
-    getrandom::fill(&mut salt).map_err(no_randomness)?;
-    let mut task = crate::models::default_task_with(&args.task, args.scorer.as_deref());
-    task.scorer = args.scorer.unwrap_or(task.scorer);
-    let extensions = args.payout.extensions();
-    if extensions.external_weights {
-        (task.max_input_bytes, task.max_output_bytes, task.params) = (None, None, None);
-    }
-    args.flags.apply(&mut task)?;
-    args.package
-        .iter()
-        .try_for_each(|dir| super::package::pack::into_task(global, dir, &mut task))?;
-    task.equal_answers_expected |= extensions.leader_rule().is_some();
-    let (epoch_ms, phases) = match args.epoch_length {
-        Some(ms) => args.flags.schedule(&task, None)?.unwrap_or((ms, Phases::default())),
-        None => args.flags.schedule_with(&task, payout::answer_time(&extensions))?,
-    };
-    let mut manifest = Manifest {
-        name: args.name.clone(),
-        salt,
-        genesis_time: match args.genesis_time {
-            Some(time) => time,
-            None => units::now_ms().saturating_add(args.genesis_in),
-        },
-        epoch_ms,
-        phases,
-        task,
-        hyperparameters: Hyperparameters {
-            liquid_alpha_consensus_mode: args.liquid_alpha_consensus_mode,
-            extensions,
-            ..Hyperparameters::default()
-        },
-        participants: genesis.participants,
-        accounts: genesis.accounts,
-        owner: args.owner.map(|owner| address::coldkey(global, &owner)).transpose()?,
-        parent: None,
-        extensions: ganglion_types::manifest::ManifestExtensions::default(),
-        registry: args.registry.source(),
-    };
-    args.lifecycle.apply(&mut manifest, args.periods.is_guarded());
-    if args.periods.public && !args.periods.is_guarded() {
-        output::note(lifecycle::UNGUARDED);
-    }
-    let least_stake = if args.periods.public { serving::PUBLIC_LEAST_STAKE } else { 0 };
-    manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(least_stake);
-    if args.marking {
-        marking::switch_on(&mut manifest)?;
-    }
-    args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
-    args.payout.set_cores(&mut manifest.hyperparameters.extensions)?;
-    genesis_keys::require_usable(global, &manifest)?;
-    for warning in [registry::warnings(&manifest), lifecycle::below_threshold(&manifest)].concat() {
-        output::note(&format!("Warning: {warning}"));
-    }
-    let text = manifest::render(&manifest);
-    if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
-        return print_manifest(global, &text);
-    }
-    let default = || PathBuf::from(format!("{}.toml", file_name(&args.name)));
-    let path = args.out.unwrap_or_else(default);
-    write_atomic(&path, text.as_bytes(), Access::Shared, args.force)?;
-    report_written(global, &manifest, &path.display().to_string(), &text)
-}
-
-/// Parses the manifest that was just written, and reports the result. An invalid file is kept for
-/// editing.
-fn report_written(
-    global: &Global,
-    manifest: &Manifest,
-    shown: &str,
-    text: &str,
-) -> Result<(), Failure> {
-    match manifest::parse(shown, text) {
-        Ok(manifest) if global.json => output::print_json(&json!({
-            "schema": "ganglion/manifest-file/1",
-            "path": shown,
-            "subnet": manifest.subnet_id().to_hex(),
-        })),
-        Ok(manifest) => output::print(&format!("{shown}\n{}\n", manifest.subnet_id())),
-        Err(_) if manifest.participants.is_empty() => {
-            output::note(&format!("Wrote {shown}; it has no participants yet."));
-            output::note(&format!(
-                "  help: Add the tables that `ganglion subnet entry` prints, then check it with \
-                 `ganglion subnet show {}`.",
-                crate::files::shell_word(shown)
-            ));
-            // Without participants the manifest is invalid, so it has no id.
-            let file = json!({"schema": "ganglion/manifest-file/1", "path": shown, "subnet": null});
-            if global.json { output::print_json(&file) } else { Ok(()) }
-        }
-        Err(problems) => {
-            output::note(&format!("Wrote {shown}; it needs editing:"));
-            Err(problems.into())
-        }
-    }
-}
-
-/// Reads a participants file. An empty one is rejected, because it usually means that
-/// `subnet entry > FILE` failed.
-fn read_participants(path: &Path) -> Result<Genesis, Failure> {
-    let genesis = manifest::load_genesis(path)?;
-    if genesis == Genesis::default() {
-        let message = format!("{} contains no participants or accounts", path.display());
-        return Err(Failure::input(Code::FILE_RULES, message)
-            .with_hint("Write it with `ganglion subnet entry`."));
-    }
-    Ok(genesis)
-}
-
-fn print_manifest(global: &Global, text: &str) -> Result<(), Failure> {
-    match global.json {
-        true => output::print_json(&json!({"schema": "ganglion/manifest-text/1", "text": text})),
-        false => output::print(text),
-    }
-}
-
-fn file_name(name: &str) -> String {
-    let plain = |c: char| if c.is_ascii_alphanumeric() || "._-".contains(c) { c } else { '-' };
-    name.chars().map(plain).collect::<String>().trim_start_matches(['.', '-']).to_owned()
 }
 
 fn id(global: &Global, args: &FileArgs) -> Result<(), Failure> {

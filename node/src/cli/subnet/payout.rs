@@ -6,7 +6,9 @@ use clap::Args;
 use ganglion_api::competition::{CompetitionRule, PayoutRule, describe_payout, show_percent};
 use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::Rules;
-use ganglion_types::{Change, Competition, Extensions, Parameter, PayoutRules, Uid};
+use ganglion_types::{
+    Change, Competition, Extensions, Hyperparameters, Parameter, PayoutRules, Uid,
+};
 use serde_json::{Value, json};
 
 use super::current::Current;
@@ -57,36 +59,64 @@ pub(super) struct PayoutFlags {
     #[arg(long, conflicts_with = "marking")]
     competition: bool,
     /// Time for one submission to load and to answer all tasks of a round [default: 10s]
-    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "competition")]
+    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "has_competition")]
     time_limit: Option<u64>,
     /// Separate time for a submission to load; needs --rules 2
-    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "competition")]
+    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "has_competition")]
     load_time: Option<u64>,
     /// Let submissions stay loaded between rounds
     #[arg(long, requires = "load_time")]
     keep_loaded: bool,
     /// Make each task an episode of at most this many actions; needs --rules 2
-    #[arg(long, value_name = "N", requires_all = ["competition", "environment_time"])]
+    #[arg(long, value_name = "N", requires = "has_competition")]
     max_steps: Option<u32>,
-    /// The environment's time for one submission's episodes in a round
-    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "max_steps")]
+    /// The environment's time for one submission's episodes in a round [default: the time limit]
+    #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "has_episodes")]
     environment_time: Option<u64>,
     /// Largest packed submission [default: 256MiB]
-    #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "competition")]
+    #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "has_competition")]
     max_submission_bytes: Option<u64>,
     /// Cores that a submission sees and can use, or 0 for all; needs --rules 2 [then by default: 1]
-    #[arg(long, value_name = "N", requires = "competition")]
+    #[arg(long, value_name = "N", requires = "has_competition")]
     cores: Option<u16>,
+    /// Keep submissions private until one has led for this many epochs; needs --rules 2, and implies
+    /// --approval unless there is a stake threshold
+    #[arg(long, value_name = "EPOCHS", requires = "has_competition")]
+    private_epochs: Option<u32>,
+    /// Expected hashes for a submission to an empty queue [default: 10000000]
+    #[arg(long, value_name = "HASHES", requires = "has_competition")]
+    submission_work: Option<u64>,
+    /// Epochs for validators to fetch the largest submission [default: 10]
+    #[arg(long, value_name = "EPOCHS", requires = "has_competition")]
+    fetch_epochs: Option<u16>,
 }
 
 impl PayoutFlags {
-    /// Sets `competition.cores`, once the version of the rules is known.
-    pub(super) fn set_cores(&self, extensions: &mut Extensions) -> Result<(), Failure> {
+    /// Sets the defaults that depend on the version of the rules and on the committee. `is_tested`
+    /// means that the limits come from a testnet file.
+    pub(super) fn complete(
+        &self,
+        rules: &mut Hyperparameters,
+        is_tested: bool,
+    ) -> Result<(), Failure> {
+        let extensions = &mut rules.extensions;
         let is_known = extensions.rules >= Rules::V2;
         let Some(table) = &mut extensions.competition else { return Ok(()) };
-        table.cores = self.cores.unwrap_or(is_known.into());
+        if !is_tested {
+            table.cores = self.cores.unwrap_or(is_known.into());
+        }
+        if table.private_epochs > 0
+            && rules.stake_threshold.is_zero()
+            && !extensions.committee.approval
+        {
+            extensions.committee.approval = true;
+            output::note(
+                "Validators can read private submissions, so new ones need the committee's approval.",
+            );
+        }
         let flags = [
             ("--cores", table.cores > 0),
+            ("--private-epochs", table.private_epochs > 0),
             ("--load-time", table.load_time_ms > 0),
             ("--max-steps", table.max_steps > 0),
         ];
@@ -97,29 +127,48 @@ impl PayoutFlags {
         Ok(())
     }
 
-    /// Builds the optional manifest tables from the flags.
-    pub(super) fn extensions(&self) -> Extensions {
-        let mut payout = PayoutRules::OFF;
-        payout.leader =
+    /// Builds the optional manifest tables from the flags and from the tables of a testnet file.
+    pub(super) fn extensions(&self, tested: Option<&Extensions>) -> Result<Extensions, Failure> {
+        let base = tested.copied().unwrap_or_default();
+        let mut payout = base.payout.unwrap_or(PayoutRules::OFF);
+        payout.leader |=
             self.leader || self.competition || self.margin.is_some() || self.hold.is_some();
         payout.margin = self.margin.unwrap_or(payout.margin);
         let is_slow = self.external_weights && payout.leader;
         payout.hold = self.hold.unwrap_or(if is_slow { EXTERNAL_HOLD } else { payout.hold });
         payout.burn = self.burn.unwrap_or(payout.burn);
-        payout.burn_uid = self.burn_uid.map(Uid::new);
-        let mut competition = Competition::DEFAULT;
-        competition.time_limit_ms = self.time_limit.unwrap_or(competition.time_limit_ms);
-        competition.load_time_ms = self.load_time.unwrap_or(0);
-        competition.keep_loaded = self.keep_loaded;
-        competition.max_steps = self.max_steps.unwrap_or(0);
-        competition.environment_time_ms = self.environment_time.unwrap_or(0);
-        competition.max_bytes = self.max_submission_bytes.unwrap_or(competition.max_bytes);
+        payout.burn_uid = self.burn_uid.map(Uid::new).or(payout.burn_uid);
         let mut extensions = Extensions::default();
         extensions.payout = (payout != PayoutRules::OFF).then_some(payout);
-        (extensions.external_weights, extensions.links) = (self.external_weights, self.links);
-        extensions.records_per_uid = NEW_RECORDS_PER_UID;
-        extensions.competition = self.competition.then_some(competition);
-        extensions
+        extensions.external_weights = self.external_weights || base.external_weights;
+        extensions.links = self.links || base.links;
+        extensions.records_per_uid = NEW_RECORDS_PER_UID.max(base.records_per_uid);
+        let table = self.limits(base.competition.unwrap_or(Competition::DEFAULT));
+        if self.competition || base.competition.is_some() {
+            extensions.competition = Some(table);
+        } else if table != Competition::DEFAULT {
+            return Err(Failure::input(Code::USAGE, "the testnet file has no [competition]")
+                .with_hint("Add --competition, or remove the flags about submissions."));
+        }
+        Ok(extensions)
+    }
+
+    fn limits(&self, mut table: Competition) -> Competition {
+        table.time_limit_ms = self.time_limit.unwrap_or(table.time_limit_ms);
+        table.load_time_ms = self.load_time.unwrap_or(table.load_time_ms);
+        table.keep_loaded |= self.keep_loaded;
+        table.max_steps = self.max_steps.unwrap_or(table.max_steps);
+        let usual = match table.environment_time_ms {
+            0 if table.max_steps > 0 => table.time_limit_ms,
+            ms => ms,
+        };
+        table.environment_time_ms = self.environment_time.unwrap_or(usual);
+        table.max_bytes = self.max_submission_bytes.unwrap_or(table.max_bytes);
+        table.cores = self.cores.unwrap_or(table.cores);
+        table.private_epochs = self.private_epochs.unwrap_or(table.private_epochs);
+        table.work = self.submission_work.unwrap_or(table.work);
+        table.fetch_epochs = self.fetch_epochs.unwrap_or(table.fetch_epochs);
+        table
     }
 }
 

@@ -106,6 +106,13 @@ fn parse_rules(text: &str) -> Result<Rules, String> {
 }
 
 impl PeriodFlags {
+    /// Uses a testnet file's version unless `--rules` is given. Version 1 means that it names none.
+    pub(super) fn default_to(&mut self, rules: Rules) {
+        if rules > Rules::V1 {
+            self.rules.get_or_insert(rules);
+        }
+    }
+
     /// Whether the subnet gets the values that make it safe to open to strangers.
     pub(super) fn is_guarded(&self) -> bool {
         self.public && self.rules >= Some(Rules::V3)

@@ -79,9 +79,11 @@ impl TaskFlags {
         &self,
         task: &TaskSpec,
         least_ms: u64,
+        base: Option<RoundTimes>,
     ) -> Result<(u64, Phases), Failure> {
         let answer = self.answer_time.max(Some(least_ms));
-        round::derive_schedule(answer, self.scoring_time, task).map_err(|error| {
+        let scoring = self.scoring_time.or(base.map(|times| times.scoring_ms));
+        round::derive_schedule(answer, scoring, task).map_err(|error| {
             Failure::input(Code::USAGE, error.to_string())
                 .with_hint("Shorten --time-limit, --answer-time or --scoring-time.")
         })

@@ -1,5 +1,6 @@
 //! How long a better submission takes to win, for `subnet show`.
 
+use ganglion_consensus::internal::fetch_epochs;
 use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
 use serde_json::{Value, json};
@@ -15,15 +16,26 @@ fn epochs(manifest: &Manifest) -> Option<[u64; 2]> {
     let extensions = &manifest.hyperparameters.extensions;
     let (table, hold) = (extensions.competition?, extensions.leader_rule()?.hold);
     let clear = if extensions.rules >= Rules::V2 { hold.min(EARLY_EPOCHS) } else { hold };
-    // The last round's scores are revealed one epoch later.
-    Some([hold, clear].map(|trial| table.longest_wait(hold, 0, 0) + u64::from(trial) + 1))
+    let close = if extensions.rules >= Rules::V3 { 2 * hold } else { hold };
+    // The trial starts after the epoch of the record, and its last scores are revealed one later.
+    let total = |(size, trial)| fetch_epochs(extensions.rules, &table, size) + u64::from(trial) + 2;
+    Some([(table.max_bytes, close), (1, clear)].map(total))
 }
 
 pub(super) fn text(manifest: &Manifest) -> String {
     let Some(both) = epochs(manifest) else { return String::new() };
     let [close, clear] =
         both.map(|count| format!("{} ({count} epochs)", show_ms(count * manifest.epoch_ms)));
-    let early = if close == clear { String::new() } else { format!(", or {clear} if it is clear") };
+    let is_small = if manifest.hyperparameters.extensions.rules >= Rules::V3 {
+        " and the file is small"
+    } else {
+        ""
+    };
+    let early = if close == clear {
+        String::new()
+    } else {
+        format!(", or {clear} if it is clear{is_small}")
+    };
     format!("  With an empty queue, a win takes {close} from submitting{early}.\n")
 }
 

@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Args;
+use ganglion_api::competition::Leaderboard;
 use ganglion_api::internal::show_metric;
 use ganglion_config::paths::command::expand_home;
 use ganglion_runtime::sandbox::limits_of;
@@ -21,6 +22,7 @@ use super::joined::JoinedCompetition;
 use super::plan::{Plan, command_words};
 use super::reasons;
 use super::{CheckArgs, failed, play, weighing};
+use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::compete::download::download;
@@ -34,6 +36,9 @@ use crate::workers::subnet_of;
 
 /// How long the download of the leader may stall.
 const DOWNLOAD_STALL_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// A busy validator can be this many times slower than an idle machine.
+const TIME_HEADROOM: u64 = 10;
 
 /// Flags of a check that evaluates a submission.
 #[derive(Debug, Args)]
@@ -97,7 +102,7 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
         Ok(bytes) => {
             outcome.bytes = Some(bytes);
             let mut all = vec![(&mut outcome, dir.as_path())];
-            if *leader {
+            if *leader && has_leader(&api.client(global)?)? {
                 download(&api.client(global)?, "leader", &leader_dir, DOWNLOAD_STALL_TIMEOUT)?;
                 all.push((rival.insert(Outcome::default()), &leader_dir));
             }
@@ -116,11 +121,22 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     } else {
         let comparison = rival.map(|leader| outcome.comparison(&leader)).unwrap_or_default();
         output::print(&(outcome.text(&plan) + &comparison))?;
+        for warning in outcome.warnings(&plan) {
+            output::note(&format!("Warning: {warning}"));
+        }
         if !outcome.log().is_empty() {
             output::note(&format!("The runner's last output:\n  {}", outcome.log().join("\n  ")));
         }
     }
     outcome.problem().map_or(Ok(()), |why| Err(Failure::check(Code::SUBMISSION_FAILED, why)))
+}
+
+fn has_leader(client: &Client) -> Result<bool, Failure> {
+    let board: Leaderboard = client.get("/v1/competition")?;
+    if board.leader.is_none() {
+        output::note("There is no leader yet, so your submission is checked alone.");
+    }
+    Ok(board.leader.is_some())
 }
 
 fn missing(flag: &str) -> Failure {
@@ -418,6 +434,27 @@ impl Outcome {
         all
     }
 
+    /// Names the limits that the submission could exceed on a validator.
+    fn warnings(&self, plan: &Plan) -> Vec<String> {
+        let warning = |(key, name, used, limit, show): Resource| {
+            let used = used?;
+            let (advised, reason) = match key {
+                "time_ms" | "load_ms" | "environment_ms" => {
+                    (limit / TIME_HEADROOM, "a busy validator can be ten times slower")
+                }
+                "memory_bytes" | "scratch_bytes" => (limit / 5 * 4, "other tasks may need more"),
+                _ => return None,
+            };
+            let [amount, most, aim] = [used, limit, advised].map(show);
+            (used > advised && self.failure.is_none()).then(|| {
+                format!(
+                    "little headroom: {name} is {amount} of {most}, and {reason}. Aim for {aim}."
+                )
+            })
+        };
+        self.resources(plan).into_iter().filter_map(warning).collect()
+    }
+
     fn loads(&self) -> usize {
         self.rounds.iter().filter(|round| !round.load_time.is_zero()).count()
     }
@@ -445,6 +482,7 @@ impl Outcome {
             "unloaded": self.resident.unloaded,
             "used": used,
             "limits": limits,
+            "warnings": self.warnings(plan),
         })
     }
 

@@ -1,0 +1,258 @@
+//! `ganglion subnet new`: writes a manifest.
+
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use ganglion_types::{ConsensusMode, Extensions, Hyperparameters, Manifest, Phases, TaskSpec};
+use serde_json::json;
+
+use super::tested::{self, Tested};
+use super::{genesis_keys, lifecycle, marking, payout, periods, registry, serving, task};
+use crate::cli::common::address;
+use crate::cli::exit::{Failure, no_randomness};
+use crate::cli::{Global, output};
+use crate::diagnostics::Code;
+use crate::files::{Access, write_atomic};
+use crate::manifest::round::RoundTimes;
+use crate::manifest::{self, Genesis};
+use crate::{models, units};
+
+#[derive(Debug, Args)]
+#[command(group(clap::ArgGroup::new("has_competition").args(["competition", "testnet"]).multiple(true)))]
+#[command(group(clap::ArgGroup::new("has_episodes").args(["max_steps", "testnet"]).multiple(true)))]
+pub(crate) struct NewArgs {
+    /// Name of the subnet
+    #[arg(long)]
+    name: String,
+    /// Output file; - for standard output [default: NAME.toml]
+    #[arg(long, value_name = "FILE")]
+    out: Option<PathBuf>,
+    /// Take the rules, task, timing, package, payout and competition from this testnet file; other
+    /// flags override it
+    #[arg(long, visible_alias = "from-testnet", value_name = "FILE", conflicts_with_all = ["task", "scorer"])]
+    testnet: Option<PathBuf>,
+    /// Replace an existing file
+    #[arg(long)]
+    force: bool,
+    /// Time from now to the first epoch
+    #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = units::parse_ms)]
+    genesis_in: u64,
+    /// When the first epoch begins, such as 2026-01-31T12:00:00Z
+    #[arg(long, value_name = "TIME", value_parser = units::parse_time, conflicts_with = "genesis_in")]
+    genesis_time: Option<u64>,
+    /// Time from one epoch close to the next, 2s to 24h
+    #[arg(long, value_name = "DURATION", default_value = "10s", value_parser = units::parse_ms)]
+    #[arg(conflicts_with_all = ["answer_time", "scoring_time"])]
+    #[arg(default_value_if("competition", "true", None))]
+    #[arg(default_value_if("testnet", clap::builder::ArgPredicate::IsPresent, None))]
+    epoch_length: Option<u64>,
+    /// File with `[[validator]]`, `[[miner]]` and `[[account]]` tables, as `subnet entry` prints them;
+    /// may be given more than once
+    #[arg(long, value_name = "FILE")]
+    participants: Vec<PathBuf>,
+    /// Coldkey that receives the owner's share of the emission: an address, or the name of a local key
+    #[arg(long, value_name = "ADDRESS")]
+    owner: Option<String>,
+    /// The task type: a built-in one, or any name of a-z, 0-9 and -
+    #[arg(long, default_value = models::DEFAULT_PACK.task())]
+    #[arg(default_value_if("external_weights", "true", "external"))]
+    task: String,
+    /// How answers are scored [default: TASK-scorer; TASK-fidelity for chat and embeddings]
+    #[arg(long)]
+    scorer: Option<String>,
+    /// Which consensus liquid alpha uses: current, previous or auto. Without this flag it is
+    /// current and cannot be revised
+    #[arg(long, value_name = "MODE")]
+    liquid_alpha_consensus_mode: Option<ConsensusMode>,
+    /// Add cross-marking, in which validators check each other's scores. Its factors are only
+    /// published until you set enforce = true
+    #[arg(long)]
+    marking: bool,
+    /// Let miners serve only validators with this share of the stake, such as 0.02, and their
+    /// gateways. Without it, a miner can pass its tasks to the others
+    #[arg(long, value_name = "SHARE", value_parser = serving::parse_share)]
+    least_stake: Option<u32>,
+    /// Project with a ganglion.toml, whose code and description nodes fetch
+    #[arg(long, value_name = "DIR")]
+    package: Option<PathBuf>,
+    #[command(flatten)]
+    periods: periods::PeriodFlags,
+    #[command(flatten)]
+    flags: task::TaskFlags,
+    #[command(flatten)]
+    payout: payout::PayoutFlags,
+    #[command(flatten)]
+    lifecycle: lifecycle::LifecycleFlags,
+    #[command(flatten)]
+    registry: registry::RegistryFlags,
+}
+
+/// Returns the task of `base`, or else the default, with the flags applied.
+fn new_task(
+    global: &Global,
+    args: &NewArgs,
+    extensions: &Extensions,
+    base: Option<&Manifest>,
+) -> Result<TaskSpec, Failure> {
+    let mut task = models::default_task_with(&args.task, args.scorer.as_deref());
+    task.scorer = args.scorer.clone().unwrap_or(task.scorer);
+    if let Some(base) = base {
+        task = base.task.clone();
+    } else if extensions.external_weights {
+        task = TaskSpec { max_input_bytes: None, max_output_bytes: None, params: None, ..task };
+    }
+    args.flags.apply(&mut task)?;
+    if let Some(dir) = &args.package {
+        crate::cli::package::pack::into_task(global, dir, &mut task)?;
+    }
+    task.equal_answers_expected |= extensions.leader_rule().is_some();
+    Ok(task)
+}
+
+/// Returns the epoch length and phases. Those of `base` stay unless a flag needs others.
+fn new_schedule(
+    args: &NewArgs,
+    task: &TaskSpec,
+    extensions: &Extensions,
+    base: Option<&Manifest>,
+) -> Result<(u64, Phases), Failure> {
+    let times = base.map(|base| RoundTimes::of(base.epoch_ms, &base.phases, task));
+    let needed = payout::answer_time(extensions);
+    let kept = match (args.epoch_length, base) {
+        (Some(ms), _) => (ms, base.map(|base| base.phases).unwrap_or_default()),
+        (None, Some(base)) if needed <= payout::answer_time(&base.hyperparameters.extensions) => {
+            (base.epoch_ms, base.phases)
+        }
+        (None, _) => return args.flags.schedule_with(task, needed, times),
+    };
+    Ok(args.flags.schedule(task, times)?.unwrap_or(kept))
+}
+
+pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
+    let mut genesis = Genesis::default();
+    for path in &args.participants {
+        let more = read_participants(path)?;
+        genesis.participants.extend(more.participants);
+        genesis.accounts.extend(more.accounts);
+    }
+    genesis.accounts.sort_by_key(|account| account.0);
+    let mut salt = [0; 16];
+    getrandom::fill(&mut salt).map_err(no_randomness)?;
+    let tested = args.testnet.as_deref().map(Tested::load).transpose()?;
+    let base = tested.as_ref().map(|tested| &tested.manifest);
+    if let Some(Tested { manifest, package }) = &tested {
+        args.periods.default_to(manifest.hyperparameters.extensions.rules);
+        args.package = args.package.or_else(|| package.clone());
+    }
+    let extensions = args.payout.extensions(base.map(|base| &base.hyperparameters.extensions))?;
+    let task = new_task(global, &args, &extensions, base)?;
+    let (epoch_ms, phases) = new_schedule(&args, &task, &extensions, base)?;
+    let mut manifest = Manifest {
+        name: args.name.clone(),
+        salt,
+        genesis_time: match args.genesis_time {
+            Some(time) => time,
+            None => units::now_ms().saturating_add(args.genesis_in),
+        },
+        epoch_ms,
+        phases,
+        task,
+        hyperparameters: Hyperparameters {
+            liquid_alpha_consensus_mode: args.liquid_alpha_consensus_mode,
+            marking: base.and_then(|base| base.hyperparameters.marking),
+            extensions,
+            ..Hyperparameters::default()
+        },
+        participants: genesis.participants,
+        accounts: genesis.accounts,
+        owner: args.owner.map(|owner| address::coldkey(global, &owner)).transpose()?,
+        parent: None,
+        extensions: ganglion_types::manifest::ManifestExtensions::default(),
+        registry: args.registry.source(),
+    };
+    args.lifecycle.apply(&mut manifest, args.periods.is_guarded());
+    if args.periods.public && !args.periods.is_guarded() {
+        output::note(lifecycle::UNGUARDED);
+    }
+    let least_stake = if args.periods.public { serving::PUBLIC_LEAST_STAKE } else { 0 };
+    manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(least_stake);
+    let tested_marking = manifest.hyperparameters.marking;
+    if args.marking || tested_marking.is_some() {
+        marking::switch_on(&mut manifest)?;
+        manifest.hyperparameters.marking = tested_marking.or(manifest.hyperparameters.marking);
+    }
+    args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
+    args.payout.complete(&mut manifest.hyperparameters, base.is_some())?;
+    if base.is_some() {
+        tested::report(&manifest);
+    }
+    genesis_keys::require_usable(global, &manifest)?;
+    for warning in [registry::warnings(&manifest), lifecycle::below_threshold(&manifest)].concat() {
+        output::note(&format!("Warning: {warning}"));
+    }
+    let text = manifest::render(&manifest);
+    if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
+        return print_manifest(global, &text);
+    }
+    let default = || PathBuf::from(format!("{}.toml", file_name(&args.name)));
+    let path = args.out.unwrap_or_else(default);
+    write_atomic(&path, text.as_bytes(), Access::Shared, args.force)?;
+    report_written(global, &manifest, &path.display().to_string(), &text)
+}
+
+/// Parses the manifest that was just written, and reports the result. An invalid file is kept for
+/// editing.
+fn report_written(
+    global: &Global,
+    manifest: &Manifest,
+    shown: &str,
+    text: &str,
+) -> Result<(), Failure> {
+    match manifest::parse(shown, text) {
+        Ok(manifest) if global.json => output::print_json(&json!({
+            "schema": "ganglion/manifest-file/1",
+            "path": shown,
+            "subnet": manifest.subnet_id().to_hex(),
+        })),
+        Ok(manifest) => output::print(&format!("{shown}\n{}\n", manifest.subnet_id())),
+        Err(_) if manifest.participants.is_empty() => {
+            output::note(&format!("Wrote {shown}; it has no participants yet."));
+            output::note(&format!(
+                "  help: Add the tables that `ganglion subnet entry` prints, then check it with \
+                 `ganglion subnet show {}`.",
+                crate::files::shell_word(shown)
+            ));
+            // Without participants the manifest is invalid, so it has no id.
+            let file = json!({"schema": "ganglion/manifest-file/1", "path": shown, "subnet": null});
+            if global.json { output::print_json(&file) } else { Ok(()) }
+        }
+        Err(problems) => {
+            output::note(&format!("Wrote {shown}; it needs editing:"));
+            Err(problems.into())
+        }
+    }
+}
+
+/// Reads a participants file. An empty one is rejected, because it usually means that
+/// `subnet entry > FILE` failed.
+fn read_participants(path: &Path) -> Result<Genesis, Failure> {
+    let genesis = manifest::load_genesis(path)?;
+    if genesis == Genesis::default() {
+        let message = format!("{} contains no participants or accounts", path.display());
+        return Err(Failure::input(Code::FILE_RULES, message)
+            .with_hint("Write it with `ganglion subnet entry`."));
+    }
+    Ok(genesis)
+}
+
+fn print_manifest(global: &Global, text: &str) -> Result<(), Failure> {
+    match global.json {
+        true => output::print_json(&json!({"schema": "ganglion/manifest-text/1", "text": text})),
+        false => output::print(text),
+    }
+}
+
+fn file_name(name: &str) -> String {
+    let plain = |c: char| if c.is_ascii_alphanumeric() || "._-".contains(c) { c } else { '-' };
+    name.chars().map(plain).collect::<String>().trim_start_matches(['.', '-']).to_owned()
+}

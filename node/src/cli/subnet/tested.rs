@@ -1,0 +1,52 @@
+//! `subnet new --testnet`: starts a manifest from what a testnet file ran.
+
+use std::path::{Path, PathBuf};
+
+use ganglion_testnet::internal::package_dir;
+use ganglion_testnet::setup::base_manifest;
+use ganglion_testnet::spec::{Flags, Spec};
+use ganglion_types::{Competition, Manifest, PayoutRules};
+
+use crate::cli::exit::Failure;
+use crate::cli::output;
+
+/// The subnet of a testnet file.
+pub(super) struct Tested {
+    /// Its manifest, with placeholders for the participants.
+    pub(super) manifest: Manifest,
+    pub(super) package: Option<PathBuf>,
+}
+
+impl Tested {
+    pub(super) fn load(path: &Path) -> Result<Self, Failure> {
+        let (spec, parts) = Spec::load_with_entrants(Some(path), &Flags::default())?;
+        Ok(Self { manifest: base_manifest(&spec)?, package: package_dir(&parts) })
+    }
+}
+
+/// Says what was not taken from the file, and warns of values that only suit a quick test.
+pub(super) fn report(manifest: &Manifest) {
+    output::note(
+        "Took the testnet's rules, task, timing, package, marking, payout and competition. The \
+         emission, periods and other hyperparameters come from this command's flags and defaults.",
+    );
+    let extensions = manifest.hyperparameters.extensions;
+    let Some((table, payout)) = extensions.competition.zip(extensions.payout) else { return };
+    let usual = Competition::DEFAULT;
+    for (flag, value, default, risk) in [
+        ("hold", payout.hold.into(), PayoutRules::LEADER.hold.into(), "luck decides more trials"),
+        ("submission-work", table.work, usual.work, "filling the queue is cheaper"),
+        (
+            "fetch-epochs",
+            table.fetch_epochs.into(),
+            usual.fetch_epochs.into(),
+            "a slow upload may score 0",
+        ),
+    ] {
+        if value < default {
+            output::note(&format!(
+                "Warning: with --{flag} {value}, {risk}. The default is {default}."
+            ));
+        }
+    }
+}
