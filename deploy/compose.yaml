@@ -169,6 +169,7 @@ services:
       GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
+      GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/overview.json
     mem_limit: 512m
     tmpfs: ["/tmp:size=64m,mode=1777"]
     ports: ["127.0.0.1:${GRAFANA_PORT:-3000}:3000"]

@@ -12,10 +12,13 @@ import sys
 import yaml
 
 UNITS = {"none", "short", "percentunit", "s", "bytes", "Bps", "ops", "reqps"}
-PANELS = {"stat", "timeseries", "state-timeline"}
+PANELS = {"stat", "timeseries", "state-timeline", "table"}
 DATASOURCE = {"type": "prometheus", "uid": "${datasource}"}
 PROVISIONED = "ganglion-prometheus"
 IN_SUBNET = 'and on (namespace, instance) (ganglion_subnet_info{job="ganglion",subnet=~"$subnet"}'
+ON_NODE = '{job="ganglion",instance="$node"'
+# Grid rows of 38 pixels that fit on a laptop's screen.
+SCREEN_ROWS = 16
 METRIC = re.compile(r"\b(ganglion_[a-z0-9_]+)")
 
 
@@ -86,6 +89,9 @@ def lint_dashboard(path, known):
         yield f"{name} is of an old schema"
     if board["templating"]["list"][0].get("current", {}).get("value") != PROVISIONED:
         yield f"{name} does not select the provisioned data source by default"
+    is_overview = path.stem == "overview"
+    if not is_overview and board["panels"][0]["type"] != "row":
+        yield f"{name} has panels outside a row"
     ids, places = set(), set()
     for panel in board["panels"]:
         at = f"{name}, panel {panel.get('title')!r}"
@@ -95,6 +101,8 @@ def lint_dashboard(path, known):
         grid = panel["gridPos"]
         if grid["x"] + grid["w"] > 24 or min(grid["w"], grid["h"]) < 1:
             yield f"{at} is wider than the page"
+        if is_overview and grid["y"] + grid["h"] > SCREEN_ROWS:
+            yield f"{at} is below the first screen"
         cells = {(grid["x"] + x, grid["y"] + y) for x in range(grid["w"]) for y in range(grid["h"])}
         if cells & places:
             yield f"{at} lies over another"
@@ -115,13 +123,16 @@ def lint_dashboard(path, known):
             expr = target["expr"]
             if not target.get("legendFormat") or target["datasource"] != DATASOURCE:
                 yield f"{at} has a target without legend or data source"
-            if expr.count(IN_SUBNET) < max(1, len(re.findall(r"\b(?:sum|min|max|avg|count)\b", expr))):
+            if is_overview:
+                if expr.count(ON_NODE) != expr.count("{"):
+                    yield f"{at} is not limited to the selected node"
+            elif expr.count(IN_SUBNET) < max(1, len(re.findall(r"\b(?:sum|min|max|avg|count)\b", expr))):
                 yield f"{at} is not limited to the selected subnet"
             for metric in METRIC.findall(expr):
                 if metric not in known:
                     yield f"{at} asks for {metric}, which docs/METRICS.md does not have"
             variables = {one["name"] for one in board["templating"]["list"]} | {"__rate_interval"}
-            for variable in re.findall(r"\$(\w+)", expr):
+            for variable in re.findall(r"\$(?!\d)(\w+)", expr):
                 if variable not in variables:
                     yield f"{at} uses ${variable}, which is no variable"
 
@@ -132,7 +143,7 @@ def lint_grafana(root, known):
     if [one["uid"] for one in source["datasources"]] != [PROVISIONED]:
         yield "the provisioned data source has another uid than the dashboards name"
     boards = sorted((base / "dashboards").glob("*.json"))
-    if {path.stem for path in boards} != {"subnet", "node", "network"}:
+    if {path.stem for path in boards} != {"overview", "subnet", "node", "network"}:
         yield f"dashboards are {[path.stem for path in boards]}"
     for path in boards:
         yield from lint_dashboard(path, known)
@@ -141,6 +152,8 @@ def lint_grafana(root, known):
     compose = (root / "deploy/compose.yaml").read_text()
     if f":{folder}:ro" not in compose:
         yield f"compose.yaml mounts nothing at {folder}, where Grafana looks for dashboards"
+    if f"HOME_DASHBOARD_PATH: {folder}/overview.json" not in compose:
+        yield "compose.yaml does not make the overview Grafana's home page"
 
 
 def lint_compose(root):

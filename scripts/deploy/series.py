@@ -45,7 +45,7 @@ def dashboards():
         for panel in board["panels"]:
             for target in panel.get("targets", []):
                 expr = target["expr"].replace("$instance", ".+").replace("$__rate_interval", "1m")
-                expr = expr.replace("$subnet", ".+")
+                expr = expr.replace("$subnet", ".+").replace('="$node"', '=~".+"')
                 yield f"{path.name}, {panel['title']} {target['refId']}", expr
 
 

@@ -77,6 +77,14 @@ def check_newcomer(name, joining, observer):
     until("a new container resumes", lambda: exported.hotkey(joining.at("node")) == before, 60)
 
 
+def check_scraped(prometheus: str, target: str) -> None:
+    def is_scraped() -> bool:
+        targets = Api(prometheus).get("/api/v1/targets")["data"]["activeTargets"]
+        return any(one["labels"]["instance"] == target and one["health"] == "up" for one in targets)
+
+    until("Prometheus scrapes the container that joined", is_scraped, 90)
+
+
 def trial(ganglion, work, name):
     file = exported.project(ganglion, work, name)
     file.write_text(file.read_text() + SERVICE)
@@ -90,6 +98,7 @@ def trial(ganglion, work, name):
         fetch = "import urllib.request as web; web.urlopen('http://service-files:8000/README.md')"
         compose("exec", "-T", "observer", "python3", "-c", fetch)
         check_newcomer(name, joining, apis["observer"])
+        check_scraped(compose.at("prometheus", 9090), joining.at("node", 9780))
         progress(f"{name}: {len(apis)} nodes agree on {same_roots(apis)} epochs")
     except Exception:
         exported.show_logs(report["name"])

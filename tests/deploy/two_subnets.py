@@ -3,11 +3,13 @@
 
 Runs two healthy subnets of the same name and different ages on loopback, and scrapes their metrics
 listeners. No alert may be pending, and the dashboards must show only the selected subnet.
+Every panel of the overview must have data for a miner and for a validator.
 
 Usage: two_subnets.py PATH_OF_GANGLION    needs prometheus on PATH; takes about two minutes
 """
 
 import json
+import math
 import re
 import shutil
 import sys
@@ -23,6 +25,7 @@ from tests.harness import REPOSITORY
 from tests.harness.checks import require
 
 DASHBOARDS = REPOSITORY / "deploy/grafana/dashboards"
+OVERVIEW = DASHBOARDS / "overview.json"
 # With fewer than four nodes in a subnet, GanglionPeersLow would be pending.
 ROLES = ("validator", "miner", "observer-1", "observer-2")
 OLD, YOUNG = (tuple(f"{age}-{role}" for role in ROLES) for age in ("old", "young"))
@@ -38,7 +41,9 @@ def query(lab: Lab, expr: str, subnet: str = "") -> Any:
 
 
 def boards() -> list[Any]:
-    return [json.loads(path.read_text()) for path in sorted(DASHBOARDS.glob("*.json"))]
+    """The dashboards that have a subnet selector."""
+    paths = sorted(DASHBOARDS.glob("*.json"))
+    return [json.loads(path.read_text()) for path in paths if path != OVERVIEW]
 
 
 def panels() -> list[tuple[str, str]]:
@@ -144,6 +149,54 @@ def dashboards(lab: Lab) -> None:
         print(f"ok: {len(queries)} queries evaluate at epoch {epoch}, {filled} with data")
 
 
+def displayed(panel: Any, target: Any, series: Any) -> str | float:
+    """A series as its panel shows it: by name, as a mapped text, or as a number."""
+    name = re.sub(r"{{(\w+)}}", lambda label: series["metric"][label[1]], target["legendFormat"])
+    if panel["type"] == "table" or panel["options"].get("textMode") == "name":
+        return name
+    value = series["value"][1]
+    require(math.isfinite(float(value)), f"{panel['title']} is {value}")
+    mappings = panel["fieldConfig"]["defaults"].get("mappings")
+    return str(mappings[0]["options"][value]["text"]) if mappings else float(value)
+
+
+def overview_of(lab: Lab, node: str) -> dict[str, list[str | float]]:
+    return {
+        panel["title"]: [
+            displayed(panel, target, series)
+            for target in panel["targets"]
+            for series in query(lab, target["expr"].replace("$node", node))
+        ]
+        for panel in json.loads(OVERVIEW.read_text())["panels"]
+    }
+
+
+def expect_overview(lab: Lab, node: str, **wanted: str) -> None:
+    def matches() -> bool:
+        seen = overview_of(lab, node)
+        return all(text in seen[title] for title, text in wanted.items())
+
+    lab.until(f"the overview of {node} shows {wanted}", matches)
+
+
+def overview(lab: Lab) -> None:
+    variables = json.loads(OVERVIEW.read_text())["templating"]["list"]
+    [expr] = (one["query"]["query"] for one in variables if one["name"] == "node")
+    offered = [one["metric"]["instance"] for one in query(lab, expr.removeprefix("query_result"))]
+    require(sorted(offered) == sorted(OLD + YOUNG), f"the overview offers {offered}")
+    require("observer" not in offered[0], "the overview opens with an observer")
+    for node in OLD[:2]:
+        expect_overview(lab, node, Health="Healthy", Earning="Earning")
+        seen = overview_of(lab, node)
+        for title, values in seen.items():
+            # A miner needs no stake.
+            has_data = values if title == "Stake" else any(values)
+            is_clear = len(values) == 1 or title in ("Problems", "Tasks per minute")
+            require(has_data and is_clear, f"{title} is {values} for {node}")
+        print(f"ok: all {len(seen)} panels have data for {node}: {seen}")
+    expect_overview(lab, OLD[-1], Health="Healthy", Earning="Not registered", Problems="None")
+
+
 def node_down(lab: Lab) -> None:
     old, young = (lab.status(nodes[0])["subnet"] for nodes in (OLD, YOUNG))
     wanted = {old: [1, 1, 1, 1], young: [0, 1, 1, 1], UNKNOWN: [0]}
@@ -152,10 +205,12 @@ def node_down(lab: Lab) -> None:
         "a stopped node is shown as down in its subnet",
         lambda: {subnet: shown(lab, "Up", subnet) for subnet in wanted} == wanted,
     )
+    for node in (YOUNG[-1], "no-longer-discovered"):
+        expect_overview(lab, node, Health="Down", Problems="The node does not respond")
 
 
 if __name__ == "__main__":
     # On a busy disk, GanglionStoreSlow would rightly be pending. GanglionDiskLow needs 1 GiB free.
     if Path("/dev/shm").is_dir() and shutil.disk_usage("/dev/shm").free > 2 << 30:
         tempfile.tempdir = "/dev/shm"
-    main(__doc__, OLD + YOUNG, launch, no_alerts, selectors, dashboards, node_down)
+    main(__doc__, OLD + YOUNG, launch, no_alerts, selectors, dashboards, overview, node_down)

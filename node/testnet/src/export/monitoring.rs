@@ -14,14 +14,19 @@ macro_rules! shipped {
 }
 
 /// Each file's directory in `config/`, its name and its contents.
-const FILES: [(&str, &str, &str); 6] = [
+const FILES: [(&str, &str, &str); 7] = [
     ("prometheus", "rules.yml", shipped!("prometheus/rules/ganglion.yml")),
     ("datasources", "prometheus.yml", shipped!("grafana/provisioning/datasources/prometheus.yml")),
     ("providers", "ganglion.yml", shipped!("grafana/provisioning/dashboards/ganglion.yml")),
     ("dashboards", "network.json", shipped!("grafana/dashboards/network.json")),
     ("dashboards", "node.json", shipped!("grafana/dashboards/node.json")),
+    ("dashboards", "overview.json", shipped!("grafana/dashboards/overview.json")),
     ("dashboards", "subnet.json", shipped!("grafana/dashboards/subnet.json")),
 ];
+
+/// DNS names of nodes that join later: the Service of the overlay `join`, and the service of
+/// `deploy/join/compose.yaml`.
+const JOINED_HOSTS: [&str; 2] = ["ganglion", "node"];
 
 pub(super) fn containers(out: &Output, nodes: &[Container]) -> Result<[Container; 2], Failure> {
     for (group, name, text) in FILES {
@@ -32,10 +37,15 @@ pub(super) fn containers(out: &Output, nodes: &[Container]) -> Result<[Container
     }
     let target = |Container { host, .. }: &Container| json!({"targets": [format!("{host}:{METRICS_PORT}")], "labels": {"instance": host}});
     let targets: Vec<_> = nodes.iter().map(target).collect();
+    let joined: Vec<_> = JOINED_HOSTS
+        .into_iter()
+        .filter(|name| nodes.iter().all(|node| node.host != *name))
+        .map(|name| json!({"names": [name], "type": "A", "port": METRICS_PORT}))
+        .collect();
     let settings = json!({
         "global": {"scrape_interval": "5s", "evaluation_interval": "5s"},
         "rule_files": ["rules.yml"],
-        "scrape_configs": [{"job_name": "ganglion", "static_configs": targets}],
+        "scrape_configs": [{"job_name": "ganglion", "static_configs": targets, "dns_sd_configs": joined}],
     });
     out.config("prometheus", "prometheus.yml", &yaml::document(&settings))?;
     Ok([prometheus(), grafana()])
@@ -67,6 +77,7 @@ fn grafana() -> Container {
         ("GF_ANALYTICS_CHECK_FOR_UPDATES", "false"),
         ("GF_AUTH_ANONYMOUS_ENABLED", "true"),
         ("GF_AUTH_ANONYMOUS_ORG_ROLE", "Viewer"),
+        ("GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH", "/etc/grafana/dashboards/overview.json"),
     ];
     Container {
         host: "grafana".into(),
