@@ -30,6 +30,7 @@ pub mod limits;
 mod medium;
 pub mod outbox;
 mod payload;
+mod proxy;
 #[cfg(any(feature = "evm", feature = "substrate"))]
 mod rpc;
 #[cfg(any(feature = "evm", feature = "substrate"))]

@@ -163,7 +163,7 @@ impl Evm {
         let heads = self.heads().await?;
         let mut logs = Logs { evm: self, subnet, best: heads.best.height };
         index.select(subnet);
-        index.follow(&mut logs, &heads).await?;
+        index.follow_logs(&mut logs, &heads).await?;
         let blocks = self.settings.from_block..=heads.best.height;
         let wanted = (subnet, *epochs.start());
         let ended = search::extend(&mut index, &mut logs, blocks, wanted, effort.into()).await?;
@@ -189,11 +189,14 @@ impl Evm {
         let heads = self.heads().await?;
         let mut logs = Logs { evm: self, subnet, best: heads.best.height };
         index.select(subnet);
-        index.follow(&mut logs, &heads).await?;
+        let cursor = index.cursor().unwrap_or(0);
+        index.follow_logs(&mut logs, &heads).await?;
         let blocks = self.settings.from_block..=heads.best.height;
         for _ in 0..LOCATE_READS {
             let after_search = |gap: &RangeInclusive<u64>| gap.start() > blocks.start();
-            let gap = index.gaps(&blocks).pop().filter(after_search);
+            // New blocks come before those that are read again.
+            let unread = index.gaps(&(cursor..=heads.best.height)).pop();
+            let gap = unread.or_else(|| index.gaps(&blocks).pop()).filter(after_search);
             let (None, Some(gap)) = (location(&index), gap) else { break };
             match self.fetch_logs(subnet, gap, End::Oldest).await {
                 Ok((read, found)) => {
@@ -212,7 +215,7 @@ impl Evm {
         Ok(location(&index))
     }
 
-    /// Reads all logs since the contract's deployment. Only final blocks are cached.
+    /// Reads all logs since the contract's deployment. Only old, final blocks are cached.
     pub(super) async fn find(
         &self,
         subnet: SubnetId,
@@ -243,6 +246,7 @@ impl Evm {
         }
         let mut found = unfinalized.found(subnet, &epochs, (finalized, height));
         found.extend(final_index.found(subnet, &epochs, (finalized, height)));
+        final_index.reopen((finalized, height), finalized);
         found.truncate(limits::FOUND);
         Ok(found)
     }

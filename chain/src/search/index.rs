@@ -3,6 +3,7 @@
 //! The index is a cache. Its newest block is compared with the chain before each use, and losing it
 //! costs only requests.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 use std::time::{Duration, Instant};
 
@@ -14,6 +15,10 @@ use crate::{AnchorError, AnchorPayload, ChainPoint, Found, Medium, Publisher, Re
 /// Minimum interval between saves, multiplied by the number of stored anchors. A small index is
 /// saved after every search, and a full one once a minute.
 const SAVE_PAUSE: Duration = Duration::from_millis(15);
+
+/// The number of blocks by which an endpoint's logs may trail its newest block.
+#[cfg(feature = "evm")]
+const LOG_LAG: u64 = 32;
 
 /// An anchor in a block.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,6 +122,40 @@ impl Index {
         Ok(())
     }
 
+    /// Like [`Self::follow`], but blocks that have become final are searched again. A lagging or
+    /// load-balanced endpoint reports no logs, and no error, for blocks that it does not have yet.
+    #[cfg(feature = "evm")]
+    pub(crate) async fn follow_logs(
+        &mut self,
+        source: &mut impl Source,
+        heads: &Heads,
+    ) -> Result<(), AnchorError> {
+        let seen = self.contents.heads_seen;
+        self.follow(source, heads).await?;
+        if let Some((finalized, best)) = seen
+            && finalized.height < heads.finalized.height
+        {
+            self.reopen((finalized.height, best.height), heads.finalized.height);
+        }
+        Ok(())
+    }
+
+    /// Marks the blocks up to `until` as not searched, except those that were final and old at the
+    /// given heights. Their anchors are kept.
+    #[cfg(feature = "evm")]
+    pub(crate) fn reopen(&mut self, (finalized, best): (u64, u64), until: u64) {
+        let settled = finalized.min(best.saturating_sub(LOG_LAG));
+        if settled >= until {
+            return;
+        }
+        let searched = &mut self.contents.searched;
+        let parts = searched.iter().flat_map(|&(first, last)| {
+            [(first, last.min(settled)), (first.max(until.saturating_add(1)), last)]
+        });
+        *searched = parts.filter(|(first, last)| first <= last).collect();
+        searched.drain(..searched.len().saturating_sub(limits::INDEX_RANGES));
+    }
+
     fn forget_from(&mut self, height: u64) {
         self.contents.entries.retain(|entry| entry.point.height < height);
         self.contents.searched.retain_mut(|(first, last)| {
@@ -125,10 +164,12 @@ impl Index {
         });
     }
 
-    /// Records that `blocks` contain exactly `found`.
+    /// Records that `blocks` contain `found`. A block without any keeps its known anchors, since
+    /// a lagging endpoint may have omitted them.
     pub(crate) fn insert(&mut self, blocks: RangeInclusive<u64>, found: Vec<Entry>) {
         let Contents { searched, entries, .. } = &mut self.contents;
-        entries.retain(|entry| !blocks.contains(&entry.point.height));
+        let heights: BTreeSet<u64> = found.iter().map(|entry| entry.point.height).collect();
+        entries.retain(|entry| !heights.contains(&entry.point.height));
         entries.extend(found);
         entries.sort_by_key(|entry| entry.point);
         entries.drain(..entries.len().saturating_sub(limits::INDEX_ENTRIES));

@@ -164,3 +164,22 @@ fn ignores_a_truncated_or_damaged_file() {
         assert_eq!((file::from_bytes(&bytes[..at]), file::from_bytes(&damaged)), (None, None));
     }
 }
+
+#[cfg(feature = "evm")]
+#[tokio::test]
+async fn logs_are_read_again_once_their_blocks_are_final() {
+    for (depth, unread) in [(50, vec![51..=60, 101..=110]), (0, vec![69..=110])] {
+        let mut chain = Chain::default();
+        let mut index = Index::default();
+        index.insert(0..=100, vec![entry(55, 1), entry(90, 2)]);
+        for height in [100, 110] {
+            let [finalized, parent, best] = [depth, 1, 0].map(|by| chain.block_ref(height - by));
+            let heads = Heads { finalized, best, parent: parent.hash };
+            index.follow_logs(&mut chain, &heads).await.unwrap();
+        }
+        assert_eq!(index.gaps(&(0..=110)), unread);
+        index.insert(51..=110, vec![entry(90, 2), entry(99, 3)]);
+        let anchors = index.anchors(payload(1, 1).subnet());
+        assert_eq!(anchors.map(|entry| entry.point.height).collect::<Vec<_>>(), [99, 90, 55]);
+    }
+}
