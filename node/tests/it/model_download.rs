@@ -122,3 +122,74 @@ fn a_wrong_url_keeps_an_earlier_download() {
     home.ok(&DOWNLOAD);
     assert!(!home.run(&DOWNLOAD).err.contains("Getting"));
 }
+
+/// Starts a server that maps each request's head to a status with headers, and a body.
+fn host(mut respond: impl FnMut(&str) -> (String, &'static str) + Send + 'static) -> String {
+    let listener = TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("http://{}", listener.local_addr().unwrap());
+    std::thread::spawn(move || {
+        for mut stream in listener.incoming().flatten() {
+            let lines = BufReader::new(&stream).lines().map_while(Result::ok);
+            let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            let (status, body) = respond(&head.join("\n"));
+            let _ = write!(stream, "HTTP/1.1 {status}\r\nconnection: close\r\n\r\n{body}");
+        }
+    });
+    url
+}
+
+#[test]
+fn download_completes_with_short_aligned_ranges_and_a_rate_limit() {
+    for size in ["20", "*"] {
+        let mut is_limited = true;
+        let url = host(move |head| {
+            let range = head.lines().find_map(|line| line.strip_prefix("range: bytes="));
+            let bounded = range.and_then(|text| text.split_once('-'));
+            let Some((from, _)) = bounded.filter(|(_, to)| !to.is_empty()) else {
+                return ("400 x".into(), "");
+            };
+            let start = from.parse::<usize>().unwrap() / 4 * 4;
+            let end = FILE.len().min(start + 7);
+            if std::mem::take(&mut is_limited) {
+                ("429 x\r\nretry-after: 0".into(), "")
+            } else if start == end {
+                ("416 x".into(), "")
+            } else {
+                let last = end - 1;
+                (format!("206 x\r\ncontent-range: bytes {start}-{last}/{size}"), &FILE[start..end])
+            }
+        });
+        subnet(&url, "Be brief.").0.ok(&DOWNLOAD);
+    }
+}
+
+#[test]
+fn the_token_follows_redirects_only_within_the_hub() {
+    let storage = host(|head| ("200 x".into(), if head.contains("Bearer") { "" } else { FILE }));
+    let hub = host(move |head| {
+        if head.starts_with("GET /moved") {
+            ("307 x\r\nlocation: /renamed".into(), "")
+        } else if head.contains("Bearer made-up") {
+            (format!("302 x\r\nlocation: {storage}/file"), "")
+        } else {
+            ("401 x".into(), "")
+        }
+    });
+    let (home, _) = subnet("https://huggingface.co", "Be brief.");
+    let env = [("HF_ENDPOINT", hub.as_str()), ("HF_TOKEN", "made-up")];
+    let output = home.run_with(&DOWNLOAD, &env, "");
+    assert_eq!(output.code, 0, "{output:?}");
+}
+
+#[test]
+fn a_long_rate_limit_a_refusing_proxy_and_a_split_model_are_named() {
+    let url = host(|_| ("429 x\r\nretry-after: 7200".into(), ""));
+    let (home, _) = subnet(&format!("{url}/m-00001-of-00002.gguf?from="), "Be brief.");
+    let err = home.run(&DOWNLOAD).err;
+    assert!(err.contains("command in 2h") && err.contains("model is split"), "{err}");
+    let proxy = host(|_| ("407 x".into(), ""));
+    let socks = proxy.replace("http", "socks5");
+    let env = [("HTTP_PROXY", proxy.as_str()), ("ALL_PROXY", socks.as_str()), ("NO_PROXY", "")];
+    let err = home.run_with(&DOWNLOAD, &env, "").err;
+    assert!(err.contains("proxy") && err.contains("407"), "{err}");
+}

@@ -7,19 +7,23 @@ use std::sync::mpsc::{Receiver, sync_channel};
 use std::time::{Duration, Instant};
 
 use sha2::{Digest as _, Sha256};
-use ureq::tls::{RootCerts, TlsConfig};
+use ureq::Body;
+use ureq::http::Response;
 
+use super::http::{self, IDLE_TIMEOUT};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
 use crate::files::FileError;
-use crate::units::{show_bytes, show_ms};
+use crate::units::{now_ms, show_bytes, show_ms};
 
-const HUB: &str = "https://huggingface.co/";
-/// Timeout for connecting, for the response headers, and between chunks of the body.
-const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
 /// Maximum consecutive attempts without progress.
 const ATTEMPTS_MAX: u32 = 3;
+/// Maximum consecutive waits for a rate limit. Together they outlast Hugging Face's window of 300 s.
+const WAITS_MAX: u32 = 10;
+const WAIT_SECONDS_MAX: u64 = 600;
+const RANGE_BYTES_MAX: u64 = 4 << 30;
+const RANGE_BYTES_MIN: u64 = 64 << 10;
 const CHUNK_BYTES: usize = 256 << 10;
 /// Disk space to leave free for other programs, such as the node.
 const RESERVE_BYTES: u64 = 256 << 20;
@@ -31,7 +35,33 @@ const RESTARTED: &str = "restarted";
 enum AttemptError {
     /// A transient error, worth retrying.
     Network(String),
+    /// The server may accept another kind of range.
+    Range(String),
+    /// The server's answer, and the seconds for which it asks to wait.
+    RateLimit(String, Option<u64>),
     Fatal(Failure),
+}
+
+/// The kind of range that is requested.
+#[derive(Clone, Copy, PartialEq)]
+enum Ranges {
+    /// The rest of the file.
+    Open,
+    /// At most this many bytes, for hosts that limit the size of a response.
+    Bounded(u64),
+    Unsupported,
+}
+
+impl Ranges {
+    /// Returns the kind to try after the server refuses this one.
+    const fn fallback(self) -> Option<Self> {
+        match self {
+            Self::Open => Some(Self::Bounded(RANGE_BYTES_MAX)),
+            Self::Bounded(bytes) if bytes > RANGE_BYTES_MIN => Some(Self::Bounded(bytes / 16)),
+            Self::Bounded(_) => Some(Self::Unsupported),
+            Self::Unsupported => None,
+        }
+    }
 }
 
 struct Download<'a> {
@@ -44,6 +74,11 @@ struct Download<'a> {
     inherited: u64,
     /// The earlier run's partial file after a restart, kept open to hold its lock.
     earlier: Option<File>,
+    ranges: Ranges,
+    /// The size of the complete file, once the server has stated it.
+    size: Option<u64>,
+    /// A sentence about the last response that would explain a wrong digest, or nothing.
+    suspicion: &'static str,
     line: ProgressLine,
 }
 
@@ -94,6 +129,9 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
         downloaded,
         inherited: downloaded,
         earlier: None,
+        ranges: Ranges::Open,
+        size: None,
+        suspicion: "",
         line: ProgressLine::new(),
     };
     let result = download.download_and_verify(digest);
@@ -128,7 +166,8 @@ impl Download<'_> {
             // corrupt.
             if !is_resumed {
                 let message = format!(
-                    "the download has the SHA-256 {found}, but the subnet pins {digest}; it was deleted"
+                    "the download has the SHA-256 {found}, but the subnet pins {digest}; it was deleted{}",
+                    self.suspicion
                 );
                 return Err(Failure::check(Code::MODEL_DIGEST, message));
             }
@@ -157,44 +196,128 @@ impl Download<'_> {
     }
 
     fn complete(&mut self) -> Result<(), Failure> {
-        let (mut furthest, mut attempts) = (self.downloaded, 0);
+        let mut furthest = self.downloaded;
+        let mut attempts = 0;
+        let mut waits = 0;
         loop {
-            let why = match self.attempt() {
+            match self.attempt() {
                 Ok(()) => return Ok(()),
                 Err(AttemptError::Fatal(failure)) => return Err(failure),
-                Err(AttemptError::Network(why)) => why,
-            };
-            attempts = if self.downloaded > furthest { 0 } else { attempts + 1 };
-            furthest = furthest.max(self.downloaded);
-            if attempts == ATTEMPTS_MAX {
-                return Err(failed(&why));
+                Err(AttemptError::Range(why)) => {
+                    self.ranges = self.ranges.fallback().ok_or_else(|| failed(&why))?;
+                }
+                Err(AttemptError::RateLimit(answer, seconds)) => {
+                    self.line.clear();
+                    wait_for_limit(&answer, seconds, waits)?;
+                    waits += 1;
+                }
+                Err(AttemptError::Network(_)) if self.downloaded > furthest => {
+                    furthest = self.downloaded;
+                    attempts = 0;
+                    waits = 0;
+                }
+                Err(AttemptError::Network(why)) => {
+                    attempts += 1;
+                    if attempts == ATTEMPTS_MAX {
+                        return Err(failed(&why));
+                    }
+                    pause(Duration::from_millis(500) * attempts);
+                }
             }
-            std::thread::park_timeout(Duration::from_millis(500) * attempts);
+        }
+    }
+
+    /// Returns the `Range` header of the next request.
+    fn range(&self) -> Option<String> {
+        let from = self.downloaded;
+        match self.ranges {
+            Ranges::Open if from > 0 => Some(format!("bytes={from}-")),
+            Ranges::Bounded(bytes) => {
+                let end = (from + bytes).min(self.size.unwrap_or(u64::MAX));
+                Some(format!("bytes={from}-{}", end.saturating_sub(1)))
+            }
+            Ranges::Open | Ranges::Unsupported => None,
         }
     }
 
     fn attempt(&mut self) -> Result<(), AttemptError> {
-        let response = request(self.url, self.downloaded)
-            .map_err(|error| AttemptError::Network(error.to_string()))?;
+        let response = http::request(self.url, self.range().as_deref())
+            .map_err(|error| AttemptError::Network(http::describe(&error)))?;
         let answer = format!("the server answered {}", response.status());
-        match response.status().as_u16() {
+        let headers = response.headers();
+        let (offset, size) = http::content_range(headers);
+        self.size = size.or(self.size);
+        Err(match response.status().as_u16() {
             200 | 206 if response.body().mime_type() == Some("text/html") => {
                 let failure = failed("the server sent a web page");
-                return Err(AttemptError::Fatal(
-                    failure.with_hint("Give the file's own address with --url."),
-                ));
+                AttemptError::Fatal(failure.with_hint("Give the file's own address with --url."))
             }
-            206 => {}
             // This server cannot resume.
-            200 => self.restart().map_err(AttemptError::Fatal)?,
-            416 if self.downloaded > 0 => return Ok(()),
-            429 | 500.. => return Err(AttemptError::Network(answer)),
-            _ => return Err(AttemptError::Fatal(failed(&answer))),
+            200 if offset.is_none() => {
+                self.restart().map_err(AttemptError::Fatal)?;
+                self.size = response.body().content_length();
+                return self.receive(response, 0);
+            }
+            200 | 206 => return self.receive_part(response, offset),
+            416 if self.downloaded >= self.size.unwrap_or(1) => return Ok(()),
+            status if http::is_rate_limited(status, headers) => {
+                AttemptError::RateLimit(answer, http::requested_wait(headers, now_ms() / 1_000))
+            }
+            400 | 405 | 406 | 413 | 416 | 501 => AttemptError::Range(answer),
+            408 | 500.. => AttemptError::Network(answer),
+            401 | 403 if http::token_for(self.url).is_some() => {
+                AttemptError::Fatal(failed(&answer).with_hint(
+                    "Check that HF_TOKEN is valid, and that its account may read the model.",
+                ))
+            }
+            _ => AttemptError::Fatal(failed(&answer)),
+        })
+    }
+
+    /// Stores a part of the file, which may differ from the requested range. Succeeds only if it is
+    /// the last part.
+    fn receive_part(
+        &mut self,
+        response: Response<Body>,
+        offset: Option<u64>,
+    ) -> Result<(), AttemptError> {
+        let from = self.downloaded;
+        let wrong = || AttemptError::Range("the server sent another range than requested".into());
+        let known = from.checked_sub(offset.unwrap_or(from)).ok_or_else(wrong)?;
+        self.receive(response, known)?;
+        let received = self.downloaded - from;
+        let is_last = match self.size {
+            Some(size) => self.downloaded >= size,
+            None if offset.is_some() => received == 0,
+            None => self.ranges != Ranges::Bounded(received),
+        };
+        if is_last {
+            Ok(())
+        } else if received == 0 {
+            Err(wrong())
+        } else {
+            Err(AttemptError::Network("the server sent only a part of the file".into()))
         }
-        let (start, remaining) = (self.downloaded, response.body().content_length());
+    }
+
+    /// Appends the body, without the first `known` bytes.
+    fn receive(&mut self, response: Response<Body>, mut known: u64) -> Result<(), AttemptError> {
+        let start = self.downloaded;
+        let remaining = self.size.map(|size| size.saturating_sub(start));
+        let remaining = remaining.or(response.body().content_length());
         self.require_space(remaining.unwrap_or(0)).map_err(AttemptError::Fatal)?;
+        self.suspicion = match http::header(response.headers(), "content-encoding") {
+            Some(encoding) if encoding != "identity" => {
+                ". The server compressed it (Content-Encoding)"
+            }
+            _ if remaining.is_none() => {
+                ". The server stated no size, so it may have been cut short"
+            }
+            _ => "",
+        };
         let chunks = read_ahead(response.into_body().into_reader());
-        let (began, mut shown) = (Instant::now(), Instant::now());
+        let began = Instant::now();
+        let mut shown = began;
         loop {
             let chunk = chunks
                 .recv_timeout(IDLE_TIMEOUT)
@@ -203,7 +326,9 @@ impl Download<'_> {
             if chunk.is_empty() {
                 return Ok(());
             }
-            self.append(&chunk).map_err(AttemptError::Fatal)?;
+            let skipped = usize::try_from(known).unwrap_or(usize::MAX).min(chunk.len());
+            known -= skipped as u64;
+            self.append(&chunk[skipped..]).map_err(AttemptError::Fatal)?;
             if shown.elapsed() >= SHOW_EVERY {
                 shown = Instant::now();
                 self.line.show(&progress((start, self.downloaded), remaining, began.elapsed()));
@@ -234,33 +359,25 @@ impl Download<'_> {
     }
 }
 
-/// Requests `url` from byte offset `from`. `HF_TOKEN` is sent only to Hugging Face, and not
-/// forwarded on redirects.
-fn request(url: &str, from: u64) -> Result<ureq::http::Response<ureq::Body>, ureq::Error> {
-    let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-    let on_hub = url.strip_prefix(HUB).map(|path| {
-        let hub = variable("HF_ENDPOINT").unwrap_or_else(|| HUB.into());
-        // A URL copied from a browser points to the file's web page (`/blob/`), not its content.
-        format!("{}/{}", hub.trim_end_matches('/'), path.replacen("/blob/", "/resolve/", 1))
-    });
-    let agent: ureq::Agent = ureq::Agent::config_builder()
-        .tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
-        .timeout_connect(Some(IDLE_TIMEOUT))
-        .http_status_as_error(false)
-        .build()
-        .into();
-    let mut request = agent.get(on_hub.as_deref().unwrap_or(url));
-    if let Some(token) = on_hub.and(variable("HF_TOKEN")) {
-        request = request.header("authorization", format!("Bearer {}", token.trim()));
+fn pause(time: Duration) {
+    let end = Instant::now() + time;
+    while let Some(left) = end.checked_duration_since(Instant::now()) {
+        std::thread::park_timeout(left);
     }
-    if from > 0 {
-        request = request.header("range", format!("bytes={from}-"));
+}
+
+/// Waits out a rate limit, after `earlier` waits that brought no progress.
+fn wait_for_limit(answer: &str, requested: Option<u64>, earlier: u32) -> Result<(), Failure> {
+    let seconds = requested.unwrap_or((1 << earlier).min(60)).max(1);
+    let time = show_ms(seconds.saturating_mul(1_000));
+    if earlier == WAITS_MAX || seconds > WAIT_SECONDS_MAX {
+        return Err(failed(&format!("a rate limit applies: {answer}")).with_hint(format!(
+            "Repeat the command in {time} to resume, or give a mirror with --url."
+        )));
     }
-    let (sender, response) = sync_channel(1);
-    std::thread::spawn(move || sender.send(request.call()).is_ok());
-    response
-        .recv_timeout(IDLE_TIMEOUT)
-        .unwrap_or(Err(ureq::Error::Timeout(ureq::Timeout::RecvResponse)))
+    crate::cli::output::note(&format!("Waiting {time} for a rate limit: {answer}."));
+    pause(Duration::from_secs(seconds));
+    Ok(())
 }
 
 /// Reads the body on a thread to allow a timeout per chunk, because ureq's timeouts cover the whole
@@ -283,7 +400,7 @@ fn progress((start, downloaded): (u64, u64), remaining: Option<u64>, time: Durat
     else {
         return format!("{done}, {speed}/s");
     };
-    let bar = "#".repeat(usize::try_from(downloaded * 20 / all).unwrap_or(0));
+    let bar = "#".repeat(usize::try_from(downloaded * 20 / all.max(1)).unwrap_or(0));
     let left = show_ms((all - downloaded).div_ceil(rate).saturating_mul(1_000));
     format!("[{bar:20}] {done} of {}, {speed}/s, {left} left", show_bytes(all))
 }

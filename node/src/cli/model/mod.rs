@@ -1,6 +1,7 @@
 //! `ganglion model download`: downloads the subnet's model and prints the commands that serve it.
 
 mod download;
+mod http;
 mod servers;
 mod source;
 
@@ -91,6 +92,10 @@ pub(crate) fn run(
         .unwrap_or_else(|| global.home().path().join(format!("models/{digest:.12}")));
     let dir = PathBuf::from(ganglion_config::paths::absolute_text(&dir)?);
     let file = dir.join(format!("{}.gguf", model.safe_name()));
+    let split = model.split_warning(args.url.as_deref());
+    if let Some(warning) = split {
+        output::note(&format!("Warning: {warning}"));
+    }
     if !file.exists() {
         output::note(&line(&format!("Getting {} from {url}", model.name)));
     }
@@ -116,15 +121,30 @@ pub(crate) fn run(
             "downloaded": downloaded,
             "llama_server": command,
             "modelfile": modelfile,
+            "warnings": split.as_slice(),
         }));
     }
+    let steps = if split.is_some() {
+        "It is one part of a split model, and cannot be served alone.".into()
+    } else {
+        serving_steps(args, &model, &command, &modelfile_path)
+    };
+    output::print(&format!("{} has the pinned digest.\n\n{steps}\n", file.display()))
+}
+
+fn serving_steps(
+    args: &DownloadArgs,
+    model: &Model,
+    command: &[String],
+    modelfile_path: &Path,
+) -> String {
     let invitation = args
         .subnet
         .as_deref()
         .and_then(join::as_invitation)
         .map_or_else(|| "LINE".into(), shell_word);
     let (name, modelfile_path) = (model.safe_name(), shell_word(&modelfile_path.to_string_lossy()));
-    let steps = match modelfile.filter(|_| args.ollama) {
+    match servers::modelfile(model).filter(|_| args.ollama) {
         Some(text) => format!(
             "Its Modelfile:\n  {}\n\nServe it, and join from another terminal:\n  \
              OLLAMA_NUM_PARALLEL={SLOTS} OLLAMA_KEEP_ALIVE=-1 ollama serve\n  ollama create {name} -f {modelfile_path}\n  \
@@ -135,8 +155,7 @@ pub(crate) fn run(
             "Serve it, and join from another terminal:\n  {}\n  ganglion join {invitation} --worker-url http://127.0.0.1:8080",
             command.iter().map(|word| shell_word(word)).collect::<Vec<_>>().join(" ")
         ),
-    };
-    output::print(&format!("{} has the pinned digest.\n\n{steps}\n", file.display()))
+    }
 }
 
 /// Creates `dir` and runs `work`. On failure, removes the new directories that are still empty.

@@ -60,8 +60,19 @@ impl Model {
     pub(crate) fn warning(&self) -> Option<String> {
         let is_declared =
             !self.params["weights_url"].is_null() || !self.params["weights_sha256"].is_null();
-        let why = self.checked_source(None).err().filter(|_| is_declared)?;
-        Some(format!("newcomers cannot download the model: {why}."))
+        match self.checked_source(None) {
+            Err(why) if is_declared => Some(format!("newcomers cannot download the model: {why}.")),
+            _ => self.split_warning(None).map(String::from),
+        }
+    }
+
+    /// Returns a warning if the model's URL, or `mirror`, names only a part of the model.
+    pub(super) fn split_warning(&self, mirror: Option<&str>) -> Option<&'static str> {
+        self.params["weights_url"].as_str().into_iter().chain(mirror).any(is_part).then_some(
+            "the model is split, and only one of its parts is pinned and downloaded. A server \
+             needs all parts under their original names. The subnet should pin one file, such as \
+             the result of `llama-gguf-split --merge`.",
+        )
     }
 
     /// Returns the download URL, which `mirror` overrides, and the lowercase digest.
@@ -98,4 +109,17 @@ impl Model {
             .unwrap_or("model")
             .into()
     }
+}
+
+/// Returns whether `url` names a file such as `m-00001-of-00002.gguf` or `m.gguf.part1of2`.
+fn is_part(url: &str) -> bool {
+    let path = url.split(['?', '#']).next().unwrap_or_default();
+    let name = path.rsplit('/').next().unwrap_or_default().to_lowercase();
+    let count = name.rsplit_once("-of-").and_then(|(before, after)| {
+        before.rsplit('-').next()?.parse::<u32>().ok()?;
+        after.split('.').next()?.parse::<u32>().ok()
+    });
+    count.is_some_and(|count| count > 1)
+        || name.contains(".gguf.part")
+        || name.contains(".gguf-split-")
 }

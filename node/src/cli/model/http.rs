@@ -1,0 +1,191 @@
+//! The HTTP side of a download: proxies, redirects, and the headers for ranges and rate limits.
+
+use std::sync::mpsc::sync_channel;
+use std::time::Duration;
+
+use ganglion_chain::internal::proxy_address;
+use ureq::http::{HeaderMap, Response, Uri};
+use ureq::tls::{RootCerts, TlsConfig};
+use ureq::{Body, Error, Proxy, ProxyProtocol};
+
+use crate::units::parse_time;
+
+const HUB: &str = "https://huggingface.co/";
+/// Timeout for connecting, for the response headers, and between chunks of the body.
+pub(super) const IDLE_TIMEOUT: Duration = Duration::from_secs(60);
+const REDIRECTS_MAX: u32 = 20;
+/// A larger number of seconds in a header is a Unix time.
+const DELAY_SECONDS_MAX: u64 = 1_000_000_000;
+
+fn variable(name: &str) -> Option<String> {
+    std::env::var(name).ok().filter(|value| !value.is_empty())
+}
+
+/// Returns `HF_TOKEN` if `url` is on Hugging Face.
+pub(super) fn token_for(url: &str) -> Option<String> {
+    variable("HF_TOKEN").filter(|_| url.starts_with(HUB))
+}
+
+/// Requests `url`, and follows redirects. ureq's own redirects would keep the first proxy, and
+/// either drop the token or send it to every port of the host.
+pub(super) fn request(url: &str, range: Option<&str>) -> Result<Response<Body>, Error> {
+    let on_hub = url.strip_prefix(HUB).map(|path| {
+        let hub = variable("HF_ENDPOINT").unwrap_or_else(|| HUB.into());
+        // A URL copied from a browser points to the file's web page (`/blob/`), not its content.
+        format!("{}/{}", hub.trim_end_matches('/'), path.replacen("/blob/", "/resolve/", 1))
+    });
+    let mut uri: Uri = on_hub.as_deref().unwrap_or(url).parse().map_err(ureq::http::Error::from)?;
+    let mut token = token_for(url);
+    for _ in 0..=REDIRECTS_MAX {
+        let response = get(&uri, range, token.as_deref())?;
+        let location = response.headers().get("location");
+        let Some(location) = location.filter(|_| response.status().is_redirection()) else {
+            return Ok(response);
+        };
+        let next = resolve(&uri, location.as_bytes()).ok_or(Error::RedirectFailed)?;
+        if next.scheme() != uri.scheme() || next.authority() != uri.authority() {
+            token = None;
+        }
+        uri = next;
+    }
+    Err(Error::TooManyRedirects)
+}
+
+fn get(uri: &Uri, range: Option<&str>, token: Option<&str>) -> Result<Response<Body>, Error> {
+    let agent: ureq::Agent = ureq::Agent::config_builder()
+        .tls_config(TlsConfig::builder().root_certs(RootCerts::PlatformVerifier).build())
+        .timeout_connect(Some(IDLE_TIMEOUT))
+        .proxy(proxy_for(uri))
+        .max_redirects(0)
+        .http_status_as_error(false)
+        .build()
+        .into();
+    let mut request = agent.get(uri).header("accept-encoding", "identity");
+    if let Some(token) = token {
+        request = request.header("authorization", format!("Bearer {}", token.trim()));
+    }
+    if let Some(range) = range {
+        request = request.header("range", range);
+    }
+    let (sender, response) = sync_channel(1);
+    std::thread::spawn(move || sender.send(request.call()).is_ok());
+    response.recv_timeout(IDLE_TIMEOUT).unwrap_or(Err(Error::Timeout(ureq::Timeout::RecvResponse)))
+}
+
+fn proxy_for(uri: &Uri) -> Option<Proxy> {
+    if Proxy::try_from_env()?.is_no_proxy(uri) {
+        return None;
+    }
+    Proxy::new(&proxy_address(uri.scheme_str() == Some("https"))?).ok()
+}
+
+/// Describes a failed request, and the proxy settings that may have caused it.
+pub(super) fn describe(error: &Error) -> String {
+    let is_socks =
+        |proxy: Proxy| !matches!(proxy.protocol(), ProxyProtocol::Http | ProxyProtocol::Https);
+    if proxy_address(true).is_none() && Proxy::try_from_env().is_some_and(is_socks) {
+        return format!("{error}; SOCKS proxies are not used, so set https_proxy to an HTTP proxy");
+    }
+    error.to_string()
+}
+
+/// Resolves a `Location` header against the URL that sent it (RFC 3986, section 5.2).
+fn resolve(base: &Uri, location: &[u8]) -> Option<Uri> {
+    let escape = |&byte: &u8| {
+        if byte.is_ascii_graphic() { char::from(byte).into() } else { format!("%{byte:02X}") }
+    };
+    let location: String = location.iter().map(escape).collect();
+    let (path, query) = location.split_at(location.find(['?', '#']).unwrap_or(location.len()));
+    let scheme = base.scheme_str()?;
+    if path.split('/').next()?.ends_with(':') {
+        return location.parse().ok();
+    }
+    if path.starts_with("//") {
+        return format!("{scheme}:{location}").parse().ok();
+    }
+    let path = if path.is_empty() { base.path() } else { path };
+    let mut resolved =
+        if path.starts_with('/') { "" } else { base.path().rsplit_once('/')?.0 }.to_owned();
+    for name in path.strip_prefix('/').unwrap_or(path).split('/') {
+        match name {
+            "." => {}
+            ".." => resolved.truncate(resolved.rfind('/').unwrap_or(0)),
+            _ => resolved.extend(["/", name]),
+        }
+    }
+    format!("{scheme}://{}{resolved}{query}", base.authority()?).parse().ok()
+}
+
+pub(super) fn header<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
+    headers.get(name)?.to_str().ok()
+}
+
+/// Returns the body's offset and the file's size, as far as `Content-Range` states them.
+pub(super) fn content_range(headers: &HeaderMap) -> (Option<u64>, Option<u64>) {
+    let text = header(headers, "content-range").unwrap_or_default();
+    let (range, size) = text.split_once('/').unwrap_or((text, ""));
+    let range = range.trim_start_matches(|c: char| !c.is_ascii_digit());
+    (range.split_once('-').and_then(|(start, _)| start.parse().ok()), size.parse().ok())
+}
+
+pub(super) fn is_rate_limited(status: u16, headers: &HeaderMap) -> bool {
+    let asks_to_wait = headers.contains_key("retry-after")
+        || header(headers, "x-ratelimit-remaining") == Some("0");
+    status == 429 || (matches!(status, 202 | 403 | 500..) && asks_to_wait)
+}
+
+/// Returns the seconds for which a rate-limited client is asked to wait. `now` is in Unix seconds.
+pub(super) fn requested_wait(headers: &HeaderMap, now: u64) -> Option<u64> {
+    let now = header(headers, "date").and_then(http_date).unwrap_or(now);
+    let plain = ["retry-after", "ratelimit-reset", "x-ratelimit-reset"].into_iter();
+    let fields = header(headers, "ratelimit").unwrap_or_default().split([';', ',', ' ']);
+    let resets =
+        fields.filter_map(|field| field.strip_prefix("t=").or(field.strip_prefix("reset=")));
+    let mut values = plain.filter_map(|name| header(headers, name)).chain(resets);
+    let seconds =
+        values.find_map(|text| text.split('.').next()?.parse().ok().or(http_date(text)))?;
+    Some(if seconds > DELAY_SECONDS_MAX { seconds.saturating_sub(now) } else { seconds })
+}
+
+/// Parses `Wed, 21 Oct 2026 07:28:00 GMT` as Unix seconds.
+fn http_date(text: &str) -> Option<u64> {
+    let words: Vec<&str> = text.split(' ').collect();
+    let [_, day, month, year, time, _] = words[..] else { return None };
+    let month = "JanFebMarAprMayJunJulAugSepOctNovDec".find(month)? / 3 + 1;
+    Some(parse_time(&format!("{year}-{month:02}-{day}T{time}Z")).ok()? / 1_000)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn resolves_every_form_of_location() {
+        let base = Uri::from_static("https://a/b/c?d");
+        for (location, expected) in [
+            ("http://e/f", "http://e/f"),
+            ("//e/f", "https://e/f"),
+            ("/e f?g=http://h", "https://a/e%20f?g=http://h"),
+            ("e", "https://a/b/e"),
+            ("./../../e/", "https://a/e/"),
+            ("?e", "https://a/b/c?e"),
+        ] {
+            assert_eq!(resolve(&base, location.as_bytes()).unwrap().to_string(), expected);
+        }
+    }
+
+    #[test]
+    fn reads_every_form_of_requested_wait() {
+        for (name, value) in [
+            ("retry-after", "28"),
+            ("retry-after", "Sun, 22 Nov 2026 15:02:28 GMT"),
+            ("ratelimit", "\"resolvers\";r=0;t=28"),
+            ("ratelimit", "limit=5, remaining=0, reset=28"),
+            ("x-ratelimit-reset", "1795359748.0"),
+        ] {
+            let mut headers = HeaderMap::new();
+            headers.insert(name, value.parse().unwrap());
+            assert_eq!(requested_wait(&headers, 1_795_359_720), Some(28), "{value}");
+        }
+    }
+}
