@@ -62,7 +62,8 @@ impl ApiToken {
         Self::new(text.trim()).ok_or_else(|| TokenError::Form { path: path.into() })
     }
 
-    /// Reads the token in `data_dir`, or generates and stores one if the file is missing.
+    /// Reads the token in `data_dir`, or generates and stores one if the file is missing. Removes
+    /// any access that the file's group has gained, as on a restored volume.
     ///
     /// # Errors
     /// As [`read`](Self::read), and if the file cannot be written.
@@ -70,6 +71,13 @@ impl ApiToken {
         let path = Self::path(data_dir);
         match Self::read(&path) {
             Err(TokenError::File(FileError::Missing { .. })) => {}
+            #[cfg(unix)]
+            Err(error @ TokenError::File(FileError::TooOpen { mode, .. })) if mode & 0o007 == 0 => {
+                use std::os::unix::fs::PermissionsExt as _;
+                let private = std::fs::Permissions::from_mode(0o600);
+                std::fs::set_permissions(&path, private).map_err(|_| error)?;
+                return Self::read(&path);
+            }
             read => return read,
         }
         let mut bytes = [0; BYTES];
@@ -154,6 +162,8 @@ mod tests {
         {
             use std::os::unix::fs::PermissionsExt as _;
             let path = ApiToken::path(dir.path());
+            std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o660)).unwrap();
+            assert_eq!(ApiToken::of(dir.path()).unwrap().header(), token.header());
             assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
             std::fs::set_permissions(&path, std::fs::Permissions::from_mode(0o644)).unwrap();
             let open = ApiToken::of(dir.path());

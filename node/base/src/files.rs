@@ -176,6 +176,8 @@ fn read_limited(path: &Path, file: impl io::Read, limit: u64) -> Result<Vec<u8>,
 /// `LoadCredential`), and only root can have granted that access. Pipes and other special files are
 /// not checked.
 ///
+/// A file that `fsGroup` has opened to the group on a writable volume is made private again.
+///
 /// # Errors
 /// [`FileError::TooOpen`], or if the file's metadata cannot be read.
 pub fn require_private(path: &Path) -> Result<(), FileError> {
@@ -184,13 +186,25 @@ pub fn require_private(path: &Path) -> Result<(), FileError> {
     {
         use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
         let mode = meta.permissions().mode() & 0o7777;
-        if meta.is_file() && !is_private(mode, meta.uid(), is_root) {
+        if meta.is_file() && !is_private(mode, meta.uid(), is_root) && !undo_fs_group(path, mode) {
             return Err(FileError::TooOpen { path: path.into(), mode });
         }
     }
     #[cfg(not(unix))]
     let _ = meta;
     Ok(())
+}
+
+/// Restores mode 0600 after Kubernetes has applied `fsGroup`, which gives files mode 0660 and makes
+/// directories set-group-id. An image may have no `chmod`. Returns whether the mode was restored.
+#[cfg(unix)]
+fn undo_fs_group(path: &Path, mode: u32) -> bool {
+    use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
+    let mode_of = |path: &Path| fs::metadata(path).map_or(0, |meta| meta.mode() & 0o7777);
+    mode == 0o660
+        && mode_of(&path.with_file_name(".")) & 0o2070 == 0o2070
+        && fs::set_permissions(path, fs::Permissions::from_mode(0o600)).is_ok()
+        && mode_of(path) == 0o600
 }
 
 /// Returns whether `mode` and `owner` satisfy [`require_private`]. `is_root` reports whether this
@@ -378,6 +392,19 @@ mod tests {
             assert!(error.to_string().contains(&format!("mode {mode:04o}")), "{error}");
             assert_eq!(error.hint(), format!("Run: chmod 600 {}", path.display()));
         }
+    }
+
+    #[cfg(unix)]
+    #[test]
+    fn a_file_that_fs_group_opened_is_made_private_again() {
+        use std::os::unix::fs::PermissionsExt as _;
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("secret");
+        fs::write(&path, "x").unwrap();
+        fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o2770)).unwrap();
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o660)).unwrap();
+        require_private(&path).unwrap();
+        assert_eq!(path.metadata().unwrap().permissions().mode() & 0o777, 0o600);
     }
 
     #[cfg(unix)]

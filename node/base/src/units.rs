@@ -8,7 +8,7 @@ use time::format_description::well_known::Rfc3339;
 
 /// The text is not a duration.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("must be a duration with a unit, such as 500ms, 10s, 1m30s, 20m or 1h")]
+#[error("must be a duration with a unit, such as 500ms, 10s, 1m30s, 20m, 1h or 7d")]
 pub struct DurationError;
 
 /// The text is not an RFC 3339 timestamp.
@@ -45,7 +45,21 @@ const MILLION: u64 = 1_000_000;
 const UNITS: [(&str, u64); 5] =
     [("ms", 1), ("s", 1_000), ("m", 60_000), ("h", 3_600_000), ("d", 86_400_000)];
 
-/// Parses `500ms`, `10s`, `1.5s` or `1m30s` as milliseconds.
+/// Returns the milliseconds in a unit of time.
+fn unit_ms(unit: &str) -> Option<u64> {
+    Some(match unit.to_ascii_lowercase().as_str() {
+        "ms" | "msec" | "millisecond" | "milliseconds" => 1,
+        "s" | "sec" | "secs" | "second" | "seconds" => 1_000,
+        // systemd and Grafana read `M` as months.
+        "m" | "min" | "mins" | "minute" | "minutes" if unit != "M" => 60_000,
+        "h" | "hr" | "hrs" | "hour" | "hours" => 3_600_000,
+        "d" | "day" | "days" => 86_400_000,
+        "w" | "week" | "weeks" => 604_800_000,
+        _ => return None,
+    })
+}
+
+/// Parses `500ms`, `1.5s`, `1m30s`, `1w` or `2 days 12 hours` as milliseconds.
 ///
 /// # Errors
 /// If the unit is missing, or the value is not a whole number of milliseconds that fits `u64`.
@@ -58,12 +72,13 @@ pub fn parse_ms(text: &str) -> Result<u64, DurationError> {
     while !rest.is_empty() {
         let end = rest.find(|c: char| !(c.is_ascii_digit() || c == '.')).ok_or(DurationError)?;
         let (number, tail) = rest.split_at(end);
+        let tail = tail.trim_start();
         let end = tail.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(tail.len());
         let (unit, next) = tail.split_at(end);
-        let (_, scale) = UNITS.iter().find(|(name, _)| *name == unit).ok_or(DurationError)?;
-        let part = scaled(number, *scale).ok_or(DurationError)?;
+        let scale = unit_ms(unit).ok_or(DurationError)?;
+        let part = scaled(number, scale).ok_or(DurationError)?;
         total = total.checked_add(part).ok_or(DurationError)?;
-        rest = next;
+        rest = next.trim_start();
     }
     Ok(total)
 }
@@ -258,9 +273,20 @@ mod tests {
 
     #[test]
     fn durations_without_a_unit_or_finer_than_a_millisecond_are_refused() {
-        for bad in
-            ["", "10", "s", "10 s", "-1s", "1.0005s", "1us", "1.s", "99999999999999999999s", "1e3s"]
-        {
+        for bad in [
+            "",
+            "10",
+            "s",
+            "1M",
+            "1 month",
+            "1 0s",
+            "-1s",
+            "1.0005s",
+            "1us",
+            "1.s",
+            "99999999999999999999s",
+            "1e3s",
+        ] {
             assert_eq!(parse_ms(bad), Err(DurationError), "{bad:?}");
         }
     }
@@ -310,6 +336,15 @@ mod tests {
             "2016-12-31T23:59:60Z",
         ] {
             assert_eq!(parse_time(bad), Err(TimeError), "{bad:?}");
+        }
+    }
+
+    #[test]
+    fn durations_may_have_spaces_and_long_units() {
+        for (text, short) in
+            [("1w", "7d"), ("2 Days", "2d"), ("1h 30min", "1h30m"), ("10 s", "10s")]
+        {
+            assert_eq!(show_ms(parse_ms(text).unwrap()), short);
         }
     }
 }

@@ -180,7 +180,7 @@ const INVALID_EDITS: [InvalidEdit; 26] = [
     (
         "epoch_length = \"10s\"",
         "epoch_length = 10",
-        "epoch_length = 10: must be a duration with a unit, such as 500ms, 10s, 1m30s, 20m or 1h",
+        "epoch_length = 10: must be a duration with a unit, such as 500ms, 10s, 1m30s, 20m, 1h or 7d",
         "Set it to \"10s\", the default.",
     ),
     (
@@ -230,7 +230,7 @@ const INVALID_EDITS: [InvalidEdit; 26] = [
         "yuma3_enabled = true",
         "yuma3_enabled = \"true\"",
         "hyperparameters.yuma3_enabled = \"true\": must be true or false, without quotes",
-        "Set it to true, the default.",
+        "Remove the quotes.",
     ),
     (
         "reveal_grace = 1",

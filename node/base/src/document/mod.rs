@@ -47,6 +47,15 @@ impl Field {
     }
 }
 
+/// Returns whether `item` is a quoted form of the number or boolean that `rule` asks for.
+fn has_wrong_quotes(item: &Item, rule: &str) -> bool {
+    match item.as_str().map(|text| text.trim().parse()) {
+        Some(Ok(Value::Integer(_))) => rule.contains("whole number"),
+        Some(Ok(Value::Boolean(_))) => rule.contains("true or false"),
+        _ => false,
+    }
+}
+
 /// Collects the problems and the position of every field while a document is read.
 #[derive(Debug)]
 pub struct Notes {
@@ -319,7 +328,12 @@ impl<'d> Section<'d> {
         match take(&Found { item, raw }) {
             Ok(value) => Some(value),
             Err(rule) => {
-                notes.broken(&path, rule, field.hint());
+                let hint = if has_wrong_quotes(item, &rule) {
+                    "Remove the quotes.".into()
+                } else {
+                    field.hint()
+                };
+                notes.broken(&path, rule, hint);
                 None
             }
         }
@@ -501,5 +515,11 @@ mod tests {
         ] {
             assert_eq!(nearest(wrong, known.iter().copied()), suggestion, "{wrong}");
         }
+    }
+
+    #[test]
+    fn a_quoted_number_gets_a_hint_about_its_quotes() {
+        assert!(kappa("rules.kappa = '5'").1[0].ends_with("| Remove the quotes."));
+        assert!(kappa("rules.kappa = 'five'").1[0].ends_with("the default."));
     }
 }
