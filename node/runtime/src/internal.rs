@@ -2,6 +2,7 @@
 
 pub use crate::jobs::loaded::decide_loading;
 pub use crate::package::allow_list::AllowList;
+pub use crate::package::installer::PIP_INSTALL;
 pub use crate::package::rehearsal::{Rehearsal, StoredPackage, rehearse};
 pub use crate::returning::dropping::restart_wanted;
 pub use crate::returning::obstacle::Obstacle;

@@ -1,6 +1,8 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
-pub use crate::confinement::{Confinement, Enforcement, enforcement, launch_if_asked};
+pub use crate::confinement::{
+    Confinement, Enforcement, enforcement, kernel_limit, launch_if_asked,
+};
 pub use crate::environment::{EPISODES, Environment, Transition};
 pub use crate::measures::{Better, METRICS_MAX, Means, Measure};
 pub use crate::python::{

@@ -39,12 +39,18 @@ const KEY_SIGNATURES: [&[&str]; 5] = [
 /// The prefixes of Hugging Face's and GitHub's tokens, and the number of characters that follow.
 const TOKENS: [(&str, usize); 2] = [("hf_", 34), ("ghp_", 36)];
 const SNIFFED_BYTES: u64 = 64 * 1024;
+/// The variable that lists, with commas, the published paths that the user declares harmless.
+const NOT_SECRET: &str = "GANGLION_NOT_SECRET";
 
 /// Returns whether the file at `source`, to be published as `path`, looks like a secret.
 ///
 /// # Errors
 /// If it cannot be read.
 pub fn is_secret(path: &str, source: &Path) -> io::Result<bool> {
+    let harmless = std::env::var(NOT_SECRET).unwrap_or_default();
+    if harmless.split(',').any(|listed| listed.trim().trim_start_matches("./") == path) {
+        return Ok(false);
+    }
     let name = path.rsplit('/').next().unwrap_or_default().to_lowercase();
     if NAMES.iter().any(|pattern| matches_name(pattern, &name)) && !HARMLESS_NAMES.contains(&&*name)
     {

@@ -140,8 +140,18 @@ fn python(found: &Found<'_>) -> Result<PythonVersion, String> {
     let text = found.as_str().unwrap_or_default().trim();
     let version = text.strip_prefix(">=").or(text.strip_prefix("==")).unwrap_or(text);
     let minor = version.trim().strip_prefix("3.").and_then(|minor| minor.parse().ok());
-    let minor = minor.ok_or("must be a version in quotes, such as \"3.12\" or \">=3.11\"")?;
+    let minor = minor.ok_or_else(|| python_rule(text))?;
     Ok(PythonVersion { minor, or_later: text.starts_with(">=") })
+}
+
+/// Shows the accepted forms of the version in `text`. Others, such as `~=3.11`, are not accepted,
+/// because nodes of release 0.3.0 could not read the package.
+fn python_rule(text: &str) -> String {
+    let versions = text.split(|c: char| !c.is_ascii_digit() && c != '.');
+    let minors = versions
+        .filter_map(|version| version.strip_prefix("3.")?.split('.').next()?.parse::<u8>().ok());
+    let minor = minors.min().unwrap_or(12);
+    format!("must be a version in quotes, such as \"3.{minor}\" or \">=3.{minor}\"")
 }
 
 fn description(found: &Found<'_>) -> Result<String, String> {
@@ -237,6 +247,7 @@ mod tests {
             ("valdator = 'x'", "valdator: is not a known field"),
             ("validator = ''", "must name a program"),
             ("python = 3.10", "a version in quotes"),
+            ("python = '<3.13,>=3.9.2'", r#""3.9" or ">=3.9""#),
             ("validator = 3", "must be a command line"),
             ("miner = \"a 'b\"", "unclosed quote"),
             ("miner = \"a\\u001b[2J\"", "control characters"),

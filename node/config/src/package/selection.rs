@@ -93,7 +93,8 @@ fn package_error(error: SelectError) -> PackageError {
             return FileError::Io { verb: "read", path, source }.into();
         }
         SelectError::Secret(file) => format!(
-            "cannot pack {file}: it looks like a key or another secret, and a package is public"
+            "cannot pack {file}: it looks like a key or another secret, and a package is public. \
+             If it is harmless, add it to GANGLION_NOT_SECRET=PATH,PATH"
         ),
         SelectError::Name(file) => format!("cannot pack {file}: its name is not UTF-8"),
         SelectError::TooMany => "the project has too many files".into(),

@@ -1,8 +1,9 @@
 //! Decides which paths and environment variables a confined package may use on this machine.
 
 use std::collections::BTreeMap;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::{env, fs};
+use std::{env, fs, io};
 
 use ganglion_base::files;
 use ganglion_config::internal::{PackageSettings, package_settings};
@@ -63,6 +64,29 @@ pub struct AllowList {
 
 fn canonical(paths: impl IntoIterator<Item = PathBuf>) -> Vec<PathBuf> {
     paths.into_iter().filter_map(|path| path.canonicalize().ok()).collect()
+}
+
+/// Returns whether file permissions alone keep this user from `path` and everything below it.
+fn is_out_of_reach(path: &Path) -> bool {
+    let (Ok(secret), Ok(process)) = (path.metadata(), fs::metadata("/proc/self")) else {
+        return false;
+    };
+    let is_denied = |error: io::Error| error.kind() == io::ErrorKind::PermissionDenied;
+    // An owner can change the mode, and a directory that cannot be listed may still be entered.
+    secret.uid() != process.uid()
+        && (secret.is_file() || path.join(".").metadata().is_err_and(is_denied))
+        && fs::File::open(path).is_err_and(is_denied)
+}
+
+/// Warns if the resolver's settings have a rule of their own, which ends when they are replaced.
+fn warn_of_resolver(read: &[PathBuf]) {
+    let is_listed = |path: &str| read.iter().any(|allowed| allowed == Path::new(path));
+    if is_listed("/etc/resolv.conf") && !is_listed("/etc") {
+        tracing::warn!(
+            "this user can read a directory of secrets in /etc, so if /etc/resolv.conf is \
+             replaced, a confined worker has no DNS until it restarts"
+        );
+    }
 }
 
 fn user_home() -> PathBuf {
@@ -204,6 +228,7 @@ impl AllowList {
             python.iter().flat_map(|python| python.paths.iter().chain(&python.sdk)).cloned(),
         );
         let mut read = self.without_secrets(wanted);
+        warn_of_resolver(&read);
         read.extend(canonical(own.iter().cloned().chain([self.data_dir.join("packages/sdk")])));
         let mut write = canonical(private.iter().chain(&self.settings.paths).cloned());
         write.extend(self.without_secrets(vec!["/dev/shm".into()]));
@@ -236,6 +261,8 @@ impl AllowList {
 
     /// Returns canonical paths that cover `wanted` but exclude all secrets. Confinement rules can
     /// only grant access, so a directory that contains a secret is replaced by its other entries.
+    /// Such a rule ends when its entry is replaced, so this is done only for a secret that the user
+    /// could open.
     pub(super) fn without_secrets(&self, wanted: Vec<PathBuf>) -> Vec<PathBuf> {
         let (mut open, mut allowed) =
             (canonical(wanted.into_iter().filter(|path| path.is_absolute())), Vec::new());
@@ -243,7 +270,11 @@ impl AllowList {
             if self.secrets.iter().chain(&allowed).any(|above| path.starts_with(above)) {
                 continue;
             }
-            if self.secrets.iter().any(|secret| secret.starts_with(&path)) {
+            if self
+                .secrets
+                .iter()
+                .any(|secret| secret.starts_with(&path) && !is_out_of_reach(secret))
+            {
                 let entries = fs::read_dir(&path).into_iter().flatten().flatten();
                 open.extend(entries.map(|entry| entry.path()).filter(|path| !path.is_symlink()));
             } else if path.to_str().is_some() {

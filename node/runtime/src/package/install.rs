@@ -36,6 +36,8 @@ pub(super) struct Installed {
     miner: Option<Arc<Program>>,
     /// The sandbox configured with the package's runner, if the package has one.
     pub(super) sandbox: Option<Sandbox>,
+    /// The reason why the installation may fail on other machines.
+    pub(super) warning: Option<String>,
 }
 
 impl Installed {
@@ -93,6 +95,7 @@ impl Installed {
             validator: program(Role::Validator)?,
             miner: program(Role::Miner)?,
             sandbox: (!sandbox.runner.is_empty()).then(|| Sandbox::new(sandbox)),
+            warning: None,
         })
     }
 
@@ -177,8 +180,8 @@ pub(super) fn remove_dir(dir: &Path) -> io::Result<()> {
 }
 
 /// Installs and configures the package that was unpacked below `dir`. If `is_isolated` is set,
-/// creates a virtual environment even if the package needs none. Dropping the future kills the
-/// installer.
+/// creates a virtual environment even if the package needs none, and tries both installers.
+/// Dropping the future kills the installer.
 pub(super) async fn prepare(
     project: &Project,
     dir: &Path,
@@ -203,12 +206,13 @@ pub(super) async fn prepare(
         rules.read.extend(allowed.without_secrets(shown.collect()));
         environment.confinement = Some(rules);
     }
+    let mut warning = None;
     if let Some(python) = python.filter(|_| needs_venv || is_isolated) {
-        Installer::new(dir, &python, allowed, environment.confinement.clone())
-            .install(project)
+        warning = Installer::new(dir, &python, allowed, environment.confinement.clone())
+            .install(project, is_isolated)
             .await?;
         (environment.bin, environment.venv) =
             (Some(dir.join(VENV).join("bin")), Some(dir.join(VENV)));
     }
-    Installed::new(project, dir, sandbox, &environment)
+    Ok(Installed { warning, ..Installed::new(project, dir, sandbox, &environment)? })
 }

@@ -8,7 +8,7 @@ use std::{fs, io};
 use ganglion_base::files::{self, Access};
 use ganglion_base::text;
 use ganglion_config::package::Project;
-use ganglion_worker::internal::{Confinement, sync_installation};
+use ganglion_worker::internal::{Confinement, kernel_limit, sync_installation};
 use ganglion_worker::{Group, child_command, printable};
 use tokio::io::{AsyncRead, AsyncReadExt as _};
 use tokio::process::Command;
@@ -30,6 +30,9 @@ const LINE_CHARS: usize = 240;
 /// Python script that makes the SDK installed with the node importable in a virtual environment,
 /// unless the environment has its own copy.
 const LINK_SDK: &str = include_str!("link_sdk.py");
+/// Python script that installs the requirements file in its first argument with pip, even if only
+/// some requirements have hashes. Further arguments are options for pip.
+pub const PIP_INSTALL: &str = include_str!("pip_install.py");
 
 /// Creates one package's virtual environment.
 pub(super) struct Installer<'a> {
@@ -79,8 +82,13 @@ impl<'a> Installer<'a> {
     }
 
     /// Installs the project's requirements and links the SDK. Skips the installation if an earlier
-    /// run completed it.
-    pub(super) async fn install(&self, project: &Project) -> Result<(), String> {
+    /// run completed it. Returns a warning if only one of uv and pip succeeded. With `tries_both`,
+    /// pip is tried even if uv succeeds.
+    pub(super) async fn install(
+        &self,
+        project: &Project,
+        tries_both: bool,
+    ) -> Result<Option<String>, String> {
         let venv = self.dir.join(VENV);
         let python = venv.join("bin/python3");
         let link_sdk = || {
@@ -91,20 +99,32 @@ impl<'a> Installer<'a> {
         // An update of the system's Python can break a virtual environment. Linking then fails, and
         // the environment is recreated.
         if venv.join(COMPLETE).exists() && link_sdk().await.is_ok() {
-            return Ok(());
+            return Ok(None);
         }
-        match self.create(project, self.uv.as_deref()).await {
-            // Fall back to pip: uv cannot run confined through a version manager's shim, or under
-            // Landlock ABI 1.
-            Err(first) if self.uv.is_some() && self.confinement.is_some() => {
-                self.create(project, None)
-                    .await
-                    .map_err(|second| format!("{first}\nwithout uv, {second}"))?;
-            }
-            created => created?,
-        }
+        let warning = self.create_with_either(project, tries_both).await?;
         link_sdk().await?;
-        blocking(move || mark_complete(&venv)).await.map_err(|error| self.unwritable(&error))
+        blocking(move || mark_complete(&venv)).await.map_err(|error| self.unwritable(&error))?;
+        Ok(warning)
+    }
+
+    /// Tries uv, and then pip. uv rejects some of pip's syntax, and cannot run confined through a
+    /// version manager's shim or under Landlock ABI 1.
+    async fn create_with_either(
+        &self,
+        project: &Project,
+        tries_both: bool,
+    ) -> Result<Option<String>, String> {
+        let Some(uv) = self.uv.as_deref().filter(|_| project.requirements.is_some()) else {
+            return self.create(project, None).await.map(|()| None);
+        };
+        let with_pip = if tries_both { self.create(project, None).await } else { Ok(()) };
+        let Err(first) = self.create(project, Some(uv)).await else {
+            return Ok(with_pip.err().map(|why| format!("nodes that have only pip {why}")));
+        };
+        let both = |second| format!("{first}\nwithout uv, {second}");
+        with_pip.map_err(both)?;
+        self.create(project, None).await.map_err(both)?;
+        Ok(Some(format!("nodes need pip, because uv {first}")))
     }
 
     fn unwritable(&self, error: &io::Error) -> String {
@@ -127,11 +147,13 @@ impl<'a> Installer<'a> {
         let python = self.dir.join(VENV).join("bin/python3");
         let mut install = self.command(uv.unwrap_or(&python));
         match uv {
-            Some(_) => {
-                install.args(["pip", "install", "--compile-bytecode", "--python"]).arg(&python)
-            }
-            None => install.args(["-m", "pip", "install", "--no-input"]),
+            Some(_) => install
+                .args(["pip", "install", "--compile-bytecode", "--python"])
+                .arg(&python)
+                .arg("--requirement"),
+            None => install.args(["-I", "-c", PIP_INSTALL]),
         };
+        install.arg(Path::new(".").join(requirements));
         // Disable the installer's cache. It would be in the private home directory, where a worker
         // could tamper with it and so affect later packages.
         install.args(is_confined.then_some(if uv.is_some() {
@@ -139,8 +161,8 @@ impl<'a> Installer<'a> {
         } else {
             "--no-cache-dir"
         }));
-        install.arg("--requirement").arg(Path::new(".").join(requirements));
-        run(&format!("cannot install {requirements}"), install).await
+        let limit = kernel_limit().filter(|_| is_confined).map(|limit| format!(" ({limit})"));
+        run(&format!("cannot install {requirements}{}", limit.unwrap_or_default()), install).await
     }
 }
 

@@ -9,7 +9,7 @@ pub(crate) mod allow_list;
 mod api;
 mod follow;
 mod install;
-mod installer;
+pub(crate) mod installer;
 mod interpreter;
 mod pack;
 mod policy;

@@ -24,6 +24,8 @@ pub struct Rehearsal {
     pub sandbox: Option<Sandbox>,
     /// The level of confinement under which the programs run.
     pub enforcement: Enforcement,
+    /// The reason why the installation may fail on other machines.
+    pub warning: Option<String>,
 }
 
 /// Installs `packed` in the empty directory `scratch`. `home` is the Ganglion home directory, whose
@@ -92,5 +94,6 @@ fn programs(installed: install::Installed, enforcement: Enforcement) -> Rehearsa
         miner: command(Role::Miner),
         enforcement,
         sandbox: installed.sandbox,
+        warning: installed.warning,
     }
 }

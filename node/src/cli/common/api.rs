@@ -128,13 +128,18 @@ impl ApiArgs {
     }
 }
 
-/// Warns if a process other than the node in `dir` listens at `address`. This is only a warning,
+/// Warns if `dir` has no node, or another process listens at `address`. This is only a warning,
 /// because the address may be a tunnel.
 fn warn_of_other_node(dir: &Path, address: SocketAddr) {
     let has_port = http::announced(dir).is_some_and(|own| own.port() == address.port());
     let shown = dir.display();
     let why = match DirectoryLock::holder(dir) {
-        Ok(Holder::Nobody) if !dir.exists() => format!("there is no node in {shown}"),
+        Ok(Holder::Nobody) if !dir.exists() => {
+            return crate::cli::output::note(&format!(
+                "Warning: there is no node in {shown}; check --node. Trying {address}, which may \
+                 be another node."
+            ));
+        }
         Ok(Holder::Nobody) => format!("the node in {shown} is stopped or still starting"),
         Ok(_) if !has_port => format!("the node in {shown} is starting or has another address"),
         _ => return,

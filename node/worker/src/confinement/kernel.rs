@@ -22,6 +22,10 @@ fn supports(abi: ABI) -> bool {
     strict.handle_access(AccessFs::from_all(abi)).is_ok()
 }
 
+pub(super) fn forbids_moves() -> bool {
+    supports(ABI::V1) && !supports(ABI::V2)
+}
+
 pub(super) fn enforcement() -> Enforcement {
     if !supports(ABI::V1) {
         Enforcement::None("Landlock is missing from this kernel, or blocked for this process")

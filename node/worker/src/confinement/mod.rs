@@ -81,7 +81,8 @@ impl std::fmt::Display for Enforcement {
                 write!(f, "confined: it cannot open your key files, but can use the network")
             }
             Self::Partial(why) => {
-                write!(f, "partly confined: it cannot open your key files, but {why}")
+                write!(f, "partly confined: it cannot open your key files, but {why}")?;
+                kernel_limit().map_or(Ok(()), |limit| write!(f, "; {limit}"))
             }
             Self::None(why) => write!(f, "unconfined, so it could read your key files: {why}"),
         }
@@ -95,6 +96,15 @@ pub fn enforcement() -> Enforcement {
         true => kernel::enforcement(),
         false => Enforcement::None("the node is embedded in another program"),
     }
+}
+
+/// Describes the harmless operations that this kernel denies to confined programs, if any.
+#[must_use]
+pub fn kernel_limit() -> Option<&'static str> {
+    kernel::forbids_moves().then_some(
+        "this kernel's Landlock forbids moving files between directories, so requirements \
+         without a wheel need Linux 5.19 or later",
+    )
 }
 
 /// Acts as the launcher if this process was started as one. Call it first in `main`.

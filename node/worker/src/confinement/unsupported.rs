@@ -4,6 +4,10 @@ use super::{Confinement, Enforcement};
 
 const WHY: &str = "confinement needs Linux";
 
+pub(super) const fn forbids_moves() -> bool {
+    false
+}
+
 pub(super) const fn enforcement() -> Enforcement {
     Enforcement::None(WHY)
 }

@@ -34,7 +34,7 @@ area! { OPERATIONS "Operations"
     NO_SUBMISSION "no-submission" "The miner has no submission, or the competition has no leader yet."
         "Run `ganglion submit PATH` to enter one, or name another miner; `ganglion metagraph` lists them.";
     SUBMISSION_ARCHIVE "submission-archive" "The submission contains something that validators refuse."
-        "Use only regular files and directories with plain names, and move secrets out; docs/spec/sandbox.md has the rules.";
+        "Use only regular files and directories with plain names, and move secrets out. Name harmless files in GANGLION_NOT_SECRET=PATH,PATH; docs/spec/sandbox.md has the rules.";
     SUBMISSION_FILES "submission-files" "The files of a submission cannot be read or written."
         "Check the path, its permissions and the free disk space, then repeat the command.";
     SUBMISSION_NODE "submission-node" "The hotkey is not that of the selected node, from which validators fetch."

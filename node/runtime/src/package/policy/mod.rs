@@ -239,7 +239,9 @@ impl PolicyInputs<'_> {
         let id = self.schedule.decided().find(lacks)?;
         let (level, effect) = self.effect(id);
         let then = match self.needs_confirmation(id) {
-            true => "update this node's own worker to match, then confirm with",
+            true => {
+                "update this node's own worker to match and, since `--all` does not cover it, confirm with"
+            }
             false => "then run",
         };
         let digest = id.digest.to_hex();

@@ -6,7 +6,7 @@ use clap::Args;
 use ganglion_runtime::internal::{Rehearsal, rehearse};
 use ganglion_runtime::package::Packed;
 use ganglion_runtime::sandbox::limits_of;
-use ganglion_worker::internal::provide_sdk;
+use ganglion_worker::internal::{kernel_limit, provide_sdk};
 use serde_json::json;
 
 use super::plan::{Plan, RoundArgs};
@@ -72,12 +72,21 @@ async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), F
     provide_sdk(scratch.path());
     output::note("Installing it into an empty environment.");
     let installed = rehearse(packed, global.home().path(), scratch.path()).await;
-    let Rehearsal { validator, miner, sandbox, enforcement } = installed.map_err(|why| {
-        let (first, quoted) = why.split_once(":\n").unwrap_or((&why, ""));
-        quoted.lines().for_each(output::note);
-        Failure::check(Code::PACKAGE_CONTENT, format!("nodes cannot use the package: {first}"))
-            .with_hint("Correct `requirements` or `python` in ganglion.toml.")
-    })?;
+    let Rehearsal { validator, miner, sandbox, enforcement, warning } =
+        installed.map_err(|why| {
+            let (first, quoted) = why.split_once(":\n").unwrap_or((&why, ""));
+            quoted.lines().for_each(output::note);
+            let hint = if kernel_limit().is_some_and(|limit| first.contains(limit)) {
+                "Upgrade the kernel, or check that `requirements` names only packages with wheels."
+            } else {
+                "Correct `requirements` or `python` in ganglion.toml."
+            };
+            Failure::check(Code::PACKAGE_CONTENT, format!("nodes cannot use the package: {first}"))
+                .with_hint(hint)
+        })?;
+    if let Some(warning) = &warning {
+        output::note(&format!("Warning: {warning}"));
+    }
     output::note(&format!("It runs {enforcement}."));
     (plan.validator, plan.dir) = (validator, Some(scratch.path().join("worker")));
     if let Some(sandbox) = sandbox {
@@ -99,6 +108,7 @@ async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), F
             "schema": "ganglion/package-check/1",
             "digest": packed.id().digest.to_hex(),
             "confinement": enforcement.name(),
+            "warnings": warning.as_slice(),
             "rounds": outcome.map(|outcome| outcome.json(&plan)),
         }))?;
     } else {
