@@ -90,6 +90,19 @@ impl Leaderboard {
     }
 }
 
+/// The most epochs until the trial of the submission that has `ahead` others before it.
+pub(crate) fn longest_wait(state: &State, table: &Competition, ahead: usize) -> u64 {
+    if ahead >= usize::from(table.trials) {
+        return table.longest_wait(longest_trial(state), ahead as u64, 0);
+    }
+    // A trial slot is free, but trials start in order.
+    let wait = |uid: &Uid| match state.submissions().get(uid).and_then(|row| row.starts) {
+        Some(starts) => starts.get().saturating_sub(state.epoch().get()),
+        None => table.longest_wait(0, 0, 0),
+    };
+    state.queue().iter().take(ahead + 1).map(wait).max().unwrap_or(0)
+}
+
 struct RowBuilder<'a> {
     state: &'a State,
     reported: &'a Reported,
@@ -218,10 +231,7 @@ impl RowBuilder<'_> {
     fn queue(&self, table: &Competition) -> Vec<QueueRow> {
         let row = |(ahead, uid, submission): (usize, Uid, &Submission)| {
             let starts = submission.starts.map(Epoch::get);
-            let longest_wait = match starts.filter(|_| ahead < usize::from(table.trials)) {
-                Some(starts) => starts.saturating_sub(self.state.epoch().get()),
-                None => table.longest_wait(longest_trial(self.state), ahead as u64, 0),
-            };
+            let longest_wait = longest_wait(self.state, table, ahead);
             QueueRow {
                 place: ahead + 1,
                 uid: uid.get(),

@@ -70,7 +70,7 @@ impl<'a> Privacy<'a> {
     pub fn describe(&self) -> String {
         self.released_at.map_or_else(
             || "private, and only a winner is released".into(),
-            |epoch| format!("private until epoch {epoch} begins, or until it is replaced"),
+            |epoch| format!("private until epoch {epoch} begins, or until it loses the lead"),
         )
     }
 }

@@ -3,8 +3,6 @@
 //! Fields that end in `_ppm` are millionths. Reports and record values are untrusted text.
 
 #[cfg(feature = "consensus")]
-use ganglion_consensus::internal::longest_trial;
-#[cfg(feature = "consensus")]
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
 #[cfg(feature = "consensus")]
 use ganglion_types::Uid;
@@ -274,13 +272,10 @@ impl SubmissionDetail {
             state.queue().iter().position(|other| Some(*other) == holder).map(|at| at as u64);
         let miner = holder.and_then(|uid| state.participant(uid));
         let waiting = ahead.filter(|_| row.status == SubmissionStatus::Queued);
-        let wait = rules.competition.zip(waiting).map(|(rules, ahead)| match row.starts {
-            // A trial slot is free, so the submission waits only for its start epoch.
-            Some(starts) if ahead < u64::from(rules.trials) => {
-                starts.get().saturating_sub(state.epoch().get())
-            }
-            _ => rules.longest_wait(longest_trial(state), ahead, 0),
-        });
+        let wait = rules
+            .competition
+            .zip(waiting)
+            .map(|(table, ahead)| crate::leaderboard::longest_wait(state, &table, ahead as usize));
         let privacy = Privacy::of(state, row);
         Self {
             epoch: state.epoch().get(),

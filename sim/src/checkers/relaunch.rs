@@ -132,10 +132,12 @@ fn optional(rows: &Rows, without: &Hotkeys) -> BTreeMap<Vec<u8>, Vec<u8>> {
         let kept = match key.as_slice() {
             [3] => {
                 let mut lead: proto::LeadRow = decode(row);
-                lead.leader
-                    .iter_mut()
-                    .chain(&mut lead.former)
-                    .for_each(|reign| (reign.since, reign.until) = (0, 0));
+                for reign in lead.leader.iter_mut().chain(&mut lead.former) {
+                    reign.since = 0;
+                    reign.until = 0;
+                    reign.entry.iter_mut().for_each(|entry| entry.submitted_at = 0);
+                }
+                lead.recent.clear();
                 (lead.streaks, lead.incentives, lead.evaluated) = Default::default();
                 (lead.score, lead.outages) = Default::default();
                 lead.encode_to_vec()

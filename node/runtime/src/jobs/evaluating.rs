@@ -21,6 +21,7 @@ use ganglion_services::rounds::Cause;
 use ganglion_subnet::internal::{Excuse, Incident, RoundEnd, Scheduler, Slot};
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_subnet::{JobId, Response};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Canonical as _, Competition, Uid};
 use ganglion_worker::WorkerHandle;
 use ganglion_worker::internal::{ERROR_CODES, Means};
@@ -184,15 +185,21 @@ impl JobContext {
         deadline: Instant,
     ) -> Result<Scores, VoidRound> {
         if contestants.is_empty() {
+            self.blobs.bundles.set_samples(Arc::clone(&made.inputs));
             history.abandon();
             return Ok(Vec::new());
         }
         let runners = self.workers.runners().ok_or(VoidRound(None))?;
         let (sandbox, _) =
             runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
+        let package = crate::package::of(&self.state);
+        if history.round.as_ref().is_some_and(|round| round.package != package) {
+            history.abandon();
+        }
         let drawn = history.scheduler.begin(&self.state, self.conditions_digest());
         let new = OpenRound {
             tasks: made,
+            package,
             scoring_limit: deadline.saturating_duration_since(Instant::now())
                 / u32::try_from(contestants.len()).unwrap_or(1),
             finished: BTreeMap::new(),
@@ -204,13 +211,17 @@ impl JobContext {
         let round = Round::new(self, &open.tasks, sandbox, &mut history.scheduler, deadline);
         let round = round.ok_or(VoidRound(None))?;
         round.play(contestants, open.scoring_limit, &mut open.finished).await?;
-        let text = match history.scheduler.close(&self.state) {
+        // Late scores are dropped, and a submission could choose the rounds in which they are. So at
+        // least half of the spare time must be left.
+        let is_late = self.scoring_deadline(Instant::now() + deadline.elapsed()) > deadline;
+        let end = if is_late { RoundEnd::Held } else { history.scheduler.close(&self.state) };
+        let text = match end {
             RoundEnd::Scores(means) => return self.conclude(history, &means),
             RoundEnd::Void => {
                 history.abandon();
                 return Err(VoidRound(None));
             }
-            RoundEnd::Held => "its scores wait for those of the other validators".into(),
+            RoundEnd::Held => "its scores cannot be published in this one".into(),
             RoundEnd::Waiting(uids) => {
                 let uids: Vec<_> = uids.iter().map(Uid::to_string).collect();
                 format!("uid {} must still run on its tasks", uids.join(", "))
@@ -227,13 +238,12 @@ impl JobContext {
         Ok(Vec::new())
     }
 
-    /// Identifies the limits, the task params and the package, under which scores are comparable.
+    /// Identifies the limits and the task params under which scores are comparable.
     fn conditions_digest(&self) -> String {
         let rules = self.state.hyperparameters().extensions.competition;
         let params = conditions(&self.state).map(|(_, subnet)| subnet.params);
         let mut bytes = rules.map(|rules| rules.to_bytes()).unwrap_or_default();
         bytes.extend(serde_json::to_vec(&params).unwrap_or_default());
-        bytes.extend(crate::package::of(&self.state).iter().flat_map(|id| *id.digest.as_bytes()));
         blake3::hash(&bytes).to_string()
     }
 
@@ -248,11 +258,17 @@ impl JobContext {
         history: &mut History,
         means: &BTreeMap<Uid, u32>,
     ) -> Result<Scores, VoidRound> {
-        let mut entries = history.round.take().ok_or(VoidRound(None))?.finished;
+        let round = history.round.take().ok_or(VoidRound(None))?;
+        self.blobs.bundles.set_samples(Arc::clone(&round.tasks.inputs));
+        let mut entries = round.finished;
         entries.retain(|uid, _| means.contains_key(uid));
         let scored = entries.values().map(Entry::scored).max().unwrap_or(0);
         self.report(|round| round.scored(scored));
+        // Rules 3 pay through a few zeros, so there a leader alone cannot make them void.
+        let witnesses =
+            if self.state.hyperparameters().extensions.rules >= Rules::V3 { 2 } else { 1 };
         if scored == 0
+            && entries.values().filter(|entry| entry.is_unscored).count() >= witnesses
             && let Some(leader) = entries.values().find(|entry| entry.is_leader())
             && leader.is_unscored
             && history.scheduler.excuse(
@@ -346,6 +362,11 @@ impl<'a> Round<'a> {
         scoring_limit: Duration,
         finished: &mut BTreeMap<Uid, Entry>,
     ) -> Result<(), VoidRound> {
+        for entry in finished.values() {
+            self.context
+                .report(|round| round.miner_answered(&entry.response.hotkey, entry.scored()));
+            self.report_problem(entry);
+        }
         self.context.plan_loading(&self.sandbox, &self.rules).await;
         let loaded = self.context.loaded.lock().await.uids();
         for uid in self.scheduler.waiting(&loaded) {
@@ -360,12 +381,16 @@ impl<'a> Round<'a> {
                 Err(Stop::Postponed) => continue,
             }
             self.scheduler.finish(uid, entry.mean(), entry.problem.is_some());
-            if let Some(Problem { text, .. }) = entry.problem.clone() {
-                self.context.report(|round| round.miner_problem(&entry.response.hotkey, text));
-            }
+            self.report_problem(&entry);
             finished.insert(uid, entry);
         }
         Ok(())
+    }
+
+    fn report_problem(&self, entry: &Entry) {
+        if let Some(Problem { text, .. }) = entry.problem.clone() {
+            self.context.report(|round| round.miner_problem(&entry.response.hotkey, text));
+        }
     }
 
     /// Records an incident, and ends the turn if it is to be repeated.
@@ -386,6 +411,10 @@ impl<'a> Round<'a> {
     /// Clears abandoned calls from the scorer in the background. This may outlast the round, so the
     /// exclusive scorer lock is held meanwhile to protect other submissions' calls.
     async fn unblock_scorer(&self) {
+        // Waiting for a restart that is under way would make the round's scores late.
+        if self.context.scorer_lock.try_read().is_err() {
+            return;
+        }
         let exclusive = Arc::clone(&self.context.scorer_lock).write_owned().await;
         let unblocked = self.scorer.clone().unblock();
         tokio::spawn(async move {

@@ -83,7 +83,10 @@ impl JobContext {
         let made = async {
             let (inputs, secrets) = self.draw(worker, draw, deadline).await?;
             let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;
-            self.blobs.bundles.set_samples(Arc::clone(&inputs));
+            // A competition's tasks stay secret until their round ends, since new entries can join it.
+            if !self.is_competition() {
+                self.blobs.bundles.set_samples(Arc::clone(&inputs));
+            }
             self.store_tasks(RoundTasks::new(job, self.epoch(), true, inputs, secrets));
             self.report(|round| round.made(draw.count));
             self.workers.service().follow(&self.state);

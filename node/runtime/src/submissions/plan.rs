@@ -137,7 +137,7 @@ impl Submissions {
             state.former_leaders().iter().filter_map(|reign| state.submissions().get(&reign.uid?));
         let former = former_winners(&state).map(|(_, row)| row).chain(former.cloned());
         for row in former.filter(|row| kept.contains(&row.commitment)) {
-            if !jobs.iter().any(|job| job.row.commitment == row.commitment) {
+            if !jobs.iter().any(|job| reports::key(&job.row) == reports::key(&row)) {
                 jobs.push(Job { row, steps: Steps::KEEP });
             }
         }

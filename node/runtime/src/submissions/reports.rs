@@ -90,7 +90,7 @@ type LeaderResult = (Option<u64>, Option<i64>);
 
 impl Report {
     /// Adds a round whose weights have been revealed. Resets the means when the trial restarts, as
-    /// the ledger does.
+    /// the ledger does, but not for a second trial.
     fn publish(&mut self, row: &Submission, round: Round, (leader, leader_score): LeaderResult) {
         let starts = row.starts.map_or(0, Epoch::get);
         if (starts..row.decided_at.map_or(u64::MAX, Epoch::get)).contains(&round.epoch) {

@@ -8,7 +8,6 @@ use ganglion_api::competition::Leaderboard;
 use ganglion_api::submissions::{Holding, SubmissionDetail};
 use ganglion_base::exit::Failure;
 use ganglion_base::text::line;
-use ganglion_types::Digest;
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
 use serde_json::json;
 
@@ -59,10 +58,10 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     }
     let client = args.api.client(global)?;
     terms(&client)?;
-    let miner = match args.miner.as_str() {
-        "leader" => "leader".into(),
-        commitment if Digest::from_hex(commitment).is_some() => commitment.into(),
-        miner => readable_entry(&client, participant(global, miner)?),
+    let miner = match (args.miner.as_str(), winner(&client, &args.miner)) {
+        ("leader", _) => "leader".into(),
+        (_, Some(commitment)) => commitment,
+        (miner, None) => readable_entry(&client, participant(global, miner)?),
     };
     let (row, index) = download(&client, &miner, output, Duration::from_millis(args.timeout))?;
     let path = output.display().to_string();
@@ -79,6 +78,16 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
         line(&path),
         row.submitted_at
     ))
+}
+
+/// Returns the commitment of the newest winner that starts with `prefix`, as `leaderboard` shows it.
+pub(super) fn winner(client: &Client, prefix: &str) -> Option<String> {
+    if prefix.len() < 12 || !prefix.bytes().all(|byte| byte.is_ascii_hexdigit()) {
+        return None;
+    }
+    let board: Leaderboard = unless_busy(|| client.get("/v1/competition")).ok()?;
+    let reigns = board.leader.into_iter().chain(board.former_leaders);
+    reigns.filter_map(|reign| reign.commitment).find(|commitment| commitment.starts_with(prefix))
 }
 
 /// Returns `miner` if this node may read its latest submission. Otherwise returns the commitment of

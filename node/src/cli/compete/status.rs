@@ -47,7 +47,8 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let status: Status = unless_busy(|| client.get("/v1/status"))?;
     let miner = match args.miner.as_deref().unwrap_or(&status.hotkey) {
         "leader" => "leader".into(),
-        miner => participant(global, miner)?,
+        miner => super::download::winner(&client, miner)
+            .map_or_else(|| participant(global, miner), Ok)?,
     };
     let route = format!("/v1/submissions/{miner}/reports");
     let reports: SubmissionReports =
@@ -82,7 +83,7 @@ pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
         row.scores.as_ref().is_some_and(|scores| scores.certified && scores.lead_ppm.is_some());
     let is_ahead = is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm);
     let also = if row.second_trial {
-        " It passed its first trial; this is the second, which must confirm a lead under 25 %."
+        " These are the figures of its second trial, because it passed the first by less than 25 %."
     } else if is_ahead && !row.lead_in_score {
         " A winner's mean score must also lead by half of the margin in score."
     } else {
@@ -115,6 +116,9 @@ pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
         ),
         "leading" => format!("It leads, since it won its trial in epoch {decided}."),
         "replaced" => "It won its trial, and its lead has ended.".into(),
+        "lost" if row.scores.as_ref().is_some_and(|scores| scores.score_ppm == 0) => {
+            format!("It lost in epoch {decided}: it scored 0 in {epochs} of {hold} epochs.")
+        }
         "lost" => format!(
             "It lost in epoch {decided}: after {epochs} of {hold} epochs its lead in {unit} was \
              {lead}; the margin is now {margin}.{also}"
@@ -128,7 +132,7 @@ pub(super) fn access(row: &SubmissionDetail, clock: EpochClock) -> Option<String
     Some(match (row.private, row.released_at) {
         (false, epoch) => format!("public since epoch {}", epoch?),
         (true, Some(epoch)) => {
-            format!("private; released from {}, or when it is replaced", clock.from(epoch))
+            format!("private; released from {}, or when it loses the lead", clock.from(epoch))
         }
         (true, None) if row.status == "lost" => "private, and will not be released".into(),
         (true, None) => "private: validators can read it, and others only if it wins".into(),
@@ -186,7 +190,7 @@ pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
     let score =
         |score: Option<i64>| score.map_or("-".into(), |score| format!("{:.4}", score as f64 / 1e6));
     for report in &reports.validators {
-        let held = if is_needed && report.error.is_none() {
+        let held = if (is_needed || report.held_bytes > 0) && report.error.is_none() {
             show_bytes(report.held_bytes)
         } else {
             "-".into()

@@ -183,7 +183,7 @@ fn current(
             true => Ok(None),
             false => Err(Failure::check(
                 Code::RULE_FROZEN,
-                "cannot submit: this miner's submission leads, and replacing it would end its pay",
+format!("cannot submit: this miner's submission leads, and replacing it would end its pay{}", if row.private { " and, if it was made under rules 3, publish it" } else { "" }),
             )
             .with_hint("Use a second hotkey to stay paid, or `ganglion submit --give-up-lead`.")),
         },
@@ -211,6 +211,9 @@ fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), 
     let Some(old) = recorded(sender)? else { return Ok(()) };
     output::note(match old.status.as_str() {
         "queued" => "This replaces your queued submission, and goes to the back of the queue.",
+        "leading" if old.private => {
+            "This ends your lead, which publishes a winner made under rules 3. The new files go to the back of the queue."
+        }
         "leading" => "This ends your lead, and goes to the back of the queue.",
         _ if is_recorded(index, &old) => "These files have had their trial; entering them again.",
         _ => return Ok(()),

@@ -91,7 +91,11 @@ impl Page<'_> {
             }
             text += &self.challengers();
         }
-        let former = self.leaders("Former leaders", &board.former_leaders);
+        let mut former = self.leaders("Former leaders", &board.former_leaders);
+        if board.former_leaders.iter().any(|row| row.size.is_some() && !row.private) {
+            former +=
+                "Get a released one with `ganglion submission download SUBMISSION --output DIR`.\n";
+        }
         let scores = scoreboard::scores(board, if self.long { usize::MAX } else { ROWS_SHOWN });
         [text, scores, self.queue(), self.decided(), former].concat()
     }

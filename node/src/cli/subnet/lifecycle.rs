@@ -48,7 +48,7 @@ pub(super) struct LifecycleFlags {
     approval: bool,
     /// Let anyone with enough stake validate, so that miners can buy control with their pay
     #[arg(long, conflicts_with = "approval")]
-    open: bool,
+    pub(super) open: bool,
 }
 
 impl LifecycleFlags {

@@ -183,6 +183,13 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
     }
     args.periods.apply(&mut manifest, args.lifecycle.absence_epochs)?;
     args.payout.complete(&mut manifest.hyperparameters, base.is_some())?;
+    if args.lifecycle.open && manifest.hyperparameters.extensions.committee.approval {
+        return Err(Failure::input(
+            Code::USAGE,
+            "with --open, anybody could read private submissions",
+        )
+        .with_hint("Omit --open, or add --public --rules 3 for a stake threshold."));
+    }
     if base.is_some() {
         tested::report(&manifest);
     }
@@ -190,14 +197,23 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
     for warning in [registry::warnings(&manifest), lifecycle::below_threshold(&manifest)].concat() {
         output::note(&format!("Warning: {warning}"));
     }
-    let text = manifest::render(&manifest);
-    if args.out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
+    write(global, &manifest, args.out, args.force)
+}
+
+fn write(
+    global: &Global,
+    manifest: &Manifest,
+    out: Option<PathBuf>,
+    force: bool,
+) -> Result<(), Failure> {
+    let text = manifest::render(manifest);
+    if out.as_ref().is_some_and(|out| out.as_os_str() == "-") {
         return print_manifest(global, &text);
     }
-    let default = || PathBuf::from(format!("{}.toml", file_name(&args.name)));
-    let path = args.out.unwrap_or_else(default);
-    write_atomic(&path, text.as_bytes(), Access::Shared, args.force)?;
-    report_written(global, &manifest, &path.display().to_string(), &text)
+    let default = || PathBuf::from(format!("{}.toml", file_name(&manifest.name)));
+    let path = out.unwrap_or_else(default);
+    write_atomic(&path, text.as_bytes(), Access::Shared, force)?;
+    report_written(global, manifest, &path.display().to_string(), &text)
 }
 
 /// Parses the manifest that was just written, and reports the result. An invalid file is kept for

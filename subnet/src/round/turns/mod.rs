@@ -278,7 +278,7 @@ impl Scheduler {
             if !self.alignment.publishes(state, length) {
                 return RoundEnd::Held;
             }
-            if zeros > 1 && self.is_hard_for_leader(state, zeros == scores.len()) {
+            if self.is_hard_round(state, &scores) {
                 tie_at_zero(&mut scores, state.manifest().task.score_power);
             }
         }
@@ -286,13 +286,19 @@ impl Scheduler {
         RoundEnd::Scores(scores)
     }
 
-    /// Whether the leader scored 0 because of the tasks, and not because it has stopped working.
-    fn is_hard_for_leader(&mut self, state: &State, is_hard_for_all: bool) -> bool {
-        let Some(leader) = state.leader_uid() else { return false };
+    /// Whether the leader and a challenger scored 0 because of the tasks. A tie pays the leader, so
+    /// two entries that do not work must not get one.
+    fn is_hard_round(&mut self, state: &State, scores: &BTreeMap<Uid, u32>) -> bool {
         let recently = 1..=self.current.probation;
-        let record = self.record(leader);
-        record.zeros.is_some_and(|zeros| recently.contains(&zeros))
-            && (is_hard_for_all || record.last_turn == LastTurn::Clean)
+        let zeros = scores.iter().filter(|(_, score)| **score == 0);
+        let zeros: Vec<Uid> = zeros.map(|(uid, _)| *uid).collect();
+        let Some(leader) = state.leader_uid() else { return false };
+        let works = |uid: &Uid| {
+            let record = self.record(*uid);
+            record.zeros.is_some_and(|zeros| recently.contains(&zeros))
+                && (*uid != leader || record.last_turn == LastTurn::Clean)
+        };
+        zeros.len() > 1 && zeros.contains(&leader) && zeros.iter().any(works)
     }
 
     fn score(&self, key: &str) -> Option<u32> {

@@ -125,7 +125,9 @@ impl Round<'_> {
         if let Some(mut tally) = tally {
             entry.reasons = tally.submission_reasons(&entry.response);
             // A sampling scorer leaves out tasks of its own choice.
-            let is_sampled = self.scorer.has_feature(SAMPLING) && entry.problem.is_none();
+            let is_clean =
+                entry.problem.is_none() && !has_crashed && !is_slow && tally.failing.is_empty();
+            let is_sampled = self.scorer.has_feature(SAMPLING) && is_clean;
             entry.is_measured = is_sampled || tally.measured >= entry.scores.len();
             entry.metrics = tally.metrics.pop().unwrap_or_default();
             entry.scores =

@@ -8,6 +8,7 @@ use std::time::Duration;
 use ganglion_base::files::{self, Access};
 use ganglion_subnet::internal::Scheduler;
 use ganglion_types::Uid;
+use ganglion_types::package::PackageId;
 
 use super::Entry;
 use crate::jobs::validating::RoundTasks;
@@ -20,6 +21,7 @@ const FILE_BYTES: u64 = 1 << 20;
 #[derive(Debug)]
 pub(super) struct OpenRound {
     pub(super) tasks: Arc<RoundTasks>,
+    pub(super) package: Option<PackageId>,
     /// The time limit for scoring one submission. All get the same, or a copy of the leader that
     /// runs last could have more tasks scored than the leader.
     pub(super) scoring_limit: Duration,

@@ -103,7 +103,10 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
             outcome.bytes = Some(bytes);
             let mut all = vec![(&mut outcome, dir.as_path())];
             if *leader && has_leader(&api.client(global)?)? {
-                download(&api.client(global)?, "leader", &leader_dir, DOWNLOAD_STALL_TIMEOUT)?;
+                download(&api.client(global)?, "leader", &leader_dir, DOWNLOAD_STALL_TIMEOUT)
+                    .map_err(|failure| {
+                        failure.with_hint("Omit --leader to check your submission alone.")
+                    })?;
                 all.push((rival.insert(Outcome::default()), &leader_dir));
             }
             let validator = play::spawn(&plan, Role::Validator, &plan.validator)?;
@@ -134,7 +137,7 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
 fn has_leader(client: &Client) -> Result<bool, Failure> {
     let board: Leaderboard = client.get("/v1/competition")?;
     if board.leader.is_none() {
-        output::note("There is no leader yet, so your submission is checked alone.");
+        output::note("There is no leader, so your submission is checked alone.");
     }
     Ok(board.leader.is_some())
 }
