@@ -119,7 +119,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         "service-factors.json" | "jump.json" => "local",
         "anchors" => "anchors",
         "worker" | "home" | "packages" | "submissions" => "worker",
-        "log" => "log",
+        "log" | "last-error" => "log",
         "certificates.mended" => "unfinished",
         _ => "",
     };

@@ -184,6 +184,8 @@ enum Command {
     /// Inspect, verify, export and import a node's data
     #[command(subcommand)]
     Db(operate::db::DbCommand),
+    Backup(operate::backup::BackupArgs),
+    Restore(operate::backup::restore::RestoreArgs),
     Recover(operate::recover::RecoverArgs),
     /// Diagnose node problems and suggest fixes
     Doctor(Box<operate::doctor::DoctorArgs>),
@@ -268,7 +270,11 @@ fn install_exhaustion_hook(json: bool) {
 
 fn report_failure(failure: &Failure, json: bool) -> Exit {
     let text = if json { failure.json() } else { failure.render() };
-    output::note(text.trim_end());
+    if ganglion_services::internal::logs_to_journal() {
+        text.lines().for_each(|line| output::note(&format!("<3>{line}")));
+    } else {
+        output::note(text.trim_end());
+    }
     failure.exit()
 }
 
@@ -356,6 +362,8 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Verify(args) => inspect::verify::run(&cli.global, &args),
         Command::Snapshot(command) => operate::snapshot::run(&cli.global, command),
         Command::Db(command) => operate::db::run(&cli.global, &command),
+        Command::Backup(args) => operate::backup::run(&cli.global, &args),
+        Command::Restore(args) => operate::backup::restore::run(&cli.global, &args),
         Command::Recover(args) => operate::recover::run(&cli.global, &args),
         Command::Doctor(args) => operate::doctor::run(&cli.global, &args),
         Command::Explain(args) => help::explain::run(&cli.global, &args),

@@ -6,6 +6,7 @@
 //! Each check adds findings to one report. Nothing is changed, except that a small probe file is
 //! written to the data directory and removed. A check is skipped if its prerequisite is missing.
 
+mod access;
 mod anchor;
 mod files;
 mod machine;
@@ -13,6 +14,7 @@ mod network;
 pub(crate) mod package;
 mod running;
 pub(crate) mod sandbox;
+mod service;
 mod worker;
 
 use ed25519_dalek::SigningKey;
@@ -169,6 +171,7 @@ pub(crate) async fn examine_config(
     report.good("settings", format!("all settings of {} are valid", config.data_dir.display()));
     let manifest = files::manifest(&config, &mut report);
     let key = files::key(&config, manifest.as_ref(), &mut report);
+    access::check(&config.data_dir, &mut report);
     machine::memory(&mut report);
     machine::open_files(config.max_connections, manifest.as_ref(), &mut report);
     let Some(manifest) = manifest else {
@@ -179,6 +182,7 @@ pub(crate) async fn examine_config(
     files::data(&mut target, &mut report);
     machine::clock(&target, &mut report);
     let is_running = running::node(&target, &mut report);
+    service::check(&target, &mut report);
     package::confinement(&target, &mut report);
     sandbox::check(&target, &mut report).await;
     network::addresses(&target, is_running, &mut report);

@@ -147,6 +147,9 @@ const STOPPED_NODE: &str = "
     db verify
     db compact
     db export --out node.archive
+    backup --out node.backup
+    restore node.backup --node restored --wait-for-peer
+    keys use v --node restored
     snapshot list
     snapshot export --out state.snapshot > snapshot.json
     recover --dry-run

@@ -471,6 +471,7 @@ const LAYERS: &[Layer] = &[
             "serde_path_to_error",
             "sha2",
             "signal-hook",
+            "tar",
             "tempfile",
             "terminal_size",
             "thiserror",

@@ -6,6 +6,7 @@ mod advisories;
 mod anchors;
 mod api_commands;
 mod audit;
+mod backup;
 mod bundles;
 mod caller_stake;
 mod certified_scores;

@@ -39,6 +39,8 @@ pub struct Sync {
     stranded: Option<Stranded>,
     signatures: Option<Arc<dyn SignatureCache>>,
     pub(crate) guard: Guard,
+    /// Whether any peer has claimed to have this node's last epoch.
+    pub(crate) has_heard_level_peer: bool,
 }
 
 /// The range of epochs that a peer claims to have, and the peer's position in the sync queue.
@@ -224,6 +226,7 @@ impl Sync {
         if divergence.is_stopping() {
             return;
         }
+        self.has_heard_level_peer |= epoch >= own;
         if epoch > own {
             self.catch_up(ctx);
         } else if epoch == own

@@ -8,6 +8,9 @@ pub const LOCAL_RESUMED: &str = "resumed";
 /// The key of the local value with the epoch in which peers showed an unlogged vote of this key.
 pub(crate) const LOCAL_VOTED: &str = "voted";
 
+/// The key of the local value that is not empty while a node restored from a backup has not signed.
+pub const LOCAL_RESTORED: &str = "restored";
+
 /// Encodes an epoch for one hotkey, so that the value does not apply after a change of key.
 pub(crate) fn epoch_mark(hotkey: &Hotkey, epoch: Epoch) -> Vec<u8> {
     [hotkey.as_bytes().as_slice(), &epoch.get().to_be_bytes()].concat()

@@ -25,7 +25,7 @@
 use ganglion_types::Epoch;
 use ganglion_types::injected::{self, RuleBug};
 
-use super::marks::{LOCAL_VOTED, epoch_mark};
+use super::marks::{LOCAL_RESTORED, LOCAL_VOTED, epoch_mark};
 use crate::context::Context;
 use crate::effect::{Effect, Halt, Report, Timer};
 
@@ -119,6 +119,9 @@ impl Voting {
 const BEHIND_RECORD: &str = "mute until it has synced to the epoch in which its key last signed. \
     If no node or backup has those epochs, run `ganglion keys history resume`";
 
+const RESTORED: &str = "restored from a backup: it signs once it has caught up with a peer. If no \
+    other node has the subnet's history, run `ganglion keys history resume`";
+
 /// A message of the open height that is signed with this node's key, but not in its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Unlogged {
@@ -141,6 +144,9 @@ pub(crate) struct SlashingProtection {
     unrecorded_through: Epoch,
     /// The epoch in which the operator accepts the risk of contradicting a lost record.
     resumed: Option<Epoch>,
+    /// Whether the data comes from a backup, so that peers may have later epochs of this key.
+    is_restored: bool,
+    has_heard_peer: bool,
 }
 
 impl SlashingProtection {
@@ -152,7 +158,26 @@ impl SlashingProtection {
             _ => Epoch::GENESIS,
         };
         let voting = Voting::new(recovered, closing);
-        Self { voting, unsure_until: 0, later_log, unrecorded_through, resumed: None }
+        Self {
+            voting,
+            unsure_until: 0,
+            later_log,
+            unrecorded_through,
+            resumed: None,
+            is_restored: false,
+            has_heard_peer: false,
+        }
+    }
+
+    pub(crate) const fn wait_for_peer(&mut self) {
+        self.is_restored = true;
+    }
+
+    /// Returns whether a restored node must listen for another period. It does so until a peer has
+    /// been level or ahead for a whole one, even if it is a quorum by itself.
+    pub(crate) fn needs_peer(&mut self, ctx: &Context, has_heard_peer: bool) -> bool {
+        let had_heard = std::mem::replace(&mut self.has_heard_peer, has_heard_peer);
+        self.is_restored && !had_heard && !self.is_resumed(ctx)
     }
 
     /// Restores the knowledge that peers showed an unlogged vote of this key in the open epoch.
@@ -234,6 +259,9 @@ impl SlashingProtection {
     pub(crate) fn begin_signing(&mut self, ctx: &mut Context) {
         self.later_log = None;
         ctx.send(Effect::ResetLog(ctx.closing()));
+        if std::mem::take(&mut self.is_restored) {
+            ctx.send(Effect::SaveLocal { key: LOCAL_RESTORED, value: Vec::new() });
+        }
         self.set_voting(ctx, Voting::Active);
     }
 
@@ -242,6 +270,7 @@ impl SlashingProtection {
         let active = self.may_sign(ctx);
         let reason = match self.voting {
             Voting::Mute(last) if last > ctx.closing() || self.later_log.is_some() => BEHIND_RECORD,
+            Voting::Listening { .. } if self.is_restored => RESTORED,
             _ => self.voting.reason(),
         };
         ctx.report(Report::Voting { active, reason });

@@ -4,14 +4,17 @@ use ganglion_types::{CutId, Epoch, Hotkey};
 
 use super::Participant;
 use crate::catch_up::guard::Guard;
-use crate::close::marks::{self, LOCAL_RESUMED, LOCAL_VOTED};
+use crate::close::marks::{self, LOCAL_RESTORED, LOCAL_RESUMED, LOCAL_VOTED};
 
 /// The keys of the local values that [`restore_marks`] reads.
-pub const LOCAL_MARKS: [&str; 2] = [LOCAL_VOTED, LOCAL_RESUMED];
+pub const LOCAL_MARKS: [&str; 3] = [LOCAL_VOTED, LOCAL_RESUMED, LOCAL_RESTORED];
 
 /// Restores one of the local values [`LOCAL_MARKS`]. Call this before the first step.
 pub fn restore_marks(participant: &mut Participant, key: &str, value: &[u8]) {
     let Participant { ctx, signing, .. } = participant;
+    if key == LOCAL_RESTORED && !value.is_empty() {
+        return signing.wait_for_peer();
+    }
     let Some(epoch) = ctx.me().and_then(|me| marks::marked_epoch(&me, value)) else { return };
     if key == LOCAL_RESUMED {
         signing.resume(ctx, epoch);

@@ -1,6 +1,7 @@
 //! Sets up logging for this process.
 
 mod escape;
+pub(crate) mod journal;
 mod limit;
 
 use std::io::IsTerminal as _;
@@ -13,6 +14,7 @@ use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
 
 use self::escape::{EscapedFields, EscapedJson};
+use self::journal::WithPriority;
 use self::limit::Limit;
 pub use self::limit::Withheld;
 pub(crate) use self::limit::begin_metrics;
@@ -53,10 +55,19 @@ pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
         .log_internal_errors(false);
     // This fails only if a subscriber is already installed.
     let _ = match config.log_format {
-        LogFormat::Pretty => lines.fmt_fields(EscapedFields).finish().with(limit).try_init(),
-        LogFormat::Json => {
-            lines.json().map_event_format(EscapedJson).finish().with(limit).try_init()
-        }
+        LogFormat::Pretty => lines
+            .fmt_fields(EscapedFields)
+            .map_event_format(WithPriority::new)
+            .finish()
+            .with(limit)
+            .try_init(),
+        LogFormat::Json => lines
+            .json()
+            .map_event_format(EscapedJson)
+            .map_event_format(WithPriority::new)
+            .finish()
+            .with(limit)
+            .try_init(),
     };
     (withheld, guard)
 }

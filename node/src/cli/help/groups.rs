@@ -70,6 +70,8 @@ const GROUPS: [(&str, &[&str]); 6] = [
             "explain",
             "config",
             "db",
+            "backup",
+            "restore",
             "recover",
             "snapshot",
             "anchor",

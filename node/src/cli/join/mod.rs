@@ -262,6 +262,7 @@ fn prepare(
     nodes::choose_ports(&mut args.config, &config, &others, invitation);
     init::store_settings(global, &args.config, &args.competition)?;
     drop((nodes_lock, lock));
+    crate::cli::service::offer_key(&args.config, &config);
     consent.map(|consent| consent.record(&dir)).transpose()?;
     Ok((hotkey, role))
 }

@@ -3,6 +3,7 @@
 pub(crate) mod history;
 mod resume;
 mod secret;
+mod select;
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -70,6 +71,7 @@ A running validator replaces the chain by itself before it runs out.")]
     /// Move a hotkey's signing history (slashing-protection data) to another machine
     #[command(subcommand)]
     History(HistoryCommand),
+    Use(select::UseArgs),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -208,6 +210,7 @@ pub(crate) fn run(global: &Global, command: KeysCommand) -> Result<(), Failure> 
         KeysCommand::List => list(global),
         KeysCommand::SeedTail(args) => seed_tail(global, &args),
         KeysCommand::Export(args) => export(global, &args),
+        KeysCommand::Use(args) => select::run(global, &args),
         KeysCommand::History(command) => history::run(global, &command),
     }
 }

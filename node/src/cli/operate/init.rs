@@ -77,6 +77,7 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
     if let Some(warning) = local_nodes::shared_hotkey_warning(global, &prepared.config) {
         output::note(&format!("Warning: {warning}. {}", Code::KEY_SHARED.hint()));
     }
+    crate::cli::service::offer_key(&args.config, &prepared.config);
     report(global, &prepared)
 }
 

@@ -15,6 +15,7 @@ use crate::home::Home;
 use crate::manifest;
 
 const RECORD: &str = "last-run.json";
+const FAILURE: &str = "last-error";
 const BYTES_MAX: u64 = 256 << 10;
 const MANIFEST_VARIABLE: &str = "GANGLION_MANIFEST";
 
@@ -63,6 +64,23 @@ pub(super) fn record(config: &Config, running: &ganglion_types::Manifest) -> Res
     variables.remove("GANGLION_LOG_FORMAT");
     let text = format!("{:#}\n", serde_json::json!(variables));
     Ok(files::write_atomic(&dir.join(RECORD), text.as_bytes(), Access::Private, true)?)
+}
+
+/// Stores or clears the reason why a service stopped, for `doctor`, which may not read the journal.
+pub(super) fn note_failure(dir: &Path, failure: Option<&Failure>) {
+    let path = dir.join(FAILURE);
+    // Errors are ignored, because the journal has the reason too.
+    let _ = std::fs::remove_file(&path);
+    if let Some(failure) = failure
+        && ganglion_services::internal::logs_to_journal()
+    {
+        let _ = files::write_atomic(&path, failure.render().as_bytes(), Access::Private, true);
+    }
+}
+
+/// Returns the first line of the error with which the node's service last stopped.
+pub(crate) fn failure(dir: &Path) -> Option<String> {
+    files::read_text(&dir.join(FAILURE), BYTES_MAX).ok()?.lines().next().map(String::from)
 }
 
 /// Returns whether a command with these flags takes settings from `last-run.json`.

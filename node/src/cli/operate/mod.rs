@@ -1,6 +1,7 @@
 //! Commands that set up, run, diagnose and repair a node.
 
 pub(crate) mod anchor;
+pub(crate) mod backup;
 pub(crate) mod config;
 pub(crate) mod db;
 pub(crate) mod doctor;

@@ -75,6 +75,13 @@ impl RunArgs {
 }
 
 pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
+    let dir = args.config.data_dir(&global.home())?;
+    super::last_run::note_failure(&dir, None);
+    load_and_serve(global, args)
+        .inspect_err(|failure| super::last_run::note_failure(&dir, Some(failure)))
+}
+
+fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let mut settings = args.config.clone();
     settings.log_format = settings.log_format.or(global.json.then(|| "json".into()));
     let resolve = || super::config::resolve_with(global, &settings, &args.competition);

@@ -14,14 +14,14 @@ use ganglion_config::internal::node_flag;
 use ganglion_storage::{DirectoryLock, Holder};
 use serde_json::json;
 
-use self::systemd::Service;
-pub(crate) use self::systemd::{has_systemd, of_node};
+pub(crate) use self::systemd::{Service, has_systemd, of_node};
 use self::unit::Unit;
 use crate::api::types::Status;
 use crate::api::{Client, reachable};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
+pub(crate) use crate::cli::operate::last_run::failure as last_failure;
 use crate::cli::{Global, operate, output};
 use crate::config::{Config, ConfigArgs, FILE_NAME};
 use crate::diagnostics::Code;
@@ -154,6 +154,32 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
          status  ganglion status{}\n  log     sudo journalctl -fu {service}\n  stop    sudo systemctl stop {service}\n",
         node_flag(&config)
     ))
+}
+
+/// Gives the node's service, if it has one, the password of the hotkey in `config`.
+pub(crate) fn follow_key(config: &Config) -> Result<Option<Service>, Failure> {
+    let Some(service) = of_node(&config.data_dir) else { return Ok(None) };
+    let key = KeyFile::read(&config.hotkey)?;
+    let mut password = Password::none();
+    if key.is_encrypted() {
+        password = config.password.existing(&config.hotkey)?;
+        key.open(&config.hotkey, &password)?;
+    }
+    let old = crate::files::read_system(service.unit_file()).unwrap_or_default();
+    let new = unit::with_key(&old, &service, config, key.is_encrypted())?;
+    if key.is_encrypted() || new != old {
+        service.write(&new, None, password.bytes())?;
+    }
+    Ok(Some(service))
+}
+
+/// Calls [`follow_key`] if `flags` name a key or a password. A failure is only a warning.
+pub(crate) fn offer_key(flags: &ConfigArgs, config: &Config) {
+    if (flags.hotkey.is_some() || flags.password_file.is_some()) && follow_key(config).is_err() {
+        output::note(
+            "Warning: the node's service may lack this key's password. Run `ganglion keys use`.",
+        );
+    }
 }
 
 fn report(service: &Service, installed: bool) -> serde_json::Value {

@@ -1,7 +1,7 @@
 //! Installs, inspects and removes a service. Only these steps run as root.
 
 use std::io::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::{fmt, fs};
 
@@ -100,6 +100,28 @@ impl Service {
             .is_some_and(|unit| unit.contains("\nLoadCredential=password:"))
     }
 
+    /// The executable that the unit starts.
+    pub(crate) fn program(&self) -> Option<PathBuf> {
+        unit::program(&files::read_system(self.unit_file())?)
+    }
+
+    /// Describes why systemd could not run the service, if it tells this user.
+    pub(crate) fn failure(&self) -> Option<String> {
+        let words = ["show", "--property=Result,ExecMainStatus", &self.unit()];
+        let shown =
+            String::from_utf8(Command::new("systemctl").args(words).output().ok()?.stdout).ok()?;
+        let value = |key| shown.lines().find_map(|line| line.strip_prefix(key));
+        Some(match (value("Result=")?, value("ExecMainStatus=")?) {
+            ("success", _) => return None,
+            ("resources", _) => format!("systemd cannot read {}", self.environment_file()),
+            (_, "126" | "127" | "203") => "its executable cannot be run".into(),
+            (_, "217") => "its user is missing, or user namespaces are off".into(),
+            (_, "226") => "a path in its unit cannot be mounted".into(),
+            (_, "243") => format!("systemd cannot read {}", self.password_file()),
+            (result, status) => format!("{result}, with status {status}"),
+        })
+    }
+
     pub(super) fn exists(&self) -> bool {
         let dirs =
             [UNITS, "/run/systemd/system", "/usr/local/lib/systemd/system", "/lib/systemd/system"];
@@ -119,9 +141,21 @@ impl Service {
         as_root(&words, &[]).unwrap_or_default()
     }
 
-    /// Writes the unit's files, then enables and starts it. The password is copied, because systemd
-    /// would follow a symlink in the user's directory as root.
+    /// Writes the unit's files, then enables and starts it.
     pub(super) fn install(
+        &self,
+        unit: &str,
+        environment: Option<&str>,
+        password: Option<&[u8]>,
+    ) -> Result<(), Failure> {
+        self.write(unit, environment, password)?;
+        as_root(&["systemctl", "enable", &self.unit()], &[])?;
+        as_root(&["systemctl", "start", &self.unit()], &[]).map(drop)
+    }
+
+    /// Writes the given files. The password is copied, because systemd would follow a symlink in
+    /// the user's directory as root.
+    pub(super) fn write(
         &self,
         unit: &str,
         environment: Option<&str>,
@@ -137,9 +171,7 @@ impl Service {
                 as_root(&["dd", "status=none", "conv=fsync", &format!("of={file}")], content)?;
             }
         }
-        as_root(&["systemctl", "daemon-reload"], &[])?;
-        as_root(&["systemctl", "enable", &self.unit()], &[])?;
-        as_root(&["systemctl", "start", &self.unit()], &[]).map(drop)
+        as_root(&["systemctl", "daemon-reload"], &[]).map(drop)
     }
 
     pub(super) fn remove(&self) -> Result<(), Failure> {

@@ -29,6 +29,9 @@ KillMode=mixed
 OOMPolicy=continue
 LimitNOFILE=16384
 LimitCORE=0
+# At each logout, logind empties the host's shared memory of this user's files.
+TemporaryFileSystem=/dev/shm:mode=1777
+PrivateIPC=yes
 NoNewPrivileges=yes
 ProtectControlGroups=yes
 RestrictRealtime=yes";
@@ -71,13 +74,83 @@ fn assignment(name: &str, value: &str) -> String {
     format!("Environment={}", quoted(&format!("{name}={value}")))
 }
 
-/// Builds the `ExecStart` value. An unusual path is passed through `sh`, because systemd allows
-/// quotes and backslashes only in arguments.
+/// Starts the node through `sh`, because systemd allows quotes and backslashes only in arguments, and
+/// `SELinux` forbids it to execute a file in a home directory.
+const SHELL: &str = "/bin/sh -c 'exec \"$$0\" run' ";
+
 fn command(program: &str) -> String {
-    match program.chars().all(|c| super::is_name_char(c) || c == '/') {
-        true => format!("{program} run"),
-        false => format!("/bin/sh -c 'exec \"$$0\" run' {}", quoted(program).replace('$', "$$")),
+    format!("{SHELL}{}", quoted(program).replace('$', "$$"))
+}
+
+/// Reads the executable's path from a unit that this or an earlier release wrote.
+pub(super) fn program(unit: &str) -> Option<PathBuf> {
+    let line = unit.lines().find_map(|line| line.strip_prefix("ExecStart="))?;
+    let Some(word) = line.strip_prefix(SHELL) else {
+        return line.strip_suffix(" run").map(Into::into);
+    };
+    let word = word.replace("$$", "$").replace("%%", "%");
+    serde_json::from_str(&word).ok()
+}
+
+/// The path by which this program was called. Links are kept, so that changing one upgrades the
+/// service.
+fn own_program() -> std::io::Result<PathBuf> {
+    let real = std::env::current_exe()?;
+    let called = PathBuf::from(std::env::args_os().next().unwrap_or_default());
+    let mut candidates = vec![called.clone()];
+    if called.components().count() == 1 {
+        let path = std::env::var_os("PATH").unwrap_or_default();
+        candidates = std::env::split_paths(&path).map(|dir| dir.join(&called)).collect();
     }
+    candidates
+        .into_iter()
+        .find(|path| canonical(path) == real)
+        .map_or(Ok(real), std::path::absolute)
+}
+
+fn password_lines(service: &Service) -> [String; 2] {
+    [
+        format!("LoadCredential=password:{}", service.password_file()),
+        // Ubuntu 22.04 lacks the specifier %d for this directory.
+        "Environment=GANGLION_PASSWORD_FILE=/run/credentials/%n/password".into(),
+    ]
+}
+
+fn path_line(key: &str, path: &Path) -> Result<String, Failure> {
+    Ok(format!("{key}={}", quoted(&format!("-{}", absolute_text(&canonical(path))?))))
+}
+
+fn join_lines(lines: &[String]) -> Result<String, Failure> {
+    if let Some(line) = lines.iter().find(|line| line.contains(is_unsafe)) {
+        let message = format!("cannot write a control character into the unit: {line}");
+        return Err(Failure::input(Code::SERVICE_CONFLICT, message)
+            .with_hint("Rename the path, or change the variable."));
+    }
+    Ok(lines.join("\n"))
+}
+
+/// Changes an installed unit so that it can open the hotkey that `node.toml` names.
+pub(super) fn with_key(
+    unit: &str,
+    service: &Service,
+    config: &Config,
+    has_password: bool,
+) -> Result<String, Failure> {
+    let mut added = Vec::new();
+    if has_password {
+        added.extend(password_lines(service));
+        if let PasswordSource::File(path) = &config.password
+            && path.is_file()
+        {
+            added.push(path_line("InaccessiblePaths", path)?);
+        }
+    }
+    let mut lines: Vec<String> = unit.split('\n').map(String::from).collect();
+    lines.retain(|line| !line.starts_with("Environment=\"GANGLION_HOTKEY="));
+    added.retain(|line| !lines.contains(line));
+    let start = lines.iter().position(|line| line == "[Service]").map_or(0, |line| line + 1);
+    lines.splice(start..start, added);
+    join_lines(&lines)
 }
 
 impl<'a> Unit<'a> {
@@ -91,7 +164,7 @@ impl<'a> Unit<'a> {
             service,
             config,
             account: Account::owner_of(&config.data_dir)?,
-            program: std::env::current_exe().map_err(anyhow::Error::new)?,
+            program: own_program().map_err(anyhow::Error::new)?,
             directory: super::directory::of_worker(config),
             variables: Environment::of(config, variables)?,
             has_password,
@@ -132,19 +205,12 @@ impl<'a> Unit<'a> {
             lines.push(format!("EnvironmentFile={}", service.environment_file()));
         }
         if self.has_password {
-            lines.push(format!("LoadCredential=password:{}", service.password_file()));
-            // Ubuntu 22.04 lacks the specifier %d for this directory.
-            lines.push("Environment=GANGLION_PASSWORD_FILE=/run/credentials/%n/password".into());
+            lines.extend(password_lines(service));
         }
         lines.extend(LIFE_CYCLE.lines().map(String::from));
         lines.extend(self.isolation()?);
         lines.extend(["", "[Install]", "WantedBy=multi-user.target", ""].map(String::from));
-        if let Some(line) = lines.iter().find(|line| line.contains(is_unsafe)) {
-            let message = format!("cannot write a control character into the unit: {line}");
-            return Err(Failure::input(Code::SERVICE_CONFLICT, message)
-                .with_hint("Rename the path, or change the variable."));
-        }
-        Ok(lines.join("\n"))
+        join_lines(&lines)
     }
 
     fn isolation(&self) -> Result<Vec<String>, Failure> {
@@ -174,10 +240,7 @@ impl<'a> Unit<'a> {
             [("ReadWritePaths", self.writable()), ("InaccessiblePaths", self.hidden())]
         {
             for path in paths {
-                lines.push(format!(
-                    "{key}={}",
-                    quoted(&format!("-{}", absolute_text(&canonical(&path))?))
-                ));
+                lines.push(path_line(key, &path)?);
             }
         }
         lines.dedup();
@@ -270,5 +333,17 @@ impl<'a> Unit<'a> {
             .into_iter()
             .chain(password)
             .map(|(what, file)| format!("{what} in {file}, with mode 0600"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_executable_is_read_back_from_old_and_new_units() {
+        let odd = "/opt/a b/100%/$x/\"q\"/\\/ganglion";
+        assert_eq!(program(&format!("[Service]\nExecStart={}", command(odd))), Some(odd.into()));
+        assert_eq!(program("ExecStart=/bin/ganglion run"), Some("/bin/ganglion".into()));
     }
 }

@@ -56,8 +56,7 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         let uid = row.map_or_else(|| "The uid".into(), |row| format!("Uid {}", row.uid));
         let is_validator = row.is_some_and(|row| row.role == Role::Validator.name());
         let mut text = format!(
-            "{uid} now belongs to {to}. Start its node with the new hotkey: `ganglion init` with \
-             --hotkey {}.",
+            "{uid} now belongs to {to}. Run `ganglion keys use {}` for its node, and restart that.",
             args.to
         );
         if is_validator {

@@ -27,4 +27,10 @@ area! { JOINING "Joining"
         "Check the node's name and state; `systemctl list-unit-files 'ganglion*'` lists the services.";
     SERVICE_MANAGER "service-manager" "The machine has no systemd, or a command for it failed."
         "Use an account that may run sudo, or give the output of `ganglion service install --print` to an administrator.";
+    SERVICE_FAILED "service-failed" "A node's service does not start."
+        "Correct the cause, and start the service again. `sudo journalctl -u 'ganglion*'` has its log.";
+    EXECUTABLE_OLD "executable-old" "A node runs another executable than the installed one."
+        "Restart the node or its service.";
+    RESTORE_REFUSED "restore-refused" "A restore would replace data, or could make a validator sign epochs again."
+        "Add --wait-for-peer if any other node is left. Otherwise add --yes.";
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use clap::Args;
 use ganglion_persist::archive::{self, ArchiveError, Moved};
 use ganglion_persist::internal::cut_in_archive;
+use ganglion_storage::OpenError;
 use ganglion_types::Manifest;
 use serde_json::json;
 
@@ -75,7 +76,11 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
         return Err(FileError::Exists { path: args.out.clone() }.into());
     }
     let subnet = *manifest.subnet_id().as_bytes();
-    let (store, _) = open_store(&config.data_dir, subnet).map_err(NodeError::from)?;
+    let (store, _) = open_store(&config.data_dir, subnet).map_err(|error| match error {
+        OpenError::Locked { .. } => Failure::from(NodeError::from(error))
+            .with_hint("Stop the node, or use `ganglion backup`, which works while it runs."),
+        error => NodeError::from(error).into(),
+    })?;
     let mut meter = Meter::new();
     let mut write = |to: &mut dyn Write| {
         archive::export(store.reader(), &manifest, to, &mut |done, all| {
@@ -88,10 +93,10 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
         false => to_file(&args.out, write)?,
     };
     meter.end();
-    if !global.json && moved.snapshot.is_some() {
+    if !global.json {
         output::note(
-            "Warning: this archive lacks the earlier history. Also copy the data directory's files \
-             `eras` and `milestones`, if it has them.",
+            "An archive has only epochs. `ganglion backup` also saves the package, submissions, \
+             settings and older history.",
         );
     }
     report(global, &moved, "written", to_stdout)

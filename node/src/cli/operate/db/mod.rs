@@ -39,7 +39,7 @@ cannot open the directory afterwards.
 Example:
   ganglion db compact --node v1")]
     Compact(compact::CompactArgs),
-    /// Write the certified epochs of a stopped node to one file, for a backup
+    /// Write the certified epochs of a stopped node to one file
     #[command(after_help = "\
 The file is checksummed. It contains no keys or slashing-protection data, because restoring an old
 copy of those is dangerous; see `ganglion keys history`.

@@ -1,0 +1,69 @@
+//! `ganglion keys use`: gives an existing node, and its service, another hotkey.
+
+use clap::Args;
+use ganglion_base::internal::lock_settings;
+use serde_json::json;
+
+use crate::cli::common::address;
+use crate::cli::common::stopped_node::NodeArgs;
+use crate::cli::exit::Failure;
+use crate::cli::operate::{config, init};
+use crate::cli::{Global, output, service};
+use crate::config::{CompetitionArgs, ConfigArgs, FILE_NAME};
+use crate::diagnostics::Code;
+use crate::keys::{KeyFile, KeyKind, PasswordSource};
+
+/// Make a node use another hotkey from its next start, as after `ganglion rotate`
+#[derive(Debug, Args)]
+#[command(after_help = "\
+If the node has a service, this also gives that the key's password, through sudo.
+
+Example:
+  ganglion keys use v2 --node v1 --password-file v2.password")]
+pub(crate) struct UseArgs {
+    /// Name of the hotkey, or path of its file
+    #[arg(value_name = "NAME")]
+    hotkey: String,
+    /// File with the hotkey's password [default: the node's setting, or a prompt]
+    #[arg(long, value_name = "FILE")]
+    password_file: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
+    let settings = ConfigArgs {
+        hotkey: Some(address::as_name(global, KeyKind::Hotkey, &args.hotkey)?),
+        password_file: args.password_file.clone(),
+        ..args.node.settings()
+    };
+    let config = config::resolve(global, &settings)?;
+    if !config.data_dir.join(FILE_NAME).exists() {
+        let message = format!("there is no {FILE_NAME} in {}", config.data_dir.display());
+        return Err(Failure::input(Code::NOT_INITIALISED, message).with_hint(
+            "Select the node with --node. If a container or unit supplies its key, replace that file instead.",
+        ));
+    }
+    let (_, public) =
+        address::local_key(global, KeyKind::Hotkey, &config.hotkey.to_string_lossy())?;
+    if let PasswordSource::File(_) = config.password {
+        KeyFile::load(&config.hotkey, KeyKind::Hotkey, &config.password).map_err(|error| {
+            Failure::from(error).with_hint("Give this key's password with --password-file.")
+        })?;
+    }
+    let service = service::follow_key(&config)?;
+    let _lock = lock_settings(&config.data_dir)?;
+    init::store_settings(global, &settings, &CompetitionArgs::default())?;
+    for name in ["GANGLION_HOTKEY", "GANGLION_PASSWORD_FILE"] {
+        if std::env::var_os(name).is_some() {
+            output::note(&format!("Warning: {name} overrides {FILE_NAME}, so change it too."));
+        }
+    }
+    let hotkey = ganglion_types::Hotkey::new(public).to_string();
+    if global.json {
+        return output::print_json(&json!({"schema": "ganglion/key-use/1", "hotkey": hotkey}));
+    }
+    let how =
+        service.map(|service| format!(": sudo systemctl restart {service}")).unwrap_or_default();
+    output::print(&format!("The node uses {hotkey} from its next start. Restart it{how}\n"))
+}

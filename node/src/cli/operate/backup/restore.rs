@@ -1,0 +1,270 @@
+//! `ganglion restore`: unpacks and checks a backup, and only then makes it the node's data.
+
+use std::fs::{self, File};
+use std::io::{self, Read};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use clap::Args;
+use flate2::read::GzDecoder;
+use ganglion_base::text;
+use ganglion_config::internal::node_flag;
+use ganglion_consensus::ledger::State;
+use ganglion_storage::internal::write_local;
+use ganglion_storage::{DirectoryLock, Store};
+use ganglion_subnet::internal::LOCAL_RESTORED;
+use ganglion_types::{Hotkey, SubnetId};
+use serde_json::json;
+
+use super::{HEADER_NAME, Header, SCHEMA, contents, peers};
+use crate::cli::common::progress::ProgressLine;
+use crate::cli::common::stopped_node::{NodeArgs, open_store};
+use crate::cli::exit::Failure;
+use crate::cli::join::terminal;
+use crate::cli::operate::{config, init};
+use crate::cli::{Global, output};
+use crate::config::{CompetitionArgs, ConfigArgs, FILE_NAME, MANIFEST_NAME};
+use crate::diagnostics::Code;
+use crate::files::{self, FileError};
+use crate::keys::KeyFile;
+use crate::node::NodeError;
+use crate::units::show_bytes;
+
+/// The directory in which a backup is unpacked. It is inside the data directory, which may be the
+/// only writable volume.
+const STAGING: &str = ".restore.tmp";
+const HEADER_BYTES: u64 = 64 << 10;
+
+/// Restore a node from a backup, into an empty data directory
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Put the key files back first, and never run the old data directory again. A restored validator
+fetches the later epochs from its peers before it signs. If no peer answers, this command asks first.
+Restore only your own backups: their settings name the programs that the node runs.
+
+Examples:
+  ganglion restore v1.backup --node v1
+  docker compose run --rm -T node ganglion restore - < node.backup")]
+pub(crate) struct RestoreArgs {
+    /// File from `ganglion backup`; - for standard input
+    file: PathBuf,
+    /// If no peer answers now, let the validator wait for one before it signs
+    #[arg(long)]
+    wait_for_peer: bool,
+    /// If no peer answers now, let the validator sign all the same, at the risk of a fork
+    #[arg(long, conflicts_with = "wait_for_peer")]
+    yes: bool,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+pub(crate) fn run(global: &Global, args: &RestoreArgs) -> Result<(), Failure> {
+    let dir = args.node.settings().data_dir(&global.home())?;
+    let input: Box<dyn Read> = if args.file == Path::new("-") {
+        Box::new(io::stdin())
+    } else {
+        Box::new(File::open(&args.file).map_err(io_error("read", &args.file))?)
+    };
+    files::create_private_dir(&dir)?;
+    let lock = DirectoryLock::acquire(&dir).map_err(NodeError::from)?;
+    require_unused(&dir)?;
+    let staging = dir.join(STAGING);
+    // An interrupted restore may have left it.
+    let _ = fs::remove_dir_all(&staging);
+    let restored = stage(global, args, input, &staging).and_then(|staged| {
+        move_files(&staging, &dir).map_err(io_error("write", &dir))?;
+        Ok(staged)
+    });
+    let _ = fs::remove_dir_all(&staging);
+    drop(lock);
+    report(global, args, &restored?)
+}
+
+fn io_error(verb: &'static str, path: &Path) -> impl Fn(io::Error) -> FileError {
+    move |source| FileError::Io { verb, path: path.into(), source }
+}
+
+fn require_unused(dir: &Path) -> Result<(), Failure> {
+    let mut names = fs::read_dir(dir).map_err(io_error("read", dir))?.flatten();
+    let is_data = |name: &str| {
+        ["watermark", "certificates", "state", "retired"].iter().any(|part| name.starts_with(part))
+    };
+    if names.any(|entry| is_data(&entry.file_name().to_string_lossy())) {
+        let message = format!("{} already has a node's data", dir.display());
+        return Err(Failure::input(Code::RESTORE_REFUSED, message).with_hint(
+            "Run `ganglion recover` if it is damaged, which keeps its signing history. Otherwise move it away first.",
+        ));
+    }
+    Ok(())
+}
+
+/// A backup that has been unpacked and checked.
+struct Staged {
+    header: Header,
+    epoch: u64,
+    /// Addresses of peers that answered.
+    peers: Vec<String>,
+    waits_for_peer: bool,
+}
+
+fn stage(
+    global: &Global,
+    args: &RestoreArgs,
+    input: impl Read,
+    dir: &Path,
+) -> Result<Staged, Failure> {
+    let mut progress = ProgressLine::new();
+    let header = unpack(input, dir, &mut progress)?;
+    progress.show("rebuilding the ledger");
+    let state = rebuild(dir)?;
+    progress.show("looking for peers");
+    let settings = ConfigArgs { data_dir: Some(dir.into()), ..args.node.settings() };
+    let bootnodes = config::resolve(global, &settings)?.bootnodes;
+    let mut known: Vec<String> = bootnodes.iter().map(ToString::to_string).collect();
+    known.extend(header.peers.iter().cloned());
+    let peers = peers::answering(*state.subnet(), &known)?;
+    progress.clear();
+    let hotkey = header.hotkey.as_ref().and_then(|address| address.parse::<Hotkey>().ok());
+    let votes =
+        hotkey.is_none_or(|hotkey| state.committee().iter().any(|member| member.hotkey == hotkey));
+    let epoch = state.epoch().get();
+    let signs_alone = votes && peers.is_empty() && !args.wait_for_peer;
+    if signs_alone {
+        confirm(global, args, epoch)?;
+    } else {
+        write_local(dir, *state.subnet().as_bytes(), LOCAL_RESTORED, &[1])
+            .map_err(NodeError::from)?;
+    }
+    Ok(Staged { header, epoch, peers, waits_for_peer: votes && !signs_alone })
+}
+
+fn confirm(global: &Global, args: &RestoreArgs, epoch: u64) -> Result<(), Failure> {
+    let risk = format!(
+        "no peer answers, and the backup ends with epoch {epoch}. If this validator signed later \
+         epochs, their payments are lost and it signs them again. If any node still has them, that \
+         forks the subnet, and the validator can be slashed"
+    );
+    let warning = format!("Warning: {risk}.");
+    if args.yes {
+        output::note(&warning);
+    } else if !(terminal::is_interactive(global)
+        && terminal::agrees(&warning, "Sign without a peer?"))
+    {
+        return Err(Failure::input(Code::RESTORE_REFUSED, risk));
+    }
+    Ok(())
+}
+
+fn damaged(reason: impl std::fmt::Display) -> Failure {
+    Failure::check(Code::ARCHIVE_DAMAGED, format!("cannot unpack the backup: {reason}"))
+        .with_hint("Check the free disk space, and use a complete copy of the backup.")
+}
+
+fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<Header, Failure> {
+    let mut archive = tar::Archive::new(GzDecoder::new(input));
+    let mut entries = archive.entries().map_err(damaged)?;
+    let first = entries
+        .next()
+        .and_then(Result::ok)
+        .filter(|entry| *entry.path_bytes() == *HEADER_NAME.as_bytes());
+    let header: Option<Header> =
+        first.and_then(|entry| serde_json::from_reader(entry.take(HEADER_BYTES)).ok());
+    let header = header.filter(|header| header.schema == SCHEMA);
+    let subnet = header.as_ref().and_then(|header| SubnetId::from_hex(&header.subnet));
+    let (header, subnet) = header.zip(subnet).ok_or_else(|| {
+        Failure::input(Code::ARCHIVE_FORM, "the file is not a backup that this release can read")
+            .with_hint("Use a file from `ganglion backup`. `ganglion db import` reads those of `db export`.")
+    })?;
+    // This writes the watermark of a node that has never signed, and an empty log to replace.
+    Store::init(dir, *subnet.as_bytes()).map_err(NodeError::from)?;
+    let mut bytes = 0;
+    let mut is_complete = false;
+    for entry in entries {
+        let mut entry = entry.map_err(damaged)?;
+        let name = entry.path().map_err(damaged)?.into_owned();
+        is_complete = name == Path::new(contents::END);
+        if name == Path::new(MANIFEST_NAME) || contents::is_included(&name) {
+            bytes += write_file(&dir.join(name), &mut entry).map_err(damaged)?;
+            progress.show(&format!("unpacked {}", show_bytes(bytes)));
+        } else if !is_complete {
+            return Err(damaged(format!("it contains {}", name.display())));
+        }
+    }
+    // The checksum is at the very end.
+    io::copy(&mut archive.into_inner(), &mut io::sink()).map_err(damaged)?;
+    if is_complete { Ok(header) } else { Err(damaged("it is incomplete")) }
+}
+
+fn write_file(path: &Path, content: &mut impl Read) -> io::Result<u64> {
+    let parent = path.parent().unwrap_or(path);
+    fs::create_dir_all(parent)?;
+    let mut file =
+        File::options().write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    let bytes = io::copy(content, &mut file)?;
+    file.sync_all()?;
+    File::open(parent)?.sync_all()?;
+    Ok(bytes)
+}
+
+/// Builds the tables from the log, which checks the ledger against the certified roots.
+fn rebuild(dir: &Path) -> Result<State, Failure> {
+    let manifest = Arc::new(crate::manifest::load(&dir.join(MANIFEST_NAME))?);
+    let (mut store, found) =
+        open_store(dir, *manifest.subnet_id().as_bytes()).map_err(NodeError::from)?;
+    Ok(ganglion_persist::restart::recover(&mut store, &found, &manifest)
+        .map_err(NodeError::from)?)
+}
+
+fn move_files(from: &Path, to: &Path) -> io::Result<()> {
+    let mut entries = fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()?;
+    entries.retain(|entry| entry.file_name() != "lock");
+    // Without the log's first file no node starts, so a partial restore cannot run.
+    entries.sort_by_key(|entry| {
+        (entry.file_name() != "watermark", entry.file_name() == "certificates-00000000.log")
+    });
+    for entry in entries {
+        fs::rename(entry.path(), to.join(entry.file_name()))?;
+    }
+    File::open(to)?.sync_all()
+}
+
+/// Tells the node of the peers that answered, and the operator of what is left to do.
+fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Failure> {
+    let Staged { header, epoch, peers, waits_for_peer } = staged;
+    let config = config::resolve(global, &args.node.settings())?;
+    let mut bootnodes: Vec<String> = config.bootnodes.iter().map(ToString::to_string).collect();
+    // A founder has no bootnodes, and its peers do not know a new machine's address.
+    if config.data_dir.join(FILE_NAME).exists()
+        && !peers.iter().any(|peer| bootnodes.contains(peer))
+    {
+        bootnodes.splice(0..0, peers.iter().cloned());
+        bootnodes.truncate(ganglion_p2p::limits::BOOTNODES_MAX);
+        let settings = ConfigArgs { bootnodes, ..args.node.settings() };
+        init::store_settings(global, &settings, &CompetitionArgs::default())?;
+    }
+    if let Some(hotkey) = &header.hotkey
+        && !KeyFile::read(&config.hotkey).is_ok_and(|key| key.address() == hotkey.as_str())
+    {
+        let path = config.hotkey.display();
+        output::note(&format!(
+            "Warning: the node needs the hotkey {} in {path}.",
+            text::line(hotkey)
+        ));
+    }
+    if global.json {
+        return output::print_json(&json!({
+            "schema": "ganglion/restore/1",
+            "subnet": header.subnet,
+            "epoch": epoch,
+            "peers": peers,
+            "waits_for_peer": waits_for_peer,
+        }));
+    }
+    let signing = if *waits_for_peer { " It signs once it has caught up with a peer." } else { "" };
+    output::print(&format!(
+        "Restored {} up to epoch {epoch}.{signing}\nStart it as before, or with `ganglion run{}`.\n",
+        config.data_dir.display(),
+        node_flag(&config)
+    ))
+}

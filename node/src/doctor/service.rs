@@ -1,0 +1,80 @@
+//! Checks why a service does not run, and whether a node runs an outdated executable.
+
+use std::fs;
+use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+
+use super::{Report, Target};
+use crate::cli::service::{Service, last_failure, of_node};
+use crate::diagnostics::Code;
+
+pub(super) fn check(target: &Target, report: &mut Report) {
+    let dir = &target.config.data_dir;
+    let service = of_node(dir);
+    let program = service.as_ref().and_then(Service::program);
+    let flag = target.flag();
+    let reinstall =
+        format!("Run `ganglion service uninstall {flag}`, then `ganglion service install {flag}`.");
+    if let Some(program) = &program {
+        let shown = program.display();
+        if !program.metadata().is_ok_and(|meta| meta.mode() & 0o111 != 0) {
+            let text = format!("the service starts {shown}, which is missing or not executable");
+            return report.error_with_hint(Code::SERVICE_FAILED, text, reinstall);
+        }
+        if differs_from_this_program(program) {
+            let text =
+                format!("the service starts {shown}, which is another build than this command");
+            report.warning_with_hint(Code::EXECUTABLE_OLD, text, &reinstall);
+        }
+    }
+    if let Some(pid) = target.lock_holder {
+        let running = pid.and_then(|pid| fs::read_link(format!("/proc/{pid}/exe")).ok());
+        let is_deleted = running.is_some_and(|path| path.to_string_lossy().ends_with(" (deleted)"));
+        // A service's process is hidden, but it wrote the lock when it started.
+        if is_deleted
+            || program.is_some_and(|path| changed_at(&path) > changed_at(&dir.join("lock")))
+        {
+            report.warning(
+                Code::EXECUTABLE_OLD,
+                "the executable was replaced, and the node still runs the old one",
+            );
+        }
+    } else if let Some(error) = last_failure(dir) {
+        let text = format!("the service's last start failed: {error}");
+        if service.is_some_and(|service| service.supplies_password())
+            && error.contains(Code::WRONG_PASSWORD.name())
+        {
+            let hint = format!(
+                "Run `ganglion keys use NAME {flag}`: the service has another key's password."
+            );
+            return report.error_with_hint(Code::SERVICE_FAILED, text, hint);
+        }
+        report.error(Code::SERVICE_FAILED, text);
+    } else if let Some(service) = service {
+        match service.failure() {
+            Some(why) => {
+                report.error(Code::SERVICE_FAILED, format!("the service {service} failed: {why}"))
+            }
+            None => {
+                report.note("stopped", format!("start it with `sudo systemctl start {service}`"))
+            }
+        }
+    }
+}
+
+fn differs_from_this_program(program: &Path) -> bool {
+    let Ok(own) = std::env::current_exe() else { return false };
+    let hash = |path| {
+        Some(blake3::Hasher::new().update_reader(fs::File::open(path).ok()?).ok()?.finalize())
+    };
+    program.canonicalize().is_ok_and(|path| path != own) && hash(program) != hash(&own)
+}
+
+/// When the file, or a link in its path, last changed.
+fn changed_at(path: &Path) -> Option<(i64, i64)> {
+    let links = path
+        .ancestors()
+        .filter_map(|part| part.symlink_metadata().ok())
+        .filter(fs::Metadata::is_symlink);
+    links.chain(path.metadata()).map(|meta| (meta.ctime(), meta.ctime_nsec())).max()
+}

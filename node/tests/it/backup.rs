@@ -1,0 +1,59 @@
+//! `backup` and `restore`, with a sole validator and a miner as real processes.
+
+use crate::process::{Node, peer_of, subnet_of_two};
+use crate::run::Ganglion;
+
+#[test]
+fn a_restored_sole_validator_waits_for_a_peer_and_signs_no_epoch_again() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let (listen, api) = Node::init(&home, "v", "v", &[]);
+    let validator = Node::run(&home, "v", &api, &[]);
+    let bootnode = format!("{listen}/p2p/{}", peer_of(&home, "v"));
+    let (_, miner_api) = Node::init(&home, "m", "m", &["--bootnode", &bootnode]);
+    let miner = Node::run(&home, "m", &miner_api, &[]);
+    miner.until_epoch(2);
+    home.ok(&["backup", "--node", "v", "--out", "v.backup"]);
+    let last = validator.epoch().unwrap() + 2;
+    miner.until_epoch(last);
+    let cut = miner.cut(last).unwrap();
+    drop(validator);
+
+    let found = home.json(&["restore", "v.backup", "--data-dir", "probe"]);
+    assert!(found["waits_for_peer"] == true && found["peers"][0].is_string(), "{found}");
+    drop(miner);
+    let unasked = home.run(&["restore", "v.backup", "--node", "new"]);
+    assert!(unasked.code == 2 && unasked.err.contains("forks the subnet"), "{unasked:?}");
+
+    let restored = Node::run(&home, "v", &api, &["--data-dir", "probe"]);
+    restored.until_logged("restored from a backup");
+    // Without its mark, the node would have signed after two epoch lengths.
+    let began = std::time::Instant::now();
+    restored.until("four epoch lengths", |_| began.elapsed().as_secs() >= 8);
+    assert_eq!(restored.epoch(), found["epoch"].as_u64());
+    let miner = Node::run(&home, "m", &miner_api, &[]);
+    miner.until_epoch(last + 2);
+    assert_eq!(restored.cut(last), Some(cut));
+}
+
+#[test]
+fn a_damaged_backup_or_a_used_directory_changes_nothing() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    Node::init(&home, "v", "v", &[]);
+    home.ok(&["backup", "--node", "v", "--out", "v.backup"]);
+    let whole = std::fs::read(home.path("v.backup")).unwrap();
+    let mut flipped = whole.clone();
+    flipped[whole.len() - 6] ^= 1;
+    for bytes in [&[][..], &whole[..whole.len() / 2], &whole[..whole.len() - 1], &flipped] {
+        std::fs::write(home.path("bad"), bytes).unwrap();
+        let output = home.run(&["restore", "bad", "--node", "new", "--yes"]);
+        assert!(output.err.contains("error[archive-"), "{output:?}");
+    }
+    assert!(home.run(&["restore", "v.backup", "--node", "v", "--yes"]).err.contains("already has"));
+    assert_eq!(
+        home.json(&["restore", "v.backup", "--node", "new", "--yes"])["waits_for_peer"],
+        false
+    );
+    home.ok(&["db", "verify", "--node", "new"]);
+}
