@@ -64,12 +64,14 @@ step_bittensor_clients() {
     [[ -n $wheels_built ]] || step_wheels
     need_offline
     bittensor_env bittensor-9 bittensor==9.9.0 async-substrate-interface==1.5.2
+    bittensor_env bittensor-9.0 bittensor==9.0.0 bittensor-cli==9.0.0 async-substrate-interface==1.5.2
     # The publisher's mock chain encodes with the second package.
     bittensor_env bittensor-11 bittensor==11.3.0 async-substrate-interface==2.2.1
     bittensor_env btcli bittensor-cli==9.23.2
     bittensor_env substrate substrate-interface==1.8.1
     bittensor_tests bittensor-9 "$BITTENSOR_TESTS"
-    bittensor_tests bittensor-11 "$BITTENSOR_TESTS"/test_{clients,publisher*}.py
+    bittensor_tests bittensor-9.0 "$BITTENSOR_TESTS/test_testnet.py"
+    bittensor_tests bittensor-11 "$BITTENSOR_TESTS"/test_{clients,testnet,publisher*}.py
     bittensor_tests substrate "$BITTENSOR_TESTS/test_clients.py"
     limited 900 "${offline[@]}" "$OUT/python-substrate/bin/python" tests/bittensor/clients.py "$binary" \
         "$OUT"/python-{bittensor-9,bittensor-11,btcli,substrate}/bin/python

@@ -51,9 +51,15 @@ impl Node for EmptyNode {
 
 pub(super) fn request(bytes: &[u8]) {
     static ENDPOINT: LazyLock<Endpoint> = LazyLock::new(|| {
-        let (aliases, dir) = ([].into(), "/dev/null/nonces".into());
-        let options =
-            Options { key: [7; 32], netuid: Some(1), tempo: 9, loopback: false, aliases, dir };
+        let options = Options {
+            key: [7; 32],
+            netuid: Some(1),
+            tempo: 9,
+            loopback: false,
+            strict: false,
+            aliases: Arc::default(),
+            dir: "/dev/null/nonces".into(),
+        };
         Endpoint::new(Arc::new(EmptyNode), options).expect("the node answers")
     });
     serde_json::from_str::<Value>(&ENDPOINT.answer_once(bytes)).expect("every answer is JSON");

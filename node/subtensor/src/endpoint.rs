@@ -16,6 +16,9 @@ use crate::wire::primitives::AccountId32;
 /// Maximum number of distinct warnings shown per epoch.
 const WARNINGS_MAX: usize = 8_192;
 
+/// Maps ledger addresses to the addresses that clients see instead.
+pub type Aliases = BTreeMap<[u8; 32], [u8; 32]>;
+
 /// The options of an [`Endpoint`].
 #[derive(Clone, Debug)]
 pub struct Options {
@@ -27,8 +30,10 @@ pub struct Options {
     pub tempo: u16,
     /// If true, only loopback axon addresses are valid; if false, only other addresses are.
     pub loopback: bool,
-    /// Maps ledger addresses to the addresses that clients see instead.
-    pub aliases: BTreeMap<[u8; 32], [u8; 32]>,
+    /// Whether to omit trust, ranks and pruning scores, which subtensor no longer computes.
+    pub strict: bool,
+    /// The aliases, which [`Node::aliases`] may replace in each epoch.
+    pub aliases: Arc<Mutex<Aliases>>,
     /// The directory in which nonces are stored.
     pub dir: PathBuf,
 }
@@ -42,11 +47,12 @@ impl Options {
 
     pub(crate) fn client_address(&self, address: &str) -> AccountId32 {
         let account = AccountId32::parse(address).unwrap_or_default();
-        self.aliases.get(&account.0).copied().map_or(account, AccountId32)
+        lock(&self.aliases).get(&account.0).copied().map_or(account, AccountId32)
     }
 
     pub(crate) fn in_ledger(&self, client_address: AccountId32) -> AccountId32 {
-        let alias = self.aliases.iter().find(|(_, alias)| **alias == client_address.0);
+        let aliases = lock(&self.aliases);
+        let alias = aliases.iter().find(|(_, alias)| **alias == client_address.0);
         alias.map_or(client_address, |(address, _)| AccountId32(*address))
     }
 }
@@ -77,7 +83,7 @@ impl Endpoint {
         }
         let chain = Chain::connect(node, options)?;
         Ok(Self {
-            runtime: Runtime::new(chain.block_ms()),
+            runtime: Runtime::new(chain.block_ms(), chain.options.strict),
             activity: Mutex::new(Activity::new(&chain)),
             chain,
             nonces,

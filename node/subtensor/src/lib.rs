@@ -27,7 +27,7 @@ mod wire;
 /// Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::endpoint::{Endpoint, Options};
+    pub use crate::endpoint::{Aliases, Endpoint, Options};
     pub use crate::error::RpcError;
     pub use crate::node::Node;
     pub use crate::records::record_round_trips;

@@ -4,6 +4,8 @@ use ganglion_api::ApiError;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 
+use crate::endpoint::Aliases;
+
 /// Access to a node's HTTP API, to the key that signs records, and to the log. All methods may
 /// block.
 pub trait Node: std::fmt::Debug + Send + Sync {
@@ -15,6 +17,11 @@ pub trait Node: std::fmt::Debug + Send + Sync {
 
     /// Signs and sends a record, without waiting for its certificate. An empty value deletes it.
     fn set_record(&self, name: &str, value: &[u8]) -> Result<(), String>;
+
+    /// Returns the current aliases, or `None` to keep the last ones.
+    fn aliases(&self) -> Option<Aliases> {
+        None
+    }
 
     /// Shows a warning to the operator.
     fn warn(&self, text: &str);

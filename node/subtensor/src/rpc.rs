@@ -258,13 +258,27 @@ impl Endpoint {
             _ => return Err(expected("a list of parameters")),
         };
         let method = METHODS.iter().find(|(names, _)| names.split(' ').any(|alias| alias == name));
-        let (_, method) = method.ok_or_else(|| RpcError::Method(name.into()))?;
+        let Some((_, method)) = method else {
+            let error = RpcError::Method(name.into());
+            self.warn(&error.to_string());
+            return Err(error);
+        };
         self.chain.check_node(OUTAGE_GRACE)?;
         method(&mut Call { endpoint: self, params, session, started }).inspect_err(|error| {
-            // Warn the operator, because `async-substrate-interface` treats a failed storage read
-            // as a missing value.
-            if name.starts_with("state_") && matches!(error, RpcError::Unsupported(..)) {
-                self.warn(&error.to_string());
+            // Warn the operator, because neurons catch errors, and `async-substrate-interface`
+            // treats a failed storage read as a missing value.
+            match error {
+                RpcError::Params(_)
+                | RpcError::Limit(..)
+                | RpcError::Malformed(_)
+                | RpcError::UnknownBlock => {
+                    self.warn(&format!("refused {name}: {error}"));
+                }
+                // `submit` reports the extrinsics that it could decode.
+                RpcError::Unsupported(..) if !name.starts_with("author_") => {
+                    self.warn(&error.to_string())
+                }
+                _ => {}
             }
         })
     }

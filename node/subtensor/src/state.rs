@@ -135,6 +135,9 @@ impl State {
     /// Fetches the node's latest state.
     pub(crate) fn fetch(node: &dyn Node, options: &Options) -> Result<Self, ApiError> {
         let graph: Metagraph = get(node, "/v1/metagraph")?;
+        if let Some(aliases) = node.aliases() {
+            *lock(&options.aliases) = aliases;
+        }
         let links: BTreeMap<u16, AccountId32> = (graph.links.iter())
             .filter_map(|link| Some((link.uid, AccountId32::parse(&link.hotkey)?)))
             .collect();

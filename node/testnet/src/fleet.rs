@@ -62,12 +62,45 @@ pub struct Fleet {
     down: tokio::sync::Notify,
 }
 
-fn refused(sentence: impl Into<String>, hint: impl Into<String>) -> ControlError {
+/// A miner that registered while the testnet ran.
+pub(crate) struct AddedMiner {
+    pub(crate) record: NodeRecord,
+    pub(crate) uid: u16,
+    accuracy: Option<f64>,
+}
+
+impl AddedMiner {
+    pub(crate) fn to_json(&self) -> serde_json::Value {
+        json!({
+            "name": self.record.name,
+            "uid": self.uid,
+            "hotkey": self.record.hotkey,
+            "api": self.record.api(),
+            "accuracy": self.accuracy,
+        })
+    }
+}
+
+pub(crate) fn refused(sentence: impl Into<String>, hint: impl Into<String>) -> ControlError {
     ControlError::Refused { sentence: sentence.into(), cure: Some(hint.into()), input: true }
 }
 
-fn failed(sentence: impl Into<String>, hint: Option<String>) -> ControlError {
+pub(crate) fn failed(sentence: impl Into<String>, hint: Option<String>) -> ControlError {
     ControlError::Refused { sentence: sentence.into(), cure: hint, input: false }
+}
+
+/// Sends the result of a control command.
+pub(crate) async fn respond(mut client: Orderer, done: Result<serde_json::Value, ControlError>) {
+    let line = match done {
+        Ok(value) => Line::Done(value),
+        Err(ControlError::Refused { sentence, cure: hint, input }) => {
+            Line::Failed { sentence, cure: hint, input }
+        }
+        Err(other) => {
+            Line::Failed { sentence: other.to_string(), cure: Some(other.hint()), input: false }
+        }
+    };
+    client.send_line(&line).await;
 }
 
 impl Fleet {
@@ -202,16 +235,7 @@ impl Fleet {
                 Ok(json!({"pid": std::process::id()}))
             }
         };
-        let line = match done {
-            Ok(value) => Line::Done(value),
-            Err(ControlError::Refused { sentence, cure: hint, input }) => {
-                Line::Failed { sentence, cure: hint, input }
-            }
-            Err(other) => {
-                Line::Failed { sentence: other.to_string(), cure: Some(other.hint()), input: false }
-            }
-        };
-        client.send_line(&line).await;
+        respond(client, done).await;
     }
 
     fn status(&self) -> Result<serde_json::Value, ControlError> {
@@ -316,6 +340,11 @@ impl Fleet {
         }
     }
 
+    fn has_external_weights(&self) -> bool {
+        let rules = manifest::parse("the testnet's manifest", &self.manifest);
+        rules.is_ok_and(|rules| rules.hyperparameters.extensions.external_weights)
+    }
+
     async fn add_miner(
         &self,
         client: &mut Orderer,
@@ -328,8 +357,7 @@ impl Fleet {
                 "Pass a command, for example --command 'python3 miner.py'.",
             ));
         }
-        let rules = manifest::parse("the testnet's manifest", &self.manifest);
-        if rules.is_ok_and(|rules| rules.hyperparameters.extensions.external_weights) {
+        if self.has_external_weights() {
             return Err(refused(
                 "a subnet with external weights has no workers",
                 "Add a [[node]] with a neuron to the testnet file, and start the testnet again.",
@@ -339,6 +367,17 @@ impl Fleet {
         let model = Model::Command(command);
         // Loading the model may take minutes, so the lock is taken afterwards.
         let accuracy = self.check_miner(client, &model).await?;
+        Ok(self.join(client, name, model, accuracy).await?.to_json())
+    }
+
+    /// Creates and starts a miner's node, and waits until it has a uid.
+    pub(crate) async fn join(
+        &self,
+        client: &mut Orderer,
+        name: Option<String>,
+        model: Model,
+        accuracy: Option<f64>,
+    ) -> Result<AddedMiner, ControlError> {
         let change = self.changes.lock().await;
         let name = self.free_name(name)?;
         let record = self.add_node(&name, model)?;
@@ -363,13 +402,7 @@ impl Fleet {
             rows.iter().find(|row| row.hotkey == record.hotkey).map(|row| row.uid)
         };
         let uid = self.wait_until(epoch * 10 + API_TIMEOUT, &name, live).await?;
-        Ok(json!({
-            "name": name,
-            "uid": uid,
-            "hotkey": record.hotkey,
-            "api": record.api(),
-            "accuracy": accuracy,
-        }))
+        Ok(AddedMiner { record, uid, accuracy })
     }
 
     /// Starts a miner's worker once, and measures its accuracy if the task has a pack.
@@ -463,7 +496,10 @@ impl Fleet {
         let mut settings = self.settings.clone();
         let startup = spec::startup_setting(self.worker_startup_ms);
         settings.extend(startup.filter(|setting| !self.settings.contains(setting)));
-        setup::write_node(&self.layout, &record, &bootnodes, &self.manifest, &settings)
+        // A neuron runs beside its node, and is not its worker.
+        let model = spec.model.filter(|_| !self.has_external_weights());
+        let written = NodeRecord { model, ..record.clone() };
+        setup::write_node(&self.layout, &written, &bootnodes, &self.manifest, &settings)
             .map_err(setup_error)?;
         seen.nodes.push(NodeView::new(record.clone()));
         Ok(record)

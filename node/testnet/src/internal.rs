@@ -26,6 +26,12 @@ pub fn has_neurons(spec: &Spec) -> bool {
     spec.nodes.iter().any(|node| spec.neuron(node).is_some())
 }
 
+/// Returns whether the testnet in a directory was started with neurons.
+#[must_use]
+pub fn runs_neurons(layout: &Layout) -> bool {
+    layout.aliases().exists()
+}
+
 /// Writes a deployment bundle, honouring the fixed and reserved uids in `parts`.
 ///
 /// # Errors

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_base::internal::SUBTENSOR_WARNING_PREFIX;
-use ganglion_subtensor::internal::{Endpoint, Node, Options, serve};
+use ganglion_subtensor::internal::{Aliases, Endpoint, Node, Options, serve};
 use ganglion_types::{ExtensionOp, Hotkey, Operation, SubnetId};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
@@ -50,6 +50,9 @@ pub(crate) struct SubtensorArgs {
     /// Accept axons only on loopback, as in a testnet; without this, never there
     #[arg(long)]
     loopback: bool,
+    /// Omit trust, ranks and pruning scores, as subtensor does
+    #[arg(long)]
+    strict: bool,
     /// Key to act for, for a miner without a node: its name or file [default: the node's]
     #[arg(long, value_name = "NAME")]
     hotkey: Option<String>,
@@ -80,6 +83,7 @@ struct LocalNode {
     client: Client,
     send: SendArgs,
     hotkey: String,
+    aliases: Option<PathBuf>,
 }
 
 impl Node for LocalNode {
@@ -101,6 +105,11 @@ impl Node for LocalNode {
             sender.send(&signer, Operation::Extension(record), |_| Ok(Default::default()))
         });
         sent.map_err(|failure| failure.render().split_whitespace().collect::<Vec<_>>().join(" "))
+    }
+
+    fn aliases(&self) -> Option<Aliases> {
+        // A testnet extends the file when a miner joins. A pipe can be read only once.
+        read_aliases(self.aliases.as_deref().filter(|path| path.is_file())?).ok()
     }
 
     fn warn(&self, text: &str) {
@@ -126,14 +135,16 @@ pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
         Some(name) => Hotkey::new(local_key(global, KeyKind::Hotkey, name)?.1),
         None => status.hotkey.parse().map_err(|_| invalid())?,
     };
-    let SubtensorArgs { netuid, tempo, loopback, api, password, .. } = args;
+    let SubtensorArgs { netuid, tempo, loopback, strict, api, password, .. } = args;
     let dir = global.home().path().join("subtensor").join(subnet.to_hex());
-    let options = Options { key: *key.as_bytes(), netuid, tempo, loopback, aliases, dir };
+    let aliases = Arc::new(aliases.into());
+    let options = Options { key: *key.as_bytes(), netuid, tempo, loopback, strict, aliases, dir };
     let node = LocalNode {
         global: Global { home: global.home.clone(), json: false, ..*global },
         client,
         send: SendArgs { api, password, dry_run: false, force: false, no_wait: true, nonce: None },
         hotkey: args.hotkey.unwrap_or(status.hotkey),
+        aliases: args.aliases,
     };
     let endpoint = Endpoint::new(Arc::new(node), options)
         .map_err(|error| Failure::environment(Code::NODE_ANSWER, error.to_string()))?;
@@ -166,18 +177,21 @@ pub(crate) fn run(global: &Global, args: SubtensorArgs) -> Result<(), Failure> {
         ))?;
     }
     let result = runtime.block_on(async {
-        let (mut stdin, mut sink) = (tokio::io::stdin(), tokio::io::sink());
         tokio::select! {
             result = serve(Arc::new(endpoint), listener) => result,
             _ = stop.requested() => Ok(()),
-            _ = tokio::io::copy(&mut stdin, &mut sink), if args.until_stdin_closes => Ok(()),
+            _ = drain_stdin(), if args.until_stdin_closes => Ok(()),
         }
     });
     runtime.shutdown_background();
     result.map_err(failed)
 }
 
-fn read_aliases(path: &Path) -> Result<BTreeMap<[u8; 32], [u8; 32]>, Failure> {
+async fn drain_stdin() -> std::io::Result<u64> {
+    tokio::io::copy(&mut tokio::io::stdin(), &mut tokio::io::sink()).await
+}
+
+fn read_aliases(path: &Path) -> Result<Aliases, Failure> {
     let invalid = |reason: String| {
         Failure::input(Code::USAGE, format!("invalid aliases in {}: {reason}", path.display()))
             .with_hint("Write a JSON object with SS58 addresses as its keys and values.")

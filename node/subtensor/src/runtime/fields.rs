@@ -104,7 +104,8 @@ fields! { |v|
     emission: Vec<C64> = column(v, |n| n.emission.into());
     emission_history: Vec<Vec<C64>> = vec![emission(v)];
     dividends: Vec<C16> = column(v, |n| n.dividends.into());
-    incentives, rank: Vec<C16> = column(v, |n| n.incentive.into());
+    incentives: Vec<C16> = column(v, |n| n.incentive.into());
+    rank: Vec<C16> = if v.is_strict() { Vec::new() } else { incentives(v) };
     consensus: Vec<C16> = column(v, |n| n.consensus.into());
     block_at_registration: Vec<C64> = column(v, |n| v.blocks(n.registered_epoch).into());
     alpha_stake, total_stake: Vec<C64> = column(v, |n| n.stake.into());
@@ -135,7 +136,8 @@ fields! { |v|
     network_connect: Vec<[u16; 2]> = Vec::new();
     identity, subnet_identity: Option<SubnetIdentityV3> = None;
     identities: Vec<Option<ChainIdentityV2>> = column(v, |_| None);
-    pruning_score, trust: Vec<C16> = column(v, |_| 0.into());
+    pruning_score, trust: Vec<C16> = if v.is_strict() { Vec::new() } else { column(v, |_| 0.into()) };
+    neuron_pruning_score: C16 = Compact(if v.is_strict() { u16::MAX } else { 0 });
     tao_stake, collateral_locked, collateral_min, collateral_earned: Vec<C64> = column(v, |_| 0.into());
     tao_dividends_per_hotkey: Vec<(AccountId32, C64)> = column(v, |n| (n.hotkey, 0.into()));
 }
@@ -248,7 +250,7 @@ macro_rules! neurons {
 
         impl NeuronInfoLite {
             pub(super) fn of($view: &View<'_>, $neuron: &Neuron) -> Self {
-                Self { $($field: $value,)* pruning_score: 0.into() }
+                Self { $($field: $value,)* pruning_score: neuron_pruning_score($view) }
             }
         }
 
@@ -256,7 +258,8 @@ macro_rules! neurons {
             pub(super) fn of($view: &View<'_>, $neuron: &Neuron) -> crate::error::Result<Self> {
                 let weights = $view.weights($neuron.uid)?.into_iter().flatten();
                 let weights = weights.map(|(uid, weight)| (uid.into(), weight.into())).collect();
-                Ok(Self { $($field: $value,)* weights, bonds: Vec::new(), pruning_score: 0.into() })
+                let pruning_score = neuron_pruning_score($view);
+                Ok(Self { $($field: $value,)* weights, bonds: Vec::new(), pruning_score })
             }
         }
     };
@@ -271,7 +274,7 @@ neurons! { |v, n|
     axon_info: AxonInfo = n.axon.unwrap_or_default();
     prometheus_info: PrometheusInfo = PrometheusInfo { block: 0, version: 0, ip: 0, port: 0, ip_type: 0 };
     stake: Vec<(AccountId32, C64)> = vec![(n.coldkey, n.stake.into())];
-    rank: C16 = n.incentive.into();
+    rank: C16 = Compact(if v.is_strict() { 0 } else { n.incentive });
     emission: C64 = n.emission.into();
     incentive: C16 = n.incentive.into();
     consensus: C16 = n.consensus.into();

@@ -97,7 +97,7 @@ impl Pallet<'_> {
     }
 }
 
-pub(super) fn all() -> Storage {
+pub(super) fn all(is_strict: bool) -> Storage {
     let mut storage = Storage::default();
     system(&mut storage);
     let subtensor = &mut Pallet(&mut storage, "SubtensorModule");
@@ -105,6 +105,9 @@ pub(super) fn all() -> Storage {
     hyperparameters(subtensor);
     neurons(subtensor);
     placeholders(subtensor);
+    if !is_strict {
+        removed(subtensor);
+    }
 
     let p = &mut Pallet(&mut storage, "Commitments");
     p.neuron("CommitmentOf", NET_HOT_TWOX, None, |v, n| v.commitment(n));
@@ -217,7 +220,6 @@ fn neurons(p: &mut Pallet<'_>) {
     p.value("Dividends", NET, |v| column(v, |n| n.dividends));
     p.value("Emission", NET, |v| column(v, |n| n.emission));
     p.value("Incentive", NET, |v| column(v, |n| n.incentive));
-    p.value("Rank", NET, |v| column(v, |n| n.incentive));
     p.value("LastUpdate", NET, |v| column(v, |n| v.last_update(n)));
     p.value("ValidatorPermit", NET, f::validator_permit);
     p.value("ValidatorTrust", NET, |v| column(v, |n| n.validator_trust));
@@ -252,14 +254,19 @@ fn neurons(p: &mut Pallet<'_>) {
     });
 }
 
+/// Declares the items that subtensor has removed.
+fn removed(p: &mut Pallet<'_>) {
+    p.value("Rank", NET, |v| column(v, |n| n.incentive));
+    p.value("Trust", NET, |v| column(v, |_| 0_u16));
+    p.value("PruningScores", NET, |v| column(v, |_| 0_u16));
+}
+
 /// Declares placeholder items for features that Ganglion does not have.
 fn placeholders(p: &mut Pallet<'_>) {
     type Children = Vec<(u64, Account)>;
     p.value("SubnetTAO", NET, |_| POOL_RAO);
     p.value("SubnetAlphaIn", NET, |_| POOL_RAO);
     p.value("TokenSymbol", NET, |_| SYMBOL.as_bytes().to_vec());
-    p.value("Trust", NET, |v| column(v, |_| 0_u16));
-    p.value("PruningScores", NET, |v| column(v, |_| 0_u16));
     p.item("SubnetMovingPrice", NET, Some(FixedI128 { bits: 0 }), |v, _| {
         Ok(Some(f::moving_price(v)))
     });

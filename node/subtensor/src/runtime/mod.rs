@@ -33,8 +33,9 @@ impl std::fmt::Debug for Runtime {
 }
 
 impl Runtime {
-    pub(crate) fn new(block_ms: u64) -> Self {
-        let (storage, apis) = (items::all(), apis::all());
+    pub(crate) fn new(block_ms: u64, is_strict: bool) -> Self {
+        let storage = items::all(is_strict);
+        let apis = apis::all();
         let (metadata_v14, metadata_v15) = metadata::generate(&storage, &apis, block_ms);
         let [low, high, ..] = *blake3::hash(&metadata_v15).as_bytes();
         let spec_version = 100_000 + u32::from(u16::from_le_bytes([low, high]));

@@ -31,6 +31,10 @@ impl<'a> View<'a> {
         self.endpoint.netuid()
     }
 
+    pub(super) const fn is_strict(&self) -> bool {
+        self.endpoint.chain.options.strict
+    }
+
     pub(super) fn blocks(&self, epochs: u64) -> u64 {
         self.endpoint.chain.options.blocks(epochs)
     }

@@ -11,7 +11,7 @@ use parity_scale_codec::{DecodeAll, Encode};
 use schnorrkel::{ExpansionMode, Keypair, MiniSecretKey};
 use serde_json::{Value, json};
 
-use crate::endpoint::{Endpoint, Options};
+use crate::endpoint::{Aliases, Endpoint, Options};
 use crate::node::Node;
 use crate::rpc::hex;
 use crate::runtime::storage::prefix;
@@ -52,6 +52,7 @@ struct Script {
     records: Vec<(String, Vec<u8>, u64)>,
     weights: Vec<Value>,
     warnings: Vec<String>,
+    aliases: Aliases,
 }
 
 /// Builds metagraph rows whose incentive and stake equal `epoch`, so that a value identifies its
@@ -125,6 +126,10 @@ impl Node for Mutex<Script> {
         Ok(())
     }
 
+    fn aliases(&self) -> Option<Aliases> {
+        Some(self.lock().unwrap().aliases.clone())
+    }
+
     fn warn(&self, text: &str) {
         self.lock().unwrap().warnings.push(text.into());
     }
@@ -141,13 +146,13 @@ impl Fixture {
     fn new() -> Self {
         let node = Arc::new(Mutex::new(Script { epoch: 100, ..Script::default() }));
         let dir = tempfile::tempdir().unwrap();
-        let (key, aliases) = (key(0).0, [].into());
         let options = Options {
-            key,
+            key: key(0).0,
             netuid: None,
             tempo: 360,
             loopback: false,
-            aliases,
+            strict: false,
+            aliases: Arc::default(),
             dir: dir.path().into(),
         };
         Self { endpoint: Endpoint::new(node.clone(), options).unwrap().into(), node, _dir: dir }

@@ -59,13 +59,14 @@ fn adopts_the_first_netuid_that_a_client_uses() {
 
 #[test]
 fn the_owner_is_the_holder_of_the_burn_uid() {
-    let mut net = Fixture::new();
+    let net = Fixture::new();
     let nobody: AccountId32 = net.read("SubnetOwnerHotkey", 1_u16, Value::Null);
     assert!(schnorrkel::PublicKey::from_bytes(&nobody.0).is_err());
     assert_eq!(net.read::<AccountId32>("Keys", (1_u16, 2_u16), Value::Null), nobody);
     assert!(net.script().warnings[0].contains("payout.burn_uid"));
     net.script().burn_uid = Some(3);
-    net.restart(|options| options.aliases = [(key(3).0, [9; 32])].into());
+    net.script().aliases = [(key(3).0, [9; 32])].into();
+    net.advance(1);
     assert_eq!(net.read::<[u8; 32]>("SubnetOwnerHotkey", 1_u16, Value::Null), [9; 32]);
 }
 
@@ -127,5 +128,32 @@ fn a_miner_cannot_point_validators_at_their_own_hosts() {
         "localhost",
     ] {
         assert!(!serves(ip, 80), "{ip}");
+    }
+}
+
+#[test]
+fn only_a_strict_endpoint_lacks_the_items_that_subtensor_removed() {
+    let mut net = Fixture::new();
+    for strict in [false, true] {
+        net.restart(|options| options.strict = strict);
+        for item in ["Rank", "Trust", "PruningScores"] {
+            let keys = net.rpc("state_getKeys", json!([hex(prefix("SubtensorModule", item))]));
+            assert_eq!(keys["result"] == json!([]), strict, "{item}");
+        }
+    }
+}
+
+#[test]
+fn every_refused_request_gives_one_warning() {
+    let net = Fixture::new();
+    for (method, params, part) in [
+        ("eth_call", json!([]), "eth_call is not supported"),
+        ("subnetInfo_getMetagraph", json!([0]), "no root network"),
+        ("author_submitExtrinsic", json!(["0x00"]), "refused author_submitExtrinsic"),
+        ("state_call", json!([]), "refused state_call"),
+    ] {
+        net.rpc(method, params);
+        let warnings = std::mem::take(&mut net.script().warnings);
+        assert!(matches!(&warnings[..], [only] if only.contains(part)), "{warnings:?}");
     }
 }

@@ -14,7 +14,8 @@ fn commitment(fields: &[Data]) -> RuntimeCall {
 #[test]
 fn forged_and_foreign_extrinsics_change_nothing() {
     let mut net = Fixture::new();
-    net.restart(|options| options.aliases = [(key(0).0, hotkey(9).0)].into());
+    net.script().aliases = [(key(0).0, hotkey(9).0)].into();
+    net.restart(|_| ());
     let (good, foreign) =
         (net.sign(0, 0, weights(&[1], &[1])), net.sign(1, 0, weights(&[1], &[1])));
     for (extrinsic, reason) in [

@@ -255,6 +255,7 @@ impl Spec {
             general.read(&mut notes, &VALIDATORS, take::number::<u64>("nodes", 1, VALIDATORS_MAX));
         let miners = general.read(&mut notes, &MINERS, take::number::<u64>("nodes", 0, MINERS_MAX));
         let netuid = neuron::read_netuid(&mut notes, &mut general);
+        let is_strict = neuron::read_strict(&mut notes, &mut general);
         general.finish(&mut notes);
         let (services, images) = service::read_all(&mut notes, &mut root);
         let weights = Weights::of(&document);
@@ -266,6 +267,8 @@ impl Spec {
         neuron::apply_implied_tables(&mut notes, &document, &mut overrides);
         (entrants.package, entrants.images) = (PackageSource::read(&mut notes, &mut root), images);
         (entrants.neurons.netuid, entrants.neurons.tempo) = (netuid, timing.tempo);
+        entrants.neurons.is_strict = is_strict;
+        overrides.extend(neuron::implied_emission(&entrants.neurons, &overrides));
         entrants.neurons.env = processes::read_env(&mut notes, &mut root);
         entrants.uids.read_reserved(&mut notes, &mut root);
         neuron::reject_unused(&mut notes, &document);

@@ -7,7 +7,8 @@ use ganglion_base::document::{Field, Notes, Section, take};
 use ganglion_types::Rao;
 use toml_edit::{Item, Table, TableLike, Value};
 
-use super::{Model, NodeSpec, Override, Spec, field};
+use super::processes::NeuronPlan;
+use super::{DEFAULT_TEMPO, Model, NodeSpec, Override, Spec, field};
 use crate::behaviour::Behaviour;
 
 /// Default task type with external weights. It is only a label, since there are no scoring rounds.
@@ -18,6 +19,13 @@ pub(super) const STAKE: Rao = Rao::new(100_000 * Rao::PER_UNIT);
 const RECORDS_PER_UID: i64 = 4;
 
 const NETUID: Field = field!("netuid", "netuid", "1 to 65535", "1", "The netuid that neurons use.");
+const STRICT: Field = field!(
+    "strict",
+    "a flag",
+    "true or false",
+    "false",
+    "Whether neurons fail where they would on subtensor."
+);
 
 /// The source of a testnet's weights.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,7 +109,7 @@ pub(super) fn reject_unused(notes: &mut Notes, file: &Table) {
     }
     let general = file.get("testnet").and_then(Item::as_table_like);
     let needs_neuron = (NEEDS_NEURON.0, NEEDS_EXTERNAL.1);
-    refuse("testnet.", general, &["netuid", "tempo", "block_time"], needs_neuron);
+    refuse("testnet.", general, &["netuid", "tempo", "block_time", "strict"], needs_neuron);
     refuse("", Some(file), &["env"], needs_neuron);
     if weights == Weights::Rounds {
         return refuse("", Some(file), &["reserved"], NEEDS_EXTERNAL);
@@ -151,6 +159,19 @@ pub(super) fn apply_implied_tables(notes: &mut Notes, file: &Table, overrides: &
 
 pub(super) fn read_netuid(notes: &mut Notes, table: &mut Section<'_>) -> Option<u16> {
     table.read(notes, &NETUID, take::number("netuid", 1, u16::MAX.into()))
+}
+
+pub(super) fn read_strict(notes: &mut Notes, table: &mut Section<'_>) -> bool {
+    table.read(notes, &STRICT, take::boolean).unwrap_or(false)
+}
+
+/// Returns subtensor's emission of one unit per block, for a strict testnet that sets no other.
+pub(super) fn implied_emission(plan: &NeuronPlan, given: &[Override]) -> Option<Override> {
+    if !plan.is_strict || given.iter().any(|entry| entry.key == "emission") {
+        return None;
+    }
+    let value = plan.tempo.unwrap_or(DEFAULT_TEMPO).to_string().into();
+    Some(Override { table: "hyperparameters", key: "emission", value, line: 1 })
 }
 
 /// Validates a `[[node]]` in a subnet with external weights. `workers` lists the worker fields that
@@ -241,6 +262,20 @@ mod tests {
         assert_eq!(spec.nodes.len(), 11);
         assert!(spec.has_external_weights() && spec.nodes.iter().all(|node| node.model.is_none()));
         assert!(!base_manifest(&spec).unwrap().hyperparameters.extensions.links);
+    }
+
+    #[test]
+    fn a_strict_testnet_emits_one_unit_per_block_unless_the_file_says_otherwise() {
+        for (more, units) in [
+            ("", 100),
+            ("strict = true", 360),
+            ("strict = true\ntempo = 20", 20),
+            ("strict = true\n[manifest.hyperparameters]\nemission = '7'", 7),
+        ] {
+            let spec = parse(&format!("{FILE}[testnet]\n{more}")).unwrap();
+            let emission = base_manifest(&spec).unwrap().hyperparameters.emission;
+            assert_eq!(emission.get(), units * Rao::PER_UNIT, "{more}");
+        }
     }
 
     #[test]
@@ -343,7 +378,7 @@ mod tests {
             let error = parse(&format!("{FILE}{more}")).unwrap_err();
             assert!(error.contains(problem), "{error}");
         }
-        for text in ["[testnet]\ntempo = 5", "[env]", "[[reserved]]"] {
+        for text in ["[testnet]\ntempo = 5", "[testnet]\nstrict = true", "[env]", "[[reserved]]"] {
             assert!(parse(text).unwrap_err().contains("neuron"), "{text}");
         }
     }

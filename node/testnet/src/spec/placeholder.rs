@@ -121,12 +121,17 @@ impl Scope<'_> {
         }
     }
 
-    fn check_text(self, notes: &mut Notes, at: &str, text: &str, is_strict: bool) {
+    /// Returns the first undefined placeholder in `text`.
+    pub(crate) fn unknown(self, text: &str, is_strict: bool) -> Option<String> {
         let known = |key: &str| {
             let (owner, field) = split(key);
             self.fields(owner).contains(&field).then(String::new).ok_or_else(|| key.to_owned())
         };
-        let Err(key) = self.expand(text, (OWN, is_strict), known) else { return };
+        self.expand(text, (OWN, is_strict), known).err()
+    }
+
+    fn check_text(self, notes: &mut Notes, at: &str, text: &str, is_strict: bool) {
+        let Some(key) = self.unknown(text, is_strict) else { return };
         let (owner, field) = split(&key);
         let fields = self.fields(owner);
         let suggestion = match owner {

@@ -9,7 +9,7 @@ use ganglion_config::settings::split_words;
 use ganglion_config::{paths, wallet};
 use toml_edit::Value;
 
-use super::{NodeSpec, Spec, field};
+use super::{NodeSpec, Role, Spec, field};
 
 /// The name of the process defined by a node's `neuron` field.
 pub(crate) const MAIN: &str = "neuron";
@@ -43,12 +43,13 @@ pub(crate) type Env = Vec<(String, String)>;
 pub(crate) struct NeuronPlan {
     pub(crate) netuid: Option<u16>,
     pub(crate) tempo: Option<u16>,
+    pub(crate) is_strict: bool,
     pub(crate) env: Env,
     pub(super) nodes: BTreeMap<String, Arc<NodePlan>>,
 }
 
 /// The wallet and processes of one `[[node]]`.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct NodePlan {
     /// The table's path in the testnet file, such as `node[0]`.
     pub(super) at: String,
@@ -70,7 +71,7 @@ pub(crate) enum Kind {
     Setup,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct ProcessSpec {
     /// The table's path in the testnet file; `None` for the `neuron` field of `[[node]]`.
     pub(crate) at: Option<String>,
@@ -94,6 +95,27 @@ impl NeuronPlan {
             let processes = vec![ProcessSpec::main(words.to_vec(), String::new(), true)];
             Arc::new(NodePlan { processes, ..NodePlan::default() })
         }))
+    }
+
+    /// Returns the processes of a miner that is added with the command `words`, or the rule that
+    /// the command breaks. It takes the other fields from the closest miner with the same script.
+    pub(crate) fn of_added(&self, spec: &Spec, words: &[String]) -> Result<NodePlan, String> {
+        let words: Vec<_> = words.iter().map(|word| expand_home(word)).collect::<Result<_, _>>()?;
+        let script_words = if words.first().is_some_and(|word| word == "-m") { 2 } else { 1 };
+        let shared_words = |plan: &Arc<NodePlan>| {
+            let pairs = plan.main_words().unwrap_or_default().iter().zip(&words);
+            pairs.take_while(|(theirs, ours)| theirs == ours).count()
+        };
+        let miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
+        let closest = miners.rev().filter_map(|node| self.of(spec, node)).max_by_key(shared_words);
+        let closest = closest.filter(|plan| shared_words(plan) >= script_words);
+        let mut plan = closest.map(Arc::unwrap_or_clone).unwrap_or_default();
+        if let Some(main) = plan.processes.last_mut() {
+            main.words = words;
+        } else {
+            plan.processes.push(ProcessSpec::main(check_neuron(words)?, String::new(), true));
+        }
+        Ok(plan)
     }
 }
 
@@ -254,7 +276,10 @@ fn take_program(found: &Found<'_>) -> Result<Vec<String>, String> {
 }
 
 fn take_neuron(found: &Found<'_>) -> Result<Vec<String>, String> {
-    let words = take_words(found)?;
+    check_neuron(take_words(found)?)
+}
+
+fn check_neuron(words: Vec<String>) -> Result<Vec<String>, String> {
     let is_python = |word: &str| {
         let name = word.rsplit('/').next().unwrap_or(word);
         name.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.') == "python"

@@ -20,7 +20,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::units;
-use tokio::net::UnixListener;
+use tokio::net::{UnixListener, UnixStream};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
@@ -36,8 +36,8 @@ use self::polling::Polls;
 use self::progress::ProgressReporter;
 use self::start::Start;
 use super::assertions::Assertion;
-use super::control::{self, Orderer};
-use super::fleet::Fleet;
+use super::control::{self, Order, Orderer};
+use super::fleet::{Fleet, respond};
 use super::layout::{Layout, Lock};
 use super::observe::{self, NodeView, Reply};
 use super::process;
@@ -233,18 +233,29 @@ impl Run {
                 Some(_) = self.commands.join_next() => {}
                 connection = listener.accept(), if self.commands.len() < COMMANDS_MAX => {
                     if let Ok((stream, _)) = connection {
-                        let fleet = Arc::clone(&fleet);
-                        self.commands.spawn(async move {
-                            if let Ok((client, order)) = Orderer::meet(stream).await {
-                                fleet.serve(client, order).await;
-                            }
-                        });
+                        self.serve(stream);
                     }
                 }
                 () = fleet.down() => return Ok(End::Stopped("requested by `testnet down`")),
                 how = &mut stop => return Ok(End::Stopped(how)),
             }
         }
+    }
+
+    /// Executes the control command of a new connection in the background.
+    fn serve(&mut self, stream: UnixStream) {
+        let fleet = Arc::clone(&self.fleet);
+        let joins = self.neurons.as_ref().map(|neurons| Arc::clone(&neurons.joins));
+        self.commands.spawn(async move {
+            let Ok((mut client, order)) = Orderer::meet(stream).await else { return };
+            match (order, joins) {
+                (Order::AddMiner { command, name }, Some(joins)) => {
+                    let done = joins.add(&fleet, &mut client, command, name).await;
+                    respond(client, done).await;
+                }
+                (order, _) => fleet.serve(client, order).await,
+            }
+        });
     }
 
     async fn load(&mut self, screen: &mut Screen) {

@@ -62,7 +62,7 @@ impl Run {
         let text = manifest::render(&base);
         write(&layout, &made, &text, (&spec, &entrants))?;
         screen.note(&describe_schedule(&base, wait.as_secs()));
-        neurons.iter().for_each(|_| screen.note(&describe_chain(&spec, &entrants)));
+        neurons.iter().for_each(|_| describe_chain(scope, &base, screen));
         explorer_url(made.iter().map(|node| &node.record)).inspect(|note| screen.note(note));
         base_url(&base, &made).inspect(|note| screen.note(note));
         // Release the ports only now, so that no other process could take them during setup.
@@ -120,14 +120,29 @@ fn announce(spec: &Spec, layout: &Layout, has_end: bool, screen: &mut Screen) {
 }
 
 /// Describes the chain that neurons see.
-fn describe_chain(spec: &Spec, parts: &Entrants) -> String {
+fn describe_chain(
+    Scope { spec, parts }: Scope<'_>,
+    base: &ganglion_types::Manifest,
+    screen: &mut Screen,
+) {
     let tempo = parts.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
     let block = units::show_ms((spec.epoch_ms / u64::from(tempo)).max(1));
     let burn = spec.external_burn_uid().map_or_else(
         || "no uid burns".into(),
         |uid| format!("uid {uid} is the owner's, and burns"),
     );
-    format!("an epoch has {tempo} blocks of {block}; {burn}")
+    screen.note(&format!("an epoch has {tempo} blocks of {block}; {burn}"));
+    let emission = base.hyperparameters.emission.get() / u64::from(tempo);
+    let alpha = emission as f64 / ganglion_types::Rao::PER_UNIT as f64;
+    screen.note(&format!(
+        "the emission is {alpha:.3} alpha per block; subtensor's is 1 before a halving"
+    ));
+    screen.note(if parts.neurons.is_strict {
+        "strict: the SDK is only redirected; unlike on subtensor, the weights' rate limit is 0 and \
+         commit-reveal is off"
+    } else {
+        "the launcher adapts the SDK; set strict = true in [testnet] to fail where subtensor would"
+    });
 }
 
 /// Returns a node view for each reserved uid, so that assertions can measure it.

@@ -4,7 +4,9 @@ import functools
 import inspect
 from typing import Any, NoReturn
 
-from . import _connections, _reads, _writes
+from bittensor.core import chain_data, metagraph, types
+
+from . import _connections, _reads, _report, _writes
 from ._clients import NETWORK
 from ._failures import translated
 from ._patch import around, force, within
@@ -12,11 +14,39 @@ from ._sdk import CLASSES
 from .errors import UnsupportedCall
 
 _SHIMS = _reads.SHIMS | _writes.SHIMS
+_RESULTS = (
+    "DynamicInfo",
+    "ExtrinsicResponse",
+    "MetagraphInfo",
+    "MetagraphInfoEmissions",
+    "MetagraphInfoParams",
+    "MetagraphMixin",
+    "NeuronInfo",
+    "NeuronInfoLite",
+    "SubnetHyperparameters",
+    "SubnetState",
+)
+
+
+def redirect(url: str) -> None:
+    for cls in CLASSES:
+        cls.setup_config = staticmethod(lambda *_, **__: (url, NETWORK))
+
+
+def watch_results() -> None:
+    """Reports the fields that differ from subtensor's when the neuron reads them."""
+    known = vars(chain_data) | vars(metagraph) | vars(types)
+    for name in known.keys() & _RESULTS:
+        _report.watch_fields(known[name])
+    for cls in (*CLASSES, metagraph.Metagraph, metagraph.AsyncMetagraph):
+        for name, member in list(vars(cls).items()):
+            is_raw = name.startswith("query_") or name == "get_hyperparameter"
+            if inspect.isfunction(member) and not name.startswith("_") and not is_raw:
+                within(cls, name, _report.in_sdk)
 
 
 def install(url: str) -> None:
     for cls in CLASSES:
-        cls.setup_config = staticmethod(lambda *_, **__: (url, NETWORK))
         others = dict.fromkeys(["fallback_endpoints", "archive_endpoints"])
         force(cls, "_get_substrate", retry_forever=False, _mock=False, **others)
         _connections.install(cls)
@@ -43,6 +73,7 @@ def _refusal(call: str, original: Any) -> Any:
 
     @functools.wraps(original)
     def refuse(*_: object, **__: object) -> NoReturn:
+        _report.warn(UnsupportedCall(call))
         raise UnsupportedCall(call)
 
     return refuse

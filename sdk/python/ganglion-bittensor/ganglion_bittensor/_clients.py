@@ -10,6 +10,7 @@ from urllib.request import getproxies
 
 from ._failures import connecting, of_response, translated
 from ._patch import Arguments, before, force, within
+from ._report import watch_client
 
 # The SDKs name directories and cache entries after the network.
 NETWORK = "ganglion"
@@ -17,7 +18,7 @@ OLDER_CODE = "Code with axons, or for an older SDK, needs `pip install 'bittenso
 LOOKUPS = ("query", "query_map", "create_storage_key", "runtime_call")
 
 
-def _async_substrate_interface(package: Any, url: str) -> None:
+def _async_substrate_interface(package: Any, url: str, strict: bool) -> None:
     """The client of SDKs 9 and 10, and of btcli 9. It keys its disk cache by `url`."""
 
     # Without this, the client takes a failed read of storage for the item's default.
@@ -28,6 +29,9 @@ def _async_substrate_interface(package: Any, url: str) -> None:
     for cls in (package.SubstrateInterface, package.AsyncSubstrateInterface):
         # Subclasses assign these when they move to a fallback or an archive.
         cls.url = cls.chain_endpoint = property(lambda _: url, lambda *_: None)
+        watch_client(cls, strict)
+        if strict:
+            continue
         before(cls, "_process_response", check)
         for name in (*LOOKUPS, "compose_call", "_make_rpc_request"):
             within(cls, name, translated)
@@ -35,20 +39,24 @@ def _async_substrate_interface(package: Any, url: str) -> None:
     force(socket, "__init__", ws_url=url, ssl_context=None)
     for cls in (package.SubstrateInterface, socket):
         before(cls, "__init__", lambda _: _bypass_proxy(url))
-        within(cls, "connect", lambda: connecting(url))
+        if not strict:
+            within(cls, "connect", lambda: connecting(url))
 
 
-def _substrateinterface(package: Any, url: str) -> None:
+def _substrateinterface(package: Any, url: str, strict: bool) -> None:
     cls = package.SubstrateInterface
     others = dict.fromkeys(["websocket", "chainspec", "relay_chainspecs", "relay_chain_ids"])
     force(cls, "__init__", url=url, use_remote_preset=False, **others)
     before(cls, "__init__", lambda _: _bypass_proxy(url))
+    watch_client(cls, strict)
+    if strict:
+        return
     within(cls, "__init__", lambda: connecting(url))
     for name in (*LOOKUPS, "compose_call", "rpc_request"):
         within(cls, name, translated)
 
 
-def _sdk_11(package: Any, url: str) -> None:
+def _sdk_11(package: Any, url: str, strict: bool) -> None:
     """Version 11 has its own client. It keys cached metadata by the genesis hash."""
     session = import_module("bittensor._transport.rpc").RpcSession
     force(session, "__init__", url=url, fallback_urls=None)
@@ -63,7 +71,8 @@ def _sdk_11(package: Any, url: str) -> None:
         "subnet_names_fresh",
     }:
         force(config, name, network=NETWORK)
-    if "__getattr__" in vars(package):
+    watch_client(import_module("bittensor._transport.interface").SubstrateConnection, strict)
+    if not strict and "__getattr__" in vars(package):
         within(package, "__getattr__", _hint_at_version_10)
 
 

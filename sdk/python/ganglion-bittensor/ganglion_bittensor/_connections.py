@@ -14,6 +14,8 @@ from typing import Any
 
 from async_substrate_interface import AsyncSubstrateInterface, SubstrateInterface
 
+from ._report import differs
+
 _IDLE_MAX = 8
 
 
@@ -52,17 +54,22 @@ class _Pool:
     def __init__(self) -> None:
         self._local = threading.local()
         self._idle: deque[_Connection] = deque(maxlen=_IDLE_MAX)
+        self._is_used = False
 
     def __reduce__(self) -> tuple[Any, ...]:
+        differs("pickling or copying a Subtensor fails in the SDK")
         return _Pool, ()
 
     def get(self, connect: Callable[[], Any]) -> Any:
         if not hasattr(self._local, "lease"):
+            if self._is_used:
+                differs("threads share a Subtensor, which fails in the SDK if their calls overlap")
             try:
                 self._local.lease = _Lease(self._idle.pop(), self._idle)
             except IndexError:
                 self.set(connect())
         while not (last := self._local.lease.connection).is_usable():
+            differs("reusing a Subtensor after a fork or in another event loop fails in the SDK")
             client = connect()
             if isinstance(client, AsyncSubstrateInterface):
                 client.runtime_cache = last.client.runtime_cache  # The decoded metadata.
@@ -70,6 +77,7 @@ class _Pool:
         return last.client
 
     def set(self, client: Any) -> None:
+        self._is_used = True
         if hasattr(self._local, "lease"):
             self._local.lease.connection = _Connection(client)
         else:

@@ -12,7 +12,7 @@ from typing import NoReturn
 from urllib.parse import urlsplit
 
 from . import _endpoint
-from ._adapt import TESTED, sdk_version
+from ._adapt import FIRST_ADAPTED, TESTED, sdk_version
 from ._clients import OLDER_CODE
 from ._node import Node, command, find_binary
 from ._settings import TEMPO, URL_VARIABLE, VARIABLE, Settings
@@ -37,6 +37,10 @@ def _tempo(text: str) -> int:
     if not (text.isdecimal() and 0 < int(text) < 1 << 16):
         raise argparse.ArgumentTypeError("expected a number from 1 to 65535")
     return int(text)
+
+
+def _is_set(variable: str) -> bool:
+    return os.environ.get(variable, "").lower() not in ("", "0", "false")
 
 
 def _parser() -> argparse.ArgumentParser:
@@ -72,8 +76,14 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument(
         "--loopback",
         action="store_true",
-        default=os.environ.get("GANGLION_LOOPBACK", "").lower() not in ("", "0", "false"),
+        default=_is_set("GANGLION_LOOPBACK"),
         help="axons on 127.0.0.1, no address lookups, no remote chain [env: GANGLION_LOOPBACK=1]",
+    )
+    parser.add_argument(
+        "--strict",
+        action="store_true",
+        default=_is_set("GANGLION_STRICT"),
+        help="without a chain, only redirect the SDK [env: GANGLION_STRICT=1]",
     )
     parser.add_argument(
         "--tempo",
@@ -108,7 +118,9 @@ def main(argv: list[str]) -> NoReturn:
     elif args.endpoint is None:
         args.endpoint = os.environ.get(URL_VARIABLE) or None
     program, words = _command(args, neuron)
-    environment = _environment(_settings(args))
+    warnings_file = os.environ.get("GANGLION_WARNINGS_FILE") or None
+    settings = dataclasses.replace(_settings(args), strict=args.strict, warnings_file=warnings_file)
+    environment = _environment(settings)
     # Python ignores these, and another program would inherit that.
     for number in (signal.SIGPIPE, signal.SIGXFSZ) if args.exec else ():
         signal.signal(number, signal.SIG_DFL)
@@ -131,6 +143,8 @@ def _command(args: argparse.Namespace, neuron: list[str]) -> tuple[str, list[str
     needs_sdk = args.beside_chain or find_spec("bittensor") or not has_client
     if needs_sdk and (version := sdk_version(args.beside_chain)) not in TESTED:
         log("warning: bittensor {}.{} is untested; 9.9, 10.5 and 11.3 are tested".format(*version))
+    if needs_sdk and version < FIRST_ADAPTED and not args.strict:
+        log("warning: before bittensor 9.9, the launcher only redirects the SDK's calls")
     if needs_sdk and version >= (11, 0):
         log(f"note: this environment has bittensor 11. {OLDER_CODE}")
     return sys.executable, [sys.executable, "-m" if args.module else "--", *neuron]
@@ -166,7 +180,9 @@ def _settings(args: argparse.Namespace) -> Settings:
     given = {"home": home, "api": settings.api, "api-token-file": settings.token_file}
     given |= {"hotkey": signer, "tempo": args.tempo}
     options = [f"--{name}={value}" for name, value in given.items() if value]
-    url = _endpoint.start(binary, options + ["--loopback"] * args.loopback)
+    url = _endpoint.start(
+        binary, options + ["--loopback"] * args.loopback + ["--strict"] * args.strict
+    )
     return dataclasses.replace(settings, endpoint=url)
 
 

@@ -17,6 +17,7 @@ from bittensor.utils import is_valid_ss58_address
 from ._clients import LOOKUPS, NETWORK
 from ._failures import translated
 from ._patch import Arguments, Method, Shim, around, before, done, within
+from ._report import differs, used, warn
 
 # The stock miner syncs in a loop that only a chain's latency slows down.
 SYNC_SECONDS = 0.5
@@ -59,11 +60,10 @@ def accept_loose_parameters() -> None:
         if isinstance(value, str) and value == _VACANT:
             return _NOBODY
         is_number = isinstance(value, str) and len(value) <= 5 and value.isdecimal()
-        return (
-            int(value)
-            if is_number or (isinstance(value, Integral) and not isinstance(value, int))
-            else value
-        )
+        if is_number or (isinstance(value, Integral) and not isinstance(value, int)):
+            differs(f"a number of type {type(value).__name__} can fail in the SDK's queries")
+            return int(value)
+        return value
 
     for cls in (SubstrateInterface, AsyncSubstrateInterface):
         for name in LOOKUPS:
@@ -81,6 +81,8 @@ def _decode(commitment: Any) -> str:
     while value and not isinstance(value, str | int):
         if isinstance(value, dict):
             kind, value = next(iter(value.items()))
+            if kind == "BigRaw":
+                differs("reading a BigRaw commitment fails in the SDK")
         elif isinstance(value[0], int):
             return bytes(value).decode(errors="ignore")
         else:
@@ -117,10 +119,13 @@ async def _determine_block_hash(original: Method, arguments: Arguments) -> Any:
     """For a future block the SDK would read the current state, and cache that it has no hash."""
     client = arguments["self"]
     if arguments["block"] is not None:
+        if not isinstance(arguments["block"], Integral):
+            differs("a block number that is not an integer can fail in the SDK")
         block = arguments["block"] = int(arguments["block"])  # `Metagraph.block` is an array.
         if block > vars(client).get("_ganglion_block", 0):
             now = client._ganglion_block = await done(client.get_current_block())
             if block > now:
+                warn(f"a read of a future block ({block}) was refused")
                 raise ValueError(f"block {block} is in the future: the current block is {now}")
     return await done(original(**arguments))
 
@@ -155,6 +160,7 @@ async def _by_hotkey(original: Method, arguments: Arguments) -> Any:
     """A caller chooses its hotkey, and one that is not an address is merely unknown."""
     key = arguments["hotkey_ss58"]
     if key is None or (isinstance(key, str) and key[:2] != "0x" and not is_valid_ss58_address(key)):
+        differs(f"{original.__name__} fails in the SDK with a hotkey that is not an address")
         arguments["hotkey_ss58"] = _NOBODY
     return await done(original(**arguments))
 
@@ -168,13 +174,17 @@ async def _commitment_metadata(original: Method, arguments: Arguments) -> Any:
             query = arguments["self"].query_module
             stored = await done(query("Commitments", "CommitmentOf", params=params, block=block))
             if (text := field["BigRaw"].encode()) in stored.data.data:
+                differs("get_commitment_metadata gives BigRaw as text in the SDK")
                 field["BigRaw"] = f"0x{text.hex()}"
     return found
 
 
 def _uid(value: Any) -> int:
     """Accepts NumPy's integers. One that cannot be encoded becomes a uid that nobody has."""
-    return int(value) if 0 <= int(value) < _U16_MAX else _U16_MAX
+    if 0 <= int(value) <= _U16_MAX:
+        return int(value)
+    differs("a uid outside 0 to 65535 fails in the SDK")
+    return _U16_MAX
 
 
 async def _neurons(original: Method, arguments: Arguments) -> Any:
@@ -184,6 +194,7 @@ async def _neurons(original: Method, arguments: Arguments) -> Any:
     for one in result if isinstance(result, list) else [result]:
         if one.hotkey == _NOBODY:
             one.hotkey = one.coldkey = one.axon_info.hotkey = one.axon_info.coldkey = _VACANT
+            warn("the metagraph has a vacant uid, which subtensor never has")
             one.is_null, one.stake_dict = True, {}
     return result
 
@@ -196,7 +207,10 @@ async def _hyperparameter(original: Method, arguments: Arguments) -> Any:
     value = await done(original(**arguments))
     if value is None or arguments["param_name"] not in _HIDDEN:
         return value
-    return (await _properties(arguments))[_HIDDEN[arguments["param_name"]][1]]
+    field, name = _HIDDEN[arguments["param_name"]]
+    value = (await _properties(arguments))[name]
+    used(field, value)
+    return value
 
 
 async def _hyperparameters(original: Method, arguments: Arguments) -> Any:
@@ -217,7 +231,9 @@ class _Axon(dict[str, Any]):
     def __getattr__(self, name: str) -> Any:
         if name.startswith("_"):  # Copying and pickling probe for these.
             raise AttributeError(name)
-        return getattr(self._info, name)
+        value = getattr(self._info, name)
+        differs("MetagraphInfo.axons has dictionaries in the SDK, without attributes")
+        return value
 
 
 async def _metagraph_info(original: Method, arguments: Arguments) -> Any:

@@ -25,6 +25,10 @@ class Settings:
     loopback: bool = False
     site: str = str(Path(__file__).with_name("_site"))
     """The directory that loads the import hook from PYTHONPATH."""
+    strict: bool = False
+    """Whether the clients are only redirected."""
+    warnings_file: str | None = None
+    """In a testnet, the file from which it reads warnings."""
 
     def encode(self) -> str:
         return json.dumps(asdict(self))

@@ -14,6 +14,7 @@ from bittensor.core import settings
 
 from . import _weights
 from ._patch import Arguments, Method, Shim, done
+from ._report import differs, warn
 from ._sdk import respond
 from ._text import printable
 from .errors import NodeError, Rejected, UnsupportedCall
@@ -76,6 +77,10 @@ async def _set_commitment(arguments: Arguments) -> str:
         raise Rejected(
             f"invalid commitment: expected at most {_COMMITMENT_BYTES_MAX} bytes and no NUL"
         )
+    if len(data) > _RAW_BYTES_MAX:
+        differs(f"set_commitment fails in the SDK with more than {_RAW_BYTES_MAX} bytes")
+    if not data.isascii():
+        differs("set_commitment fails in the SDK with text that is not ASCII")
     field = {f"Raw{len(data)}" if len(data) <= _RAW_BYTES_MAX else "BigRaw": data}
     params = {"info": {"fields": [[field]]}}
     await _submit(arguments, "Commitments", "set_commitment", params, _waits(arguments))
@@ -121,7 +126,16 @@ async def _send(client: Any, call: Any, key: Any, wait: bool) -> Any:
 async def _shim(
     change: Callable[[Arguments], Awaitable[str]], original: Method, arguments: Arguments
 ) -> Any:
-    return await respond(original.__name__, arguments, change(arguments))
+    async def reported() -> str:
+        try:
+            return await change(arguments)
+        except (Rejected, UnsupportedCall) as error:
+            # The endpoint reports its own refusals.
+            if not isinstance(error, SubstrateRequestException):
+                warn(f"{original.__name__} was refused: {error}")
+            raise
+
+    return await respond(original.__name__, arguments, reported())
 
 
 SHIMS: dict[str, Shim] = {

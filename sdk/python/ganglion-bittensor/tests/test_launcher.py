@@ -45,7 +45,7 @@ def test_the_endpoint_gets_the_launchers_options(net, started, capsys):
     assert seen.words == ["-m", "neurons.miner", "--tempo", "x"]
     assert seen.options == [*usual, "--tempo=360"]
     assert f"at {api} has hotkey {seen.settings.wallet}" in capsys.readouterr().err
-    more = ["--hotkey=unlinked", "--tempo=5", "--loopback"]
+    more = ["--hotkey=unlinked", "--tempo=5", "--loopback", "--strict"]
     assert started(*net.node, *more, "neuron.py").options == usual + more
     assert "of uid 3: run `ganglion link" in capsys.readouterr().err
 
@@ -88,6 +88,11 @@ def test_wrong_setups_name_the_cause(net, started, capsys, monkeypatch, tmp_path
         monkeypatch.setenv("GANGLION_BINARY", "false")
         fails(2, "`ganglion subtensor` did not start", api)
     fails(3, f"cannot reach the node at {node.url}", api)
-    for version, *options in (["9.8.3"], ["12.0.0"], ["11.3.0", "--beside-chain"]):
+    for version, *options in (
+        ["8.5.2"],
+        ["12.0.0"],
+        ["9.8.3", "--beside-chain"],
+        ["11.3.0", "--beside-chain"],
+    ):
         monkeypatch.setattr(_adapt.metadata, "version", lambda _, version=version: version)
         fails(2, f"bittensor {version} is not supported", api, *options)

@@ -73,9 +73,13 @@ Examples:
     #[command(after_help = "\
 The program speaks JSON-RPC lines on standard input and output (docs/spec/worker.md).
 
+In a testnet with Bittensor neurons, COMMAND is written like `neuron` in the testnet file. If a miner
+there runs the same script, the new one also gets its processes, environment and wallet names.
+
 Examples:
   ganglion testnet add-miner --command 'python3 examples/python/miner.py'
-  ganglion testnet add-miner --command ./my-model --name mine")]
+  ganglion testnet add-miner --command ./my-model --name mine
+  ganglion testnet add-miner --command '-m neurons.miner --fast'")]
     AddMiner(AddArgs),
     /// Keep a running testnet busy with random operations, signed with its own keys
     #[command(after_help = "\
@@ -166,7 +170,7 @@ pub(crate) struct StopArgs {
 #[derive(Debug, Args)]
 pub(crate) struct AddArgs {
     /// The program and its arguments, quoted as for a shell
-    #[arg(long, value_name = "COMMAND")]
+    #[arg(long, value_name = "COMMAND", allow_hyphen_values = true)]
     command: String,
     /// Name of the miner [default: added-1, added-2, ...]
     #[arg(long)]
@@ -315,9 +319,13 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
         let message = format!("invalid miner command {:?}", args.command);
         return Err(Failure::input(Code::COMMAND_FORM, message));
     };
-    // The testnet may run in another directory.
-    let words = paths::command::expand_home(&words)?;
-    let command = paths::command::portable(&words, std::path::Path::new("."))?;
+    let command = if internal::runs_neurons(&args.dir.layout()?) {
+        words
+    } else {
+        // The testnet may run in another directory.
+        let words = paths::command::expand_home(&words)?;
+        paths::command::portable(&words, std::path::Path::new("."))?
+    };
     let value = send_control(&args.dir, &Order::AddMiner { command, name: args.name }).await?;
     if global.json {
         return output::print_json(&value);

@@ -3,6 +3,7 @@
 
 mod endpoint;
 mod home;
+mod join;
 mod node;
 mod prepare;
 #[cfg(test)]
@@ -13,6 +14,7 @@ use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ganglion_api::Client;
@@ -24,6 +26,7 @@ use ganglion_types::GenesisParticipant;
 use tokio::process::Command;
 use tokio::task::JoinSet;
 
+use self::join::Joins;
 use self::node::{NodeNeurons, Running};
 use self::prepare::Preparation;
 use super::UpError;
@@ -128,6 +131,7 @@ enum Links {
 pub(super) struct Neurons {
     launch: Launch,
     nodes: Vec<NodeNeurons>,
+    pub(super) joins: Arc<Joins>,
     links: Links,
     /// An epoch by which every wallet link completed so far was certified.
     linked_by: u64,
@@ -142,10 +146,19 @@ impl Neurons {
         (layout, ports): (&Layout, &mut Ports),
     ) -> Result<Self, UpError> {
         let user_home = std::env::home_dir().filter(|home| home.is_absolute());
-        let (project, values) = (&launch.dir, BTreeMap::new());
-        let nodes =
-            Preparation { scope, layout, ports, project, user_home, values }.run(participants)?;
-        Ok(Self { launch, nodes, links: Links::Unsent, linked_by: 0 })
+        let project = &launch.dir;
+        let values = BTreeMap::new();
+        let mut preparation = Preparation { scope, layout, ports, project, user_home, values };
+        let nodes = preparation.run(participants)?;
+        let joins = Arc::new(Joins {
+            spec: scope.spec.clone(),
+            parts: scope.parts.clone(),
+            project: project.clone(),
+            user_home: preparation.user_home,
+            values: preparation.values,
+            linked: Mutex::default(),
+        });
+        Ok(Self { launch, nodes, joins, links: Links::Unsent, linked_by: 0 })
     }
 
     pub(super) fn advance(&mut self, fleet: &Fleet, screen: &mut Screen) -> Result<(), UpError> {
@@ -172,6 +185,7 @@ impl Neurons {
                 }
             }
             Links::Certified => {
+                self.nodes.append(&mut self.joins.linked());
                 for node in &mut self.nodes {
                     node.reap(fleet, screen);
                     node.supervise(&self.launch.launcher, self.linked_by, fleet, screen);
@@ -191,19 +205,8 @@ impl Neurons {
         let Some(node) = node.filter(|_| units::now_ms() >= seen.genesis_ms) else { return };
         let (api, wallets) = (node.record.api(), fleet.layout.wallets());
         screen.note(&format!("linking the wallets in {} to the nodes' keys", wallets.display()));
-        let limit = LINK_TIME + Duration::from_millis(seen.epoch_ms) * LINK_EPOCHS;
-        let mut tasks = JoinSet::new();
-        for NodeNeurons { name, wallet_hotkey, .. } in &self.nodes {
-            let mut command = process::command(&fleet.ganglion, &fleet.layout);
-            command.args(["link", "--api", &api, "--wallet-hotkey", wallet_hotkey]);
-            command.args([format!("--hotkey={name}"), format!("--wallet={name}")]);
-            command.arg("--wallet-path").arg(&wallets).stdin(Stdio::null()).kill_on_drop(true);
-            let (what, api) = (format!("link the wallet of {name}"), api.clone());
-            tasks.spawn(async move {
-                let linked = link(command, api, limit).await;
-                linked.map_err(|reason| neuron_error(what, Code::TESTNET_LINK, reason))
-            });
-        }
+        drop(seen);
+        let tasks = self.nodes.iter().map(|node| link_wallet(fleet, node, api.clone())).collect();
         self.links = Links::Pending(tasks);
     }
 
@@ -219,6 +222,26 @@ impl Neurons {
     /// Returns a failure message for each node on which a process failed.
     pub(super) fn failures(&self) -> impl Iterator<Item = String> {
         self.nodes.iter().filter_map(|node| node.failure.clone())
+    }
+}
+
+/// Links a node's wallet through the node at `api`, and returns an epoch that has the link.
+fn link_wallet(
+    fleet: &Fleet,
+    node: &NodeNeurons,
+    api: String,
+) -> impl Future<Output = Result<u64, UpError>> + use<> {
+    let name = &node.name;
+    let limit = LINK_TIME + Duration::from_millis(fleet.seen().epoch_ms) * LINK_EPOCHS;
+    let mut command = process::command(&fleet.ganglion, &fleet.layout);
+    command.args(["link", "--api", &api, "--wallet-hotkey", &node.wallet_hotkey]);
+    command.args([format!("--hotkey={name}"), format!("--wallet={name}")]);
+    command.arg("--wallet-path").arg(fleet.layout.wallets());
+    command.stdin(Stdio::null()).kill_on_drop(true);
+    let what = format!("link the wallet of {name}");
+    async move {
+        let linked = link(command, api, limit).await;
+        linked.map_err(|reason| neuron_error(what, Code::TESTNET_LINK, reason))
     }
 }
 

@@ -257,6 +257,8 @@ impl Job {
             .env("GANGLION_API_TOKEN_FILE", ApiToken::path(&layout.node(node)))
             .env("GANGLION_BINARY", &fleet.ganglion)
             .env("GANGLION_LOOPBACK", "1")
+            // The launcher appends its own warnings to those of the endpoint.
+            .env("GANGLION_WARNINGS_FILE", layout.endpoint_log(node))
             // Without this, version 10.5 of Bittensor's SDK ignores command-line options.
             .env("BT_NO_PARSE_CLI_ARGS", "false")
             .env("PYTHONUNBUFFERED", "1")

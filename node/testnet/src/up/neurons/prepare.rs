@@ -15,6 +15,7 @@ use super::node::{Job, NodeNeurons, Running};
 use crate::layout::Layout;
 use crate::ports::Ports;
 use crate::process;
+use crate::setup::NodeRecord;
 use crate::spec::DEFAULT_TEMPO;
 use crate::spec::placeholder::{
     NEURON_FIELDS, SERVICE_PORT, Scope, TESTNET, TESTNET_FIELDS, UID_FIELDS,
@@ -22,6 +23,7 @@ use crate::spec::placeholder::{
 use crate::spec::processes::{Env, NodePlan, ProcessSpec};
 
 const KEY_FILE_BYTES_MAX: u64 = 4_096;
+const ALIASES_BYTES_MAX: u64 = 2 << 20;
 /// Default environment variables of every process. The testnet file can override them.
 const VARIABLES: [(&str, &str); 7] = [
     ("HOME", "{node.home}"),
@@ -64,7 +66,7 @@ impl Preparation<'_> {
     /// Prepares every node that has neurons. `participants` are the manifest's genesis
     /// participants.
     pub(super) fn run(
-        mut self,
+        &mut self,
         participants: &[GenesisParticipant],
     ) -> Result<Vec<NodeNeurons>, UpError> {
         let Scope { spec, parts } = self.scope;
@@ -103,26 +105,54 @@ impl Preparation<'_> {
             );
         }
         files::create_private_dir(&self.layout.aliases().with_file_name(""))?;
-        let aliases = serde_json::json!(aliases).to_string();
-        files::write_atomic(&self.layout.aliases(), aliases.as_bytes(), Access::Shared, true)?;
-        let mut all = Vec::new();
-        for (name, _home, plan) in homes {
-            let listen = self.expand("--listen=127.0.0.1:{node.endpoint_port}", name, true)?;
-            let mut endpoint_options = vec![listen, format!("--tempo={tempo}")];
-            // Without a netuid in the file, a neuron may choose its own.
-            endpoint_options.extend(netuid.map(|netuid| format!("--netuid={netuid}")));
-            let jobs = plan.processes.iter().map(|spec| self.job(name, &plan, spec));
-            all.push(NodeNeurons {
-                name: name.clone(),
-                wallet_hotkey: plan.wallet_hotkey().into(),
-                endpoint_options,
-                jobs: jobs.collect::<Result<_, _>>()?,
-                running: Running::default(),
-                failure: None,
-                _home,
-            });
+        self.write_aliases(&aliases)?;
+        homes.into_iter().map(|(name, home, plan)| self.node(name, home, &plan)).collect()
+    }
+
+    /// Prepares a miner that has registered while the testnet runs.
+    pub(super) fn add(
+        &mut self,
+        record: &NodeRecord,
+        uid: u16,
+        plan: &NodePlan,
+    ) -> Result<NodeNeurons, UpError> {
+        let name = &record.name;
+        let [hotkey, coldkey] = self.wallet(name, plan).map_err(creation_error("wallet", name))?;
+        let aliases = files::read_text(&self.layout.aliases(), ALIASES_BYTES_MAX)?;
+        let aliases = serde_json::from_str(&aliases).map_err(io::Error::from);
+        let mut aliases: BTreeMap<_, _> = aliases.map_err(creation_error("alias", name))?;
+        aliases.insert(record.coldkey.clone(), coldkey.clone());
+        self.write_aliases(&aliases)?;
+        self.define(name, UID_FIELDS, [name.clone(), uid.to_string(), hotkey, coldkey]);
+        let home = self.home(name, plan)?;
+        self.node(name, home, plan)
+    }
+
+    fn write_aliases(&self, aliases: &BTreeMap<String, String>) -> Result<(), UpError> {
+        let text = serde_json::json!(aliases).to_string();
+        Ok(files::write_atomic(&self.layout.aliases(), text.as_bytes(), Access::Shared, true)?)
+    }
+
+    fn node(&mut self, name: &str, home: Home, plan: &NodePlan) -> Result<NodeNeurons, UpError> {
+        let chain = &self.scope.parts.neurons;
+        let tempo = chain.tempo.unwrap_or(DEFAULT_TEMPO);
+        let listen = self.expand("--listen=127.0.0.1:{node.endpoint_port}", name, true)?;
+        let mut endpoint_options = vec![listen, format!("--tempo={tempo}")];
+        // Without a netuid in the file, a neuron may choose its own.
+        endpoint_options.extend(chain.netuid.map(|netuid| format!("--netuid={netuid}")));
+        if chain.is_strict {
+            endpoint_options.push("--strict".into());
         }
-        Ok(all)
+        let jobs = plan.processes.iter().map(|spec| self.job(name, plan, spec));
+        Ok(NodeNeurons {
+            name: name.into(),
+            wallet_hotkey: plan.wallet_hotkey().into(),
+            endpoint_options,
+            jobs: jobs.collect::<Result<_, _>>()?,
+            running: Running::default(),
+            failure: None,
+            _home: home,
+        })
     }
 
     fn define<const N: usize>(&mut self, owner: &str, fields: [&str; N], values: [String; N]) {
@@ -212,6 +242,9 @@ impl Preparation<'_> {
         if given.clone().any(|(name, _)| name == "HOME") {
             // Keep Bittensor's SDK from creating `.bittensor` in the overridden home.
             env.push(("READ_ONLY".into(), "1".into()));
+        }
+        if self.scope.parts.neurons.is_strict {
+            env.push(("GANGLION_STRICT".into(), "1".into()));
         }
         for (name, value) in VARIABLES.into_iter().chain(given) {
             env.push((name.into(), self.expand(value, node, true)?));

@@ -25,7 +25,7 @@ fn prepare(more: &str) -> (TempDir, Layout, Vec<NodeNeurons>) {
     let (spec, parts) = Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
     let keys = spec.participants().map(|_| setup::keyless_miner().unwrap());
     let participants = setup::arrange_by_uid(&spec, &parts, keys).unwrap();
-    let preparation = Preparation {
+    let mut preparation = Preparation {
         scope: Scope { spec: &spec, parts: &parts },
         layout: &layout,
         ports: &mut Ports::default(),
