@@ -5,7 +5,7 @@ use std::io;
 use std::path::Path;
 
 use ganglion_runtime::internal::Obstacle;
-use ganglion_storage::{Contents, Holder, OpenError, SigningStatus, inspect};
+use ganglion_storage::{Contents, DirectoryLock, Holder, OpenError, SigningStatus, inspect};
 use ganglion_types::{Hotkey, Manifest};
 
 use super::{LoadedKey, Report, Target};
@@ -119,6 +119,10 @@ pub(super) fn data(target: &mut Target, report: &mut Report) {
     if !directory(&target.config, report) {
         return;
     }
+    // Later checks must know that the node runs, even if its files cannot be read.
+    if let Ok(Holder::Process(pid)) = DirectoryLock::holder(&target.config.data_dir) {
+        target.lock_holder = Some(pid);
+    }
     let subnet = *target.manifest.subnet_id().as_bytes();
     let hotkey = target.key.as_ref().map(|key| key.hotkey.as_bytes());
     let contents = match inspect(&target.config.data_dir, subnet, hotkey) {
@@ -131,9 +135,7 @@ pub(super) fn data(target: &mut Target, report: &mut Report) {
         }
         Err(error) => return report.failed(Code::DATA, &NodeError::from(error)),
     };
-    if let Holder::Process(pid) = contents.holder {
-        target.lock_holder = Some(pid);
-    } else {
+    if target.lock_holder.is_none() {
         writable(&target.config.data_dir, report);
     }
     target.certified = contents.certificates.as_ref().ok().and_then(|range| range.map(|all| all.1));

@@ -58,7 +58,10 @@ fn check_status(
     let status = &now.status;
     let own = target.hotkey().is_none_or(|hotkey| hotkey.to_string() == status.hotkey);
     let subnet = status.subnet == target.manifest.subnet_id().to_hex();
-    if !(own && subnet && lock_holder.is_some()) {
+    let api = target.config.api;
+    let is_announced = http::announced(&target.config.data_dir)
+        .is_some_and(|address| api.port() == 0 || reachable(address) == reachable(api));
+    if !((own || is_announced) && subnet && lock_holder.is_some()) {
         report.error(
             Code::OTHER_NODE,
             format!(
@@ -67,6 +70,13 @@ fn check_status(
             ),
         );
         return false;
+    }
+    if !own {
+        report.warning_with_hint(
+            Code::NOT_WELL,
+            format!("the node runs with hotkey {}, but its settings name another", status.hotkey),
+            "Restart the node or its service.",
+        );
     }
     let (epoch, phase) = (status.epoch, &status.phase);
     if now.current {

@@ -32,7 +32,7 @@ pub(super) fn check(target: &Target, report: &mut Report) {
         let is_deleted = running.is_some_and(|path| path.to_string_lossy().ends_with(" (deleted)"));
         // A service's process is hidden, but it wrote the lock when it started.
         if is_deleted
-            || program.is_some_and(|path| changed_at(&path) > changed_at(&dir.join("lock")))
+            || program.is_some_and(|path| replaced_at(&path) > modified_at(&dir.join("lock")))
         {
             report.warning(
                 Code::EXECUTABLE_OLD,
@@ -45,7 +45,7 @@ pub(super) fn check(target: &Target, report: &mut Report) {
             && error.contains(Code::WRONG_PASSWORD.name())
         {
             let hint = format!(
-                "Run `ganglion keys use NAME {flag}`: the service has another key's password."
+                "Give the service this key's password with `ganglion keys use NAME {flag}`, and start it."
             );
             return report.error_with_hint(Code::SERVICE_FAILED, text, hint);
         }
@@ -70,11 +70,18 @@ fn differs_from_this_program(program: &Path) -> bool {
     program.canonicalize().is_ok_and(|path| path != own) && hash(program) != hash(&own)
 }
 
-/// When the file, or a link in its path, last changed.
-fn changed_at(path: &Path) -> Option<(i64, i64)> {
-    let links = path
-        .ancestors()
-        .filter_map(|part| part.symlink_metadata().ok())
-        .filter(fs::Metadata::is_symlink);
-    links.chain(path.metadata()).map(|meta| (meta.ctime(), meta.ctime_nsec())).max()
+/// When the file, or a link in its path, was last replaced. Unlike a new mode or owner, that also
+/// modifies its directory.
+fn replaced_at(path: &Path) -> Option<(i64, i64)> {
+    let links = path.ancestors().filter(|part| part.is_symlink());
+    let file = path.canonicalize().ok();
+    let time = |part: &Path| {
+        let meta = part.symlink_metadata().ok()?;
+        Some(modified_at(part.parent()?)?.min((meta.ctime(), meta.ctime_nsec())))
+    };
+    links.chain(file.as_deref()).filter_map(time).max()
+}
+
+fn modified_at(path: &Path) -> Option<(i64, i64)> {
+    path.metadata().ok().map(|meta| (meta.mtime(), meta.mtime_nsec()))
 }
