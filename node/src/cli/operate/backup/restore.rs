@@ -35,6 +35,8 @@ use crate::units::show_bytes;
 /// only writable volume.
 const STAGING: &str = ".restore.tmp";
 const HEADER_BYTES: u64 = 64 << 10;
+/// How many saved addresses become bootnodes if none answers. Each causes a notice while it is down.
+const AWAITED_PEERS_MAX: usize = 4;
 
 /// Restore a node from a backup, into an empty data directory
 #[derive(Debug, Args)]
@@ -229,7 +231,7 @@ fn move_files(from: &Path, to: &Path) -> io::Result<()> {
     File::open(to)?.sync_all()
 }
 
-/// Tells the node of the peers that answered, and the operator of what is left to do.
+/// Tells the node of the peers to fetch from, and the operator of what is left to do.
 fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Failure> {
     let Staged { header, epoch, peers, waits_for_peer } = staged;
     let config = config::resolve(global, &args.node.settings())?;
@@ -239,6 +241,11 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         && !peers.iter().any(|peer| bootnodes.contains(peer))
     {
         bootnodes.splice(0..0, peers.iter().cloned());
+        if peers.is_empty() && *waits_for_peer {
+            let mut saved = header.peers.clone();
+            saved.retain(|peer| !bootnodes.contains(peer));
+            bootnodes.extend(saved.into_iter().take(AWAITED_PEERS_MAX));
+        }
         bootnodes.truncate(ganglion_p2p::limits::BOOTNODES_MAX);
         let settings = ConfigArgs { bootnodes, ..args.node.settings() };
         init::store_settings(global, &settings, &CompetitionArgs::default())?;
