@@ -6,20 +6,17 @@ services. They must earn after a reboot, a backup, a move and a relaunch.
 Usage: service.py EXECUTABLE_OR_TARBALL EXECUTABLE_OF_0.2.0    needs root; see `.ci/run service`
 """
 
-import json
-import os
 import shlex
 import shutil
-import subprocess
 import sys
-import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
+from tests.deploy.machine import booted, has_work
 from tests.harness import REPOSITORY
-from tests.harness.checks import CheckError, CommandError, progress, until
-from tests.harness.processes import attempt, run
+from tests.harness.checks import CheckError, progress, until
+from tests.harness.processes import run
 from tests.harness.script import binary_argument
 
 UNIT = "deploy/systemd/ganglion@.service"
@@ -47,60 +44,17 @@ systemctl daemon-reload
 """
 
 
-class Machine:
-    def __init__(self, root):
-        self.root, self.process = root, None
-
-    def boot(self):
-        flags = "--boot --register=no --keep-unit --private-network --resolv-conf=off -q"
-        words = ["systemd-nspawn", "-D", self.root, "--link-journal=no", "--console=read-only"]
-        calls = "landlock_create_ruleset landlock_add_rule landlock_restrict_self"
-        words.append(f"--system-call-filter={calls}")
-        quiet = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL}
-        self.process = subprocess.Popen(words + flags.split(), **quiet)
-        until(
-            "systemd runs",
-            lambda: self.init() and self.holds("systemctl is-active multi-user.target"),
-            90,
-        )
-
-    def init(self):
-        return attempt("pgrep", "-P", str(self.process.pid), "-x", "systemd").stdout.strip()
-
-    def halt(self):
-        self.process.terminate()
-        self.process.wait(120)
-
-    def sh(self, script, user="root"):
-        words = ["nsenter", "-t", self.init(), "-a", "env", "-i", "/sbin/runuser", "-l", user, "-c"]
-        return run(*words, f"set -e\n{script}").strip()
-
-    def holds(self, script, user="root"):
-        try:
-            return self.sh(script, user) or True
-        except CommandError:
-            return False
-
-    def ask(self, command, user="root"):
-        return json.loads(self.holds(f"ganglion {command} --json", user) or "{}")
-
-
 def data(name):
     return f"--data-dir /var/lib/ganglion/{name}"
 
 
-def install(binary, root):
-    run("cp", "-a", os.environ["DEBIAN_ROOT"], str(root))
-    if binary.name.endswith(".tar.gz"):
-        run("tar", "-xf", binary, "--strip-components", "1", "-C", str(root / "opt"))
-    else:
-        (root / "opt/bin").mkdir()
-        run("strip", "-o", str(root / "opt/bin/ganglion"), binary)
-        shutil.copytree(REPOSITORY / "deploy/systemd", root / "opt/deploy/systemd")
+def install(machine, binary):
+    root = machine.root
+    machine.unpack(binary, "/opt")
     shutil.copy(sys.argv[2], root / "usr/local/bin/ganglion")
     released = run("git", "-C", str(REPOSITORY), "show", f"aa083e49:{UNIT}")
     (root / "etc/systemd/system/ganglion@.service").write_text(released)
-    (root / "etc/sudoers.d/test").write_text("Defaults !fqdn\n%sudo ALL=(ALL) NOPASSWD: ALL\n")
+    machine.sh("systemctl daemon-reload")
 
 
 def found(machine, name, flags, settings=""):
@@ -154,24 +108,7 @@ def launch(machine):
 
 
 def join(machine, user, subnet, flags):
-    line = machine.sh(f"ganglion subnet invite {data(subnet)}")
-    machine.sh(
-        f"ganglion join {line} --yes --allow-code all {flags} >log 2>&1 & echo $! >pid", user
-    )
-    until(
-        f"{user} has joined",
-        lambda: machine.holds("grep ^Joined log || ! kill -0 $(cat pid)", user),
-        300,
-    )
-    if machine.holds("ganglion service install", user):
-        raise CheckError(f"{user}: the service of a running node was installed")
-    machine.sh("kill $(cat pid); tail --pid $(cat pid) -f /dev/null", user)
-
-
-def has_work(report):
-    if report["miner"]:
-        return report["miner"]["answered"] > 0
-    return any(one["score"] for one in (report["validator"] or {}).get("miners", []))
+    machine.join(user, machine.sh(f"ganglion subnet invite {data(subnet)}"), flags)
 
 
 def earns(machine, user, subnet):
@@ -200,10 +137,7 @@ def check_isolation(machine):
     ):
         path = "~miner/" + shlex.quote(f"{ODD}/{file}")
         machine.sh(f"test -f {path}")
-        if (
-            bool(machine.holds(f"nsenter -t {pid} -m setpriv --reuid miner cat {path}"))
-            != is_readable
-        ):
+        if machine.holds(f"nsenter -t {pid} -m setpriv --reuid miner cat {path}") != is_readable:
             raise CheckError(f"the service has the wrong access to {file}")
     if machine.holds("grep -c s3cret /etc/systemd/system/ganglion-default.service"):
         raise CheckError("the unit has a secret")
@@ -215,6 +149,7 @@ def back_up_and_move(machine):
         ganglion db verify {0}; ganglion recover {0}; ganglion doctor {0}
         ganglion db export {0} --out v1.archive
     """
+    machine.sh(f"ganglion backup {data('demo')} --out demo.backup")
     machine.sh(f"umask 077; systemctl stop ganglion@demo; {maintenance.format(data('demo'))}")
     machine.sh("systemctl start ganglion@demo")
     machine.sh(
@@ -255,9 +190,7 @@ def relaunch(machine):
 
 
 def trial(machine):
-    machine.sh(
-        "for user in miner validator entrant moved; do useradd -m -s /bin/bash -G sudo $user; done"
-    )
+    machine.add_users("miner", "validator", "entrant", "moved")
     machine.sh("ganglion keys new --role coldkey --name default --no-password", "validator")
     upgrade(machine)
     launch(machine)
@@ -283,17 +216,9 @@ def trial(machine):
 
 
 def main(binary):
-    with tempfile.TemporaryDirectory(prefix="ganglion-service-") as work:
-        machine = Machine(Path(work) / "machine")
-        install(binary, machine.root)
-        try:
-            machine.boot()
-            trial(machine)
-        except CheckError:
-            print(machine.holds("journalctl -n 30 -u 'ganglion*'; tail ~miner/../*/log || true"))
-            raise
-        finally:
-            machine.halt()
+    with booted() as machine:
+        install(machine, binary)
+        trial(machine)
     progress("service: passed")
 
 
