@@ -29,12 +29,18 @@ fail() {
     exit 2
 }
 
+# kustomize keeps the spaces around a value in an env file.
+for name in INVITATION ROLE ALLOW_CODE COLDKEY NAME STAKE SUBMIT; do
+    value=$(printenv "GANGLION_$name") || continue
+    export "GANGLION_$name=$(printf %s "$value" | sed 's/^[[:space:]]*//; s/[[:space:]]*$//')"
+done
+
 [ -n "${GANGLION_INVITATION:-}" ] || fail "set GANGLION_INVITATION to the subnet's invitation"
 case ${GANGLION_ROLE:-} in
     miner) [ -n "${GANGLION_SUBMIT:-}" ] || set -- --mine "$@" ;;
     validator) set -- --validate "$@" ;;
     observer) ;;
-    *) fail "set GANGLION_ROLE to miner, validator or observer" ;;
+    *) fail "set GANGLION_ROLE to miner, validator or observer${GANGLION_ROLE:+, not \"$GANGLION_ROLE\"}" ;;
 esac
 [ -n "${GANGLION_PASSWORD_FILE:-}" ] || set -- --no-password "$@"
 

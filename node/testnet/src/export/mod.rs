@@ -29,6 +29,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::exit::Failure;
 use ganglion_config::manifest;
 use ganglion_runtime::package::Packed;
+use ganglion_types::Manifest;
 
 use self::container::host_name;
 use self::nodes::Nodes;
@@ -75,7 +76,7 @@ pub struct Exported {
     pub subnet: String,
     /// The name of the Compose project and its network, or of the Kubernetes namespace.
     pub name: String,
-    /// The invitation with which another container in the same network or namespace can join.
+    /// The invitation with which another container in the same network or cluster can join.
     pub invitation: String,
     /// The name of each image to build, and its Dockerfile in `image/`. The nodes' image comes
     /// first.
@@ -94,6 +95,11 @@ pub struct Exported {
 
 fn unsupported(what: &str, why: &str) -> Failure {
     Failure::input(Code::EXPORT_UNSUPPORTED, format!("cannot export {what}: {why}"))
+}
+
+/// Returns the name of the Compose project and its network, or of the Kubernetes namespace.
+fn network_name(manifest: &Manifest) -> String {
+    format!("ganglion-{:.8}", manifest.subnet_id().to_hex())
 }
 
 impl Export {
@@ -118,8 +124,7 @@ impl Export {
         manifest.genesis_time = self.genesis_ms;
         out.config("subnet", "subnet.toml", &manifest::render(&manifest))?;
         let subnet = manifest.subnet_id().to_hex();
-        let (name, tag) =
-            (format!("ganglion-{subnet:.8}"), format!("{}:{subnet:.8}", self.repository));
+        let (name, tag) = (network_name(&manifest), format!("{}:{subnet:.8}", self.repository));
         let mut containers = nodes.containers(&manifest, &tag, &mut project)?;
         let monitors = monitoring::containers(&out, &containers)?;
         let explorer = containers

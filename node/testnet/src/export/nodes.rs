@@ -15,7 +15,7 @@ use ganglion_types::{GenesisParticipant, Manifest};
 use super::container::{API_PORT, Container, METRICS_PORT, Profile, host_name};
 use super::output::Output;
 use super::project::{PROJECT_DIR, Project};
-use super::{Export, unsupported};
+use super::{Export, Target, network_name, unsupported};
 use crate::deployment::{PORT, dns_address};
 use crate::serving::{AUDIT_GATEWAYS_MAX, audit_token};
 use crate::setup::{self, NodeKeys};
@@ -97,10 +97,18 @@ impl<'a> Nodes<'a> {
         self.of_role(Role::Observer).take(AUDIT_GATEWAYS_MAX)
     }
 
+    /// Returns the host name at which a joining node finds `node`, also from another namespace.
+    fn full_host(&self, node: &Node<'_>, manifest: &Manifest) -> String {
+        match self.export.target {
+            Target::Compose => node.host.clone(),
+            Target::Kubernetes => format!("{}.{}.svc", node.host, network_name(manifest)),
+        }
+    }
+
     pub(super) fn invitation(&self, manifest: &Manifest) -> Result<String, Failure> {
         let at = |node: &Node<'_>| {
             PeerAddress::at(
-                &format!("{}:{PORT}", node.host),
+                &format!("{}:{PORT}", self.full_host(node, manifest)),
                 &peer_id(&node.keys.hotkey).to_string(),
             )
         };
@@ -121,7 +129,7 @@ impl<'a> Nodes<'a> {
         let mut containers = Vec::new();
         for node in &self.all {
             let mut settings = self.given_settings(node, project)?;
-            self.add_network_settings(node, &mut settings)?;
+            self.add_network_settings(node, manifest, &mut settings)?;
             let mut container = Container {
                 host: node.host.clone(),
                 image: image.into(),
@@ -194,6 +202,7 @@ impl<'a> Nodes<'a> {
     fn add_network_settings(
         &self,
         node: &Node<'_>,
+        manifest: &Manifest,
         settings: &mut Settings,
     ) -> Result<(), Failure> {
         let (host, role) = (&node.host, node.spec.role);
@@ -202,6 +211,10 @@ impl<'a> Nodes<'a> {
         let bootnodes = self.of_role(Role::Bootnode).filter(|bootnode| bootnode.host != *host);
         let bootnodes: Vec<_> =
             bootnodes.map(|bootnode| dns_address(&bootnode.host, &bootnode.keys.hotkey)).collect();
+        // The short name still resolves if the operator renames the namespace.
+        let hosts = [&self.full_host(node, manifest), host];
+        let mut external = hosts.map(|host| format!("/dns4/{host}/tcp/{PORT}")).to_vec();
+        external.dedup();
         let names = settings.remove("api_hosts").filter(|names| !names.is_empty());
         settings.extend([
             ("manifest", "/etc/ganglion/subnet.toml".into()),
@@ -213,7 +226,7 @@ impl<'a> Nodes<'a> {
                     &files::read_bytes(&key, SECRET_BYTES_MAX)?,
                 )?,
             ),
-            ("external", format!("/dns4/{host}/tcp/{PORT}")),
+            ("external", external.join(",")),
             ("bootnodes", bootnodes.join(",")),
             ("api", format!("0.0.0.0:{API_PORT}")),
             ("api_hosts", names.map_or_else(|| host.clone(), |names| format!("{names},{host}"))),

@@ -138,6 +138,16 @@ fn rejects_unsupported_features_and_leaves_no_files() {
 }
 
 #[test]
+fn only_a_kubernetes_invitation_names_the_namespace() {
+    for target in [Target::Compose, Target::Kubernetes] {
+        let dir = tempfile::tempdir().unwrap();
+        let exported = export(dir.path(), "command = [\"m\"]", target).unwrap();
+        let names_it = exported.invitation.contains(&format!("/bootnode.{}.svc/", exported.name));
+        assert_eq!(names_it, target == Target::Kubernetes, "{}", exported.invitation);
+    }
+}
+
+#[test]
 fn a_missing_file_gets_a_warning() {
     let dir = tempfile::tempdir().unwrap();
     let rest =
