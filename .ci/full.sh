@@ -168,7 +168,7 @@ step_operators() {
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
 }
 
-# Exports the projects of `ganglion new` for Compose and for Kubernetes, and runs them.
+# Exports the projects of `ganglion new` and runs them under Compose. A kube-apiserver must accept them too.
 step_exports() {
     local PATH=$PATH
     need prometheus prometheus
@@ -177,9 +177,36 @@ step_exports() {
     need debootstrap debootstrap
     from_conda docker-compose docker-compose
     from_conda etcd etcd
-    from_conda kube-apiserver kubernetes-server
+    from_conda kube-apiserver kubernetes-server=1.34
     need_binary
     limited 1800 scripts/operators.sh "$binary" "$OUT/deploy-tools" tests/deploy/export_compose tests/deploy/export_kubernetes
+}
+
+# The exports and the overlays `join` and `testnet` on a real Kubernetes cluster: docs/TESTING.md.
+step_cluster() {
+    local PATH=$PATH obstacle
+    obstacle=$(python3 tests/deploy/isolation.py --obstacle)
+    if [[ -n $obstacle ]]; then
+        skip "the Kubernetes cluster" "$obstacle"
+        return
+    fi
+    need prometheus prometheus
+    need dockerd docker.io
+    need /usr/lib/cni/bridge containernetworking-plugins
+    need debootstrap debootstrap
+    need ip iproute2
+    need tini tini
+    from_conda etcd etcd
+    from_conda coredns coredns
+    # Later kubelets drop containerd 1, which Debian has.
+    from_conda kube-apiserver kubernetes-server=1.34
+    from_conda kubelet kubernetes-node=1.34
+    from_conda kubectl kubernetes-client=1.34
+    need_binary
+    run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
+    # Debian's client needs no plugin for BuildKit.
+    limited 2400 env DEBIAN_ROOT="$OUT/deploy-tools/debian" DOCKER=/usr/bin/docker \
+        python3 tests/deploy/isolation.py python3 tests/deploy/cluster.py "$binary"
 }
 
 # `service install` and the shipped unit on Debian 13, and an upgrade of a service of release 0.2.0.

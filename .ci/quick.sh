@@ -53,7 +53,7 @@ step_mypy() {
         -r examples/chat/requirements.txt pillow
     local sources dir files
     sources=$("$TOOLS/bin/ruff" check --show-files . | xargs -d '\n' realpath --relative-to=. |
-        grep '\.py$' | grep -Ev '^(sdk/python|node/template|tests/(bittensor|gateway))/|/tests/|^tests/deploy/(export|service)')
+        grep '\.py$' | grep -Ev '^(sdk/python|node/template|tests/(bittensor|gateway))/|/tests/|^tests/deploy/service')
     for dir in $(xargs dirname <<<"$sources" | sort -u); do
         mapfile -t files < <(grep "^$dir/[^/]*$" <<<"$sources")
         run "$TOOLS/bin/mypy" --strict --config-file .ci/mypy.ini --cache-dir "$OUT/mypy" "${files[@]}"

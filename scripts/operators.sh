@@ -1,20 +1,20 @@
 #!/usr/bin/env bash
 # Tests the deployments in deploy/: static checks, default settings, the images, the Compose testnet with Prometheus,
-# every container of the kustomize overlay, and the unit under systemd. Takes about six minutes. Needs root for
+# and the unit under systemd. Takes about six minutes. Needs root for
 # namespaces, and to start a container engine if none is running.
 #
 # Usage: scripts/operators.sh [PATH OF ganglion] [FOLDER FOR TOOLS] [CHECK...]
 #
-# A CHECK is a program that needs an engine (default: compose, pods and unit). stranger measures the time
+# A CHECK is a program that needs an engine (default: compose and unit). stranger measures the time
 # from keys to the first certified epoch, five times. tests/deploy/export_compose and tests/deploy/export_kubernetes
-# run the projects of `ganglion new`; they take several minutes each, and need debootstrap.
+# check the exports of `ganglion new`; they take several minutes, and need debootstrap.
 set -euo pipefail
 
 cd "$(dirname "$0")/.."
 ganglion=$(realpath "${1:-target/release/ganglion}")
 tools=${2:-target/deploy-tools}
 checks=("${@:3}")
-((${#checks[@]})) || checks=(compose pods unit)
+((${#checks[@]})) || checks=(compose unit)
 here=scripts/deploy
 engine=""
 

@@ -1,6 +1,7 @@
 """Runs the exports of `ganglion new` and `ganglion new --competition` under Compose 2.
 
 The better miner must be paid, and one more container must join each by deploy/join/compose.yaml.
+The miner that joins changes its hotkey, and is backed up and restored.
 Grafana is not started. Run it through scripts/operators.sh.
 """
 
@@ -11,14 +12,11 @@ import tempfile
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-sys.path.insert(1, str(Path(__file__).resolve().parents[2] / "scripts/deploy"))
-
-from nodes import address, same_roots
 
 from tests.deploy import exported
-from tests.harness.api import Api
+from tests.harness.api import Api, Json
 from tests.harness.checks import progress, until
-from tests.harness.processes import run
+from tests.harness.processes import Cli, run
 from tests.harness.script import binary_argument
 
 PORTS = ("GANGLION_PORT", "GANGLION_PEER_PORT", "GANGLION_METRICS_PORT", "PROMETHEUS_PORT")
@@ -39,18 +37,23 @@ command = ["python3", "-m", "http.server", "--bind", "{host}", "{port}"]
 
 
 class Compose:
-    def __init__(self, directory, *flags, **env):
+    def __init__(self, directory: Path, *flags: str, **env: str) -> None:
         self.words = ["env", "-C", str(directory), "docker-compose", *flags]
         self.env = ENV | env
 
-    def __call__(self, *words):
+    def __call__(self, *words: str) -> str:
         return run(*self.words, *words, env=self.env)
 
-    def at(self, service, port=7880):
-        return f"{address(self('ps', '-q', service).strip())}:{port}"
+    def prefix(self, *words: str) -> Cli:
+        return Cli(*self.words, *words, env=self.env)
+
+    def at(self, service: str, port: int = 7880) -> str:
+        address = "--format={{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}"
+        container = self("ps", "-q", service).strip()
+        return f"{run(exported.DOCKER, 'inspect', address, container).strip()}:{port}"
 
 
-def newcomer(work, name, report):
+def newcomer(work: Path, name: str, report: Json) -> Compose:
     network = {"networks": {"default": {"name": report["name"], "external": True}}}
     (work / "join/network.json").write_text(json.dumps(network))
     files = ["compose.yaml", "network.json"] + ["competition.yaml"] * (name == "contest")
@@ -64,7 +67,7 @@ def newcomer(work, name, report):
     )
 
 
-def check_newcomer(name, joining, observer):
+def check_newcomer(name: str, joining: Compose, observer: str) -> None:
     joining("up", "-d")
     api = joining.at("node")
     if name == "contest":
@@ -77,6 +80,18 @@ def check_newcomer(name, joining, observer):
     until("a new container resumes", lambda: exported.hotkey(joining.at("node")) == before, 60)
 
 
+def check_maintenance(joining: Compose, work: Path, observer: str) -> None:
+    node = joining.prefix("exec", "-T", "node")
+    hotkey = exported.rotate(node)
+    joining("restart", "node")
+    exported.check_earns("the container with a new hotkey", observer, joining.at("node"), hotkey)
+    exported.back_up(node, work)
+    joining("down", "-v")
+    exported.restore(joining.prefix("run", "--rm", "-T", "node"), work)
+    joining("up", "-d")
+    exported.check_earns("the restored container", observer, joining.at("node"), hotkey)
+
+
 def check_scraped(prometheus: str, target: str) -> None:
     def is_scraped() -> bool:
         targets = Api(prometheus).get("/api/v1/targets")["data"]["activeTargets"]
@@ -85,7 +100,7 @@ def check_scraped(prometheus: str, target: str) -> None:
     until("Prometheus scrapes the container that joined", is_scraped, 90)
 
 
-def trial(ganglion, work, name):
+def trial(ganglion: str, work: Path, name: str) -> None:
     file = exported.project(ganglion, work, name)
     file.write_text(file.read_text() + SERVICE)
     out, report = exported.export(ganglion, file, "compose")
@@ -94,12 +109,14 @@ def trial(ganglion, work, name):
         compose("build")
         compose("up", "-d", *(one for one in report["containers"] if one != "grafana"))
         apis = {one: compose.at(one) for one in report["containers"][:-3]}
-        exported.check_subnet(name, apis.get, compose.at("prometheus", 9090))
+        exported.check_subnet(name, apis, compose.at("prometheus", 9090))
         fetch = "import urllib.request as web; web.urlopen('http://service-files:8000/README.md')"
         compose("exec", "-T", "observer", "python3", "-c", fetch)
         check_newcomer(name, joining, apis["observer"])
         check_scraped(compose.at("prometheus", 9090), joining.at("node", 9780))
-        progress(f"{name}: {len(apis)} nodes agree on {same_roots(apis)} epochs")
+        if name == "demo":
+            check_maintenance(joining, work, apis["observer"])
+        exported.check_agreement([*apis.values()])
     except Exception:
         exported.show_logs(report["name"])
         raise
@@ -108,7 +125,7 @@ def trial(ganglion, work, name):
         compose("down", "-v")
 
 
-def main(binary):
+def main(binary: Path) -> None:
     with tempfile.TemporaryDirectory(prefix="ganglion-export-") as work:
         ganglion = exported.prepare(binary, Path(work))
         for name in ("demo", "contest"):

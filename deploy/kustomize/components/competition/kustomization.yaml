@@ -1,5 +1,6 @@
 # For validators of a competition, with the image of deploy/competition.Dockerfile.
 # Bubblewrap needs namespaces and an unmasked /proc, which the baseline Pod Security level forbids.
+# With containerd 1.7, the pod stays in ContainerCreating: its user namespace needs containerd 2.
 ---
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component

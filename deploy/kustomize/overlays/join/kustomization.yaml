@@ -5,8 +5,7 @@
 #   GANGLION_ROLE=miner
 #   GANGLION_ALLOW_CODE=DIGEST
 #
-# The namespace `ganglion` must exist. Peers reach the node through relays, unless you expose port 7800 and set
-# GANGLION_EXTERNAL.
+# The namespace `ganglion` must exist. Peers reach the node through relays, unless you add the component `peers`.
 ---
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
@@ -21,7 +20,8 @@ secretGenerator:
     envs: [net/join.env]
 patches:
   - path: join.yaml
-# For a competition's validator, and for the Prometheus operator:
+# For outside peers, for a competition's validator, and for the Prometheus operator:
 # components:
+#   - ../../components/peers
 #   - ../../components/competition
 #   - ../../components/monitoring

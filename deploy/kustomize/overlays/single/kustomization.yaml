@@ -6,9 +6,8 @@
 #
 # The namespace `ganglion` must exist. Remove the monitoring component if the cluster has no Prometheus operator.
 #
-# The base advertises a name that resolves only inside the cluster. For peers outside it to dial this node, expose
-# port 7800 and set GANGLION_EXTERNAL to that address; otherwise they reach it through relays. Give that Service
-# `externalTrafficPolicy: Local`, so that the node sees its peers' addresses and can limit each.
+# The base advertises a name that resolves only inside the cluster. For peers outside it to dial this node, add
+# ../../components/peers; otherwise they reach it through relays.
 ---
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
