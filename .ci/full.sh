@@ -220,6 +220,17 @@ step_service() {
         python3 tests/deploy/service.py "$binary" "${GANGLION_RELEASE_AA083E49:-$OUT/ganglion-aa083e49}"
 }
 
+# A validator's service is upgraded from release 0.3.0, gets another key, and is restored from a backup.
+step_maintenance() {
+    need debootstrap debootstrap
+    need systemd-nspawn systemd-container
+    need_binary
+    need_release 244c934f GANGLION_RELEASE_244C934F
+    run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
+    limited 1200 env DEBIAN_ROOT="$OUT/deploy-tools/debian" \
+        python3 tests/deploy/maintenance.py "$binary" "${GANGLION_RELEASE_244C934F:-$OUT/ganglion-244c934f}"
+}
+
 # The alerts on halts, sync and workers fire in a real Prometheus, and resolve.
 step_alerts() {
     need promtool prometheus

@@ -14,11 +14,12 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        # An executable needs the glibc that it was built with, so these are the oldest runners.
         include:
-          - { arch: x86_64, runner: ubuntu-22.04 }
-          - { arch: aarch64, runner: ubuntu-22.04-arm }
+          - { arch: x86_64, runner: ubuntu-24.04 }
+          - { arch: aarch64, runner: ubuntu-24.04-arm }
     runs-on: ${{ matrix.runner }}
+    # An executable needs the glibc that it was built with, so that must not follow the runners.
+    container: rust:1.95-bookworm
     timeout-minutes: 90
     env:
       RUSTUP_TOOLCHAIN: "1.95"
@@ -26,9 +27,10 @@ jobs:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v5
-        with:
-          python-version: "3.11"
+      - name: Install Python, and trust the checkout
+        run: |
+          apt-get update && apt-get install --yes python3-venv
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - name: Install Rust
         run: rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal
       - name: Build with chain support

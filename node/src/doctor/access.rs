@@ -9,7 +9,10 @@ use crate::diagnostics::Code;
 use crate::files::shell_word;
 
 /// Directories whose contents belong to workers or to submissions.
-const FOREIGN: [&str; 6] = ["home", "worker", "installed", "sdk", "unpacked", "lost+found"];
+const FOREIGN: [&str; 5] = ["home", "worker", "installed", "sdk", "unpacked"];
+/// How the names of the files that a node writes begin.
+const OWN: &str = "agreement- anchors certificates eras home local- lock milestones packages results \
+    settings.lock signer snapshots state submissions watermark worker";
 const DEPTH_MAX: usize = 3;
 
 pub(super) fn check(dir: &Path, report: &mut Report) {
@@ -48,6 +51,10 @@ fn collect(
         let name = entry.file_name().to_string_lossy().into_owned();
         // Settings are only read, or replaced whole.
         let is_setting = [".toml", ".json", ".token"].iter().any(|suffix| name.ends_with(suffix));
+        if depth == DEPTH_MAX && !is_setting && !OWN.split(' ').any(|start| name.starts_with(start))
+        {
+            continue;
+        }
         let needed = if meta.is_dir() {
             0o7
         } else if is_setting {
@@ -62,7 +69,7 @@ fn collect(
         } else {
             0
         };
-        if (meta.mode() >> shift) & needed != needed && name != "lost+found" {
+        if (meta.mode() >> shift) & needed != needed {
             closed.push((entry.path(), meta));
         } else if meta.is_dir() && depth > 0 && !FOREIGN.contains(&name.as_str()) {
             collect(&entry.path(), (user, group), depth - 1, closed);

@@ -27,6 +27,11 @@ fn a_restored_sole_validator_waits_for_a_peer_and_signs_no_epoch_again() {
 
     let restored = Node::run(&home, "v", &api, &["--data-dir", "probe"]);
     restored.until_logged("restored from a backup");
+    // A stranger that syncs from it knows nothing of the later epochs.
+    home.ok(&["keys", "new", "--name", "stranger", "--no-password"]);
+    let (_, stranger_api) = Node::init(&home, "stranger", "stranger", &["--bootnode", &bootnode]);
+    let stranger = Node::run(&home, "stranger", &stranger_api, &[]);
+    stranger.until_epoch(2);
     // Without its mark, the node would have signed after two epoch lengths.
     let began = std::time::Instant::now();
     restored.until("four epoch lengths", |_| began.elapsed().as_secs() >= 8);

@@ -216,7 +216,8 @@ fn a_published_explorer_is_read_only_whatever_host_is_named() {
         "tasks",
         "/anchors/",
         "/submissions/{participant}/",
-        "/package/",
+        "/package/{digest}/index",
+        "/package/{digest}/parts",
         "/v1/earnings",
     ];
     for (address, host) in

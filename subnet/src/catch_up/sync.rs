@@ -39,8 +39,9 @@ pub struct Sync {
     stranded: Option<Stranded>,
     signatures: Option<Arc<dyn SignatureCache>>,
     pub(crate) guard: Guard,
-    /// Whether any peer has claimed to have this node's last epoch.
-    pub(crate) has_heard_level_peer: bool,
+    /// The highest epoch claimed by a peer that was not behind, and that is registered or has
+    /// delivered an epoch. Unlike `claims`, it outlasts a disconnect.
+    pub(crate) highest_claim: Option<Epoch>,
 }
 
 /// The range of epochs that a peer claims to have, and the peer's position in the sync queue.
@@ -157,6 +158,7 @@ impl Sync {
     pub(crate) fn record_delivery(&mut self, peer: &Hotkey) {
         if let Some(claim) = self.claims.get_mut(peer) {
             claim.turn.0 = Turn::Proven;
+            self.highest_claim = self.highest_claim.max(Some(claim.last));
         }
         self.failed_peers.remove(peer);
         self.delivered_position = self.last_position;
@@ -226,7 +228,9 @@ impl Sync {
         if divergence.is_stopping() {
             return;
         }
-        self.has_heard_level_peer |= epoch >= own;
+        if epoch >= own && ctx.state().uid_of(&from).is_some() {
+            self.highest_claim = self.highest_claim.max(Some(epoch));
+        }
         if epoch > own {
             self.catch_up(ctx);
         } else if epoch == own

@@ -119,8 +119,8 @@ impl Voting {
 const BEHIND_RECORD: &str = "mute until it has synced to the epoch in which its key last signed. \
     If no node or backup has those epochs, run `ganglion keys history resume`";
 
-const RESTORED: &str = "restored from a backup: it signs once it has caught up with a peer. If no \
-    other node has the subnet's history, run `ganglion keys history resume`";
+const RESTORED: &str = "restored from a backup: it signs once it has caught up with a registered \
+    peer. If no other node has later epochs, run `ganglion keys history resume`";
 
 /// A message of the open height that is signed with this node's key, but not in its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -146,7 +146,7 @@ pub(crate) struct SlashingProtection {
     resumed: Option<Epoch>,
     /// Whether the data comes from a backup, so that peers may have later epochs of this key.
     is_restored: bool,
-    has_heard_peer: bool,
+    was_level: bool,
 }
 
 impl SlashingProtection {
@@ -165,7 +165,7 @@ impl SlashingProtection {
             unrecorded_through,
             resumed: None,
             is_restored: false,
-            has_heard_peer: false,
+            was_level: false,
         }
     }
 
@@ -173,11 +173,18 @@ impl SlashingProtection {
         self.is_restored = true;
     }
 
-    /// Returns whether a restored node must listen for another period. It does so until a peer has
-    /// been level or ahead for a whole one, even if it is a quorum by itself.
-    pub(crate) fn needs_peer(&mut self, ctx: &Context, has_heard_peer: bool) -> bool {
-        let had_heard = std::mem::replace(&mut self.has_heard_peer, has_heard_peer);
-        self.is_restored && !had_heard && !self.is_resumed(ctx)
+    /// Returns whether a restored node must listen for another period. It does so until it has been
+    /// at its peers' highest epoch for a whole one, even if it is a quorum by itself.
+    pub(crate) fn needs_peer(&mut self, ctx: &Context, highest_claim: Option<Epoch>) -> bool {
+        let is_level = highest_claim.is_some_and(|claim| claim <= ctx.state().epoch());
+        let was_level = std::mem::replace(&mut self.was_level, is_level);
+        self.is_restored && !(is_level && was_level) && !self.is_resumed(ctx)
+    }
+
+    fn end_restore(&mut self, ctx: &mut Context) {
+        if std::mem::take(&mut self.is_restored) {
+            ctx.send(Effect::SaveLocal { key: LOCAL_RESTORED, value: Vec::new() });
+        }
     }
 
     /// Restores the knowledge that peers showed an unlogged vote of this key in the open epoch.
@@ -259,8 +266,9 @@ impl SlashingProtection {
     pub(crate) fn begin_signing(&mut self, ctx: &mut Context) {
         self.later_log = None;
         ctx.send(Effect::ResetLog(ctx.closing()));
-        if std::mem::take(&mut self.is_restored) {
-            ctx.send(Effect::SaveLocal { key: LOCAL_RESTORED, value: Vec::new() });
+        // Any other key may become a validator's in the epochs after the backup.
+        if ctx.is_validator() {
+            self.end_restore(ctx);
         }
         self.set_voting(ctx, Voting::Active);
     }
@@ -299,6 +307,10 @@ impl SlashingProtection {
         } else if ctx.witnessed_last_close() {
             self.unsure_until = self.unsure_until.min(one_epoch_later(ctx));
         }
+        // The others close epochs without this node, so no peer's claim may keep it waiting.
+        if self.is_restored && !unwitnessed && !is_quorum_alone(ctx) {
+            self.end_restore(ctx);
+        }
         if self.later_log == Some(closing) {
             // The log has all that the key signed, as after a restart.
             self.later_log = None;
@@ -319,7 +331,9 @@ impl SlashingProtection {
             // The key can be observed only at the open height, so listen for a full epoch length
             // after the last fetched epoch.
             Voting::Probing | Voting::Listening { .. } if unwitnessed => self.listen(ctx, true),
-            Voting::Active if unsure && ctx.is_validator() => self.listen(ctx, true),
+            Voting::Active if (unsure || self.is_restored) && ctx.is_validator() => {
+                self.listen(ctx, true)
+            }
             _ => {}
         }
     }
@@ -380,6 +394,10 @@ const fn one_epoch_later(ctx: &Context) -> u64 {
 
 /// Returns whether this node has no peer that would show it votes, and is not a quorum by itself.
 pub(crate) fn is_cut_off(ctx: &Context) -> bool {
+    !ctx.connected().iter().any(|peer| ctx.is_witness(peer)) && !is_quorum_alone(ctx)
+}
+
+fn is_quorum_alone(ctx: &Context) -> bool {
     let own = ctx.me().and_then(|me| ctx.committee().stake_of(&me)).unwrap_or(0);
-    !ctx.connected().iter().any(|peer| ctx.is_witness(peer)) && !ctx.committee().is_quorum(own)
+    ctx.committee().is_quorum(own)
 }

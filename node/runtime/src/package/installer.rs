@@ -121,6 +121,10 @@ impl<'a> Installer<'a> {
         let Err(first) = self.create(project, Some(uv)).await else {
             return Ok(with_pip.err().map(|why| format!("nodes that have only pip {why}")));
         };
+        // pip would look for a private index's names in the public one.
+        if self.confinement.is_none() && uv_may_have_own_index() {
+            return Err(first);
+        }
         let both = |second| format!("{first}\nwithout uv, {second}");
         with_pip.map_err(both)?;
         self.create(project, None).await.map_err(both)?;
@@ -228,4 +232,12 @@ async fn tail(pipe: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
         kept.drain(..kept.len().saturating_sub(OUTPUT_BYTES));
     }
     kept
+}
+
+fn uv_may_have_own_index() -> bool {
+    let variables =
+        ["UV_INDEX", "UV_INDEX_URL", "UV_DEFAULT_INDEX", "UV_EXTRA_INDEX_URL", "UV_CONFIG_FILE"];
+    let files = std::env::home_dir().map(|home| home.join(".config/uv/uv.toml"));
+    variables.iter().any(|name| std::env::var_os(name).is_some())
+        || files.into_iter().chain(["/etc/uv/uv.toml".into()]).any(|file| file.exists())
 }

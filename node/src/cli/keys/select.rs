@@ -9,8 +9,9 @@ use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::operate::{config, init};
 use crate::cli::{Global, output, service};
-use crate::config::{CompetitionArgs, ConfigArgs, FILE_NAME};
+use crate::config::{CompetitionArgs, ConfigArgs, FILE_NAME, MANIFEST_NAME};
 use crate::diagnostics::Code;
+use crate::files::{self, Access};
 use crate::keys::{KeyFile, KeyKind, PasswordSource};
 
 /// Make a node use another hotkey from its next start, as after `ganglion rotate`
@@ -53,6 +54,12 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
     }
     let service = service::follow_key(&config)?;
     let _lock = lock_settings(&config.data_dir)?;
+    // The stored settings always name the data directory's copy of the manifest.
+    let copy = config.data_dir.join(MANIFEST_NAME);
+    if !copy.exists() {
+        let text = files::read_text(&config.manifest, crate::manifest::BYTES_MAX)?;
+        files::write_atomic(&copy, text.as_bytes(), Access::Shared, false)?;
+    }
     init::store_settings(global, &settings, &CompetitionArgs::default())?;
     for name in ["GANGLION_HOTKEY", "GANGLION_PASSWORD_FILE"] {
         if std::env::var_os(name).is_some() {

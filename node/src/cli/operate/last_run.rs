@@ -5,7 +5,10 @@
 //! service's next start.
 
 use std::collections::BTreeMap;
+use std::io::Read as _;
 use std::path::{Path, PathBuf};
+
+use rustix::fs::{Mode, OFlags};
 
 use super::init;
 use crate::cli::exit::Failure;
@@ -80,7 +83,10 @@ pub(super) fn note_failure(dir: &Path, failure: Option<&Failure>) {
 
 /// Returns the first line of the error with which the node's service last stopped.
 pub(crate) fn failure(dir: &Path) -> Option<String> {
-    files::read_text(&dir.join(FAILURE), BYTES_MAX).ok()?.lines().next().map(String::from)
+    // Root may be the reader, and the node's user could have put a link here.
+    let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    let file = std::fs::File::from(rustix::fs::open(dir.join(FAILURE), flags, Mode::empty()).ok()?);
+    std::io::read_to_string(file.take(BYTES_MAX)).ok()?.lines().next().map(String::from)
 }
 
 /// Returns whether a command with these flags takes settings from `last-run.json`.

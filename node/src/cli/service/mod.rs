@@ -173,9 +173,9 @@ pub(crate) fn follow_key(config: &Config) -> Result<Option<Service>, Failure> {
     Ok(Some(service))
 }
 
-/// Calls [`follow_key`] if `flags` name a key or a password. A failure is only a warning.
+/// Calls [`follow_key`] if `flags` name a key. A failure is only a warning.
 pub(crate) fn offer_key(flags: &ConfigArgs, config: &Config) {
-    if (flags.hotkey.is_some() || flags.password_file.is_some()) && follow_key(config).is_err() {
+    if flags.hotkey.is_some() && follow_key(config).is_err() {
         output::note(
             "Warning: the node's service may lack this key's password. Run `ganglion keys use`.",
         );

@@ -29,9 +29,6 @@ KillMode=mixed
 OOMPolicy=continue
 LimitNOFILE=16384
 LimitCORE=0
-# At each logout, logind empties the host's shared memory of this user's files.
-TemporaryFileSystem=/dev/shm:mode=1777
-PrivateIPC=yes
 NoNewPrivileges=yes
 ProtectControlGroups=yes
 RestrictRealtime=yes";
@@ -230,6 +227,10 @@ impl<'a> Unit<'a> {
         } else {
             "PrivateTmp=yes"
         });
+        // At each logout, logind empties the host's shared memory of this user's files.
+        if !self.uses_path_in(&["/dev/shm"]) {
+            fixed.extend(["TemporaryFileSystem=/dev/shm:mode=1777", "PrivateIPC=yes"]);
+        }
         // A custom worker keeps the write access that it had when run from a terminal.
         match self.config.worker {
             Worker::Command(_) => fixed.push("ProtectSystem=full"),
@@ -285,6 +286,10 @@ impl<'a> Unit<'a> {
     }
 
     fn needs_temporary_files(&self) -> bool {
+        self.uses_path_in(&TEMPORARY)
+    }
+
+    fn uses_path_in(&self, dirs: &[&str]) -> bool {
         let settings = self.config.shown().iter().flat_map(|shown| &shown.values);
         let words = settings
             .chain(self.variables.public.values())
@@ -298,7 +303,7 @@ impl<'a> Unit<'a> {
             .map(|path| canonical(&path));
         paths
             .chain(words.map(PathBuf::from))
-            .any(|path| TEMPORARY.iter().any(|dir| path.starts_with(dir)))
+            .any(|path| dirs.iter().any(|dir| path.starts_with(dir)))
     }
 
     /// Creates the coldkey and cache directories as the service's user, because systemd ignores

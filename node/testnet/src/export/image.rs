@@ -89,8 +89,18 @@ fn installation(
             project.relative(&dir.join(path), file)?;
         }
         let dir = Path::new(PROJECT_DIR).join(base);
-        let pip =
-            json!(["env", "-C", dir, "/opt/venv/bin/pip", "install", "--no-cache-dir", "-r", file]);
+        let script = ganglion_runtime::internal::PIP_INSTALL;
+        let pip = json!([
+            "env",
+            "-C",
+            dir,
+            "/opt/venv/bin/python3",
+            "-I",
+            "-c",
+            script,
+            file,
+            "--no-cache-dir"
+        ]);
         steps.push(format!("RUN {pip}\n"));
     }
     steps.dedup();

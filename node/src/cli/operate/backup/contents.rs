@@ -6,10 +6,10 @@
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io;
-use std::os::unix::fs::{DirEntryExt as _, OpenOptionsExt as _};
+use std::os::unix::fs::DirEntryExt as _;
 use std::path::{Component, Path, PathBuf};
 
-use rustix::fs::OFlags;
+use rustix::fs::{Mode, OFlags, openat};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
 use crate::cli::exit::Failure;
@@ -23,7 +23,7 @@ const HISTORY: [&str; 4] = ["snapshots", "results", "eras", "milestones"];
 const OTHERS: &str = "node.toml last-run.json role python working-directory coldkey joined.json \
     relaunched.json relaunched-as package-consent.json api-keys.json api-key-usage.json \
     service-factors.json local-retention local-scores local-weights submissions worker \
-    packages/archives packages/memory.json";
+    packages/archives packages/memory.json audit.token";
 const ATTEMPTS: usize = 20;
 
 /// An open file, with its path in the data directory.
@@ -52,7 +52,7 @@ pub(super) fn is_included(name: &Path) -> bool {
         && name.components().all(|part| matches!(part, Component::Normal(_)))
 }
 
-/// Lists the included regular files, each with its inode. Links are not followed.
+/// Lists the included regular files, each with its inode. Only links at the top are followed.
 fn list(dir: &Path) -> Result<BTreeSet<(PathBuf, u64)>, FileError> {
     let mut files = BTreeSet::new();
     let mut folders = vec![PathBuf::new()];
@@ -61,8 +61,12 @@ fn list(dir: &Path) -> Result<BTreeSet<(PathBuf, u64)>, FileError> {
         let entries = fs::read_dir(&path).and_then(Iterator::collect::<io::Result<Vec<_>>>);
         for entry in unless_gone(entries, &path)?.unwrap_or_default() {
             let name = folder.join(entry.file_name());
-            let Some(kind) = unless_gone(entry.file_type(), &entry.path())? else { continue };
-            if kind.is_dir() && (is_included(&name) || name == Path::new("packages")) {
+            if !is_included(&name) && name != Path::new("packages") {
+                continue;
+            }
+            let kind = if path == dir { entry.path().metadata() } else { entry.metadata() };
+            let Some(kind) = unless_gone(kind, &entry.path())? else { continue };
+            if kind.is_dir() {
                 folders.push(name);
             } else if kind.is_file() && is_included(&name) {
                 files.insert((name, entry.ino()));
@@ -80,9 +84,16 @@ fn unless_gone<T>(result: io::Result<T>, path: &Path) -> Result<Option<T>, FileE
     }
 }
 
+/// Opens a file without following a worker's links, which could lead to keys. The operator may link
+/// a whole part of the data directory to another disk.
 fn open_one(dir: &Path, name: &Path) -> io::Result<Source> {
-    let flags = (OFlags::NOFOLLOW | OFlags::NONBLOCK).bits().cast_signed();
-    let file = File::options().read(true).custom_flags(flags).open(dir.join(name))?;
+    let mut flags = OFlags::RDONLY | OFlags::NONBLOCK | OFlags::CLOEXEC;
+    flags.set(OFlags::NOFOLLOW, crate::doctor::is_of_another_user(dir));
+    let mut file = File::open(dir)?;
+    for part in name {
+        file = openat(&file, part, flags, Mode::empty())?.into();
+        flags |= OFlags::NOFOLLOW;
+    }
     Ok(Source { name: name.into(), length: file.metadata()?.len(), file })
 }
 
@@ -116,6 +127,20 @@ pub(super) fn open(dir: &Path) -> Result<Vec<Source>, Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_operators_link_is_followed_and_a_workers_is_not() {
+        let [dir, disk] = [0; 2].map(|_| tempfile::tempdir().unwrap());
+        fs::write(disk.path().join("file"), "x").unwrap();
+        fs::create_dir(dir.path().join("worker")).unwrap();
+        for link in ["snapshots", "worker/keys"] {
+            std::os::unix::fs::symlink(disk.path(), dir.path().join(link)).unwrap();
+        }
+        let names: Vec<_> = list(dir.path()).unwrap().into_iter().map(|(name, _)| name).collect();
+        assert_eq!(names, [Path::new("snapshots/file")]);
+        assert!(open_one(dir.path(), &names[0]).is_ok());
+        assert!(open_one(dir.path(), "worker/keys/file".as_ref()).is_err());
+    }
 
     #[test]
     fn a_backup_never_has_signing_history_tokens_or_outside_paths() {

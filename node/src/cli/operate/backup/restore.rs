@@ -42,7 +42,7 @@ const AWAITED_PEERS_MAX: usize = 4;
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Put the key files back first, and never run the old data directory again. A restored validator
-fetches the later epochs from its peers before it signs. If no peer answers, this command asks first.
+fetches the later epochs from its peers before it signs. If no peer answers, this asks first.
 Restore only your own backups: their settings name the programs that the node runs.
 
 Examples:
@@ -68,6 +68,12 @@ pub(crate) fn run(global: &Global, args: &RestoreArgs) -> Result<(), Failure> {
     } else {
         Box::new(File::open(&args.file).map_err(io_error("read", &args.file))?)
     };
+    if crate::doctor::is_of_another_user(&dir) {
+        let message =
+            format!("{} belongs to another user, who could not read root's files", dir.display());
+        return Err(Failure::input(Code::RESTORE_REFUSED, message)
+            .with_hint("Run this command as that user."));
+    }
     files::create_private_dir(&dir)?;
     let lock = DirectoryLock::acquire(&dir).map_err(NodeError::from)?;
     require_unused(&dir)?;
@@ -221,6 +227,14 @@ fn rebuild(dir: &Path) -> Result<State, Failure> {
 fn move_files(from: &Path, to: &Path) -> io::Result<()> {
     let mut entries = fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()?;
     entries.retain(|entry| entry.file_name() != "lock");
+    for entry in &entries {
+        let existing = to.join(entry.file_name());
+        if existing.symlink_metadata().is_ok() {
+            let aside = existing.with_added_extension("before-restore");
+            fs::rename(&existing, &aside)?;
+            output::note(&format!("Moved {} to {}.", existing.display(), aside.display()));
+        }
+    }
     // Without the log's first file no node starts, so a partial restore cannot run.
     entries.sort_by_key(|entry| {
         (entry.file_name() != "watermark", entry.file_name() == "certificates-00000000.log")
@@ -249,6 +263,13 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         bootnodes.truncate(ganglion_p2p::limits::BOOTNODES_MAX);
         let settings = ConfigArgs { bootnodes, ..args.node.settings() };
         init::store_settings(global, &settings, &CompetitionArgs::default())?;
+    }
+    if !config.data_dir.join(FILE_NAME).exists() && config.bootnodes.is_empty() && !peers.is_empty()
+    {
+        output::note(&format!(
+            "If this machine has a new address, set GANGLION_BOOTNODES={}",
+            peers.join(",")
+        ));
     }
     if let Some(hotkey) = &header.hotkey
         && !KeyFile::read(&config.hotkey).is_ok_and(|key| key.address() == hotkey.as_str())

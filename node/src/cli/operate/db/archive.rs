@@ -96,7 +96,7 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
     if !global.json {
         output::note(
             "An archive has only epochs. `ganglion backup` also saves the package, submissions, \
-             settings and older history.",
+             settings, `eras` and `milestones`.",
         );
     }
     report(global, &moved, "written", to_stdout)
