@@ -73,8 +73,8 @@ Examples:
     #[command(after_help = "\
 The program speaks JSON-RPC lines on standard input and output (docs/spec/worker.md).
 
-In a testnet with Bittensor neurons, COMMAND is written like `neuron` in the testnet file. If a miner
-there runs the same script, the new one also gets its processes, environment and wallet names.
+In a testnet with Bittensor neurons, COMMAND is written like `neuron` in the testnet file. If a
+miner there runs the same script, the new one also gets its processes, environment and wallet names.
 
 Examples:
   ganglion testnet add-miner --command 'python3 examples/python/miner.py'
