@@ -86,6 +86,7 @@ describe("the life of a subnet", () => {
     const [invitation, terms] = await Promise.all([miner.get("v1/invitation"), miner.get("v1/registration")]);
     const changes = {
       "v1/package": () => ({ current, upcoming }),
+      [`v1/package/${current.digest}/readme`]: () => ({ text: null, truncated: false }),
       "v1/invitation": () => invitation,
       "v1/registration": () => terms,
     };
