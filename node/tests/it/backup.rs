@@ -12,8 +12,15 @@ fn a_restored_sole_validator_waits_for_a_peer_and_signs_no_epoch_again() {
     let bootnode = format!("{listen}/p2p/{}", peer_of(&home, "v"));
     let (_, miner_api) = Node::init(&home, "m", "m", &["--bootnode", &bootnode]);
     let miner = Node::run(&home, "m", &miner_api, &[]);
+    home.ok(&["keys", "new", "--name", "stranger", "--no-password"]);
+    let (_, stranger_api) = Node::init(&home, "stranger", "stranger", &["--bootnode", &bootnode]);
+    let stranger = Node::run(&home, "stranger", &stranger_api, &[]);
     miner.until_epoch(2);
     home.ok(&["backup", "--node", "v", "--out", "v.backup"]);
+    // An unregistered observer gets only some of the later epochs.
+    let backed_up = validator.epoch().unwrap();
+    stranger.until_epoch(backed_up + 1);
+    drop(stranger);
     let last = validator.epoch().unwrap() + 2;
     miner.until_epoch(last);
     let cut = miner.cut(last).unwrap();
@@ -27,15 +34,12 @@ fn a_restored_sole_validator_waits_for_a_peer_and_signs_no_epoch_again() {
 
     let restored = Node::run(&home, "v", &api, &["--data-dir", "probe"]);
     restored.until_logged("restored from a backup");
-    // A stranger that syncs from it knows nothing of the later epochs.
-    home.ok(&["keys", "new", "--name", "stranger", "--no-password"]);
-    let (_, stranger_api) = Node::init(&home, "stranger", "stranger", &["--bootnode", &bootnode]);
-    let stranger = Node::run(&home, "stranger", &stranger_api, &[]);
-    stranger.until_epoch(2);
+    let _stranger = Node::run(&home, "stranger", &stranger_api, &[]);
+    restored.until_epoch(backed_up + 1);
     // Without its mark, the node would have signed after two epoch lengths.
     let began = std::time::Instant::now();
     restored.until("four epoch lengths", |_| began.elapsed().as_secs() >= 8);
-    assert_eq!(restored.epoch(), found["epoch"].as_u64());
+    assert!(restored.epoch().unwrap() < last);
     let miner = Node::run(&home, "m", &miner_api, &[]);
     miner.until_epoch(last + 2);
     assert_eq!(restored.cut(last), Some(cut));

@@ -41,7 +41,8 @@ pub struct Sync {
     pub(crate) guard: Guard,
     /// The highest epoch claimed by a peer that was not behind, and that is registered or has
     /// delivered an epoch. Unlike `claims`, it outlasts a disconnect.
-    pub(crate) highest_claim: Option<Epoch>,
+    highest_claim: Option<Epoch>,
+    has_registered_claim: bool,
 }
 
 /// The range of epochs that a peer claims to have, and the peer's position in the sync queue.
@@ -154,6 +155,12 @@ impl Sync {
         }
     }
 
+    /// The epoch that a restored node must reach; `None` until a registered peer has reported. A
+    /// stranger can raise it by delivering epochs, but cannot vouch that there are no more.
+    pub(crate) const fn target(&self) -> Option<Epoch> {
+        if self.has_registered_claim { self.highest_claim } else { None }
+    }
+
     /// Records that a peer delivered an epoch that this node lacked.
     pub(crate) fn record_delivery(&mut self, peer: &Hotkey) {
         if let Some(claim) = self.claims.get_mut(peer) {
@@ -230,6 +237,7 @@ impl Sync {
         }
         if epoch >= own && ctx.state().uid_of(&from).is_some() {
             self.highest_claim = self.highest_claim.max(Some(epoch));
+            self.has_registered_claim = true;
         }
         if epoch > own {
             self.catch_up(ctx);
