@@ -133,7 +133,8 @@ def restore(founder: Founder) -> None:
     expect_history(founder, last)
     founder.is_well()
     pid = machine.sh("touch /dev/shm/host; systemctl show --value -p MainPID ganglion-v1")
-    expect("it has its own /dev/shm", "host" not in machine.sh(f"ls /proc/{pid}/root/dev/shm"))
+    shared = machine.sh(f"nsenter --mount --target {pid} ls /dev/shm")
+    expect("it has its own /dev/shm", "host" not in shared)
 
 
 def expect_history(founder: Founder, last: dict[str, Any]) -> None:

@@ -86,7 +86,9 @@ pub(crate) fn failure(dir: &Path) -> Option<String> {
     // Root may be the reader, and the node's user could have put a link here.
     let flags = OFlags::RDONLY | OFlags::NOFOLLOW | OFlags::NONBLOCK | OFlags::CLOEXEC;
     let file = std::fs::File::from(rustix::fs::open(dir.join(FAILURE), flags, Mode::empty()).ok()?);
-    std::io::read_to_string(file.take(BYTES_MAX)).ok()?.lines().next().map(String::from)
+    let mut text = String::new();
+    file.take(BYTES_MAX).read_to_string(&mut text).ok()?;
+    text.lines().next().map(String::from)
 }
 
 /// Returns whether a command with these flags takes settings from `last-run.json`.
