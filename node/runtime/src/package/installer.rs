@@ -114,7 +114,8 @@ impl<'a> Installer<'a> {
         project: &Project,
         tries_both: bool,
     ) -> Result<Option<String>, String> {
-        let Some(uv) = self.uv.as_deref().filter(|_| project.requirements.is_some()) else {
+        let uv = if project.requirements.is_some() { self.uv.as_deref() } else { None };
+        let Some(uv) = uv else {
             return self.create(project, None).await.map(|()| None);
         };
         let with_pip = if tries_both { self.create(project, None).await } else { Ok(()) };
@@ -165,7 +166,8 @@ impl<'a> Installer<'a> {
         } else {
             "--no-cache-dir"
         }));
-        let limit = kernel_limit().filter(|_| is_confined).map(|limit| format!(" ({limit})"));
+        let limit = if is_confined { kernel_limit() } else { None };
+        let limit = limit.map(|limit| format!(" ({limit})"));
         run(&format!("cannot install {requirements}{}", limit.unwrap_or_default()), install).await
     }
 }

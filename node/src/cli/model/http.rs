@@ -23,7 +23,7 @@ fn variable(name: &str) -> Option<String> {
 
 /// Returns `HF_TOKEN` if `url` is on Hugging Face.
 pub(super) fn token_for(url: &str) -> Option<String> {
-    variable("HF_TOKEN").filter(|_| url.starts_with(HUB))
+    if url.starts_with(HUB) { variable("HF_TOKEN") } else { None }
 }
 
 /// Requests `url`, and follows redirects. ureq's own redirects would keep the first proxy, and
@@ -38,8 +38,10 @@ pub(super) fn request(url: &str, range: Option<&str>) -> Result<Response<Body>, 
     let mut token = token_for(url);
     for _ in 0..=REDIRECTS_MAX {
         let response = get(&uri, range, token.as_deref())?;
-        let location = response.headers().get("location");
-        let Some(location) = location.filter(|_| response.status().is_redirection()) else {
+        if !response.status().is_redirection() {
+            return Ok(response);
+        }
+        let Some(location) = response.headers().get("location") else {
             return Ok(response);
         };
         let next = resolve(&uri, location.as_bytes()).ok_or(Error::RedirectFailed)?;

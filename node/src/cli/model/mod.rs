@@ -144,7 +144,8 @@ fn serving_steps(
         .and_then(join::as_invitation)
         .map_or_else(|| "LINE".into(), shell_word);
     let (name, modelfile_path) = (model.safe_name(), shell_word(&modelfile_path.to_string_lossy()));
-    match servers::modelfile(model).filter(|_| args.ollama) {
+    let modelfile = if args.ollama { servers::modelfile(model) } else { None };
+    match modelfile {
         Some(text) => format!(
             "Its Modelfile:\n  {}\n\nServe it, and join from another terminal:\n  \
              OLLAMA_NUM_PARALLEL={SLOTS} OLLAMA_KEEP_ALIVE=-1 ollama serve\n  ollama create {name} -f {modelfile_path}\n  \

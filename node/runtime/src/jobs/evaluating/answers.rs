@@ -105,7 +105,8 @@ impl Round<'_> {
         let mut restarts = self.scorer.state();
         restarts.mark_unchanged();
         let time = limit.min(self.left());
-        let (tasks, response) = (0..entry.scores.len(), std::slice::from_ref(&entry.response));
+        let tasks = 0..entry.scores.len();
+        let response = std::slice::from_ref(&entry.response);
         self.made.answers().insert(entry.response.hotkey, answers);
         let tally = self.context.tally(self.made, tasks.collect(), response, Instant::now() + time);
         let tally = tally.await;
