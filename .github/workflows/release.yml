@@ -112,7 +112,12 @@ jobs:
     steps:
       # Another build of the same version would replace its image.
       - name: Refuse a version that is already published
-        run: test "$(gh release view "$GITHUB_REF_NAME" --json isDraft --jq .isDraft)" != false
+        run: |
+          published=$(gh api --paginate "repos/$GH_REPO/releases" --jq '.[] | select(.draft | not) | .tag_name')
+          if grep --quiet --line-regexp --fixed-strings "$GITHUB_REF_NAME" <<<"$published"; then
+            echo "error: the release $GITHUB_REF_NAME is already published" >&2
+            exit 1
+          fi
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
@@ -128,7 +133,7 @@ jobs:
   pypi:
     needs: attest
     strategy:
-      # The SDK goes first: the others depend on it.
+      # The SDK goes first: ganglion-bittensor depends on it.
       max-parallel: 1
       matrix:
         project: [sdk, bittensor, node]
