@@ -39,11 +39,11 @@ pub(super) fn submission_archive(bytes: &[u8]) {
     assert_eq!(entries, usize::from(unpacked.is_ok()));
     match unpacked {
         Ok(()) => {
-            let packed = pack(&dir, std::io::sink(), u64::MAX);
-            // Packing leaves out `.git`, which may have been the only file.
-            assert!(
-                packed.as_ref().err().is_none_or(|error| error.to_string().ends_with("no file"))
-            );
+            if let Err(error) = pack(&dir, std::io::sink(), u64::MAX) {
+                // Packing leaves out `.git`, which may have been the only file, and refuses secrets.
+                let text = error.to_string();
+                assert!(text.ends_with("no file") || text.contains("looks like a key"), "{text}");
+            }
         }
         Err(error) => {
             assert!(!error.is_machine_fault(), "{error}");
