@@ -111,7 +111,7 @@ pub(crate) fn parent(path: &Path) -> &Path {
 pub struct RealDisk;
 
 #[derive(Debug)]
-struct RealFile(fs::File);
+pub(crate) struct RealFile(pub(crate) fs::File);
 
 impl DiskFile for RealFile {
     fn size(&self) -> io::Result<u64> {
@@ -200,7 +200,7 @@ pub struct ReadOnlyDisk;
 #[derive(Debug)]
 struct ReadOnlyFile(RealFile);
 
-fn read_only() -> io::Error {
+pub(crate) fn read_only() -> io::Error {
     io::ErrorKind::ReadOnlyFilesystem.into()
 }
 

@@ -2,6 +2,8 @@
 
 pub use crate::carried::{LOCAL_LOG, begin_signing, surviving_log};
 pub use crate::certificate_log::prune::{is_log_pruned, prune_log};
+pub use crate::check::history::{Expected, Missing, check_history};
+pub use crate::check::{CheckedFile, FileDamage, check_file, check_open_file};
 pub use crate::history::pruned_before;
 pub use crate::jump::{begin_jump, gaps, inspect_gaps, run_start, runs, unfinished_jump};
 pub use crate::local_file::{read_local, write_local};

@@ -43,6 +43,7 @@ mod begin;
 mod bundle;
 mod carried;
 pub mod certificate_log;
+mod check;
 mod codec;
 mod compat;
 mod database;

@@ -8,6 +8,8 @@
 //! Records start at multiples of 256, so damage costs only the records that it touches. A later
 //! record of a key replaces an earlier one. The index is built at the first use, not at start-up.
 
+pub(crate) mod check;
+
 use std::{
     collections::BTreeMap,
     io,

@@ -20,6 +20,7 @@
 //!
 //! Old items are removed by the [`Compactor`]. A node may later delete whole segments.
 
+pub(crate) mod check;
 mod compact;
 mod jump;
 pub(crate) mod prune;

@@ -8,6 +8,7 @@
 //! record for an epoch replaces an earlier one. The files do not depend on the tables, so they
 //! survive a rebuild of the tables.
 
+pub(crate) mod check;
 mod index;
 mod record;
 mod writer;

@@ -177,6 +177,24 @@ impl Head {
         Ok(if read < bytes.len() { None } else { Self::decode(&bytes, subnet, offset) })
     }
 
+    /// Whether the file ends within a record that starts at `offset`.
+    pub(super) fn is_incomplete(
+        file: &dyn DiskFile,
+        subnet: &[u8; 32],
+        offset: u64,
+    ) -> io::Result<bool> {
+        let size = file.size()?;
+        if let Some(head) = Self::read(file, subnet, offset)? {
+            return Ok(head.end > size);
+        }
+
+        let mut fixed = [0; FIXED_BYTES];
+        let read = file.read_at(offset, &mut fixed)?;
+        let length = fixed.strip_prefix(MAGIC).and_then(|rest| Fields::new(rest).u32());
+        let head_end = length.map(|length| offset + FIXED_BYTES as u64 + u64::from(length));
+        Ok(read < FIXED_BYTES || head_end > Some(size))
+    }
+
     fn decode(bytes: &[u8], subnet: &[u8; 32], offset: u64) -> Option<Self> {
         let (covered, rest) = bytes.split_at_checked(FIXED_BYTES - 16)?;
         let (found, head) = rest.split_first_chunk::<16>()?;
