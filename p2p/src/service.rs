@@ -489,6 +489,7 @@ impl Service {
         for peer in before.symmetric_difference(&preferred) {
             self.update_exemption(peer);
         }
+        self.peers.members.clone_from(&preferred);
         self.swarm.behaviour_mut().gate.preferred = preferred;
         self.update_subscriptions();
     }

@@ -217,6 +217,7 @@ impl Service {
         self.renew_own_record(now);
         self.publish_own_record();
         self.dial(now);
+        self.redial_missed(now);
         if self.discovery.is_exchange_due(now) {
             let is_settled = self.dials_few() && self.subscriptions.is_direct();
             let starting = !is_settled
@@ -269,6 +270,20 @@ impl Service {
             dials.push((id, addresses));
         }
         for (peer, addresses) in dials {
+            self.dial_peer(peer, addresses, PeerCondition::DisconnectedAndNotDialing, now);
+        }
+    }
+
+    /// Dials the bootnodes and members that were down, even if this node has enough peers.
+    fn redial_missed(&mut self, now: Instant) {
+        let mut dials = Vec::new();
+        for (id, peer) in self.peers.missed(now) {
+            let addresses = peer.addresses(self.loopback);
+            if !addresses.is_empty() && (self.discovery_enabled || !peer.hints.is_empty()) {
+                dials.push((*id, addresses));
+            }
+        }
+        for (peer, addresses) in dials.into_iter().take(DIALS_MAX) {
             self.dial_peer(peer, addresses, PeerCondition::DisconnectedAndNotDialing, now);
         }
     }

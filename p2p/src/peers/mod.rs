@@ -33,6 +33,10 @@ pub const DIAL_WAIT: Duration = Duration::from_millis(500);
 pub const DIAL_WAIT_MOST: Duration = Duration::from_secs(30);
 /// Maximum dial backoff from the tenth consecutive failure on.
 pub const DIAL_WAIT_GONE: Duration = Duration::from_secs(300);
+/// Maximum dial backoff for bootnodes and committee members. One that has lost its disk learns of
+/// the subnet's history only from those that dial it. With a dial's timeout, the jitter and the
+/// idle ticks, this keeps attempts within 30 s of each other.
+const DIAL_WAIT_NEEDED: Duration = Duration::from_secs(12);
 /// Maximum dial backoff while this node has no connections.
 pub const DIAL_WAIT_ALONE: Duration = Duration::from_secs(4);
 /// Age at which a connection counts as stable. A peer that closes it earlier is assumed to be full.
@@ -63,6 +67,8 @@ pub(crate) struct PeerTable {
     partners: Partners,
     /// The peers with a uid. A miner connects to few of them, but may have to call any.
     pub(crate) registered: HashSet<PeerId>,
+    /// The committee.
+    pub(crate) members: HashSet<PeerId>,
     /// Longest back-off for partners, if it is shorter than for others.
     partner_wait: Option<Duration>,
     random: fastrand::Rng,
@@ -75,6 +81,7 @@ impl PeerTable {
         Self {
             peers: HashMap::new(),
             registered: HashSet::new(),
+            members: HashSet::new(),
             partners: Partners::default(),
             partner_wait: None,
             random,
@@ -127,8 +134,21 @@ impl PeerTable {
     fn longest_wait(&self, id: &PeerId) -> Duration {
         match self.partner_wait {
             Some(wait) if self.is_partner(id) => wait,
+            _ if self.is_needed(id) => DIAL_WAIT_NEEDED,
             _ => Duration::MAX,
         }
+    }
+
+    fn is_needed(&self, id: &PeerId) -> bool {
+        self.members.contains(id) || self.get(id).is_some_and(|peer| peer.bootnode)
+    }
+
+    /// Returns the bootnodes and members that were down and are due for a dial, except partners.
+    pub(crate) fn missed(&self, now: Instant) -> impl Iterator<Item = (&PeerId, &Peer)> {
+        self.peers.iter().filter(move |(id, peer)| {
+            let is_due = peer.is_missed && peer.connected.is_none() && peer.is_due(now);
+            is_due && self.is_needed(id) && !self.is_partner(id)
+        })
     }
 
     /// Returns whether a partner has failed so often that its back-off lasts seconds.
@@ -279,6 +299,7 @@ impl PeerTable {
         peer.absent_since = now;
         let stable = now.saturating_duration_since(connected.since) >= STABLE_AFTER;
         peer.failures = if stable { 0 } else { peer.failures.saturating_add(1) };
+        peer.is_missed = stable;
         let wait =
             backoff(EVICTED_WAIT, peer.failures).min(EVICTED_WAIT_MAX).min(self.longest_wait(id));
         let isolated = self.connected().next().is_none();
@@ -308,6 +329,7 @@ impl PeerTable {
             return;
         }
         peer.dialing = None;
+        peer.is_missed = true;
         peer.failures = peer.failures.saturating_add(1);
         let offline = peer.failures >= OFFLINE_FAILURES;
         let limit = match (isolated, offline) {
@@ -568,6 +590,25 @@ mod tests {
             table.on_disconnected(&id, now);
         }
         assert!(table.get(&id).unwrap().is_due(now + wait + DIAL_WAIT));
+    }
+
+    #[test]
+    fn bootnodes_and_members_keep_a_short_backoff() {
+        let now = Instant::now();
+        let mut table = PeerTable::new();
+        let ids = [0, 1, 2, 3].map(|number| numbered(number, "/ip4/127.0.0.1/tcp/1").peer);
+        table.on_connected(ids[3], Direction::Inbound, now);
+        table.members.insert(ids[1]);
+        for id in &ids[..3] {
+            table.hint(*id, Vec::new(), *id == ids[0], now);
+            for _ in 0..2 * OFFLINE_FAILURES {
+                table.on_dialing(id, ConnectionId::new_unchecked(1));
+                table.on_dial_failed(id, ConnectionId::new_unchecked(1), now);
+            }
+        }
+        let is_due = |at: usize| table.get(&ids[at]).unwrap().is_due(now + Duration::from_secs(13));
+        assert_eq!([0, 1, 2].map(is_due), [true, true, false]);
+        assert_eq!(table.missed(now + 2 * DIAL_WAIT_GONE).count(), 2);
     }
 
     #[test]

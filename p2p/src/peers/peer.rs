@@ -182,6 +182,8 @@ pub(crate) struct Peer {
     pub(crate) was_relay: bool,
     /// Whether no address of the peer worked in the last dial, and it has not connected since.
     pub(crate) is_unconnectable: bool,
+    /// Whether it seems to be down, not full: its last dial failed, or a lasting connection ended.
+    pub(super) is_missed: bool,
     /// When the entry was created, or the peer last disconnected.
     pub(crate) absent_since: Instant,
     /// Whether the peer has ever connected, or was saved or configured.
@@ -205,6 +207,7 @@ impl Peer {
             bootnode: false,
             was_relay: false,
             is_unconnectable: false,
+            is_missed: false,
             absent_since: now,
             proven: false,
             connected: None,
