@@ -481,6 +481,7 @@ fn import_epoch(
     let shared = Arc::new(next.clone());
     let commit = Commit { bundle, id, rows, result, receipts, weights, state: shared };
     crate::eras::keep_complete(store.reader(), &commit.state)?;
+    crate::doubt::mark_copied(store)?;
     store.commit_epoch(epoch_commit(&commit))?;
     Ok(Some(next))
 }

@@ -21,6 +21,7 @@
 pub mod answer;
 pub mod archive;
 mod compat;
+mod doubt;
 mod eras;
 pub mod history;
 #[doc(hidden)]

@@ -323,6 +323,7 @@ pub fn begin_with(
 ) -> Result<(), RestartError> {
     let snapshots::Loaded { cut, certificate, committee, .. } = loaded;
     let epoch = cut.epoch.get();
+    crate::doubt::mark_copied(store)?;
     store.reader().snapshots().write(epoch, parts)?;
     crate::eras::keep_complete(store.reader(), &loaded.state)?;
     if let Some(committee) = committee {

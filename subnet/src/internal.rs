@@ -1,6 +1,7 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
 pub use crate::catch_up::guard::Guidance;
+pub use crate::catch_up::vouching::Doubt;
 pub use crate::close::marks::{LOCAL_RESTORED, LOCAL_RESUMED};
 pub use crate::context::Routes;
 pub use crate::participant::hosting::{
@@ -8,3 +9,10 @@ pub use crate::participant::hosting::{
     restore_marks, resume_mark,
 };
 pub use crate::round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot};
+
+/// Whether the reason in a [`Report::Voting`](crate::Report::Voting) means that the node may lack
+/// certified epochs. The released report carries its cause only as text.
+#[must_use]
+pub fn awaits_history(reason: &str) -> bool {
+    crate::close::voting::AWAITING_HISTORY.contains(&reason)
+}

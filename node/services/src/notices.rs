@@ -46,11 +46,15 @@ pub const CODES: &[&str] = &[
     "stake_concentrated",
     "state_large",
     "log_large",
+    "awaiting_history",
+    "damaged",
+    "history_gaps",
 ];
 
 /// The notices whose text is safe to publish. Others may contain paths, addresses or a program's
 /// output.
-const PUBLIC: [&str; 13] = [
+const PUBLIC: [&str; 14] = [
+    "history_gaps",
     "stake_concentrated",
     "state_large",
     "not_scoring",

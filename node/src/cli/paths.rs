@@ -10,7 +10,7 @@ use ganglion_config::paths::{self, PathError};
 
 use super::exit::Failure;
 use super::output;
-use crate::config::SETTINGS;
+use crate::config::all_settings;
 use crate::diagnostics::Code;
 
 /// Makes the path arguments of `command` and its subcommands expand `~`.
@@ -67,7 +67,10 @@ pub(super) fn variable(name: &str) -> Option<PathBuf> {
 /// silently.
 pub(super) fn check_environment() -> Result<(), Failure> {
     let is_invalid = |value: OsString| value.to_str().is_none();
-    match SETTINGS.iter().find(|setting| std::env::var_os(setting.env).is_some_and(is_invalid)) {
+    match all_settings()
+        .iter()
+        .find(|setting| std::env::var_os(setting.env).is_some_and(is_invalid))
+    {
         None => Ok(()),
         Some(setting) => {
             let message = format!("environment {}: the value is not valid UTF-8", setting.env);

@@ -454,8 +454,9 @@ pub fn write_node(
     let settings = settings.iter().filter(|(key, _)| applies(key));
     for (key, text) in settings {
         let text = text.replace("{name}", &node.name);
-        let is_list =
-            settings::SETTINGS.iter().any(|setting| setting.many && setting.field.key == *key);
+        let is_list = settings::all_settings()
+            .iter()
+            .any(|setting| setting.many && setting.field.key == *key);
         given.push((
             key,
             if is_list { text.split_terminator(',').map(Into::into).collect() } else { vec![text] },

@@ -63,6 +63,10 @@ impl Guard {
         Self { is_enabled: true, checkpoint, is_stopped, ..Self::default() }
     }
 
+    pub(crate) const fn checkpoint(&self) -> Option<(Epoch, CutId)> {
+        self.checkpoint
+    }
+
     /// The checkpoint's epoch. The operator has chosen among the cuts up to it.
     pub(crate) fn settled(&self) -> Epoch {
         self.checkpoint.map_or(Epoch::GENESIS, |(epoch, _)| epoch)

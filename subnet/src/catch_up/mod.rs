@@ -4,5 +4,7 @@
 pub mod divergence;
 pub(crate) mod following;
 pub(crate) mod guard;
+pub(crate) mod proof;
 pub(crate) mod signatures;
 pub mod sync;
+pub(crate) mod vouching;

@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use ganglion_consensus::certificate::{verify_certificate, verify_signers};
+use ganglion_consensus::ledger::State;
 use ganglion_types::internal::inject;
 use ganglion_types::{Certificate, Cut, CutId, Epoch, EpochBundle, Hotkey, Item, proto};
 
 use super::divergence::Divergence;
 use super::guard::Guard;
 use super::signatures::{SignatureCache, fingerprint};
+use super::vouching::{claimed_cut, vouched_cut};
 use crate::context::{Context, RequestKind};
 use crate::effect::{Disagreement, Report, Stranded, SyncProgress, Timer};
 use crate::exchange::arrival::{decode_epoch, defined_epoch};
@@ -45,7 +47,6 @@ pub struct SyncState {
     /// The highest epoch claimed by a peer that was not behind, and that is registered or has
     /// delivered an epoch. Unlike `claims`, it outlasts a disconnect.
     highest_claim: Option<Epoch>,
-    has_registered_claim: bool,
 }
 
 /// The range of epochs that a peer claims to have, and the peer's position in the sync queue.
@@ -58,6 +59,10 @@ struct PeerClaim {
     /// The peer's priority, lowest first. Peers that delivered an epoch and have not failed since
     /// come first, then the others in queue order.
     turn: (Turn, u64),
+    /// The cut that the peer vouches for as the subnet's last.
+    vouches_for: Option<CutId>,
+    /// The time from which the peer may be asked for a proof again.
+    challenge_at: u64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,13 +133,18 @@ impl SyncState {
     }
 
     /// Records the range of epochs that a peer claims to have.
-    fn record_claim(&mut self, peer: Hotkey, last: Epoch, oldest: Epoch) {
+    fn record_claim(&mut self, peer: Hotkey, status: &proto::Status) {
+        let last = Epoch::new(status.epoch);
+        let oldest = Epoch::new(status.oldest);
+        let vouches_for = vouched_cut(status);
         if let Some(claim) = self.claims.get_mut(&peer) {
             claim.last = last;
             claim.oldest = oldest;
+            claim.vouches_for = vouches_for;
         } else if self.claims.len() < TRACKED_PEERS {
             let turn = self.last_turn();
-            self.claims.insert(peer, PeerClaim { last, oldest, turn });
+            self.claims
+                .insert(peer, PeerClaim { last, oldest, turn, vouches_for, challenge_at: 0 });
         }
     }
 
@@ -159,10 +169,28 @@ impl SyncState {
         }
     }
 
-    /// The epoch that a restored node must reach; `None` until a registered peer has reported. A
-    /// stranger can raise it by delivering epochs, but cannot vouch that there are no more.
-    pub(crate) const fn target(&self) -> Option<Epoch> {
-        if self.has_registered_claim { self.highest_claim } else { None }
+    /// Whether a registered peer vouches that no epoch follows `state`. A stranger's word is not
+    /// enough, because keys cost nothing.
+    pub(crate) fn is_vouched_for(&self, state: &State) -> bool {
+        self.claims.iter().any(|(peer, claim)| {
+            claim.vouches_for == Some(state.head()) && state.uid_of(peer).is_some()
+        })
+    }
+
+    /// Whether `state` is vouched for, and no peer that counts has ever claimed a later epoch.
+    pub(crate) fn is_level(&self, state: &State) -> bool {
+        self.is_vouched_for(state) && self.highest_claim <= Some(state.epoch())
+    }
+
+    /// Returns the later epoch that a peer claims, unless it was recently asked to prove one.
+    pub(crate) fn take_challenge(&mut self, ctx: &Context, peer: &Hotkey) -> Option<Epoch> {
+        let claim = self.claims.get_mut(peer)?;
+        let is_due = claim.last >= ctx.closing() && ctx.now().mono >= claim.challenge_at;
+        if !is_due || ctx.busy_peers().any(|busy| busy == peer) {
+            return None;
+        }
+        claim.challenge_at = ctx.now().mono.saturating_add(ctx.schedule().epoch / 4);
+        Some(claim.last)
     }
 
     /// Records that a peer delivered an epoch that this node lacked.
@@ -233,7 +261,7 @@ impl SyncState {
         let epoch = Epoch::new(status.epoch);
         // A disconnected peer cannot be asked, and would block the peers behind it in the queue.
         if ctx.connected().contains(&from) {
-            self.record_claim(from, epoch, Epoch::new(status.oldest));
+            self.record_claim(from, status);
         }
         let (own, head) = ctx.head();
         if divergence.is_stopping() {
@@ -241,12 +269,11 @@ impl SyncState {
         }
         if epoch >= own && ctx.state().uid_of(&from).is_some() {
             self.highest_claim = self.highest_claim.max(Some(epoch));
-            self.has_registered_claim = true;
         }
         if epoch > own {
             self.catch_up(ctx);
         } else if epoch == own
-            && let Some(other) = CutId::from_slice(&status.cut)
+            && let Some(other) = claimed_cut(status)
             && other != head
         {
             // The claim is unproven, so request the certificate.

@@ -1,6 +1,6 @@
-//! Node-local values that concern a key's lost record of one epoch.
+//! Node-local values that concern a key's lost record.
 
-use ganglion_types::{Epoch, Hotkey};
+use ganglion_types::{CutId, Epoch, Hotkey};
 
 /// The key of the local value with the epoch in which the operator lets this key sign without its
 /// record, encoded by `epoch_mark`.
@@ -8,7 +8,10 @@ pub const LOCAL_RESUMED: &str = "resumed";
 /// The key of the local value with the epoch in which peers showed an unlogged vote of this key.
 pub(crate) const LOCAL_VOTED: &str = "voted";
 
-/// The key of the local value that is not empty while a node restored from a backup has not signed.
+/// The key of the local value with the last epoch that a peer proved certified, encoded by
+/// `proof_mark`.
+pub(crate) const LOCAL_PROVEN: &str = "proven";
+/// The key of the local value with the node's [`Doubt`](crate::internal::Doubt).
 pub const LOCAL_RESTORED: &str = "restored";
 
 /// Encodes an epoch for one hotkey, so that the value does not apply after a change of key.
@@ -20,4 +23,18 @@ pub(crate) fn epoch_mark(hotkey: &Hotkey, epoch: Epoch) -> Vec<u8> {
 pub(crate) fn marked_epoch(hotkey: &Hotkey, mark: &[u8]) -> Option<Epoch> {
     let epoch = mark.strip_prefix(hotkey.as_bytes())?.try_into().ok()?;
     Some(Epoch::new(u64::from_be_bytes(epoch)))
+}
+
+/// Encodes a proven epoch with the node's checkpoint, because another checkpoint may reject the
+/// history that the proof was of.
+pub(crate) fn proof_mark(epoch: Epoch, checkpoint: Option<(Epoch, CutId)>) -> Vec<u8> {
+    let mut mark = epoch.get().to_be_bytes().to_vec();
+    mark.extend(checkpoint.iter().flat_map(|(_, id)| id.as_bytes()));
+    mark
+}
+
+/// Decodes a [`proof_mark`]; `None` if it was made under another checkpoint.
+pub(crate) fn proven_epoch(mark: &[u8], checkpoint: Option<(Epoch, CutId)>) -> Option<Epoch> {
+    let epoch = Epoch::new(u64::from_be_bytes(*mark.first_chunk()?));
+    (proof_mark(epoch, checkpoint) == mark).then_some(epoch)
 }

@@ -21,6 +21,8 @@ use crate::exchange::pool::Pool;
 pub(super) struct Earlier {
     /// The votes and proposals in the recovered log.
     pub(super) logged: BTreeSet<Signature>,
+    /// The votes that this process has added to the log.
+    since: BTreeSet<Signature>,
     /// The inclusion lists in the recovered log.
     pub(super) logged_lists: BTreeSet<ItemId>,
     /// The unlogged inclusion lists.
@@ -88,6 +90,18 @@ impl Close {
             }
         };
         has_vote.then_some(Unlogged::Vote)
+    }
+
+    /// Whether the log has the vote of this node's key with this signature.
+    pub(crate) fn has_recorded(&self, signature: &Signature) -> bool {
+        self.earlier.logged.contains(signature) || self.earlier.since.contains(signature)
+    }
+
+    /// Notes a message that this process has signed and logged.
+    pub(crate) fn note_signed(&mut self, message: &AgreementMessage) {
+        if let AgreementMessage::Vote(vote) = message {
+            self.earlier.since.insert(vote.signature);
+        }
     }
 
     /// An unlogged list of this node's key that it can stand by, because it has the body and all

@@ -20,12 +20,14 @@
 //! messages that an earlier process may have signed. If it restarts in the meantime, it finds no
 //! log and listens again.
 //!
-//! Listening is the only protection against a copied or rolled-back disk.
+//! In every state, a node signs nothing in an epoch that a peer has proved certified. That and
+//! listening are the only protections against a copied or rolled-back disk.
 
-use ganglion_types::Epoch;
 use ganglion_types::internal::inject;
+use ganglion_types::{CutId, Epoch};
 
-use super::marks::{LOCAL_RESTORED, LOCAL_VOTED, epoch_mark};
+use super::marks::{LOCAL_PROVEN, LOCAL_VOTED, epoch_mark, proof_mark, proven_epoch};
+use crate::catch_up::vouching::{Doubt, Vouching};
 use crate::context::Context;
 use crate::effect::{Effect, Halt, Report, Timer};
 
@@ -119,8 +121,19 @@ impl Voting {
 const BEHIND_RECORD: &str = "mute until it has synced to the epoch in which its key last signed. \
     If no node or backup has those epochs, run `ganglion keys history resume`";
 
-const RESTORED: &str = "restored from a backup: it signs once it has caught up with a registered \
-    peer. If no other node has later epochs, run `ganglion keys history resume`";
+const RESTORED: &str = "restored from a backup: this validator signs once a registered peer that kept its own \
+    data confirms the last epoch. Only if no node or backup has a later one, run `ganglion keys \
+    history resume --yes`";
+
+const EMPTY: &str = "started empty, long after genesis: this validator signs once a registered peer that kept \
+    its own data confirms the last epoch. For a late launch, or if no node or backup has a later \
+    epoch, run `ganglion keys history resume --yes`";
+
+const PROVEN: &str = "a peer has proved the open epoch certified: this validator signs once it has \
+    synced past it. If it cannot sync, run `ganglion join` with a fresh invitation";
+
+/// The reasons of a validator that may lack certified epochs.
+pub(crate) const AWAITING_HISTORY: [&str; 3] = [RESTORED, EMPTY, PROVEN];
 
 /// A message of the open height that is signed with this node's key, but not in its log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -144,9 +157,13 @@ pub(crate) struct SlashingProtection {
     unrecorded_through: Epoch,
     /// The epoch in which the operator accepts the risk of contradicting a lost record.
     resumed: Option<Epoch>,
-    /// Whether the data comes from a backup, so that peers may have later epochs of this key.
-    is_restored: bool,
-    was_level: bool,
+    pub(crate) vouching: Vouching,
+    /// The last epoch that a peer has proved certified to this process.
+    proven: Epoch,
+    /// The same for earlier processes. The operator may overrule it, as that peer may be lost.
+    proven_earlier: Epoch,
+    /// The stored form of `proven_earlier`, until the checkpoint is known.
+    proof_mark: Vec<u8>,
 }
 
 impl SlashingProtection {
@@ -164,27 +181,56 @@ impl SlashingProtection {
             later_log,
             unrecorded_through,
             resumed: None,
-            is_restored: false,
-            was_level: false,
+            vouching: Vouching::default(),
+            proven: Epoch::GENESIS,
+            proven_earlier: Epoch::GENESIS,
+            proof_mark: Vec::new(),
         }
     }
 
-    pub(crate) const fn wait_for_peer(&mut self) {
-        self.is_restored = true;
+    /// Returns whether a node that lost its data must wait for another period. It does so until it
+    /// has been level with its peers for a whole one, even if it is a quorum by itself.
+    pub(crate) fn needs_peer(&mut self, ctx: &Context, is_level: bool) -> bool {
+        let stays_level = self.vouching.stays_level(ctx, is_level);
+        self.vouching.is_waiting() && !stays_level && !self.is_resumed(ctx)
     }
 
-    /// Returns whether a restored node must listen for another period. It does so until it has been
-    /// at its peers' highest epoch for a whole one, even if it is a quorum by itself.
-    pub(crate) fn needs_peer(&mut self, ctx: &Context, highest_claim: Option<Epoch>) -> bool {
-        let is_level = highest_claim.is_some_and(|claim| claim <= ctx.state().epoch());
-        let was_level = std::mem::replace(&mut self.was_level, is_level);
-        self.is_restored && !(is_level && was_level) && !self.is_resumed(ctx)
+    pub(crate) fn restore_proof(&mut self, mark: &[u8]) {
+        self.proof_mark = mark.to_vec();
     }
 
-    fn end_restore(&mut self, ctx: &mut Context) {
-        if std::mem::take(&mut self.is_restored) {
-            ctx.send(Effect::SaveLocal { key: LOCAL_RESTORED, value: Vec::new() });
+    pub(crate) fn recall_proof(&mut self, checkpoint: Option<(Epoch, CutId)>) {
+        self.proven_earlier = proven_epoch(&self.proof_mark, checkpoint).unwrap_or(Epoch::GENESIS);
+    }
+
+    /// Whether this process has seen no proof that the open epoch is certified.
+    pub(crate) fn wants_proof(&self, ctx: &Context) -> bool {
+        self.proven < ctx.closing()
+    }
+
+    /// Whether the open epoch is known to be certified, so that signing it could fork the subnet.
+    pub(crate) fn is_proven(&self, ctx: &Context) -> bool {
+        !self.wants_proof(ctx) || (ctx.closing() <= self.proven_earlier && !self.is_resumed(ctx))
+    }
+
+    /// Whether a proof or this key's own record shows that later epochs exist.
+    pub(crate) fn is_behind_record(&self, ctx: &Context) -> bool {
+        let has_signed_later = matches!(self.voting, Voting::Mute(last) if last > ctx.closing());
+        has_signed_later || self.later_log.is_some() || self.is_proven(ctx)
+    }
+
+    /// Stops signing through `epoch`, also after a restart.
+    pub(crate) fn on_proven(
+        &mut self,
+        ctx: &mut Context,
+        epoch: Epoch,
+        checkpoint: Option<(Epoch, CutId)>,
+    ) {
+        if epoch > self.proven.max(self.proven_earlier) {
+            ctx.send(Effect::SaveLocal { key: LOCAL_PROVEN, value: proof_mark(epoch, checkpoint) });
         }
+        self.proven = self.proven.max(epoch);
+        self.report(ctx);
     }
 
     /// Restores the knowledge that peers showed an unlogged vote of this key in the open epoch.
@@ -206,7 +252,7 @@ impl SlashingProtection {
         }
     }
 
-    fn is_resumed(&self, ctx: &Context) -> bool {
+    pub(crate) fn is_resumed(&self, ctx: &Context) -> bool {
         self.resumed == Some(ctx.closing())
     }
 
@@ -217,7 +263,7 @@ impl SlashingProtection {
 
     /// Returns whether this node has a key and may sign with it now.
     pub(crate) fn may_sign(&self, ctx: &Context) -> bool {
-        ctx.me().is_some() && self.voting == Voting::Active
+        ctx.me().is_some() && self.voting == Voting::Active && !self.is_proven(ctx)
     }
 
     /// Whether this node writes an agreement log. Miners and observers sign nothing that it would
@@ -239,6 +285,7 @@ impl SlashingProtection {
         match start {
             Start::Whole if self.later_log.is_some() => self.mute_through(ctx, ctx.closing()),
             Start::Torn(epoch) => self.mute_through(ctx, epoch),
+            _ if ctx.closing() <= self.proven_earlier => self.listen(ctx, true),
             Start::Unknown if ctx.is_validator() => self.listen(ctx, true),
             Start::Unlogged if ctx.is_validator() && (late || !first) => self.listen(ctx, true),
             Start::Whole if ctx.is_validator() && !first => self.probe(ctx),
@@ -265,18 +312,31 @@ impl SlashingProtection {
         self.later_log = None;
         ctx.send(Effect::ResetLog(ctx.closing()));
         // Any other key may become a validator's in the epochs after the backup.
-        if ctx.is_validator() {
-            self.end_restore(ctx);
+        if ctx.is_validator() && self.vouching.is_waiting() {
+            self.vouching.set(ctx, None);
+        }
+        // The operator has given up the epochs of that proof.
+        if ctx.closing() <= std::mem::replace(&mut self.proven_earlier, Epoch::GENESIS) {
+            ctx.send(Effect::SaveLocal { key: LOCAL_PROVEN, value: Vec::new() });
         }
         self.set_voting(ctx, Voting::Active);
     }
 
     fn set_voting(&mut self, ctx: &mut Context, voting: Voting) {
         self.voting = voting;
+        self.report(ctx);
+    }
+
+    fn report(&self, ctx: &mut Context) {
         let active = self.may_sign(ctx);
+        let doubt = self.vouching.doubt();
         let reason = match self.voting {
-            Voting::Mute(last) if last > ctx.closing() || self.later_log.is_some() => BEHIND_RECORD,
-            Voting::Listening { .. } if self.is_restored => RESTORED,
+            _ if self.is_proven(ctx) => PROVEN,
+            Voting::Mute(_) if self.is_behind_record(ctx) => BEHIND_RECORD,
+            Voting::Probing | Voting::Listening { .. } if doubt == Some(Doubt::Restored) => {
+                RESTORED
+            }
+            Voting::Probing | Voting::Listening { .. } if doubt == Some(Doubt::Empty) => EMPTY,
             _ => self.voting.reason(),
         };
         ctx.report(Report::Voting { active, reason });
@@ -306,8 +366,12 @@ impl SlashingProtection {
             self.unsure_until = self.unsure_until.min(one_epoch_later(ctx));
         }
         // The others close epochs without this node, so no peer's claim may keep it waiting.
-        if self.is_restored && !unwitnessed && !is_quorum_alone(ctx) {
-            self.end_restore(ctx);
+        if self.vouching.is_waiting() && !unwitnessed && !is_quorum_alone(ctx) {
+            self.vouching.set(ctx, None);
+            self.report(ctx);
+        }
+        if closing == self.proven.max(self.proven_earlier).next() {
+            self.report(ctx);
         }
         if self.later_log == Some(closing) {
             // The log has all that the key signed, as after a restart.
@@ -329,7 +393,7 @@ impl SlashingProtection {
             // The key can be observed only at the open height, so listen for a full epoch length
             // after the last fetched epoch.
             Voting::Probing | Voting::Listening { .. } if unwitnessed => self.listen(ctx, true),
-            Voting::Active if (unsure || self.is_restored) && ctx.is_validator() => {
+            Voting::Active if (unsure || self.vouching.is_waiting()) && ctx.is_validator() => {
                 self.listen(ctx, true)
             }
             _ => {}
@@ -356,7 +420,7 @@ impl SlashingProtection {
     /// directory was lost or rolled back, or the key was on another machine.
     pub(crate) fn own_key_seen(&mut self, ctx: &mut Context, message: Unlogged) {
         let epoch = ctx.closing();
-        if self.is_resumed(ctx) {
+        if self.is_resumed(ctx) || !self.wants_proof(ctx) {
             return;
         }
         match self.voting {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::{Digest, Epoch, Hotkey, proto};
 
 use super::Context;
+use crate::catch_up::proof::Challenge;
 use crate::effect::Effect;
 use crate::input::AskId;
 
@@ -37,11 +38,13 @@ pub(crate) enum RequestKind {
     Forks,
     /// A request to push the next epoch.
     Follow,
+    /// A request for certified cuts that show the open epoch to be closed.
+    Proof(Challenge),
 }
 
 impl RequestKind {
     const fn is_large(self) -> bool {
-        matches!(self, Self::Epochs(_) | Self::Certificate | Self::Forks)
+        matches!(self, Self::Epochs(_) | Self::Certificate | Self::Forks | Self::Proof(_))
     }
 }
 

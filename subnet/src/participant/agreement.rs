@@ -144,7 +144,7 @@ impl Participant {
             self.on_deadline();
             return;
         }
-        if self.ctx.is_lean() {
+        if self.ctx.is_lean() || self.signing.is_proven(&self.ctx) {
             return;
         }
         self.close.fetch_listed(&mut self.ctx, &self.pool);
@@ -312,6 +312,7 @@ impl Participant {
                 Output::Log(record) => self.ctx.send(Effect::Log(engine_record(record))),
                 Output::Sync(watermark) => self.ctx.send(Effect::Sync(watermark)),
                 Output::Send(message) => {
+                    self.close.note_signed(&message);
                     self.close.broadcast(&mut self.ctx, &mut self.reconciliation, message)
                 }
                 Output::Resend(message) => self.close.queue_resend(message),

@@ -25,6 +25,7 @@ const GENESIS_POLL_MS: u64 = 5_000;
 impl Participant {
     pub(super) fn on_started(&mut self) {
         self.close.restore_kept(&mut self.ctx, &mut self.pool);
+        self.signing.recall_proof(self.sync.guard.checkpoint());
         self.signing.begin_voting(&mut self.ctx);
         self.open_first_window();
         self.resume_at_start();
@@ -79,7 +80,8 @@ impl Participant {
         let behind =
             !self.ctx.witnessed_last_close() && self.sync.is_behind(self.ctx.state().epoch());
         let is_unseen = is_cut_off(&self.ctx) || self.sync.guard.is_waiting(&self.ctx);
-        let needs_peer = self.signing.needs_peer(&self.ctx, self.sync.target());
+        let needs_peer = self.signing.needs_peer(&self.ctx, self.sync.is_level(self.ctx.state()))
+            || self.signing.is_proven(&self.ctx);
         if is_unseen || needs_peer || (self.signing.may_have_signed_unrecorded() && behind) {
             return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
         }
@@ -177,6 +179,7 @@ impl Participant {
         let time = cut.time;
         // Lists from more than 1/3 of stake show that this node saw a fetched epoch close.
         let witnessed = !fetched || third_received_at.is_some();
+        self.note_copy(&state, witnessed);
         let feedback = feedback(&self.ctx, &result);
         let shared = Arc::new(state.clone());
         let shared_result = Arc::new(result.clone());
@@ -209,6 +212,7 @@ impl Participant {
         })));
         self.ctx.report(report);
         self.ctx.advance(state, time, witnessed);
+        self.settle_copy();
         let status = self.status();
         self.following.push(&mut self.ctx, pushed.as_ref(), &status);
         self.sync.guard.epoch_stored(&self.ctx);

@@ -18,7 +18,7 @@ impl Participant {
     pub(super) fn on_follow(&mut self, from: Hotkey, asked: &proto::StatusRequest) {
         if let Some(mine) = &asked.mine {
             self.following.add_follower(&self.ctx, from, Epoch::new(mine.epoch));
-            self.sync.on_status(&mut self.ctx, &self.divergence, from, mine);
+            self.on_status(from, mine);
         }
     }
 

@@ -4,17 +4,23 @@ use ganglion_types::{CutId, Epoch, Hotkey};
 
 use super::Participant;
 use crate::catch_up::guard::Guard;
-use crate::close::marks::{self, LOCAL_RESTORED, LOCAL_RESUMED, LOCAL_VOTED};
+use crate::catch_up::vouching::{Doubt, Vouching};
+use crate::close::marks::{self, LOCAL_PROVEN, LOCAL_RESTORED, LOCAL_RESUMED, LOCAL_VOTED};
 
 /// The keys of the local values that [`restore_marks`] reads.
-pub const LOCAL_MARKS: [&str; 3] = [LOCAL_VOTED, LOCAL_RESUMED, LOCAL_RESTORED];
+pub const LOCAL_MARKS: [&str; 4] = [LOCAL_VOTED, LOCAL_RESUMED, LOCAL_RESTORED, LOCAL_PROVEN];
 
 /// Restores one of the local values [`LOCAL_MARKS`]. Call this before the first step.
 pub fn restore_marks(participant: &mut Participant, key: &str, value: &[u8]) {
     let Participant { ctx, signing, .. } = participant;
-    if key == LOCAL_RESTORED && !value.is_empty() {
-        return signing.wait_for_peer();
+    if key == LOCAL_RESTORED {
+        signing.vouching = Vouching::new(Doubt::from_bytes(value));
+        return;
     }
+    if key == LOCAL_PROVEN {
+        return signing.restore_proof(value);
+    }
+
     let Some(epoch) = ctx.me().and_then(|me| marks::marked_epoch(&me, value)) else { return };
     if key == LOCAL_RESUMED {
         signing.resume(ctx, epoch);

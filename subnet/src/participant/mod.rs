@@ -17,6 +17,7 @@
 //! replays buffered messages before the call returns.
 
 mod agreement;
+mod claims;
 mod epoch;
 mod following;
 pub(crate) mod hosting;
@@ -37,6 +38,7 @@ use crate::catch_up::divergence::{Decided, Divergence};
 use crate::catch_up::following::Following;
 use crate::catch_up::signatures::SignatureCache;
 use crate::catch_up::sync::SyncState;
+use crate::catch_up::vouching::mark_doubtful;
 use crate::close::Close;
 use crate::close::evidence::EvidenceQueue;
 use crate::close::progress::ClosingProgress;
@@ -284,6 +286,7 @@ impl Participant {
             }
             Timer::Fetch => self.close.on_fetch_timer(&mut self.ctx),
             Timer::Status => {
+                self.settle_wait();
                 let status = self.status();
                 self.sync.on_status_timer(&mut self.ctx, &status);
             }
@@ -332,6 +335,10 @@ impl Participant {
     }
 
     fn status(&self) -> proto::Status {
-        self.ctx.status(self.divergence.forked())
+        let mut status = self.ctx.status(self.divergence.forked());
+        if self.signing.vouching.doubt().is_some() || self.signing.is_behind_record(&self.ctx) {
+            mark_doubtful(&mut status);
+        }
+        status
     }
 }

@@ -29,7 +29,7 @@ impl Participant {
         let (own, _) = self.ctx.head();
         let same = request.mine.as_ref().is_some_and(|mine| mine.epoch == own.get());
         if let Some(mine) = &request.mine {
-            self.sync.on_status(&mut self.ctx, &self.divergence, from, mine);
+            self.on_status(from, mine);
         }
         let mut sections = if same {
             self.reconciliation.differing_sections(
@@ -74,7 +74,7 @@ impl Participant {
         answer: proto::Differences,
     ) {
         let Some(status) = &answer.status else { return };
-        self.sync.on_status(&mut self.ctx, &self.divergence, from, status);
+        self.on_status(from, status);
         self.reconciliation.reconcile(
             &mut self.ctx,
             &LocalObjects::new(&self.pool, &self.round, &self.close),
@@ -87,7 +87,7 @@ impl Participant {
 
     pub(super) fn on_reconciliation(&mut self, from: Hotkey, trade: proto::Trade) {
         if let Some(status) = &trade.status {
-            self.sync.on_status(&mut self.ctx, &self.divergence, from, status);
+            self.on_status(from, status);
         }
         self.receive_objects(from, trade.items, trade.messages, Delivery::Requested);
     }

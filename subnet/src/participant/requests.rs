@@ -20,7 +20,7 @@ impl Participant {
         let answer = match request.request {
             Some(Request::Status(status)) => {
                 if let Some(mine) = status.mine {
-                    self.sync.on_status(&mut self.ctx, &self.divergence, from, &mine);
+                    self.on_status(from, &mine);
                 }
                 Response::Status(self.status())
             }
@@ -124,7 +124,7 @@ impl Participant {
             (RequestKind::Status | RequestKind::Follow, Some(Response::Status(status)))
             | (RequestKind::Push, Some(Response::Pushed(proto::Pushed { status: Some(status) }))) =>
             {
-                self.sync.on_status(&mut self.ctx, &self.divergence, from, &status);
+                self.on_status(from, &status);
             }
             (RequestKind::Items, Some(Response::Items(items))) => {
                 let is_valid = self.close.on_items(&mut self.ctx, &mut self.pool, from, items);
@@ -162,12 +162,19 @@ impl Participant {
                 self.sync.defer(&mut self.ctx, from);
             }
             (RequestKind::Epochs(_), _) => self.fetch_elsewhere(from),
+            (RequestKind::Proof(asked), Some(Response::Cuts(cuts))) => {
+                self.on_proof(from, asked, cuts)
+            }
+            // Older releases refuse to serve milestones.
+            (RequestKind::Proof(asked), Some(Response::Refused(_))) => {
+                self.on_proof(from, asked, proto::Cuts::default());
+            }
             (RequestKind::Follow, _) => self.following.drop_source(&from),
             // The request was refused or failed, or the response has the wrong type. The next timer
             // asks another peer.
             _ => {}
         }
-        if matches!(asked, RequestKind::Certificate | RequestKind::Forks)
+        if matches!(asked, RequestKind::Certificate | RequestKind::Forks | RequestKind::Proof(_))
             && !self.divergence.is_stopping()
         {
             // The peer could not be asked for epochs while this request was outstanding.

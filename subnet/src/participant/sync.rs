@@ -45,6 +45,9 @@ impl Participant {
     /// Continues syncing with another peer after `failed` did not deliver the requested epochs.
     pub(super) fn fetch_elsewhere(&mut self, failed: Hotkey) {
         inject!(Bug::LiarAskedForever, return);
+        if !self.ctx.witnessed_last_close() {
+            self.challenge(failed);
+        }
         self.sync.drop_peer(failed);
         self.continue_sync();
     }

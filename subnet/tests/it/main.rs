@@ -11,6 +11,7 @@ mod epochs;
 mod joining;
 mod lean;
 mod locks;
+mod lost_disks;
 mod marking;
 mod outage;
 mod pool;

@@ -40,6 +40,10 @@ pub struct ExtraConfigArgs {
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     require_checkpoint: Option<String>,
+    /// Whether a validator that starts late without data waits for a peer [default: false]
+    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    wait_if_empty: Option<String>,
     /// Whether old cuts and certificates are deleted: auto, true or false [default: auto]
     #[arg(long, value_name = "WHEN", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
@@ -64,6 +68,7 @@ impl ExtraConfigArgs {
             "metrics" => single(&self.metrics),
             "audit_calls" => single(&self.audit_calls),
             "require_checkpoint" => single(&self.require_checkpoint),
+            "wait_if_empty" => single(&self.wait_if_empty),
             "prune_log" => single(&self.prune_log),
             "dial_private" => single(&self.dial_private),
             "gateway_hosts" => self.gateway_hosts.clone(),

@@ -40,6 +40,19 @@ pub(super) const REQUIRE_CHECKPOINT: Setting = setting!(
      cut. With `archive`, or `history_epochs` set to all, it always needs one."
 );
 
+pub(super) const WAIT_IF_EMPTY: Setting = setting!(
+    "wait_if_empty",
+    "GANGLION_WAIT_IF_EMPTY",
+    false,
+    "word",
+    "true or false",
+    "\"false\"",
+    "Whether a validator that starts with an empty data directory, over ten minutes after genesis, \
+     signs only once a peer has confirmed the last epoch. It keeps a lost disk from forking the \
+     subnet, so set it where it outlives the disk: in the command or the environment. A late launch \
+     then needs `ganglion keys history resume --yes`."
+);
+
 /// The setting `history_epochs`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum History {
@@ -58,6 +71,7 @@ pub enum History {
 pub(super) struct Gaps {
     prune_log: Option<bool>,
     require_checkpoint: bool,
+    wait_if_empty: bool,
 }
 
 /// Returns whether a node may skip epochs only from a checkpoint.
@@ -72,6 +86,12 @@ pub const fn prune_log(config: &Config) -> Option<bool> {
     config.gaps.prune_log
 }
 
+/// Returns the setting `wait_if_empty`.
+#[must_use]
+pub const fn waits_if_empty(config: &Config) -> bool {
+    config.gaps.wait_if_empty
+}
+
 impl Resolver<'_> {
     pub(super) fn gaps(&mut self) -> Gaps {
         let parse = |text: &str| match text {
@@ -81,6 +101,7 @@ impl Resolver<'_> {
         Gaps {
             prune_log: self.single(&PRUNE_LOG, parse).flatten(),
             require_checkpoint: self.single(&REQUIRE_CHECKPOINT, boolean).unwrap_or_default(),
+            wait_if_empty: self.single(&WAIT_IF_EMPTY, boolean).unwrap_or_default(),
         }
     }
 

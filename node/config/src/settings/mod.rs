@@ -40,7 +40,7 @@ pub use relaunched::Relaunched;
 pub use resolve::split_words;
 pub use resolve::{resolve, resolve_with};
 pub use serving::{Conduct, Serving};
-pub use table::{ConfigArgs, SETTINGS, Setting, render};
+pub use table::{ConfigArgs, SETTINGS, Setting, all_settings, render};
 
 use crate::keys::PasswordSource;
 
@@ -209,7 +209,7 @@ pub struct Config {
 }
 
 impl Config {
-    /// Returns every setting with its source, in the order of [`SETTINGS`].
+    /// Returns every setting with its source, in the order of [`all_settings`].
     #[must_use]
     pub fn shown(&self) -> &[Shown] {
         &self.shown
@@ -334,7 +334,7 @@ mod tests {
         let command = ConfigArgs::augment_args(clap::Command::new("test"));
         let command = ExtraConfigArgs::augment_args(command);
         let flags: Vec<_> = command.get_arguments().filter_map(clap::Arg::get_long).collect();
-        for key in SETTINGS.iter().map(|setting| setting.field.key) {
+        for key in all_settings().iter().map(|setting| setting.field.key) {
             let has_flag = !key.starts_with("anchor") && key != "registry_rpc";
             assert_eq!(flags.contains(&flag_name(key).as_str()), has_flag, "{key}");
         }

@@ -441,7 +441,7 @@ fn read_file(path: &Path, text: &str) -> (FileValues, Vec<(String, Option<String
     };
     let mut root = Section::root(&document);
     let mut values = Vec::new();
-    for setting in &SETTINGS {
+    for setting in all_settings() {
         let many = setting.many || setting.is_command();
         let texts = root.read(&mut notes, &setting.field, |found| texts_of(found, many));
         if let Some(texts) = texts {

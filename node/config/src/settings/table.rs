@@ -1,6 +1,7 @@
 //! Defines the general settings and their flags, lists all settings, and renders `node.toml`.
 
 use std::path::PathBuf;
+use std::sync::LazyLock;
 
 use ganglion_base::document::{Field, comment};
 
@@ -242,7 +243,8 @@ pub(super) const CHECKPOINT: Setting = setting!(
     "a cut that you trust",
     "",
     "Trusted cut for joining from the peers' latest snapshot instead of syncing every epoch. \
-     A node that has epochs uses it only if it is later than those and peers have pruned the next. \
+     It also decides which history the node follows: a node that has another cut for that epoch \
+     stops, and drops its history once a peer shows this one. A mistyped checkpoint stops it too. \
      Get it from a trusted source; it should be younger than half the unbonding period."
 );
 pub(super) const ARCHIVE: Setting = setting!(
@@ -277,6 +279,25 @@ pub(super) const REGISTRY_RPC: Setting = setting!(
 );
 
 /// Every setting, in the order of `node.toml`.
+#[must_use]
+pub fn all_settings() -> &'static [Setting] {
+    static ALL: LazyLock<Vec<Setting>> = LazyLock::new(|| {
+        let mut all = Vec::from(SETTINGS);
+        for (previous, setting) in LATER_SETTINGS {
+            let at = all.iter().position(|other| other.field.key == previous.field.key);
+            all.insert(at.map_or(all.len(), |at| at + 1), setting);
+        }
+        all
+    });
+    &ALL
+}
+
+/// The settings that [`SETTINGS`] lacks, each after the one that precedes it in `node.toml`.
+const LATER_SETTINGS: [(Setting, Setting); 1] =
+    [(history::REQUIRE_CHECKPOINT, history::WAIT_IF_EMPTY)];
+
+/// The settings of release 0.4.0. An array's length is part of its type, so later settings are only
+/// in [`all_settings`].
 pub const SETTINGS: [Setting; 65] = [
     MANIFEST,
     HOTKEY,
@@ -525,7 +546,7 @@ pub fn render(given: &[(&str, Vec<String>)]) -> String {
          config show` prints the effective values and their sources. Paths are relative to this \
          directory.",
     );
-    for Setting { field, env, many } in &SETTINGS {
+    for Setting { field, env, many } in all_settings() {
         text.push('\n');
         let Field { about, unit, bounds, .. } = field;
         comment(&mut text, &format!("{about} {unit}: {bounds}. Environment: {env}."));

@@ -5,8 +5,10 @@ use std::time::{Duration, Instant};
 
 use ganglion_http::stranded_text;
 use ganglion_persist::snapshots;
+use ganglion_services::notices::Level;
 use ganglion_services::rounds;
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView};
+use ganglion_subnet::internal::awaits_history;
 use ganglion_subnet::{Certified, MinerScore, Phase, Rejection, Report, Spoken, SyncProgress};
 use ganglion_types::{Fork, Hotkey};
 
@@ -53,15 +55,7 @@ impl NodeHost {
                 rounds::events::finish(&self.view, epoch, peers);
             }
             Report::Scored { miners, void } => self.show_scored(miners, void),
-            Report::Voting { active, reason } => {
-                if self.view.read(|now| (now.signing, now.signing_reason)) != (active, reason) {
-                    tracing::info!(target: LOG, active, reason, "signing");
-                }
-                self.view.update(|view| {
-                    view.signing = active;
-                    view.signing_reason = reason;
-                });
-            }
+            Report::Voting { active, reason } => self.show_voting(active, reason),
             Report::Following(progress) => self.show_sync_progress(progress),
             Report::Frozen(forks) => self.show_frozen(forks),
             Report::Stranded(stranded) => {
@@ -73,6 +67,22 @@ impl NodeHost {
             Report::Work(event) => rounds::events::on_event(&self.view, self.clock, event),
             Report::Odd(what) => tracing::warn!(target: LOG, "{what}"),
         }
+    }
+
+    fn show_voting(&self, active: bool, reason: &'static str) {
+        if self.view.read(|now| (now.signing, now.signing_reason)) != (active, reason) {
+            tracing::info!(target: LOG, active, reason, "signing");
+        }
+        self.view.update(|view| {
+            view.signing = active;
+            view.signing_reason = reason;
+        });
+
+        let notice = awaits_history(reason).then(|| {
+            let (initial, rest) = reason.split_at(1);
+            (Level::Warning, format!("{}{rest}.", initial.to_uppercase()))
+        });
+        self.view.notices().update("awaiting_history", notice);
     }
 
     fn show_frozen(&self, forks: Vec<Fork>) {

@@ -13,6 +13,7 @@
 
 mod background;
 mod driver_thread;
+mod empty_start;
 mod error;
 mod joining;
 mod listeners;
@@ -262,6 +263,8 @@ async fn assemble(
     crate::returning::dropping::complete(&config, subnet)?;
     let OpenedStore { mut store, recovered, .. } = open_to_sign(&config.data_dir, &subnet, &me)?;
     let retention = Retention::new(&config, &mut store, &recovered).map_err(RestartError::from)?;
+    empty_start::guard(&config, &manifest, me, &mut store, &recovered)
+        .map_err(RestartError::from)?;
     driver_thread::take_ballast(&config.data_dir);
 
     let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;

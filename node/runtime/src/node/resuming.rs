@@ -5,31 +5,35 @@ use std::time::Duration;
 use ganglion_p2p::internal::idle_pause;
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
-use ganglion_subnet::internal::resume_mark;
+use ganglion_subnet::internal::{LOCAL_RESTORED, resume_mark};
 use ganglion_subnet::{Input, InputExtension};
 
 use crate::driver::{Driver, DriverMessage};
 
 const POLL: Duration = Duration::from_millis(500);
 
-/// While the node does not sign, watches the data directory for the command's mark on the open
-/// epoch. Never returns.
+/// While the node does not sign or vouch, watches the data directory for the command's mark on the
+/// open epoch. Never returns.
 pub(super) async fn watch(view: View, reader: SharedReader, driver: Driver) {
+    let stored = |key| reader.reader().and_then(|reader| reader.local(key).ok().flatten());
     let mut resumed = None;
     loop {
         if view.read(|now| now.signing) {
             idle_pause().await;
-            continue;
+            if stored(LOCAL_RESTORED).is_none_or(|doubt| doubt.is_empty()) {
+                continue;
+            }
+        } else {
+            tokio::time::sleep(POLL).await;
         }
-        tokio::time::sleep(POLL).await;
+
         let epoch = view.state().next_epoch();
-        if resumed == Some(epoch) || view.read(|now| now.signing) {
+        if resumed == Some(epoch) {
             continue;
         }
         let (key, mark) = resume_mark(&view.read(|now| now.hotkey), epoch);
-        let stored = reader.reader().and_then(|reader| reader.local(key).ok().flatten());
         let input = Input::Extension(InputExtension::Resume(epoch));
-        if stored == Some(mark) && driver.offer(DriverMessage::Input(input)) {
+        if stored(key) == Some(mark) && driver.offer(DriverMessage::Input(input)) {
             resumed = Some(epoch);
         }
     }

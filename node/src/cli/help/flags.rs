@@ -19,7 +19,10 @@ const SETTINGS: [Row; 6] = [
          audit-gateway audit-token-file audit-calls",
     ),
     ("Competitions", "runner-command runner-path sandbox-command host-leader submission-quota"),
-    ("History", "checkpoint require-checkpoint archive history-epochs prune-log snapshot-every"),
+    (
+        "History",
+        "checkpoint require-checkpoint wait-if-empty archive history-epochs prune-log snapshot-every",
+    ),
     (
         "Monitoring",
         "explorer explorer-host explorer-playground metrics metrics-uids log-level log-format",

@@ -4,8 +4,9 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use ganglion_persist::internal::moved_values;
-use ganglion_storage::internal::{LOCAL_LOG, export_log};
-use ganglion_storage::{AdoptError, SigningHistory, Watermark};
+use ganglion_storage::internal::{LOCAL_LOG, export_log, read_local, write_local};
+use ganglion_storage::{AdoptError, SigningHistory, Watermark, inspect};
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::{Hotkey, SubnetId};
 use serde_json::json;
 
@@ -166,7 +167,25 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
             args.node.flag()
         )));
     }
+    end_wait(&config, manifest.subnet_id(), &given)?;
     report(global, &history, &now, &args.node)
+}
+
+/// Lets a restored node sign without a peer, since the imported history says how far its key got.
+/// A history that is older than the node's data says nothing of the kind.
+fn end_wait(config: &Config, subnet: SubnetId, given: &Watermark) -> Result<(), NodeError> {
+    let dir = &config.data_dir;
+    let subnet = *subnet.as_bytes();
+    if read_local(dir, subnet, LOCAL_RESTORED)?.is_none_or(|doubt| doubt.is_empty()) {
+        return Ok(());
+    }
+
+    let stored = inspect(dir, subnet, None)?.certificates;
+    // A node that stopped while it stored a decision has not begun the next epoch.
+    if stored.is_ok_and(|stored| stored.is_none_or(|(_, last, _)| last <= given.epoch)) {
+        write_local(dir, subnet, LOCAL_RESTORED, &Doubt::Copied.to_bytes())?;
+    }
+    Ok(())
 }
 
 fn import_error(error: AdoptError, node: &NodeArgs) -> Failure {

@@ -15,13 +15,17 @@ use crate::config::Config;
 use crate::diagnostics::Code;
 use crate::node::NodeError;
 
-/// Let a mute validator sign in the open epoch, at the risk of being slashed
+/// Let a waiting validator sign in the open epoch, at the risk of being slashed
 #[derive(Debug, Args)]
 #[command(after_help = "\
 A validator that has lost the record of its votes signs nothing until the others have closed that
 epoch. Use this command only if they cannot, because the quorum needs it. The node repeats the
 proposals and nil votes that its peers still show. It may contradict any other vote, and is then
 slashed. No other process may run with this key.
+
+A validator that was restored, or started empty with `wait_if_empty`, waits until a peer confirms
+its last epoch. Resume it for a late launch, or if every node has lost its data. First check that no
+node or backup has a later epoch: signing that again forks the subnet.
 
 The node may be running or stopped. The permission ends with the epoch.
 

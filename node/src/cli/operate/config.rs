@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::{self, Config, ConfigArgs, ExtraConfigArgs, SETTINGS, Shown, Source};
+use crate::config::{self, Config, ConfigArgs, ExtraConfigArgs, Shown, Source, all_settings};
 
 /// Inspect a node's configuration.
 #[derive(Debug, Subcommand)]
@@ -106,7 +106,7 @@ fn show(global: &Global, config: &Config) -> Result<(), Failure> {
 }
 
 fn redacted(shown: &Shown) -> Shown {
-    let setting = SETTINGS.iter().find(|setting| setting.field.key == shown.key);
+    let setting = all_settings().iter().find(|setting| setting.field.key == shown.key);
     let values = setting.map(|setting| setting.redact(&shown.values)).unwrap_or_default();
     Shown { values, ..shown.clone() }
 }

@@ -12,7 +12,7 @@ use rustix::fs::{Mode, OFlags};
 
 use super::init;
 use crate::cli::exit::Failure;
-use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, SETTINGS, Shown, Source};
+use crate::config::{Config, ConfigArgs, FILE_NAME, MANIFEST_NAME, Shown, Source, all_settings};
 use crate::files::{self, Access};
 use crate::home::Home;
 use crate::manifest;
@@ -40,7 +40,7 @@ pub(crate) fn given(config: &Config) -> Result<Variables, Failure> {
             Source::File { .. } | Source::Default => false,
         };
         if let Some(setting) =
-            SETTINGS.iter().find(|setting| counts && setting.field.key == shown.key)
+            all_settings().iter().find(|setting| counts && setting.field.key == shown.key)
         {
             variables.insert(setting.env.into(), init::portable(shown, config)?.join(","));
         }

@@ -4,7 +4,7 @@ use ganglion_base::text::redact_command;
 
 use crate::cli::exit::Failure;
 use crate::cli::operate::last_run::{self, Variables};
-use crate::config::{Config, SETTINGS};
+use crate::config::{Config, all_settings};
 use crate::diagnostics::Code;
 
 /// Variables that decide which programs, devices, models and servers a worker finds.
@@ -70,7 +70,7 @@ fn is_name(text: &str) -> bool {
 fn may_be_secret(name: &str, value: &str) -> bool {
     let values = [value.to_owned()];
     let assignment = [format!("{name}={value}")];
-    match SETTINGS.iter().find(|setting| setting.env == name) {
+    match all_settings().iter().find(|setting| setting.env == name) {
         Some(setting) => setting.redact(&values) != values,
         // A proxy may be written without a scheme.
         None => value.contains('@') || redact_command(&assignment) != assignment,

@@ -8,7 +8,7 @@ use ganglion_base::files::{self, shell_word};
 use ganglion_config::home::Home;
 use ganglion_config::invitation::{Invitation, PeerAddress};
 use ganglion_config::keys::{KeyKind, peer_id};
-use ganglion_config::settings::{SETTINGS, split_words};
+use ganglion_config::settings::{all_settings, split_words};
 use ganglion_sandbox::archive;
 use ganglion_types::{GenesisParticipant, Manifest};
 
@@ -42,7 +42,7 @@ pub(super) struct Nodes<'a> {
 }
 
 fn is_file_setting(key: &str) -> bool {
-    SETTINGS.iter().any(|setting| setting.field.key == key && setting.is_path())
+    all_settings().iter().any(|setting| setting.field.key == key && setting.is_path())
 }
 
 /// Returns whether a command assigns a non-numeric value to a variable. Any such value may be a
@@ -256,7 +256,7 @@ impl<'a> Nodes<'a> {
     ) -> Result<BTreeMap<String, String>, Failure> {
         let mut public = BTreeMap::new();
         let mut private = String::new();
-        for setting in &SETTINGS {
+        for setting in all_settings() {
             let Some(value) = settings.get(setting.field.key).filter(|value| !value.is_empty())
             else {
                 continue;

@@ -58,6 +58,11 @@ pub(crate) struct TestHost {
     /// The epoch from whose commit on the disk drops writes.
     pub(crate) fails_at: Option<u64>,
     pub(crate) failed: bool,
+    /// The epochs before this one have lost their items, from the next start on.
+    pub(crate) items_from: u64,
+    /// The epochs before this one have lost their cuts.
+    pub(crate) cuts_from: u64,
+    pub(crate) checkpoint: Option<(Epoch, ganglion_types::CutId)>,
     /// The disk has lost the agreement log.
     pub(crate) log_lost: bool,
     pub(crate) verdicts: BTreeMap<&'static str, usize>,
@@ -215,6 +220,18 @@ impl Host for TestHost {
                 let epochs = epochs.map_while(|epoch| self.bundles.get(&epoch));
                 let epochs = epochs.map(|bundle| bundle.to_proto()).collect();
                 proto::response::Response::Epochs(proto::Epochs { epochs })
+            }
+            Some(Request::Cuts(asked)) if asked.from >= self.cuts_from => {
+                let bundles = self.bundles.range(asked.from..).take(asked.max as usize);
+                let cuts = bundles.map(|(_, bundle)| proto::CertifiedCut {
+                    cut: Some(bundle.cut.to_proto()),
+                    certificate: Some(bundle.certificate.to_proto()),
+                    committee: None,
+                });
+                proto::response::Response::Cuts(proto::Cuts { cuts: cuts.collect() })
+            }
+            Some(Request::Cuts(_) | Request::Extension(_)) => {
+                proto::response::Response::Cuts(proto::Cuts::default())
             }
             _ => proto::response::Response::Items(proto::Items { items: Vec::new() }),
         };

@@ -13,6 +13,7 @@ use ed25519_dalek::SigningKey;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::commit_reveal::LOCAL_SEALED;
 use ganglion_subnet::divergence::last_decided;
+use ganglion_subnet::internal::{LOCAL_MARKS, guard_history, restore_marks};
 use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_subnet::runner::{Runner, Stopped};
 use ganglion_subnet::supplied::LOCAL_SUPPLIED;
@@ -362,7 +363,7 @@ impl Cluster {
             key: Some(node.key.clone()),
             manifest: Arc::clone(&self.manifest),
             seed_chains: vec![chain_start(at), next_chain_start(at)],
-            oldest: Epoch::new(1),
+            oldest: Epoch::new(host.items_from.max(1)),
             behaviour: self.behaviours.get(&at).copied().unwrap_or_default(),
             last,
             forks: host.forks.clone(),
@@ -370,6 +371,12 @@ impl Cluster {
         };
         let mut participant = Participant::new(config, state, recovered).unwrap();
         participant.restore_supplied(host.local.get(LOCAL_SUPPLIED).map_or(&[], Vec::as_slice));
+        for key in LOCAL_MARKS {
+            restore_marks(&mut participant, key, host.local.get(key).map_or(&[], Vec::as_slice));
+        }
+        if host.checkpoint.is_some() {
+            guard_history(&mut participant, host.checkpoint, false);
+        }
         node.runner = Some(Runner::new(participant, host));
         let incarnation = node.incarnation;
         self.push(0, Event::Input(at, incarnation, Input::Started));
@@ -698,6 +705,8 @@ fn asked_kind(request: &proto::Request) -> &'static str {
         Request::Stages(_) => "stages",
         Request::StageRows(_) => "stage rows",
         Request::Forks(_) => "forks",
+        Request::Cuts(_) => "cuts",
+        Request::Extension(body) if body.milestones.is_some() => "cuts",
         Request::Extension(body) if body.differences.is_some() => "differences",
         Request::Extension(body) if body.follow.is_some() => "status",
         Request::Extension(body) if body.decided.is_some() => "push",
@@ -718,6 +727,7 @@ fn answered_kind(response: &proto::Response) -> &'static str {
         Response::Stages(_) => "stages",
         Response::StageRows(_) => "stage rows",
         Response::Forks(_) => "forks",
+        Response::Cuts(_) => "cuts",
         other => unreachable!("{other:?}"),
     }
 }

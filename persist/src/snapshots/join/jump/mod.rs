@@ -399,6 +399,7 @@ pub fn adopt(writer: &mut StoreWriter, jump: &Jump) -> Result<bool, StoreError> 
     milestones::store(reader, jump.milestones.iter().map(Arc::as_ref))?;
     eras::keep_complete(reader, &loaded.state)?;
     reader.snapshots().write(epoch, parts)?;
+    crate::doubt::mark_copied(store)?;
     begin_jump(store, epoch, commit_of(loaded).bundle)?;
     Ok(true)
 }

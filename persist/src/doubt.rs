@@ -1,0 +1,51 @@
+//! Records that a data directory may lack the subnet's last epochs (`docs/spec/epoch.md`,
+//! "Vouching").
+
+use ganglion_storage::{Reader, Recovered, Store, StoreError};
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_types::Manifest;
+
+use crate::restart::is_fresh;
+
+/// The time after genesis in which an empty data directory counts as part of the launch.
+const LAUNCH_MS: u64 = 10 * 60_000;
+
+fn stored(reader: &Reader) -> Result<Option<Doubt>, StoreError> {
+    Ok(reader.local(LOCAL_RESTORED)?.and_then(|value| Doubt::from_bytes(&value)))
+}
+
+/// Keeps a node from vouching for epochs that it is about to take from a snapshot or a file, or
+/// that a repair has left as its last.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn mark_copied(store: &mut Store) -> Result<(), StoreError> {
+    if stored(store.reader())?.is_some() {
+        return Ok(());
+    }
+    store.put_local(LOCAL_RESTORED, &Doubt::Copied.to_bytes())
+}
+
+/// Whether a node has neither epochs nor a signing history, although the launch is over. `now` is
+/// in Unix milliseconds.
+#[must_use]
+pub fn is_late_and_empty(found: &Recovered, manifest: &Manifest, now: u64) -> bool {
+    is_fresh(found)
+        && found.watermark.is_none_or(|watermark| watermark.epoch == 0)
+        && now.saturating_sub(manifest.genesis_time) > LAUNCH_MS
+}
+
+/// Applies the setting `wait_if_empty` to a node that [`is_late_and_empty`], and returns whether it
+/// waits for a peer.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn mark_empty(store: &mut Store, wait_if_empty: bool) -> Result<bool, StoreError> {
+    match stored(store.reader())? {
+        Some(Doubt::Restored) => return Ok(true),
+        _ if wait_if_empty => store.put_local(LOCAL_RESTORED, &Doubt::Empty.to_bytes())?,
+        Some(Doubt::Empty) => store.put_local(LOCAL_RESTORED, &[])?,
+        Some(Doubt::Copied) | None => {}
+    }
+    Ok(wait_if_empty)
+}

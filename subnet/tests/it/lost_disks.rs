@@ -1,0 +1,179 @@
+//! Validators that have lost epochs which they signed: who may vouch for them, and what proves that
+//! an epoch is certified.
+
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_subnet::{Input, InputExtension};
+use ganglion_types::Epoch;
+
+use crate::cluster::{Cluster, EPOCH_MS, manifest};
+
+const LAST: u64 = 6;
+
+/// A subnet with three miners and an observer, in which every node has stopped after `LAST`.
+fn stopped(seed: u64, stakes: &[u64]) -> Cluster {
+    let mut cluster = Cluster::new(seed, manifest(stakes, 3), &[50, 70, 90], 1);
+    let all: Vec<usize> = (0..cluster.nodes.len()).collect();
+    assert!(cluster.run_to_epoch(&all, LAST, 10 * EPOCH_MS));
+    all.into_iter().for_each(|at| cluster.kill(at));
+    cluster
+}
+
+/// Starts a node with the epochs up to `last`, and without its signing history.
+fn start_from(cluster: &mut Cluster, at: usize, last: u64, doubt: Option<Doubt>) {
+    cluster.forget_signing(at);
+    let disk = cluster.disk(at);
+    disk.bundles.retain(|epoch, _| *epoch <= last);
+    disk.local.extend(doubt.map(|doubt| (LOCAL_RESTORED, doubt.to_bytes().to_vec())));
+    cluster.start(at);
+}
+
+fn signs(cluster: &mut Cluster, at: usize) -> bool {
+    cluster.run_until(6 * EPOCH_MS, |cluster| !cluster.host(at).sent_epochs.is_empty())
+}
+
+fn resume(cluster: &mut Cluster, at: usize) {
+    let epoch = cluster.state(at).next_epoch();
+    cluster.give(at, Input::Extension(InputExtension::Resume(epoch)));
+}
+
+fn restart(cluster: &mut Cluster, at: usize) {
+    cluster.kill(at);
+    cluster.start(at);
+}
+
+#[test]
+fn only_a_registered_peer_that_kept_its_data_vouches() {
+    // The miner is restored too, starts empty, or was stopped before the backup.
+    for (last, doubt) in [(3, Some(Doubt::Restored)), (0, None), (1, None)] {
+        let mut cluster = stopped(1, &[100]);
+        start_from(&mut cluster, 0, 3, Some(Doubt::Restored));
+        start_from(&mut cluster, 1, last, doubt);
+        start_from(&mut cluster, 4, 3, None);
+        assert!(!signs(&mut cluster, 0), "{last} {doubt:?}");
+        assert_eq!(cluster.state(1).epoch().get(), 3);
+
+        restart(&mut cluster, 0);
+        restart(&mut cluster, 1);
+        assert!(!signs(&mut cluster, 0), "after a restart: {last} {doubt:?}");
+
+        cluster.start(2);
+        assert!(cluster.run_to_epoch(&[0, 1, 2], LAST + 2, 8 * EPOCH_MS));
+        cluster.assert_one_cut_per_epoch();
+    }
+}
+
+#[test]
+fn a_node_without_epochs_vouches_for_nobody() {
+    let mut cluster = stopped(2, &[100]);
+    start_from(&mut cluster, 0, 0, Some(Doubt::Empty));
+    start_from(&mut cluster, 1, 0, None);
+    assert!(!signs(&mut cluster, 0));
+    resume(&mut cluster, 0);
+    assert!(signs(&mut cluster, 0));
+}
+
+#[test]
+fn resuming_one_node_ends_the_wait_after_every_node_was_restored() {
+    for resumed in [0, 3] {
+        let mut cluster = stopped(3, &[34, 33, 33]);
+        for (at, last) in [2, 3, 1, 4, 2, 2, 1].into_iter().enumerate() {
+            start_from(&mut cluster, at, last, Some(Doubt::Restored));
+        }
+        assert!((0..3).all(|at| !signs(&mut cluster, at)));
+        resume(&mut cluster, resumed);
+        assert!(cluster.run_to_epoch(&[0, 1, 2, 3], LAST, 10 * EPOCH_MS));
+        cluster.assert_one_cut_per_epoch();
+    }
+}
+
+#[test]
+fn a_proven_epoch_is_not_signed_again() {
+    for (last, cuts_from) in [(0, 1), (0, 5), (LAST - 1, 1)] {
+        let mut cluster = stopped(4, &[100]);
+        cluster.disk(4).items_from = LAST + 1;
+        cluster.disk(4).cuts_from = cuts_from;
+        cluster.start(4);
+        start_from(&mut cluster, 0, last, None);
+        assert!(!signs(&mut cluster, 0), "{last} {cuts_from}");
+        resume(&mut cluster, 0);
+        assert!(!signs(&mut cluster, 0), "resumed beside the peer");
+
+        cluster.kill(4);
+        restart(&mut cluster, 0);
+        assert!(!signs(&mut cluster, 0), "the proof was forgotten");
+
+        cluster.start(1);
+        assert!(cluster.run_to_epoch(&[0, 1], LAST + 2, 8 * EPOCH_MS));
+        cluster.assert_one_cut_per_epoch();
+    }
+}
+
+#[test]
+fn a_proof_stops_a_signing_validator_until_its_source_is_given_up() {
+    let mut cluster = stopped(5, &[100]);
+    start_from(&mut cluster, 0, 2, None);
+    assert!(cluster.run_until(2 * EPOCH_MS, |cluster| cluster.host(0).signing));
+    cluster.disk(1).items_from = LAST;
+    cluster.start(1);
+    assert!(!cluster.run_to_epoch(&[0], 4, 6 * EPOCH_MS));
+
+    cluster.kill(1);
+    restart(&mut cluster, 0);
+    assert!(!signs(&mut cluster, 0));
+    resume(&mut cluster, 0);
+    assert!(cluster.run_to_epoch(&[0], LAST, 8 * EPOCH_MS));
+}
+
+#[test]
+fn claims_and_false_certificates_delay_only_a_waiting_node() {
+    for (doubt, is_delayed) in
+        [(None, false), (Some(Doubt::Copied), false), (Some(Doubt::Restored), true)]
+    {
+        let mut cluster = stopped(6, &[100]);
+        let disk = cluster.disk(1);
+        disk.items_from = LAST;
+        let forged = disk.bundles[&1].certificate.signatures.clone();
+        for bundle in disk.bundles.values_mut() {
+            bundle.certificate.signatures.clone_from(&forged);
+        }
+        cluster.start(1);
+        start_from(&mut cluster, 2, 2, None);
+        start_from(&mut cluster, 0, 2, doubt);
+        assert_eq!(signs(&mut cluster, 0), !is_delayed, "{doubt:?}");
+    }
+}
+
+#[test]
+fn the_side_of_a_fork_that_a_checkpoint_rejects_proves_nothing() {
+    for cuts_from in [1, LAST] {
+        let mut cluster = stopped(7, &[100]);
+        start_from(&mut cluster, 0, 0, None);
+        assert!(cluster.run_to_epoch(&[0], 1, 4 * EPOCH_MS));
+        let checkpoint = (Epoch::new(1), cluster.state(0).head());
+        cluster.kill(0);
+        cluster.disk(0).checkpoint = Some(checkpoint);
+        cluster.disk(1).items_from = LAST + 1;
+        cluster.disk(1).cuts_from = cuts_from;
+        cluster.start(1);
+        cluster.start(0);
+        assert!(cluster.run_to_epoch(&[0], LAST - 1, 8 * EPOCH_MS), "{cuts_from}");
+    }
+}
+
+#[test]
+fn a_certificate_without_its_items_does_not_stop_those_who_remember_their_votes() {
+    let mut cluster = Cluster::new(8, manifest(&[100], 1), &[50], 0);
+    cluster.kill(0);
+    cluster.disk(0).fails_at = Some(3);
+    cluster.start(0);
+    assert!(cluster.run_to_epoch(&[1], 3, 5 * EPOCH_MS));
+    cluster.kill(0);
+    cluster.kill(1);
+    cluster.disk(0).fails_at = None;
+    cluster.disk(0).failed = false;
+    cluster.disk(1).items_from = 4;
+    cluster.start(1);
+    cluster.start(0);
+    assert!(cluster.run_to_epoch(&[0, 1], 5, 6 * EPOCH_MS));
+    cluster.assert_one_cut_per_epoch();
+}
