@@ -6,7 +6,8 @@ pub use crate::ledger::contest::{
     RoundScores, fetch_epochs, has_payout, history_roots, longest_trial, winning_submission,
 };
 pub use crate::ledger::eras::{
-    ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, closed_eras, complete_era, epoch_row, first_era,
+    ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, all_eras, closed_eras, complete_era, epoch_row,
+    first_era,
 };
 pub use crate::ledger::growth::{ENTRIES_FREE, ENTRIES_MAX, entries, opening_fee};
 pub use crate::ledger::revision::{

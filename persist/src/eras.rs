@@ -1,15 +1,18 @@
 //! Stores each era's pay, and reads the rows that an era commits to (`docs/spec/history.md`).
 
+use std::collections::BTreeMap;
+
 use ganglion_consensus::internal::{complete_era, epoch_row};
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::era_file;
+use ganglion_storage::internal::{backfill, era_file};
 use ganglion_storage::{Reader, StoreError};
-use ganglion_types::internal::history::Leaves;
+use ganglion_types::internal::history::{EraRow, Leaves};
 use ganglion_types::proto::{self, request::Request, response::Response};
-use ganglion_types::{Canonical as _, Cut, Epoch, limits};
+use ganglion_types::{Canonical as _, Cut, Epoch, limits, merkle};
 use prost::Message as _;
 
 use crate::StoredResult;
+use crate::milestones::undamaged;
 
 /// The most epoch rows in one response.
 const PAGE_EPOCHS: u32 = 256;
@@ -39,9 +42,8 @@ impl Rows {
         match self {
             Self::Pay(first) => Ok(era_file(reader).get(first)?.and_then(|bytes| decode(&bytes))),
             Self::Epochs { first, end } => {
-                let row =
-                    |cut: Cut| epoch_row(cut.epoch.get(), cut.time, &cut.prev, &cut.result_root);
-                (first..end).map(|epoch| Ok(stored_cut(reader, epoch)?.map(row))).collect()
+                let mut rows = EpochRows::new(reader);
+                (first..end).map(|epoch| rows.get(epoch)).collect()
             }
             Self::Result(epoch) => {
                 let StoredResult { header, rows, .. } =
@@ -79,6 +81,59 @@ impl Rows {
         let is_long = matches!(self, Self::Epochs { .. }) && rows.len() > PAGE_EPOCHS as usize;
         (!rows.is_empty() && !is_long).then_some(rows)
     }
+}
+
+/// Reads encoded `EpochRow`s from those that are kept for an era, or else from the cuts.
+pub(crate) struct EpochRows<'a> {
+    reader: &'a Reader,
+    /// The first epoch and the rows of the era that was read last.
+    kept: Option<(u64, Vec<Vec<u8>>)>,
+}
+
+impl<'a> EpochRows<'a> {
+    pub(crate) const fn new(reader: &'a Reader) -> Self {
+        Self { reader, kept: None }
+    }
+
+    pub(crate) fn get(&mut self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
+        if let Some(epochs) = backfill(self.reader).rows_around(epoch) {
+            let first = *epochs.start();
+            if self.kept.as_ref().is_none_or(|(read, _)| *read != first) {
+                let bytes = undamaged(backfill(self.reader).rows(epochs))?;
+                self.kept = Some((first, bytes.as_deref().and_then(decode).unwrap_or_default()));
+            }
+            if let Some(row) =
+                self.kept.as_ref().and_then(|(_, rows)| rows.get((epoch - first) as usize))
+            {
+                return Ok(Some(row.clone()));
+            }
+        }
+        let cut = stored_cut(self.reader, epoch)?;
+        Ok(cut.map(|cut| epoch_row(epoch, cut.time, &cut.prev, &cut.result_root)))
+    }
+}
+
+/// Stores an era's rows, if the store's own and the `fetched` ones together have its root.
+pub(crate) fn keep_epoch_rows(
+    reader: &Reader,
+    era: &EraRow,
+    fetched: Vec<(u64, Vec<u8>)>,
+) -> Result<bool, StoreError> {
+    let mut fetched = BTreeMap::from_iter(fetched);
+    let mut own = EpochRows::new(reader);
+    let mut leaves = Vec::new();
+    for epoch in era.first..=era.last {
+        let Some(row) = undamaged(own.get(epoch))?.or(fetched.remove(&epoch)) else {
+            return Ok(false);
+        };
+        leaves.push(row);
+    }
+
+    if merkle::root(&leaves).as_bytes()[..] != era.epochs_root {
+        return Ok(false);
+    }
+    backfill(reader).put_rows(era.first..=era.last, &Leaves { leaves }.encode_to_vec())?;
+    Ok(true)
 }
 
 fn decode(bytes: &[u8]) -> Option<Vec<Vec<u8>>> {

@@ -20,6 +20,7 @@
 
 pub mod answer;
 pub mod archive;
+mod backfill;
 mod compat;
 mod doubt;
 mod eras;
@@ -29,6 +30,7 @@ pub mod internal;
 mod milestones;
 mod moving;
 mod pruning;
+mod rebuilding;
 pub mod restart;
 pub mod retention;
 pub mod snapshots;

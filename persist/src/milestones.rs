@@ -1,5 +1,6 @@
 //! Chooses, stores and serves a node's sparse chain of trust (`docs/spec/history.md`, section 3).
 
+use std::collections::VecDeque;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
@@ -20,6 +21,9 @@ use crate::snapshots::read_committee;
 /// The greatest distance between two milestones, except across a gap in the log.
 pub const MILESTONE_EPOCHS: u64 = 4_096;
 pub(crate) const MILESTONES_BYTES_MAX: u64 = 256 << 20;
+/// Verified committees to which a milestone may link. Peers choose different milestones, so the
+/// newest is not enough.
+pub(crate) const COMMITTEES_MAX: usize = 16;
 pub(crate) const RESPONSE_MILESTONES: usize = limits::RESPONSE_CUTS / 2;
 
 /// A cut, and the following cut with its committee and certificate.
@@ -111,6 +115,32 @@ pub(crate) fn store<'a>(
     milestone_file(reader).limit(MILESTONES_BYTES_MAX)
 }
 
+/// The newest stored milestone that can be verified from `start`, or from genesis if that is `None`.
+pub(crate) fn last_linked(
+    reader: &Reader,
+    manifest: &Arc<Manifest>,
+    start: Option<Milestone>,
+) -> Result<Option<Milestone>, StoreError> {
+    let founders = State::genesis(Arc::clone(manifest)).ok().as_ref().and_then(committee_of);
+    let mut epochs = milestone_file(reader).keys()?;
+    epochs.retain(|epoch| Some(*epoch) > start.as_ref().map(Milestone::epoch));
+
+    let mut linked = VecDeque::from_iter(start);
+    for epoch in epochs {
+        let Some(next) = read(reader, epoch)?.and_then(|pair| Milestone::decode_all(pair).next())
+        else {
+            continue;
+        };
+        let is_first = linked.is_empty()
+            && founders.as_ref().is_some_and(|all| has_quorum_of(&next.certificate, all));
+        if is_first || linked.iter().any(|earlier| next.is_linked_to(earlier)) {
+            linked.truncate(COMMITTEES_MAX - 1);
+            linked.push_front(next);
+        }
+    }
+    Ok(linked.pop_front())
+}
+
 /// Serves milestones from the latest one at or before the requested epoch.
 pub(crate) fn serve(reader: &Reader, asked: &proto::CutsRequest) -> Response {
     let max = usize::try_from(asked.max).unwrap_or(usize::MAX).min(RESPONSE_MILESTONES);
@@ -130,7 +160,7 @@ pub(crate) fn serve(reader: &Reader, asked: &proto::CutsRequest) -> Response {
 }
 
 /// A damaged epoch is merely no candidate, so that it stops neither pruning nor a jump.
-fn undamaged<T>(found: Result<Option<T>, StoreError>) -> Result<Option<T>, StoreError> {
+pub(crate) fn undamaged<T>(found: Result<Option<T>, StoreError>) -> Result<Option<T>, StoreError> {
     match found {
         Err(StoreError::Damaged { .. }) => Ok(None),
         found => found,

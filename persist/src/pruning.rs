@@ -1,11 +1,15 @@
 //! Decides which segments of the certificate log are deleted (`docs/spec/history.md`, section 4).
 
-use ganglion_consensus::internal::first_era;
+use std::path::Path;
+
+use ganglion_consensus::internal::{all_eras, first_era};
 use ganglion_consensus::ledger::State;
-use ganglion_storage::internal::{prune_log, pruned_before};
+use ganglion_storage::internal::{backfill, inspect_pruned, prune_log, pruned_before, write_local};
 use ganglion_storage::{Reader, Recovered, Store, StoreError};
+use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
 
+use crate::eras::keep_epoch_rows;
 use crate::history::{LOCAL_MARK, is_new};
 use crate::milestones::{Chooser, MILESTONE_EPOCHS};
 
@@ -33,10 +37,38 @@ pub fn maintain_log(
     // A young subnet needs close milestones to prune at all, but they are kept for ever.
     let spacing = kept.max(state.epoch().get() / 16).min(MILESTONE_EPOCHS);
     let chooser = Chooser { reader, manifest: state.manifest(), spacing };
-    let Some((newest, pruning)) = chooser.extend(false)?.zip(pruning) else { return Ok(0) };
-    let expired = state.epoch().get().saturating_sub(kept).min(pruned_before(reader)?);
+    let newest = chooser.extend(false)?;
+
+    let results_from = pruned_before(reader)?;
+    let oldest_era = all_eras(state).find(|era| era.last >= results_from);
+    backfill(reader).remove_rows_before(oldest_era.as_ref().map_or(0, |era| era.first))?;
+
+    let Some((newest, pruning)) = newest.zip(pruning) else { return Ok(0) };
+    let expired = state.epoch().get().saturating_sub(kept).min(results_from);
     // The last anchored cut stays too, so that proofs can start from it.
-    prune_log(reader, expired.min(newest).min(pruning.anchored.unwrap_or(u64::MAX)))
+    let before = expired.min(newest).min(pruning.anchored.unwrap_or(u64::MAX));
+
+    // The proof of a kept payout needs the rows of its whole era.
+    if let Some(era) = oldest_era
+        && era.first < before
+        && backfill(reader).rows_around(before - 1).is_none()
+    {
+        keep_epoch_rows(reader, &era, Vec::new())?;
+    }
+    prune_log(reader, before)
+}
+
+/// Replaces a damaged retention mark, without making a directory prune that did not before.
+///
+/// # Errors
+/// Returns any I/O error.
+pub fn renew_mark(dir: &Path, manifest: &Manifest, now: u64) -> Result<(), StoreError> {
+    let subnet = *manifest.subnet_id().as_bytes();
+    let prunes =
+        manifest.hyperparameters.extensions.rules >= Rules::V3 || inspect_pruned(dir, &subnet);
+    // An empty mark limits only the results.
+    let mark = if prunes { &now.to_be_bytes()[..] } else { &[] };
+    write_local(dir, subnet, LOCAL_MARK, mark)
 }
 
 /// The time of a directory's first start in Unix milliseconds, which is `now` for a new one. `None`

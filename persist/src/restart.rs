@@ -161,7 +161,7 @@ fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
 }
 
 /// The local snapshot of an epoch, if it is valid and the log has its cut.
-fn logged_snapshot(
+pub(crate) fn logged_snapshot(
     reader: &Reader,
     manifest: &Arc<Manifest>,
     epoch: u64,

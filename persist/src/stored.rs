@@ -12,6 +12,7 @@
 //! overwritten. Weights that stem from sheets are stored because no item contains them.
 
 use ganglion_consensus::ledger::{State, Table};
+use ganglion_consensus::proof::row_owner;
 use ganglion_consensus::yuma::SparseRow;
 use ganglion_storage::{Reader, StoreError};
 use ganglion_subnet::Commit;
@@ -76,6 +77,14 @@ pub(crate) fn result_rows(commit: &Commit) -> Vec<(u16, Vec<u8>)> {
     let header = (HEADER, commit.result.header.to_bytes());
     let weights = (!commit.weights.is_empty()).then(|| (WEIGHTS, encode_weights(&commit.weights)));
     rows.chain(weights).chain([tables, header]).collect()
+}
+
+/// The rows under which the verified leaves of a result are stored. No root covers the tables'
+/// digests and the weight vectors, so a fetched result has neither.
+pub(crate) fn rows_of_leaves(leaves: Vec<Vec<u8>>) -> Option<Vec<(u16, Vec<u8>)>> {
+    let mut leaves = leaves.into_iter();
+    let header = (HEADER, leaves.next()?);
+    leaves.map(|row| Some((row_owner(&row)?.0.get(), row))).chain([Some(header)]).collect()
 }
 
 /// Encodes the weight vectors. At most 256 vectors of 4,096 entries take half of the value size

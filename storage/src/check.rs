@@ -8,10 +8,17 @@ mod open_file;
 #[cfg(test)]
 mod tests;
 
-use std::{fs::File, io, ops::RangeInclusive, path::Path, sync::Arc};
+use std::{
+    fs::File,
+    io,
+    ops::RangeInclusive,
+    path::{Path, PathBuf},
+    sync::Arc,
+};
 
 use self::open_file::OpenFile;
 use crate::{
+    backfill::BACKFILL_DIR,
     certificate_log::{self, check::Outline},
     disk::{Disk as _, ReadOnlyDisk},
     fork_file, local_file,
@@ -88,13 +95,14 @@ enum Kind<'a> {
 
 impl<'a> Kind<'a> {
     fn of(name: &'a Path) -> Option<Self> {
-        let text = name.to_str().filter(|text| !text.ends_with(".new"))?;
+        let text =
+            name.to_str().filter(|text| !text.ends_with(".new") && !text.contains(".corrupt-"))?;
         let number = |text: &str, suffix: &str| text.strip_suffix(suffix)?.parse().ok();
 
         match text.split_once('/') {
             Some((RESULTS_DIR, _)) => first_epoch_of(name).map(Self::Results),
             Some(("snapshots", file)) => number(file, ".snapshot").map(Self::Snapshot),
-            Some(("backfill", _)) => Some(Self::Records),
+            Some((BACKFILL_DIR, _)) => Some(Self::Records),
             Some(_) => None,
             None if [MILESTONES, ERAS].contains(&text) => Some(Self::Records),
             None => match text.split_once('-')? {
@@ -105,6 +113,23 @@ impl<'a> Kind<'a> {
             },
         }
     }
+}
+
+/// Lists the files that [`check_file`] checks, as paths within `dir`. Fork proofs are left out,
+/// because a damaged one must not be repaired unasked.
+///
+/// # Errors
+/// Returns any I/O error.
+pub fn checked_files(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut names = Vec::new();
+    for folder in ["", RESULTS_DIR, "snapshots", BACKFILL_DIR] {
+        let files = ReadOnlyDisk.list(&dir.join(folder))?;
+        names.extend(
+            files.iter().filter_map(|path| Some(Path::new(folder).join(path.file_name()?))),
+        );
+    }
+    names.retain(|name| !matches!(Kind::of(name), None | Some(Kind::Fork)));
+    Ok(names)
 }
 
 /// Reads all of the file `name`, a path within the data directory `dir`, and returns its first

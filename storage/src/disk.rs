@@ -98,6 +98,17 @@ pub(crate) fn write_atomic(
     Ok(file)
 }
 
+/// Copies and syncs a file in pieces, since a log may be 1 GiB. `io::copy` could share the old
+/// file's blocks.
+pub(crate) fn copy(from: &dyn DiskFile, to: &dyn DiskFile) -> io::Result<()> {
+    let mut buffer = vec![0; 1 << 20];
+    for offset in (0..from.size()?).step_by(buffer.len()) {
+        let read = from.read_at(offset, &mut buffer)?;
+        to.write_at(offset, buffer.get(..read).unwrap_or_default())?;
+    }
+    to.sync_data()
+}
+
 /// The parent directory of `path`, or `.` for a bare file name.
 pub(crate) fn parent(path: &Path) -> &Path {
     match path.parent() {

@@ -92,7 +92,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         "watermark" | "retired" | "signer" => "watermark",
         "state" | "state.journal" | "results" | "eras" => "tables",
         "snapshots" => "snapshots",
-        "certificates.log" | "milestones" => "certificate log",
+        "certificates.log" | "milestones" | "backfill" => "certificate log",
         "node.toml"
         | "subnet.toml"
         | "api.addr"

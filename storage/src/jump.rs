@@ -10,14 +10,16 @@
 use std::{ops::RangeInclusive, path::Path, sync::Arc};
 
 use crate::{
+    backfill::Backfill,
     certificate_log::{
         CertificateLog, FORMAT, FORMAT_PRUNED, FORMAT_WITH_JUMPS, Logged, OpenOptions,
         SEGMENT_EPOCHS,
     },
     disk::{Disk, ReadOnlyDisk},
     error::{OpenError, StoreError},
+    open::from_store,
     reader::Reader,
-    store::Store,
+    store::{Paths, Store},
 };
 
 /// Durably continues the certificate log with the encoded `CertifiedCut` of a later epoch, whose
@@ -41,13 +43,20 @@ pub fn unfinished_jump(reader: &Reader) -> Result<Option<u64>, StoreError> {
     Ok((applied < last && reader.complete_from() > Some(last)).then_some(last))
 }
 
-/// The runs of consecutive epochs in the certificate log, oldest first. Each jump starts one.
+/// The runs of consecutive epochs whose cuts are stored, oldest first. A jump or damage starts one,
+/// until the gap is filled.
 #[must_use]
 pub fn runs(reader: &Reader) -> Vec<RangeInclusive<u64>> {
-    reader.certificates.runs()
+    reader.backfill.merge(reader.certificates.runs())
 }
 
-/// Like [`gaps`], for a data directory that a node may be using. Returns the log's format too.
+/// The first epoch from which the log would have all items, had no record been damaged.
+#[must_use]
+pub fn items_logged_from(reader: &Reader) -> Option<u64> {
+    reader.certificates.whole_from()
+}
+
+/// The log's format, and the gaps between the [`runs`] of a data directory that a node may be using.
 ///
 /// # Errors
 /// Fails if the certificate log cannot be opened.
@@ -58,18 +67,21 @@ pub fn inspect_gaps(
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let options = OpenOptions { quick: true, ..OpenOptions::default() };
     let log = CertificateLog::open_with(&disk, dir, subnet, SEGMENT_EPOCHS, options)?;
-    let gaps = between(&log.reader().runs());
+    let logged = log.reader().runs();
+    let has_jumped = logged.len() > 1;
+    let backfill = Backfill::open(&Paths::new(disk, dir, *subnet));
+    let gaps = between(&backfill.map_err(|error| from_store(dir, error))?.merge(logged));
     if log.reader().is_pruned() {
         return Ok((FORMAT_PRUNED, gaps));
     }
-    Ok((if gaps.is_empty() { FORMAT } else { FORMAT_WITH_JUMPS }, gaps))
+    Ok((if has_jumped { FORMAT_WITH_JUMPS } else { FORMAT }, gaps))
 }
 
 /// The epochs that jumps have skipped, oldest first. A jump to the very next epoch leaves an empty
 /// range.
 #[must_use]
 pub fn gaps(reader: &Reader) -> Vec<RangeInclusive<u64>> {
-    between(&runs(reader))
+    between(&reader.certificates.runs())
 }
 
 fn between(runs: &[RangeInclusive<u64>]) -> Vec<RangeInclusive<u64>> {

@@ -4,6 +4,7 @@ use std::{io, path::Path, sync::Arc};
 
 use crate::{
     agreement_log::{self, AgreementLog, Opened},
+    backfill::Backfill,
     carried,
     certificate_log::{CertificateLog, OpenOptions, SEGMENT_EPOCHS},
     database::{Database, Engine, STATE_DIR, STATE_JOURNAL},
@@ -263,6 +264,7 @@ pub(crate) fn open_and_recover(
         snapshots: SnapshotFiles::new(disk, &dir),
         milestones: RecordFile::new(&paths, MILESTONES),
         eras: RecordFile::new(&paths, ERAS),
+        backfill: open_backfill(&paths, &log).map_err(to_open_error)?,
         _lock: lock,
     };
     let mut results = ResultWriter::new(results, paths.segment_epochs);
@@ -333,6 +335,17 @@ fn log_lost_epochs(certified: Option<u64>, applied: Option<u64>, expected: u64) 
             "the state database has lost epochs; applying them again"
         );
     }
+}
+
+fn open_backfill(paths: &Paths, log: &CertificateLog) -> Result<Arc<Backfill>, StoreError> {
+    let backfill = Backfill::open(paths)?;
+    match backfill.forget_lost_after(log.last().unwrap_or(0)) {
+        // A directory that is only inspected keeps the files.
+        Err(StoreError::Io { source, .. })
+            if source.kind() == io::ErrorKind::ReadOnlyFilesystem => {}
+        other => other?,
+    }
+    Ok(Arc::new(backfill))
 }
 
 fn open_log(paths: &Paths, options: OpenOptions) -> Result<CertificateLog, OpenError> {

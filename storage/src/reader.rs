@@ -8,6 +8,7 @@ use std::{
 
 use crate::{
     aged::{AGED_BLOBS, AGED_ITEMS, AGED_LISTS},
+    backfill::Backfill,
     bundle::{Parts, next_committee_root},
     certificate_log::{CertificateReader, Logged},
     codec::Fields,
@@ -47,6 +48,7 @@ pub struct Reader {
     pub(crate) snapshots: SnapshotFiles,
     pub(crate) milestones: Arc<RecordFile>,
     pub(crate) eras: Arc<RecordFile>,
+    pub(crate) backfill: Arc<Backfill>,
     // Declared last, so that the database is closed before another process can take the lock.
     pub(crate) _lock: Option<Arc<DirectoryLock>>,
 }
@@ -134,9 +136,17 @@ impl Reader {
         if matches!(recorded, Ok(Some(_))) {
             return recorded;
         }
-        let Some(Logged::Cut(bytes)) = self.logged(epoch)? else { return recorded };
-        let logged = Parts::decode(&bytes).and_then(Parts::committee);
-        logged.map_or(recorded, |members| Ok(Some(members.to_vec())))
+
+        let members_in = |cut: &[u8]| Some(Parts::decode(cut)?.committee()?.to_vec());
+        let Some(logged) = self.logged(epoch)? else { return recorded };
+        if let Logged::Cut(cut) = &logged
+            && let Some(members) = members_in(cut)
+        {
+            return Ok(Some(members));
+        }
+        // The record of a snapshot may lack it, but it is fetched with the epochs before.
+        let fetched = self.backfill.certified_cut(epoch)?.as_deref().and_then(members_in);
+        fetched.map_or(recorded, |members| Ok(Some(members)))
     }
 
     /// The snapshots of this node.
@@ -147,15 +157,28 @@ impl Reader {
 
     /// The encoded bundle of a certified epoch; `None` if the log lacks the epoch or its items.
     pub fn bundle(&self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
-        Ok(match self.certificates.read(epoch)? {
+        Ok(match self.logged(epoch)? {
             Some(Logged::Whole(bundle)) => Some(bundle),
             Some(Logged::Cut(_)) | None => None,
         })
     }
 
-    /// The certificate log's record of an epoch, with or without items.
+    /// The certificate log's record of an epoch, with or without items. For an earlier epoch that
+    /// the log lacks, it is the record that was filled in, if any.
     pub fn logged(&self, epoch: u64) -> Result<Option<Logged>, StoreError> {
-        self.certificates.read(epoch)
+        match self.certificates.read(epoch)? {
+            Some(record) if record.bytes().is_empty() && self.is_lost(epoch) => {
+                self.backfill.logged(epoch)
+            }
+            None if self.certified().is_some_and(|(_, last)| epoch < last) => {
+                self.backfill.logged(epoch)
+            }
+            found => Ok(found),
+        }
+    }
+
+    fn is_lost(&self, epoch: u64) -> bool {
+        self.backfill.lost().range_of(epoch).is_some()
     }
 
     /// Epochs per certificate log segment. A segment ends at a multiple of this number.
@@ -168,7 +191,9 @@ impl Reader {
     /// none has. `None` for an empty log.
     #[must_use]
     pub fn complete_from(&self) -> Option<u64> {
-        self.certificates.whole_from()
+        let after_loss =
+            self.backfill.lost_items().ranges().last().map_or(0, |lost| lost.end() + 1);
+        self.certificates.whole_from().map(|from| from.max(after_loss))
     }
 
     /// The result row of one uid in one epoch; `None` if there is no such row or it was pruned.
@@ -393,7 +418,7 @@ impl Reader {
     }
 
     /// Turns missing data of an applied epoch into a damage error, unless the epoch precedes the
-    /// start of the log or a jump skipped it.
+    /// start of the log, a jump skipped it, or a repair has reported its loss.
     fn required<K, T>(
         &self,
         table: &Table<K>,
@@ -401,7 +426,11 @@ impl Reader {
         found: Option<T>,
     ) -> Result<Option<T>, StoreError> {
         let first = self.certified().map_or(0, |(first, _)| first);
-        if found.is_some() || (first > 1 && epoch < first) || self.certificates.is_skipped(epoch) {
+        if found.is_some()
+            || (first > 1 && epoch < first)
+            || self.certificates.is_skipped(epoch)
+            || self.is_lost(epoch)
+        {
             return Ok(found);
         }
         Err(missing_row(table.name, epoch))

@@ -120,6 +120,24 @@ impl RecordFile {
         })
     }
 
+    /// Atomically and durably replaces the file with one of these records.
+    pub(crate) fn replace(
+        &self,
+        records: impl IntoIterator<Item = (u64, impl AsRef<[u8]>)>,
+    ) -> Result<(), StoreError> {
+        let disk = self.paths.disk.as_ref();
+        self.with_index(|index| {
+            *index = Index::default();
+            write_atomic(disk, &self.path, &[], |new| {
+                for (key, payload) in records {
+                    self.append(new.as_ref(), index, key, payload.as_ref())?;
+                }
+                new.sync_data()
+            })?;
+            disk.sync_dir(crate::disk::parent(&self.path))
+        })
+    }
+
     /// If the file exceeds `bytes_max`, keeps the highest keys that fit into three quarters of that.
     pub fn limit(&self, bytes_max: u64) -> Result<(), StoreError> {
         let disk = self.paths.disk.as_ref();

@@ -17,6 +17,7 @@ use std::{
 
 use crate::{
     agreement_log,
+    backfill::BACKFILL_DIR,
     certificate_log::{intact_suffix, rewrite, salvage},
     database::{Database, Engine, STATE_DIR},
     disk::{Disk, ReadOnlyDisk, RealDisk, write_atomic},
@@ -184,7 +185,7 @@ impl Repair {
         if Self::look(&staging, self.subnet).log_state()?.whole.is_none() {
             // The node starts over, possibly on the other side of a fork, so its results may not
             // apply.
-            for name in [RESULTS_DIR, MILESTONES, ERAS] {
+            for name in [RESULTS_DIR, MILESTONES, ERAS, BACKFILL_DIR] {
                 self.quarantine(name)?;
             }
         }
@@ -264,15 +265,7 @@ impl Repair {
     pub fn renew(&self) -> Result<(), OpenError> {
         for path in Self::files_to_renew(&self.dir).map_err(OpenError::io(&self.dir))? {
             let renewed = write_atomic(&RealDisk, &path, &[], |new| {
-                // Copy in pieces, since a log may be 1 GiB. `io::copy` could share the old file's
-                // blocks.
-                let old = RealDisk.open_to_read(&path)?;
-                let mut buffer = vec![0; 1 << 20];
-                for offset in (0..old.size()?).step_by(buffer.len()) {
-                    let read = old.read_at(offset, &mut buffer)?;
-                    new.write_at(offset, buffer.get(..read).unwrap_or_default())?;
-                }
-                new.sync_data()
+                crate::disk::copy(RealDisk.open_to_read(&path)?.as_ref(), new.as_ref())
             });
             let synced = renewed.and_then(|_| RealDisk.sync_dir(crate::disk::parent(&path)));
             synced.map_err(OpenError::io(&path))?;

@@ -142,6 +142,15 @@ pub fn closed_eras(state: &State) -> &[EraRow] {
     &state.eras.closed
 }
 
+/// The closed eras and then the open one, whose `epochs_root` is over its epochs so far.
+pub fn all_eras(state: &State) -> impl Iterator<Item = EraRow> {
+    let open = state.eras.open.iter().map(|OpenEra { row, epochs, .. }| EraRow {
+        epochs_root: epochs.root().as_bytes().to_vec(),
+        ..row.clone()
+    });
+    state.eras.closed.iter().cloned().chain(open)
+}
+
 /// The first era, closed or not; `None` before the first epoch under `rules = 3`.
 #[must_use]
 pub fn first_era(state: &State) -> Option<&EraRow> {

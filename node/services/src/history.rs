@@ -42,6 +42,25 @@ fn describe(rows: Rows) -> String {
     }
 }
 
+/// Chooses the peers to ask for old history. Their order is random within each group, so silent ones
+/// cannot always come first.
+#[must_use]
+pub fn history_peers(network: &p2p::Handle, state: &State) -> Vec<Hotkey> {
+    let mut origin = [0; 32];
+    // Without entropy the order is merely fixed.
+    let _ = getrandom::fill(&mut origin);
+    let mut peers = network.peers();
+    peers.retain(|peer| peer.archive || peer.connected);
+    peers.sort_by_key(|peer| (!peer.connected, distance(&Hotkey::new(origin), &peer.hotkey)));
+    let group = |peer: &p2p::PeerInfo| (!peer.archive, state.uid_of(&peer.hotkey).is_none());
+    peers.sort_by_key(group);
+    let groups = peers.chunk_by(|one, other| group(one) == group(other));
+    // The groups take turns, because anyone can claim to be an archive.
+    let groups: Vec<_> = groups.collect();
+    let turn = |at: usize| groups.iter().filter_map(move |group| group.get(at));
+    (0..GROUP_MAX).flat_map(turn).map(|peer| peer.hotkey).collect()
+}
+
 /// Fetches rows from peers, none of which is trusted.
 #[derive(Debug)]
 pub struct Fetcher {
@@ -53,25 +72,16 @@ pub struct Fetcher {
 }
 
 impl Fetcher {
-    /// Chooses the peers. Their order is random within each group, so silent ones cannot always
-    /// come first.
+    /// Starts the time for all its fetches.
     #[must_use]
     pub fn new(network: &p2p::Handle, state: &State) -> Self {
-        let mut origin = [0; 32];
-        // Without entropy the order is merely fixed.
-        let _ = getrandom::fill(&mut origin);
-        let mut peers = network.peers();
-        peers.retain(|peer| peer.archive || peer.connected);
-        peers.sort_by_key(|peer| (!peer.connected, distance(&Hotkey::new(origin), &peer.hotkey)));
-        let group = |peer: &p2p::PeerInfo| (!peer.archive, state.uid_of(&peer.hotkey).is_none());
-        peers.sort_by_key(group);
-        let groups = peers.chunk_by(|one, other| group(one) == group(other));
-        // The groups take turns, because anyone can claim to be an archive.
-        let groups: Vec<_> = groups.collect();
-        let turn = |at: usize| groups.iter().filter_map(move |group| group.get(at));
-        let peers = (0..GROUP_MAX).flat_map(turn).map(|peer| peer.hotkey);
         let deadline = Instant::now() + FETCH_TIME;
-        Self { network: network.clone(), peers: peers.collect(), last_source: None, deadline }
+        Self {
+            network: network.clone(),
+            peers: history_peers(network, state),
+            last_source: None,
+            deadline,
+        }
     }
 
     /// Returns the rows from the first peer whose rows have this Merkle root.

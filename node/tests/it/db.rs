@@ -199,9 +199,24 @@ fn rebuilds_tables_from_log() {
 }
 
 #[test]
-fn repair_keeps_log_before_damage() {
-    assert_repaired(|dir| flip(&log(dir), 0.5), "certificate log", Some(2));
+fn repair_keeps_both_sides_of_the_damage() {
+    assert_repaired(|dir| flip(&log(dir), 0.5), "certificate log", Some(6));
+    // Without the tables, the ledger can be rebuilt only up to the damage.
+    let both = |dir: &Path| {
+        flip(&log(dir), 0.5);
+        fs::remove_dir_all(dir.join("state")).unwrap();
+    };
+    assert_repaired(both, "certificate log", Some(2));
+    // The last record's cut and certificate survive damage to its items.
+    assert_repaired(|dir| flip(&log(dir), 0.995), "certificate log", Some(6));
     assert_repaired(|dir| fs::remove_file(log(dir)).unwrap(), "certificate log", None);
+}
+
+#[test]
+fn damaged_files_beside_the_log_are_found_and_repaired() {
+    for name in ["milestones", "eras", "local-scores"] {
+        assert_repaired(|dir| fs::write(dir.join(name), [7; 300]).unwrap(), name, Some(6));
+    }
 }
 
 /// Makes the snapshot of the last epoch.

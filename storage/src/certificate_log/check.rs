@@ -19,7 +19,7 @@ pub(crate) struct Outline {
     pub(crate) link: [u8; 32],
     /// The link that the next segment must have.
     last_hash: [u8; 32],
-    /// The runs of epochs whose cuts it has.
+    /// The runs of epochs whose cuts it has, without placeholders.
     pub(crate) epochs: Vec<RangeInclusive<u64>>,
     /// The first and last epoch with a record.
     pub(crate) range: Option<(u64, u64)>,
@@ -51,7 +51,9 @@ pub(crate) fn outline(dir: &Path, subnet: &[u8; 32], ordinal: u64) -> Option<Out
 fn walk(file: &SegmentFile, verified: u64) -> io::Result<(Outline, WalkSummary)> {
     let mut epochs = Vec::new();
     let walked = file.walk(verified, |_, header| {
-        extend_runs(&mut epochs, header.epoch);
+        if header.length > 0 {
+            extend_runs(&mut epochs, header.epoch);
+        }
         Ok(())
     })?;
 

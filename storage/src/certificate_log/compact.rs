@@ -97,6 +97,7 @@ impl Compactor {
         for (epoch, record) in records {
             let cut = match record {
                 Logged::Cut(cut) => cut,
+                Logged::Whole(placeholder) if placeholder.is_empty() => placeholder,
                 Logged::Whole(bundle) => match cut_of(epoch, &bundle) {
                     Some(cut) if cut.len() <= BUNDLE_BYTES_MAX => cut,
                     _ => return Ok(None),

@@ -23,10 +23,12 @@
 pub(crate) mod check;
 mod compact;
 mod jump;
+pub(crate) mod patch;
 pub(crate) mod prune;
 mod salvage;
 mod scan;
 mod segment;
+mod survey;
 #[cfg(test)]
 mod tests;
 

@@ -52,6 +52,12 @@ pub fn is_log_pruned(reader: &Reader) -> bool {
     reader.certificates.is_pruned()
 }
 
+/// Like [`is_log_pruned`], without opening the store.
+#[must_use]
+pub fn inspect_pruned(dir: &Path, subnet: &[u8; 32]) -> bool {
+    Start::read(&crate::disk::ReadOnlyDisk, dir, subnet).is_ok_and(|start| start.ordinal > 0)
+}
+
 /// Deletes the segments that end before epoch `before` and have no items. The last epoch without
 /// items stays, because a rebuild may start there. Returns the number of segments.
 ///
@@ -92,5 +98,14 @@ pub fn prune_log(reader: &Reader, before: u64) -> Result<usize, StoreError> {
         disk.sync_dir(dir)
     };
     delete().map_err(StoreError::io(&path))?;
+    reader.backfill.remove_before(kept.range.map_or(0, |(first, _)| first))?;
     Ok(count)
+}
+
+/// Deletes the files in `backfill/` whose epochs the log has gained since a repair moved them there.
+///
+/// # Errors
+/// Returns any I/O error.
+pub fn prune_backfill(reader: &Reader) -> Result<(), StoreError> {
+    reader.backfill.remove_logged(reader.certificates.runs())
 }

@@ -204,7 +204,9 @@ pub(super) fn check_tail(
     }
     let tail = walked.size.saturating_sub(walked.end);
     if tail > 0 {
-        if !grouped && last.record_follows(walked.end + 1, lost).map_err(OpenError::io(&path))? {
+        if !grouped
+            && last.next_record(walked.end + 1, lost).map_err(OpenError::io(&path))?.is_some()
+        {
             return Err(damaged());
         }
         last.file.truncate(walked.end).map_err(OpenError::io(&path))?;

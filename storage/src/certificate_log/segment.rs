@@ -27,7 +27,7 @@ pub(super) const HEADER_BYTES: usize = 152;
 pub(super) const RECORD_HEADER_BYTES: usize = 112;
 
 /// The header fields that place a segment in the log's hash chain.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct SegmentHeader {
     /// Index of the segment in the log, from zero.
     pub(super) ordinal: u64,
@@ -322,12 +322,11 @@ impl SegmentFile {
         if self.header.end == [0; 32] { walked.last_hash } else { self.header.end }
     }
 
-    /// Whether a valid record header for an epoch later than `epoch` exists at or after offset
-    /// `from`.
+    /// The first offset from `from` on with a valid record header for an epoch later than `epoch`.
     ///
     /// A record's hash covers its offset, so bytes inside a payload cannot be mistaken for a
     /// header.
-    pub(super) fn record_follows(&self, from: u64, epoch: u64) -> io::Result<bool> {
+    pub(super) fn next_record(&self, from: u64, epoch: u64) -> io::Result<Option<u64>> {
         const WINDOW: usize = 1 << 20;
         let mut window = vec![0; WINDOW];
         let mut start = from;
@@ -340,11 +339,11 @@ impl SegmentFile {
                 }
                 let found = bytes.first_chunk().and_then(|b| self.decode(start + at as u64, b));
                 if found.is_some_and(|header| header.epoch > epoch) {
-                    return Ok(true);
+                    return Ok(Some(start + at as u64));
                 }
             }
             if read < WINDOW {
-                return Ok(false);
+                return Ok(None);
             }
             start += (WINDOW - RECORD_HEADER_BYTES + 1) as u64;
         }

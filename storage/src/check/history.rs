@@ -137,8 +137,13 @@ pub fn check_history(files: &BTreeMap<PathBuf, CheckedFile>, expected: &Expected
 
     let before_first = epochs().next().unwrap_or(0).saturating_sub(1);
     let start = log.iter().rev().find_map(|outline| outline.last_cut).unwrap_or(before_first);
+    let (last_lost, filled) = crate::backfill::outline(files.keys());
+    let start = start.max(last_lost);
+    let last = log.iter().rev().find_map(|outline| outline.range).map_or(0, |(_, last)| last);
+    let has_cut =
+        |epoch| filled.range_of(epoch).is_some() || epochs().any(|logged| logged == epoch);
     let is_usable = |file: &CheckedFile| match file.content {
-        Content::Snapshot(epoch) => epoch >= start && epochs().any(|logged| logged == epoch),
+        Content::Snapshot(epoch) => (start..=last).contains(&epoch) && has_cut(epoch),
         _ => false,
     };
     if start > 0 && !files.values().any(is_usable) {

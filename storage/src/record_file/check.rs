@@ -4,6 +4,7 @@ use std::io;
 
 use super::{HEAD_BYTES, RecordFile};
 use crate::{
+    backfill::expected_keys,
     check::{CheckedFile, FileDamage},
     store::Paths,
 };
@@ -27,6 +28,14 @@ pub(crate) fn records(paths: &Paths, name: &str) -> io::Result<CheckedFile> {
             return Ok(damaged);
         }
         offset += location.size();
+    }
+
+    // A file in `backfill/` is written in one piece, so it has no torn end.
+    let is_whole = |key: &u64| {
+        index.records.get(key).is_some_and(|at| at.offset + (HEAD_BYTES + at.length) as u64 <= size)
+    };
+    if !expected_keys(&records.path).iter().all(is_whole) {
+        return Ok(CheckedFile::damaged(FileDamage::Truncated));
     }
     Ok(CheckedFile::default())
 }

@@ -11,6 +11,7 @@
 pub(crate) mod check;
 mod index;
 mod record;
+pub(crate) mod refill;
 mod writer;
 
 use std::{

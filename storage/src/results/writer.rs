@@ -4,19 +4,21 @@ use std::{io, sync::Arc};
 
 use ganglion_types::internal::inject;
 
-use super::{Record, ResultFiles, Slot, index::Index, lock};
+use super::{Record, ResultFiles, Slot, index::Index, lock, record::MAGIC};
 use crate::{
     disk::{DiskFile, parent, remove_if_exists},
     error::StoreError,
 };
 
-/// The single writer of the results files.
+/// A writer of the results files.
 #[derive(Debug)]
 pub(crate) struct ResultWriter {
     files: ResultFiles,
     /// Epochs per file. Like a certificate log segment, a file ends at a multiple of this number.
     file_epochs: u64,
     active: Option<Active>,
+    /// Whether its records are of applied epochs, so that a torn one would be served as damaged.
+    is_refilling: bool,
 }
 
 /// The results file that is currently open for appending.
@@ -31,7 +33,11 @@ struct Active {
 
 impl ResultWriter {
     pub(crate) fn new(files: ResultFiles, file_epochs: u64) -> Self {
-        Self { files, file_epochs: file_epochs.max(1), active: None }
+        Self { files, file_epochs: file_epochs.max(1), active: None, is_refilling: false }
+    }
+
+    pub(super) fn refilling(self) -> Self {
+        Self { is_refilling: true, ..self }
     }
 
     /// The first epoch of a new file for `epoch`.
@@ -44,6 +50,7 @@ impl ResultWriter {
     /// durable after [`Self::sync`].
     pub(crate) fn put(&mut self, record: &Record) -> Result<(), StoreError> {
         let files = self.files.clone();
+        let magic_goes_last = self.is_refilling && record.has_rows;
         let Active { first, slot, file, is_synced, .. } = self.activate(record.epoch)?;
         let subnet = &files.0.subnet;
         let file = file.as_ref();
@@ -57,7 +64,16 @@ impl ResultWriter {
             }
             let bytes = record.encode(subnet, index.end);
             *is_synced = false;
-            file.write_at(index.end, &bytes)?;
+            if magic_goes_last {
+                file.write_at(
+                    index.end + MAGIC.len() as u64,
+                    bytes.get(MAGIC.len()..).unwrap_or_default(),
+                )?;
+                file.sync_data()?;
+                file.write_at(index.end, MAGIC)?;
+            } else {
+                file.write_at(index.end, &bytes)?;
+            }
             index.offsets.insert(record.epoch, index.end);
             index.end += bytes.len() as u64;
             Ok(())

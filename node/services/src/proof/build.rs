@@ -158,7 +158,12 @@ pub fn build(
     if distance > LINKS_MAX || is_too_large(reader, from, epoch)? {
         return Err(BuildError::TooFar { epoch });
     }
-    let checkpoint: Cut = stored(from, reader.cut(from.get())?)?;
+    // An archive that joined from a snapshot has fetched every cut but that of genesis.
+    let genesis = || {
+        let cut = State::genesis(Arc::clone(manifest)).ok()?.genesis_cut()?;
+        (from == Epoch::GENESIS).then(|| cut.to_bytes())
+    };
+    let checkpoint: Cut = stored(from, reader.cut(from.get())?.or_else(genesis))?;
     let links = links(reader, manifest, &checkpoint, epoch)?;
     let subnet = checkpoint.subnet;
     Ok(EpochProof { subnet, checkpoint, links, epoch, hotkey, row, merkle: proof })

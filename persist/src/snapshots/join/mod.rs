@@ -18,7 +18,7 @@ mod chunks;
 pub(crate) mod jump;
 mod progress;
 #[cfg(test)]
-mod tests;
+pub(crate) mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::pin::pin;

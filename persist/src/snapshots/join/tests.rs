@@ -26,11 +26,11 @@ use crate::{epoch_commit, restart, stored_answer};
 /// The subnet's last epoch, and the epoch that has a snapshot.
 const LAST_EPOCH: u64 = 40;
 const SNAPSHOT_EPOCH: u64 = 32;
-pub(super) const FAST: Duration = Duration::from_millis(20);
+pub(crate) const FAST: Duration = Duration::from_millis(20);
 /// A delay just below the request timeout.
 const SLOW: Duration = Duration::from_secs(9);
 /// The delay of a peer that never responds.
-pub(super) const NEVER: Duration = Duration::MAX;
+pub(crate) const NEVER: Duration = Duration::MAX;
 
 /// A peer's behaviour: maps a request and the current time to a delay and a response.
 type Script<'a> = Box<dyn Fn(Request, Duration) -> (Duration, Response) + Send + Sync + 'a>;
@@ -44,8 +44,8 @@ struct MockState {
 }
 
 #[derive(Default)]
-pub(super) struct MockNetwork<'a> {
-    pub(super) peers: BTreeMap<Hotkey, Script<'a>>,
+pub(crate) struct MockNetwork<'a> {
+    pub(crate) peers: BTreeMap<Hotkey, Script<'a>>,
     state: Mutex<MockState>,
 }
 
@@ -54,7 +54,7 @@ impl<'a> MockNetwork<'a> {
         self.state.lock().unwrap()
     }
 
-    pub(super) fn with(
+    pub(crate) fn with(
         mut self,
         peer: u8,
         script: impl Fn(Request, Duration) -> (Duration, Response) + Send + Sync + 'a,
@@ -71,7 +71,7 @@ impl<'a> MockNetwork<'a> {
     }
 
     /// Runs a task, which must end within an hour of virtual time.
-    pub(super) fn run<T>(&self, task: impl Future<Output = T>) -> T {
+    pub(crate) fn run<T>(&self, task: impl Future<Output = T>) -> T {
         let mut joining = pin!(task);
         loop {
             let polled = joining.as_mut().poll(&mut Context::from_waker(Waker::noop()));
@@ -122,11 +122,11 @@ impl Surroundings for MockNetwork<'_> {
     fn show(&self, _: Joining) {}
 }
 
-pub(super) fn key() -> SigningKey {
+pub(crate) fn key() -> SigningKey {
     SigningKey::from_bytes(&[1; 32])
 }
 
-pub(super) fn manifest() -> Arc<Manifest> {
+pub(crate) fn manifest() -> Arc<Manifest> {
     let coldkey = Coldkey::new([9; 32]);
     let validator = GenesisParticipant {
         hotkey: sign::hotkey_of(&key()),
@@ -152,7 +152,7 @@ pub(super) fn manifest() -> Arc<Manifest> {
     })
 }
 
-pub(super) fn open(disk: &FaultyDisk) -> (Store, ganglion_storage::Recovered) {
+pub(crate) fn open(disk: &FaultyDisk) -> (Store, ganglion_storage::Recovered) {
     let (home, subnet) = (Path::new("/node"), *manifest().subnet_id().as_bytes());
     if disk.list(home).unwrap_or_default().is_empty() {
         Store::init_on(Arc::new(disk.clone()), home, subnet).unwrap();
@@ -170,14 +170,14 @@ fn populated_store() -> Store {
 }
 
 /// Stores the epochs through `last`, signed by `signer`. Another `offset_ms` gives another history.
-pub(super) fn extend(
+pub(crate) fn extend(
     store: &mut Store,
     mut state: State,
     last: u64,
     signer: &SigningKey,
     offset_ms: u64,
 ) -> State {
-    let manifest = manifest();
+    let manifest = Arc::clone(state.manifest());
     for epoch in (state.next_epoch().get()..=last).map(Epoch::new) {
         let time = manifest.genesis_time + epoch.get() * manifest.epoch_ms + offset_ms;
         let executed = execute(&state, time, &[]).unwrap();
@@ -212,11 +212,11 @@ pub(super) fn extend(
     state
 }
 
-pub(super) fn answer(store: &Store, request: Request) -> Response {
+pub(crate) fn answer(store: &Store, request: Request) -> Response {
     stored_answer(store.reader(), proto::Request { request: Some(request) })
 }
 
-pub(super) fn cut_at(store: &Store, epoch: u64) -> Cut {
+pub(crate) fn cut_at(store: &Store, epoch: u64) -> Cut {
     Cut::from_bytes(&store.reader().cut(epoch).unwrap().unwrap(), limits::AGREEMENT_BYTES).unwrap()
 }
 

@@ -10,7 +10,7 @@ use ganglion_base::diagnostics::Code;
 use ganglion_base::units::show_time;
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_storage::Reader;
-use ganglion_storage::internal::{is_log_pruned, pruned_before, runs};
+use ganglion_storage::internal::{backfill, is_log_pruned, pruned_before, runs};
 use ganglion_types::Epoch;
 
 use crate::ApiError;
@@ -116,6 +116,9 @@ fn missing(reader: &Reader, epoch: u64) -> ApiError {
     // A stored range that starts at a snapshot has that epoch's cut, but not its result.
     let start = runs.iter().find(|run| epoch <= *run.end()).map(|run| *run.start());
     let (first, last, cause) = match (before, start.filter(|start| epoch.max(2) <= *start)) {
+        _ if backfill(reader).lost().range_of(epoch).is_some() => {
+            (epoch, epoch, "dropped a damaged cut in a repair")
+        }
         (Some(before), Some(start)) => (before + 1, start, "jumped to a snapshot after an absence"),
         (None, Some(start)) if is_log_pruned(reader) => {
             (1, start.max(kept_from) - 1, "pruned epochs older than history_epochs")

@@ -229,7 +229,10 @@ fn text(
         Err(error) => line("certified", format!("DAMAGED: {error}")),
     }
     for gap in &log.gaps {
-        line("skipped", format!("epochs {} to {}, after an absence", gap.start(), gap.end()));
+        line(
+            "skipped",
+            format!("epochs {} to {}, after an absence or a repair", gap.start(), gap.end()),
+        );
     }
     match (applied.epoch, &applied.problem) {
         (_, Some(problem)) => line("applied", format!("unknown: {problem}")),

@@ -10,6 +10,7 @@ use serde_json::json;
 use crate::cli::common::meter::Meter;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
+use crate::cli::operate::recover::damaged_files;
 use crate::cli::{Global, output};
 use crate::diagnostics::{Code, Diagnostic};
 use crate::node::NodeError;
@@ -51,6 +52,8 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     let wrong = verified.wrong.iter();
     let wrong = wrong.map(|wrong| format!("{}, epoch {}: {}", wrong.part, wrong.epoch, wrong.what));
     let mut faults: Vec<Diagnostic> = wrong.map(damaged).collect();
+    let files = damaged_files(&config.data_dir, &manifest).map_err(NodeError::from)?;
+    faults.extend(files.iter().map(|(name, damage)| damaged(format!("{name}: {damage}"))));
     faults.extend(signing_fault(&found));
     let forks = store.forks().map_err(NodeError::from)?;
     faults.extend(forks.into_iter().filter(|(_, proof)| proof.is_none()).map(|(epoch, _)| {

@@ -28,6 +28,8 @@ use ganglion_types::{CutId, Epoch, Hotkey};
 
 use self::cross_check::CrossCheck;
 use self::history::History;
+pub(crate) use self::history::skipping::milestones_since;
+pub(crate) use self::history::{Received, chain_of};
 use super::{Fetched, Joiner, Offers, PEER_TIME_LIMIT, Progress, Surroundings, ask};
 use crate::milestones::{self, Chooser, MILESTONE_EPOCHS, Milestone};
 use crate::snapshots::{Checkpoint, commit_of};

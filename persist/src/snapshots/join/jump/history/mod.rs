@@ -5,7 +5,7 @@
 //! nearly all signature checks, and bridges epochs that no peer has. It trusts nobody new, because
 //! that quorum could certify any history.
 
-mod skipping;
+pub(super) mod skipping;
 mod trail;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
@@ -20,7 +20,7 @@ use ganglion_types::{
 
 use self::trail::Trail;
 use super::{Conflict, JumpError};
-use crate::milestones::Milestone;
+use crate::milestones::{COMMITTEES_MAX, Milestone};
 use crate::snapshots::join::{Certified, PEER_TIME_LIMIT, Progress, Surroundings, ask};
 use crate::snapshots::{Checkpoint, read_committee};
 
@@ -31,16 +31,13 @@ pub(super) const IDS_MAX: usize = 1 << 20;
 const SHORT_PASSES_MAX: usize = 8;
 /// Cuts after a snapshot that are searched for a quorum of the last trusted committee.
 const BRIDGE_CUTS: u64 = 32;
-/// Verified committees to which a milestone may link. Peers choose different milestones, so the
-/// newest is not enough.
-const COMMITTEES_MAX: usize = 16;
 
 /// A cut as a peer sent it.
-pub(super) struct Received {
-    pub(super) id: CutId,
-    pub(super) cut: Cut,
-    certificate: Certificate,
-    committee: Option<Committee>,
+pub(crate) struct Received {
+    pub(crate) id: CutId,
+    pub(crate) cut: Cut,
+    pub(crate) certificate: Certificate,
+    pub(crate) committee: Option<Committee>,
 }
 
 impl Received {
@@ -75,6 +72,11 @@ pub(super) async fn fetch(
     let Response::Cuts(response) = ask(world, peer, Request::Cuts(request)).await.ok()? else {
         return None;
     };
+    Some(chain_of(response, from, count))
+}
+
+/// Those of a response's first `count` cuts that form a hash chain from epoch `from`.
+pub(crate) fn chain_of(response: proto::Cuts, from: Epoch, count: usize) -> Vec<Received> {
     let decode = |sent: proto::CertifiedCut, previous: Option<&Received>| {
         let cut = Cut::from_proto(sent.cut?).ok()?;
         let certificate = Certificate::from_proto(sent.certificate?).ok()?;
@@ -92,7 +94,7 @@ pub(super) async fn fetch(
         let Some(received) = decode(sent, chain.last()) else { break };
         chain.push(received);
     }
-    Some(chain)
+    chain
 }
 
 /// The cuts verified so far.

@@ -1,9 +1,12 @@
 //! Extends a history by peers' milestones (`docs/spec/history.md`, section 3).
 
+use std::pin::pin;
 use std::sync::Arc;
+use std::time::Duration;
 
-use futures::future::join_all;
+use futures::future::{join_all, select};
 use ganglion_consensus::certificate::Committee;
+use ganglion_consensus::ledger::State;
 use ganglion_types::internal::inject;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use ganglion_types::{Certificate, CutId, Epoch, Hotkey, limits};
@@ -11,8 +14,12 @@ use ganglion_types::{Certificate, CutId, Epoch, Hotkey, limits};
 use super::super::JumpError;
 use super::super::cross_check::PROOFS_MAX;
 use super::{History, Received, fetch};
+use crate::committee_of;
 use crate::milestones::{MILESTONE_EPOCHS, Milestone, RESPONSE_MILESTONES, has_quorum_of};
 use crate::snapshots::join::{NEARBY_EPOCHS, PEER_TIME_LIMIT, Progress, Surroundings, ask};
+
+/// The time in which one peer must supply a whole chain.
+const CHAIN_TIME: Duration = Duration::from_secs(120);
 
 /// Asks a peer for milestones from its latest one at or before `from`. `None` if it does not respond.
 async fn fetch_milestones(
@@ -28,6 +35,26 @@ async fn fetch_milestones(
         Response::Cuts(response) => Milestone::decode_all(response).take(count).collect(),
         _ => Vec::new(),
     })
+}
+
+/// The milestones by which a peer's history is verified from `start`, or from genesis, up to `state`.
+pub(crate) async fn milestones_since(
+    world: &impl Surroundings,
+    peer: Hotkey,
+    state: &State,
+    start: Option<Milestone>,
+) -> Option<Vec<Arc<Milestone>>> {
+    let genesis = State::genesis(Arc::clone(state.manifest())).ok()?;
+    let mut history = History::from_state(&genesis, committee_of(&genesis)?);
+    if let Some(start) = start {
+        history.committees.clear();
+        history.add(Arc::new(start));
+    }
+
+    let peers = [peer];
+    let reach = Box::pin(history.reach(world, &peers, state.epoch(), None));
+    select(reach, pin!(world.sleep(CHAIN_TIME))).await;
+    Some(history.trail(state.epoch()))
 }
 
 impl History {

@@ -1,10 +1,14 @@
-//! The background task that keeps milestones, prunes the certificate log and fetches missing eras'
-//! totals (`docs/spec/history.md`).
+//! The background task that keeps milestones, prunes the certificate log, fills its gaps and looks
+//! for damage (`docs/spec/history.md`).
 
+mod filling;
+mod scrubbing;
+
+use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ganglion_config::internal::prune_log;
+use ganglion_config::internal::{node_flag, prune_log};
 use ganglion_config::settings::{AnchorBackend, Config, History};
 use ganglion_consensus::internal::closed_eras;
 use ganglion_consensus::ledger::State;
@@ -12,7 +16,7 @@ use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_persist::history::{HISTORY_EPOCHS, default_history};
 use ganglion_persist::internal::{
-    Pruning, Rows, creation_time, is_created_under_rules_3, keep_pay, maintain_log,
+    Pruning, Rows, StoreAccess, creation_time, is_created_under_rules_3, keep_pay, maintain_log,
 };
 use ganglion_services::anchors::Anchors;
 use ganglion_services::internal::Fetcher;
@@ -77,6 +81,10 @@ impl Retention {
 }
 
 pub(crate) struct Upkeep {
+    dir: PathBuf,
+    /// The flag that selects this node in a command.
+    node_flag: String,
+    is_archive: bool,
     retention: Retention,
     /// Whether the settings name a place for anchors, even if it could not be opened.
     has_backend: bool,
@@ -94,6 +102,9 @@ impl Upkeep {
         network: &p2p::Handle,
     ) -> Self {
         Self {
+            dir: config.data_dir.clone(),
+            node_flag: node_flag(config),
+            is_archive: config.archive,
             retention,
             has_backend: config.anchor.backend != AnchorBackend::None,
             anchors: context.anchors.clone(),
@@ -105,12 +116,20 @@ impl Upkeep {
 
     /// Runs until it is aborted.
     pub(crate) async fn run(self) {
+        tokio::join!(self.follow_epochs(), self.fill_gaps(), self.scrub());
+    }
+
+    /// A frozen node keeps its cuts as evidence.
+    fn may_write(&self) -> bool {
+        self.view.read(|now| now.storage.is_none() && now.forks.is_empty())
+    }
+
+    async fn follow_epochs(&self) {
         let mut certified = self.view.certified();
         loop {
             tokio::time::sleep(PASS_DELAY).await;
             let state = self.view.state();
-            // A frozen node keeps its cuts as evidence.
-            if self.view.read(|now| now.storage.is_none() && now.forks.is_empty()) {
+            if self.may_write() {
                 self.maintain(Arc::clone(&state)).await;
                 self.fetch_eras(&state).await;
             }
@@ -119,18 +138,6 @@ impl Upkeep {
                 return;
             }
         }
-    }
-
-    /// Runs a job on a blocking thread, and logs its failure.
-    async fn with_store<T: Send + 'static>(
-        &self,
-        job: impl FnOnce(&Reader) -> Result<T, StoreError> + Send + 'static,
-    ) -> Option<T> {
-        let reader = self.reader.reader()?;
-        let result = tokio::task::spawn_blocking(move || job(&reader)).await.ok()?;
-        result
-            .inspect_err(|error| tracing::warn!(target: LOG, %error, "cannot maintain the history"))
-            .ok()
     }
 
     /// The last anchored epoch, if this node is meant to anchor.
@@ -151,12 +158,12 @@ impl Upkeep {
             .get()
             .saturating_sub(would_keep.max(state.hyperparameters().unbonding_epochs));
         if let Some(files @ 1..) =
-            self.with_store(move |reader| maintain_log(reader, &state, pruning)).await
+            self.with(move |reader| maintain_log(reader, &state, pruning)).await
         {
             tracing::info!(target: LOG, files, "deleted old parts of the certificate log");
         }
         if kept.is_none() && self.retention.prunes.is_none() {
-            let bytes = self.with_store(move |reader| bytes_before(reader, before)).await;
+            let bytes = self.with(move |reader| bytes_before(reader, before)).await;
             self.view.notices().update("log_large", bytes.and_then(large_log));
         }
     }
@@ -164,7 +171,7 @@ impl Upkeep {
     /// Fetches missing eras until one fails. The order is random, so that an era that no peer has
     /// does not block the others.
     async fn fetch_eras(&self, state: &State) {
-        let Some(stored) = self.with_store(|reader| era_file(reader).keys()).await else { return };
+        let Some(stored) = self.with(|reader| era_file(reader).keys()).await else { return };
         let unpaid = merkle::root::<&[u8]>([]);
         let mut missing: Vec<_> = closed_eras(state).iter().collect();
         missing.retain(|era| {
@@ -175,8 +182,22 @@ impl Upkeep {
         for era in missing.into_iter().take(PASS_ERAS) {
             let first = era.first;
             let Some(rows) = fetcher.fetch(Rows::Pay(first), &era.pay_root).await else { return };
-            self.with_store(move |reader| keep_pay(reader, first, rows)).await;
+            self.with(move |reader| keep_pay(reader, first, rows)).await;
         }
+    }
+}
+
+impl StoreAccess for Upkeep {
+    /// Runs a job on a blocking thread, and logs its failure.
+    async fn with<T: Send + 'static>(
+        &self,
+        job: impl FnOnce(&Reader) -> Result<T, StoreError> + Send + 'static,
+    ) -> Option<T> {
+        let reader = self.reader.reader()?;
+        let result = tokio::task::spawn_blocking(move || job(&reader)).await.ok()?;
+        result
+            .inspect_err(|error| tracing::warn!(target: LOG, %error, "cannot maintain the history"))
+            .ok()
     }
 }
 

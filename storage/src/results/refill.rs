@@ -1,0 +1,98 @@
+//! Drops damaged results from their file, and adds those that peers supply for past epochs.
+
+use std::{ops::RangeInclusive, path::Path};
+
+use super::{Index, Record, ResultFiles, ResultWriter, Stored, record::Head};
+use crate::{
+    disk::write_atomic,
+    epoch_set::EpochSet,
+    error::StoreError,
+    reader::{Reader, ResultRow},
+    schema::{META, MetaKey},
+    table::Step,
+};
+
+impl ResultFiles {
+    /// Rewrites a file of a closed store with only its intact records.
+    pub(crate) fn salvage(&self, path: &Path) -> Result<(), StoreError> {
+        let disk = self.0.disk.as_ref();
+        let subnet = &self.0.subnet;
+        let file = disk.open_to_read(path).map_err(StoreError::io(path))?;
+        let index = Index::read(file.as_ref(), subnet).map_err(StoreError::io(path))?;
+
+        let mut bytes = Vec::new();
+        for (epoch, offset) in index.offsets {
+            let head = Head::read(file.as_ref(), subnet, offset).map_err(StoreError::io(path))?;
+            let Some(head) = head else { continue };
+            let stored = Stored { file: file.clone(), first: 0, path: path.into(), head };
+            if stored.is_intact()? {
+                let committee = stored.next_committee()?.unwrap_or_default();
+                let record = Record::new(epoch, stored.prefix(), committee, stored.rows()?)?;
+                bytes.extend(record.encode(subnet, bytes.len() as u64));
+            }
+        }
+
+        let written = write_atomic(disk, path, &bytes, |_| Ok(()));
+        written.and_then(|_| disk.sync_dir(&self.0.dir)).map_err(StoreError::io(path))
+    }
+}
+
+/// Those of `epochs` for which the store serves no result rows. Only the records' heads are read.
+///
+/// # Errors
+/// Returns any I/O or database error.
+pub fn missing_results(
+    reader: &Reader,
+    epochs: RangeInclusive<u64>,
+) -> Result<EpochSet, StoreError> {
+    let kept_from = reader.results_from()?;
+    let mut missing = EpochSet::default();
+    let mut record = None;
+    for epoch in epochs {
+        record = reader.results.next_record(record, epoch)?;
+        if epoch < kept_from || record.as_ref().is_none_or(|record| record.row_count() == 0) {
+            missing.insert(epoch..=epoch);
+        }
+    }
+    Ok(missing)
+}
+
+/// Durably stores the verified results of applied epochs, from any thread. Only an archive takes
+/// back epochs that retention had removed.
+///
+/// # Errors
+/// Returns any I/O or database error.
+pub fn refill_results(
+    reader: &Reader,
+    results: Vec<(u64, Vec<ResultRow>)>,
+    is_archive: bool,
+) -> Result<(), StoreError> {
+    // Appends hold the lock of the file's index, so this writer can work beside the store's.
+    let mut writer = ResultWriter::new(reader.results.clone(), reader.segment_epochs()).refilling();
+    let kept_from = reader.results_from()?;
+    let mut first = kept_from;
+    for (epoch, rows) in results {
+        if is_archive || epoch >= kept_from {
+            let prefix = reader.results.record(epoch)?.and_then(|record| record.prefix());
+            let committee = reader.committee_of_epoch(epoch + 1)?.unwrap_or_default();
+            writer.put(&Record::new(epoch, prefix, committee, rows)?)?;
+            first = first.min(epoch);
+        }
+    }
+
+    // From `first` on, an epoch of the log without a record would count as damage.
+    for epoch in first.max(reader.certified().map_or(0, |(first, _)| first))..kept_from {
+        if reader.results.record(epoch)?.is_none() {
+            writer.put(&Record::new(epoch, None, Vec::new(), Vec::new())?)?;
+        }
+    }
+    writer.sync()?;
+
+    if first < kept_from {
+        let mut step = Step::default();
+        step.put(&META, &MetaKey::ResultsFrom, first.to_be_bytes().to_vec());
+        reader.tables.commit(step)?;
+        reader.tables.flush()?;
+    }
+    Ok(())
+}
