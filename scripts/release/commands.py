@@ -11,9 +11,16 @@ from typing import Any
 SNAPSHOT_EPOCH = 320
 # By this epoch the items up to the snapshot, old results and old witness entries are pruned.
 PRUNED_AT = 338
+ERA_EPOCHS = 32
 EPOCHS = 376
 PASSWORD = "--password-file password"
 PROVE = f"epoch prove {EPOCHS} m --dir home/nodes/v --from-checkpoint {SNAPSHOT_EPOCH}"
+# By file: a payout in a closed era, one in the open era, and the totals of an era without cuts.
+BACKWARD_PROOFS = {
+    "closed-era.json": f"epoch prove 200 m --at {SNAPSHOT_EPOCH}",
+    "open-era.json": f"epoch prove {SNAPSHOT_EPOCH - 4} m --at {SNAPSHOT_EPOCH}",
+    "era-totals.json": f"epoch prove 1 c --era --at {SNAPSHOT_EPOCH}",
+}
 NEW_NODE = "init --manifest subnet.toml --hotkey v --node"
 SIGN = f"--node v --coldkey c {PASSWORD}"
 SMALL_TESTNET = "--validators 1 --miners 1 --epoch-length 2s --genesis-in 3s"
@@ -47,6 +54,8 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("values", f"epoch export {EPOCHS} --dir home/nodes/v"),
         ("values", f"epoch diff {EPOCHS} --dir home/nodes/v --with epoch.json"),
         ("values", PROVE),
+        *(("values", f"{line} --dir home/nodes/v") for line in BACKWARD_PROOFS.values()),
+        ("fields", "backup --node v --out again.backup"),
         ("values", "db export --node v --out again.archive"),
         ("values", f"snapshot export --node v --epoch {SNAPSHOT_EPOCH} --out again.snapshot"),
         ("fields", "api-key create new --node v"),
@@ -56,6 +65,7 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
     ],
     "exports": [
         ("values", "verify proof.json --checkpoint $CHECKPOINT"),
+        *(("values", f"verify {name} --checkpoint $CHECKPOINT") for name in BACKWARD_PROOFS),
         ("fields", f"{NEW_NODE} archive"),
         ("values", "db import --node archive v.archive --checkpoint $CHECKPOINT"),
         ("values", f"epoch replay {EPOCHS} --dir home/nodes/archive"),
@@ -63,6 +73,14 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("fields", f"{NEW_NODE} snapshot"),
         ("values", "snapshot import --node snapshot state.snapshot --checkpoint $CHECKPOINT"),
         ("values", "db verify --node snapshot"),
+    ],
+    "backup": [
+        ("values", "restore v.backup --node restored --yes"),
+        ("values", "snapshot list --node restored"),
+        ("values", "api-key list --node restored"),
+        ("values", f"epoch replay {EPOCHS} --dir home/nodes/restored"),
+        *(("values", f"{line} --dir home/nodes/restored") for line in BACKWARD_PROOFS.values()),
+        ("values", "db verify --node restored"),
     ],
     "tools": [
         ("values", "config show --node v"),
@@ -92,6 +110,7 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("fields", "rounds --node v"),
         ("fields", "wallet c --node v"),
         ("fields", "earnings --from 10s --pool 100 --node v"),
+        ("fields", "earnings --from genesis --eras --pool 100 --node v"),
         ("fields", "task submit --sample 1 --node v"),
         ("fields", f"stake 1 --hotkey v {SIGN} --dry-run"),
         ("fields", f"transfer 1 --to $COLDKEY {SIGN}"),

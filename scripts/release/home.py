@@ -16,7 +16,7 @@ from typing import Any
 from commands import fields, values
 
 from tests.harness.api import Api, free_port
-from tests.harness.checks import wait_for
+from tests.harness.checks import RequestError, wait_for
 from tests.harness.processes import Completed, attempt, run
 
 RECORDED_AT = 1_704_067_200  # 2024-01-01
@@ -76,8 +76,10 @@ class Home:
         return f"{self.listen}/p2p/{self.json('keys show v')['keys'][0]['peer_id']}"
 
     def epoch(self) -> int:
-        ended = self.attempt("status --node v --json")
-        return int(json.loads(ended.stdout)["epoch"] or 0) if ended.stdout else 0
+        try:
+            return int(self.get("/v1/status")["epoch"] or 0)
+        except RequestError:
+            return 0
 
     def wait_for_epoch(self, epoch: int) -> None:
         seconds = 120 + 4 * max(0, epoch - self.epoch())

@@ -22,7 +22,9 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 import extensions
 import interfaces
 from commands import (
+    BACKWARD_PROOFS,
     EPOCHS,
+    ERA_EPOCHS,
     GROUPS,
     PASSWORD,
     PROVE,
@@ -34,12 +36,13 @@ from commands import (
 )
 from home import RECEIVER, WORKERS, Home, pack, record_steps, save
 
-from tests.harness.checks import RequestError
+from tests.harness.checks import RequestError, require
 
 # The second validator exchanges marks with `v`, which is a quorum alone. Its data is not kept.
 MARKER = "w"
 RULES = {"revision_delay": 2, "min_difficulty": 1000, "unbonding_epochs": 16}
 MARKING = {"warm_up": 4, "enforce": "true"}
+ERAS = {"rewards.era_epochs": ERA_EPOCHS}
 
 
 def init(home: Home, name: str) -> None:
@@ -62,8 +65,8 @@ def create_subnet(home: Home) -> None:
     entries += f'[[account]]\ncoldkey = "{owner}"\nbalance = 1000\n'
     home.write("entries.toml", entries)
     options = f"--epoch-length 2s --genesis-in 5s --participants entries.toml --owner {owner}"
-    options += " --rules 2 --marking --batch-size 4 --max-output-bytes 4096 --param model=first"
-    home.write_manifest(f"{options} {extensions.OPTIONS}", RULES | MARKING)
+    options += " --rules 3 --marking --batch-size 4 --max-output-bytes 4096 --param model=first"
+    home.write_manifest(f"{options} {extensions.OPTIONS}", RULES | MARKING | ERAS)
     for name in ("v", MARKER, "m"):
         init(home, name)
 
@@ -116,7 +119,7 @@ def operate(home: Home) -> None:
 
 
 def live(home: Home) -> None:
-    """Runs the last epochs, and exports their data."""
+    """Runs the last epochs."""
     with home.running("v", MARKER):
         with home.running("m"):
             home.wait_for_epoch(PRUNED_AT + 1)
@@ -131,9 +134,18 @@ def live(home: Home) -> None:
         facts = {"api_keys": keys, "receiver": RECEIVER}
         home.write("facts.json", json.dumps(facts))
     shutil.rmtree(home.path / "home/nodes" / MARKER)
+
+
+def export(home: Home) -> None:
+    """Writes every kind of file that the stopped validator can export."""
+    require(home.json("db info --node v")["epochs"]["first"] > 1, "the log is not pruned")
+    # The backup of a stopped node names no peers, so a test dials no port that it does not own.
+    home.run("backup --node v --out v.backup")
     home.run("db export --node v --out v.archive")
     home.run(f"snapshot export --node v --epoch {SNAPSHOT_EPOCH} --out state.snapshot")
     home.write("proof.json", home.run(PROVE))
+    for name, line in BACKWARD_PROOFS.items():
+        home.write(name, home.run(f"{line} --dir home/nodes/v"))
     home.write("epoch.json", home.run(f"epoch export {EPOCHS} --dir home/nodes/v"))
     # Exporting the history stops a node from signing, so it is taken from a copy.
     shutil.copytree(home.path / "home/nodes/v", home.path / "home/nodes/copy")
@@ -196,6 +208,7 @@ def main() -> None:
         create_subnet(home)
         age(home)
         live(home)
+        export(home)
         checkpoint = save_files(home, out)
     save(out / "metrics.json", interfaces.metrics((source / "docs/METRICS.md").read_text()))
     save_commands(binary, out, checkpoint)

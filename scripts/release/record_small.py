@@ -1,14 +1,16 @@
 #!/usr/bin/env python3
-"""Record the features that the subnet of record.py does not have, in three short subnets.
+"""Record the features that the subnet of record.py does not have, in four short subnets.
 
 Usage: record_small.py BINARY OUT_DIR (see node/tests/fixtures/release/README.md).
 
 Each gives NAME.tar.gz, and NAME.json with commands for the stopped nodes and with other facts.
 """
 
+import json
 import shutil
 import sys
 import tempfile
+import time
 from contextlib import AbstractContextManager
 from pathlib import Path
 from typing import Any
@@ -28,15 +30,20 @@ RULES = {"revision_delay": 2, "min_difficulty": 1000}
 DISTANT_EPOCH = 900
 # By this epoch the first segment of the certificate log, epochs 1 to 64, has lost its items.
 COMPACTED_AT = 84
+# Long enough for a validator to start and to send its list.
+TURN_SECONDS = 15
 CHANGING = {"epoch", "epochs", "cut", "counted", "stake_rao", "burned_pay_rao", "score_to_beat"}
 
 
-def create(home: Home, options: str, rules: dict[str, Any], settings: str = "") -> None:
-    """Creates a subnet with the validator `v` and the miner `idle`, which runs no node."""
+def create(
+    home: Home, options: str, rules: dict[str, Any], settings: str = "", validators: str = "v"
+) -> None:
+    """Creates a subnet with equal validators and the miner `idle`. Only `v` gets a node."""
     home.write("password", "public test password\n")
     home.run(f"keys new --role coldkey --name c {PASSWORD}")
     entries = f'[[account]]\ncoldkey = "{home.address("c")}"\nbalance = 1000\n'
-    for name, role in (("v", "validator --stake 100"), ("idle", "miner")):
+    roles = dict.fromkeys(validators.split(), "validator --stake 100") | {"idle": "miner"}
+    for name, role in roles.items():
         home.run(f"keys new --name {name} --no-password")
         entries += home.run(f"subnet entry --hotkey {name} --coldkey c --role {role}")
     home.write("entries.toml", entries)
@@ -58,7 +65,7 @@ def competition(home: Home) -> dict[str, Any]:
     """An invited miner leads with a private submission. An upgrade is pending, without consent."""
     first, _ = write_project(home, "first"), write_project(home, "second")
     options = "--competition --package first --batch-size 1 --hold 2 --time-limit 500ms"
-    options += " --rules 2"
+    options += " --rules 3"
     rules = {"epoch_length": '"3s"', "trials": 1, "fetch_epochs": 1, "work": 1000}
     rules["competition.private_epochs"] = DISTANT_EPOCH
     create(home, options, rules, "--package-worker validator --sandbox-command env")
@@ -86,11 +93,11 @@ def competition(home: Home) -> dict[str, Any]:
 
 
 def successor(home: Home) -> dict[str, Any]:
-    """A subnet with external weights adopts rules 2, is relaunched, and is supplied a vector."""
+    """A subnet with external weights adopts rules 3, is relaunched, and is supplied a vector."""
     create(home, "--external-weights --epoch-length 2s --burn-uid 0", {})
     with home.start(RUN):
         home.wait_for_epoch(1)
-        home.run(f"subnet revise rules=2 {SIGN}")
+        home.run(f"subnet revise rules=3 {SIGN}")
         effective = home.epoch() + RULES["revision_delay"]
         extensions.operate(home)
         home.wait_for_epoch(effective + 1)
@@ -120,8 +127,8 @@ def wait_until_synced(home: Home, api: Api) -> None:
 
 def jump(home: Home) -> dict[str, Any]:
     """Two nodes return after their next epoch is pruned. `idle` jumps, and `waiting` may not."""
-    options = "--rules 2 --external-weights --epoch-length 2s --owner c"
-    create(home, options, {"unbonding_epochs": 16})
+    options = "--rules 3 --external-weights --epoch-length 2s --owner c"
+    create(home, options, {"unbonding_epochs": 16, "rewards.era_epochs": 8})
     home.run("keys new --name waiting --no-password")
     settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0"
     home.run(f"init --node idle --hotkey idle {settings}")
@@ -143,6 +150,31 @@ def jump(home: Home) -> dict[str, Any]:
             wait_until_synced(home, idle)
     (skipped,) = home.json("db info --node idle")["epochs"]["skipped"]
     return facts | {"skipped": skipped}
+
+
+def move(home: Home) -> dict[str, Any]:
+    """`v` exports its signing history after it has voted in an epoch that needs all validators."""
+    create(home, "--rules 3 --external-weights --epoch-length 2s", {}, validators="v w x")
+    settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0"
+    for name in ("w", "x"):
+        home.run(f"init --node {name} --hotkey {name} {settings}")
+
+    # `w` and `x` take turns, so `v` gets a quorum of lists but no quorum of votes.
+    with home.start(f"{RUN} --listen {home.listen}"):
+        with follow(home, "w", Api(free_port())):
+            with follow(home, "x", Api(free_port())):
+                home.wait_for_epoch(9)
+            time.sleep(TURN_SECONDS)
+        with follow(home, "x", Api(free_port())):
+            time.sleep(TURN_SECONDS)
+        facts = observe(home, [])
+
+    history = home.run("keys history export --node v")
+    require(json.loads(history)["step"] > 0, "the validator has not voted: record again")
+    home.write("v.history", history)
+    home.run("backup --node v --out v.backup")
+    home.run("restore v.backup --node restored --wait-for-peer")
+    return facts
 
 
 def lasting(value: Any) -> Any:
@@ -168,6 +200,7 @@ def main() -> None:
         (competition, ["db verify --node m", "package pack first"]),
         (successor, ["subnet id subnet.toml"]),
         (jump, ["db verify --node idle", "db verify --node waiting", "snapshot list --node idle"]),
+        (move, ["db verify --node w", "db verify --node restored"]),
     ):
         with tempfile.TemporaryDirectory() as directory:
             home = Home(binary, Path(directory), past=True)
