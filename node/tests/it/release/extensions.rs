@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::compare::differences;
 use super::features::start;
 use super::running::eventually;
-use super::{FOURTH, Files, Release, THIRD, assert_none};
+use super::{FIFTH, FOURTH, Files, Release, THIRD, assert_none};
 use crate::process::{Node, free_port, peer_of};
 
 /// Makes a test for each release since aa083e49 out of functions that take a [`Release`].
@@ -23,6 +23,11 @@ macro_rules! test_since_third {
             #[test]
             fn release_244c934f() {
                 super::$name(super::FOURTH);
+            }
+
+            #[test]
+            fn release_db92085a() {
+                super::$name(super::FIFTH);
             }
         }
     )+};
@@ -67,7 +72,9 @@ fn results_files_serve_the_epochs_whose_items_are_pruned(release: Release) {
     let node = start(&files, &[]);
     assert_eq!(node.get("/v1/node").unwrap()["items_from"], 321);
     assert_eq!(node.page("/v1/epochs/1").unwrap().0, 410);
-    assert!(node.cut(1).is_some());
+    // Since db92085a, the first segment of the log is pruned too.
+    let first_cut = if release.commit == FIFTH.commit { 65 } else { 1 };
+    assert!(node.cut(first_cut).is_some());
     // The emission halved after epoch 200.
     for (epoch, units) in [(200, 100_u64), (201, 50)] {
         let payouts = node.get(&format!("/v1/epochs/{epoch}/payouts")).unwrap();

@@ -8,6 +8,7 @@ mod extensions;
 mod features;
 mod interfaces;
 mod rules_2;
+mod rules_3;
 mod running;
 mod rust_api;
 mod stored;
@@ -32,7 +33,8 @@ const FIRST: Release = Release { commit: "64a8e2b", last_epoch: 12 };
 const SECOND: Release = Release { commit: "3beb3b8f", last_epoch: 367 };
 const THIRD: Release = Release { commit: "aa083e49", last_epoch: 379 };
 const FOURTH: Release = Release { commit: "244c934f", last_epoch: 379 };
-const RELEASES: [Release; 4] = [FIRST, SECOND, THIRD, FOURTH];
+const FIFTH: Release = Release { commit: "db92085a", last_epoch: 379 };
+const RELEASES: [Release; 5] = [FIRST, SECOND, THIRD, FOURTH, FIFTH];
 
 /// Makes a test for each release out of functions that take a [`Release`].
 macro_rules! test_each_release {
@@ -56,6 +58,11 @@ macro_rules! test_each_release {
             #[test]
             fn release_244c934f() {
                 super::$name(crate::release::FOURTH);
+            }
+
+            #[test]
+            fn release_db92085a() {
+                super::$name(crate::release::FIFTH);
             }
         }
     )+};

@@ -7,11 +7,35 @@ use serde_json::{Value, json};
 
 use super::extensions::{assert_recorded_answers, open};
 use super::features::start;
-use super::{FOURTH, Files};
+use super::{FIFTH, FOURTH, Files, Release};
 use crate::process::{Node, free_port, peer_of};
 
+/// Makes a test for each release since 244c934f out of functions that take a [`Release`].
+macro_rules! test_since_fourth {
+    ($($name:ident),+ $(,)?) => {$(
+        mod $name {
+            #[test]
+            fn release_244c934f() {
+                super::$name(super::FOURTH);
+            }
+
+            #[test]
+            fn release_db92085a() {
+                super::$name(super::FIFTH);
+            }
+        }
+    )+};
+}
+
+test_since_fourth!(
+    a_private_submission_is_served_only_with_the_token,
+    a_log_of_format_3_serves_both_sides_of_its_gap_and_continues,
+    lost_tables_are_rebuilt_after_a_jump_and_a_withdrawn_revision,
+    a_node_that_could_not_jump_still_asks_for_a_checkpoint,
+);
+
 /// Starts a node other than the validator.
-fn follower(files: &Files, name: &str, more: &[&str]) -> Node {
+pub(super) fn follower(files: &Files, name: &str, more: &[&str]) -> Node {
     let api = format!("127.0.0.1:{}", free_port());
     let node = Node::run(&files.home, name, &api, &[&["--api", &api], more].concat());
     node.until("the API", |node| node.epoch().is_some());
@@ -23,7 +47,7 @@ fn has_notice(node: &Node, code: &str) -> bool {
     status["notices"].as_array().into_iter().flatten().any(|notice| notice["code"] == code)
 }
 
-fn rules(files: &Files, manifest: &str) -> Value {
+pub(super) fn rules(files: &Files, manifest: &str) -> Value {
     files.home.json(&["subnet", "show", manifest])["rules"].clone()
 }
 
@@ -37,9 +61,8 @@ fn every_subnet_has_rules_2_and_the_successor_has_them_from_a_revision() {
     assert_eq!([rules(&files, "subnet.toml"), rules(&files, "successor.toml")], [1, 2]);
 }
 
-#[test]
-fn a_private_submission_is_served_only_with_the_token() {
-    let files = Files::of(&FOURTH.fixture("competition.tar.gz"));
+fn a_private_submission_is_served_only_with_the_token(release: Release) {
+    let files = Files::of(&release.fixture("competition.tar.gz"));
     let node = start(&files, &[]);
     let leader = node.get("/v1/competition").unwrap()["leader"].clone();
     assert_eq!(leader["private"], true, "{leader}");
@@ -53,9 +76,8 @@ fn a_private_submission_is_served_only_with_the_token() {
     assert_eq!(fs::read(files.home.path("got/submission")).unwrap(), b"0.75");
 }
 
-#[test]
-fn a_log_of_format_3_serves_both_sides_of_its_gap_and_continues() {
-    let (files, facts) = open(FOURTH, "jump");
+fn a_log_of_format_3_serves_both_sides_of_its_gap_and_continues(release: Release) {
+    let (files, facts) = open(release, "jump");
     // Bytes 8 to 16 of a segment are its format and the number of jumps.
     let segment = fs::read(files.home.path("home/nodes/idle/certificates-00000001.log")).unwrap();
     assert_eq!(segment[8..16], [0, 0, 0, 3, 0, 0, 0, 1]);
@@ -81,18 +103,16 @@ fn a_log_of_format_3_serves_both_sides_of_its_gap_and_continues() {
     }
 }
 
-#[test]
-fn lost_tables_are_rebuilt_after_a_jump_and_a_withdrawn_revision() {
-    let (files, facts) = open(FOURTH, "jump");
+fn lost_tables_are_rebuilt_after_a_jump_and_a_withdrawn_revision(release: Release) {
+    let (files, facts) = open(release, "jump");
     fs::remove_dir_all(files.home.path("home/nodes/idle/state")).unwrap();
     let node = follower(&files, "idle", &[]);
     node.until_epoch(facts["epoch"].as_u64().unwrap());
     assert_recorded_answers(&node, &facts);
 }
 
-#[test]
-fn a_node_that_could_not_jump_still_asks_for_a_checkpoint() {
-    let files = Files::of(&FOURTH.fixture("jump.tar.gz"));
+fn a_node_that_could_not_jump_still_asks_for_a_checkpoint(release: Release) {
+    let files = Files::of(&release.fixture("jump.tar.gz"));
     let output = files.run("recover --node waiting --dry-run");
     assert!(output.code == 1 && output.err.contains("needs-checkpoint"), "{output:?}");
     // Without a peer, the node can know this only from `jump.json`.

@@ -100,6 +100,19 @@ mod release_244c934f {
     recorded!("244c934f": sandbox testnet subtensor);
 }
 
+/// Only the checks that the earlier releases do not have.
+mod release_db92085a {
+    macro_rules! shape {
+        ($($check:tt)*) => { with_additions!($($check)*) };
+    }
+    recorded!("db92085a": types consensus subnet storage persist p2p chain node shapes);
+    recorded!("db92085a": base worker openai packs config api gateway explorer services http runtime);
+    recorded!("db92085a": sandbox testnet subtensor);
+
+    /// This array is frozen, and the generated checks accept any length.
+    const _: [ganglion::config::Setting; 65] = ganglion::config::SETTINGS;
+}
+
 /// Hand-written checks, because the generated ones cover only the default features.
 #[cfg(feature = "evm")]
 mod evm {
