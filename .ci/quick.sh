@@ -137,7 +137,9 @@ step_quickstart() {
     local user=(env --chdir "$scratch/empty" -u PYTHONPATH GANGLION_HOME="$scratch/ganglion"
         PATH="$scratch/venv/bin:$(path_without_rust)")
     limited 600 "${user[@]}" pip install --quiet "$OUT"/wheels/*.whl
-    limited 60 "${user[@]}" ganglion new demo
+    local create=(ganglion new --rules 3 demo)
+    require_in_readme "${create[@]}"
+    limited 60 "${user[@]}" "${create[@]}"
     limited 600 "${user[@]}" ganglion testnet up demo/testnet.toml --epochs 3 ||
         testnet_failed "$scratch/empty/testnet"
     limited 300 "${user[@]}" ganglion worker check --validator 'python3 demo/validator.py' -- python3 demo/miner.py
