@@ -148,6 +148,13 @@ step_endurance() {
     limited 2400 "$CARGO_TARGET_DIR/release/ganglion-soak" endurance --binary "$binary" --dir "$OUT"
 }
 
+# A random operator loses, damages, restores and moves real nodes: docs/TESTING.md.
+step_operator() {
+    need_binary
+    run cargo build --release --bin ganglion --bin ganglion-soak
+    limited 2400 "$CARGO_TARGET_DIR/release/ganglion-soak" operator --seed 1 --steps 12 --binary "$binary"
+}
+
 step_drill() {
     need_binary
     run scripts/drill.sh "$binary"
@@ -428,7 +435,8 @@ need_release() {
 # Testnets in which nodes of a release and of this build run together.
 step_mixed() {
     local -A variables=([64a8e2b]=GANGLION_RELEASE [3beb3b8f]=GANGLION_RELEASE_3BEB3B8F
-        [aa083e49]=GANGLION_RELEASE_AA083E49 [244c934f]=GANGLION_RELEASE_244C934F)
+        [aa083e49]=GANGLION_RELEASE_AA083E49 [244c934f]=GANGLION_RELEASE_244C934F
+        [db92085a]=GANGLION_RELEASE_DB92085A)
     local commit variable chosen=()
     for commit in ${GANGLION_CI_RELEASES:-${!variables[*]}}; do
         variable=${variables[$commit]:-}

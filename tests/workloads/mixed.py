@@ -1,11 +1,11 @@
 """Digits subnets created by a release, run by nodes of that release and of this build.
 
-They use no example or template, because those have `rules = 2`, which needs release 0.3.0.
+They use no example or template, because those have rules that older releases cannot run.
 """
 
 import json
 import re
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 
@@ -23,6 +23,7 @@ RELEASES = {
     "3beb3b8f": "GANGLION_RELEASE_3BEB3B8F",
     "aa083e49": "GANGLION_RELEASE_AA083E49",
     "244c934f": "GANGLION_RELEASE_244C934F",
+    "db92085a": "GANGLION_RELEASE_DB92085A",
 }
 EPOCHS = 5
 # Of 65535. The digits scorer gives identical scores everywhere.
@@ -32,11 +33,14 @@ MARKING_EPOCHS_MAX = 30
 WEIGHT_SHARE_MIN = 0.45
 
 
-class Rules2Spec(Spec):
-    """A testnet file with version 2 of the ledger's rules."""
+@dataclass(frozen=True, kw_only=True)
+class RulesSpec(Spec):
+    """A testnet file that names a version of the ledger's rules."""
+
+    rules: int
 
     def toml(self) -> str:
-        return f"rules = 2\n{super().toml()}"
+        return f"rules = {self.rules}\n{super().toml()}"
 
 
 def participants(version: str) -> list[Json]:
@@ -171,10 +175,14 @@ EXTENDED = replace(
         "serving": {"least_stake": 0.1},
     },
 )
-RULES_2 = Rules2Spec(**vars(EXTENDED))
+RULES_2 = RulesSpec(**vars(EXTENDED), rules=2)
+# Eras close within the compared epochs too.
+SHORT_ERAS = {"rewards": EXTENDED.extensions["rewards"] | {"era_epochs": 2}}
+RULES_3 = replace(RULES_2, rules=3, extensions=EXTENDED.extensions | SHORT_ERAS)
 SCENARIOS = [
     *(scenario(f"mixed-{release}", release, PLAIN) for release in RELEASES),
     scenario("mixed-marking", "3beb3b8f", MARKED, ", with marking and round format 2"),
     scenario("mixed-extended", "aa083e49", EXTENDED, ", with marking and optional ledger rules"),
     scenario("mixed-rules-2", "244c934f", RULES_2, ", with marking, optional rules and rules = 2"),
+    scenario("mixed-rules-3", "db92085a", RULES_3, ", with marking, optional rules and rules = 3"),
 ]
