@@ -4,6 +4,7 @@
 //! instead, records the line of each field, and continues after an invalid one. Rules that are checked
 //! later on the finished value look up their line through [`Notes::at`].
 
+mod misplaced;
 mod pieces;
 mod problem;
 pub mod take;
@@ -15,6 +16,7 @@ use std::ops::Range;
 use toml_edit::{Document, Item, TableLike, Value};
 
 use crate::footprint;
+use misplaced::Places;
 use pieces::Pieces;
 pub use problem::{Problem, Problems};
 
@@ -65,6 +67,7 @@ pub struct Notes {
     lines: BTreeMap<String, Range<usize>>,
     problems: Vec<Problem>,
     pieces: Pieces,
+    places: Places,
 }
 
 impl Notes {
@@ -92,8 +95,8 @@ impl Notes {
                 text.bytes().enumerate().filter(|(_, byte)| *byte == b'\n').map(|(at, _)| at + 1),
             )
             .collect();
-        let (lines, problems, pieces) = Default::default();
-        let mut notes = Self { starts, text: text.clone(), lines, problems, pieces };
+        let (lines, problems, pieces, places) = Default::default();
+        let mut notes = Self { starts, text: text.clone(), lines, problems, pieces, places };
         match Document::parse(text) {
             Ok(document) => Ok((document, notes)),
             Err(error) => {
@@ -174,6 +177,7 @@ impl Notes {
     /// Returns the problems in the order of the file.
     #[must_use]
     pub fn into_problems(mut self, file: &str) -> Problems {
+        self.problems.iter_mut().for_each(|problem| self.places.improve(problem));
         self.problems.sort_by_key(|problem| problem.line);
         Problems { file: file.into(), list: self.problems }
     }
@@ -359,6 +363,7 @@ impl<'d> Section<'d> {
     /// Reports unknown fields, suggesting a similar known name, and missing required fields. A
     /// misspelled field is not also reported as missing.
     pub fn finish(mut self, notes: &mut Notes) {
+        notes.places.add_table(&self.path, &self.known);
         let Some(table) = self.table else { return };
         for (key, _) in table.iter() {
             if self.known.contains(&key) || notes.is_full() {
@@ -366,7 +371,9 @@ impl<'d> Section<'d> {
             }
             let span = table.get_key_value(key).and_then(|(key, _)| key.span());
             let line = span.map_or(self.line, |span| notes.line(span.start));
-            let hint = match nearest(key, self.known.iter().copied()) {
+            let suggestion = nearest(key, self.known.iter().copied());
+            notes.places.unknown.insert(self.path_of(key), suggestion.is_some());
+            let hint = match suggestion {
                 Some(suggestion) => {
                     self.missing.retain(|field| field.key != suggestion);
                     format!("Did you mean {suggestion}?")
@@ -477,6 +484,12 @@ mod tests {
                  Set it to 32767, the default.",
             ]
         );
+    }
+
+    #[test]
+    fn a_misplaced_field_is_sent_to_its_table() {
+        assert_eq!(kappa("kappa = 5").1, ["1: kappa: is not a known field | Move it to [rules]."]);
+        assert!(kappa("[rules]\nrules = 3").1[0].contains("Move it to the top level"));
     }
 
     #[test]

@@ -134,6 +134,7 @@ impl Section<'_> {
                 Ok((document, mut own)) => {
                     let path = format!("{path}[{index}]");
                     read(&mut own, index, Section { path, ..Section::root(&document) });
+                    notes.places.unknown.append(&mut own.places.unknown);
                     own.problems
                 }
                 Err(problems) => problems.list,

@@ -29,6 +29,9 @@ pub fn read(notes: &mut Notes, root: &mut Section<'_>) -> Extensions {
         if table.is_there() {
             let keys = read_table(notes, &mut table, name, &mut values);
             given.extend(keys.into_iter().map(|key| (name, key)));
+        } else {
+            // This reads nothing, but lets a hint name the table of a misplaced field.
+            declared::read(notes, &mut table, name, &mut values);
         }
         table.finish(notes);
     }
