@@ -31,6 +31,8 @@ pub(crate) const LOG_BYTES_MAX: u64 = 62 << 20;
 /// Names of the node's private values that cannot be recovered from certificates: score averages
 /// and unrevealed weight vectors.
 pub const LOCAL: [&str; 2] = [LOCAL_SCORES, LOCAL_SEALED];
+/// Size limit of each name and string besides the private values. Error messages quote them.
+const TEXT_BYTES_MAX: usize = 1 << 10;
 const TAG: &str = "ganglion signing history";
 
 /// A hotkey's exported slashing-protection data, signed by that hotkey.
@@ -180,6 +182,9 @@ impl HistoryFile {
     pub fn parse(text: &str) -> Result<Self, HistoryError> {
         let form = |error: serde_json::Error| HistoryError::Form(error.to_string());
         let value: serde_json::Value = serde_json::from_str(text).map_err(form)?;
+        if has_long_text(&value, false) {
+            return Err(HistoryError::Form("a field is too long".into()));
+        }
         let schema = value.get("schema").and_then(serde_json::Value::as_str).unwrap_or_default();
         if schema != SCHEMA && schema.starts_with("ganglion/signing-history/") {
             return Err(HistoryError::Newer(schema.into()));
@@ -244,6 +249,19 @@ impl HistoryFile {
                 Err(error) => Err(HistoryError::Form(format!("{name}: {error}"))),
             })
             .collect()
+    }
+}
+
+/// Whether a name or string exceeds its limit. `is_local` marks the object of private values.
+fn has_long_text(value: &serde_json::Value, is_local: bool) -> bool {
+    match value {
+        serde_json::Value::String(text) => text.len() > TEXT_BYTES_MAX,
+        serde_json::Value::Array(values) => values.iter().any(|value| has_long_text(value, false)),
+        serde_json::Value::Object(fields) => fields.iter().any(|(name, value)| {
+            let is_exempt = is_local && value.is_string();
+            name.len() > TEXT_BYTES_MAX || (!is_exempt && has_long_text(value, name == "local"))
+        }),
+        _ => false,
     }
 }
 

@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 #[allow(deprecated, reason = "released name")]
 pub use crate::compat::write_whole;
 use crate::diagnostics::{Code, Diagnose, Fault};
+use crate::footprint::{self, JsonCosts, TooManyValues};
+use crate::internal::quoting_bytes;
 use crate::text;
 
 /// The name of standard input in error messages.
@@ -62,6 +64,11 @@ pub enum FileError {
     },
 }
 
+/// [`FileError`] can gain no variant, so this error travels as the source of an I/O error.
+fn has_too_many_values(source: &io::Error) -> bool {
+    source.get_ref().is_some_and(|inner| inner.is::<TooManyValues>())
+}
+
 impl Diagnose for FileError {
     fn code(&self) -> Code {
         match self {
@@ -70,12 +77,14 @@ impl Diagnose for FileError {
             Self::TooOpen { .. } => Code::FILE_OPEN_TO_OTHERS,
             Self::TooLarge { .. } => Code::FILE_TOO_LARGE,
             Self::NotText { .. } => Code::FILE_NOT_TEXT,
+            Self::Io { source, .. } if has_too_many_values(source) => Code::FILE_TOO_LARGE,
             Self::Io { .. } => Code::FILE_UNUSABLE,
         }
     }
 
     fn fault(&self) -> Fault {
         match self {
+            Self::Io { source, .. } if has_too_many_values(source) => Fault::Input,
             Self::TooOpen { .. } | Self::Io { .. } => Fault::Environment,
             Self::Missing { .. }
             | Self::Exists { .. }
@@ -114,9 +123,16 @@ pub fn read_stdin(limit: u64) -> Result<String, FileError> {
 /// Reads a JSON file as text, replacing no-break spaces between tokens with ordinary spaces.
 ///
 /// # Errors
-/// As [`read_text`].
+/// As [`read_text`], or if the file has too many values to be parsed.
 pub fn read_json_text(path: &Path, limit: u64) -> Result<String, FileError> {
-    Ok(text::plain_spaces(&read_text(path, limit)?).into_owned())
+    let content = read_text(path, limit)?;
+    let memory = JsonCosts::TREE.of(content.as_bytes()) + quoting_bytes(content.as_bytes());
+    footprint::require("it".as_ref(), memory).map_err(|error| FileError::Io {
+        verb: "read",
+        path: path.into(),
+        source: io::Error::other(error),
+    })?;
+    Ok(text::plain_spaces(&content).into_owned())
 }
 
 fn decode(path: &Path, bytes: Vec<u8>) -> Result<String, FileError> {
@@ -217,7 +233,7 @@ fn is_private(mode: u32, owner: u32, is_root: impl Fn() -> bool) -> bool {
 
 /// Returns whether this process runs as root. Assumes so if `/proc` is unavailable.
 #[cfg(unix)]
-fn is_root() -> bool {
+pub(crate) fn is_root() -> bool {
     use std::os::unix::fs::MetadataExt as _;
     fs::metadata("/proc/self").map_or(true, |meta| meta.uid() == 0)
 }
@@ -291,6 +307,12 @@ pub fn write_atomic(
 }
 
 fn write_temporary(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> {
+    let mut file = create_temporary(path, access)?;
+    file.write_all(bytes)?;
+    file.sync_all()
+}
+
+pub(crate) fn create_temporary(path: &Path, access: Access) -> io::Result<fs::File> {
     let mut options = fs::OpenOptions::new();
     options.write(true).create_new(true);
     #[cfg(unix)]
@@ -300,13 +322,12 @@ fn write_temporary(path: &Path, bytes: &[u8], access: Access) -> io::Result<()> 
     }
     #[cfg(not(unix))]
     let _ = access;
-    let mut file = options.open(path)?;
+    let file = options.open(path)?;
     #[cfg(unix)]
     if access == Access::Shared {
         give_to_directory_owner(&file, path);
     }
-    file.write_all(bytes)?;
-    file.sync_all()
+    Ok(file)
 }
 
 /// Gives a file created by root to the directory's owner, so that a service can read it whatever
@@ -324,7 +345,7 @@ fn give_to_directory_owner(file: &fs::File, path: &Path) {
     }
 }
 
-fn move_into_place(temporary: &Path, path: &Path, replace: bool) -> io::Result<()> {
+pub(crate) fn move_into_place(temporary: &Path, path: &Path, replace: bool) -> io::Result<()> {
     if replace {
         return fs::rename(temporary, path);
     }

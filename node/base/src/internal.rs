@@ -1,6 +1,7 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
 pub use crate::exhaustion::hint_for_exhaustion;
+pub use crate::output_file::OutputFile;
 pub use crate::publishing::{
     Listing, SelectError, is_secret, matches_pattern, select_files, source_of,
 };
@@ -16,4 +17,11 @@ pub const SUBTENSOR_WARNING_PREFIX: &str = "subtensor: warning: ";
 #[expect(clippy::disallowed_methods, reason = "callers poll a condition")]
 pub fn pause(duration: std::time::Duration) {
     std::thread::sleep(duration);
+}
+
+/// Estimates the extra bytes of memory that a parser's error takes if it quotes all of `text`. It
+/// may write each character beyond printable ASCII as an escape, and the message is then copied.
+#[must_use]
+pub fn quoting_bytes(text: &[u8]) -> u64 {
+    32 * text.iter().filter(|byte| **byte > b'~').count() as u64
 }

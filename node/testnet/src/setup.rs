@@ -149,7 +149,7 @@ impl State {
     /// If the file is unreadable or invalid.
     pub fn read(layout: &Layout) -> Result<Option<Self>, SetupError> {
         let path = layout.state();
-        match files::read_text(&path, 16 * 1024 * 1024) {
+        match files::read_json_text(&path, 16 * 1024 * 1024) {
             Err(FileError::Missing { .. }) => Ok(None),
             text => serde_json::from_str(&text?)
                 .map(Some)

@@ -79,7 +79,9 @@ fn rejects_endless_and_memory_heavy_files_within_1_gb() {
     write("tables", format!("a = [{}]", "{a.a.a.a=0},".repeat(200_000)));
     write("objects", format!("[{}0]", r#"{"":0},"#.repeat(1_500_000)));
     write("steps", format!(r#"{{"id":"","steps":[{}[]]}}"#, "[],".repeat(1_500_000)));
+    write("escapes", format!(r#"{{"links":"{}"}}"#, "\x7f".repeat(21 << 20)));
     for (words, reason) in [
+        (&*format!("verify escapes --checkpoint 1:{:064}", 0), "not printable"),
         ("subnet show /dev/zero", "larger than"),
         ("subnet show tables", "too many values"),
         ("receipt verify --request /dev/zero --response /dev/zero", "larger than"),

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use clap::Args;
 use comfy_table::{Cell, Color};
-use ganglion_base::footprint::{self, JsonCosts};
 use ganglion_base::text;
 use ganglion_consensus::ledger::stages::{Stage, stages};
 use ganglion_storage::{Reader, Store};
@@ -233,7 +232,6 @@ fn dump_of(client: &Client, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
 fn read_dump(path: &Path, epoch: u64) -> Result<(Cut, Vec<Stage>), Failure> {
     // Allow twice the size limit of an API response, because the dump may be pretty-printed.
     let text = files::read_json_text(path, 128 << 20)?;
-    footprint::require(path, JsonCosts::TREE.of(text.as_bytes()))?;
     let form = |error: serde_json::Error| audit::DumpError::Form(error.to_string());
     let dump: Dump = serde_json::from_str(&text).map_err(form)?;
     if dump.epoch != epoch {

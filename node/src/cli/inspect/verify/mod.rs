@@ -8,6 +8,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_base::footprint;
+use ganglion_base::internal::quoting_bytes;
 use ganglion_base::text;
 use ganglion_consensus::ledger::{ResultRow, State};
 use ganglion_consensus::proof::{Checkpoint, ProofError, Proven};
@@ -75,6 +77,13 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     let genesis = args.genesis.as_deref().map(genesis).transpose()?;
     let mut trusted = args.checkpoint.as_deref().map(checkpoint).transpose()?;
     let bytes = read(&args.file)?;
+    if quoting_bytes(&bytes) > footprint::BYTES_MAX {
+        return refuse(
+            global,
+            &Refusal::Json("too many characters are not printable ASCII".into()),
+            false,
+        );
+    }
     let is_backward = BackwardProof::is_in(&bytes);
     // With a trusted publisher, the manifest only names the subnet of a backward proof.
     if let Some(state) = &genesis
