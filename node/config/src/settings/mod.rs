@@ -6,6 +6,7 @@
 mod anchor;
 pub(crate) mod bootnodes;
 mod competition;
+pub(crate) mod edit;
 mod explorer;
 mod extra_args;
 pub(crate) mod history;

@@ -20,7 +20,7 @@ use crate::keys::{KeyKind, PasswordSource, Prompt};
 use crate::paths;
 
 /// Size limit of `node.toml`; far more than all settings need.
-const BYTES_MAX: u64 = 256 * 1024;
+pub(super) const BYTES_MAX: u64 = 256 * 1024;
 
 const NO_FEATURE_HINT: &str = "Change the setting, or install a build with all optional features: \
                                `cargo install --locked --path node --features chains,quic`.";

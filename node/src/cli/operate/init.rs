@@ -5,6 +5,7 @@ use std::path::Path;
 
 use clap::Args;
 use ganglion_base::internal::lock_settings;
+use ganglion_config::internal::write_settings;
 use ganglion_config::{intended_role, paths};
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
@@ -108,7 +109,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     // Copy the manifest's text, to preserve the user's comments.
     let text = files::read_text(&config.manifest, manifest::BYTES_MAX)?;
     files::write_atomic(&data_dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
-    files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, args.force)?;
+    write_settings(&file, &given)?;
     args.role.map(|role| intended_role::write(&data_dir, role.into())).transpose()?;
     ganglion_worker::internal::remember_interpreter(&data_dir)?;
     crate::cli::service::directory::remember(&config)?;
@@ -123,8 +124,7 @@ fn prepare(global: &Global, args: &InitArgs) -> Result<(Prepared, File), Failure
     Ok((Prepared { config, manifest, hotkey }, lock))
 }
 
-/// Merges these flags into `node.toml`. If no value changes, the file and its comments are left
-/// intact. The caller must hold [`lock_settings`].
+/// Merges these flags into `node.toml`, and keeps its comments. The caller must hold [`lock_settings`].
 pub(crate) fn store_settings(
     global: &Global,
     args: &ConfigArgs,
@@ -145,7 +145,7 @@ pub(crate) fn store_settings(
     {
         return Ok(());
     }
-    Ok(files::write_atomic(&file, config::render(&given).as_bytes(), Access::Shared, true)?)
+    Ok(write_settings(&file, &given)?)
 }
 
 fn read_hotkey(config: &Config, global: &Global) -> Result<Hotkey, Failure> {
