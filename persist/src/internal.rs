@@ -9,6 +9,7 @@ pub use crate::pruning::{
     Pruning, creation_time, is_created_under_rules_3, maintain_log, renew_mark,
 };
 pub use crate::rebuilding::{can_rebuild, ensure_rebuildable, last_break, restore_snapshot_cuts};
+pub use crate::retention_mark::mark_if_new;
 pub use crate::snapshots::join::jump::guiding::{
     Descent, Plan, contradicts_checkpoint, cut_past_checkpoint,
 };

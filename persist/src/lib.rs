@@ -33,6 +33,7 @@ mod pruning;
 mod rebuilding;
 pub mod restart;
 pub mod retention;
+mod retention_mark;
 pub mod snapshots;
 pub mod store_writer;
 pub mod stored;

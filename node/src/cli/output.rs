@@ -6,14 +6,42 @@
 
 use std::borrow::Cow;
 use std::io::{self, IsTerminal as _, Write as _};
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use comfy_table::Cell;
+use ganglion_base::internal::OutputFile;
 use ganglion_base::text;
 use ganglion_types::Rao;
 use serde_json::Value;
 
 use super::exit::Failure;
 use crate::diagnostics::Code;
+use crate::files::{Access, FileError};
+
+/// Whether standard output carries a file, so that the command's report goes to standard error.
+static STDOUT_HAS_FILE: AtomicBool = AtomicBool::new(false);
+
+/// Opens a path that the user named for output.
+pub(crate) fn file(path: &Path, access: Access, replace: bool) -> Result<OutputFile, FileError> {
+    OutputFile::create(path, access, replace).inspect(divert_report)
+}
+
+/// Like [`file()`], for a flag that takes `-` for standard output.
+pub(crate) fn file_or_stdout(
+    path: &Path,
+    access: Access,
+    replace: bool,
+) -> Result<OutputFile, FileError> {
+    if path == Path::new("-") {
+        return OutputFile::stdout().inspect(divert_report);
+    }
+    file(path, access, replace)
+}
+
+fn divert_report(file: &OutputFile) {
+    STDOUT_HAS_FILE.fetch_or(file.is_stdout(), Ordering::Relaxed);
+}
 
 /// Writes text to standard output. A broken pipe, as in `ganglion ... | head`, is not an error.
 ///
@@ -27,6 +55,11 @@ pub fn print(text: &str) -> Result<(), Failure> {
 }
 
 fn write(text: &str) -> Result<(), Failure> {
+    if STDOUT_HAS_FILE.load(Ordering::Relaxed) {
+        let _ = io::stderr().write_all(text.as_bytes());
+        return Ok(());
+    }
+
     let mut out = io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => {

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
-use ganglion_persist::internal::moved_values;
+use ganglion_persist::internal::{mark_if_new, moved_values};
 use ganglion_storage::internal::{LOCAL_LOG, export_log, read_local, write_local};
 use ganglion_storage::{AdoptError, SigningHistory, Watermark, inspect};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
@@ -31,9 +31,10 @@ the key signs on one machine only. The file contains no key. It does contain wei
 has committed but not yet revealed: without them the new machine could not reveal that commit and
 would lose an epoch's dividends.
 
-Moving a key:
+Moving a node:
   ganglion keys history export --node v1 > v1.history       old machine, with the node stopped
-  ganglion keys import --name v1 --mnemonic-file words      new machine, then `ganglion init`
+  ganglion backup --node v1 --out v1.backup                 old machine
+  ganglion restore v1.backup --node v1 --wait-for-peer      new machine, with the key files in place
   ganglion keys history import --node v1 v1.history         new machine, before the first start")]
     Export(ExportArgs),
     /// Import a signing history; the node continues where the old one stopped
@@ -157,6 +158,8 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
     let given = file.watermark(manifest.subnet_id(), hotkey(&config)?)?;
     let local = file.local()?;
     let mut history = open(&config, manifest.subnet_id())?;
+    mark_if_new(&config.data_dir, manifest.subnet_id(), crate::units::now_ms())
+        .map_err(NodeError::from)?;
     history.adopt(&given, &local).map_err(|error| import_error(error, &args.node))?;
     let now = history.watermark().unwrap_or(given);
     if history.is_retired() {

@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use clap::{Args, Subcommand};
 use comfy_table::Cell;
+use ganglion_persist::internal::creation_time;
 use ganglion_persist::restart;
 use ganglion_storage::{SnapshotFiles, Store, snapshots as file};
 use ganglion_types::{Canonical as _, Snapshot, limits};
@@ -156,7 +157,7 @@ fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     };
     let parts = files.parts(header.epoch.get()).map_err(NodeError::from)?;
     let parts = parts.ok_or_else(|| invalid_snapshot(&BadSnapshot::Damaged))?;
-    files::write_atomic(&args.out, &file::encode(&parts), Access::Shared, args.force)?;
+    output::file(&args.out, Access::Shared, args.force)?.write(&file::encode(&parts))?;
     if global.json {
         return output::print_json(&header_json(header));
     }
@@ -196,6 +197,8 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
             "cannot import the snapshot: this node already has epochs",
         ));
     }
+    // The first start can no longer tell that the directory is new.
+    creation_time(&mut store, &found, crate::units::now_ms()).map_err(NodeError::from)?;
     let number = loaded.cut.epoch.get();
     store.reader().snapshots().write(number, &parts).map_err(NodeError::from)?;
     store.commit_snapshot(commit_of(&loaded)).map_err(NodeError::from)?;

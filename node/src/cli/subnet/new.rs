@@ -12,7 +12,7 @@ use crate::cli::common::address;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::files::{Access, write_atomic};
+use crate::files::Access;
 use crate::manifest::round::RoundTimes;
 use crate::manifest::{self, Genesis};
 use crate::{models, units};
@@ -212,7 +212,7 @@ fn write(
     }
     let default = || PathBuf::from(format!("{}.toml", file_name(&manifest.name)));
     let path = out.unwrap_or_else(default);
-    write_atomic(&path, text.as_bytes(), Access::Shared, force)?;
+    output::file(&path, Access::Shared, force)?.write(text.as_bytes())?;
     report_written(global, manifest, &path.display().to_string(), &text)
 }
 

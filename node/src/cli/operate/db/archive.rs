@@ -1,13 +1,13 @@
 //! `ganglion db export` and `import`: back up and restore certified epochs as one archive file.
 
 use std::fs::File;
-use std::io::{self, BufReader, BufWriter, Read, Seek as _, Write};
+use std::io::{self, BufReader, BufWriter, Read, Seek as _};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
 use ganglion_persist::archive::{self, ArchiveError, Moved};
-use ganglion_persist::internal::cut_in_archive;
+use ganglion_persist::internal::{creation_time, cut_in_archive};
 use ganglion_storage::OpenError;
 use ganglion_types::Manifest;
 use serde_json::json;
@@ -17,7 +17,7 @@ use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
-use crate::files::FileError;
+use crate::files::{Access, FileError};
 use crate::node::NodeError;
 use crate::snapshots::Checkpoint;
 use crate::units::show_bytes;
@@ -71,10 +71,8 @@ fn archive_failure(error: ArchiveError) -> Failure {
 
 pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
-    let to_stdout = args.out == Path::new("-");
-    if !to_stdout && args.out.exists() && !args.force {
-        return Err(FileError::Exists { path: args.out.clone() }.into());
-    }
+    let out = output::file_or_stdout(&args.out, Access::Shared, args.force)?;
+    let to_stdout = out.is_stdout();
     let subnet = *manifest.subnet_id().as_bytes();
     let (store, _) = open_store(&config.data_dir, subnet).map_err(|error| match error {
         OpenError::Locked { .. } => Failure::from(NodeError::from(error))
@@ -82,16 +80,12 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
         error => NodeError::from(error).into(),
     })?;
     let mut meter = Meter::new();
-    let mut write = |to: &mut dyn Write| {
-        archive::export(store.reader(), &manifest, to, &mut |done, all| {
-            meter.show("epochs written", done, all);
-        })
-        .map_err(archive_failure)
-    };
-    let moved = match to_stdout {
-        true => write(&mut BufWriter::new(io::stdout().lock()))?,
-        false => to_file(&args.out, write)?,
-    };
+    let mut writer = BufWriter::new(out.file());
+    let mut progress = |done, all| meter.show("epochs written", done, all);
+    let moved = archive::export(store.reader(), &manifest, &mut writer, &mut progress)
+        .map_err(archive_failure)?;
+    writer.into_inner().map_err(|error| out.error(error.into_error()))?;
+    out.commit()?;
     meter.end();
     if !global.json {
         output::note(
@@ -100,30 +94,6 @@ pub(super) fn export(global: &Global, args: &ExportArgs) -> Result<(), Failure> 
         );
     }
     report(global, &moved, "written", to_stdout)
-}
-
-/// Writes the archive to `PATH.part`, and renames it to `path` when it is complete.
-fn to_file(
-    path: &Path,
-    write: impl FnOnce(&mut dyn Write) -> Result<Moved, Failure>,
-) -> Result<Moved, Failure> {
-    let io = |source| FileError::Io { verb: "write", path: path.into(), source };
-    let mut name = path.as_os_str().to_owned();
-    name.push(".part");
-    let part = PathBuf::from(name);
-    let mut file = BufWriter::new(File::create(&part).map_err(io)?);
-    let written = write(&mut file).and_then(|moved| {
-        let file = file.into_inner().map_err(|error| io(error.into_error()))?;
-        file.sync_all().and_then(|()| std::fs::rename(&part, path)).map_err(io)?;
-        // Make the new name durable. This is best effort: a backup directory may be write-only.
-        let parent = path.with_file_name(".");
-        let _ = File::open(parent).and_then(|dir| dir.sync_all());
-        Ok(moved)
-    });
-    written.inspect_err(|_| {
-        // Ignore a cleanup error, so that the original error is reported.
-        let _ = std::fs::remove_file(&part);
-    })
 }
 
 pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
@@ -138,6 +108,8 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
     let checkpoints = [config.checkpoint, args.checkpoint].into_iter().flatten();
     let checkpoints: Vec<_> = checkpoints.filter(|found| *found != Checkpoint::Genesis).collect();
     let mut stream = open_checked(&args.file, &config.data_dir, &manifest, &checkpoints)?;
+    // The first start can no longer tell that the directory is new.
+    creation_time(&mut store, &found, crate::units::now_ms()).map_err(NodeError::from)?;
     let mut meter = Meter::new();
     let moved =
         archive::import(&mut store, &found, &manifest, &mut stream, trusted, &mut |done, all| {

@@ -99,14 +99,14 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
         return Err(Failure::check(Code::NO_SUCCESSOR, message)
             .with_hint("Nodes read at most 64 MiB: this ledger is too large to be relaunched."));
     }
-    // Accept an identical existing file, so that the command is idempotent.
-    if !files::read_text(&args.out, manifest::BYTES_MAX).is_ok_and(|existing| existing == text) {
-        files::write_atomic(&args.out, text.as_bytes(), Access::Shared, false).map_err(
-            |error| {
-                Failure::from(error)
-                    .with_hint("Remove that file, or choose another one with --out.")
-            },
-        )?;
+    // Accept an identical existing file, so that the command is idempotent. Reading a pipe would block.
+    let is_written = args.out.is_file()
+        && files::read_text(&args.out, manifest::BYTES_MAX).is_ok_and(|existing| existing == text);
+    if !is_written {
+        let out = crate::cli::output::file(&args.out, Access::Shared, false);
+        out.and_then(|out| out.write(text.as_bytes())).map_err(|error| {
+            Failure::from(error).with_hint("Remove that file, or choose another one with --out.")
+        })?;
     }
     let warnings = parent.warnings(&successor);
     let switch = format!("ganglion subnet switch {} {}", shell_word(&shown), args.node.flag());
