@@ -66,3 +66,29 @@ fn a_damaged_backup_or_a_used_directory_changes_nothing() {
     );
     home.ok(&["db", "verify", "--node", "new"]);
 }
+
+#[test]
+fn a_moved_node_dials_its_stored_peers() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let (listen, api) = Node::init(&home, "v", "v", &[]);
+    let validator = Node::run(&home, "v", &api, &[]);
+    let bootnode = format!("{listen}/p2p/{}", peer_of(&home, "v"));
+    let (_, miner_api) = Node::init(&home, "m", "m", &["--bootnode", &bootnode]);
+    let miner = Node::run(&home, "m", &miner_api, &[]);
+    miner.until_epoch(1);
+    validator.until("a stored peer record", |_| {
+        home.json(&["backup", "--node", "v", "--out", "live", "--force"])["peers"] == 1
+    });
+    drop(validator);
+
+    home.ok(&["backup", "--node", "v", "--out", "v.backup"]);
+    home.ok(&["restore", "v.backup", "--node", "new", "--wait-for-peer"]);
+    // Without the bootnodes that `restore` adds, only the stored records lead to the miner.
+    std::fs::copy(home.path("home/nodes/v/node.toml"), home.path("home/nodes/new/node.toml"))
+        .unwrap();
+    let listen = format!("/ip4/127.0.0.1/tcp/{}", crate::process::free_port());
+    let last = miner.epoch().unwrap();
+    let _moved = Node::run(&home, "new", &api, &["--listen", &listen]);
+    miner.until_epoch(last + 2);
+}

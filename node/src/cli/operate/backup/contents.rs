@@ -1,67 +1,98 @@
-//! Selects the files of a backup, and opens them as they were at one moment.
-//!
-//! A node only appends to its history's files, or replaces them whole. An open file, read up to the
-//! length that it had, therefore stays valid whatever the node does next.
+//! Selects, lists and opens the files of a backup.
 
-use std::collections::BTreeSet;
-use std::fs::{self, File};
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::{self, File, Metadata};
 use std::io;
-use std::os::unix::fs::DirEntryExt as _;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Component, Path, PathBuf};
 
 use rustix::fs::{Mode, OFlags, openat};
-use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 
-use crate::cli::exit::Failure;
-use crate::diagnostics::Code;
 use crate::files::FileError;
 
-/// The name of the empty file that ends a backup.
-pub(super) const END: &str = "backup.end";
-/// The history, besides the certificate log.
-const HISTORY: [&str; 4] = ["snapshots", "results", "eras", "milestones"];
+/// The history, besides the certificate log and the proofs of forks.
+const HISTORY: [&str; 5] = ["snapshots", "results", "eras", "milestones", "backfill"];
 const OTHERS: &str = "node.toml last-run.json role python working-directory coldkey joined.json \
     relaunched.json relaunched-as package-consent.json api-keys.json api-key-usage.json \
     service-factors.json local-retention local-scores local-weights submissions worker \
     packages/archives packages/memory.json audit.token";
-const ATTEMPTS: usize = 20;
+
+/// The sets of files that are copied together.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Group {
+    History,
+    Worker,
+    /// Files that do not depend on each other.
+    Others,
+}
+
+impl Group {
+    pub(super) fn of(name: &Path) -> Self {
+        if is_history(name) {
+            Self::History
+        } else if name.starts_with("worker") {
+            Self::Worker
+        } else {
+            Self::Others
+        }
+    }
+}
+
+/// Tells the versions of a file apart.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct Stamp {
+    pub(super) inode: u64,
+    pub(super) length: u64,
+    /// Seconds and nanoseconds of the last change. Unlike the modification time, no program sets it.
+    pub(super) changed: (i64, i64),
+}
+
+impl Stamp {
+    fn of(meta: &Metadata) -> Self {
+        Self { inode: meta.ino(), length: meta.len(), changed: (meta.ctime(), meta.ctime_nsec()) }
+    }
+}
+
+/// Files by their paths in the data directory.
+pub(super) type Listing = BTreeMap<PathBuf, Stamp>;
 
 /// An open file, with its path in the data directory.
 pub(super) struct Source {
     pub(super) name: PathBuf,
     pub(super) file: File,
-    pub(super) length: u64,
+    pub(super) stamp: Stamp,
 }
 
-fn is_log(name: &Path) -> bool {
+pub(super) fn is_log(name: &Path) -> bool {
     name.to_str().is_some_and(|name| name.starts_with("certificates") && name.ends_with(".log"))
         && name.components().count() == 1
 }
 
 fn is_history(name: &Path) -> bool {
-    is_log(name) || HISTORY.iter().any(|part| name.starts_with(part))
+    is_log(name)
+        || name.to_string_lossy().starts_with("fork-")
+        || HISTORY.iter().any(|part| name.starts_with(part))
 }
 
 /// Whether a backup may contain this path of the data directory.
 pub(super) fn is_included(name: &Path) -> bool {
-    let is_listed = is_history(name)
-        || name.to_string_lossy().starts_with("fork-")
-        || OTHERS.split(' ').any(|part| name.starts_with(part));
+    let is_listed = is_history(name) || OTHERS.split(' ').any(|part| name.starts_with(part));
     is_listed
         && !name.starts_with("submissions/unpacked")
         && name.components().all(|part| matches!(part, Component::Normal(_)))
 }
 
-/// Lists the included regular files, each with its inode. Only links at the top are followed.
-fn list(dir: &Path) -> Result<BTreeSet<(PathBuf, u64)>, FileError> {
-    let mut files = BTreeSet::new();
+/// Lists a group's regular files. Only links at the top are followed.
+pub(super) fn list(dir: &Path, group: Group) -> Result<Listing, FileError> {
+    let mut files = Listing::new();
     let mut folders = vec![PathBuf::new()];
     while let Some(folder) = folders.pop() {
         let path = dir.join(&folder);
         let entries = fs::read_dir(&path).and_then(Iterator::collect::<io::Result<Vec<_>>>);
         for entry in unless_gone(entries, &path)?.unwrap_or_default() {
             let name = folder.join(entry.file_name());
-            if !is_included(&name) && name != Path::new("packages") {
+            let is_wanted = is_included(&name) || name == Path::new("packages");
+            if !is_wanted || Group::of(&name) != group || is_unfinished(&name) {
                 continue;
             }
             let kind = if path == dir { entry.path().metadata() } else { entry.metadata() };
@@ -69,11 +100,21 @@ fn list(dir: &Path) -> Result<BTreeSet<(PathBuf, u64)>, FileError> {
             if kind.is_dir() {
                 folders.push(name);
             } else if kind.is_file() && is_included(&name) {
-                files.insert((name, entry.ino()));
+                files.insert(name, Stamp::of(&kind));
             }
         }
     }
     Ok(files)
+}
+
+fn is_unfinished(name: &Path) -> bool {
+    is_history(name) && (name.ends_with("joining") || name.extension() == Some("new".as_ref()))
+}
+
+/// The files that were added, changed or deleted between two listings.
+pub(super) fn differences(before: &Listing, after: &Listing) -> BTreeSet<PathBuf> {
+    let names = before.keys().chain(after.keys());
+    names.filter(|name| before.get(*name) != after.get(*name)).cloned().collect()
 }
 
 fn unless_gone<T>(result: io::Result<T>, path: &Path) -> Result<Option<T>, FileError> {
@@ -94,34 +135,12 @@ fn open_one(dir: &Path, name: &Path) -> io::Result<Source> {
         file = openat(&file, part, flags, Mode::empty())?.into();
         flags |= OFlags::NOFOLLOW;
     }
-    Ok(Source { name: name.into(), length: file.metadata()?.len(), file })
+    Ok(Source { name: name.into(), stamp: Stamp::of(&file.metadata()?), file })
 }
 
-/// Opens all files of a backup. Starts again if the node adds, replaces or deletes a file of its
-/// history meanwhile.
-pub(super) fn open(dir: &Path) -> Result<Vec<Source>, Failure> {
-    let limit = getrlimit(Resource::Nofile);
-    // If this fails, a long history reports too many open files.
-    let _ = setrlimit(Resource::Nofile, Rlimit { current: limit.maximum, ..limit });
-    for _ in 0..ATTEMPTS {
-        let before = list(dir)?;
-        if !before.iter().any(|(name, _)| is_log(name)) {
-            let message = format!("{} contains no node's data", dir.display());
-            return Err(Failure::input(Code::NOT_INITIALISED, message));
-        }
-        let mut names: Vec<&Path> = before.iter().map(|(name, _)| name.as_path()).collect();
-        // The log comes last, so that it reaches at least as far as the results.
-        names.sort_by_key(|name| is_log(name));
-        let mut sources = Vec::new();
-        for name in names {
-            sources.extend(unless_gone(open_one(dir, name), &dir.join(name))?);
-        }
-        if !before.symmetric_difference(&list(dir)?).any(|(name, _)| is_history(name)) {
-            return Ok(sources);
-        }
-    }
-    Err(Failure::check(Code::ARCHIVE_FILE, "the node's history changes too fast for a backup")
-        .with_hint("Repeat this command once the node has synced."))
+/// Opens a listed file; `None` if it has been deleted.
+pub(super) fn open(dir: &Path, name: &Path) -> Result<Option<Source>, FileError> {
+    unless_gone(open_one(dir, name), &dir.join(name))
 }
 
 #[cfg(test)]
@@ -136,7 +155,8 @@ mod tests {
         for link in ["snapshots", "worker/keys"] {
             std::os::unix::fs::symlink(disk.path(), dir.path().join(link)).unwrap();
         }
-        let names: Vec<_> = list(dir.path()).unwrap().into_iter().map(|(name, _)| name).collect();
+        let names: Vec<_> = list(dir.path(), Group::History).unwrap().into_keys().collect();
+        assert!(list(dir.path(), Group::Worker).unwrap().is_empty());
         assert_eq!(names, [Path::new("snapshots/file")]);
         assert!(open_one(dir.path(), &names[0]).is_ok());
         assert!(open_one(dir.path(), "worker/keys/file".as_ref()).is_err());

@@ -1,49 +1,42 @@
 //! `ganglion backup` and `restore` (`docs/spec/storage.md`, "Backups").
 
 mod contents;
+mod copy;
+mod damage;
+mod format;
 mod peers;
 pub(crate) mod restore;
+mod worker;
 
-use std::fs::File;
-use std::io::{self, BufWriter, IsTerminal as _, Read, Write};
+use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 
 use clap::Args;
-use flate2::Compression;
-use flate2::write::GzEncoder;
-use serde::{Deserialize, Serialize};
+use ganglion_base::text;
+use ganglion_storage::internal::Expected;
+use serde::Serialize;
 use serde_json::json;
 
-use self::contents::Source;
-use crate::cli::common::meter::Meter;
+use self::contents::Group;
+use self::format::{Header, SCHEMA, Trailer, Writer};
 use crate::cli::common::stopped_node::NodeArgs;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
-use crate::config::MANIFEST_NAME;
 use crate::diagnostics::Code;
-use crate::files::FileError;
+use crate::files::{self, Access, FileError};
 use crate::keys::KeyFile;
 use crate::units::show_bytes;
-
-const SCHEMA: &str = "ganglion/backup/1";
-const HEADER_NAME: &str = "backup.json";
-
-/// The first file of a backup.
-#[derive(Debug, Serialize, Deserialize)]
-struct Header {
-    schema: String,
-    subnet: String,
-    /// The address of the node's hotkey, if its file was readable.
-    hotkey: Option<String>,
-    /// Addresses of the node's peers, which may have later epochs.
-    peers: Vec<String>,
-}
 
 /// Back up a running or stopped node to one file
 #[derive(Debug, Args)]
 #[command(after_help = "\
-The file has the manifest, settings, history, package, submissions and the worker's saved state.
-It has no keys and no signing history. Keep it private: settings can contain credentials.
+The file has the manifest, settings, history, known peers, package, submissions and the worker's
+saved state. It has no keys and no signing history. Keep it private: settings can contain
+credentials.
+
+The node's data is checked as it is copied. If it is damaged, this warns and still writes the
+backup; --force then keeps the last undamaged one as FILE.undamaged. It also warns of a worker's
+file that never stops changing.
 
 Examples:
   ganglion backup --node v1 --out v1.backup
@@ -59,87 +52,126 @@ pub(crate) struct BackupArgs {
     node: NodeArgs,
 }
 
+/// The outcome of a backup, as `--json` prints it.
+#[derive(Serialize)]
+struct Report {
+    schema: &'static str,
+    subnet: String,
+    files: usize,
+    bytes: u64,
+    peers: usize,
+    damage: Vec<String>,
+    unsettled: Vec<String>,
+    /// The path of the earlier backup that was kept because of the damage.
+    kept: Option<String>,
+}
+
 pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
     let (config, manifest) = args.node.resolve(global)?;
-    let to_stdout = args.out == Path::new("-");
-    if to_stdout && io::stdout().is_terminal() {
+    let dir = &config.data_dir;
+    let subnet = manifest.subnet_id();
+    let out = output::file_or_stdout(&args.out, Access::Private, args.force)?;
+    if out.file().is_terminal() {
         return Err(Failure::input(Code::USAGE, "a terminal would damage the backup").with_hint(
             "Redirect the output. Give `docker compose exec` -T, and `kubectl exec` no -t.",
         ));
     }
-    if !to_stdout && args.out.exists() && !args.force {
-        return Err(FileError::Exists { path: args.out.clone() }.into());
+    if !contents::list(dir, Group::History)?.keys().any(|name| contents::is_log(name)) {
+        let message = format!("{} contains no node's data", dir.display());
+        return Err(Failure::input(Code::NOT_INITIALISED, message));
     }
+
+    let (expected, records) = Expected::read(dir, *subnet.as_bytes());
+    let records = records.unwrap_or_else(|error| {
+        warn(&format!(
+            "the backup lacks the stored peers, because the tables cannot be read: {error}"
+        ));
+        Vec::new()
+    });
     let header = Header {
         schema: SCHEMA.into(),
-        subnet: manifest.subnet_id().to_hex(),
+        subnet: subnet.to_hex(),
         hotkey: KeyFile::read(&config.hotkey).ok().map(|key| key.address().to_owned()),
-        peers: peers::of_running_node(&config),
+        peers: peers::addresses(&config, &records),
     };
-    let texts = [
-        (HEADER_NAME, json!(header).to_string()),
-        (MANIFEST_NAME, crate::files::read_text(&config.manifest, crate::manifest::BYTES_MAX)?),
-    ];
-    let sources = contents::open(&config.data_dir)?;
-    let written = if to_stdout {
-        write(io::stdout().lock(), &texts, &sources)
-    } else {
-        write_file(&args.out, &texts, &sources)
-    };
-    written.map_err(|source| FileError::Io { verb: "write", path: args.out.clone(), source })?;
-    let bytes: u64 = sources.iter().map(|source| source.length).sum();
-    let report = if global.json {
-        json!({"schema": SCHEMA, "subnet": header.subnet, "files": sources.len(), "bytes": bytes})
-            .to_string()
-    } else {
-        format!(
-            "Backed up {} files, {}. Keep a copy of your keys as well.",
-            sources.len(),
-            show_bytes(bytes)
-        )
-    };
-    if to_stdout {
-        output::note(&report);
-        return Ok(());
-    }
-    output::print(&format!("{report}\n"))
-}
 
-/// Writes a private file, which gets its name only once it is complete.
-fn write_file(path: &Path, texts: &[(&str, String)], sources: &[Source]) -> io::Result<()> {
-    let parent = path.with_file_name(".");
-    let file = tempfile::Builder::new().prefix(".backup-").tempfile_in(&parent)?;
-    write(file.as_file(), texts, sources)?;
-    file.as_file().sync_all()?;
-    file.persist(path)?;
-    // Best effort, because a backup directory may be write-only.
-    let _ = File::open(parent).and_then(|dir| dir.sync_all());
-    Ok(())
-}
+    let text = files::read_text(&config.manifest, crate::manifest::BYTES_MAX)?;
+    let mut file = out.file();
+    let mut writer = Writer::begin(&mut file, &header, &text).map_err(|error| out.error(error))?;
+    let copied = copy::all(dir, *subnet.as_bytes(), &mut writer)?;
+    let trailer = Trailer {
+        checked: true,
+        damage: damage::describe(&copied, &expected),
+        peer_records: records.iter().map(hex::encode).collect(),
+        removed: copied.removed.iter().map(|name| Trailer::encode_path(name)).collect(),
+    };
+    writer.finish(&trailer).map_err(|error| out.error(error))?;
 
-fn write(out: impl Write, texts: &[(&str, String)], sources: &[Source]) -> io::Result<()> {
-    let mut archive = tar::Builder::new(GzEncoder::new(BufWriter::new(out), Compression::fast()));
-    let mut append = |name: &Path, length: u64, content: &mut dyn Read| {
-        let mut header = tar::Header::new_gnu();
-        header.set_size(length);
-        header.set_mode(0o600);
-        let mut content = content.take(length);
-        archive.append_data(&mut header, name, &mut content)?;
-        if content.limit() > 0 {
-            return Err(io::Error::other(format!("{} shrank; repeat the backup", name.display())));
+    let kept = match out.replaces() {
+        Some(path) if !trailer.damage.is_empty() => {
+            damage::keep_undamaged(path).map_err(io_error("keep the earlier backup", path))?
         }
-        Ok(())
+        _ => None,
     };
-    for (name, text) in texts {
-        append(name.as_ref(), text.len() as u64, &mut text.as_bytes())?;
+    out.commit()?;
+
+    let report = Report {
+        schema: SCHEMA,
+        subnet: header.subnet,
+        files: copied.files.len(),
+        bytes: copied.files.values().map(|stamp| stamp.length).sum(),
+        peers: records.len(),
+        damage: trailer.damage,
+        unsettled: damage::shortened(
+            copied.unsettled.iter().map(|name| name.display().to_string()),
+        ),
+        kept: kept.map(|path| path.display().to_string()),
+    };
+    report.print(global, &args.node)
+}
+
+impl Report {
+    fn print(&self, global: &Global, node: &NodeArgs) -> Result<(), Failure> {
+        if !self.unsettled.is_empty() {
+            let names = self.unsettled.join(", ");
+            warn(&format!("these files never stopped changing, and may be inconsistent: {names}"));
+            output::note("  help: If the worker needs them, back up the stopped node.");
+        }
+
+        if !self.damage.is_empty() {
+            warn_of_damage("the node's data is damaged, and so is this backup", &self.damage);
+            if let Some(kept) = &self.kept {
+                output::note(&format!("The last backup without known damage is kept as {kept}."));
+            }
+            output::note(&format!(
+                "  help: Keep your earlier backups. Stop the node, run `ganglion recover {}`, start \
+                 it, and back up again.",
+                node.flag()
+            ));
+        }
+
+        if global.json {
+            return output::print_json_line(&json!(self));
+        }
+        output::print(&format!(
+            "Backed up {} files, {}. Keep a copy of your keys as well.\n",
+            self.files,
+            show_bytes(self.bytes)
+        ))
     }
-    let mut meter = Meter::new();
-    for (done, source) in (0..).zip(sources) {
-        meter.show("files written", done, sources.len() as u64);
-        append(&source.name, source.length, &mut &source.file)?;
+}
+
+fn warn(message: &str) {
+    output::note(&format!("Warning: {}.", text::line(message)));
+}
+
+fn warn_of_damage(heading: &str, findings: &[String]) {
+    output::note(&format!("Warning: {heading}:"));
+    for finding in findings.iter().take(damage::LISTED_MAX + 1) {
+        output::note(&format!("  {}", text::line(&format!("{finding:.300}"))));
     }
-    meter.end();
-    // The archive is also terminated after an error, so only this name shows that it is complete.
-    append(contents::END.as_ref(), 0, &mut io::empty())?;
-    archive.into_inner()?.finish()?.flush()
+}
+
+fn io_error(verb: &'static str, path: &Path) -> impl Fn(io::Error) -> FileError {
+    move |source| FileError::Io { verb, path: path.into(), source }
 }

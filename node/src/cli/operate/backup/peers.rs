@@ -1,32 +1,74 @@
-//! Finds the peers from which a restored node can fetch the epochs after its backup.
+//! Carries a node's peers through a backup. They have the later epochs, and cannot dial a restored
+//! node at its new address.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
 use ganglion_p2p as p2p;
-use ganglion_types::SubnetId;
+use ganglion_types::{Body, Canonical as _, Item, PeerRecord, SubnetId, limits};
 
 use crate::api::types::Peer;
 use crate::api::{Client, reachable};
+use crate::cli::common::stopped_node::open_store;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::config::Config;
+use crate::keys::KeyFile;
 use crate::node::NodeError;
 
 const ADDRESSES_PER_PEER: usize = 2;
 const CONNECT_TIME: Duration = Duration::from_secs(10);
 
-/// Returns addresses of the node's connected peers, validators first; none if it is stopped.
-pub(super) fn of_running_node(config: &Config) -> Vec<String> {
+fn decode(record: &[u8]) -> Option<PeerRecord> {
+    match Item::from_bytes(record, limits::ITEM_BYTES).ok()?.body() {
+        Body::PeerRecord(record) => Some(record.clone()),
+        _ => None,
+    }
+}
+
+/// Puts a backup's peer records into the tables. The node verifies and dials them when it starts.
+pub(super) fn store(dir: &Path, subnet: SubnetId, records: &[String]) -> Result<(), NodeError> {
+    if records.is_empty() {
+        return Ok(());
+    }
+
+    let (mut store, _) = open_store(dir, *subnet.as_bytes())?;
+    for bytes in records.iter().filter_map(|record| hex::decode(record).ok()) {
+        if let Some(record) = decode(&bytes) {
+            store.put_peer(*record.signer.as_bytes(), record.expires, &bytes)?;
+        }
+    }
+    Ok(store.flush()?)
+}
+
+/// Returns the addresses that `restore` tries: those of a running node's connected peers,
+/// validators first, and then those of the newest stored records.
+pub(super) fn addresses(config: &Config, records: &[Vec<u8>]) -> Vec<String> {
     let ask = |address| Client::new(&reachable(address).to_string()).ok()?.get("/v1/peers").ok();
     let mut peers: Vec<Peer> =
         crate::http::announced(&config.data_dir).and_then(ask).unwrap_or_default();
     peers.retain(|peer| peer.connected);
     peers.sort_by_key(|peer| (peer.role != "validator", peer.uid.is_none()));
+    let mut peers: Vec<_> = peers.into_iter().map(|peer| (peer.peer_id, peer.addresses)).collect();
+
+    let mut records: Vec<_> = records.iter().filter_map(|record| decode(record)).collect();
+    records.sort_by_key(|record| Reverse(record.expires));
+    let own = KeyFile::read(&config.hotkey).ok().and_then(|key| key.public());
+    for record in records {
+        if let Some(id) = p2p::peer_id(&record.signer)
+            && own.as_ref() != Some(record.signer.as_bytes())
+            && peers.iter().all(|(known, _)| *known != id)
+        {
+            peers.push((id, record.addresses));
+        }
+    }
+
     let mut all = Vec::new();
-    for peer in peers {
-        let suffix = format!("/p2p/{}", peer.peer_id);
-        let bare = peer.addresses.iter().map(|address| address.trim_end_matches(&suffix));
+    for (id, addresses) in peers {
+        let suffix = format!("/p2p/{id}");
+        let bare = addresses.iter().map(|address| address.trim_end_matches(&suffix));
         let direct = bare.filter(|address| address.contains("/tcp/") && !address.contains("/p2p"));
         all.extend(direct.take(ADDRESSES_PER_PEER).map(|address| format!("{address}{suffix}")));
     }

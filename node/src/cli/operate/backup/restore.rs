@@ -7,26 +7,27 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
-use flate2::read::GzDecoder;
-use ganglion_base::text;
 use ganglion_config::internal::node_flag;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::internal::write_local;
 use ganglion_storage::{DirectoryLock, Store};
 use ganglion_subnet::internal::LOCAL_RESTORED;
-use ganglion_types::{Hotkey, SubnetId};
+use ganglion_types::Hotkey;
 use serde_json::json;
 
-use super::{HEADER_NAME, Header, SCHEMA, contents, peers};
+use super::format::{self, Header, Part, Summary, damaged};
+use super::{io_error, peers, warn, warn_of_damage};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
 use crate::cli::operate::{config, init};
 use crate::cli::{Global, output};
-use crate::config::{ConfigArgs, ExtraConfigArgs, FILE_NAME, MANIFEST_NAME};
+use crate::config::{
+    Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, MANIFEST_NAME, Source, Worker,
+};
 use crate::diagnostics::Code;
-use crate::files::{self, FileError};
+use crate::files;
 use crate::keys::KeyFile;
 use crate::node::NodeError;
 use crate::units::show_bytes;
@@ -34,7 +35,6 @@ use crate::units::show_bytes;
 /// The directory in which a backup is unpacked. It is inside the data directory, which may be the
 /// only writable volume.
 const STAGING: &str = ".restore.tmp";
-const HEADER_BYTES: u64 = 64 << 10;
 /// How many saved addresses become bootnodes if none answers. Each causes a notice while it is down.
 const AWAITED_PEERS_MAX: usize = 4;
 
@@ -89,10 +89,6 @@ pub(crate) fn run(global: &Global, args: &RestoreArgs) -> Result<(), Failure> {
     report(global, args, &restored?)
 }
 
-fn io_error(verb: &'static str, path: &Path) -> impl Fn(io::Error) -> FileError {
-    move |source| FileError::Io { verb, path: path.into(), source }
-}
-
 fn require_unused(dir: &Path) -> Result<(), Failure> {
     let mut names = fs::read_dir(dir).map_err(io_error("read", dir))?.flatten();
     let is_data = |name: &str| {
@@ -123,9 +119,10 @@ fn stage(
     dir: &Path,
 ) -> Result<Staged, Failure> {
     let mut progress = ProgressLine::new();
-    let header = unpack(input, dir, &mut progress)?;
+    let Summary { header, trailer, .. } = unpack(input, dir, &mut progress)?;
     progress.show("rebuilding the ledger");
     let state = rebuild(dir)?;
+    peers::store(dir, *state.subnet(), &trailer.peer_records)?;
     progress.show("looking for peers");
     let settings = ConfigArgs { data_dir: Some(dir.into()), ..args.node.settings() };
     let bootnodes = config::resolve(global, &settings)?.bootnodes;
@@ -164,47 +161,47 @@ fn confirm(global: &Global, args: &RestoreArgs, epoch: u64) -> Result<(), Failur
     Ok(())
 }
 
-fn damaged(reason: impl std::fmt::Display) -> Failure {
-    Failure::check(Code::ARCHIVE_DAMAGED, format!("cannot unpack the backup: {reason}"))
-        .with_hint("Check the free disk space, and use a complete copy of the backup.")
-}
-
-fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<Header, Failure> {
-    let mut archive = tar::Archive::new(GzDecoder::new(input));
-    let mut entries = archive.entries().map_err(damaged)?;
-    let first = entries
-        .next()
-        .and_then(Result::ok)
-        .filter(|entry| *entry.path_bytes() == *HEADER_NAME.as_bytes());
-    let header: Option<Header> =
-        first.and_then(|entry| serde_json::from_reader(entry.take(HEADER_BYTES)).ok());
-    let header = header.filter(|header| header.schema == SCHEMA);
-    let subnet = header.as_ref().and_then(|header| SubnetId::from_hex(&header.subnet));
-    let (header, subnet) = header.zip(subnet).ok_or_else(|| {
-        Failure::input(Code::ARCHIVE_FORM, "the file is not a backup that this release can read")
-            .with_hint("Use a file from `ganglion backup`. `ganglion db import` reads those of `db export`.")
-    })?;
-    // This writes the watermark of a node that has never signed, and an empty log to replace.
-    Store::init(dir, *subnet.as_bytes()).map_err(NodeError::from)?;
+fn unpack(input: impl Read, dir: &Path, progress: &mut ProgressLine) -> Result<Summary, Failure> {
     let mut bytes = 0;
-    let mut is_complete = false;
-    for entry in entries {
-        let mut entry = entry.map_err(damaged)?;
-        let name = entry.path().map_err(damaged)?.into_owned();
-        is_complete = name == Path::new(contents::END);
-        if name == Path::new(MANIFEST_NAME) || contents::is_included(&name) {
-            bytes += write_file(&dir.join(name), &mut entry).map_err(damaged)?;
+    let backup = format::read(input, |part| match part {
+        // This writes the watermark of a node that has never signed, and an empty log to replace.
+        Part::Begin(subnet) => Ok(Store::init(dir, *subnet.as_bytes()).map_err(NodeError::from)?),
+        Part::File(name, content) => {
+            clear_way(dir, name).map_err(damaged)?;
+            bytes += write_file(&dir.join(name), content).map_err(damaged)?;
             progress.show(&format!("unpacked {}", show_bytes(bytes)));
-        } else if !is_complete {
-            return Err(damaged(format!("it contains {}", name.display())));
+            Ok(())
+        }
+    })?;
+    progress.clear();
+
+    for path in backup.trailer.removed_paths().map(|name| dir.join(name)) {
+        if path.is_file() {
+            fs::remove_file(&path).map_err(damaged)?;
+            File::open(path.with_file_name(".")).and_then(|dir| dir.sync_all()).map_err(damaged)?;
         }
     }
-    // The checksum is at the very end.
-    io::copy(&mut archive.into_inner(), &mut io::sink()).map_err(damaged)?;
-    if is_complete { Ok(header) } else { Err(damaged("it is incomplete")) }
+
+    if !backup.is_compressed {
+        warn("this backup was decompressed, which removed its checksum");
+    }
+    if !backup.trailer.damage.is_empty() {
+        warn_of_damage("this backup was made of damaged data", &backup.trailer.damage);
+    }
+    Ok(backup)
 }
 
-fn write_file(path: &Path, content: &mut impl Read) -> io::Result<u64> {
+/// Removes an earlier entry that the worker turned from a file into a directory, or back, while it
+/// was backed up.
+fn clear_way(dir: &Path, name: &Path) -> io::Result<()> {
+    if dir.join(name).is_dir() {
+        return fs::remove_dir_all(dir.join(name));
+    }
+    let mut above = name.ancestors().skip(1).map(|name| dir.join(name));
+    above.find(|path| path.is_file()).map_or(Ok(()), fs::remove_file)
+}
+
+fn write_file(path: &Path, content: &mut dyn Read) -> io::Result<u64> {
     let parent = path.parent().unwrap_or(path);
     fs::create_dir_all(parent)?;
     let mut file =
@@ -227,8 +224,9 @@ fn rebuild(dir: &Path) -> Result<State, Failure> {
 fn move_files(from: &Path, to: &Path) -> io::Result<()> {
     let mut entries = fs::read_dir(from)?.collect::<io::Result<Vec<_>>>()?;
     entries.retain(|entry| entry.file_name() != "lock");
-    for entry in &entries {
-        let existing = to.join(entry.file_name());
+    // A mark that an earlier node left here would make the restored one prune.
+    for name in entries.iter().map(fs::DirEntry::file_name).chain(["local-retention".into()]) {
+        let existing = to.join(name);
         if existing.symlink_metadata().is_ok() {
             let aside = existing.with_added_extension("before-restore");
             fs::rename(&existing, &aside)?;
@@ -271,15 +269,7 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
             peers.join(",")
         ));
     }
-    if let Some(hotkey) = &header.hotkey
-        && !KeyFile::read(&config.hotkey).is_ok_and(|key| key.address() == hotkey.as_str())
-    {
-        let path = config.hotkey.display();
-        output::note(&format!(
-            "Warning: the node needs the hotkey {} in {path}.",
-            text::line(hotkey)
-        ));
-    }
+    warn_of_missing_files(&config, header);
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/restore/1",
@@ -295,4 +285,38 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         config.data_dir.display(),
         node_flag(&config)
     ))
+}
+
+/// Names the files that the settings need, and that neither the backup nor this machine has.
+fn warn_of_missing_files(config: &Config, header: &Header) {
+    if let Some(hotkey) = &header.hotkey
+        && !KeyFile::read(&config.hotkey).is_ok_and(|key| key.address() == hotkey.as_str())
+    {
+        warn(&format!("the node needs the hotkey {hotkey} in {}", config.hotkey.display()));
+    }
+
+    let given = config.shown().iter();
+    let given =
+        given.filter(|shown| shown.key != "hotkey" && !matches!(shown.source, Source::Default));
+    let mut paths: Vec<(&str, &Path)> =
+        given.filter_map(|shown| Some((shown.key, shown.path.as_deref()?))).collect();
+
+    let competition = config.competition();
+    let mut commands = vec![
+        ("runner_command", &competition.runner_command),
+        ("sandbox_command", &competition.sandbox_command),
+    ];
+    if let Worker::Command(words) = &config.worker {
+        commands.push(("worker_command", words));
+    }
+    for (key, words) in commands {
+        // `init` and `join` store the paths in a command as absolute ones.
+        let values = words.iter().filter_map(|word| word.rsplit('=').next());
+        let files = values.filter(|word| word.starts_with('/') || word.ends_with(".py"));
+        paths.extend(files.map(|word| (key, Path::new(word))));
+    }
+
+    for (key, path) in paths.into_iter().filter(|(_, path)| !path.exists()) {
+        warn(&format!("the setting {key} names {}, which is missing", path.display()));
+    }
 }

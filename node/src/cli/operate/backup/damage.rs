@@ -1,0 +1,99 @@
+//! Lists the damage in a backup, and keeps the last backup that has none.
+
+use std::fs::{self, File};
+use std::io::{self, BufReader, Read as _, Seek as _};
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
+use std::path::{Path, PathBuf};
+
+use ganglion_storage::internal::{Expected, check_history};
+use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
+
+use super::contents::{self, Group, Source};
+use super::copy::Copied;
+use super::format;
+
+/// How many findings of one kind are listed.
+pub(super) const LISTED_MAX: usize = 20;
+
+/// Describes each damaged file and each missing part of the history.
+pub(super) fn describe(copied: &Copied, expected: &Expected) -> Vec<String> {
+    let files = copied.damaged.iter();
+    let files = files.map(|(name, reason)| format!("{} is damaged: {reason}", name.display()));
+    let missing = check_history(&copied.checked, expected);
+    shortened(files.chain(missing.iter().map(ToString::to_string)))
+}
+
+pub(super) fn shortened(mut findings: impl Iterator<Item = String>) -> Vec<String> {
+    let mut listed: Vec<String> = findings.by_ref().take(LISTED_MAX).collect();
+    let more = findings.count();
+    if more > 0 {
+        listed.push(format!("and {more} more"));
+    }
+    listed
+}
+
+/// Checks a JSON file of the node, or the archive of a package or submission. Returns its damage.
+pub(super) fn outside_store(dir: &Path, source: &Source) -> io::Result<Option<&'static str>> {
+    let Source { name, file, stamp } = source;
+    if Group::of(name) != Group::Others {
+        return Ok(None);
+    }
+
+    if name.ends_with("archive.tar") {
+        return Ok((!matches_index(dir, source)?).then_some("it does not match its index"));
+    }
+    if name.extension().is_some_and(|extension| extension == "json") {
+        let mut file = file;
+        file.rewind()?;
+        let parsed: Result<serde::de::IgnoredAny, _> =
+            serde_json::from_reader(BufReader::new(file.take(stamp.length)));
+        return Ok(parsed.is_err().then_some("it is not valid JSON"));
+    }
+    Ok(None)
+}
+
+/// Verifies the parts that have arrived. An archive without an index is being deleted.
+fn matches_index(dir: &Path, archive: &Source) -> io::Result<bool> {
+    let index = contents::open(dir, &archive.name.with_file_name("index"));
+    let Some(index) = index.map_err(io::Error::other)? else { return Ok(true) };
+    let mut bytes = Vec::new();
+    index.file.take(INDEX_BYTES_MAX as u64).read_to_end(&mut bytes)?;
+    let Ok(index) = SubmissionIndex::from_bytes(&bytes) else { return Ok(false) };
+
+    for number in 0..index.parts() {
+        let Some(part) = index.part(number).filter(|part| part.end <= archive.stamp.length) else {
+            break;
+        };
+        bytes.resize((part.end - part.start) as usize, 0);
+        archive.file.read_exact_at(&mut bytes, part.start)?;
+        if !index.verifies(number, &bytes) {
+            return Ok(false);
+        }
+    }
+    Ok(true)
+}
+
+/// Renames the backup at `path` to `PATH.undamaged` unless it is damaged, before a damaged one
+/// replaces it. Returns that name if a backup has it.
+pub(super) fn keep_undamaged(path: &Path) -> io::Result<Option<PathBuf>> {
+    let kept = path.with_added_extension("undamaged");
+    let file = match File::open(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
+        opened => Some(opened?),
+    };
+
+    if let Some(file) = file {
+        // Overlapping backups take turns, where the file system has locks.
+        let _ = file.lock();
+        // An older release's backup may be damaged without saying so, so it replaces no other.
+        let is_better = format::read(&file, |_| Ok(())).is_ok_and(|backup| {
+            backup.trailer.damage.is_empty() && (backup.trailer.checked || !kept.exists())
+        });
+
+        let inode = file.metadata()?.ino();
+        if is_better && path.metadata().is_ok_and(|meta| meta.ino() == inode) {
+            fs::rename(path, &kept)?;
+        }
+    }
+    Ok(kept.exists().then_some(kept))
+}
