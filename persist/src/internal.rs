@@ -10,11 +10,12 @@ pub use crate::pruning::{
 };
 pub use crate::rebuilding::{can_rebuild, ensure_rebuildable, last_break, restore_snapshot_cuts};
 pub use crate::retention_mark::mark_if_new;
-pub use crate::snapshots::join::jump::guiding::{
-    Descent, Plan, contradicts_checkpoint, cut_past_checkpoint,
+pub use crate::snapshots::join::catch_up::host::{
+    Action, CatchUpHost, Observation, Setback, Trust, require_guidance,
 };
+pub use crate::snapshots::join::catch_up::{CatchUp, CatchUpState, OBJECTION_TIME};
 pub use crate::snapshots::join::jump::{
-    AnchorSource, Conflict, Jump, JumpError, Jumper, NoAnchors, OBJECTION_TIME, OwnCuts, adopt,
+    AnchorSource, Conflict, Jump, JumpError, Jumper, NoAnchors, OwnCuts, adopt,
 };
 use crate::snapshots::join::{Fetched, JoinError, Joiner, Surroundings};
 

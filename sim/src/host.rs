@@ -17,6 +17,7 @@ use ganglion_subnet::{
 };
 use ganglion_types::{Canonical as _, Epoch, Fork, Hotkey, ItemId, Uid, proto};
 
+use crate::catch_up::SyncReports;
 use crate::checkers::durability::Durability;
 use crate::checkers::rounds::Step;
 
@@ -92,8 +93,7 @@ pub(crate) struct Committed {
 #[derive(Debug)]
 pub(crate) struct SimHost {
     pub(crate) writer: StoreWriter,
-    /// Whether peers have claimed later epochs since the last one was stored.
-    pub(crate) is_behind: bool,
+    pub(crate) sync: SyncReports,
     durability: Durability,
     pub(crate) notes: Vec<Note>,
     snapshot_every: u64,
@@ -126,7 +126,7 @@ impl SimHost {
         Self {
             oldest: snapshots::serve::oldest(writer.reader()),
             writer,
-            is_behind: false,
+            sync: SyncReports::default(),
             durability: Durability::new(disk, home(), me),
             notes: Vec::new(),
             snapshot_every,
@@ -175,7 +175,6 @@ impl SimHost {
 
     fn certified(&mut self, certified: &Certified) {
         let Certified { cut, certificate, state, .. } = certified;
-        self.is_behind = false;
         if cut.epoch.get().is_multiple_of(self.snapshot_every) {
             snapshots::keep(self.writer.reader().snapshots(), state, cut, certificate);
         }
@@ -324,6 +323,7 @@ impl Host for SimHost {
     }
 
     fn report(&mut self, _: Now, report: Report) {
+        self.sync.note(&report);
         match report {
             Report::Certified(certified) => self.certified(&certified),
             Report::Voting { active, reason } => self.notes.push(Note::Signing(active, reason)),
@@ -337,11 +337,7 @@ impl Host for SimHost {
             Report::Frozen(forks) => {
                 self.line(|| format!("frozen, {} forks known", forks.len()));
             }
-            Report::Stranded(why) => {
-                self.is_behind |= why.is_some();
-                self.line(|| format!("stranded: {why:?}"));
-            }
-            Report::Following(progress) => self.is_behind |= progress.left() > 0,
+            Report::Stranded(why) => self.line(|| format!("stranded: {why:?}")),
             Report::Work(RoundEvent::Opened { at, .. }) => {
                 self.notes.push(Note::Round(Step::Opened { at }));
             }
@@ -355,6 +351,7 @@ impl Host for SimHost {
             | Report::Said(_)
             | Report::TimedOut(_)
             | Report::Disagreed(_)
+            | Report::Following(_)
             | Report::Executed
             | Report::Work(_) => {}
         }

@@ -13,6 +13,7 @@ mod ages;
 mod async_env;
 mod bundles;
 mod byzantine;
+mod catch_up;
 pub mod checkers;
 mod client;
 mod clock;

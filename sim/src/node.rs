@@ -6,23 +6,23 @@ use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
 use ganglion_persist::StoreWriter;
+use ganglion_persist::internal::require_guidance;
 use ganglion_persist::restart::{self, RestartError, Who};
 use ganglion_persist::snapshots::{Checkpoint, join::Fetched};
 use ganglion_storage::disk::Disk as _;
 use ganglion_storage::faulty::{Crash, FaultyDisk};
 use ganglion_storage::{OpenError, Recovered, Store};
-use ganglion_subnet::internal::guard_history;
 use ganglion_subnet::runner::Runner;
 use ganglion_subnet::{AnswerToken, AskId, Behaviour, JobId, Now};
 use ganglion_types::{CutId, Digest, Epoch, Hotkey, Manifest, SubnetId, sign};
 
 use crate::bundles::Bundle;
 use crate::byzantine::ByzantineNode;
+use crate::catch_up::Returning;
 use crate::clock::Clock;
 use crate::host::{SimHost, home};
 use crate::joining::Joining;
 use crate::plan::{Keeping, Trick};
-use crate::returning::Returning;
 
 /// The journal file of a node's tables.
 const TABLES: &str = "state.journal";
@@ -251,11 +251,7 @@ impl Node {
         };
         let mut participant = begin(&mut store, found)?;
         if self.is_guided {
-            let trusted = match self.checkpoint {
-                Some(Checkpoint::Cut(epoch, id)) => Some((epoch, id)),
-                _ => None,
-            };
-            guard_history(&mut participant, trusted, false);
+            require_guidance(&mut participant, store.reader(), self.checkpoint, None)?;
         }
         let mut writer = StoreWriter::new(store, self.archive).retaining(keeping.retained);
         writer.keep_history(Some(keeping.retained));

@@ -418,7 +418,7 @@ impl Simulation {
         self.checkers.check_pending_votes();
         self.announce_routes(at);
         match result {
-            Ok(()) => self.poll_jump(at),
+            Ok(()) => self.poll_catch_up(at),
             Err(Stopped::Store(error)) => self.store_failed(at, &error),
             // A message of the lost record arrived late. A service restarts the node.
             Err(Stopped::Halted(Halt::Twin { .. })) if self.nodes[at].has_lost_record => {
@@ -453,7 +453,7 @@ impl Simulation {
 
     /// Returns what a node keeps if it prunes its log. It differs between nodes, as do their
     /// milestones.
-    fn pruning(&self, at: usize) -> Option<Pruning> {
+    pub(crate) fn pruning(&self, at: usize) -> Option<Pruning> {
         let history_epochs = self.plan.keeping.retained + at as u64 % 4;
         // A checkpoint works only while a peer has its cut.
         let is_pinned = self.forger.is_some()

@@ -4,6 +4,6 @@ pub use crate::jobs::loaded::decide_loading;
 pub use crate::package::allow_list::AllowList;
 pub use crate::package::installer::PIP_INSTALL;
 pub use crate::package::rehearsal::{Rehearsal, StoredPackage, rehearse};
-pub use crate::returning::dropping::restart_wanted;
+pub use crate::returning::dropping::is_drop_requested;
 pub use crate::returning::obstacle::Obstacle;
 pub use crate::submissions::details::reported_metrics;

@@ -116,3 +116,20 @@ fn a_node_that_keeps_all_history_waits_for_an_invitation() {
     node.until_epoch(LAST);
     assert_eq!((node.cut(LEFT), notice(&node, "needs_checkpoint")), (peer.cut(LEFT), None));
 }
+
+/// The command restarts only because `node::run` returns, as it does to a program that embeds it.
+#[test]
+fn a_node_whose_history_contradicts_its_checkpoint_stops_and_joins_the_other() {
+    let manifest = slow_subnet(4, 2);
+    let home = home(&manifest);
+    let history = HistoryOptions { epochs: 8, snapshot_every: 8, archive: false };
+    let source = init_node(&home, "h6", &[]);
+    let real = generate_epochs(&data_dir(&home, "h6"), &manifest, 4, history).head();
+    let checkpoint = format!("8:{}", real.to_hex());
+    let own = init_node(&home, "h7", &["--bootnode", &source.bootnode]);
+    assert_ne!(generate_epochs(&data_dir(&home, "h7"), &manifest, 3, history).head(), real);
+
+    let _peer = Node::run(&home, "h6", &source.api, &[]);
+    let node = Node::run(&home, "h7", &own.api, &["--checkpoint", &checkpoint]);
+    node.until("the checkpoint's cut", |node| node.cut(8) == Some(real.to_hex()));
+}

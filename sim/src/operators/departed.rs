@@ -120,7 +120,7 @@ impl Simulation {
         self.nodes[at].is_guided = true;
         if has_quorum && !has_checkpoint {
             self.meet_forger(at);
-            if !self.run_for(RETURN_WITHIN, |sim| sim.nodes[at].returning.has_conflict) {
+            if !self.run_for(RETURN_WITHIN, |sim| sim.nodes[at].returning.has_conflict()) {
                 return self.report_stall("checkpoint", &format!("node {at} finds no conflict"));
             }
             self.users.events.count("conflicts found", 1);

@@ -12,6 +12,7 @@ use ganglion_services::registry_watcher::{self, RegistryWatcher};
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_types::{Hotkey, Manifest, SubnetId};
+use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 
 use crate::bridge::Server;
@@ -77,14 +78,15 @@ impl BackgroundTasks {
         }
     }
 
-    pub(super) fn start(self) -> Vec<JoinHandle<()>> {
+    /// Starts the tasks. `must_restart` receives the reason if the node has to start again.
+    pub(super) fn start(self, must_restart: oneshot::Sender<String>) -> Vec<JoinHandle<()>> {
         let handles = [
             self.anchoring.map(|task| tokio::spawn(task.run())),
             self.witness_exchange.map(|task| tokio::spawn(task.run())),
             self.registry_watcher.map(|task| tokio::spawn(task.run())),
             self.packages.map(|task| tokio::spawn(task.follow_ledger())),
             self.submissions.map(|task| tokio::spawn(task.follow_ledger())),
-            Some(tokio::spawn(self.returning.run())),
+            Some(tokio::spawn(self.returning.run(must_restart))),
             Some(tokio::spawn(self.upkeep.run())),
             Some(tokio::spawn(super::resuming::watch(self.view.clone(), self.reader, self.driver))),
             Some(tokio::spawn(watch_bootnodes(

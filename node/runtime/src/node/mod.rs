@@ -186,7 +186,9 @@ fn restore_participant(
 /// Runs a node until `shutdown` completes.
 ///
 /// # Errors
-/// Returns the error that prevented the node from starting or forced it to stop.
+/// Returns the error that prevented the node from starting or forced it to stop. A node whose
+/// history contradicts its checkpoint stops with [`NodeError::Ended`], and drops that history at its
+/// next start.
 ///
 /// # Examples
 /// ```
@@ -349,6 +351,7 @@ struct Running {
     driver: Driver,
     driver_ended: oneshot::Receiver<Result<(), NodeError>>,
     driver_done: bool,
+    must_restart: oneshot::Receiver<String>,
     serving: JoinHandle<io::Result<()>>,
     stop_serving: Option<oneshot::Sender<()>>,
     bridge: JoinHandle<String>,
@@ -377,7 +380,9 @@ impl Assembly {
                 source,
             })?;
         let gateway = self.calls.gateway.clone();
-        let background = self.background.start().into_iter().chain(self.calls.start()).collect();
+        let (restart, must_restart) = oneshot::channel();
+        let background =
+            self.background.start(restart).into_iter().chain(self.calls.start()).collect();
         let (stop_serving, stopped) = oneshot::channel::<()>();
         let services = Services { routes, gateway: Some(gateway.clone()), workers: Some(&workers) };
         let serving = self.listeners.serve(self.context, services, async {
@@ -397,6 +402,7 @@ impl Assembly {
             driver,
             driver_ended,
             driver_done: false,
+            must_restart,
             serving,
             stop_serving: Some(stop_serving),
             bridge: tokio::spawn(bridge),
@@ -416,10 +422,12 @@ impl Running {
         let bridge = &mut self.bridge;
         let serving = &mut self.serving;
         let jobs = &mut self.jobs;
+        let must_restart = &mut self.must_restart;
         let other = async {
             tokio::select! {
                 result = bridge => ("network", result.unwrap_or_else(text)),
                 result = serving => ("HTTP server", format!("{result:?}")),
+                Ok(reason) = must_restart => ("sync", reason),
                 result = jobs => ("worker's task", format!("{result:?}")),
             }
         };

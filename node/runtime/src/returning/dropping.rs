@@ -1,17 +1,14 @@
 //! Drops a history that contradicts the node's checkpoint.
 //!
-//! A running node only records that a peer has shown the checkpoint's cut. The next start
+//! A running node only records that a peer has shown the checkpoint's cut, and stops. The next start
 //! quarantines the history, and then joins from the checkpoint like a new node. The record is
 //! removed last, so an interrupted start repeats the step.
 
 use std::path::Path;
-use std::time::Duration;
 
 use ganglion_base::files::{self, Access};
 use ganglion_config::settings::Config;
 use ganglion_persist::snapshots::Checkpoint;
-use ganglion_services::notices::Level;
-use ganglion_services::view::View;
 use ganglion_storage::internal::drop_history;
 use ganglion_storage::{OpenError, Repair};
 use ganglion_types::SubnetId;
@@ -19,42 +16,29 @@ use ganglion_types::SubnetId;
 use super::LOG;
 
 const FILE_NAME: &str = "drop-history";
-const POLL: Duration = Duration::from_millis(500);
 
-pub(super) fn request(dir: &Path, checkpoint: Checkpoint, view: &View) {
-    let notice = "This node's history contradicts its checkpoint. At its next start it quarantines \
-        that history and joins from the checkpoint.";
-    view.notices().update("conflicting_history", Some((Level::Problem, notice.into())));
+/// Records the request, and returns the reason why the node stops.
+pub(super) fn request(dir: &Path, checkpoint: Checkpoint) -> String {
+    let cause = "this node's history contradicts its checkpoint";
     let text = checkpoint.to_string();
-    if let Err(error) =
-        files::write_atomic(&dir.join(FILE_NAME), text.as_bytes(), Access::Shared, true)
-    {
-        tracing::warn!(target: LOG, %error, "cannot record that the history must be dropped");
+    match files::write_atomic(&dir.join(FILE_NAME), text.as_bytes(), Access::Shared, true) {
+        Ok(()) => format!(
+            "{cause}. At its next start it quarantines that history and joins from the checkpoint"
+        ),
+        Err(error) => format!("{cause}, and that cannot be recorded: {error}"),
     }
 }
 
-fn is_requested(config: &Config) -> bool {
+/// Returns whether the node's next start drops its history.
+#[must_use]
+pub fn is_drop_requested(config: &Config) -> bool {
     let stored = files::read_bytes(&config.data_dir.join(FILE_NAME), 1 << 10).ok();
     stored.is_some() && stored == config.checkpoint.map(|checkpoint| checkpoint.to_string().into())
 }
 
-/// Resolves when a running node must restart to drop its history.
-pub async fn restart_wanted(config: &Config) {
-    if config.checkpoint.is_none() {
-        return std::future::pending().await;
-    }
-    // A request that is older than this process is completed as the node starts.
-    loop {
-        tokio::time::sleep(POLL).await;
-        if is_requested(config) {
-            return;
-        }
-    }
-}
-
 /// Quarantines the history if that was requested for the configured checkpoint.
 pub(crate) fn complete(config: &Config, subnet: SubnetId) -> Result<(), OpenError> {
-    if !is_requested(config) {
+    if !is_drop_requested(config) {
         return Ok(());
     }
     drop_history(&config.data_dir, *subnet.as_bytes())?;

@@ -1,22 +1,15 @@
-//! Recovers a node that was offline for so long that its peers have pruned the epochs that it
-//! missed. The node then *jumps*: it continues from a recent snapshot.
+//! Connects the state machine for catching up, [`CatchUp`], to a running node.
 //!
-//! The search for a snapshot runs alongside the participant, so a peer cannot interrupt the node
-//! merely by claiming to be ahead. A verified snapshot goes to the driver thread, which stores it
-//! and restarts the participant.
-//!
-//! The same task guides the participant where a certificate alone is not enough: before the
-//! checkpoint, and after an absence longer than unbonding.
+//! It observes the participant through the view. Its guidance and snapshots go to the driver
+//! thread, and its failures become notices.
 
-mod descent;
 pub(crate) mod dropping;
 pub(crate) mod obstacle;
 pub(crate) mod sources;
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ganglion_config::internal::{bootnode_hotkeys, requires_checkpoint};
@@ -25,35 +18,29 @@ use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_p2p::internal::idle_pause;
 use ganglion_persist::internal::{
-    Jump, JumpError, Jumper, OBJECTION_TIME, Plan, contradicts_checkpoint,
+    Action, CatchUp, CatchUpHost, CatchUpState, Jump, Observation, Trust, require_guidance,
 };
 use ganglion_persist::snapshots::Checkpoint;
 use ganglion_services::notices::Level;
 use ganglion_services::shared_reader::SharedReader;
-use ganglion_services::view::{Snapshot, View};
+use ganglion_services::view::View;
 use ganglion_storage::internal::gaps;
 use ganglion_storage::{Reader, StoreError};
-use ganglion_subnet::internal::{Guidance, guard_history};
+use ganglion_subnet::internal::Guidance;
 use ganglion_subnet::{Input, InputExtension, Participant};
-use ganglion_types::{Canonical as _, Cut, Epoch, Hotkey, limits};
-use tokio::time::{Instant, sleep};
+use ganglion_types::{Canonical as _, Cut, limits};
+use tokio::sync::oneshot;
 
-use self::descent::DescentCheck;
 use self::obstacle::Obstacle;
-use self::sources::{ConfiguredAnchors, Peers, StoredCuts};
+use self::sources::{ConfiguredAnchors, Peers};
 use crate::driver::{Driver, DriverMessage};
 use crate::upkeep::Retention;
 
 /// Log target, which operators name in `log_level`.
 pub(crate) const LOG: &str = "ganglion::returning";
 
+/// The pause of a node that has nothing to do, but may soon learn that it is behind.
 const POLL: Duration = Duration::from_millis(250);
-/// Time after which a sync that is not catching up counts as stalled. Without this limit, a peer
-/// that advertises the missed epochs but withholds them could prevent the jump to a snapshot.
-const STALL: Duration = Duration::from_secs(30);
-/// The pause after the first failed attempt. It doubles up to `RETRY_MAX`.
-const RETRY: Duration = Duration::from_secs(2);
-const RETRY_MAX: Duration = Duration::from_secs(120);
 /// Duration of the notice `jumped`, in milliseconds of ledger time since the snapshot's cut.
 const NOTICE_MS: u64 = 2 * 24 * 3_600_000;
 
@@ -65,16 +52,7 @@ pub(crate) fn guard(
     checkpoint: Option<Checkpoint>,
 ) -> Result<(), StoreError> {
     let obstacle = Obstacle::read(dir, participant.state().epoch().get(), checkpoint);
-    let mut is_stopped = obstacle.is_some_and(|obstacle| obstacle.is_conflict);
-    let mut trusted = None;
-    if let Some(checkpoint @ Checkpoint::Cut(epoch, id)) = checkpoint {
-        let is_contradicted = contradicts_checkpoint(reader, checkpoint)?;
-        is_stopped |= is_contradicted;
-        // The checkpoint decides every conflict with a history that is about to be dropped.
-        trusted = Some((if is_contradicted { Epoch::new(u64::MAX) } else { epoch }, id));
-    }
-    guard_history(participant, trusted, is_stopped);
-    Ok(())
+    require_guidance(participant, reader, checkpoint, obstacle.as_ref().map(Obstacle::setback))
 }
 
 /// A slot that passes a verified snapshot to the driver thread. While it is filled, the driver
@@ -96,44 +74,12 @@ impl PendingJump {
     }
 }
 
-/// The node's epoch at one moment, from which the speed of a sync is measured.
-#[derive(Clone, Copy)]
-struct SyncSample {
-    time: Instant,
-    epoch: u64,
-}
-
-impl SyncSample {
-    fn now(view: &View) -> Self {
-        Self { time: Instant::now(), epoch: view.state().epoch().get() }
-    }
-
-    /// Returns whether, since this sample, the node has synced epochs more than twice as fast as
-    /// the subnet produces them.
-    fn is_catching_up(self, view: &View) -> bool {
-        let state = view.state();
-        let closed = self.time.elapsed().as_millis() / u128::from(state.timing().epoch_ms.max(1));
-        u128::from(state.epoch().get().saturating_sub(self.epoch)) > 2 * (closed + 1)
-    }
-}
-
-/// The background task that detects a stalled sync and finds a snapshot to continue from.
+/// The background task that runs the state machine.
 pub(crate) struct Returning {
-    dir: PathBuf,
-    bootnodes: BTreeSet<Hotkey>,
-    checkpoint: Option<Checkpoint>,
-    requires_checkpoint: bool,
-    retention: Retention,
+    trust: Trust,
     peers: Peers,
     anchors: ConfiguredAnchors,
-    view: View,
-    reader: SharedReader,
-    driver: Driver,
-    obstacle: Option<Obstacle>,
-    /// Since when every attempt has failed.
-    failing_since: Option<Instant>,
-    /// Since when peers or anchors have objected to the history, without proof.
-    disputed_since: Option<Instant>,
+    host: Host,
 }
 
 impl Returning {
@@ -146,132 +92,129 @@ impl Returning {
     ) -> Self {
         let view = context.view.clone();
         Self {
-            dir: config.data_dir.clone(),
-            bootnodes: bootnode_hotkeys(config),
-            checkpoint: config.checkpoint,
-            requires_checkpoint: requires_checkpoint(config),
-            retention,
+            trust: Trust {
+                me: view.read(|now| now.hotkey),
+                bootnodes: bootnode_hotkeys(config),
+                checkpoint: config.checkpoint,
+                requires_checkpoint: requires_checkpoint(config),
+            },
             peers: Peers::new(network.clone(), view.clone()),
             anchors: ConfiguredAnchors(context.anchors.clone()),
-            view,
-            reader: context.library.clone(),
-            driver: driver.clone(),
-            obstacle: None,
-            failing_since: None,
-            disputed_since: None,
+            host: Host {
+                dir: config.data_dir.clone(),
+                checkpoint: config.checkpoint,
+                retention,
+                view,
+                reader: context.library.clone(),
+                driver: driver.clone(),
+                shown: Mutex::default(),
+            },
         }
     }
 
-    /// Monitors the sync until the task is aborted. Cancel safe.
-    pub(crate) async fn run(self) {
-        let descent = DescentCheck {
-            dir: self.dir.clone(),
-            bootnodes: self.bootnodes.clone(),
-            checkpoint: self.checkpoint,
-            peers: self.peers.clone(),
-            view: self.view.clone(),
-            reader: self.reader.clone(),
-        };
-        tokio::join!(Box::pin(descent.run()), Box::pin(self.monitor()));
-    }
+    /// Runs until the task is aborted, or the node must restart to drop its history. Cancel safe.
+    pub(crate) async fn run(self, must_restart: oneshot::Sender<String>) {
+        let Self { trust, peers, anchors, host } = &self;
+        let obstacle = Obstacle::read(&host.dir, host.view.state().epoch().get(), trust.checkpoint);
+        let setback = obstacle.as_ref().map(Obstacle::setback);
+        host.report(obstacle);
+        host.shown().adopted = host.last_adopted();
 
-    fn forget_failures(&mut self) {
-        self.failing_since = None;
-        self.disputed_since = None;
-    }
+        CatchUp { world: peers, anchors, host, trust }.run(setback).await;
 
-    async fn monitor(mut self) {
-        let mut sample = SyncSample::now(&self.view);
-        self.report(Obstacle::read(&self.dir, sample.epoch, self.checkpoint));
-        let mut failures = 0;
-        let mut retry_at = Instant::now();
-        let mut adopted = self.last_adopted();
-        loop {
-            let state = self.view.state();
-            let is_recent = |cut: &&Cut| state.chain().time.saturating_sub(cut.time) < NOTICE_MS;
-            let notice =
-                adopted.as_ref().filter(|cut| cut.epoch <= state.epoch()).filter(is_recent);
-            self.view.notices().update("jumped", notice.map(|cut| (Level::Info, jumped_text(cut))));
-            if self.obstacle.as_ref().is_some_and(|known| known.until <= state.epoch().get()) {
-                self.report(None);
-                self.forget_failures();
-                failures = 0;
-            }
-            if self.view.condition().current && !self.is_behind() {
-                idle_pause().await;
-            } else {
-                sleep(POLL).await;
-            }
-            if self.view.state().epoch() > state.epoch() && self.obstacle.is_none() {
-                self.forget_failures();
-            }
-            let is_waiting = self.driver.awaits_guidance.load(Ordering::Relaxed);
-            if !is_waiting && (!self.is_behind() || sample.is_catching_up(&self.view)) {
-                sample = SyncSample::now(&self.view);
-                continue;
-            }
-            let is_stuck =
-                self.view.read(|now| now.stranded.is_some()) || sample.time.elapsed() >= STALL;
-            let is_stopped = self.obstacle.as_ref().is_some_and(|known| known.is_conflict)
-                && !self.is_contradicted();
-            if !(is_stuck || is_waiting) || is_stopped || Instant::now() < retry_at {
-                continue;
-            }
-            match self.attempt(failures, is_waiting).await {
-                Ok(plan) => {
-                    if let Plan::Jump(jump) = &plan {
-                        adopted = Some(jump.fetched.0.cut.clone());
-                    }
-                    self.follow(plan).await;
-                    sample = SyncSample::now(&self.view);
-                    failures = 0;
-                }
-                Err(error) => {
-                    self.fail(&error).await;
-                    failures += 1;
-                }
-            }
-            retry_at = Instant::now() + RETRY_MAX.min(RETRY * (1 << failures.min(8)));
+        if let Some(checkpoint) = trust.checkpoint {
+            let reason = dropping::request(&host.dir, checkpoint);
+            tracing::warn!(target: LOG, "{reason}");
+            // The node may be stopping already.
+            let _ = must_restart.send(reason);
         }
     }
+}
 
-    async fn follow(&mut self, plan: Plan) {
-        // Finding no later cut settles no dispute.
-        if !matches!(&plan, Plan::Sync(Guidance::Follow { ids, .. }) if ids.is_empty()) {
-            self.forget_failures();
+#[derive(Debug)]
+struct Host {
+    dir: PathBuf,
+    checkpoint: Option<Checkpoint>,
+    retention: Retention,
+    view: View,
+    reader: SharedReader,
+    driver: Driver,
+    shown: Mutex<Shown>,
+}
+
+/// The facts behind the notices and the log.
+#[derive(Debug, Default)]
+struct Shown {
+    state: Option<CatchUpState>,
+    obstacle: Option<Obstacle>,
+    /// The cut of the last snapshot that the node jumped to.
+    adopted: Option<Cut>,
+}
+
+impl CatchUpHost for Host {
+    fn observe(&self) -> Observation {
+        self.view.read(|now| Observation {
+            state: Arc::clone(&now.state),
+            awaits_guidance: self.driver.awaits_guidance.load(Ordering::Relaxed),
+            is_syncing: now.behind.is_some(),
+            is_stranded: now.stranded.is_some(),
+            is_stopped: !now.forks.is_empty() || now.halted.is_some() || now.storage.is_some(),
+            has_decided: now.latencies.contains_key(&now.state.epoch()),
+            overdue: now.deadline.map(|deadline| deadline.elapsed()),
+            sync_max: self.retention.log_epochs(&now.state),
+        })
+    }
+
+    fn reader(&self) -> Option<Reader> {
+        self.reader.reader()
+    }
+
+    fn show(&self, state: CatchUpState) {
+        let mut shown = self.shown();
+        if shown.state.replace(state) != Some(state) {
+            tracing::debug!(target: LOG, ?state, "catching up");
+            // A download's progress ends with its attempt.
+            self.view.update(|view| view.joining = None);
         }
-        match plan {
-            Plan::Sync(guidance) => {
-                self.report(None);
-                self.guide(guidance).await;
-            }
-            Plan::Jump(jump) => {
+
+        let ledger = self.view.state();
+        let recent = shown.adopted.as_ref().filter(|cut| {
+            cut.epoch <= ledger.epoch() && ledger.chain().time.saturating_sub(cut.time) < NOTICE_MS
+        });
+        self.view.notices().update("jumped", recent.map(|cut| (Level::Info, jumped_text(cut))));
+    }
+
+    async fn act(&self, action: Action) {
+        match action {
+            Action::Guide(guidance) => self.guide(guidance).await,
+            Action::Jump(jump) => {
+                self.shown().adopted = Some(jump.fetched.0.cut.clone());
                 let driver = self.driver.clone();
                 tokio::task::spawn_blocking(move || driver.pending_jump.send(*jump, &driver));
             }
-            Plan::DropHistory => {
-                self.report(None);
-                if let Some(checkpoint) = self.checkpoint {
-                    dropping::request(&self.dir, checkpoint, &self.view);
-                }
-                std::future::pending().await
+            Action::ReportFailure(error, epoch) => {
+                self.report(Some(Obstacle::new(&error, epoch.get(), self.checkpoint)));
+            }
+            Action::ClearFailure => self.report(None),
+            Action::ReportDispute(checkpoint) => {
+                let notice = checkpoint.map(|trusted| (Level::Problem, disputed_text(trusted)));
+                self.view.notices().update("conflicting_history", notice);
             }
         }
     }
 
-    async fn fail(&mut self, error: &JumpError) {
-        if matches!(error, JumpError::NotNeeded) {
-            self.forget_failures();
-            return self.report(None);
+    async fn idle(&self) {
+        if self.view.condition().current {
+            idle_pause().await;
+        } else {
+            tokio::time::sleep(POLL).await;
         }
-        if matches!(error, JumpError::Unconfirmed(_) | JumpError::AnchorsDiffer(_)) {
-            self.disputed_since.get_or_insert_with(Instant::now);
-        }
-        self.failing_since.get_or_insert_with(Instant::now);
-        self.report(Some(Obstacle::new(error, self.view.state().epoch().get(), self.checkpoint)));
-        if matches!(error, JumpError::Conflict(_)) {
-            self.guide(Guidance::Stop).await;
-        }
+    }
+}
+
+impl Host {
+    fn shown(&self) -> MutexGuard<'_, Shown> {
+        self.shown.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn guide(&self, guidance: Guidance) {
@@ -279,60 +222,6 @@ impl Returning {
         let message = DriverMessage::Input(Input::Extension(InputExtension::Guide(guidance)));
         // The task fails only if the runtime is shutting down.
         let _ = tokio::task::spawn_blocking(move || driver.send_blocking(message)).await;
-    }
-
-    fn is_behind(&self) -> bool {
-        self.view.read(is_behind)
-    }
-
-    fn is_contradicted(&self) -> bool {
-        let stored = self.reader.reader().zip(self.checkpoint);
-        stored.is_some_and(|(reader, trusted)| {
-            contradicts_checkpoint(&reader, trusted).unwrap_or(false)
-        })
-    }
-
-    async fn attempt(&self, failures: u32, is_waiting: bool) -> Result<Plan, JumpError> {
-        let state = self.view.state();
-        let began = SyncSample::now(&self.view);
-        let files = self.reader.reader().ok_or(JumpError::NotNeeded)?.snapshots().clone();
-        let jumper = Jumper {
-            world: &self.peers,
-            anchors: &self.anchors,
-            files,
-            state: &state,
-            own_cuts: &StoredCuts(&self.reader),
-            sync_max: self.retention.log_epochs(&state),
-            me: self.view.read(|now| now.hotkey),
-            bootnodes: &self.bootnodes,
-            checkpoint: self.checkpoint,
-            requires_checkpoint: self.requires_checkpoint,
-            overrules_objections: has_lasted(self.disputed_since),
-            overrules_claims: has_lasted(self.failing_since),
-            failures,
-        };
-        let found = if is_waiting {
-            Box::pin(jumper.plan(self.is_contradicted())).await
-        } else {
-            Box::pin(jumper.attempt()).await.map(|jump| Plan::Jump(Box::new(jump)))
-        };
-        self.view.update(|view| view.joining = None);
-        // A peer with the missed epochs may have connected meanwhile. Syncing from it is preferred,
-        // because that leaves no gap in the history.
-        let has_moved = self.view.state().epoch() > state.epoch();
-        let is_served = has_moved && (began.is_catching_up(&self.view) || !self.is_behind());
-        match found {
-            Err(JumpError::Conflict(_)) => found,
-            // The node has nearly reached the snapshot, and restarting the participant would lose
-            // its current round.
-            Ok(Plan::Jump(jump))
-                if has_moved && jump.fetched.0.cut.epoch <= self.view.state().next_epoch() =>
-            {
-                Err(JumpError::NotNeeded)
-            }
-            _ if is_served => Err(JumpError::NotNeeded),
-            _ => found,
-        }
     }
 
     /// Returns the cut of the most recently adopted snapshot: the first cut after the store's last
@@ -343,8 +232,8 @@ impl Returning {
         Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok()
     }
 
-    fn report(&mut self, obstacle: Option<Obstacle>) {
-        if obstacle == self.obstacle {
+    fn report(&self, obstacle: Option<Obstacle>) {
+        if obstacle == self.shown().obstacle {
             return;
         }
         Obstacle::store(obstacle.as_ref(), &self.dir);
@@ -353,53 +242,22 @@ impl Returning {
             let text = shown.map(Obstacle::notice);
             self.view.notices().update(code, text.map(|text| (Level::Problem, text)));
         }
-        self.obstacle = obstacle;
+        self.shown().obstacle = obstacle;
     }
-}
-
-fn has_lasted(since: Option<Instant>) -> bool {
-    since.is_some_and(|since| since.elapsed() >= OBJECTION_TIME)
-}
-
-/// Returns whether peers claim to be ahead while this node is neither frozen nor suspended. The
-/// claim is unverified, so it is ignored while the node takes part in deciding epochs on time.
-fn is_behind(now: &Snapshot) -> bool {
-    let length = Duration::from_millis(now.state.timing().epoch_ms);
-    let keeps_pace = now.latencies.contains_key(&now.state.epoch())
-        && now.deadline.is_some_and(|deadline| deadline.elapsed() < length);
-    (now.stranded.is_some() || now.behind.is_some())
-        && !keeps_pace
-        && now.forks.is_empty()
-        && now.halted.is_none()
-        && now.storage.is_none()
 }
 
 fn jumped_text(cut: &Cut) -> String {
     format!(
-        "This node continued from the snapshot of cut {}, because its peers had pruned the epochs \
-         that it missed. It has no results for those. Compare the cut with `ganglion epoch show {}` \
-         on a node that you trust.",
+        "This node continued from the snapshot of cut {}, without executing the epochs that it \
+         missed. Compare the cut with `ganglion epoch show {}` on a node that you trust.",
         Checkpoint::Cut(cut.epoch, cut.id()),
         cut.epoch
     )
 }
 
-#[cfg(test)]
-mod tests {
-    use ganglion_services::fixture::{genesis, hotkey};
-
-    use super::*;
-
-    #[test]
-    fn a_node_that_decides_epochs_on_time_ignores_claims_that_it_is_behind() {
-        let mut now = View::new(hotkey(1), genesis(true)).now();
-        let time = std::time::Instant::now();
-        now.behind = Some(Epoch::new(500));
-        now.deadline = Some(time + Duration::from_secs(600));
-        assert!(is_behind(&now));
-        now.latencies.insert(now.state.epoch(), 0);
-        assert!(!is_behind(&now));
-        now.deadline = time.checked_sub(Duration::from_secs(13));
-        assert!(is_behind(&now));
-    }
+fn disputed_text(checkpoint: Checkpoint) -> String {
+    format!(
+        "A bootnode that has the checkpoint {checkpoint} follows another history, and no peer shows \
+         whether this node's leads back to it. Set a checkpoint of a recent epoch."
+    )
 }

@@ -5,8 +5,9 @@
 use std::path::Path;
 
 use ganglion_base::files::{self, Access};
-use ganglion_persist::internal::{Conflict, JumpError, OBJECTION_TIME};
+use ganglion_persist::internal::{Conflict, JumpError, OBJECTION_TIME, Setback};
 use ganglion_persist::snapshots::Checkpoint;
+use ganglion_types::Epoch;
 use serde::{Deserialize, Serialize};
 
 use super::LOG;
@@ -41,28 +42,21 @@ impl Obstacle {
         let checkpoint = checkpoint.map(|checkpoint| checkpoint.to_string());
         let next = epoch.saturating_add(1);
         let is_local = matches!(error, JumpError::Store(_) | JumpError::AnchorsUnreadable(_));
-        if let JumpError::Conflict(Conflict { epoch, cuts: [first, second] }) = error {
-            let first = first.to_hex();
-            let second = second.to_hex();
-            let cause = format!(
-                "Epoch {epoch} has two certified cuts, {first} and {second}, so this node neither \
-                 syncs nor continues from a snapshot: former validators may have signed a second history"
-            );
-            return Self {
-                until: epoch.get().max(next),
-                checkpoint,
-                is_conflict: true,
-                cause,
-                is_local,
-            };
-        }
+        let Setback { until, is_conflict } = Setback::new(error, Epoch::new(epoch));
+
         let cause = match error {
+            JumpError::Conflict(Conflict { epoch, cuts: [first, second] }) => format!(
+                "Epoch {epoch} has two certified cuts, {} and {}, so this node neither syncs nor \
+                 continues from a snapshot: former validators may have signed a second history",
+                first.to_hex(),
+                second.to_hex()
+            ),
             JumpError::NoCheckpoint(_) => {
                 format!("This node stores no further epoch: {error}. Peers may have pruned it")
             }
             JumpError::Unconfirmed(_) => format!(
-                "This node cannot tell which history to follow from epoch {next}: {error}. Unless \
-                 it requires a checkpoint, it follows the only proven one after {} minutes",
+                "This node cannot tell which history to follow from epoch {next}: {error}. It \
+                 follows the only proven one after {} minutes",
                 OBJECTION_TIME.as_secs() / 60
             ),
             JumpError::AnchorsDiffer(_) | JumpError::AnchorsUnreadable(_) => {
@@ -72,7 +66,11 @@ impl Obstacle {
                 "Peers have pruned epoch {next}, and this node cannot continue from a snapshot: {error}"
             ),
         };
-        Self { until: next, checkpoint, is_conflict: false, cause, is_local }
+        Self { until: until.get(), checkpoint, is_conflict, cause, is_local }
+    }
+
+    pub(super) const fn setback(&self) -> Setback {
+        Setback { until: Epoch::new(self.until), is_conflict: self.is_conflict }
     }
 
     /// Returns the notice text: the cause, followed by advice for the operator.
@@ -112,7 +110,7 @@ impl Obstacle {
 
 #[cfg(test)]
 mod tests {
-    use ganglion_types::{CutId, Epoch};
+    use ganglion_types::CutId;
 
     use super::*;
 

@@ -4,10 +4,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use ganglion_p2p as p2p;
-use ganglion_persist::internal::{AnchorSource, OwnCuts};
+use ganglion_persist::internal::AnchorSource;
 use ganglion_persist::snapshots::join::{ANSWER, Joining, Surroundings};
 use ganglion_services::anchors::Anchors;
-use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
 use ganglion_types::proto::{self, request::Request};
 use ganglion_types::{CutId, Epoch, Hotkey};
@@ -52,16 +51,6 @@ impl Surroundings for Peers {
 
     fn show(&self, joining: Joining) {
         self.view.update(|view| view.joining = Some(joining));
-    }
-}
-
-/// Reads cuts without holding the store open during a search.
-#[derive(Debug)]
-pub(super) struct StoredCuts<'a>(pub(super) &'a SharedReader);
-
-impl OwnCuts for StoredCuts<'_> {
-    fn id(&self, epoch: Epoch) -> Option<CutId> {
-        self.0.reader()?.id(epoch)
     }
 }
 

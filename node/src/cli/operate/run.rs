@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::Args;
 use ganglion_config::package::Consent;
+use ganglion_runtime::internal::is_drop_requested;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
 use ganglion_types::Manifest;
@@ -182,7 +183,6 @@ pub(crate) fn serve(
         tokio::select! {
             _ = stop.requested() => {}
             () = handover::requested(&settings.data_dir) => must_restart = true,
-            () = ganglion_runtime::internal::restart_wanted(&settings) => must_restart = true,
             () = node::stdin_ended(), if options.exit_with_stdin => {}
             failure = failure => failed = Some(failure),
         }
@@ -190,7 +190,10 @@ pub(crate) fn serve(
     let result =
         runtime.block_on(node::run(Start { config, manifest, hotkey, behaviour }, shutdown));
     runtime.shutdown_timeout(Duration::from_millis(300));
-    result?;
+    match result {
+        Err(NodeError::Ended { .. }) if is_drop_requested(&settings) => must_restart = true,
+        result => result?,
+    }
     failed.map_or(Ok(()), Err)?;
     if must_restart && stop.received().is_none() {
         return Err(handover::restart());

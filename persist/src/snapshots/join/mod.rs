@@ -13,6 +13,7 @@
 //! Peers and time are accessed only through [`Surroundings`]: the real network and clock in a node,
 //! simulated ones in the simulator.
 
+pub(crate) mod catch_up;
 mod checkpoint_chain;
 mod chunks;
 pub(crate) mod jump;

@@ -19,7 +19,7 @@ use crate::snapshots::join::{Joiner, PEER_TIME_LIMIT, Surroundings};
 
 /// How a node that waits for guidance continues.
 #[derive(Debug)]
-pub enum Plan {
+pub(crate) enum Plan {
     /// It syncs as guided.
     Sync(Guidance),
     /// It continues from a snapshot.
@@ -32,7 +32,10 @@ pub enum Plan {
 ///
 /// # Errors
 /// Returns any error from the store.
-pub fn contradicts_checkpoint(reader: &Reader, checkpoint: Checkpoint) -> Result<bool, StoreError> {
+pub(crate) fn contradicts_checkpoint(
+    reader: &Reader,
+    checkpoint: Checkpoint,
+) -> Result<bool, StoreError> {
     let Checkpoint::Cut(epoch, id) = checkpoint else { return Ok(false) };
     let stored = reader.cut(epoch.get())?;
     let stored = stored.and_then(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES).ok());
@@ -43,7 +46,7 @@ pub fn contradicts_checkpoint(reader: &Reader, checkpoint: Checkpoint) -> Result
 ///
 /// # Errors
 /// Returns any error from the store.
-pub fn cut_past_checkpoint(
+pub(crate) fn cut_past_checkpoint(
     reader: &Reader,
     checkpoint: Checkpoint,
 ) -> Result<Option<Cut>, StoreError> {
@@ -57,7 +60,7 @@ pub fn cut_past_checkpoint(
 
 /// Whether a cut descends from the checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Descent {
+pub(crate) enum Descent {
     /// No peer that has the checkpoint has another cut for that epoch.
     Undisputed,
     /// The hashes lead back to the checkpoint.
@@ -81,12 +84,11 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
     ///
     /// # Errors
     /// See [`JumpError`]. Except after a conflict, a later attempt may succeed.
-    pub async fn plan(&self, is_contradicted: bool) -> Result<Plan, JumpError> {
+    pub(crate) async fn plan(&self, is_contradicted: bool) -> Result<Plan, JumpError> {
         let former = committee_of(self.state).ok_or(JumpError::NotNeeded)?;
         let known = self.known(&former);
         match self.checkpoint {
             Some(Checkpoint::Cut(epoch, id)) if is_contradicted || epoch > self.state.epoch() => {
-                self.wait_for(self.bootnodes).await;
                 let holders = self.holders(&known, epoch, id).await;
                 if holders.is_empty() {
                     return Err(JumpError::NoCheckpoint(Checkpoint::Cut(epoch, id)));
@@ -96,17 +98,13 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
                 }
                 self.reach_checkpoint(&former, &holders, (epoch, id)).await
             }
-            _ => {
-                self.wait_for(&known).await;
-                self.compare(&former, &known).await
-            }
+            _ => self.compare(&former, &known).await,
         }
     }
 
     /// Checks the result of [`cut_past_checkpoint`].
-    pub async fn descent(&self, own: &Cut) -> Descent {
+    pub(crate) async fn descent(&self, own: &Cut) -> Descent {
         let Some(Checkpoint::Cut(epoch, id)) = self.checkpoint else { return Descent::Undisputed };
-        self.wait_for(self.bootnodes).await;
         let holders = self.holders(self.bootnodes, epoch, id).await;
         let mut disputing = self.cuts_of(&holders, own.epoch).await;
         disputing.retain(|_, theirs| *theirs != own.id());

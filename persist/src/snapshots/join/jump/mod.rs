@@ -11,7 +11,7 @@ mod cross_check;
 pub(crate) mod guiding;
 mod history;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -34,13 +34,6 @@ use super::{Fetched, Joiner, Offers, PEER_TIME_LIMIT, Progress, Surroundings, as
 use crate::milestones::{self, Chooser, MILESTONE_EPOCHS, Milestone};
 use crate::snapshots::{Checkpoint, commit_of};
 use crate::{StoreWriter, committee_of, eras};
-
-/// Time for bootnodes and former committee members to connect before the first attempt.
-const CONNECT_TIME: Duration = Duration::from_secs(10);
-const CONNECT_POLL: Duration = Duration::from_millis(250);
-
-/// The time for which a node heeds objections without proof, unless it requires a checkpoint.
-pub const OBJECTION_TIME: Duration = Duration::from_secs(600);
 
 /// Two certified histories that both descend from the trusted cut's committee.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -130,7 +123,7 @@ pub struct Jump {
     pub milestones: Vec<Arc<Milestone>>,
 }
 
-/// One attempt to find a snapshot.
+/// One attempt to find a snapshot, among the peers that are connected.
 #[derive(Debug)]
 pub struct Jumper<'a, S, A> {
     /// Access to peers and time.
@@ -153,9 +146,9 @@ pub struct Jumper<'a, S, A> {
     pub checkpoint: Option<Checkpoint>,
     /// Whether the node may jump only from a checkpoint.
     pub requires_checkpoint: bool,
-    /// Whether objections without proof have lasted for [`OBJECTION_TIME`], and no longer count.
+    /// Whether objections without proof have lasted for `OBJECTION_TIME`, and no longer count.
     pub overrules_objections: bool,
-    /// Whether attempts have failed for [`OBJECTION_TIME`], so that a bootnode's claim of later
+    /// Whether attempts have failed for `OBJECTION_TIME`, so that a bootnode's claim of later
     /// epochs no longer keeps the node from deciding the next one.
     pub overrules_claims: bool,
     /// The number of attempts that have just failed. Each doubles the time for a download.
@@ -173,7 +166,6 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
     pub async fn attempt(&self) -> Result<Jump, JumpError> {
         let former = committee_of(self.state).ok_or(JumpError::NotNeeded)?;
         let known = self.known(&former);
-        self.wait_for(&known).await;
         let statuses = self.statuses().await;
         let own = self.state.epoch().get();
         let has_pruned = |status: &proto::Status| status.epoch > own && status.oldest > own + 1;
@@ -215,15 +207,6 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let mut peers: Vec<Hotkey> = peers.collect();
         peers.sort_by_key(|peer| (!self.bootnodes.contains(peer), !known.contains(peer)));
         peers
-    }
-
-    async fn wait_for(&self, peers: &BTreeSet<Hotkey>) {
-        let peers: BTreeSet<Hotkey> =
-            peers.iter().copied().filter(|peer| *peer != self.me).collect();
-        let end = self.world.elapsed() + CONNECT_TIME;
-        while self.world.elapsed() < end && !peers.is_subset(&self.world.connected()) {
-            self.world.sleep(CONNECT_POLL).await;
-        }
     }
 
     /// The statuses of the connected peers, except those whose history contradicts the checkpoint.

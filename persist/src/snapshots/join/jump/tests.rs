@@ -16,29 +16,29 @@ use super::*;
 use crate::restart::recover;
 use crate::verify::{damaged_results, verify};
 
-const LEFT: u64 = 5;
+pub(crate) const LEFT: u64 = 5;
 /// Peers from this number on are bootnodes.
-const BOOTNODE: u8 = 100;
+pub(crate) const BOOTNODE: u8 = 100;
 
-fn node(disk: &FaultyDisk, last: u64) -> (Store, State) {
+pub(crate) fn node(disk: &FaultyDisk, last: u64) -> (Store, State) {
     let (mut store, found) = open(disk);
     let state = recover(&mut store, &found, &manifest()).unwrap();
     let state = extend(&mut store, state, last, &key(), 0);
     (store, state)
 }
 
-fn honest(last: u64) -> Store {
+pub(crate) fn honest(last: u64) -> Store {
     node(&FaultyDisk::new(), last).0
 }
 
 /// A history that differs from the true one after epoch `common`.
-fn forged(common: u64, last: u64, signer: &SigningKey) -> Store {
+pub(crate) fn forged(common: u64, last: u64, signer: &SigningKey) -> Store {
     let (mut store, state) = node(&FaultyDisk::new(), common);
     extend(&mut store, state, last, signer, 1);
     store
 }
 
-fn outsider() -> SigningKey {
+pub(crate) fn outsider() -> SigningKey {
     SigningKey::from_bytes(&[7; 32])
 }
 
@@ -63,7 +63,9 @@ fn partial(
     }
 }
 
-fn peer(store: &Store) -> impl Fn(Request, Duration) -> (Duration, Response) + Send + Sync {
+pub(crate) fn peer(
+    store: &Store,
+) -> impl Fn(Request, Duration) -> (Duration, Response) + Send + Sync {
     partial(store, |_| true)
 }
 
