@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use clap::ValueEnum as _;
-use ganglion_sim::plan::Mode;
+use ganglion_sim::plan::{Mode, RulesChoice};
 use ganglion_sim::report::{Contests, Summary};
 use ganglion_sim::returning::JUMPS;
 use ganglion_sim::{remember, run_once_counting, run_plan_twice_counting};
@@ -135,6 +135,7 @@ fn is_campaign(arguments: &Arguments, seeds: u64) -> bool {
         || arguments.seat_rules
         || arguments.marking
         || arguments.long_absences
+        || !matches!(arguments.rules, RulesChoice::Mixed | RulesChoice::Pinned)
         || arguments.format.is_some();
     arguments.mode == Mode::Bounded && !is_filtered && seeds >= CAMPAIGN_SEEDS
 }
@@ -208,13 +209,15 @@ impl Run<'_> {
     fn replay(&self, seed: u64) -> String {
         let mode = self.arguments.mode.to_possible_value();
         let mode = mode.as_ref().map_or("bounded", |mode| mode.get_name());
+        let rules = self.arguments.rules.to_possible_value();
+        let rules = rules.as_ref().map_or("mixed", |rules| rules.get_name());
         let epochs = self.arguments.epochs;
         let absences = if self.arguments.long_absences { " --long-absences" } else { "" };
         let format = self.arguments.format.and_then(|format| format.to_possible_value());
         let format =
             format.map(|format| format!(" --format {}", format.get_name())).unwrap_or_default();
         format!(
-            "cargo run --release -p ganglion-sim -- --seed {seed} --trace --epochs {epochs} --mode {mode}{format}{absences}"
+            "cargo run --release -p ganglion-sim -- --seed {seed} --trace --epochs {epochs} --mode {mode} --rules {rules}{format}{absences}"
         )
     }
 }

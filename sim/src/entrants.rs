@@ -11,7 +11,7 @@ use ganglion_types::{
 };
 
 use crate::byzantine::ALL;
-use crate::genesis::{hotkey, is_upgraded, owner, tail};
+use crate::genesis::{hotkey, owner, tail};
 use crate::plan::contest::{Feature, draw_leader_rule};
 use crate::simulation::Simulation;
 
@@ -51,8 +51,8 @@ impl Simulation {
         if self.random.permille(150) {
             self.submit(Self::draw_membership);
         }
-        if is_upgraded(self.plan.seed) && self.random.permille(500) {
-            self.submit(Self::revise_to_rules_2);
+        if self.plan.upgrade.is_some() && self.random.permille(500) {
+            self.submit(Self::revise_rules);
         }
         if contest.has_long_trials {
             self.submit(Self::revise_to_long_hold);
@@ -239,10 +239,10 @@ impl Simulation {
         self.propose_changes(state, changes)
     }
 
-    /// Proposes or approves the revision to rules 2, once a contest has had time to begin.
-    fn revise_to_rules_2(&mut self, state: &State) -> Operations {
+    /// Proposes or approves the revision from rules 1, once a contest has had time to begin.
+    fn revise_rules(&mut self, state: &State) -> Operations {
         let is_due = !has_rules_2(state) && state.epoch().get() >= 3;
-        let version = if self.plan.seed % 500 < 350 { 2 } else { 3 };
+        let version = self.plan.upgrade.unwrap_or(self.plan.rules).number().into();
         self.pursue_change(state, is_due.then_some(("rules", version)))
     }
 

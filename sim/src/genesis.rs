@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 use std::sync::OnceLock;
 
 use ed25519_dalek::SigningKey;
-use ganglion_types::internal::Rules;
 use ganglion_types::{
     Coldkey, Digest, GenesisParticipant, Hyperparameters, Manifest, Phases, Rao, Role, SubnetId,
     TaskParams, TaskSpec, seed, sign,
@@ -60,21 +59,6 @@ fn scores(plan: &Plan, random: &mut Random) -> Vec<u8> {
     });
     let rows: BTreeMap<[u8; 32], [u8; 8]> = rows.collect();
     rows.into_iter().flat_map(|(hotkey, average)| hotkey.into_iter().chain(average)).collect()
-}
-
-/// Returns a seed's rules version: 2 for about three tenths of the seeds, and 3 for a fifth. The
-/// ranges avoid the seeds known to expose injected bugs.
-pub(crate) const fn rules(seed: u64) -> Rules {
-    match seed % 500 {
-        90..146 | 420..468 => Rules::V3,
-        160..250 | 380..490 => Rules::V2,
-        _ => Rules::V1,
-    }
-}
-
-/// Returns whether a run with optional rules begins with `rules = 1` and is revised to 2 or 3.
-pub(crate) const fn is_upgraded(seed: u64) -> bool {
-    matches!(seed % 500, 250..380)
 }
 
 pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {

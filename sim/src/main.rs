@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Parser;
-use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan};
+use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan, RulesChoice};
 use ganglion_sim::{leader, marking, remember, run, seats, size, strangers};
 
 #[cfg(feature = "planted-bugs")]
@@ -50,6 +50,9 @@ struct Arguments {
     /// Round format of every run [default: 2 for a fifth of the seeds, else 1]
     #[arg(long, value_enum, conflicts_with = "planted")]
     format: Option<Format>,
+    /// Version of the ledger's rules. Injected bugs always use `pinned`
+    #[arg(long, value_enum, default_value_t, conflicts_with = "planted")]
+    rules: RulesChoice,
     /// Skip the seeds that have no records, burn, leader rule or competition
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     optional_rules: bool,
@@ -143,7 +146,8 @@ impl Arguments {
     }
 
     fn plan(&self, seed: u64) -> Plan {
-        let plan = Plan::draw_with_format(seed, self.mode, self.epochs, self.format);
+        let rules = if self.planted.is_some() { RulesChoice::Pinned } else { self.rules };
+        let plan = Plan::draw_with_rules(seed, self.mode, self.epochs, self.format, rules);
         if self.long_absences { plan.with_long_absences() } else { plan }
     }
 
@@ -277,6 +281,8 @@ mod tests {
         assert_eq!(parse("sim --seeds 3..9").unwrap().seeds(), 3..9);
         assert_eq!(parse("sim --seed 3 --trace --mode amnesia").unwrap().seeds(), 3..4);
         assert!(parse("sim --seed 3 --format 2").unwrap().plan(3).bundles.is_some());
+        assert_eq!(parse("sim --seed 3 --rules 2").unwrap().plan(3).rules.number(), 2);
+        assert_eq!(parse("sim --seed 3 --planted all").unwrap().plan(3).rules.number(), 1);
         assert!(parse("sim size --miners 24 --json").unwrap().command.is_some());
         assert_eq!(parse("sim --planted all").unwrap().seeds(), SEARCH_SEEDS);
     }

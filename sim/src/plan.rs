@@ -3,17 +3,21 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use ganglion_types::internal::Rules;
+
 use crate::random::Random;
 
 mod bundles;
 pub(crate) mod contest;
 pub(crate) mod extras;
 pub(crate) mod marking;
+mod rules;
 pub(crate) mod seats;
 #[cfg(test)]
 mod tests;
 
 pub use bundles::{Bundles, Format, Serving};
+pub use rules::RulesChoice;
 
 /// Epoch length of every simulated subnet, in milliseconds of virtual time.
 pub const EPOCH_MS: u64 = 10_000;
@@ -342,6 +346,10 @@ pub struct Plan {
     pub bundles: Option<Bundles>,
     /// Whether nodes stay offline until their peers have pruned; see [`Plan::with_long_absences`].
     pub long_absences: bool,
+    /// The version of the rules at genesis.
+    pub rules: Rules,
+    /// The version to which the validators revise them during the run.
+    pub upgrade: Option<Rules>,
 }
 
 impl Plan {
@@ -404,6 +412,8 @@ impl Plan {
             epochs: epochs.max(EPOCHS),
             bundles: None,
             long_absences: false,
+            rules: Rules::LATEST,
+            upgrade: None,
         };
         let tricks = plan.tricks();
         if Trick::ON_ITEMS.iter().any(|trick| tricks.contains(trick)) {
@@ -457,6 +467,8 @@ impl fmt::Display for Plan {
             delay.1,
             self.unrest,
         )?;
+        write!(f, "; rules {}", self.rules.number())?;
+        self.upgrade.map_or(Ok(()), |rules| write!(f, ", then {}", rules.number()))?;
         self.bundles.as_ref().map_or(Ok(()), |bundles| write!(f, "; {bundles}"))?;
         self.contest().map_or(Ok(()), |contest| write!(f, "; {contest}; {:?}", self.extras()))?;
         self.marking().map_or(Ok(()), |marking| write!(f, "; {marking:?}"))?;

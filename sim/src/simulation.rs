@@ -175,8 +175,8 @@ impl Simulation {
         if plan.long_absences {
             manifest.hyperparameters.unbonding_epochs = crate::returning::RETAINED;
         }
-        manifest.hyperparameters.extensions.rules = genesis::rules(plan.seed);
-        if genesis::rules(plan.seed) >= Rules::V3 {
+        manifest.hyperparameters.extensions.rules = plan.rules;
+        if plan.rules >= Rules::V3 {
             manifest.hyperparameters.extensions.rewards.era_epochs = 2 + (plan.seed % 7) as u32;
         }
         let marking = plan.marking().inspect(|marking| marking.apply(&mut manifest));

@@ -16,7 +16,7 @@ use ganglion_types::{
 use super::{Failure, require};
 use crate::genesis;
 use crate::operators::departed::certify;
-use crate::plan::{EPOCHS, Mode, Plan};
+use crate::plan::Plan;
 use crate::random::Random;
 
 #[derive(Clone)]
@@ -45,7 +45,7 @@ impl History {
         let count = random.between(4, 7);
         let hotkeys: Vec<_> = (0..count).map(|_| new_key(random)).collect();
         let coldkeys: Vec<_> = (0..count).map(|_| new_key(random)).collect();
-        let mut manifest = genesis::manifest(&Plan::draw(0, Mode::Bounded, EPOCHS), random);
+        let mut manifest = genesis::manifest(&Plan::pinned(0), random);
         let validator = |(hot, cold)| GenesisParticipant {
             hotkey: hotkey_of(hot),
             coldkey: coldkey_of(cold),

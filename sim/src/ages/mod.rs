@@ -14,7 +14,6 @@ use ganglion_types::internal::Rules;
 
 use self::history::History;
 use self::peers::Peer;
-use crate::genesis;
 use crate::plan::Plan;
 use crate::random::Random;
 use crate::report::Contests;
@@ -26,7 +25,7 @@ type Failure = Box<dyn std::error::Error>;
 
 /// Returns whether a run's nodes prune their logs, and it ends with this scenario.
 pub(crate) fn prunes(plan: &Plan) -> bool {
-    plan.long_absences || genesis::rules(plan.seed) >= Rules::V3
+    plan.long_absences || plan.rules >= Rules::V3
 }
 
 impl Simulation {

@@ -21,7 +21,7 @@ pub use ganglion_types::injected::{Bug, RuleBug, choose};
 pub use table::{json, known_seeds, show};
 
 use crate::checkers::Violation;
-use crate::plan::{EPOCHS, Mode, Plan};
+use crate::plan::Plan;
 use crate::{remember, run};
 
 /// The result of the search for one bug.
@@ -55,7 +55,7 @@ pub fn named(name: &str) -> Option<Bug> {
 #[must_use]
 pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<B> {
     let any: AnyBug = bug.into();
-    let suits = |seed: &u64| any.suits(&Plan::draw(*seed, Mode::Bounded, EPOCHS));
+    let suits = |seed: &u64| any.suits(&Plan::pinned(*seed));
     if seeds.known_first {
         let seed = any.origin().seed;
         if let Some(violation) = on_a_thread(any, seed) {
@@ -109,7 +109,7 @@ fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
             .err()
             .map(|facts| Violation { checker: "strategies", facts })
     } else {
-        run(Plan::draw(seed, Mode::Bounded, EPOCHS), false).violations.into_iter().next()
+        run(Plan::pinned(seed), false).violations.into_iter().next()
     };
     injected::choose(None);
     violation

@@ -6,7 +6,6 @@ use ganglion_types::internal::Rules;
 
 use super::RuleBug;
 use crate::ages::prunes;
-use crate::genesis;
 use crate::operators::Epilogue;
 use crate::plan::Plan;
 use crate::strangers::attack_of;
@@ -176,7 +175,7 @@ fn competition(plan: &Plan) -> bool {
 }
 
 fn rules_2(plan: &Plan) -> bool {
-    genesis::rules(plan.seed) >= Rules::V2
+    plan.rules >= Rules::V2
 }
 
 fn short_trials(plan: &Plan) -> bool {
@@ -188,7 +187,7 @@ fn long_trials(plan: &Plan) -> bool {
 }
 
 fn upgraded_trials(plan: &Plan) -> bool {
-    genesis::is_upgraded(plan.seed) && competition(plan)
+    plan.upgrade.is_some() && competition(plan)
 }
 
 fn skipped_shares(plan: &Plan) -> bool {

@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use super::{Mode, Plan};
+use super::{Mode, Plan, RulesChoice};
 use crate::random::Random;
 
 /// Makes this random stream independent of the base plan's.
@@ -70,7 +70,19 @@ impl Plan {
     /// Draws the plan of a seed in the given round format, or in the one that the seed selects.
     #[must_use]
     pub fn draw_with_format(seed: u64, mode: Mode, epochs: u64, format: Option<Format>) -> Self {
-        let plan = Self::draw_format_1(seed, mode, epochs).fitted_to_seats();
+        Self::draw_with_rules(seed, mode, epochs, format, RulesChoice::default())
+    }
+
+    /// Like [`Self::draw_with_format`], under the chosen rules.
+    #[must_use]
+    pub fn draw_with_rules(
+        seed: u64,
+        mode: Mode,
+        epochs: u64,
+        format: Option<Format>,
+        rules: RulesChoice,
+    ) -> Self {
+        let plan = Self::draw_format_1(seed, mode, epochs).under(rules).fitted_to_seats();
         let mut random = Random::new(seed ^ SALT);
         let drawn = random.permille(SHARE) && mode == Mode::Bounded;
         if !format.map_or(drawn, |format| format == Format::Two) {

@@ -8,7 +8,6 @@ use ganglion_types::internal::Rules;
 use ganglion_types::{Competition, Extensions, PayoutRules};
 
 use super::{Mode, Plan};
-use crate::genesis;
 use crate::random::Random;
 
 /// Makes this random stream independent of the others.
@@ -130,7 +129,7 @@ impl Plan {
     pub(crate) fn contest(&self) -> Option<Contest> {
         let mut random = Random::new(self.seed ^ SALT);
         (random.permille(SHARE) && self.mode == Mode::Bounded)
-            .then(|| Contest::draw(genesis::rules(self.seed), &mut random))
+            .then(|| Contest::draw(self.rules, &mut random))
     }
 
     /// Returns whether the subnet has records, a burn, the leader rule or a competition.
@@ -152,7 +151,7 @@ impl Plan {
         let is_short =
             |contest: Contest| contest.feature == Feature::Competition && !contest.has_long_trials;
         self.seed.is_multiple_of(4)
-            && genesis::rules(self.seed) >= Rules::V2
+            && self.rules >= Rules::V2
             && self.contest().is_some_and(is_short)
     }
 

@@ -17,7 +17,6 @@ use ganglion_types::Rao;
 use ganglion_types::internal::Rules;
 use serde::Serialize;
 
-use crate::genesis;
 use crate::plan::Plan;
 use crate::random::Random;
 use crate::simulation::Simulation;
@@ -83,7 +82,7 @@ fn units(rao: u64) -> String {
 
 /// The name of the attack that follows a plan's run, if any.
 pub(crate) fn attack_of(plan: &Plan) -> Option<&'static str> {
-    (genesis::rules(plan.seed) >= Rules::V3).then_some(SHORT[plan.seed as usize % SHORT.len()].0)
+    (plan.rules >= Rules::V3).then_some(SHORT[plan.seed as usize % SHORT.len()].0)
 }
 
 impl Simulation {

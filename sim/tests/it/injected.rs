@@ -20,7 +20,7 @@ fn every_bug_has_a_unique_name_a_file_and_a_source() {
         let from = bug.origin();
         let name = bug.name();
         assert!(!from.source.is_empty() && bug.what().ends_with('.'), "{name}");
-        let plan = Plan::draw(from.seed, Mode::Bounded, EPOCHS);
+        let plan = Plan::pinned(from.seed);
         assert!(bug.suits(&plan), "the seed of {name} lacks what the bug needs");
         let variant = format!("{bug:?}");
         let variant = variant.split(['(', ')']).nth(1).unwrap();

@@ -45,7 +45,7 @@ pub(crate) fn contests_of(plan: Plan) -> Contests {
 /// The Byzantine validator publishes tasks, which no miner answers in a competition.
 #[test]
 fn stray_tasks_do_not_keep_a_competition_from_changing_its_leader() {
-    let mut plan = Plan::draw(36, Mode::Bounded, EPOCHS);
+    let mut plan = Plan::pinned(36);
     plan.faults = [].into();
     plan.weather = Weather::FAIR;
     plan.validators.truncate(4);
@@ -63,7 +63,7 @@ fn stray_tasks_do_not_keep_a_competition_from_changing_its_leader() {
 #[test]
 fn nodes_join_from_snapshots_despite_byzantine_peers() {
     remember();
-    let (plan, outcome, _) = run_twice(7, Mode::Bounded, EPOCHS);
+    let (plan, outcome, _) = run_plan_twice(Plan::pinned(7));
     assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);
     assert!(outcome.counts.joined > 0, "no node joined: {plan}");
 }

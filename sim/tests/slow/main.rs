@@ -6,15 +6,15 @@ mod seeds;
 
 #[test]
 fn live_miners_take_the_lead_from_each_other() {
-    use ganglion_sim::plan::{EPOCHS, Mode, Plan};
-    let contests = seeds::contests_of(Plan::draw(113, Mode::Bounded, EPOCHS));
+    use ganglion_sim::plan::Plan;
+    let contests = seeds::contests_of(Plan::pinned(113));
     assert!(contests.get("leads won by a streak") > 0, "{contests}");
 }
 
 #[test]
 fn a_run_with_faults_unseats_a_validator_and_limits_a_newcomer() {
-    use ganglion_sim::plan::{EPOCHS, Mode, Plan};
-    let contests = seeds::contests_of(Plan::draw(35, Mode::Bounded, EPOCHS));
+    use ganglion_sim::plan::Plan;
+    let contests = seeds::contests_of(Plan::pinned(35));
     for event in ["validators unseated", "validators seated", "newcomers at the limit"] {
         assert!(contests.get(event) > 0, "no {event}: {contests}");
     }
@@ -22,9 +22,9 @@ fn a_run_with_faults_unseats_a_validator_and_limits_a_newcomer() {
 
 #[test]
 fn runs_with_faults_exercise_links_serving_external_weights_and_admission() {
-    use ganglion_sim::plan::{EPOCHS, Mode, Plan};
-    let mut contests = seeds::contests_of(Plan::draw(66, Mode::Bounded, EPOCHS));
-    contests.add(&seeds::contests_of(Plan::draw(12, Mode::Bounded, EPOCHS)));
+    use ganglion_sim::plan::Plan;
+    let mut contests = seeds::contests_of(Plan::pinned(66));
+    contests.add(&seeds::contests_of(Plan::pinned(12)));
     for event in [
         "links made",
         "gateways served",

@@ -1,0 +1,95 @@
+//! The version of the ledger's rules under which a seed runs.
+
+use ganglion_types::internal::Rules;
+
+use super::{EPOCHS, Mode, Plan};
+
+/// Selects the rules of each seed.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, clap::ValueEnum)]
+pub enum RulesChoice {
+    /// The newest for about three quarters of the seeds, else older ones or an upgrade.
+    #[default]
+    Mixed,
+    /// A table that never changes, for the seeds that are known to expose something.
+    Pinned,
+    /// Rules 1.
+    #[value(name = "1")]
+    One,
+    /// Rules 2.
+    #[value(name = "2")]
+    Two,
+    /// Rules 3.
+    #[value(name = "3")]
+    Three,
+}
+
+impl Plan {
+    /// Draws the plan of a known seed, which stays the same when newer rules appear.
+    #[must_use]
+    pub fn pinned(seed: u64) -> Self {
+        Self::draw_with_rules(seed, Mode::Bounded, EPOCHS, None, RulesChoice::Pinned)
+    }
+
+    /// Sets the rules. The optional rules depend on them, so the plan is fitted to those afterwards.
+    pub(super) fn under(self, choice: RulesChoice) -> Self {
+        // Only runs with optional rules propose the revision.
+        let may_upgrade =
+            matches!(choice, RulesChoice::Mixed | RulesChoice::Pinned) && self.has_optional_rules();
+        let upgrade = match self.seed % 500 {
+            250..350 if may_upgrade => Some(Rules::V2),
+            350..380 if may_upgrade => Some(Rules::V3),
+            _ => None,
+        };
+
+        let rules = match choice {
+            _ if upgrade.is_some() => Rules::V1,
+            // No other choice of a run depends on this modulus.
+            RulesChoice::Mixed => match self.seed % 13 {
+                8 => Rules::V1,
+                9 => Rules::V2,
+                _ => Rules::LATEST,
+            },
+            RulesChoice::Pinned => match self.seed % 500 {
+                90..146 | 420..468 => Rules::V3,
+                160..250 | 380..490 => Rules::V2,
+                _ => Rules::V1,
+            },
+            RulesChoice::One => Rules::V1,
+            RulesChoice::Two => Rules::V2,
+            RulesChoice::Three => Rules::V3,
+        };
+        Self { rules, upgrade, ..self }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::simulation::Simulation;
+
+    fn plan(seed: u64, choice: RulesChoice) -> Plan {
+        Plan::draw_with_rules(seed, Mode::Bounded, EPOCHS, None, choice)
+    }
+
+    #[test]
+    fn most_seeds_use_the_newest_rules_and_known_seeds_keep_theirs() {
+        let count = |choice, seeds, rules| {
+            (0..seeds).filter(|seed| plan(*seed, choice).rules == rules).count()
+        };
+        assert_eq!(count(RulesChoice::default(), 8, Rules::LATEST), 8);
+        assert!((350..420).contains(&count(RulesChoice::default(), 500, Rules::LATEST)));
+        let all = [Rules::V1, Rules::V2, Rules::V3];
+        assert_eq!(all.map(|rules| count(RulesChoice::Pinned, 500, rules)), [244, 152, 104]);
+    }
+
+    #[test]
+    fn chosen_rules_reach_the_manifest_and_are_not_upgraded() {
+        assert_eq!(Plan::pinned(251).upgrade, Some(Rules::V2));
+        let choices = [RulesChoice::One, RulesChoice::Two, RulesChoice::Three];
+        for (number, choice) in (1..).zip(choices) {
+            let sim = Simulation::new(plan(251, choice), false);
+            assert_eq!(sim.manifest.hyperparameters.extensions.rules.number(), number);
+            assert_eq!(sim.plan.upgrade, None);
+        }
+    }
+}
