@@ -152,7 +152,7 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
             sim.run_epilogue();
         }
     }
-    // A fork in the last phase is a violation already, or has a faulty third behind it.
+    // If lost votes made a third of the stake faulty, a fork proves nothing.
     let forked = if sim.checkers.only.is_none() { sim.checkers.forked() } else { None };
     let fork = forked.map(|epoch| check_accountability(&mut sim, epoch));
     contests.add(&sim.checkers.contest.events);

@@ -12,6 +12,8 @@ use super::{Key, wire};
 pub struct Evidence {
     /// Offenders named by honest nodes or in cuts.
     pub(crate) named: BTreeSet<Key>,
+    /// The epochs in which honest keys have lost the record of a vote.
+    pub(crate) excused: BTreeSet<(Key, u64)>,
 }
 
 /// The item kind of evidence.
@@ -31,8 +33,7 @@ impl Evidence {
         let name = wire::short(&offender);
         let kind = evidence.kind;
         let epoch = evidence.epoch;
-        honest
-            .contains(&offender)
+        (honest.contains(&offender) && !self.excused.contains(&(offender, epoch)))
             .then(|| format!("evidence of kind {kind} accuses honest {name} in epoch {epoch}"))
     }
 }

@@ -69,6 +69,12 @@ impl Justice {
         }
     }
 
+    /// Forgets the pending offences, because all of their witnesses may have been switched off.
+    pub(crate) fn lose_witnesses(&mut self) {
+        self.received.clear();
+        self.offenders.clear();
+    }
+
     /// Returns the epoch by which all witnessed offenders must have left the committee.
     pub(crate) fn due(&self) -> u64 {
         self.offenders.values().max().map_or(0, |epoch| epoch + WITHIN)

@@ -128,6 +128,8 @@ pub struct Checkers {
     lists: HashSet<proto::Item>,
     decided: HashSet<Vec<u8>>,
     found: Vec<Violation>,
+    /// The nodes that may relay their own messages from before the loss of a record.
+    pub(crate) unrecorded: BTreeSet<usize>,
     /// The checkers whose violations count; `None` for all.
     pub(crate) only: Option<Vec<&'static str>>,
     /// Whether safety is required, which is only the case below the fault bound.
@@ -177,6 +179,7 @@ impl Checkers {
             honest,
             ledger,
             found: Vec::new(),
+            unrecorded: BTreeSet::new(),
             only: None,
             safety,
         }
@@ -204,6 +207,24 @@ impl Checkers {
     pub(crate) fn forget_store(&mut self, node: usize) {
         self.chain.forget(node);
         self.attempted.remove(&node);
+    }
+
+    /// Notes that a node has lost what it signed through its open `epoch`. It may contradict itself
+    /// there, but in no other epoch, and may use its item numbers again.
+    pub(crate) fn lose_record(&mut self, node: usize, key: Key, epoch: u64) {
+        self.unrecorded.insert(node);
+        self.signatures.lose_record(key, epoch);
+        self.opening.lose_record(key);
+        self.supplied.lose_record(key);
+        if self.has_voted(&key, epoch) {
+            self.evidence.excused.insert((key, epoch));
+        }
+    }
+
+    /// Notes that an operator stops a node, which may cost its reveals and its unpublished evidence.
+    pub(crate) fn expect_outage(&mut self) {
+        self.opening.expect_outage();
+        self.justice.lose_witnesses();
     }
 
     /// Returns whether a key has sent a vote in an epoch.
@@ -385,7 +406,9 @@ impl Checkers {
             Note::Attempted(attempted) => {
                 self.attempted.entry(node).or_default().push(attempted.as_ref().clone());
             }
-            Note::Early(facts) => self.report("medium", format!("node {node}: {facts}")),
+            Note::Early(facts) if !self.unrecorded.contains(&node) => {
+                self.report("medium", format!("node {node}: {facts}"))
+            }
             // Once the subnet is forked, each half rightly refuses what the other one certified.
             Note::Blamed(key, why) if self.honest.contains(key) && self.forked().is_none() => {
                 let name = wire::short(key);

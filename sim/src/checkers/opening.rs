@@ -28,6 +28,8 @@ pub struct Opening {
     /// The epoch and signer of each conflicting commitment since the last cut. Includes Byzantine
     /// signers, whose items honest nodes relay.
     changed: BTreeSet<(u64, Key)>,
+    /// The commitments whose weights their signers have lost.
+    lost: BTreeSet<(u64, Key)>,
     /// The last checked epoch.
     last: u64,
     /// The first epoch that is free of faults from start to end.
@@ -58,6 +60,14 @@ impl Opening {
     pub(crate) fn mark_fault_free(&mut self) {
         // Skip the next epoch, which has already begun on some nodes.
         self.fault_free_from.get_or_insert(self.last + 2);
+    }
+
+    pub(crate) const fn expect_outage(&mut self) {
+        self.fault_free_from = None;
+    }
+
+    pub(crate) fn lose_record(&mut self, key: Key) {
+        self.lost.extend(self.commitments.keys().filter(|(_, signer)| *signer == key));
     }
 
     pub(crate) fn committed(
@@ -92,7 +102,7 @@ impl Opening {
             self.open.iter().copied().filter(|(of, _)| of + 1 + grace <= epoch).collect();
         let mut facts = Vec::new();
         for (of, signer) in std::mem::take(&mut self.changed) {
-            if honest.contains(&signer) {
+            if honest.contains(&signer) && !self.lost.contains(&(of, signer)) {
                 facts.push(format!("{} sent two commitments in epoch {of}", wire::short(&signer)));
             }
         }

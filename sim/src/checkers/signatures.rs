@@ -27,6 +27,11 @@ pub struct Signatures {
     proposals: BTreeMap<(Key, u64, u32), BTreeSet<Proposed>>,
     lists: BTreeMap<(Key, u64), Key>,
     items: BTreeMap<(Key, u32, u64), Key>,
+    /// The open epochs in which honest keys lost the record of a vote, or of a list.
+    lost_votes: BTreeSet<(Key, u64)>,
+    lost_lists: BTreeSet<(Key, u64)>,
+    /// The ids of the items that were signed before such a loss.
+    lost_items: BTreeSet<Key>,
     /// Non-nil votes that are not yet checked against the locking rules.
     waiting: Vec<(Key, Slot, Vec<u8>)>,
     /// The number of honest prevotes cast under a lock, and how many of them faced a proposal of
@@ -35,6 +40,15 @@ pub struct Signatures {
 }
 
 impl Signatures {
+    pub(crate) fn lose_record(&mut self, key: Key, epoch: u64) {
+        if self.has_voted(&key, epoch) {
+            self.lost_votes.insert((key, epoch));
+        }
+        self.lost_lists.insert((key, epoch));
+        let items = self.items.extract_if(.., |(signer, ..), _| *signer == key);
+        self.lost_items.extend(items.map(|(_, id)| id));
+    }
+
     pub(crate) fn has_voted(&self, signer: &Key, epoch: u64) -> bool {
         let slots = self.votes.get(signer);
         slots.is_some_and(|slots| slots.range((epoch, 0, 0)..(epoch + 1, 0, 0)).next().is_some())
@@ -116,7 +130,7 @@ impl Signatures {
         }
         let twice = cuts.len() > 1;
         self.voters.entry((slot, body.cut.clone())).or_default().insert(signer);
-        if !honest.contains(&signer) {
+        if !honest.contains(&signer) || self.lost_votes.contains(&(signer, body.epoch)) {
             return Vec::new();
         }
         if slot.2 == PREVOTE {
@@ -190,7 +204,9 @@ impl Signatures {
         let signer = wire::key(&proposal.signer);
         let slot = self.proposals.entry((signer, body.epoch, body.round)).or_default();
         slot.insert((body.cut.clone(), body.pol_round));
-        let twice = slot.len() > 1 && honest.contains(&signer);
+        let twice = slot.len() > 1
+            && honest.contains(&signer)
+            && !self.lost_votes.contains(&(signer, body.epoch));
         let epoch = body.epoch;
         let round = body.round;
         twice.then(|| {
@@ -203,7 +219,9 @@ impl Signatures {
         let signer = wire::key(&list.signer);
         let id = wire::item_id(item);
         let first = *self.lists.entry((signer, list.epoch)).or_insert(id);
-        let twice = first != id && honest.contains(&signer);
+        let twice = first != id
+            && honest.contains(&signer)
+            && !self.lost_lists.contains(&(signer, list.epoch));
         twice.then(|| format!("{} signed two lists of epoch {}", wire::short(&signer), list.epoch))
     }
 
@@ -212,7 +230,9 @@ impl Signatures {
         let (signer, seq) = numbered(item)?;
         let signer = wire::key(&signer);
         let sent = self.items.get(&(signer, item.kind, seq));
-        let is_genuine = !honest.contains(&signer) || sent == Some(&wire::item_id(item));
+        let id = wire::item_id(item);
+        let is_genuine =
+            !honest.contains(&signer) || sent == Some(&id) || self.lost_items.contains(&id);
         let name = wire::short(&signer);
         let kind = item.kind;
         (!is_genuine)
@@ -226,7 +246,7 @@ impl Signatures {
         let Some((signer, seq)) = numbered(&item) else { return Vec::new() };
         let signer = wire::key(&signer);
         let id = wire::item_id(&item);
-        if !honest.contains(&signer) {
+        if !honest.contains(&signer) || self.lost_items.contains(&id) {
             return Vec::new();
         }
         let first = *self.items.entry((signer, item.kind, seq)).or_insert(id);

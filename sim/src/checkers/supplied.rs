@@ -94,6 +94,13 @@ impl Supplied {
         self.events.count("vectors supplied", 1);
     }
 
+    /// Lets each of a validator's vectors count once more, since a backup may have it as unused.
+    pub(super) fn lose_record(&mut self, validator: Key) {
+        let vectors = self.vectors.entry(validator).or_default();
+        let again: Vec<_> = vectors.iter().map(|(vector, _)| (vector.clone(), false)).collect();
+        vectors.extend(again);
+    }
+
     /// Checks an epoch against the state `rows` after it.
     pub(super) fn committed(
         &mut self,

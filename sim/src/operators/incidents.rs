@@ -1,5 +1,6 @@
 //! A validator that the quorum needs moves to another machine, or loses what it has signed.
 
+use std::error::Error;
 use std::sync::Arc;
 
 use ganglion_persist::internal::moved_values;
@@ -11,17 +12,15 @@ use ganglion_subnet::internal::{is_mute, resume_mark};
 use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::Epoch;
 
+use super::RESUME_WITHIN;
 use crate::checkers::is_quorum;
 use crate::host::home;
 use crate::plan::EPOCH_MS;
 use crate::random::Random;
 use crate::simulation::Simulation;
 
-/// Epoch lengths within which the subnet must continue. The validator may have to jump first.
-const RESUME_WITHIN: u64 = 40;
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Incident {
+pub(super) enum Incident {
     /// The key moves to an empty machine, or to one with a backup of the history.
     Move {
         has_backup: bool,
@@ -36,10 +35,15 @@ enum Incident {
     /// The agreement log is lost with the tables, which are rebuilt.
     LostLog,
     LostWatermark,
+    /// The node starts from a backup, which has no signing history.
+    Restore,
+    /// The disk is lost, and the node has the setting `wait_if_empty`.
+    EmptyStart,
 }
 
 impl Incident {
-    const ALL: [(Self, &'static str); 8] = [
+    /// The incidents with which a run may begin. Known seeds depend on their order.
+    pub(super) const FIRST: &[(Self, &str)] = &[
         (Self::Move { has_backup: false }, "keys moved"),
         (Self::Move { has_backup: true }, "keys moved"),
         (Self::OldMove, "keys moved without their log"),
@@ -50,21 +54,34 @@ impl Incident {
         (Self::LostWatermark, "watermarks lost"),
     ];
 
+    /// The incidents after which a validator waits for a peer to vouch for its history.
+    pub(super) const WAITING: &[(Self, &str)] =
+        &[(Self::Restore, "backups restored"), (Self::EmptyStart, "empty starts that wait")];
+
     const fn keeps_record(self) -> bool {
         matches!(self, Self::Move { .. } | Self::Reinstate | Self::LostWatermark)
     }
 }
 
 impl Simulation {
-    pub(super) fn run_incident(&mut self, random: &mut Random) {
-        let (incident, event) = Incident::ALL[random.index(Incident::ALL.len())];
+    /// Runs one of `kinds`, and returns whether the subnet is fit for another incident.
+    pub(super) fn run_incident(
+        &mut self,
+        kinds: &[(Incident, &'static str)],
+        random: &mut Random,
+    ) -> bool {
+        let (incident, event) = kinds[random.index(kinds.len())];
         let members = self.honest_members();
-        let Some(&(at, _)) = random.pick(&members) else { return };
+        let Some(&(at, _)) = random.pick(&members) else { return false };
+        self.checkers.expect_outage();
         self.make_needed(at, &members);
         let backup = self.nodes[at].disk.copy();
+        if incident == Incident::Restore {
+            self.run_for(random.below(6), |_| false);
+        }
         self.choose_moment(at, incident, random);
         if !self.violations().is_empty() || !self.is_running(at) {
-            return;
+            return false;
         }
         let epoch = self.nodes[at].epoch().unwrap_or(0) + 1;
         let had_voted = self.checkers.has_voted(self.hotkey(at).as_bytes(), epoch);
@@ -72,22 +89,23 @@ impl Simulation {
         self.users.events.count(event, 1);
         self.switch_off(at);
         if !incident.keeps_record() {
-            let allowed = self.checkers.only.get_or_insert_default();
-            allowed.retain(|checker| !["signatures", "evidence", "medium"].contains(checker));
+            self.lose_record(at, epoch);
         }
         if incident == Incident::LostWatermark {
             // It still relays the items whose numbers the lost file had reserved.
-            self.checkers.only.get_or_insert_default().retain(|checker| *checker != "medium");
+            self.checkers.unrecorded.insert(at);
         }
-        self.nodes[at].has_lost_record = !incident.keeps_record();
         self.nodes[at].is_guided = true;
         if let Err(error) = self.apply(at, incident, backup, random) {
-            return self.checkers.report("resume", format!("{incident:?} fails: {error}"));
+            self.checkers.report("resume", format!("{incident:?} fails: {error}"));
+            return false;
         }
         self.net.heal();
         self.run_until(self.now + random.below(2 * EPOCH_MS), |_| false);
         self.switch_on(at);
         self.await_resumption(at, incident, epoch, had_voted);
+        // A validator that contradicted a lost vote is slashed, and may never sign again.
+        !self.checkers.equivocators(epoch).contains(self.hotkey(at).as_bytes())
     }
 
     /// Switches other honest members off for as long as the rest keep a quorum, but no archive.
@@ -140,7 +158,7 @@ impl Simulation {
         incident: Incident,
         backup: FaultyDisk,
         random: &mut Random,
-    ) -> Result<(), AdoptError> {
+    ) -> Result<(), Box<dyn Error>> {
         let old = self.nodes[at].disk.clone();
         match incident {
             Incident::Move { has_backup } => {
@@ -153,6 +171,8 @@ impl Simulation {
             }
             Incident::LostDisk => self.replace_disk(at, None)?,
             Incident::Rollback => self.replace_disk(at, Some(backup))?,
+            Incident::Restore => self.restore(at, Some(backup))?,
+            Incident::EmptyStart => self.restore(at, None)?,
             Incident::LostLog => {
                 remove(&old, |name| name.starts_with("agreement-"));
                 self.nodes[at].lose_tables();
@@ -162,7 +182,11 @@ impl Simulation {
         Ok(())
     }
 
-    fn replace_disk(&mut self, at: usize, disk: Option<FaultyDisk>) -> Result<(), AdoptError> {
+    pub(super) fn replace_disk(
+        &mut self,
+        at: usize,
+        disk: Option<FaultyDisk>,
+    ) -> Result<(), AdoptError> {
         self.checkers.forget_store(at);
         let node = &mut self.nodes[at];
         node.joins_from = None;
@@ -227,8 +251,9 @@ impl Simulation {
         let signs = |sim: &Self| is_open(sim) && sim.nodes[at].signing;
         self.run_until(end, |sim| sim.checkers.last() >= epoch || is_stuck(sim) || signs(sim));
         // A rolled-back log may have all the votes, and proves nothing if it has not.
-        let must_wait = had_voted
-            && (incident == Incident::LostLog || (is_shown && incident == Incident::LostDisk));
+        let has_no_record =
+            matches!(incident, Incident::LostDisk | Incident::Restore | Incident::EmptyStart);
+        let must_wait = had_voted && (incident == Incident::LostLog || (is_shown && has_no_record));
         if signs(self) && must_wait {
             return self
                 .checkers
@@ -277,7 +302,7 @@ impl Simulation {
     }
 
     /// Does what `ganglion keys history resume` does to a running node.
-    fn command_resume(&mut self, at: usize, epoch: u64) {
+    pub(super) fn command_resume(&mut self, at: usize, epoch: u64) {
         self.line(at, || format!("RESUMED in epoch {epoch}"));
         self.users.events.count("validators resumed by command", 1);
         let (key, mark) = resume_mark(&self.hotkey(at), Epoch::new(epoch));
@@ -289,7 +314,7 @@ impl Simulation {
     }
 }
 
-fn remove(disk: &FaultyDisk, is_lost: impl Fn(&str) -> bool) {
+pub(super) fn remove(disk: &FaultyDisk, is_lost: impl Fn(&str) -> bool) {
     let files = disk.list(&home()).unwrap_or_default();
     for path in files
         .iter()
