@@ -675,6 +675,18 @@ groups:
             `ganglion status` names the validator and its delegated part. With a third, its absence
             halts the subnet. Add stake to the others, or ask delegators to move.
           runbook_url: docs/ALERTS.md#ganglionstakeconcentrated
+      - alert: GanglionDataDamaged
+        expr: ganglion_notice{job="ganglion",code="damaged"} == 1
+        for: 10m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            {{ $labels.instance }} has found damage in its history
+          runbook: >-
+            `ganglion status` names the file. Stop the node, run `ganglion recover`, and start it
+            again soon, while its peers still have what was lost. Check the disk too.
+          runbook_url: docs/ALERTS.md#gangliondatadamaged
       - alert: GanglionStateLarge
         expr: ganglion_notice{job="ganglion",code="state_large"} == 1
         for: 10m

@@ -382,6 +382,30 @@ tests:
       - expr: ALERTS{alertname="GanglionStakeConcentrated", alertstate="firing"}
         eval_time: 40m
         exp_samples: []
+  - name: GanglionDataDamaged fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="damaged"}'
+        values: '0x20 1x40'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionDataDamaged", alertstate="firing"}
+        eval_time: 40m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionDataDamaged", alertstate="firing", job="ganglion",
+              instance="v1", code="damaged", severity="warning"}
+            value: 1
+  - name: GanglionDataDamaged does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="damaged"}'
+        values: '1x20 0x40'
+      - series: 'ganglion_notice{job="ganglion",instance="v1",code="halted"}'
+        values: '1x60'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionDataDamaged", alertstate="firing"}
+        eval_time: 40m
+        exp_samples: []
   - name: GanglionStateLarge fires
     interval: 1m
     input_series:
