@@ -3,6 +3,7 @@
 #
 #   docker build -f deploy/Dockerfile -t ganglion:local .
 #   docker run --rm -u "$(id -u)" -v "$PWD:$PWD" -w "$PWD" ganglion:local testnet keys --out net --miners 3
+#   echo GANGLION_WAIT_IF_EMPTY=true >> net/compose.env
 #   docker compose --env-file net/compose.env -f deploy/compose.yaml up -d
 #
 # GANGLION_NET is the output directory of `ganglion testnet keys`. GANGLION_UID is the user who owns the keys in it.
@@ -37,6 +38,7 @@ x-node: &node
 x-env: &env
   GANGLION_API: 0.0.0.0:7880
   GANGLION_BOOTNODES: ${GANGLION_BOOTNODES}
+  GANGLION_WAIT_IF_EMPTY: ${GANGLION_WAIT_IF_EMPTY:-}
 
 services:
   bootnode:

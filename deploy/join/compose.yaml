@@ -16,6 +16,8 @@ services:
       GANGLION_SUBMIT: ${GANGLION_SUBMIT:-}
       GANGLION_WORKER_URL: ${GANGLION_WORKER_URL:-}
       GANGLION_EXTERNAL: ${GANGLION_EXTERNAL:-}
+      # Set it to true for a validator, which then waits for a peer if it starts on an empty volume.
+      GANGLION_WAIT_IF_EMPTY: ${GANGLION_WAIT_IF_EMPTY:-}
       GANGLION_API: 0.0.0.0:7880
     ports:
       - "${GANGLION_PEER_PORT:-7800}:7800"

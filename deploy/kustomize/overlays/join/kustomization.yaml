@@ -4,6 +4,7 @@
 #   GANGLION_INVITATION=ganglion:...
 #   GANGLION_ROLE=miner
 #   GANGLION_ALLOW_CODE=DIGEST
+#   GANGLION_WAIT_IF_EMPTY=true
 #
 # The namespace `ganglion` must exist. Peers reach the node through relays, unless you add the component `peers`.
 ---
