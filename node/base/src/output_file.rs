@@ -60,11 +60,18 @@ impl OutputFile {
     }
 
     fn open(path: &Path, access: Access, replace: bool) -> io::Result<Self> {
-        let existing = match path.metadata() {
+        let mut existing = match path.metadata() {
             Err(error) if error.kind() == io::ErrorKind::NotFound => None,
             found => Some(found?),
         };
         let target = resolve(path)?;
+        // A link that must not be followed is replaced itself.
+        if target.is_symlink() && !is_descriptor(&target) {
+            existing = None;
+            if !replace {
+                return Err(io::ErrorKind::AlreadyExists.into());
+            }
+        }
         if let Some(meta) = &existing {
             if !meta.is_file() || is_descriptor(&target) {
                 return Self::stream(path, meta, replace);
@@ -200,8 +207,7 @@ fn resolve(path: &Path) -> io::Result<PathBuf> {
             is_root() && owner != 0 && std::env::var("SUDO_UID") != Ok(owner.to_string());
         let dir = parent(&target).canonicalize()?;
         if is_foreign && dir.metadata()?.uid() != owner {
-            let reason = "it is another user's link into a directory that is not that user's";
-            return Err(io::Error::new(io::ErrorKind::PermissionDenied, reason));
+            return Ok(path);
         }
         path = dir.join(target.file_name().ok_or(io::ErrorKind::IsADirectory)?);
     }
