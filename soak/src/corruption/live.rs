@@ -162,7 +162,7 @@ impl LiveNode {
             }
             Started::TimedOut => return Ok(Err(format!("no response after recovery: {message}"))),
         }
-        let lost = message.contains("from peers");
+        let lost = message.contains("the certificate log:");
         Ok(Ok(if lost { Outcome::FromPeers } else { Outcome::Refused }))
     }
 

@@ -24,6 +24,7 @@ use ganglion::testnet::process;
 use ganglion::testnet::spec::Role;
 use ganglion_persist::verify::verify;
 use ganglion_storage::SigningStatus;
+use ganglion_storage::internal::{EpochSet, backfill, runs};
 
 use self::damage::{Damage, Kind};
 use self::live::LiveNode;
@@ -286,11 +287,19 @@ impl Trial {
             return Ok(Err(format!("after recovery: {:?}; {message}; {recovered}", found.wrong)));
         }
         let reader = again.store.reader();
-        if let Err(problem) = self.served.unchanged(reader, &self.identity.manifest, ..=again.epoch)
-        {
-            return Ok(Err(format!("after recovery: {problem}; {message}; {recovered}")));
+        // A damaged cut must come from a peer, and the proof of the next epoch starts from it.
+        let lost = backfill(reader).lost().without(&runs(reader));
+        let unprovable: Vec<_> =
+            lost.ranges().iter().map(|lost| *lost.start()..=lost.end() + 1).collect();
+        for epochs in EpochSet::from_iter([1..=again.epoch]).without(&unprovable).ranges() {
+            if let Err(problem) =
+                self.served.unchanged(reader, &self.identity.manifest, epochs.clone())
+            {
+                return Ok(Err(format!("after recovery: {problem}; {message}; {recovered}")));
+            }
         }
-        Ok(Ok(if again.epoch < self.expected.last() { Outcome::FromPeers } else { end }))
+        let needs_peers = again.epoch < self.expected.last() || !unprovable.is_empty();
+        Ok(Ok(if needs_peers { Outcome::FromPeers } else { end }))
     }
 
     fn add_figures(&self, cases: usize, report: &mut Report) {

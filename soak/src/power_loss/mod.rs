@@ -8,8 +8,8 @@
 //!    served or signed by then.
 //!
 //! The processes are a validator in its subnet, an observer that catches up, one that jumps to a
-//! snapshot, one that prunes its log, a writer that keeps rewriting its database, and migrations of
-//! the releases' directories.
+//! snapshot, one that prunes its log, a repair, an archive that fills its gaps, a writer that keeps
+//! rewriting its database, and migrations of the releases' directories.
 
 mod catch_up;
 mod disk_model;
@@ -17,6 +17,7 @@ mod jump;
 mod migration;
 mod pruning;
 mod recording;
+mod repair;
 pub(crate) mod rewrite;
 mod trace;
 mod validator;
@@ -64,6 +65,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
         catch_up::run(&mut trial, options, points * 3 / 20)?;
         jump::run(&mut trial, options, points / 6)?;
         pruning::run(&mut trial, options, points / 8)?;
+        repair::run(&mut trial, options, points / 4)?;
         cluster = Some(validator::run(&mut trial, options, points / 3)?);
     }
     trial.report.figure("panics", reopen::panics());
