@@ -33,7 +33,7 @@ fn subnet(flags: &[&str]) -> (Ganglion, Manifest, Node, NodeAddresses) {
     (home, manifest, peer, absent)
 }
 
-fn notice(node: &Node, code: &str) -> Option<String> {
+pub(crate) fn notice(node: &Node, code: &str) -> Option<String> {
     let status = node.get("/v1/status")?;
     let found = status["notices"].as_array()?.iter().find(|notice| notice["code"] == code)?;
     found["text"].as_str().map(str::to_owned)

@@ -1,6 +1,7 @@
 //! Integration tests of the `ganglion` binary and library.
 
 mod access_control;
+mod accidents;
 mod addresses;
 mod advisories;
 mod anchors;

@@ -254,19 +254,17 @@ struct Assembly {
 /// from a snapshot. No other step waits long, so none checks `shutdown`, and a store error is
 /// reported even if a shutdown was requested meanwhile.
 async fn assemble(
-    start: Start,
+    Start { config, manifest, hotkey, behaviour }: Start,
     exporter: PrometheusHandle,
     shutdown: Pin<&mut (impl Future<Output = ()> + Send)>,
 ) -> Result<Option<Assembly>, NodeError> {
-    let Start { config, manifest, hotkey, behaviour } = start;
     let manifest = Arc::new(manifest);
     let subnet = manifest.subnet_id();
     let me = hotkey.hotkey();
     crate::returning::dropping::complete(&config, subnet)?;
     let OpenedStore { mut store, recovered, .. } = open_to_sign(&config.data_dir, &subnet, &me)?;
     let retention = Retention::new(&config, &mut store, &recovered).map_err(RestartError::from)?;
-    empty_start::guard(&config, &manifest, me, &mut store, &recovered)
-        .map_err(RestartError::from)?;
+    empty_start::guard(&config, &manifest, me, &mut store, &recovered)?;
     driver_thread::take_ballast(&config.data_dir);
 
     let network_config = parts::network_config(&config, &store, &hotkey, subnet)?;

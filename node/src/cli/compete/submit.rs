@@ -73,7 +73,7 @@ pub(crate) struct SubmitArgs {
     /// Threads for the proof of work [default: all cores]
     #[arg(long, value_name = "COUNT")]
     threads: Option<NonZeroUsize>,
-    /// Replace a leading submission: its lead and its pay end at once (needs rules = 2)
+    /// Replace a leading submission: its lead and its pay end at once (rules = 2 or later)
     #[arg(long)]
     give_up_lead: bool,
     /// Check the submission and show its files and cost, without sending or signing anything

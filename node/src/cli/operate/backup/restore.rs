@@ -11,7 +11,7 @@ use ganglion_config::internal::node_flag;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::internal::write_local;
 use ganglion_storage::{DirectoryLock, Store};
-use ganglion_subnet::internal::LOCAL_RESTORED;
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::Hotkey;
 use serde_json::json;
 
@@ -21,7 +21,7 @@ use crate::cli::common::progress::ProgressLine;
 use crate::cli::common::stopped_node::{NodeArgs, open_store};
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
-use crate::cli::operate::{config, init};
+use crate::cli::operate::{config, init, recover};
 use crate::cli::{Global, output};
 use crate::config::{
     Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, MANIFEST_NAME, Source, Worker,
@@ -120,7 +120,7 @@ fn stage(
 ) -> Result<Staged, Failure> {
     let mut progress = ProgressLine::new();
     let Summary { header, trailer, .. } = unpack(input, dir, &mut progress)?;
-    progress.show("rebuilding the ledger");
+    output::note("Checking the history and rebuilding the ledger.");
     let state = rebuild(dir)?;
     peers::store(dir, *state.subnet(), &trailer.peer_records)?;
     progress.show("looking for peers");
@@ -138,7 +138,7 @@ fn stage(
     if signs_alone {
         confirm(global, args, epoch)?;
     } else {
-        write_local(dir, *state.subnet().as_bytes(), LOCAL_RESTORED, &[1])
+        write_local(dir, *state.subnet().as_bytes(), LOCAL_RESTORED, &Doubt::Restored.to_bytes())
             .map_err(NodeError::from)?;
     }
     Ok(Staged { header, epoch, peers, waits_for_peer: votes && !signs_alone })
@@ -212,9 +212,11 @@ fn write_file(path: &Path, content: &mut dyn Read) -> io::Result<u64> {
     Ok(bytes)
 }
 
-/// Builds the tables from the log, which checks the ledger against the certified roots.
+/// Repairs any damage, and builds the tables from the log, which checks the ledger against the
+/// certified roots.
 fn rebuild(dir: &Path) -> Result<State, Failure> {
     let manifest = Arc::new(crate::manifest::load(&dir.join(MANIFEST_NAME))?);
+    recover::repair_unpacked(dir, &manifest)?;
     let (mut store, found) =
         open_store(dir, *manifest.subnet_id().as_bytes()).map_err(NodeError::from)?;
     Ok(ganglion_persist::restart::recover(&mut store, &found, &manifest)
@@ -279,7 +281,11 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
             "waits_for_peer": waits_for_peer,
         }));
     }
-    let signing = if *waits_for_peer { " It signs once it has caught up with a peer." } else { "" };
+    let signing = if *waits_for_peer {
+        " It signs once a peer confirms the last epoch, or its signing history is imported."
+    } else {
+        ""
+    };
     output::print(&format!(
         "Restored {} up to epoch {epoch}.{signing}\nStart it as before, or with `ganglion run{}`.\n",
         config.data_dir.display(),

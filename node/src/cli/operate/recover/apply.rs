@@ -142,7 +142,7 @@ fn try_start(
     ensure_rebuildable(store.reader(), &state).map_err(|error| {
         Failure::check(Code::DAMAGED, format!("cannot take a snapshot of the ledger: {error}"))
     })?;
-    output::note(&format!("Restored the state after epoch {}.", state.epoch()));
+    output::note(&format!("The ledger is intact after epoch {}.", state.epoch()));
     Ok(None)
 }
 

@@ -44,7 +44,7 @@ In a subnet that follows a chain, the node's key takes the uid, stake and permit
 hotkey. If that node runs no worker, it also becomes a validator. In any other subnet the key must
 be registered, and Bittensor code then sees its uid under the wallet's address.
 
-Linking another key replaces the link. A link changes at most once in unbonding_epochs. Under
+Linking another key replaces the link. A link changes at most once in unbonding_epochs. From
 rules = 2 it can change after five epochs, and beside a chain four times in that period.
 
 Examples:
