@@ -18,6 +18,7 @@ use ganglion::testnet::setup::{self, Made, NodeRecord};
 use ganglion::testnet::spec::{Flags, Role, Spec};
 use ganglion::{config, files, manifest, units};
 use ganglion_types::Manifest;
+use ganglion_types::internal::Rules;
 
 use crate::routers::{self, Position};
 use crate::{Options, namespaces};
@@ -150,8 +151,11 @@ impl Cluster {
 
     fn make(options: &Options, name: &str, size: Size) -> anyhow::Result<Self> {
         let text = format!(
-            "[testnet]\nepoch_length = \"{}ms\"\nvalidators = {}\nminers = {}\n",
-            size.epoch_ms, size.validators, size.miners
+            "rules = {}\n[testnet]\nepoch_length = \"{}ms\"\nvalidators = {}\nminers = {}\n",
+            Rules::LATEST.number(),
+            size.epoch_ms,
+            size.validators,
+            size.miners
         );
         let spec = Spec::parse("soak", &text, &Flags::default())?;
         Self::from_spec(options, name, &spec, |_, _| {})

@@ -10,6 +10,7 @@ use ganglion::api::types::{EpochDetail, Status, TaskAnswers};
 use ganglion::testnet::process;
 use ganglion::testnet::spec::{Flags, Role, Spec};
 use ganglion_types::Rao;
+use ganglion_types::internal::Rules;
 use serde_json::{Value, json};
 
 use crate::Options;
@@ -72,7 +73,7 @@ pub(crate) fn run(options: &Options) -> anyhow::Result<Report> {
 }
 
 fn start(options: &Options) -> anyhow::Result<Cluster> {
-    let rules = if options.release.is_some() { 2 } else { 3 };
+    let rules = if options.release.is_some() { 2 } else { Rules::LATEST.number() };
     let mut spec = Spec::parse("routing", &testnet_file(rules), &Flags::default())?;
     spec.nodes.retain(|node| matches!(node.role, Role::Validator | Role::Miner));
     let cluster = Cluster::from_spec(options, "routing", &spec, |manifest, nodes| {

@@ -18,6 +18,7 @@ use ganglion_persist::history::default_history;
 use ganglion_persist::internal::{Pruning, creation_time, maintain_log};
 use ganglion_persist::{StoreWriter, restart, snapshots};
 use ganglion_storage::Store;
+use ganglion_types::internal::Rules;
 
 pub(crate) use self::subnet::Subnet;
 use crate::cluster::note;
@@ -61,6 +62,9 @@ pub(crate) struct Generate {
     /// Use rules 3 with restaking, replace every validator's key once in this many epochs, and prune
     #[arg(long, value_name = "EPOCHS", value_parser = clap::value_parser!(u64).range(256..))]
     replace_every: Option<u64>,
+    /// The trials' rules. The command keeps its own, so that older releases can read its output.
+    #[arg(skip)]
+    rules: Option<Rules>,
 }
 
 pub(crate) fn run(arguments: &Arguments) -> anyhow::Result<()> {
@@ -87,6 +91,7 @@ impl Generate {
             all_history: false,
             history_epochs: None,
             replace_every: None,
+            rules: Some(Rules::LATEST),
         }
     }
 
@@ -104,6 +109,8 @@ impl Generate {
         ensure!(!dir.exists(), "{} already exists", dir.display());
         let mut subnet = Subnet::new(self.validators, self.miners);
         subnet.replace_every = self.replace_every;
+        let needed = if self.replace_every.is_some() { Rules::V3 } else { Rules::V1 };
+        subnet.rules = self.rules.unwrap_or(needed);
         let manifest = Arc::new(subnet.manifest());
         let violations = manifest.violations();
         ensure!(violations.is_empty(), "invalid subnet: {violations:?}");

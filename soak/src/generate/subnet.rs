@@ -50,8 +50,9 @@ struct Validator {
 pub(crate) struct Subnet {
     validators: Vec<Validator>,
     miners: std::ops::Range<u16>,
-    /// With a number, the subnet has rules 3, and replaces its committee once in that many epochs.
+    /// With a number, the subnet has restaking, and replaces its committee once in that many epochs.
     pub(super) replace_every: Option<u64>,
+    pub(super) rules: Rules,
 }
 
 impl Subnet {
@@ -67,6 +68,7 @@ impl Subnet {
             validators: (0..validators).map(validator).collect(),
             miners: validators..validators + miners,
             replace_every: None,
+            rules: Rules::LATEST,
         }
     }
 
@@ -84,8 +86,8 @@ impl Subnet {
             }
         };
         let mut defaults = Hyperparameters::default();
+        defaults.extensions.rules = self.rules;
         if self.replace_every.is_some() {
-            defaults.extensions.rules = Rules::V3;
             defaults.extensions.rewards.restaking = true;
         }
         Manifest {
