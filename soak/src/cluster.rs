@@ -42,8 +42,8 @@ impl Size {
 /// The network topology of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Net {
-    /// All nodes use this machine's loopback interface.
-    Loopback,
+    /// All nodes use this address of the machine's loopback interface.
+    Loopback(Ipv4Addr),
     /// Each node has a network namespace, and all share one bridge.
     Bridge,
     /// Each node has a network namespace, and some are behind NAT routers.
@@ -83,6 +83,8 @@ pub(crate) struct Cluster {
     pub(crate) nodes: Vec<Node>,
     pub(crate) epoch_ms: u64,
     pub(crate) binary: PathBuf,
+    /// Whether logs go to `logs/`, where they outlast the nodes' data directories.
+    pub(crate) separate_logs: bool,
     net: Net,
     /// The temporary directory, which is deleted on drop unless [`Self::keep`] was called.
     temporary: Option<tempfile::TempDir>,
@@ -139,7 +141,24 @@ impl Cluster {
         }
         files::create_private_dir(&dir)?;
         let layout = Layout::new(&dir)?;
-        Ok(Self { layout, nodes: Vec::new(), epoch_ms, binary, net: Net::Loopback, temporary })
+        Ok(Self {
+            layout,
+            nodes: Vec::new(),
+            epoch_ms,
+            binary,
+            separate_logs: false,
+            net: Net::Loopback(Ipv4Addr::LOCALHOST),
+            temporary,
+        })
+    }
+
+    /// Gives an empty cluster a loopback address of its own. Its nodes then cannot meet those of
+    /// another trial on a port that they have given up.
+    pub(crate) fn on_own_address(mut self) -> Self {
+        // Process ids have at most 22 bits.
+        let [_, high, middle, low] = std::process::id().to_be_bytes();
+        self.net = Net::Loopback(Ipv4Addr::new(127, high | 64, middle, low));
+        self
     }
 
     /// Adds a node, with its process if it runs, and returns its index.
@@ -233,9 +252,9 @@ impl Cluster {
     }
 
     /// Returns the address on which a node listens for peers.
-    fn host(&self, at: usize) -> Ipv4Addr {
+    pub(crate) fn host(&self, at: usize) -> Ipv4Addr {
         match &self.net {
-            Net::Loopback => Ipv4Addr::LOCALHOST,
+            Net::Loopback(host) => *host,
             Net::Bridge => namespaces::address(at),
             Net::Routers(positions) => routers::address(at, positions[at]),
         }
@@ -245,7 +264,7 @@ impl Cluster {
     fn api_host(&self, at: usize) -> Ipv4Addr {
         match &self.net {
             Net::Routers(_) => routers::api_host(at),
-            Net::Loopback | Net::Bridge => self.host(at),
+            Net::Loopback(_) | Net::Bridge => self.host(at),
         }
     }
 
@@ -283,12 +302,12 @@ impl Cluster {
         change: impl FnOnce(&mut std::process::Command),
     ) -> anyhow::Result<()> {
         let name = &self.nodes[at].record.name;
-        let log = File::options().create(true).append(true).open(self.layout.log(name))?;
+        let log = File::options().create(true).append(true).open(self.log(name))?;
         let mut command = process::command(&self.binary, &self.layout).into_std();
         command.args(["run", "--exit-with-stdin", "--data-dir"]).arg(self.layout.node(name));
         change(&mut command);
         let mut command = match self.net {
-            Net::Loopback => command,
+            Net::Loopback(_) => command,
             Net::Bridge | Net::Routers(_) => namespaces::inside(at, &command),
         };
         command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log).process_group(0);
@@ -397,9 +416,18 @@ impl Cluster {
         self.nodes[at].started.map_or(Duration::ZERO, |started| started.elapsed())
     }
 
+    /// Returns the path of a node's log.
+    pub(crate) fn log(&self, name: &str) -> PathBuf {
+        if self.separate_logs {
+            self.layout.logs().join(format!("{name}.log"))
+        } else {
+            self.layout.log(name)
+        }
+    }
+
     /// Returns the last lines of a node's log.
     pub(crate) fn tail(&self, at: usize) -> String {
-        process::tail(&self.layout.log(&self.nodes[at].record.name), 15).join("\n")
+        process::tail(&self.log(&self.nodes[at].record.name), 15).join("\n")
     }
 
     /// Keeps the temporary directories, so that a failure can be investigated.

@@ -19,6 +19,7 @@ mod kills;
 mod latency;
 mod namespaces;
 mod nat;
+mod operator;
 mod partitions;
 mod percentiles;
 mod power_loss;
@@ -146,7 +147,9 @@ enum Trial {
     Footprint,
     /// Twenty minutes of absences, newcomers and an upgrade, without manual repair
     Endurance,
-    /// Run every trial except `internet`, `routing`, `footprint` and `endurance`
+    /// A random operator has accidents on an old subnet, and follows the manual to recover
+    Operator(operator::Arguments),
+    /// Run every trial except `internet`, `routing`, `footprint`, `endurance` and `operator`
     All,
 }
 
@@ -180,6 +183,7 @@ impl Trial {
             Self::Restarts => "restarts",
             Self::Footprint => "footprint",
             Self::Endurance => "endurance",
+            Self::Operator(_) => "operator",
             Self::All => "all",
         }
     }
@@ -200,6 +204,7 @@ impl Trial {
             Self::Restarts => restarts::run(options),
             Self::Footprint => footprint::run(options),
             Self::Endurance => endurance::run(options),
+            Self::Operator(arguments) => operator::run(options, arguments),
             Self::All => bail!("`all` must be expanded into single trials"),
         }
     }

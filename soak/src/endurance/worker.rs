@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 /// The internal command that runs the worker. Its argument is the version.
 pub(crate) const COMMAND: &str = "endurance-worker";
-pub(super) const TASK: &str = "echo";
+pub(crate) const TASK: &str = "echo";
 
 /// Answers a node's calls until standard input closes.
 pub(crate) fn serve(version: &str) -> anyhow::Result<()> {

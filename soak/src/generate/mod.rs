@@ -18,6 +18,7 @@ use ganglion_persist::history::default_history;
 use ganglion_persist::internal::{Pruning, creation_time, maintain_log};
 use ganglion_persist::{StoreWriter, restart, snapshots};
 use ganglion_storage::Store;
+use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
 
 pub(crate) use self::subnet::Subnet;
@@ -95,6 +96,22 @@ impl Generate {
         }
     }
 
+    /// Returns the options for a history that only an archive keeps whole.
+    pub(crate) const fn aged(validators: u16, miners: u16, epochs: u64, archive: bool) -> Self {
+        Self {
+            validators,
+            miners,
+            all_history: archive,
+            replace_every: Some(u32::MAX as u64),
+            ..Self::small(epochs, archive)
+        }
+    }
+
+    /// Replaces every validator's key once in this many epochs.
+    pub(crate) const fn replacing(self, epochs: u64) -> Self {
+        Self { replace_every: Some(epochs), ..self }
+    }
+
     /// Keeps only the results of the last `epochs`.
     pub(crate) const fn keeping(self, epochs: u64) -> Self {
         Self { history_epochs: Some(epochs), ..self }
@@ -106,12 +123,24 @@ impl Generate {
         dir: &Path,
         stored: &mut dyn FnMut(u64) -> anyhow::Result<()>,
     ) -> anyhow::Result<()> {
+        self.write_with(dir, |_| {}, stored).map(drop)
+    }
+
+    /// Like [`Self::write`], after `change` has altered the manifest. Returns the subnet's signers.
+    pub(crate) fn write_with(
+        &self,
+        dir: &Path,
+        change: impl FnOnce(&mut Manifest),
+        stored: &mut dyn FnMut(u64) -> anyhow::Result<()>,
+    ) -> anyhow::Result<Subnet> {
         ensure!(!dir.exists(), "{} already exists", dir.display());
         let mut subnet = Subnet::new(self.validators, self.miners);
         subnet.replace_every = self.replace_every;
         let needed = if self.replace_every.is_some() { Rules::V3 } else { Rules::V1 };
         subnet.rules = self.rules.unwrap_or(needed);
-        let manifest = Arc::new(subnet.manifest());
+        let mut manifest = subnet.manifest();
+        change(&mut manifest);
+        let manifest = Arc::new(manifest);
         let violations = manifest.violations();
         ensure!(violations.is_empty(), "invalid subnet: {violations:?}");
         files::create_private_dir(dir)?;
@@ -145,7 +174,7 @@ impl Generate {
             }
             stored(epoch)?;
         }
-        Ok(())
+        Ok(subnet)
     }
 }
 

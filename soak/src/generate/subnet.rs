@@ -10,9 +10,9 @@ use ganglion_types::internal::Rules;
 use ganglion_types::op::consent_hash;
 use ganglion_types::sign::{hotkey_of, sign, tagged_hash};
 use ganglion_types::{
-    Body, Certificate, Coldkey, Cut, Digest, Epoch, EpochBundle, ExtensionOp, GenesisParticipant,
-    Hyperparameters, Item, ItemId, Manifest, Operation, Phases, Rao, RegistryOp, Role, Round,
-    TaskSpec, Vote, VoteType, WeightCommit, WeightReveal, seed,
+    Body, Certificate, Coldkey, Cut, CutId, Digest, Epoch, EpochBundle, ExtensionOp,
+    GenesisParticipant, Hyperparameters, Item, ItemId, Manifest, Operation, Phases, Rao,
+    RegistryOp, Role, Round, TaskSpec, Vote, VoteType, WeightCommit, WeightReveal, seed,
 };
 
 /// Epochs after which a validator registers a new seed chain.
@@ -53,6 +53,8 @@ pub(crate) struct Subnet {
     /// With a number, the subnet has restaking, and replaces its committee once in that many epochs.
     pub(super) replace_every: Option<u64>,
     pub(super) rules: Rules,
+    /// The ids of the cuts so far, from epoch 1.
+    pub(crate) cuts: Vec<CutId>,
 }
 
 impl Subnet {
@@ -69,6 +71,7 @@ impl Subnet {
             miners: validators..validators + miners,
             replace_every: None,
             rules: Rules::LATEST,
+            cuts: Vec::new(),
         }
     }
 
@@ -111,6 +114,13 @@ impl Subnet {
         }
     }
 
+    /// Returns a uid's current hotkey and its coldkey.
+    pub(crate) fn keys(&self, uid: u16) -> [SigningKey; 2] {
+        let validator = self.validators.get(usize::from(uid));
+        let current = validator.map(|own| own.successor.as_ref().unwrap_or(&own.key).clone());
+        [current.unwrap_or_else(|| key("hot", uid)), key("cold", uid)]
+    }
+
     /// Decides and executes the next epoch.
     pub(crate) fn close(&mut self, state: &State) -> anyhow::Result<Commit> {
         let epoch = state.next_epoch();
@@ -147,6 +157,7 @@ impl Subnet {
             next_committee_root: executed.roots.next_committee_root,
         };
         let id = cut.id();
+        self.cuts.push(id);
         let certificate = self.certificate(&cut);
         let result = executed.result.clone();
         let receipts = executed.receipts.clone();

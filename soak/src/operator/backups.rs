@@ -1,0 +1,130 @@
+//! Takes backups, and tries them in a scratch directory.
+
+use std::fs::{self, File};
+use std::io::{self, Read as _};
+use std::thread;
+use std::time::Duration;
+
+use anyhow::anyhow;
+use ganglion::config::MANIFEST_NAME;
+use ganglion_persist::internal::{Rows, stored_cut};
+use ganglion_storage::Store;
+use ganglion_types::merkle;
+
+use super::commands::Ended;
+use super::copies::{Copies, require_none};
+use super::{EPOCH_MS, Invariant, Operator};
+use crate::cluster::pause;
+use crate::reopen;
+
+#[derive(Clone, Debug)]
+pub(super) struct Backup {
+    pub(super) file: String,
+    /// The hotkey that its settings name.
+    pub(super) key: String,
+    pub(super) copies: Copies,
+}
+
+fn warns(ended: &Ended) -> bool {
+    ended.stderr.to_lowercase().contains("warning")
+}
+
+/// Copies a stream, and stalls for several epochs while the writer is blocked on the full pipe.
+fn read_slowly(mut from: io::PipeReader, mut to: File) -> io::Result<u64> {
+    for _ in 0..3 {
+        io::copy(&mut (&mut from).take(8 << 10), &mut to)?;
+        pause(Duration::from_millis(EPOCH_MS));
+    }
+    io::copy(&mut from, &mut to)
+}
+
+impl Operator {
+    /// Names a node's next backup, and records what it must contain.
+    pub(super) fn next_backup(&self, node: usize) -> Backup {
+        let site = &self.sites[node];
+        let file = format!("backups/{}-{}-{}", self.name(node), self.step, site.backups.len());
+        Backup { file, key: site.key.clone(), copies: site.copies.clone() }
+    }
+
+    /// Replaces a node's one backup file, as a nightly job does, and copies it for later steps.
+    fn write_backup(&self, node: usize, backup: &Backup) -> anyhow::Result<Ended> {
+        let name = self.name(node);
+        let nightly = format!("backups/{name}.backup");
+        let ended = self
+            .attempt(&format!("backup --node {name} --out {nightly} --force"), None)?
+            .success()?;
+        fs::copy(self.path(&nightly), self.path(&backup.file))?;
+        Ok(ended)
+    }
+
+    /// Keeps the backup of an undamaged node. A needless warning would excuse any backup.
+    fn keep_backup(&mut self, node: usize, backup: &Backup, ended: &Ended) {
+        if warns(ended) {
+            let error = anyhow!("{} has no damage: {}", self.name(node), ended.stderr.trim());
+            self.judge(Invariant::Backup, Err(error));
+        }
+        self.sites[node].backups.push(backup.clone());
+    }
+
+    pub(super) fn back_up(&mut self, node: usize) -> anyhow::Result<Backup> {
+        let backup = self.next_backup(node);
+        let ended = self.write_backup(node, &backup)?;
+        self.keep_backup(node, &backup, &ended);
+        Ok(backup)
+    }
+
+    pub(super) fn back_up_slowly(&mut self, node: usize) -> anyhow::Result<()> {
+        let backup = self.next_backup(node);
+        let file = File::create(self.path(&backup.file))?;
+        let (reader, writer) = io::pipe()?;
+        let reading = thread::spawn(|| read_slowly(reader, file));
+        let line = format!("backup --node {} --out -", self.name(node));
+        let ended = self.attempt(&line, Some(writer.into()))?.success()?;
+        reading.join().map_err(|_| anyhow!("the backup's reader panicked"))??;
+
+        self.keep_backup(node, &backup, &ended);
+        self.judge(Invariant::Backup, self.try_backup(node, &backup));
+        Ok(())
+    }
+
+    /// Backs up a damaged node. Unless that warns, it must restore all that `intact` had before the
+    /// damage, and otherwise all that was not damaged.
+    pub(super) fn back_up_damaged(&self, node: usize, intact: Backup) -> anyhow::Result<()> {
+        let (backup, verdict) = if warns(&self.write_backup(node, &intact)?) {
+            (self.next_backup(node), "`backup` warned")
+        } else {
+            (intact, "`backup` gave no warning")
+        };
+        self.log(&format!("  {verdict}"));
+        self.try_backup(node, &backup).map_err(|error| error.context(verdict))
+    }
+
+    /// Restores a backup without running it, and checks each result against its certified root.
+    pub(super) fn try_backup(&self, node: usize, backup: &Backup) -> anyhow::Result<()> {
+        let dir = self.path("drill");
+        reopen::remove(&dir)?;
+        self.call(&format!("restore {} --data-dir drill --wait-for-peer", backup.file))?;
+
+        let manifest = ganglion::manifest::load(&self.path(MANIFEST_NAME))?;
+        let (store, _) = Store::open(&dir, *manifest.subnet_id().as_bytes())?;
+        let reader = store.reader();
+        let last = reader.applied()?.unwrap_or(0);
+        let mut copies = backup.copies.clone();
+        if !self.is_archive(node) {
+            copies.expire(last);
+        }
+
+        let is_intact = |epoch: u64| {
+            let cut = stored_cut(reader, epoch).ok()??;
+            let rows = Rows::Result(epoch).read(reader).ok()??;
+            Some(
+                merkle::root(&rows) == cut.result_root
+                    && *self.cuts.get(&epoch)? == cut.id().to_string(),
+            )
+        };
+        require_none(
+            copies.results.into_iter().filter(|epoch| is_intact(*epoch) != Some(true)),
+            &backup.file,
+        )
+    }
+}
