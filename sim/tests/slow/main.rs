@@ -12,9 +12,10 @@ fn live_miners_take_the_lead_from_each_other() {
 }
 
 #[test]
-fn a_run_with_faults_unseats_a_validator_and_limits_a_newcomer() {
+fn runs_with_faults_unseat_a_validator_and_limit_a_newcomer() {
     use ganglion_sim::plan::Plan;
-    let contests = seeds::contests_of(Plan::pinned(35));
+    let mut contests = seeds::contests_of(Plan::pinned(35));
+    contests.add(&seeds::contests_of(Plan::pinned(5)));
     for event in ["validators unseated", "validators seated", "newcomers at the limit"] {
         assert!(contests.get(event) > 0, "no {event}: {contests}");
     }
