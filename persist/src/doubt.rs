@@ -26,13 +26,20 @@ pub fn mark_copied(store: &mut Store) -> Result<(), StoreError> {
     store.put_local(LOCAL_RESTORED, &Doubt::Copied.to_bytes())
 }
 
-/// Whether a node has neither epochs nor a signing history, although the launch is over. `now` is
-/// in Unix milliseconds.
-#[must_use]
-pub fn is_late_and_empty(found: &Recovered, manifest: &Manifest, now: u64) -> bool {
-    is_fresh(found)
+/// Whether a node has no signing history and no epochs of its own, although the launch is over.
+/// Imported epochs do not count, since they may be old. `now` is in Unix milliseconds.
+///
+/// # Errors
+/// Returns any error from the store.
+pub fn is_late_and_empty(
+    reader: &Reader,
+    found: &Recovered,
+    manifest: &Manifest,
+    now: u64,
+) -> Result<bool, StoreError> {
+    Ok((is_fresh(found) || stored(reader)?.is_some())
         && found.watermark.is_none_or(|watermark| watermark.epoch == 0)
-        && now.saturating_sub(manifest.genesis_time) > LAUNCH_MS
+        && now.saturating_sub(manifest.genesis_time) > LAUNCH_MS)
 }
 
 /// Applies the setting `wait_if_empty` to a node that [`is_late_and_empty`], and returns whether it
@@ -44,7 +51,7 @@ pub fn mark_empty(store: &mut Store, wait_if_empty: bool) -> Result<bool, StoreE
     match stored(store.reader())? {
         Some(Doubt::Restored) => return Ok(true),
         _ if wait_if_empty => store.put_local(LOCAL_RESTORED, &Doubt::Empty.to_bytes())?,
-        Some(Doubt::Empty) => store.put_local(LOCAL_RESTORED, &[])?,
+        Some(Doubt::Empty) => store.put_local(LOCAL_RESTORED, &Doubt::Copied.to_bytes())?,
         Some(Doubt::Copied) | None => {}
     }
     Ok(wait_if_empty)

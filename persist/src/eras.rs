@@ -83,7 +83,7 @@ impl Rows {
     }
 }
 
-/// Reads encoded `EpochRow`s from those that are kept for an era, or else from the cuts.
+/// Reads encoded `EpochRow`s from the cuts, or else from those that are kept for an era.
 pub(crate) struct EpochRows<'a> {
     reader: &'a Reader,
     /// The first epoch and the rows of the era that was read last.
@@ -96,20 +96,20 @@ impl<'a> EpochRows<'a> {
     }
 
     pub(crate) fn get(&mut self, epoch: u64) -> Result<Option<Vec<u8>>, StoreError> {
-        if let Some(epochs) = backfill(self.reader).rows_around(epoch) {
-            let first = *epochs.start();
-            if self.kept.as_ref().is_none_or(|(read, _)| *read != first) {
-                let bytes = undamaged(backfill(self.reader).rows(epochs))?;
-                self.kept = Some((first, bytes.as_deref().and_then(decode).unwrap_or_default()));
-            }
-            if let Some(row) =
-                self.kept.as_ref().and_then(|(_, rows)| rows.get((epoch - first) as usize))
-            {
-                return Ok(Some(row.clone()));
-            }
+        let cut = stored_cut(self.reader, epoch);
+        if let Ok(Some(cut)) = &cut {
+            return Ok(Some(epoch_row(epoch, cut.time, &cut.prev, &cut.result_root)));
         }
-        let cut = stored_cut(self.reader, epoch)?;
-        Ok(cut.map(|cut| epoch_row(epoch, cut.time, &cut.prev, &cut.result_root)))
+        let Some(epochs) = backfill(self.reader).rows_around(epoch) else {
+            return cut.map(|_| None);
+        };
+
+        let first = *epochs.start();
+        if self.kept.as_ref().is_none_or(|(read, _)| *read != first) {
+            let bytes = undamaged(backfill(self.reader).rows(epochs))?;
+            self.kept = Some((first, bytes.as_deref().and_then(decode).unwrap_or_default()));
+        }
+        Ok(self.kept.as_ref().and_then(|(_, rows)| rows.get((epoch - first) as usize)).cloned())
     }
 }
 

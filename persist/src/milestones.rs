@@ -141,6 +141,20 @@ pub(crate) fn last_linked(
     Ok(linked.pop_front())
 }
 
+/// Those of a verified chain that its last milestone depends on. Any other may be a side branch
+/// that former validators have signed.
+pub(crate) fn leading_to_last(chain: &[Arc<Milestone>]) -> Vec<&Milestone> {
+    let mut kept: Vec<&Milestone> = Vec::new();
+    for earlier in chain.iter().rev() {
+        let mut later = kept.iter().rev().take(COMMITTEES_MAX);
+        if kept.is_empty() || later.any(|later| later.is_linked_to(earlier)) {
+            kept.push(earlier);
+        }
+    }
+    kept.reverse();
+    kept
+}
+
 /// Serves milestones from the latest one at or before the requested epoch.
 pub(crate) fn serve(reader: &Reader, asked: &proto::CutsRequest) -> Response {
     let max = usize::try_from(asked.max).unwrap_or(usize::MAX).min(RESPONSE_MILESTONES);

@@ -21,6 +21,7 @@ use crate::{
     backfill::BACKFILL_DIR,
     certificate_log::{self, check::Outline},
     disk::{Disk as _, ReadOnlyDisk},
+    epoch_set::EpochSet,
     fork_file, local_file,
     record_file::{self, ERAS, MILESTONES},
     results::{self, RESULTS_DIR, first_epoch_of},
@@ -60,8 +61,8 @@ pub(crate) enum Content {
     /// The pruning marker, with the first kept segment and its link.
     Marker(u64, [u8; 32]),
     Segment(Outline),
-    /// The runs of epochs that have a record.
-    Results(Vec<RangeInclusive<u64>>),
+    /// The runs of epochs that have a record, and the epochs whose records have rows.
+    Results(Vec<RangeInclusive<u64>>, EpochSet),
     /// The intact snapshot of this epoch.
     Snapshot(u64),
     #[default]
@@ -147,8 +148,8 @@ pub fn check_file(dir: &Path, name: &Path, subnet: [u8; 32]) -> io::Result<Optio
             is_closed = next.is_some();
         }
         Some(Kind::Results(first)) => {
-            let files = ReadOnlyDisk.list(&dir.join(RESULTS_DIR))?;
-            is_closed = files.iter().any(|path| first_epoch_of(path) > Some(first));
+            let next = first.saturating_add(certificate_log::SEGMENT_EPOCHS);
+            is_closed = dir.join(format!("{RESULTS_DIR}/{next:020}.log")).try_exists()?;
         }
         Some(_) => {}
         None => return Ok(None),

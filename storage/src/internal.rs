@@ -4,7 +4,7 @@ pub use crate::backfill::{Backfill, backfill};
 pub use crate::carried::{LOCAL_LOG, begin_signing, surviving_log};
 pub use crate::certificate_log::patch::LogRepair;
 pub use crate::certificate_log::prune::{inspect_pruned, is_log_pruned, prune_backfill, prune_log};
-pub use crate::check::history::{Expected, Missing, check_history};
+pub use crate::check::history::{Expected, Missing, check_history, held_epochs};
 pub use crate::check::{CheckedFile, FileDamage, check_file, check_open_file, checked_files};
 pub use crate::epoch_set::EpochSet;
 pub use crate::history::pruned_before;

@@ -25,6 +25,13 @@ fn a_late_empty_founder_waits_if_it_is_told_to_and_otherwise_warns() {
     assert_eq!(notice(&node, "awaiting_history"), None);
     drop(node);
 
+    // An export may be old, so importing it does not end the wait.
+    home.ok(&["db", "export", "--node", "h0", "--out", "export"]);
+    fs::remove_dir_all(data_dir(&home, "h0")).unwrap();
+    let own = init_node(&home, "h0", &["--wait-if-empty"]);
+    home.ok(&["db", "import", "--node", "h0", "export"]);
+    Node::run(&home, "h0", &own.api, &[]).until_logged("started empty");
+
     fs::remove_dir_all(data_dir(&home, "h0")).unwrap();
     let own = init_node(&home, "h0", &[]);
     let node = Node::run(&home, "h0", &own.api, &[]);

@@ -109,6 +109,18 @@ fn no_damaged_backup_replaces_the_last_undamaged_one() {
 }
 
 #[test]
+fn the_backup_of_an_emptied_node_does_not_destroy_the_history() {
+    let (home, dir, _) = node_with(5);
+    let backup = || home.run(&["backup", "--node", "h3", "--out", "nightly", "--force"]);
+    backup();
+    fs::remove_dir_all(dir).unwrap();
+    init_node(&home, "h3", &[]);
+    assert!(backup().err.contains("lacks epochs 1 to 5"));
+    assert!(!backup().err.contains("Warning"));
+    assert_eq!(home.json(&["restore", "nightly.epoch-5", "--node", "new"])["epoch"], 5);
+}
+
+#[test]
 fn a_node_may_compact_and_prune_while_the_reader_stalls() {
     let (home, dir, state) = node_with(2);
     let subnet = *state.subnet().as_bytes();

@@ -78,6 +78,15 @@ pub(super) fn cuts(
         records.push((received.cut.epoch.get(), Logged::Cut(record.encode_to_vec())));
         root = Some(received.cut.next_committee_root);
     }
+
+    // A gap stays open until the cut after it has its committee, or nobody would ask for that again.
+    if let Some(next) = records.last().map(|(epoch, _)| epoch + 1)
+        && reader.logged(next)?.is_some()
+        && reader.logged(next - 1)?.is_none()
+        && reader.committee_of_epoch(next)?.is_none()
+    {
+        records.pop();
+    }
     backfill(reader).put(&records)?;
     Ok(records.last().map(|(epoch, _)| *epoch))
 }

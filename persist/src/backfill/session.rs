@@ -226,7 +226,7 @@ impl<'a, W: Surroundings, S: StoreAccess> Session<'a, W, S> {
             if stored_cut(reader, end.epoch() + 1)?.as_ref() != Some(&end.next) {
                 return Ok(None);
             }
-            milestones::store(reader, chain.iter().map(Arc::as_ref))?;
+            milestones::store(reader, milestones::leading_to_last(&chain))?;
             Ok(Some(Arc::unwrap_or_clone(end)))
         };
         wanted.linked = Some(self.store.with(store).await??);

@@ -225,6 +225,8 @@ fn a_damaged_record_is_fetched_again_with_its_items() {
     for is_archive in [true, false] {
         let node = Node::start(full.without(70));
         assert_eq!(runs(node.reader()), [1..=69, 71..=LAST]);
+        let earlier = || Request::Epochs(proto::EpochsRequest { from: 60, max: 10 });
+        assert!(answer(&node.store, earlier()) == answer(&full.store, earlier()));
         assert!(!can_rebuild(node.reader(), &with_eras()).unwrap());
 
         assert!(node.fill(is_archive, &full.serving()).is_complete());
@@ -283,6 +285,22 @@ fn another_history_and_false_signatures_are_not_stored() {
     assert_eq!(runs(node.reader()), [64..=LAST]);
     assert!((1..=64).all(|epoch| node.rows(Rows::Result(epoch)).is_none()));
     assert_eq!(milestone_file(node.reader()).keys().unwrap(), []);
+}
+
+#[test]
+fn a_peer_cannot_leave_cuts_without_their_committees() {
+    let full = Node::empty().grown(0);
+    let node = full.newcomer();
+    // It withholds the cuts before and after each page.
+    let stingy = MockNetwork::default().with(1, |mut request, _| {
+        if let Request::Cuts(asked) = &mut request {
+            asked.max = if asked.max > 9 { 0 } else { asked.max - 1 };
+        }
+        (FAST, answer(&full.store, request))
+    });
+    node.fill(true, &stingy);
+    assert!(node.fill(true, &full.serving()).is_complete());
+    node.assert_serves_as(&full);
 }
 
 #[test]

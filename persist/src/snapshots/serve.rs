@@ -1,7 +1,7 @@
 //! Answers peers' requests for snapshots and the certified cuts that lead to them.
 
 use ganglion_storage::Reader;
-use ganglion_storage::internal::run_start;
+use ganglion_storage::internal::{items_logged_from, run_start};
 use ganglion_types::proto::{self, response::Response};
 use ganglion_types::{Canonical as _, Snapshot, limits};
 use prost::Message as _;
@@ -29,7 +29,8 @@ pub(crate) fn epochs(reader: &Reader, asked: &proto::EpochsRequest) -> Response 
     let max = usize::try_from(asked.max).unwrap_or(usize::MAX).min(limits::RESPONSE_EPOCHS);
     let oldest = oldest(reader);
     let last = reader.certified().map_or(0, |(_, last)| last);
-    if asked.from < oldest && asked.from <= last {
+    // The epochs before a damaged record still have their items.
+    if asked.from < items_logged_from(reader).unwrap_or(1) && asked.from <= last {
         let reason = format!(
             "epochs before {oldest} are not kept here with their items; archive nodes have them"
         );

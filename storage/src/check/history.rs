@@ -13,6 +13,7 @@ use crate::{
     certificate_log::check::Outline,
     database::STATE_DIR,
     disk::{Disk as _, ReadOnlyDisk},
+    epoch_set::EpochSet,
     error::OpenError,
     look::TempCopy,
     open::{from_store, open_tables},
@@ -69,6 +70,12 @@ pub struct Expected {
 }
 
 impl Expected {
+    /// The first epoch whose results retention had not removed.
+    #[must_use]
+    pub fn results_from(&self) -> u64 {
+        self.results_from.or(self.oldest_results).unwrap_or(0)
+    }
+
     /// Reads a directory that a node may be using. Also returns the stored peer records, or why
     /// the tables cannot be read.
     pub fn read(dir: &Path, subnet: [u8; 32]) -> (Self, Result<Vec<Vec<u8>>, OpenError>) {
@@ -154,6 +161,23 @@ pub fn check_history(files: &BTreeMap<PathBuf, CheckedFile>, expected: &Expected
     missing
 }
 
+/// The epochs of which `files` have both the cut and the result.
+#[must_use]
+pub fn held_epochs(files: &BTreeMap<PathBuf, CheckedFile>) -> EpochSet {
+    let (_, mut cuts) = crate::backfill::outline(files.keys());
+    let mut results = EpochSet::default();
+    for file in files.values() {
+        let (all, ranges) = match &file.content {
+            Content::Segment(outline) => (&mut cuts, outline.epochs.as_slice()),
+            Content::Results(_, with_rows) => (&mut results, with_rows.ranges()),
+            _ => continue,
+        };
+        ranges.iter().for_each(|range| all.insert(range.clone()));
+    }
+    let without_cuts = results.clone().without(cuts.ranges());
+    results.without(without_cuts.ranges())
+}
+
 /// Checks the links between the log's segments, and returns those with a valid header.
 fn follow_log<'a>(
     files: &'a BTreeMap<PathBuf, CheckedFile>,
@@ -210,7 +234,7 @@ fn missing_results(
     let mut oldest = u64::MAX;
     let mut runs: Vec<&RangeInclusive<u64>> = Vec::new();
     for (name, file) in files {
-        if let Content::Results(epochs) = &file.content {
+        if let Content::Results(epochs, _) = &file.content {
             oldest = oldest.min(first_epoch_of(name).unwrap_or(u64::MAX));
             runs.extend(epochs);
         }

@@ -6,6 +6,7 @@ use super::{index::Index, record::Head};
 use crate::{
     check::{CheckedFile, Content, FileDamage, extend_runs},
     disk::DiskFile,
+    epoch_set::EpochSet,
 };
 
 /// Checks the record that counts for each epoch. A repair appends a new record and leaves the
@@ -16,6 +17,7 @@ pub(crate) fn records(file: &dyn DiskFile, subnet: &[u8; 32]) -> io::Result<Chec
     let mut offsets: Vec<u64> = index.offsets.values().copied().collect();
     offsets.sort_unstable();
 
+    let mut with_rows = EpochSet::default();
     let mut invalid = None;
     let mut end = 0;
     let mut next_epoch = None;
@@ -31,11 +33,14 @@ pub(crate) fn records(file: &dyn DiskFile, subnet: &[u8; 32]) -> io::Result<Chec
                 invalid.get_or_insert(offset);
             }
         }
+        if head.rows > 0 {
+            with_rows.insert(head.epoch..=head.epoch);
+        }
         end = head.end;
         next_epoch = head.epoch.checked_add(1);
     }
 
-    let has_tail = end < file.size()?;
+    let has_tail = end < file.size()? && !Head::is_unfinished(file, subnet, end)?;
     let is_torn = has_tail && Head::is_incomplete(file, subnet, end)?;
     if has_tail && !is_torn {
         invalid.get_or_insert(end);
@@ -44,5 +49,5 @@ pub(crate) fn records(file: &dyn DiskFile, subnet: &[u8; 32]) -> io::Result<Chec
     let mut epochs = Vec::new();
     index.offsets.keys().for_each(|epoch| extend_runs(&mut epochs, *epoch));
     let damage = invalid.map(FileDamage::Record);
-    Ok(CheckedFile { damage, is_torn, content: Content::Results(epochs) })
+    Ok(CheckedFile { damage, is_torn, content: Content::Results(epochs, with_rows) })
 }

@@ -177,6 +177,23 @@ impl Head {
         Ok(if read < bytes.len() { None } else { Self::decode(&bytes, subnet, offset) })
     }
 
+    /// Whether the last record is at `offset`, and lacks only the magic, which a refill writes last.
+    pub(super) fn is_unfinished(
+        file: &dyn DiskFile,
+        subnet: &[u8; 32],
+        offset: u64,
+    ) -> io::Result<bool> {
+        let mut bytes = vec![0; FIXED_BYTES + HEAD_BYTES_MAX];
+        file.read_at(offset, &mut bytes)?;
+        let length = bytes.strip_prefix(&[0; MAGIC.len()]).and_then(|rest| Fields::new(rest).u32());
+        let Some(length) = length else { return Ok(false) };
+
+        bytes.truncate(FIXED_BYTES.saturating_add(length as usize));
+        bytes.splice(..MAGIC.len(), *MAGIC);
+        let size = file.size()?;
+        Ok(Self::decode(&bytes, subnet, offset).is_some_and(|head| head.end >= size))
+    }
+
     /// Whether the file ends within a record that starts at `offset`.
     pub(super) fn is_incomplete(
         file: &dyn DiskFile,

@@ -18,7 +18,9 @@ pub(super) fn guard(
 ) -> Result<(), StoreError> {
     // `subnet switch` leaves an empty store, and a successor's genesis may be long past.
     let has_switched = Relaunched::read(&config.data_dir).is_some();
-    if has_switched || !is_late_and_empty(found, manifest, ganglion_base::units::now_ms()) {
+    if has_switched
+        || !is_late_and_empty(store.reader(), found, manifest, ganglion_base::units::now_ms())?
+    {
         return Ok(());
     }
 
@@ -27,8 +29,8 @@ pub(super) fn guard(
     if !waits && founders.any(|founder| founder.hotkey == me) {
         tracing::warn!(
             target: LOG,
-            "this validator starts with an empty data directory, over ten minutes after genesis. If \
-             the subnet already has epochs and no peer shows them in time, it signs them again, \
+            "this validator starts with a new data directory, over ten minutes after genesis. If \
+             the subnet has later epochs and no peer shows them in time, it signs them again, \
              which can fork the subnet. Set `wait_if_empty = true` to make it wait for a peer"
         );
     }

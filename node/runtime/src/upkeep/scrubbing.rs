@@ -22,6 +22,8 @@ const RESTING_BYTES: u64 = 64 << 10;
 const REST_MIN: Duration = Duration::from_secs(20);
 const REST_MAX: Duration = Duration::from_secs(24 * 3_600);
 
+const UNREADABLE: &str = "If the disk has bad sectors, first copy the directory to another one, with zeros in their place";
+
 #[derive(Clone, Debug)]
 enum Part {
     File(PathBuf),
@@ -86,7 +88,7 @@ impl Upkeep {
                 let bytes = dir.join(&name).metadata().map_or(0, |meta| meta.len());
                 let damage = match check_file(&dir, &name, subnet) {
                     Ok(damage) => damage.map(|damage| format!("is damaged: {damage}")),
-                    Err(error) => Some(format!("cannot be read: {error}")),
+                    Err(error) => Some(format!("cannot be read: {error}. {UNREADABLE}")),
                 };
                 let text = damage.map(|damage| format!("The file {} {damage}", name.display()));
                 Ok((bytes.max(FILE_BYTES), text))

@@ -187,6 +187,10 @@ fn end_wait(config: &Config, subnet: SubnetId, given: &Watermark) -> Result<(), 
     // A node that stopped while it stored a decision has not begun the next epoch.
     if stored.is_ok_and(|stored| stored.is_none_or(|(_, last, _)| last <= given.epoch)) {
         write_local(dir, subnet, LOCAL_RESTORED, &Doubt::Copied.to_bytes())?;
+        output::note(
+            "The node no longer waits for a peer. Delete the history file: importing it again, after \
+             the key has signed on, can fork the subnet.",
+        );
     }
     Ok(())
 }

@@ -6,7 +6,7 @@ use ganglion_config::settings::all_settings;
 
 use super::Settings;
 
-const ALL_NODE_SETTINGS: [&str; 13] = [
+const ALL_NODE_SETTINGS: [&str; 14] = [
     "worker_api_key_file",
     "worker_model",
     "worker_concurrency",
@@ -20,6 +20,7 @@ const ALL_NODE_SETTINGS: [&str; 13] = [
     "explorer_playground",
     "history_epochs",
     "prune_log",
+    "wait_if_empty",
 ];
 
 /// Parses `[settings]`, which uses the keys of `node.toml`. `{name}` in a value is later replaced
@@ -38,7 +39,8 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
                     Ok(number.to_string())
                 }
                 _ if found.is_bool()
-                    && ["explorer_playground", "prune_log"].contains(&setting.field.key) =>
+                    && ["explorer_playground", "prune_log", "wait_if_empty"]
+                        .contains(&setting.field.key) =>
                 {
                     Ok((found.as_bool() == Some(true)).to_string())
                 }

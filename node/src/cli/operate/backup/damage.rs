@@ -5,12 +5,13 @@ use std::io::{self, BufReader, Read as _, Seek as _};
 use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
-use ganglion_storage::internal::{Expected, check_history};
+use ganglion_storage::internal::{EpochSet, Expected, check_history};
 use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
 
 use super::contents::{self, Group, Source};
 use super::copy::Copied;
-use super::format;
+use super::format::{self, Header};
+use super::warn;
 
 /// How many findings of one kind are listed.
 pub(super) const LISTED_MAX: usize = 20;
@@ -40,14 +41,18 @@ pub(super) fn outside_store(dir: &Path, source: &Source) -> io::Result<Option<&'
     }
 
     if name.ends_with("archive.tar") {
-        return Ok((!matches_index(dir, source)?).then_some("it does not match its index"));
+        return Ok((!matches_index(dir, source)?).then_some(
+            "it does not match its index; delete its directory, and the node fetches it again",
+        ));
     }
     if name.extension().is_some_and(|extension| extension == "json") {
         let mut file = file;
         file.rewind()?;
         let parsed: Result<serde::de::IgnoredAny, _> =
             serde_json::from_reader(BufReader::new(file.take(stamp.length)));
-        return Ok(parsed.is_err().then_some("it is not valid JSON"));
+        return Ok(parsed.is_err().then_some(
+            "it is not valid JSON; replace it from an earlier backup, since `recover` cannot",
+        ));
     }
     Ok(None)
 }
@@ -96,4 +101,35 @@ pub(super) fn keep_undamaged(path: &Path) -> io::Result<Option<PathBuf>> {
         }
     }
     Ok(kept.exists().then_some(kept))
+}
+
+/// Renames the backup at `path` to `PATH.epoch-N` if it has epochs that the node has lost since, as
+/// with its disk or in a repair. Returns that name. The node now has `held`, and retention has
+/// removed the epochs before `kept_from`.
+pub(super) fn keep_fuller(
+    path: &Path,
+    header: &Header,
+    held: &EpochSet,
+    kept_from: u64,
+) -> io::Result<Option<PathBuf>> {
+    let old = File::open(path).ok().and_then(|file| format::read(&file, |_| Ok(())).ok());
+    let Some(old) = old.filter(|old| old.header.subnet == header.subnet) else { return Ok(None) };
+
+    // Retention may have gone on while the files were copied.
+    let first = held.ranges().first().map_or(0, |run| *run.start());
+    let expired = if kept_from > 0 { 0..=kept_from.max(first) - 1 } else { 0..=0 };
+    let epochs: EpochSet = old.trailer.epochs.iter().map(|(first, last)| *first..=*last).collect();
+    let lost = epochs.without(held.ranges()).without(&[expired]);
+    let Some(last) = lost.ranges().last() else { return Ok(None) };
+
+    let mut kept = path.with_added_extension(format!("epoch-{}", last.end()));
+    while kept.try_exists()? {
+        kept.add_extension("again");
+    }
+    fs::rename(path, &kept)?;
+    warn(&format!(
+        "the node lacks {lost}, which the earlier backup has. That is kept as {}",
+        kept.display()
+    ));
+    Ok(Some(kept))
 }

@@ -47,6 +47,8 @@ pub(super) struct Trailer {
     pub(super) checked: bool,
     /// The damage that the check found.
     pub(super) damage: Vec<String>,
+    /// The first and last epoch of each run whose cuts and results it has.
+    pub(super) epochs: Vec<(u64, u64)>,
     /// The node's signed peer records, in hex.
     pub(super) peer_records: Vec<String>,
     /// The paths, in hex, of files that were deleted after they had been copied.

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::text;
-use ganglion_storage::internal::Expected;
+use ganglion_storage::internal::{Expected, held_epochs};
 use serde::Serialize;
 use serde_json::json;
 
@@ -62,7 +62,7 @@ struct Report {
     peers: usize,
     damage: Vec<String>,
     unsettled: Vec<String>,
-    /// The path of the earlier backup that was kept because of the damage.
+    /// The path of the earlier backup that was kept because of damage, or because it has more.
     kept: Option<String>,
 }
 
@@ -99,7 +99,9 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
     let mut file = out.file();
     let mut writer = Writer::begin(&mut file, &header, &text).map_err(|error| out.error(error))?;
     let copied = copy::all(dir, *subnet.as_bytes(), &mut writer)?;
+    let held = held_epochs(&copied.checked);
     let trailer = Trailer {
+        epochs: held.ranges().iter().map(|run| (*run.start(), *run.end())).collect(),
         checked: true,
         damage: damage::describe(&copied, &expected),
         peer_records: records.iter().map(hex::encode).collect(),
@@ -108,11 +110,11 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
     writer.finish(&trailer).map_err(|error| out.error(error))?;
 
     let kept = match out.replaces() {
-        Some(path) if !trailer.damage.is_empty() => {
-            damage::keep_undamaged(path).map_err(io_error("keep the earlier backup", path))?
-        }
-        _ => None,
+        Some(path) if !trailer.damage.is_empty() => damage::keep_undamaged(path),
+        Some(path) => damage::keep_fuller(path, &header, &held, expected.results_from()),
+        None => Ok(None),
     };
+    let kept = kept.map_err(io_error("keep the earlier backup", &args.out))?;
     out.commit()?;
 
     let report = Report {

@@ -9,8 +9,9 @@ use ganglion_persist::internal::{
 use ganglion_persist::restart::{self, RestartError};
 use ganglion_storage::certificate_log::SEGMENT_EPOCHS;
 use ganglion_storage::disk::RealDisk;
-use ganglion_storage::internal::Salvage;
+use ganglion_storage::internal::{Salvage, write_local};
 use ganglion_storage::{Keep, OpenError, Part, Repair, Store};
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::Manifest;
 
 use crate::cli::exit::Failure;
@@ -31,6 +32,8 @@ pub(super) enum Step {
     DropLog,
     /// Write the directory's retention mark again.
     RenewMark,
+    /// Assume that the node was waiting for a peer.
+    RenewWait,
     /// Make the tables fit the log, and rebuildable from it.
     Rebuild,
 }
@@ -57,7 +60,8 @@ fn repair_files(
     manifest: &Manifest,
     steps: &[Step],
 ) -> Result<Vec<PathBuf>, NodeError> {
-    let repair = Repair::open(dir, *manifest.subnet_id().as_bytes())?;
+    let subnet = *manifest.subnet_id().as_bytes();
+    let repair = Repair::open(dir, subnet)?;
     let mut kept = Vec::new();
     for step in steps {
         match step {
@@ -66,6 +70,9 @@ fn repair_files(
             Step::PatchLog => kept.extend(salvage(dir, manifest).log()?),
             Step::DropLog => kept.extend(repair.repair_log(Keep::Before)?.aside),
             Step::RenewMark => renew_mark(dir, manifest, crate::units::now_ms())?,
+            Step::RenewWait => {
+                write_local(dir, subnet, LOCAL_RESTORED, &Doubt::Restored.to_bytes())?
+            }
             Step::Rebuild => {}
         }
     }

@@ -131,6 +131,11 @@ fn check_files(
         let problem = format!("{name}: {damage}");
         let (step, remedy) = if name == "local-retention" {
             (Step::RenewMark, "it is written again")
+        } else if name == "local-restored" {
+            (
+                Step::RenewWait,
+                "a validator waits until a peer confirms the last epoch, as after a restore",
+            )
         } else if name.starts_with("local-") {
             (Step::Quarantine(name), "it is quarantined; the node starts that value again")
         } else if name.starts_with("snapshots") {
