@@ -15,6 +15,8 @@ fn stopped(seed: u64, stakes: &[u64]) -> Cluster {
     let all: Vec<usize> = (0..cluster.nodes.len()).collect();
     assert!(cluster.run_to_epoch(&all, LAST, 10 * EPOCH_MS));
     all.into_iter().for_each(|at| cluster.kill(at));
+    // Their last requests must not reach the next processes.
+    cluster.run_until(EPOCH_MS, |_| false);
     cluster
 }
 
