@@ -5,7 +5,7 @@ use std::io::{self, Read as _};
 use std::thread;
 use std::time::Duration;
 
-use anyhow::anyhow;
+use anyhow::{Context as _, anyhow, ensure};
 use ganglion::config::MANIFEST_NAME;
 use ganglion_persist::internal::{Rows, stored_cut};
 use ganglion_storage::Store;
@@ -13,6 +13,7 @@ use ganglion_types::merkle;
 
 use super::commands::Ended;
 use super::copies::{Copies, require_none};
+use super::damage::{Part, epochs_on_disk};
 use super::{EPOCH_MS, Invariant, Operator};
 use crate::cluster::pause;
 use crate::reopen;
@@ -27,6 +28,10 @@ pub(super) struct Backup {
 
 fn warns(ended: &Ended) -> bool {
     ended.stderr.to_lowercase().contains("warning")
+}
+
+fn reports_damage(ended: &Ended) -> bool {
+    ended.stderr.contains("data is damaged")
 }
 
 /// Copies a stream, and stalls for several epochs while the writer is blocked on the full pipe.
@@ -47,13 +52,16 @@ impl Operator {
     }
 
     /// Replaces a node's one backup file, as a nightly job does, and copies it for later steps.
-    fn write_backup(&self, node: usize, backup: &Backup) -> anyhow::Result<Ended> {
+    fn write_backup(&mut self, node: usize, backup: &Backup) -> anyhow::Result<Ended> {
         let name = self.name(node);
         let nightly = format!("backups/{name}.backup");
         let ended = self
             .attempt(&format!("backup --node {name} --out {nightly} --force"), None)?
             .success()?;
         fs::copy(self.path(&nightly), self.path(&backup.file))?;
+        if !reports_damage(&ended) {
+            self.sites[node].undamaged.clone_from(&backup.file);
+        }
         Ok(ended)
     }
 
@@ -87,16 +95,27 @@ impl Operator {
         Ok(())
     }
 
-    /// Backs up a damaged node. Unless that warns, it must restore all that `intact` had before the
-    /// damage, and otherwise all that was not damaged.
-    pub(super) fn back_up_damaged(&self, node: usize, intact: Backup) -> anyhow::Result<()> {
-        let (backup, verdict) = if warns(&self.write_backup(node, &intact)?) {
-            (self.next_backup(node), "`backup` warned")
-        } else {
-            (intact, "`backup` gave no warning")
-        };
+    /// Backs up a damaged node, and returns whether that reported damage. If not, the backup must
+    /// restore all that `intact` had before the damage, and otherwise all that was not damaged.
+    pub(super) fn back_up_damaged(&mut self, node: usize, intact: Backup) -> anyhow::Result<bool> {
+        let is_reported = reports_damage(&self.write_backup(node, &intact)?);
+        let verdict = if is_reported { "`backup` warned" } else { "`backup` gave no warning" };
         self.log(&format!("  {verdict}"));
-        self.try_backup(node, &backup).map_err(|error| error.context(verdict))
+
+        let backup = if is_reported { self.next_backup(node) } else { intact };
+        self.judge(Invariant::Backup, self.try_backup(node, &backup).context(verdict));
+        if is_reported {
+            self.judge(Invariant::Backup, self.check_undamaged(node));
+        }
+        Ok(is_reported)
+    }
+
+    fn check_undamaged(&self, node: usize) -> anyhow::Result<()> {
+        let name = format!("backups/{}.backup.undamaged", self.name(node));
+        let kept = fs::read(self.path(&name)).with_context(|| format!("cannot read {name}"))?;
+        let expected = &self.sites[node].undamaged;
+        ensure!(kept == fs::read(self.path(expected))?, "{name} differs from {expected}");
+        Ok(())
     }
 
     /// Restores a backup without running it, and checks each result against its certified root.
@@ -112,6 +131,16 @@ impl Operator {
         let mut copies = backup.copies.clone();
         if !self.is_archive(node) {
             copies.expire(last);
+        }
+
+        // Tables cannot be rebuilt past an epoch that is lost. The store hides the later ones until
+        // it has synced that epoch, so their records are looked up in the files.
+        if !copies.cuts.contains(&(last + 1)) {
+            let cuts = epochs_on_disk(&dir, Part::Backfill)?;
+            let results = epochs_on_disk(&dir, Part::Results)?;
+            copies.results.retain(|epoch| {
+                *epoch <= last || !cuts.contains(epoch) || !results.contains(epoch)
+            });
         }
 
         let is_intact = |epoch: u64| {

@@ -6,7 +6,7 @@
 use std::fs::{self, File};
 use std::io::Read as _;
 use std::ops::{Range, RangeInclusive};
-use std::os::unix::fs::FileExt as _;
+use std::os::unix::fs::{FileExt as _, MetadataExt as _};
 use std::path::{Path, PathBuf};
 
 use crate::random::Random;
@@ -106,6 +106,14 @@ pub(super) struct Flip {
     pub(super) offset: usize,
     /// The epoch whose record has the bit.
     pub(super) epoch: Option<u64>,
+    handle: File,
+}
+
+impl Flip {
+    /// Whether the node has deleted or replaced the file, and so the damage.
+    pub(super) fn is_gone(&self) -> bool {
+        self.handle.metadata().is_ok_and(|file| file.nlink() == 0)
+    }
 }
 
 /// Flips one bit in `part`, or in the log if the directory lacks that part.
@@ -123,7 +131,7 @@ pub(super) fn flip(dir: &Path, part: Part, random: &mut Random) -> anyhow::Resul
     handle.write_all_at(&[bytes[offset] ^ (1 << random.below(8))], offset as u64)?;
 
     let hit = part.records(&bytes).find(|(_, extent)| extent.contains(&offset));
-    Ok(Flip { part, file, offset, epoch: hit.map(|(epoch, _)| epoch) })
+    Ok(Flip { part, file, offset, epoch: hit.map(|(epoch, _)| epoch), handle })
 }
 
 /// The epochs whose rows a file in `backfill/` has. In a proof, those stand in for the cuts.
@@ -135,6 +143,15 @@ pub(super) fn rows_in(file: &Path) -> Option<RangeInclusive<u64>> {
 /// The epochs whose rows a directory has.
 pub(super) fn rows_on_disk(dir: &Path) -> impl Iterator<Item = u64> {
     Part::Backfill.files(dir).into_iter().filter_map(|file| rows_in(&file)).flatten()
+}
+
+/// The epochs that have a record in a part's files.
+pub(super) fn epochs_on_disk(dir: &Path, part: Part) -> std::io::Result<Vec<u64>> {
+    let mut epochs = Vec::new();
+    for file in part.files(dir).iter().filter(|file| rows_in(file).is_none()) {
+        epochs.extend(part.records(&fs::read(file)?).map(|(epoch, _)| epoch));
+    }
+    Ok(epochs)
 }
 
 /// The oldest epoch that takes up space in the log, the results or the fetched cuts.

@@ -35,8 +35,8 @@ fn adjust(manifest: &mut Manifest, genesis_time: u64) {
 
     // Nodes that share two cores often miss the default times.
     manifest.phases.commit_deadline = 400;
-    manifest.phases.weights = 750;
-    manifest.phases.least_window = 850;
+    manifest.phases.weights = 930;
+    manifest.phases.least_window = 950;
     manifest.phases.propose = 400;
     manifest.phases.vote = 200;
     manifest.phases.delta = 250;

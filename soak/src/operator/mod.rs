@@ -59,6 +59,7 @@ pub(crate) struct Arguments {
 enum Invariant {
     Paid,
     Backup,
+    Noticed,
     Kept,
     Provable,
     Trust,
@@ -70,6 +71,7 @@ impl Invariant {
         match self {
             Self::Paid => "a miner is not paid",
             Self::Backup => "a backup is unreliable",
+            Self::Noticed => "damage raises no notice",
             Self::Kept => "history is lost",
             Self::Provable => "a payout cannot be proved",
             Self::Trust => "the history cannot be verified from genesis",
@@ -83,8 +85,10 @@ impl Invariant {
 struct Site {
     /// The name of the current hotkey.
     key: String,
-    /// The backups that gave no warning, oldest first.
+    /// The backups that were taken without damage, oldest first.
     backups: Vec<Backup>,
+    /// A copy of the last nightly backup that reported no damage.
+    undamaged: String,
     copies: Copies,
     /// Further flags of `run`, which are dropped with the disk.
     flags: String,

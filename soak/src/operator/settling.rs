@@ -25,7 +25,7 @@ pub(super) struct Seen {
 }
 
 impl Seen {
-    fn shows(&self, code: &str) -> bool {
+    pub(super) fn shows(&self, code: &str) -> bool {
         self.notices.iter().any(|notice| notice.code == code)
     }
 

@@ -47,12 +47,13 @@ impl Operator {
     fn flip(&mut self, node: usize, part: Part) -> anyhow::Result<()> {
         let intact = self.next_backup(node);
         let dir = self.cluster.dir(node);
-        let Flip { part, file, offset, epoch } = damage::flip(&dir, part, &mut self.random)?;
+        let flip = damage::flip(&dir, part, &mut self.random)?;
+        let Flip { part, ref file, offset, epoch, .. } = flip;
         let record = epoch.map_or(String::new(), |epoch| format!(", in epoch {epoch}"));
         self.log(&format!("  byte {offset} of {}{record}", file.strip_prefix(&dir)?.display()));
 
         let copies = &mut self.sites[node].copies;
-        if let Some(rows) = damage::rows_in(&file) {
+        if let Some(rows) = damage::rows_in(file) {
             copies.cuts.retain(|epoch| !rows.contains(epoch));
         } else if let Some(epoch) = epoch {
             copies.results.remove(&epoch);
@@ -61,7 +62,14 @@ impl Operator {
             }
         }
 
-        self.judge(Invariant::Backup, self.back_up_damaged(node, intact));
+        // A bit in padding is no damage. What a backup finds, the node must find too.
+        if self.back_up_damaged(node, intact)? {
+            self.eventually(Invariant::Noticed, |operator| {
+                let seen = operator.status(node)?;
+                ensure!(seen.shows("damaged") || flip.is_gone(), "{} {seen}", operator.name(node));
+                Ok(())
+            })?;
+        }
         self.repair(node)
     }
 
