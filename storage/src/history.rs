@@ -46,7 +46,8 @@ impl Store {
     /// Returns the numbers of epochs and rows removed.
     pub(crate) fn remove_results(&mut self, before: u64) -> Result<(usize, usize), StoreError> {
         let Some(oldest) = self.reader.results.first_epoch() else { return Ok((0, 0)) };
-        let from = self.reader.results_from()?.max(oldest);
+        // Retention must advance through a gap too, because the log's pruning follows it.
+        let from = Some(self.reader.results_from()?).filter(|from| *from > 0).unwrap_or(oldest);
         let end = before.min(self.applied.map_or(0, |applied| applied + 1));
         let mut epochs = 0;
         let mut rows = 0;

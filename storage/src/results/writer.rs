@@ -122,8 +122,22 @@ impl ResultWriter {
     pub(crate) fn files_before(&self, before: u64) -> Vec<u64> {
         let mut starts: Vec<u64> =
             lock(&self.files.0.files).range(..=before).map(|entry| *entry.0).collect();
-        starts.pop();
+        starts.pop_if(|first| !self.ends_before(*first, before));
         starts
+    }
+
+    /// Whether `epoch` lies in a gap after a file, as a jump leaves it.
+    fn ends_before(&self, first: u64, epoch: u64) -> bool {
+        let has_later = lock(&self.files.0.files).range(epoch..).next().is_some();
+        if !has_later || self.file_start(epoch) <= first {
+            return false;
+        }
+
+        // The file may have been written with a larger number of epochs per file.
+        let Some((_, slot)) = self.files.file_of(first) else { return false };
+        let ends = |index: &mut Index| Ok(index.offsets.range(epoch..).next().is_none());
+        let file = self.files.0.disk.open_to_read(&self.files.path(first));
+        file.and_then(|file| self.files.with_index(&slot, file.as_ref(), ends)).unwrap_or(false)
     }
 
     /// Deletes a file without syncing the directory. If a power loss restores the file, retention

@@ -100,6 +100,20 @@ fn retention_deletes_whole_files_once_the_log_has_their_committees() {
 }
 
 #[test]
+fn retention_deletes_the_file_before_a_gap() {
+    let (disk, store) = aged(40, 32);
+    drop(store);
+    for first in [9, 17] {
+        disk.remove(&path(&format!("results/{first:020}.log"))).unwrap();
+    }
+    let (mut store, _) = open(&disk).unwrap();
+    for (before, left) in [(8, 3), (12, 2)] {
+        while store.prune_history(before).unwrap() > 0 {}
+        assert_eq!(files(&disk), left, "{before}");
+    }
+}
+
+#[test]
 fn a_compaction_whose_sync_failed_frees_no_results_file() {
     for nth in 0..3 {
         let (disk, mut store) = aged(40, 8);
