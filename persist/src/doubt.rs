@@ -1,6 +1,9 @@
 //! Records that a data directory may lack the subnet's last epochs (`docs/spec/epoch.md`,
 //! "Vouching").
 
+use std::path::Path;
+
+use ganglion_storage::internal::read_local;
 use ganglion_storage::{Reader, Recovered, Store, StoreError};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::Manifest;
@@ -12,6 +15,15 @@ const LAUNCH_MS: u64 = 10 * 60_000;
 
 fn stored(reader: &Reader) -> Result<Option<Doubt>, StoreError> {
     Ok(reader.local(LOCAL_RESTORED)?.and_then(|value| Doubt::from_bytes(&value)))
+}
+
+/// Whether a validator with this data directory waits for a peer before it signs.
+///
+/// # Errors
+/// Fails if the doubt cannot be read.
+pub fn waits_for_peer(dir: &Path, subnet: [u8; 32]) -> Result<bool, StoreError> {
+    let stored = read_local(dir, subnet, LOCAL_RESTORED)?;
+    Ok(stored.as_deref().and_then(Doubt::from_bytes).is_some_and(Doubt::waits))
 }
 
 /// Keeps a node from vouching for epochs that it is about to take from a snapshot or a file, or
@@ -37,7 +49,7 @@ pub fn is_late_and_empty(
     manifest: &Manifest,
     now: u64,
 ) -> Result<bool, StoreError> {
-    Ok((is_fresh(found) || stored(reader)?.is_some())
+    Ok((is_fresh(found) || stored(reader)?.is_some_and(|doubt| doubt != Doubt::Accepted))
         && found.watermark.is_none_or(|watermark| watermark.epoch == 0)
         && now.saturating_sub(manifest.genesis_time) > LAUNCH_MS)
 }
@@ -50,6 +62,7 @@ pub fn is_late_and_empty(
 pub fn mark_empty(store: &mut Store, wait_if_empty: bool) -> Result<bool, StoreError> {
     match stored(store.reader())? {
         Some(Doubt::Restored) => return Ok(true),
+        Some(Doubt::Accepted) => return Ok(false),
         _ if wait_if_empty => store.put_local(LOCAL_RESTORED, &Doubt::Empty.to_bytes())?,
         Some(Doubt::Empty) => store.put_local(LOCAL_RESTORED, &Doubt::Copied.to_bytes())?,
         Some(Doubt::Copied) | None => {}

@@ -170,7 +170,7 @@ fn hint(part: Part) -> &'static str {
             "move it out of the data directory and it is rebuilt from the certificate log"
         }
         Part::CertificateLog => {
-            "stop the node and run `ganglion recover`: it keeps the epochs before the damage, and the others come from peers"
+            "stop the node and run `ganglion recover`: it keeps every intact record, and the others come from peers"
         }
         Part::AgreementLog | Part::Watermark => {
             "the node signs nothing at that epoch and syncs by certificate"

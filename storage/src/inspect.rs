@@ -7,12 +7,13 @@ use std::{
 };
 
 use crate::{
+    backfill::Backfill,
     certificate_log::{CertificateLog, SEGMENT_EPOCHS},
     disk::{Disk, ReadOnlyDisk},
     error::OpenError,
     fork_file,
     lock::{DirectoryLock, Holder},
-    open::determine_signing_status,
+    open::{determine_signing_status, from_store},
     signer,
     snapshots::SnapshotFiles,
     store::{Paths, SigningStatus},
@@ -204,7 +205,11 @@ pub fn inspect(
         Err(error) => Err(error),
         Ok(log) => {
             let reader = log.reader();
-            Ok(reader.range().map(|(a, b)| (a, b, reader.whole_from().unwrap_or(a))))
+            let lost = Backfill::open(&paths).map_err(|error| from_store(dir, error))?.lost_items();
+            let after_loss = lost.ranges().last().map_or(0, |run| run.end().saturating_add(1));
+            Ok(reader
+                .range()
+                .map(|(a, b)| (a, b, reader.whole_from().unwrap_or(a).max(after_loss))))
         }
     };
     let holder = DirectoryLock::holder(dir).map_err(OpenError::io(dir))?;

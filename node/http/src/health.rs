@@ -259,8 +259,10 @@ pub fn stranded_text(stranded: &Stranded) -> String {
 }
 
 fn not_signing(now: &Snapshot) -> String {
-    // A mute validator's reason includes its remedy.
-    if ganglion_services::internal::is_mute(now) {
+    // A mute or waiting validator's reason includes its remedy.
+    if ganglion_services::internal::is_mute(now)
+        || ganglion_subnet::internal::awaits_history(now.signing_reason)
+    {
         return format!("signs nothing: {}", now.signing_reason);
     }
     format!(

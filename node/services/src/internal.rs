@@ -15,5 +15,4 @@ use crate::view::Snapshot;
 #[must_use]
 pub fn is_mute(now: &Snapshot) -> bool {
     now.signing_reason.starts_with("mute")
-        || ganglion_subnet::internal::awaits_history(now.signing_reason)
 }

@@ -25,6 +25,12 @@ fn a_late_empty_founder_waits_if_it_is_told_to_and_otherwise_warns() {
     assert_eq!(notice(&node, "awaiting_history"), None);
     drop(node);
 
+    // `restore --yes` overrules the setting, but the node vouches for nothing.
+    let epoch = home.json(&["backup", "--node", "h0", "--out", "backup"])["epoch"].as_u64();
+    home.ok(&["restore", "backup", "--node", "copy", "--yes"]);
+    assert!(data_dir(&home, "copy").join("local-restored").exists());
+    Node::run(&home, "copy", &own.api, &["--wait-if-empty"]).until_epoch(epoch.unwrap() + 1);
+
     // An export may be old, so importing it does not end the wait.
     home.ok(&["db", "export", "--node", "h0", "--out", "export"]);
     fs::remove_dir_all(data_dir(&home, "h0")).unwrap();
@@ -68,6 +74,8 @@ fn damage_is_reported_and_costs_nothing_that_a_peer_has() {
     );
     home.ok(&["recover", "--node", "h4"]);
     assert_eq!(fs::read(dir.join("certificates-00000001.log")).unwrap(), intact);
+    assert!(!home.ok(&["db", "info", "--node", "h4"]).contains("all with items"));
+    assert!(home.run(&["db", "verify", "--node", "h4"]).err.contains("A repair removed"));
     let backup = home.json(&["backup", "--node", "h4", "--out", "repaired"]);
     assert_eq!(backup["damage"], serde_json::json!([]));
 

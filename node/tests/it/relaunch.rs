@@ -175,6 +175,20 @@ fn a_moved_validator_keeps_its_supplied_weights_and_has_no_unknown_files() {
 }
 
 #[test]
+fn a_restored_validator_keeps_waiting_in_the_successor() {
+    let home = Ganglion::new();
+    node(&home, "a", &parent(), 3);
+    let (file, _) = relaunch(&home, "a");
+    assert_eq!(home.json(&["backup", "--node", "a", "--out", "backup"])["epoch"], 3);
+    home.ok(&["restore", "backup", "--node", "b", "--wait-for-peer"]);
+    for (name, waits) in [("a", false), ("b", true)] {
+        home.ok(&["subnet", "switch", &file, "--node", name, "--no-run"]);
+        assert_eq!(home.ok(&["db", "info", "--node", name]).contains("waits until a peer"), waits);
+    }
+    assert_fails(&home, &["keys", "history", "resume", "--node", "b"], 2, &["forks the subnet"]);
+}
+
+#[test]
 fn a_node_that_was_left_behind_follows_the_invitation_in_its_notice() {
     let (home, other) = (Ganglion::new(), Ganglion::new());
     node(&home, "a", &parent(), 3);

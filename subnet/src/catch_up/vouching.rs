@@ -23,9 +23,17 @@ pub enum Doubt {
     Empty,
     /// It did not see its last epoch close, and no peer has vouched for that epoch.
     Copied,
+    /// Its data comes from a backup, and the operator chose to sign without a peer.
+    Accepted,
 }
 
 impl Doubt {
+    /// Whether a validator with this doubt waits for a peer before it signs.
+    #[must_use]
+    pub const fn waits(self) -> bool {
+        matches!(self, Self::Restored | Self::Empty)
+    }
+
     /// Encodes the stored value.
     #[must_use]
     pub const fn to_bytes(self) -> [u8; 1] {
@@ -33,6 +41,7 @@ impl Doubt {
             Self::Restored => [1],
             Self::Empty => [2],
             Self::Copied => [3],
+            Self::Accepted => [4],
         }
     }
 
@@ -43,6 +52,7 @@ impl Doubt {
             [] => None,
             [2] => Some(Self::Empty),
             [3] => Some(Self::Copied),
+            [4] => Some(Self::Accepted),
             _ => Some(Self::Restored),
         }
     }
@@ -66,7 +76,7 @@ impl Vouching {
 
     /// Whether this node's own key may have signed the later epochs, so that it must not sign yet.
     pub(crate) const fn is_waiting(&self) -> bool {
-        matches!(self.doubt, Some(Doubt::Restored | Doubt::Empty))
+        matches!(self.doubt, Some(doubt) if doubt.waits())
     }
 
     pub(crate) fn set(&mut self, ctx: &mut Context, doubt: Option<Doubt>) {

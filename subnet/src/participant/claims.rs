@@ -36,7 +36,7 @@ impl Participant {
     /// Ends the doubt about a copied epoch once this node has seen one close, or the operator or a
     /// peer vouches for it.
     pub(super) fn settle_copy(&mut self) {
-        if self.signing.vouching.doubt() == Some(Doubt::Copied)
+        if self.signing.vouching.doubt().is_some_and(|doubt| !doubt.waits())
             && (self.ctx.witnessed_last_close()
                 || self.signing.is_resumed(&self.ctx)
                 || self.sync.is_vouched_for(self.ctx.state()))

@@ -46,7 +46,9 @@ fn restart(cluster: &mut Cluster, at: usize) {
 #[test]
 fn only_a_registered_peer_that_kept_its_data_vouches() {
     // The miner is restored too, starts empty, or was stopped before the backup.
-    for (last, doubt) in [(3, Some(Doubt::Restored)), (0, None), (1, None)] {
+    for (last, doubt) in
+        [(3, Some(Doubt::Restored)), (3, Some(Doubt::Accepted)), (0, None), (1, None)]
+    {
         let mut cluster = stopped(1, &[100]);
         start_from(&mut cluster, 0, 3, Some(Doubt::Restored));
         start_from(&mut cluster, 1, last, doubt);
@@ -178,4 +180,13 @@ fn a_certificate_without_its_items_does_not_stop_those_who_remember_their_votes(
     cluster.start(0);
     assert!(cluster.run_to_epoch(&[0, 1], 5, 6 * EPOCH_MS));
     cluster.assert_one_cut_per_epoch();
+}
+
+#[test]
+fn a_minority_that_signs_without_a_peer_does_not_release_the_quorum() {
+    let mut cluster = stopped(9, &[90, 10]);
+    start_from(&mut cluster, 0, 3, Some(Doubt::Restored));
+    start_from(&mut cluster, 1, 3, Some(Doubt::Accepted));
+    assert!(signs(&mut cluster, 1));
+    assert!(!signs(&mut cluster, 0));
 }

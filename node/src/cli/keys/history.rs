@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
 use ganglion_persist::internal::{mark_if_new, moved_values};
-use ganglion_storage::internal::{LOCAL_LOG, export_log, read_local, write_local};
+use ganglion_storage::internal::{LOCAL_LOG, export_log, write_local};
 use ganglion_storage::{AdoptError, SigningHistory, Watermark, inspect};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::{Hotkey, SubnetId};
@@ -179,7 +179,7 @@ fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> {
 fn end_wait(config: &Config, subnet: SubnetId, given: &Watermark) -> Result<(), NodeError> {
     let dir = &config.data_dir;
     let subnet = *subnet.as_bytes();
-    if read_local(dir, subnet, LOCAL_RESTORED)?.is_none_or(|doubt| doubt.is_empty()) {
+    if !ganglion_persist::internal::waits_for_peer(dir, subnet)? {
         return Ok(());
     }
 

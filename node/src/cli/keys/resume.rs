@@ -58,6 +58,11 @@ pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
              signing them again also forks the subnet",
             record.signed
         ));
+    } else {
+        risk.push_str(
+            ". The node also confirms its last epoch to every waiting validator, which forks the \
+             subnet if any node or backup has a later one",
+        );
     }
     if !args.yes {
         let message = format!("resuming requires --yes: {risk}");

@@ -10,7 +10,7 @@ use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
 
 use super::contents::{self, Group, Source};
 use super::copy::Copied;
-use super::format::{self, Header};
+use super::format::{self, Header, Part};
 use super::warn;
 
 /// How many findings of one kind are listed.
@@ -112,13 +112,25 @@ pub(super) fn keep_fuller(
     held: &EpochSet,
     kept_from: u64,
 ) -> io::Result<Option<PathBuf>> {
-    let old = File::open(path).ok().and_then(|file| format::read(&file, |_| Ok(())).ok());
+    let mut newest_results = None;
+    let mut visit = |part: Part<'_>| {
+        if let Part::File(name, _) = part {
+            newest_results = newest_results.max(first_result(name));
+        }
+        Ok(())
+    };
+    let old = File::open(path).ok().and_then(|file| format::read(&file, &mut visit).ok());
     let Some(old) = old.filter(|old| old.header.subnet == header.subnet) else { return Ok(None) };
 
     // Retention may have gone on while the files were copied.
     let first = held.ranges().first().map_or(0, |run| *run.start());
     let expired = if kept_from > 0 { 0..=kept_from.max(first) - 1 } else { 0..=0 };
-    let epochs: EpochSet = old.trailer.epochs.iter().map(|(first, last)| *first..=*last).collect();
+
+    // A backup of 0.4.0 lists no epochs, but its files' names show roughly how far it reaches.
+    let reached = held.ranges().last().map_or(0, |run| *run.end());
+    let unlisted = newest_results.filter(|epoch| !old.trailer.checked && *epoch > reached);
+    let listed = old.trailer.epochs.iter().map(|(first, last)| *first..=*last);
+    let epochs: EpochSet = listed.chain(unlisted.map(|epoch| epoch..=epoch)).collect();
     let lost = epochs.without(held.ranges()).without(&[expired]);
     let Some(last) = lost.ranges().last() else { return Ok(None) };
 
@@ -132,4 +144,9 @@ pub(super) fn keep_fuller(
         kept.display()
     ));
     Ok(Some(kept))
+}
+
+/// The epoch after which a results file is named.
+fn first_result(name: &Path) -> Option<u64> {
+    name.to_str()?.strip_prefix("results/")?.strip_suffix(".log")?.parse().ok()
 }

@@ -57,6 +57,8 @@ pub(crate) struct BackupArgs {
 struct Report {
     schema: &'static str,
     subnet: String,
+    /// The last epoch in the backup.
+    epoch: u64,
     files: usize,
     bytes: u64,
     peers: usize,
@@ -109,17 +111,18 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
     };
     writer.finish(&trailer).map_err(|error| out.error(error))?;
 
-    let kept = match out.replaces() {
-        Some(path) if !trailer.damage.is_empty() => damage::keep_undamaged(path),
-        Some(path) => damage::keep_fuller(path, &header, &held, expected.results_from()),
-        None => Ok(None),
-    };
+    let kept = out.replaces().map_or(Ok(None), |path| {
+        let undamaged =
+            if trailer.damage.is_empty() { None } else { damage::keep_undamaged(path)? };
+        Ok(undamaged.or(damage::keep_fuller(path, &header, &held, expected.results_from())?))
+    });
     let kept = kept.map_err(io_error("keep the earlier backup", &args.out))?;
     out.commit()?;
 
     let report = Report {
         schema: SCHEMA,
         subnet: header.subnet,
+        epoch: held.ranges().last().map_or(0, |run| *run.end()),
         files: copied.files.len(),
         bytes: copied.files.values().map(|stamp| stamp.length).sum(),
         peers: records.len(),
@@ -143,11 +146,11 @@ impl Report {
         if !self.damage.is_empty() {
             warn_of_damage("the node's data is damaged, and so is this backup", &self.damage);
             if let Some(kept) = &self.kept {
-                output::note(&format!("The last backup without known damage is kept as {kept}."));
+                output::note(&format!("An earlier backup is kept as {kept}."));
             }
             output::note(&format!(
                 "  help: Keep your earlier backups. Stop the node, run `ganglion recover {}`, start \
-                 it, and back up again.",
+                 it, let it fetch what it lost, and back up again.",
                 node.flag()
             ));
         }
@@ -156,9 +159,10 @@ impl Report {
             return output::print_json_line(&json!(self));
         }
         output::print(&format!(
-            "Backed up {} files, {}. Keep a copy of your keys as well.\n",
+            "Backed up {} files, {}. The last epoch is {}. Keep a copy of your keys as well.\n",
             self.files,
-            show_bytes(self.bytes)
+            show_bytes(self.bytes),
+            self.epoch
         ))
     }
 }

@@ -137,10 +137,11 @@ fn stage(
     let signs_alone = votes && peers.is_empty() && !args.wait_for_peer;
     if signs_alone {
         confirm(global, args, epoch)?;
-    } else {
-        write_local(dir, *state.subnet().as_bytes(), LOCAL_RESTORED, &Doubt::Restored.to_bytes())
-            .map_err(NodeError::from)?;
     }
+
+    let doubt = if signs_alone { Doubt::Accepted } else { Doubt::Restored };
+    write_local(dir, *state.subnet().as_bytes(), LOCAL_RESTORED, &doubt.to_bytes())
+        .map_err(NodeError::from)?;
     Ok(Staged { header, epoch, peers, waits_for_peer: votes && !signs_alone })
 }
 

@@ -5,6 +5,7 @@ use std::ops::RangeInclusive;
 
 use clap::Args;
 use comfy_table::Cell;
+use ganglion_persist::internal::waits_for_peer;
 use ganglion_storage::internal::inspect_gaps;
 use ganglion_storage::{
     Contents, Holder, OpenError, SCHEMA, SigningStatus, certificate_log, inspect, look,
@@ -73,7 +74,10 @@ fn read_tables(config: &Config, subnet: [u8; 32]) -> TableStatus {
         Err(OpenError::NotInitialised { .. }) => (SCHEMA, None, None),
         Err(error) => (SCHEMA, None, Some(error.to_string())),
     };
-    TableStatus { schema, epoch, signing: None, problem }
+
+    let waits = waits_for_peer(&config.data_dir, subnet).unwrap_or(false);
+    let signing = waits.then(|| "a validator waits until a peer confirms its last epoch".into());
+    TableStatus { schema, epoch, signing, problem }
 }
 
 /// The status of the node with these settings, if it is running and responds.
@@ -247,8 +251,8 @@ fn text(
         Ok(None) => line("signed", "unknown: the watermark is missing".into()),
         Err(error) => line("signed", format!("unknown: {error}")),
     }
-    let signing = applied.signing.clone().unwrap_or_else(|| signing_state(contents).1);
-    line("signing", signing);
+    let (standing, stored) = signing_state(contents);
+    line("signing", applied.signing.clone().filter(|_| standing != "retired").unwrap_or(stored));
     let list =
         |epochs: Vec<String>| if epochs.is_empty() { "none".into() } else { epochs.join(", ") };
     line("snapshots", list(contents.snapshots.iter().map(u64::to_string).collect()));

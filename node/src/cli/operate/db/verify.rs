@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use ganglion_persist::verify::{Verified, Walk, verify};
+use ganglion_storage::internal::backfill;
 use ganglion_storage::{OpenError, Recovered, SigningStatus};
 use serde_json::json;
 
@@ -48,6 +49,11 @@ pub(super) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     })
     .map_err(NodeError::from)?;
     meter.end();
+    let lost = backfill(store.reader()).lost_items();
+    if !lost.ranges().is_empty() {
+        output::note(&format!("A repair removed {lost}, which no peer has fully replaced."));
+    }
+
     let damaged = |message| Diagnostic::new(Code::DAMAGED, message).with_hint(&recover);
     let wrong = verified.wrong.iter();
     let wrong = wrong.map(|wrong| format!("{}, epoch {}: {}", wrong.part, wrong.epoch, wrong.what));

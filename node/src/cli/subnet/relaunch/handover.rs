@@ -16,7 +16,8 @@ use std::{fs, io};
 use ganglion_base::internal::lock_settings;
 use ganglion_consensus::ledger::{State, SuccessorError};
 use ganglion_storage::internal::{read_local, write_local};
-use ganglion_storage::{OpenError, SigningHistory, Store, relocate_store};
+use ganglion_storage::{OpenError, SigningHistory, Store, StoreError, relocate_store};
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_types::{Epoch, Manifest, SubnetId};
 use serde::{Deserialize, Serialize};
@@ -167,8 +168,27 @@ pub(super) fn complete(config: &Config) -> Result<(), Failure> {
         Err(error) => return Err(NodeError::from(error).into()),
     }
     carry_weights(config, &archived, &successor)?;
+    carry_wait(dir, &archived, &parent, &successor).map_err(NodeError::from)?;
     rename(&dir.join(SUCCESSOR), &dir.join(MANIFEST_NAME))?;
     withdraw(dir)
+}
+
+/// Keeps a restored node waiting, because its lost disk may have made the same move and signed on.
+fn carry_wait(
+    dir: &Path,
+    archived: &Path,
+    parent: &SubnetId,
+    successor: &Manifest,
+) -> Result<(), StoreError> {
+    if ganglion_persist::internal::waits_for_peer(archived, *parent.as_bytes())? {
+        let subnet = *successor.subnet_id().as_bytes();
+        write_local(dir, subnet, LOCAL_RESTORED, &Doubt::Restored.to_bytes())?;
+        output::note(
+            "No peer has confirmed this node's data, so a validator keeps waiting. If the successor \
+             has no epochs anywhere, run `ganglion keys history resume`.",
+        );
+    }
+    Ok(())
 }
 
 /// Copies the vector from `set-weights` to the successor for its remaining validity, so that miners
