@@ -129,7 +129,8 @@ fn a_node_whose_history_contradicts_its_checkpoint_stops_and_joins_the_other() {
     let own = init_node(&home, "h7", &["--bootnode", &source.bootnode]);
     assert_ne!(generate_epochs(&data_dir(&home, "h7"), &manifest, 3, history).head(), real);
 
-    let _peer = Node::run(&home, "h6", &source.api, &[]);
+    // Without the checkpoint, the peer would freeze on seeing the second cut.
+    let _peer = Node::run(&home, "h6", &source.api, &["--checkpoint", &checkpoint]);
     let node = Node::run(&home, "h7", &own.api, &["--checkpoint", &checkpoint]);
     node.until("the checkpoint's cut", |node| node.cut(8) == Some(real.to_hex()));
 }

@@ -107,7 +107,13 @@ fn show(global: &Global, config: &Config) -> Result<(), Failure> {
 
 fn redacted(shown: &Shown) -> Shown {
     let setting = all_settings().iter().find(|setting| setting.field.key == shown.key);
-    let values = setting.map(|setting| setting.redact(&shown.values)).unwrap_or_default();
+    let mut values = setting.map(|setting| setting.redact(&shown.values)).unwrap_or_default();
+
+    // A command that the file gives as a list is one value.
+    if !shown.many && values.len() > 1 {
+        let words: Vec<String> = values.iter().map(|word| crate::files::shell_word(word)).collect();
+        values = vec![words.join(" ")];
+    }
     Shown { values, ..shown.clone() }
 }
 
