@@ -121,6 +121,22 @@ fn the_backup_of_an_emptied_node_does_not_destroy_the_history() {
 }
 
 #[test]
+fn later_damage_does_not_replace_the_only_backup_of_a_lost_epoch() {
+    let (home, dir, _) = node_with(5);
+    let backup = || home.ok(&["backup", "--node", "h3", "--out", "nightly", "--force"]);
+    backup();
+    fs::write(dir.join("joined.json"), "{").unwrap();
+    backup();
+
+    fs::remove_dir_all(&dir).unwrap();
+    init_node(&home, "h3", &[]);
+    backup();
+    fs::write(dir.join("joined.json"), "{").unwrap();
+    backup();
+    assert_eq!(home.json(&["restore", "nightly.undamaged.epoch-5", "--node", "new"])["epoch"], 5);
+}
+
+#[test]
 fn a_node_may_compact_and_prune_while_the_reader_stalls() {
     let (home, dir, state) = node_with(2);
     let subnet = *state.subnet().as_bytes();

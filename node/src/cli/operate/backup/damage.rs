@@ -10,7 +10,7 @@ use ganglion_types::submission::{INDEX_BYTES_MAX, SubmissionIndex};
 
 use super::contents::{self, Group, Source};
 use super::copy::Copied;
-use super::format::{self, Header, Part};
+use super::format::{self, Header, Part, Trailer};
 use super::warn;
 
 /// How many findings of one kind are listed.
@@ -78,9 +78,21 @@ fn matches_index(dir: &Path, archive: &Source) -> io::Result<bool> {
     Ok(true)
 }
 
+/// Sets the backup at `path` aside if the new one would lose any of it, and returns its new name.
+/// Retention has removed the epochs before `kept_from`.
+pub(super) fn keep_earlier(
+    path: &Path,
+    header: &Header,
+    trailer: &Trailer,
+    kept_from: u64,
+) -> io::Result<Option<PathBuf>> {
+    let undamaged = if trailer.damage.is_empty() { None } else { keep_undamaged(path, kept_from)? };
+    Ok(keep_fuller(path, header, trailer, kept_from)?.or(undamaged))
+}
+
 /// Renames the backup at `path` to `PATH.undamaged` unless it is damaged, before a damaged one
 /// replaces it. Returns that name if a backup has it.
-pub(super) fn keep_undamaged(path: &Path) -> io::Result<Option<PathBuf>> {
+fn keep_undamaged(path: &Path, kept_from: u64) -> io::Result<Option<PathBuf>> {
     let kept = path.with_added_extension("undamaged");
     let file = match File::open(path) {
         Err(error) if error.kind() == io::ErrorKind::NotFound => None,
@@ -91,12 +103,15 @@ pub(super) fn keep_undamaged(path: &Path) -> io::Result<Option<PathBuf>> {
         // Overlapping backups take turns, where the file system has locks.
         let _ = file.lock();
         // An older release's backup may be damaged without saying so, so it replaces no other.
-        let is_better = format::read(&file, |_| Ok(())).is_ok_and(|backup| {
+        let better = format::read(&file, |_| Ok(())).ok().filter(|backup| {
             backup.trailer.damage.is_empty() && (backup.trailer.checked || !kept.exists())
         });
 
         let inode = file.metadata()?.ino();
-        if is_better && path.metadata().is_ok_and(|meta| meta.ino() == inode) {
+        if let Some(better) = better
+            && path.metadata().is_ok_and(|meta| meta.ino() == inode)
+        {
+            keep_fuller(&kept, &better.header, &better.trailer, kept_from)?;
             fs::rename(path, &kept)?;
         }
     }
@@ -104,12 +119,11 @@ pub(super) fn keep_undamaged(path: &Path) -> io::Result<Option<PathBuf>> {
 }
 
 /// Renames the backup at `path` to `PATH.epoch-N` if it has epochs that the node has lost since, as
-/// with its disk or in a repair. Returns that name. The node now has `held`, and retention has
-/// removed the epochs before `kept_from`.
-pub(super) fn keep_fuller(
+/// with its disk or in a repair. Returns that name. `header` and `trailer` describe its replacement.
+fn keep_fuller(
     path: &Path,
     header: &Header,
-    held: &EpochSet,
+    trailer: &Trailer,
     kept_from: u64,
 ) -> io::Result<Option<PathBuf>> {
     let mut newest_results = None;
@@ -122,9 +136,8 @@ pub(super) fn keep_fuller(
     let old = File::open(path).ok().and_then(|file| format::read(&file, &mut visit).ok());
     let Some(old) = old.filter(|old| old.header.subnet == header.subnet) else { return Ok(None) };
 
-    // Retention may have gone on while the files were copied.
-    let first = held.ranges().first().map_or(0, |run| *run.start());
-    let expired = if kept_from > 0 { 0..=kept_from.max(first) - 1 } else { 0..=0 };
+    let held: EpochSet = trailer.epochs.iter().map(|(first, last)| *first..=*last).collect();
+    let expired = 0..=kept_from.saturating_sub(1);
 
     // A backup of 0.4.0 lists no epochs, but its files' names show roughly how far it reaches.
     let reached = held.ranges().last().map_or(0, |run| *run.end());

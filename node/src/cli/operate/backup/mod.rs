@@ -112,9 +112,10 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
     writer.finish(&trailer).map_err(|error| out.error(error))?;
 
     let kept = out.replaces().map_or(Ok(None), |path| {
-        let undamaged =
-            if trailer.damage.is_empty() { None } else { damage::keep_undamaged(path)? };
-        Ok(undamaged.or(damage::keep_fuller(path, &header, &held, expected.results_from())?))
+        // Retention may have gone on while the files were copied.
+        let later = || Expected::read(dir, *subnet.as_bytes()).0.results_from();
+        let kept_from = if config.archive { 0 } else { later().max(expected.results_from()) };
+        damage::keep_earlier(path, &header, &trailer, kept_from)
     });
     let kept = kept.map_err(io_error("keep the earlier backup", &args.out))?;
     out.commit()?;

@@ -283,7 +283,8 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         }));
     }
     let signing = if *waits_for_peer {
-        " It signs once a peer confirms the last epoch, or its signing history is imported."
+        " It signs once a peer confirms the last epoch, or its signing history is imported. \
+         If every node was restored, see `ganglion keys history resume --help`."
     } else {
         ""
     };
