@@ -8,8 +8,10 @@ use std::process::Command;
 /// Maximum size of a tracked file.
 const FILE_BYTES: u64 = 1024 * 1024;
 /// Files exempt from the size limit, each with the reason.
-const LARGE: [(&str, &str); 1] =
-    [("consensus/vectors/large.jsonl.gz", "public Yuma vectors of large subnets")];
+const LARGE: [(&str, &str); 2] = [
+    ("consensus/vectors/large.jsonl.gz", "public Yuma vectors of large subnets"),
+    ("node/tests/fixtures/release/db92085a/files.tar.gz", "a node's data, and its backup too"),
+];
 /// The only allowed package source.
 const REGISTRY: &str = "registry+https://github.com/rust-lang/crates.io-index";
 /// The public Yuma vector files. `ganglion-consensus` tests their contents.
