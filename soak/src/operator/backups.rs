@@ -26,8 +26,10 @@ pub(super) struct Backup {
     pub(super) copies: Copies,
 }
 
-fn warns(ended: &Ended) -> bool {
-    ended.stderr.to_lowercase().contains("warning")
+/// The file that a warning says was kept for the epochs that the node lost, and the last of those.
+fn kept_for_loss(warning: &str) -> Option<(&str, u64)> {
+    let file = warning.split_once("That is kept as ")?.1.strip_suffix('.')?;
+    Some((file, file.split_once(".epoch-")?.1.split('.').next()?.parse().ok()?))
 }
 
 fn reports_damage(ended: &Ended) -> bool {
@@ -67,7 +69,13 @@ impl Operator {
 
     /// Keeps the backup of an undamaged node. A needless warning would excuse any backup.
     fn keep_backup(&mut self, node: usize, backup: &Backup, ended: &Ended) {
-        if warns(ended) {
+        let Copies { results, cuts } = &backup.copies;
+        let is_true = |(file, epoch): (&str, u64)| {
+            self.path(file).exists() && !(results.contains(&epoch) && cuts.contains(&epoch))
+        };
+        let mut warnings =
+            ended.stderr.lines().filter(|line| line.to_lowercase().contains("warning"));
+        if !warnings.all(|warning| kept_for_loss(warning).is_some_and(is_true)) {
             let error = anyhow!("{} has no damage: {}", self.name(node), ended.stderr.trim());
             self.judge(Invariant::Backup, Err(error));
         }
