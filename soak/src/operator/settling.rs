@@ -207,6 +207,7 @@ impl Operator {
         let is_cut_off = self.sites[node].is_stale && seen.status.peers < stale;
         let lacks_peers = seen.shows("bootnode_unreachable")
             || seen.shows("wrong_peer_id")
+            || seen.shows("halted")
             || seen.awaits_history()
             || seen.status.peers == 0;
 
