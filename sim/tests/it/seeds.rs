@@ -19,6 +19,8 @@ fn assert_seeds_pass(seeds: impl Iterator<Item = u64>) {
 #[test]
 fn first_seeds_pass_and_are_deterministic() {
     assert_seeds_pass(0..if crate::SLOW { 10 } else { 2 });
+    // A slow peer offers a returning node the snapshot of a future epoch.
+    assert_seeds_pass(crate::SLOW.then_some(64).into_iter());
 }
 
 #[test]

@@ -296,7 +296,8 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         headers.sort_by_cached_key(|header| {
             let is_trusted = Checkpoint::Cut(header.epoch, header.cut) == trusted;
             let is_known = offers.of(header).iter().any(|peer| known.contains(peer));
-            std::cmp::Reverse((is_trusted, is_known, header.epoch))
+            let is_plausible = is_plausible(header.epoch, former, ahead);
+            std::cmp::Reverse((is_trusted, is_known, is_plausible, header.epoch))
         });
         let mut history = start.clone().keeping(offers.epochs());
         let mut progress = Progress::default();
@@ -346,6 +347,14 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         }
         Err(failure)
     }
+}
+
+/// Whether the former committee's statuses allow for a snapshot of `epoch`. Disproving an offer of a
+/// future epoch can take so long that the true ones are stale by then.
+fn is_plausible(epoch: Epoch, former: &Committee, ahead: &Ahead) -> bool {
+    // The statuses were fetched before the offers.
+    let earlier = ahead.iter().filter(|(_, last)| last.get().saturating_add(2) < epoch.get());
+    !former.exceeds_third(former.stake_of_all(earlier.map(|(peer, _)| peer)))
 }
 
 /// Waits for every peer's offers, so that a fast peer cannot keep out the others'.
