@@ -11,6 +11,7 @@
 
 use std::sync::Arc;
 
+use ganglion_storage::internal::items_before_jump;
 use ganglion_storage::{Compactor, Logged, Reader, StoreError};
 use ganglion_types::{Cut, CutId, Manifest, proto};
 use prost::Message as _;
@@ -40,7 +41,8 @@ pub struct Removed {
 
 /// Whether the oldest segment with items may be old enough to compact. This reads no file.
 pub(crate) fn is_due(reader: &Reader, before: u64) -> bool {
-    let Some(from) = reader.complete_from() else { return false };
+    let earlier = items_before_jump(reader).map(|epochs| *epochs.start());
+    let Some(from) = earlier.or_else(|| reader.complete_from()) else { return false };
     from.max(1).next_multiple_of(reader.segment_epochs()) < before
 }
 
@@ -62,7 +64,7 @@ impl Compaction {
         Ok(removed)
     }
 
-    /// The newest epoch before the retained ones that has a valid local snapshot.
+    /// The newest epoch before the retained ones that a valid local snapshot covers.
     fn covered(&self) -> Result<Option<u64>, StoreError> {
         let Some(from) = self.reader.complete_from() else { return Ok(None) };
         for epoch in self.reader.snapshots().epochs()?.into_iter().rev() {
@@ -72,16 +74,30 @@ impl Compaction {
             if epoch < from {
                 break;
             }
-            let certified = self.reader.logged(epoch)?.as_ref().and_then(id_of);
-            let Some(parts) = self.reader.snapshots().parts(epoch)? else { continue };
-            match snapshots::load(&parts, &self.manifest) {
-                Ok(loaded) if Some(loaded.cut.id()) == certified => return Ok(Some(epoch)),
-                _ => {
-                    tracing::warn!(epoch, "a local snapshot is invalid; no items are pruned for it")
-                }
+            if self.has_valid_snapshot(epoch)? {
+                return Ok(Some(epoch));
             }
         }
-        Ok(None)
+
+        // Otherwise a node that runs only briefly between jumps would never prune.
+        match items_before_jump(&self.reader).map(|epochs| *epochs.end()) {
+            Some(jumped) if self.has_valid_snapshot(jumped)? => {
+                Ok(Some(jumped.min(self.before.saturating_sub(1))))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    fn has_valid_snapshot(&self, epoch: u64) -> Result<bool, StoreError> {
+        let certified = self.reader.logged(epoch)?.as_ref().and_then(id_of);
+        let Some(parts) = self.reader.snapshots().parts(epoch)? else { return Ok(false) };
+
+        let is_valid = snapshots::load(&parts, &self.manifest)
+            .is_ok_and(|loaded| Some(loaded.cut.id()) == certified);
+        if !is_valid {
+            tracing::warn!(epoch, "a local snapshot is invalid; no items are pruned for it");
+        }
+        Ok(is_valid)
     }
 
     /// Encodes an epoch's compacted record: its cut, its certificate and the committee that

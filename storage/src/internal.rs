@@ -9,7 +9,8 @@ pub use crate::check::{CheckedFile, FileDamage, check_file, check_open_file, che
 pub use crate::epoch_set::EpochSet;
 pub use crate::history::pruned_before;
 pub use crate::jump::{
-    begin_jump, gaps, inspect_gaps, items_logged_from, run_start, runs, unfinished_jump,
+    begin_jump, gaps, inspect_gaps, items_before_jump, items_logged_from, run_start, runs,
+    unfinished_jump,
 };
 pub use crate::local_file::{read_local, write_local};
 pub use crate::record_file::{RecordFile, era_file, milestone_file};

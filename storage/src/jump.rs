@@ -56,6 +56,14 @@ pub fn items_logged_from(reader: &Reader) -> Option<u64> {
     reader.certificates.whole_from()
 }
 
+/// The epochs from the first that still has items to the last jump's, if that jump is later.
+#[must_use]
+pub fn items_before_jump(reader: &Reader) -> Option<RangeInclusive<u64>> {
+    let first = reader.certificates.uncompacted_from()?;
+    let jumped = reader.certificates.whole_from()?.checked_sub(1)?;
+    (first < jumped).then_some(first..=jumped)
+}
+
 /// The log's format, and the gaps between the [`runs`] of a data directory that a node may be using.
 ///
 /// # Errors

@@ -322,3 +322,24 @@ fn a_peer_without_the_data_is_asked_less_and_less() {
     });
     assert!((per_pass..10 * per_pass).contains(&requests.load(Ordering::Relaxed)));
 }
+
+#[test]
+fn expired_items_from_before_a_jump_are_pruned_at_once() {
+    let full = Node::empty().grown(0);
+    let parts = full.reader().snapshots().parts(64).unwrap().unwrap();
+    let certified = full.newcomer().reader().logged(64).unwrap().unwrap();
+
+    for (retained, pruned) in [(2, 20), (50, 8)] {
+        let Node { disk, mut store, state } = Node::empty();
+        extend(&mut store, State::clone(&state), 20, &key(), 0);
+        store.reader().snapshots().write(64, &parts).unwrap();
+        ganglion_storage::internal::begin_jump(&mut store, 64, certified.bytes().to_vec()).unwrap();
+        drop(store);
+
+        let Node { store, state, .. } = Node::start(disk);
+        let writer = StoreWriter::new(store, false).retaining(retained);
+        assert_eq!(writer.compaction(&state).unwrap().run().unwrap().epochs, pruned);
+        assert!(writer.compaction(&state).is_none());
+        assert_eq!(runs(writer.reader()), [1..=20, 64..=64]);
+    }
+}
