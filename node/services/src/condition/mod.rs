@@ -276,7 +276,8 @@ fn halt_text(state: &State, presence: Option<&Presence>, in_contact: bool) -> St
     match presence.filter(|presence| !presence.can_certify()) {
         Some(presence) => format!(
             "{halted}: this node hears {} % of the stake, more than two thirds are needed, and missing \
-             are {}. {} their operators to start their nodes; {relaunch}.",
+             are {}. {} their operators to start their nodes, or for a fresh invitation if they have later \
+             epochs; {relaunch}.",
             presence.percent(),
             missing_text(presence),
             if in_contact {
