@@ -44,6 +44,8 @@ pub(crate) struct Node {
     pub(crate) is_off: bool,
     /// Whether the node has lost a record of what it signed.
     pub(crate) has_lost_record: bool,
+    /// The highest epoch that a Byzantine peer has claimed to it since its last incident.
+    pub(crate) byzantine_claim: u64,
     /// The epoch ranges that the node tried to skip by loading a snapshot, each including the
     /// snapshot's epoch.
     pub(crate) skipped: Vec<RangeInclusive<u64>>,
@@ -113,6 +115,7 @@ impl Node {
             checkpoint: None,
             is_off: false,
             has_lost_record: false,
+            byzantine_claim: 0,
             skipped: Vec::new(),
             joins_from: None,
             since: 0,

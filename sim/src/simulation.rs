@@ -384,6 +384,7 @@ impl Simulation {
     /// Delivers an input to a running process, and carries out its effects.
     pub(crate) fn feed(&mut self, at: usize, mut input: Input) {
         self.prune_response(at, &mut input);
+        self.note_claim(at, &input);
         self.trace.note(self.now, at, "input", &[]);
         if let Input::Fetched { job, outputs } = &input {
             self.check_round(at, || Step::Fetched { job: job.0, intact: !outputs.is_empty() });

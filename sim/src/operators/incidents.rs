@@ -10,7 +10,8 @@ use ganglion_storage::internal::{LOCAL_LOG, open_history_on};
 use ganglion_storage::{AdoptError, SigningHistory};
 use ganglion_subnet::internal::{is_mute, resume_mark};
 use ganglion_subnet::{Input, InputExtension};
-use ganglion_types::Epoch;
+use ganglion_types::proto::{request::Request, response::Response};
+use ganglion_types::{Epoch, Hotkey};
 
 use super::RESUME_WITHIN;
 use crate::checkers::is_quorum;
@@ -96,6 +97,7 @@ impl Simulation {
             self.checkers.unrecorded.insert(at);
         }
         self.nodes[at].is_guided = true;
+        self.nodes[at].byzantine_claim = 0;
         if let Err(error) = self.apply(at, incident, backup, random) {
             self.checkers.report("resume", format!("{incident:?} fails: {error}"));
             return false;
@@ -229,6 +231,16 @@ impl Simulation {
         }
     }
 
+    /// Records the epoch in a Byzantine peer's status.
+    pub(crate) fn note_claim(&mut self, at: usize, input: &Input) {
+        if let Some((from, epoch)) = claim_in(input)
+            && self.node_of(from).is_some_and(|peer| !peer.is_honest())
+            && let Some(node) = self.nodes.get_mut(at)
+        {
+            node.byzantine_claim = node.byzantine_claim.max(epoch);
+        }
+    }
+
     /// Whether a running honest peer has a vote of a node in `epoch`.
     fn is_vote_shown(&self, at: usize, epoch: u64) -> bool {
         let peers =
@@ -248,8 +260,17 @@ impl Simulation {
             is_open(sim)
                 && sim.nodes[at].runner.as_ref().is_some_and(|runner| is_mute(runner.participant()))
         };
+        // Only the operator can know that a claim is false (`docs/spec/epoch.md`, "Vouching").
+        let waits = matches!(incident, Incident::Restore | Incident::EmptyStart);
+        let is_misled = |sim: &Self| {
+            let node = &sim.nodes[at];
+            waits && is_open(sim) && !node.signing && node.byzantine_claim >= epoch
+        };
         let signs = |sim: &Self| is_open(sim) && sim.nodes[at].signing;
-        self.run_until(end, |sim| sim.checkers.last() >= epoch || is_stuck(sim) || signs(sim));
+        self.run_until(end, |sim| {
+            sim.checkers.last() >= epoch || is_stuck(sim) || is_misled(sim) || signs(sim)
+        });
+
         // A rolled-back log may have all the votes, and proves nothing if it has not.
         let has_no_record =
             matches!(incident, Incident::LostDisk | Incident::Restore | Incident::EmptyStart);
@@ -259,6 +280,7 @@ impl Simulation {
                 .checkers
                 .report("resume", format!("node {at} resumes by itself after a vote"));
         }
+
         let mut is_faulty = had_voted && !incident.keeps_record();
         self.exceed_bound_if_faulty(at, epoch, is_faulty);
         if !self.run_for(4, |sim| sim.checkers.last() >= epoch) && is_stuck(self) {
@@ -268,7 +290,11 @@ impl Simulation {
             }
             is_faulty = true;
             self.command_resume(at, epoch);
+        } else if is_misled(self) {
+            self.users.events.count("waits prolonged by a false claim", 1);
+            self.command_resume(at, epoch);
         }
+
         if !self.run_until(end, |sim| sim.checkers.last() >= epoch) {
             return self.report_stall(
                 "resume",
@@ -311,6 +337,20 @@ impl Simulation {
         {
             self.feed(at, Input::Extension(InputExtension::Resume(Epoch::new(epoch))));
         }
+    }
+}
+
+fn claim_in(input: &Input) -> Option<(&Hotkey, u64)> {
+    match input {
+        Input::Request { from, request, .. } => match &request.request {
+            Some(Request::Status(status)) => Some((from, status.mine.as_ref()?.epoch)),
+            _ => None,
+        },
+        Input::Response { from, response: Some(response), .. } => match &response.response {
+            Some(Response::Status(status)) => Some((from, status.epoch)),
+            _ => None,
+        },
+        _ => None,
     }
 }
 

@@ -54,7 +54,7 @@ impl Simulation {
         self.line(keeper, || format!("INCIDENT {event} in epoch {epoch}; this node has the last"));
         self.users.events.count(event, 1);
 
-        // Byzantine nodes stay off until the end: a registered liar can vouch for an old epoch.
+        // Byzantine nodes stay off until the end: a registered one can vouch for an old epoch.
         (0..self.nodes.len()).for_each(|at| self.switch_off(at));
         backups.retain(|(at, _)| {
             *at != keeper && (survivors == Survivors::None || random.permille(800))
