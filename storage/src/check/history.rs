@@ -70,10 +70,11 @@ pub struct Expected {
 }
 
 impl Expected {
-    /// The first epoch whose results retention had not removed.
+    /// The epoch before which retention may have removed results, if it keeps at least `kept` epochs.
+    /// Missing results alone do not show that, since a rebuild also skips those that were lost.
     #[must_use]
-    pub fn results_from(&self) -> u64 {
-        self.results_from.or(self.oldest_results).unwrap_or(0)
+    pub fn expired_before(&self, kept: u64) -> u64 {
+        self.results_from.unwrap_or(0).min((self.applied + 1).saturating_sub(kept))
     }
 
     /// Reads a directory that a node may be using. Also returns the stored peer records, or why

@@ -135,3 +135,15 @@ fn results_that_were_written_again_are_intact() {
     store.results.put(&Record::new(65, None, Vec::new(), Vec::new()).unwrap()).unwrap();
     assert_eq!(damage(), None);
 }
+
+#[test]
+fn results_count_as_expired_only_if_the_tables_and_the_setting_agree() {
+    let (dir, mut store) = pruned_store();
+    while store.prune_history(130).unwrap() > 0 {}
+    drop(store);
+    let expired = |kept| Expected::read(dir.path(), SUBNET).0.expired_before(kept);
+    assert_eq!([0, 100, u64::MAX].map(expired), [130, 96, 0]);
+
+    fs::remove_dir_all(dir.path().join("state")).unwrap();
+    assert_eq!(expired(0), 0);
+}

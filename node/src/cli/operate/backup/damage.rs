@@ -94,12 +94,9 @@ pub(super) fn keep_earlier(
 /// replaces it. Returns that name if a backup has it.
 fn keep_undamaged(path: &Path, kept_from: u64) -> io::Result<Option<PathBuf>> {
     let kept = path.with_added_extension("undamaged");
-    let file = match File::open(path) {
-        Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-        opened => Some(opened?),
-    };
 
-    if let Some(file) = file {
+    // `keep_fuller` handles a file that cannot be opened.
+    if let Ok(file) = File::open(path) {
         // Overlapping backups take turns, where the file system has locks.
         let _ = file.lock();
         // An older release's backup may be damaged without saying so, so it replaces no other.
@@ -126,6 +123,15 @@ fn keep_fuller(
     trailer: &Trailer,
     kept_from: u64,
 ) -> io::Result<Option<PathBuf>> {
+    let file = match File::open(path) {
+        Ok(file) => file,
+        Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+        Err(error) => {
+            let reason = format!("the earlier backup cannot be compared: {error}");
+            return set_aside(path, "unreadable", &reason).map(Some);
+        }
+    };
+
     let mut newest_results = None;
     let mut visit = |part: Part<'_>| {
         if let Part::File(name, _) = part {
@@ -133,7 +139,7 @@ fn keep_fuller(
         }
         Ok(())
     };
-    let old = File::open(path).ok().and_then(|file| format::read(&file, &mut visit).ok());
+    let old = format::read(&file, &mut visit).ok();
     let Some(old) = old.filter(|old| old.header.subnet == header.subnet) else { return Ok(None) };
 
     let held: EpochSet = trailer.epochs.iter().map(|(first, last)| *first..=*last).collect();
@@ -147,19 +153,44 @@ fn keep_fuller(
     let lost = epochs.without(held.ranges()).without(&[expired]);
     let Some(last) = lost.ranges().last() else { return Ok(None) };
 
-    let mut kept = path.with_added_extension(format!("epoch-{}", last.end()));
+    let reason = format!("the node lacks {lost}, which the earlier backup has");
+    set_aside(path, &format!("epoch-{}", last.end()), &reason).map(Some)
+}
+
+/// Gives a backup a name that no other has, and warns of it.
+fn set_aside(path: &Path, extension: &str, reason: &str) -> io::Result<PathBuf> {
+    let mut kept = path.with_added_extension(extension);
     while kept.try_exists()? {
         kept.add_extension("again");
     }
     fs::rename(path, &kept)?;
-    warn(&format!(
-        "the node lacks {lost}, which the earlier backup has. That is kept as {}",
-        kept.display()
-    ));
-    Ok(Some(kept))
+    warn(&format!("{reason}. That is kept as {}", kept.display()));
+    Ok(kept)
 }
 
 /// The epoch after which a results file is named.
 fn first_result(name: &Path) -> Option<u64> {
     name.to_str()?.strip_prefix("results/")?.strip_suffix(".log")?.parse().ok()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_earlier_backup_that_cannot_be_opened_is_kept() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("nightly");
+        // Root ignores permissions, but cannot open a link to itself.
+        std::os::unix::fs::symlink(&path, &path).unwrap();
+        let header = Header {
+            schema: String::new(),
+            subnet: String::new(),
+            hotkey: None,
+            peers: Vec::new(),
+        };
+
+        let kept = keep_earlier(&path, &header, &Trailer::default(), 0).unwrap().unwrap();
+        assert!(kept.ends_with("nightly.unreadable") && kept.is_symlink());
+    }
 }

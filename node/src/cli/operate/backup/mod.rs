@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::text;
+use ganglion_config::settings::{Config, History};
 use ganglion_storage::internal::{Expected, held_epochs};
 use serde::Serialize;
 use serde_json::json;
@@ -113,8 +114,9 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
 
     let kept = out.replaces().map_or(Ok(None), |path| {
         // Retention may have gone on while the files were copied.
-        let later = || Expected::read(dir, *subnet.as_bytes()).0.results_from();
-        let kept_from = if config.archive { 0 } else { later().max(expected.results_from()) };
+        let (later, _) = Expected::read(dir, *subnet.as_bytes());
+        let least = least_history(&config);
+        let kept_from = later.expired_before(least).max(expected.expired_before(least));
         damage::keep_earlier(path, &header, &trailer, kept_from)
     });
     let kept = kept.map_err(io_error("keep the earlier backup", &args.out))?;
@@ -134,6 +136,17 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
         kept: kept.map(|path| path.display().to_string()),
     };
     report.print(global, &args.node)
+}
+
+/// The number of epochs that retention certainly keeps.
+const fn least_history(config: &Config) -> u64 {
+    match config.serving.history {
+        _ if config.archive => u64::MAX,
+        History::All => u64::MAX,
+        History::Epochs(epochs) => epochs,
+        // The node may get the setting from an environment that this command lacks.
+        History::Auto => 0,
+    }
 }
 
 impl Report {
