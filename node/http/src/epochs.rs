@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use ganglion_consensus::ledger::{EpochResult, ResultHeader, ResultRow, State};
 use ganglion_persist::StoredResult;
 use ganglion_storage::Reader;
-use ganglion_storage::internal::runs;
+use ganglion_storage::internal::{pruned_before, runs};
 use ganglion_types::{
     Body, Canonical, Certificate, Coldkey, Cut, CutId, Epoch, EpochBundle, Hotkey, Uid, Weights,
 };
@@ -181,12 +181,30 @@ pub(super) fn result_runs(
     let begun = runs(reader).into_iter().filter(|run| *run.start() <= last.get());
     let mut found = Vec::new();
     let mut from = 1;
-    for end in begun.map(|run| last.get().min(*run.end())) {
-        let first = first_stored(from, end + 1, is_stored)?;
+    let kept_from = pruned_before(reader)?;
+    for run in begun {
+        let end = last.get().min(*run.end());
+        let first = first_in_run(from..=end, kept_from.max(*run.start()), is_stored)?;
         found.extend((first <= end).then_some(first..=end));
         from = end + 1;
     }
     Ok(found)
+}
+
+/// Returns the first stored epoch, or the one after `epochs`. A repair can leave holes, which mislead
+/// a binary search, so this first tries where the results should begin: at `expected`, or one later
+/// if that is a snapshot's epoch.
+fn first_in_run(
+    epochs: RangeInclusive<u64>,
+    expected: u64,
+    is_stored: impl Fn(u64) -> Result<bool, ApiError>,
+) -> Result<u64, ApiError> {
+    for epoch in [expected, expected + 1] {
+        if epochs.contains(&epoch) && is_stored(epoch)? {
+            return first_stored(*epochs.start(), epoch, is_stored);
+        }
+    }
+    first_stored(*epochs.start(), epochs.end() + 1, is_stored)
 }
 
 /// Returns the oldest epoch whose result is stored; one after `last` if there is none.
@@ -359,6 +377,14 @@ pub(super) fn decode<T: Canonical>(bytes: &[u8]) -> Result<T, ApiError> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_lost_result_hides_no_earlier_ones() {
+        for lost in 102..=300 {
+            let is_stored = |epoch| Ok(epoch > 100 && epoch != lost);
+            assert_eq!(first_in_run(1..=300, 100, is_stored).unwrap(), 101, "{lost}");
+        }
+    }
 
     #[test]
     fn finds_the_first_stored_epoch() {
