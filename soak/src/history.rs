@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
 use ganglion::api::about::NodeInfo;
 use ganglion::api::types::{EpochDetail, EpochSummary, Status};
 use ganglion::testnet::spec::Role;
@@ -179,6 +179,8 @@ impl History {
                 let begins_late = next == from && self.repaired.contains(&at);
                 if epoch.epoch > next && !begins_late && !is_pruned(cluster, at, epoch.epoch - 1) {
                     let name = &cluster.nodes[at].record.name;
+                    // A repaired node needs a moment to fill its gap, so the audit tries again.
+                    ensure!(!self.repaired.contains(&at), "{name} still lacks epoch {next}");
                     self.contradictions.push(format!("{name} lacks epoch {next}"));
                 }
                 next = epoch.epoch + 1;
