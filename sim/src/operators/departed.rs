@@ -107,10 +107,17 @@ impl Simulation {
         let has_quorum = random.permille(750);
         let left = state.epoch().get();
         let back = left + if has_checkpoint { random.between(3, 8) } else { unbonding + 3 };
+
         self.switch_off(at);
         if !self.run_for(3 * ABSENCE_MAX, |sim| sim.checkers.last() >= back) {
-            return self.report_stall("checkpoint", "the subnet halts without a spare node");
+            if self.can_spare(at) {
+                return self.report_stall("checkpoint", "the subnet halts without a spare node");
+            }
+            // Stake in transit has lifted the absent node to a third. Its return must end the halt.
+            self.settle();
+            return;
         }
+
         let Some(mut forger) = self.forger(at, state, back + 12, has_quorum) else { return };
         forger.is_pruned = random.permille(500);
         self.users
