@@ -138,7 +138,7 @@ pub struct Simulation {
     /// Whether the run is in its fault phase.
     pub(crate) has_faults: bool,
     /// Whether the Byzantine stake has ever reached a third.
-    is_over_bound: bool,
+    pub(crate) is_over_bound: bool,
     /// Messages sent to only some nodes that an honest node has already forwarded to all.
     pub(crate) relayed: BTreeSet<Vec<u8>>,
     /// The epochs for which a node has stored a fork proof.

@@ -296,6 +296,10 @@ impl Simulation {
         }
 
         if !self.run_until(end, |sim| sim.checkers.last() >= epoch) {
+            // Only a Byzantine node has the epoch. A validator that forgot its vote must not sign
+            // against that proof, and with a third at fault no progress is promised.
+            let is_withheld = self.nodes.iter().any(|node| node.epoch() >= Some(epoch));
+            self.is_over_bound |= is_withheld && is_faulty && self.makes_a_third(at, epoch);
             return self.report_stall(
                 "resume",
                 &format!("epoch {epoch} is not closed after {incident:?}"),
@@ -320,11 +324,16 @@ impl Simulation {
 
     /// Counts a validator as faulty in an epoch. If that makes a third, a fork proves nothing.
     fn exceed_bound_if_faulty(&mut self, at: usize, epoch: u64, is_faulty: bool) {
-        let Some((dishonest, total)) = self.checkers.dishonest_stake(epoch) else { return };
-        let own = self.checkers.member_stake(epoch, self.hotkey(at).as_bytes());
-        if is_faulty && dishonest > 0 && (dishonest + own) * 3 >= total {
+        if is_faulty && self.makes_a_third(at, epoch) {
             self.checkers.only = Some(vec!["resume", "start"]);
         }
+    }
+
+    /// Whether there are Byzantine members, and they have a third of the stake with this validator.
+    fn makes_a_third(&self, at: usize, epoch: u64) -> bool {
+        let Some((dishonest, total)) = self.checkers.dishonest_stake(epoch) else { return false };
+        let own = self.checkers.member_stake(epoch, self.hotkey(at).as_bytes());
+        dishonest > 0 && (dishonest + own) * 3 >= total
     }
 
     /// Does what `ganglion keys history resume` does to a running node.
