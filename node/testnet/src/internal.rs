@@ -11,6 +11,7 @@ use crate::spec::processes::MAIN;
 pub use crate::spec::service::image_name;
 use crate::spec::{Entrants, Spec};
 pub use crate::summary::Summary;
+pub use crate::timeline::{Entry, Moment};
 use crate::up::{Options, UpError};
 
 /// Returns whether the testnet uses features that an export supports but a deployment bundle does

@@ -46,6 +46,7 @@ pub mod setup;
 pub mod spec;
 mod summary;
 pub mod table;
+mod timeline;
 pub mod trial;
 pub mod up;
 pub mod usage;
