@@ -19,6 +19,7 @@ mod nodes;
 mod output;
 mod project;
 mod services;
+mod settings;
 #[cfg(test)]
 mod tests;
 mod yaml;

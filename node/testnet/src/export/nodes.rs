@@ -15,6 +15,7 @@ use ganglion_types::{GenesisParticipant, Manifest};
 use super::container::{API_PORT, Container, METRICS_PORT, Profile, host_name};
 use super::output::Output;
 use super::project::{PROJECT_DIR, Project};
+use super::settings::refusals;
 use super::{Export, Target, network_name, unsupported};
 use crate::deployment::{PORT, dns_address};
 use crate::serving::{AUDIT_GATEWAYS_MAX, audit_token};
@@ -131,6 +132,7 @@ impl<'a> Nodes<'a> {
         for node in &self.all {
             let mut settings = self.given_settings(node, project)?;
             self.add_network_settings(node, manifest, &mut settings)?;
+            project.warnings.extend(refusals(&settings, self.out.path()));
             let mut container = Container {
                 host: node.host.clone(),
                 image: image.into(),

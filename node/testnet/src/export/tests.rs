@@ -156,3 +156,22 @@ fn a_missing_file_gets_a_warning() {
     warnings.retain(|warning| warning.contains("does not exist"));
     assert!(warnings.len() == 1 && warnings[0].contains("models/m.gguf"), "{warnings:?}");
 }
+
+#[test]
+fn warns_once_of_each_setting_that_nodes_would_refuse() {
+    for (key, valid, invalid) in [
+        ("history_epochs", "1000", "100"),
+        ("call_time_limit", "30s", "soon"),
+        ("worker_concurrency", "2", "many"),
+    ] {
+        let [of_valid, of_invalid] = [valid, invalid].map(|value| {
+            let dir = tempfile::tempdir().unwrap();
+            let rest = format!("command = ['m']\n[settings]\n{key} = '{value}'");
+            let mut warnings = export(dir.path(), &rest, Target::Compose).unwrap().warnings;
+            warnings.retain(|warning| warning.contains("would refuse"));
+            warnings
+        });
+        assert_eq!(of_valid, [""; 0]);
+        assert!(matches!(&of_invalid[..], [only] if only.contains(key)), "{of_invalid:?}");
+    }
+}
