@@ -1,5 +1,9 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
+pub use ganglion_services::internal::CAUSE_CODES;
+pub use ganglion_services::notices::CODES as NOTICE_CODES;
+pub use ganglion_services::rounds::ROUNDS_MAX;
+
 pub use crate::jobs::loaded::decide_loading;
 pub use crate::package::allow_list::AllowList;
 pub use crate::package::installer::PIP_INSTALL;

@@ -10,6 +10,9 @@ pub use crate::proof::build::forward_remedy;
 pub use crate::telemetry::journal::logs_to_journal;
 use crate::view::Snapshot;
 
+/// The codes of the causes in round reports.
+pub const CAUSE_CODES: &[&str] = crate::rounds::Cause::NAMES;
+
 /// Returns whether the node does not sign because its key may already have signed in this epoch.
 /// The released [`Snapshot`] carries that cause only as text.
 #[must_use]

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use ganglion_base::document::Notes;
+use ganglion_base::document::{Notes, Section};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::assertions::{Assertion, Comparison, Subject, check_selections};
@@ -89,9 +89,15 @@ pub fn hand_out(bundle: &DeploymentBundle) -> Result<Handed, DeploymentError> {
     deployment::write(bundle, &Entrants::default())
 }
 
+/// Parses every `[[assert]]` table. Node selections are validated later, once all nodes are known.
+/// An assertion whose metric is not a [`Metric`] or `burned` never passes without its [`Entrants`].
+pub fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Assertion> {
+    crate::assertions::read(notes, root, &mut BTreeMap::new())
+}
+
 /// Checks that every assertion selects at least one node to which its metric applies.
 pub fn check(notes: &mut Notes, assertions: &[Assertion], nodes: &[NodeSpec]) {
-    check_selections(notes, assertions, nodes, &[]);
+    check_selections(notes, assertions, &BTreeMap::new(), nodes, &[]);
 }
 
 /// Evaluates every assertion against a run of `wanted` epochs.

@@ -15,6 +15,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::behaviour::Behaviour;
 use super::control::{ControlError, Line, Order, Orderer};
+use super::history::History;
 use super::layout::Layout;
 use super::observe::{Life, NodeView, Observation};
 use super::ports::Ports;
@@ -55,6 +56,8 @@ pub struct Fleet {
     /// The testnet file's node settings, which added miners also get.
     pub(crate) settings: spec::Settings,
     seen: Mutex<Observation>,
+    /// Locked after `seen`.
+    pub(crate) history: Mutex<History>,
     processes: Mutex<BTreeMap<String, Process>>,
     /// Serialises the operations that start, stop and add nodes.
     changes: tokio::sync::Mutex<()>,
@@ -122,6 +125,7 @@ impl Fleet {
             started_ms: ganglion_base::units::now_ms(),
             settings: Vec::new(),
             seen: Mutex::new(seen),
+            history: Mutex::default(),
             processes: Mutex::default(),
             changes: tokio::sync::Mutex::default(),
             down: tokio::sync::Notify::new(),
@@ -261,6 +265,7 @@ impl Fleet {
         kill: bool,
     ) -> Result<serde_json::Value, ControlError> {
         let _change = self.changes.lock().await;
+        self.save_rounds(name).await;
         let life = self.life(name)?;
         let process = self.processes().remove(name);
         let process = match process {

@@ -7,6 +7,7 @@ use crate::deployment::{DeploymentBundle, DeploymentError, Handed};
 pub use crate::export::{Export, Exported, Target};
 use crate::layout::Layout;
 use crate::observe::Observation;
+pub use crate::report::file::{Format, ReportFile};
 use crate::spec::processes::MAIN;
 pub use crate::spec::service::image_name;
 use crate::spec::{Entrants, Spec};

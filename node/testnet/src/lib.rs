@@ -23,9 +23,11 @@ mod burn;
 mod compat;
 pub mod control;
 pub mod deployment;
+mod excuses;
 mod export;
 pub mod fleet;
 mod folded;
+mod history;
 #[doc(hidden)]
 pub mod internal;
 pub mod layout;

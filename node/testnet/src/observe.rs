@@ -5,13 +5,17 @@
 //! and the verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::Duration;
 
 use ganglion_api::Client;
+use ganglion_api::condition::StatusReport;
 use ganglion_api::history::Payouts;
 use ganglion_api::rounds::Rounds;
 use ganglion_api::types::{
-    Amount, EpochDetail, EpochSummary, Metagraph, MetagraphRow, Score, Status,
+    Amount, EpochDetail, EpochSummary, Metagraph, MetagraphRow, Peer, Score, Status,
 };
+use ganglion_runtime::internal::ROUNDS_MAX;
 use serde::{Deserialize, Serialize};
 
 use super::problems::{self, NodeProblem};
@@ -23,8 +27,8 @@ pub use crate::compat::Standing;
 
 /// Epochs per request, which is the API's maximum page size.
 const PAGE: u64 = 100;
-/// Maximum number of round reports per request.
-const ROUNDS_MAX: usize = 8;
+/// Longest wait for the rounds of a node that is about to stop.
+const LAST_ROUNDS_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The state of a node's process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -219,9 +223,9 @@ pub struct Question {
 /// A node's responses to one poll.
 #[derive(Clone, Debug)]
 pub struct Reply {
-    name: String,
+    pub(crate) name: String,
     starts: u32,
-    status: Option<Status>,
+    pub(crate) status: Option<Status>,
     held: Vec<EpochSummary>,
     details: Vec<EpochDetail>,
     /// The emission budget of each epoch in `details`, in rao.
@@ -229,31 +233,60 @@ pub struct Reply {
     metagraph: Option<Metagraph>,
     scores: Option<Vec<Score>>,
     usage: Option<(u64, Usage)>,
-    rounds: Option<Rounds>,
+    pub(crate) rounds: Option<Rounds>,
+    /// The unread epochs whose rounds the node no longer keeps.
+    pub(crate) lost_rounds: Range<u64>,
+    /// The codes of the node's notices.
+    pub(crate) notices: Vec<String>,
+    pub(crate) peers: Vec<Peer>,
+}
+
+impl Reply {
+    /// Creates the reply of a node that does not respond.
+    pub(crate) fn empty(question: &Question) -> Self {
+        Self {
+            name: question.name.clone(),
+            starts: question.starts,
+            status: None,
+            held: Vec::new(),
+            details: Vec::new(),
+            budgets: BTreeMap::new(),
+            metagraph: None,
+            scores: None,
+            usage: None,
+            rounds: None,
+            lost_rounds: 0..0,
+            notices: Vec::new(),
+            peers: Vec::new(),
+        }
+    }
+}
+
+/// The parts of a poll that are optional, because they cost more than all the rest.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Extras {
+    pub(crate) usage: bool,
+    pub(crate) peers: bool,
 }
 
 /// Polls one node, blocking. Failed requests leave their part of the reply empty.
 #[must_use]
 pub fn ask(question: &Question) -> Reply {
-    poll(question, true)
+    poll(question, Extras { usage: true, peers: false })
 }
 
-/// Like [`ask`]. A sample of the node's usage is optional, because it costs more than all the rest.
-pub(crate) fn poll(question: &Question, samples_usage: bool) -> Reply {
-    let mut reply = Reply {
-        name: question.name.clone(),
-        starts: question.starts,
-        status: None,
-        held: Vec::new(),
-        details: Vec::new(),
-        budgets: BTreeMap::new(),
-        metagraph: None,
-        scores: None,
-        usage: None,
-        rounds: None,
-    };
+/// Reads all rounds that a node keeps, blocking.
+pub(crate) fn last_rounds(api: &str) -> Option<Rounds> {
+    let client = Client::new(api).ok()?;
+    client.typed(client.get_value_within("/v1/rounds", LAST_ROUNDS_TIMEOUT).ok()?).ok()
+}
+
+/// Like [`ask`], with a choice of the optional parts.
+pub(crate) fn poll(question: &Question, extras: Extras) -> Reply {
+    let mut reply = Reply::empty(question);
     let Ok(client) = Client::new(&question.api) else { return reply };
-    let Ok(status) = client.get::<Status>("/v1/status") else { return reply };
+    let Ok(StatusReport { status, notices, .. }) = client.get("/v1/status") else { return reply };
+    reply.notices = notices.into_iter().map(|notice| notice.code).collect();
     if status.epoch >= question.from {
         let page = format!("/v1/epochs?from={}&limit={PAGE}", question.from);
         reply.held = client.get(&page).unwrap_or_default();
@@ -272,7 +305,10 @@ pub(crate) fn poll(question: &Question, samples_usage: bool) -> Reply {
     if !reply.details.is_empty() || (question.validator && !reply.held.is_empty()) {
         reply.metagraph = client.get("/v1/metagraph").ok();
     }
-    if samples_usage && !reply.held.is_empty() {
+    if extras.peers && question.validator && !reply.held.is_empty() {
+        reply.peers = client.get("/v1/peers").unwrap_or_default();
+    }
+    if extras.usage && !reply.held.is_empty() {
         reply.usage = usage::ask(&client);
     }
     if !reply.held.is_empty() || status.worker == "failing" {
@@ -280,6 +316,12 @@ pub(crate) fn poll(question: &Question, samples_usage: bool) -> Reply {
         // the last poll.
         let limit = reply.held.len().min(ROUNDS_MAX - 2) + 2;
         reply.rounds = client.get(&format!("/v1/rounds?limit={limit}")).ok();
+        match reply.rounds.as_ref().map(|all| all.rounds.get(ROUNDS_MAX - 1)) {
+            // The epochs stay unread, so that the next poll asks for their rounds again.
+            None => reply.held.clear(),
+            Some(Some(oldest)) => reply.lost_rounds = question.from..oldest.epoch,
+            Some(None) => {}
+        }
     }
     if question.validator {
         reply.scores = client.get("/v1/scores").ok();

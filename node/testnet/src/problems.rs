@@ -26,6 +26,9 @@ const SCORED_ZERO: &str = "scored_zero";
 pub(crate) const NEURON_EXITED: &str = "neuron_exited";
 /// Cause code for all warnings from a node's subtensor endpoint.
 pub(crate) const SUBTENSOR_WARNING: &str = "subtensor_warning";
+/// The causes that the testnet adds to those of the nodes.
+pub(crate) const TESTNET_CAUSES: [&str; 3] =
+    [REPORTED_BY_VALIDATOR, SCORED_ZERO, SUBTENSOR_WARNING];
 /// Maximum number of warnings per node with the same first word, so that one kind cannot crowd out
 /// the others.
 const SIMILAR_WARNINGS_MAX: usize = 16;
@@ -68,12 +71,13 @@ pub(super) fn sanitise(text: &str) -> String {
     spaced.filter(|c| !ganglion_base::text::is_unsafe(*c)).take(MESSAGE_CHARS_MAX).collect()
 }
 
-/// Records the current problem and the finished rounds that the node `name` reports.
+/// Records the current problem and the rounds that the node `name` reports.
 pub(super) fn record(seen: &mut Observation, name: &str, rounds: &Rounds) {
     if let Some(node) = seen.node_mut(name) {
         node.obstacle = rounds.problem.as_ref().map(|problem| sanitise(&problem.message));
     }
-    for round in rounds.rounds.iter().rev().filter(|round| round.finished) {
+    // Unfinished rounds count too, because a node that stops never finishes its last one.
+    for round in rounds.rounds.iter().rev() {
         // Skip zero scores here: the validators' reports show them sooner, and identify the
         // validator.
         for problem in round.problems.iter().filter(|problem| problem.cause != SCORED_ZERO) {

@@ -1,10 +1,17 @@
-//! The final report of `testnet up --epochs N`, as text or as one JSON object.
+//! The final report of `testnet up --epochs N`, as text, JSON, XML or a page.
 
+mod chart;
+pub(crate) mod file;
+mod html;
+mod junit;
+mod markup;
 mod text;
 
 use ganglion_api::types::{Amount, EpochDetail, Offence};
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::chart::Charts;
+pub(crate) use self::junit::Case;
 pub(crate) use self::text::row_cells;
 use super::measure::{self, Group, Outcome};
 use super::observe::{Life, NodeView, Observation};
@@ -12,6 +19,9 @@ use super::problems::{self, NodeProblem};
 use super::spec::Role;
 use super::usage::RoleUsage;
 use super::{load, table};
+
+/// The last cell in the row of an assertion or event that failed.
+pub(crate) const FAILED: &str = "FAILED";
 
 /// The final report of a run, with schema `ganglion/testnet/1`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

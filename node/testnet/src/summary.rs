@@ -1,12 +1,18 @@
-//! Adds the burned share and the reserved uids to the report of a run.
+//! Adds the burned share, the reserved uids, the timeline and the rounds to the report of a run.
 
 use std::ops::RangeInclusive;
 
+use ganglion_base::{text, units};
 use serde::Serialize;
 
-use crate::burn;
-use crate::observe::{NodeView, Observation};
-use crate::report::Report;
+use crate::history::Halt;
+use crate::measure::{RoundCount, Work};
+use crate::observe::NodeView;
+use crate::report::{Case, Charts, FAILED, Report};
+use crate::timeline::{Entry, Moment};
+use crate::{burn, table};
+
+pub(crate) const TIMELINE_COLUMNS: [&str; 6] = ["", "event", "line", "began", "ended", ""];
 
 /// The result of `testnet up --epochs N`.
 #[derive(Debug, Serialize)]
@@ -17,15 +23,32 @@ pub struct Summary {
     /// The burned share of the miners' emission, 0 to 1, averaged over the epochs that count
     /// towards `--epochs`.
     pub burned: f64,
+    /// Start of the first epoch, in Unix milliseconds.
+    genesis_ms: u64,
+    /// The events in the order in which they began.
+    timeline: Vec<Entry>,
+    pub(crate) halts: Vec<Halt>,
+    pub(crate) rounds: RoundCount,
+    #[serde(skip)]
+    pub(crate) cases: Vec<Case>,
+    #[serde(skip)]
+    pub(crate) charts: Charts,
+    /// The time from genesis to the end of the run.
+    #[serde(skip)]
+    pub(crate) seconds: f64,
 }
 
 impl Summary {
     pub(crate) fn new(
         mut report: Report,
-        seen: &Observation,
+        work: &Work<'_>,
         reserved: &[NodeView],
         epochs: RangeInclusive<u64>,
+        rounds: RoundCount,
+        cases: Vec<Case>,
     ) -> Self {
+        let seen = work.seen;
+        let charts = Charts::new(work, *epochs.end());
         for row in report.metagraph.iter_mut().filter(|row| row.name.is_none()) {
             let holder = reserved.iter().find(|node| node.record.hotkey == row.hotkey);
             row.name = holder.map(|node| node.record.name.clone());
@@ -33,7 +56,37 @@ impl Summary {
         let details = epochs.filter_map(|epoch| seen.epochs.get(&epoch));
         let shares: Vec<_> = details.map(burn::share).collect();
         let sum = shares.iter().fold(0.0, |sum, share| sum + share);
-        Self { report, burned: sum / shares.len().max(1) as f64 }
+
+        Self {
+            report,
+            burned: sum / shares.len().max(1) as f64,
+            genesis_ms: seen.genesis_ms,
+            timeline: work.timeline.to_vec(),
+            halts: work.halts.clone(),
+            rounds,
+            cases,
+            charts,
+            seconds: work.history.end_ms.saturating_sub(seen.genesis_ms) as f64 / 1e3,
+        }
+    }
+
+    /// Returns a row for each event. Its times count from genesis.
+    pub(crate) fn timeline_rows(&self) -> Vec<Vec<String>> {
+        let show = |at: Moment| {
+            let seconds = at.time_ms.saturating_sub(self.genesis_ms) as f64 / 1e3;
+            format!("epoch {}, at {seconds:.1} s", at.epoch)
+        };
+        let row = |(number, entry): (u32, &Entry)| {
+            vec![
+                number.to_string(),
+                table::elide(&text::line(&entry.text), 80),
+                entry.line.to_string(),
+                entry.began.map_or_else(|| "never".into(), show),
+                entry.ended.map(show).unwrap_or_default(),
+                entry.failure().map_or("done", |_| FAILED).into(),
+            ]
+        };
+        (1..).zip(&self.timeline).map(row).collect()
     }
 
     /// Renders the summary as text.
@@ -42,6 +95,23 @@ impl Summary {
         let end = if self.burned < 1.0 { "" } else { ": no miner was paid" };
         let burned =
             burn::clause(self.burned).map(|clause| format!("In this run, {clause}{end}.\n"));
-        self.report.tables() + &burned.unwrap_or_default() + &self.report.sentences()
+
+        let mut text = self.report.tables();
+        if !self.timeline.is_empty() {
+            text += &table::plain(&TIMELINE_COLUMNS, self.timeline_rows().into_iter());
+            text.push('\n');
+        }
+        for Halt { epoch, open_ms, ended } in &self.halts {
+            let state = if *ended { "was certified" } else { "was still open" };
+            let time = units::show_seconds(*open_ms);
+            text += &format!("The subnet halted: epoch {epoch} {state} after {time}.\n");
+        }
+
+        text.extend(burned);
+        text += &self.report.sentences();
+        let warning =
+            self.rounds.warning().filter(|text| self.report.failures.last() != Some(text));
+        text.extend(warning.map(|warning| format!("Warning: {warning}.\n")));
+        text
     }
 }

@@ -29,3 +29,26 @@ pub struct Entry {
     /// Why the event failed.
     pub error: Option<String>,
 }
+
+impl Entry {
+    /// Returns the failure message of an event that failed or never began.
+    pub(crate) fn failure(&self) -> Option<String> {
+        let why = match (&self.error, self.began) {
+            (Some(error), _) => format!("failed: {error}"),
+            (None, None) => "never began".into(),
+            (None, Some(_)) => return None,
+        };
+        let message = format!("the event in line {} ({}) {why}", self.line, self.text);
+        Some(ganglion_base::text::line(&message).into_owned())
+    }
+
+    /// Returns when a later event started `node`.
+    pub(crate) fn next_start(&self, node: &String, timeline: &[Self]) -> Option<Moment> {
+        let since_ms = self.began?.time_ms;
+        let starts = timeline.iter().filter(|other| {
+            matches!(other.action, "start" | "restart") && other.nodes.contains(node)
+        });
+        let later = starts.filter_map(|start| start.began).filter(|at| at.time_ms >= since_ms);
+        later.min_by_key(|at| at.time_ms)
+    }
+}

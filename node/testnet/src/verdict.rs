@@ -1,5 +1,7 @@
 //! Decides from the observation of a run whether it passed. No I/O.
 
+mod scenario;
+
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::behaviour::Behaviour;

@@ -3,15 +3,19 @@
 //! This module parses them and validates them against the node list; [`super::measure`] computes
 //! the values.
 
+mod work;
+
+use std::collections::BTreeMap;
 use std::fmt;
 
 use ganglion_base::document::{Field, Found, Notes, Section, nearest, take};
 use toml_edit::Value;
 
+pub(crate) use self::work::{WorkAssertion, WorkMetric};
 use super::behaviour::Behaviour;
 use super::measure::{Metric, Scope};
 use super::spec::{NodeSpec, Role, did_you_mean, field};
-pub use crate::compat::check;
+pub use crate::compat::{check, read_all};
 
 /// Maximum number of assertions in one file.
 const ASSERTIONS_MAX: usize = 200;
@@ -21,6 +25,9 @@ const REMOVE_SELECTION: &str = "Remove role, node, behaviour and model.";
 const BURNED: &str = "burned";
 /// Sentinel for the `burned` metric. It is not a valid node name, so it cannot collide with one.
 const BURN_RECIPIENT: &str = "(burned)";
+
+/// The assertions about the work, by name.
+pub(crate) type WorkAssertions = BTreeMap<String, WorkAssertion>;
 
 /// A condition that a run must meet.
 #[derive(Clone, Debug, PartialEq)]
@@ -274,10 +281,15 @@ const EPOCHS: Field =
     field!("epochs", "text", "\"all\", \"last\" or \"5..30\"", "\"all\"", "The epochs to measure.");
 
 /// Parses every `[[assert]]` table. Node selections are validated later, once all nodes are known.
-pub fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Assertion> {
+pub(crate) fn read(
+    notes: &mut Notes,
+    root: &mut Section<'_>,
+    work: &mut WorkAssertions,
+) -> Vec<Assertion> {
     let mut all = Vec::new();
-    for (index, (_, table)) in root.tables(notes, "assert").into_iter().enumerate() {
-        all.extend(read_one(notes, table, index));
+    for (index, (_, mut table)) in root.tables(notes, "assert").into_iter().enumerate() {
+        all.extend(read_one(notes, &mut table, index, work));
+        table.finish(notes);
     }
     for (index, assertion) in all.iter().enumerate() {
         if all.iter().take(index).any(|earlier: &Assertion| earlier.name == assertion.name) {
@@ -292,7 +304,12 @@ pub fn read_all(notes: &mut Notes, root: &mut Section<'_>) -> Vec<Assertion> {
     all
 }
 
-fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<Assertion> {
+fn read_one(
+    notes: &mut Notes,
+    table: &mut Section<'_>,
+    index: usize,
+    work: &mut WorkAssertions,
+) -> Option<Assertion> {
     let line = notes.line_of(&format!("assert[{index}]"));
     let name = table.require(notes, &NAME, |found| {
         let name = take::text(found)?;
@@ -303,19 +320,72 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
             Err("must be 1 to 80 characters of text".into())
         }
     });
-    let (metric, is_burn) = table
-        .require(notes, &METRIC, |found| match found.as_str() {
-            Some(BURNED) => Ok((Metric::Emitted, true)),
-            _ => read_metric(found).map(|metric| (metric, false)),
-        })
-        .unzip();
+    let epochs = table.read(notes, &EPOCHS, read_epochs).unwrap_or_default();
+
+    let halt = table.read(notes, &work::HALT, |found| match found.as_str() {
+        Some("ends") => Ok(WorkMetric::Halts { ended: true }),
+        Some("lasts") => Ok(WorkMetric::Halts { ended: false }),
+        _ => Err("must be ends or lasts".into()),
+    });
+    let rule = if halt.is_some() || notes.has_problem(&format!("assert[{index}].halt")) {
+        Rule {
+            quantity: Quantity::Work(halt?),
+            code: None,
+            subject: Subject::default(),
+            comparison: Comparison::AtLeast,
+            against: Against::Number(1.0),
+        }
+    } else {
+        read_rule(notes, table, index)?
+    };
+
+    let Rule { quantity, code, subject, comparison, against } = rule;
+    let metric = match quantity {
+        Quantity::Released(metric) => metric,
+        Quantity::Burned => Metric::Emitted,
+        // A stand-in that applies to every node.
+        Quantity::Work(_) => Metric::Certified,
+    };
+    let mut assertion =
+        Assertion { name: name?, metric, subject, comparison, against, epochs, line };
+    if let Quantity::Work(metric) = quantity {
+        work.insert(assertion.name.clone(), WorkAssertion::split(&mut assertion, metric, code));
+    }
+    Some(assertion)
+}
+
+/// Any metric that a file can name.
+#[derive(Clone, Copy, PartialEq)]
+enum Quantity {
+    Released(Metric),
+    Burned,
+    Work(WorkMetric),
+}
+
+/// The comparison that an assertion makes.
+struct Rule {
+    quantity: Quantity,
+    code: Option<&'static str>,
+    subject: Subject,
+    comparison: Comparison,
+    against: Against,
+}
+
+fn read_rule(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option<Rule> {
+    let quantity = table.require(notes, &METRIC, read_metric);
+    let (usual_of, work_metric) = match quantity {
+        Some(Quantity::Released(metric)) => (metric.usual_of(), None),
+        Some(Quantity::Work(metric)) => (metric.usual_of(), Some(metric)),
+        Some(Quantity::Burned) | None => (Of::Mean, None),
+    };
+    let code = work::read_code(notes, table, work_metric);
     let comparison = table.require(notes, &COMPARISON, |found| {
         let sign = take::text(found)?;
         let known = Comparison::ALL.into_iter().find(|comparison| comparison.sign() == sign);
         known.ok_or_else(|| "must be >=, <=, >, < or ==".to_owned())
     });
-    let mut subject = read_subject(notes, &mut table, metric);
-    if is_burn == Some(true) {
+    let mut subject = read_subject(notes, table, usual_of);
+    if quantity == Some(Quantity::Burned) {
         if !subject.selects_all() {
             let rule = "is a metric of the whole subnet".into();
             notes.broken(&format!("assert[{index}].metric"), rule, REMOVE_SELECTION.into());
@@ -324,7 +394,7 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
     }
     let against = if table.is_table("against") {
         let mut other = table.table(notes, "against");
-        let subject = read_subject(notes, &mut other, metric);
+        let subject = read_subject(notes, &mut other, usual_of);
         let factor = other.read(notes, &FACTOR, read_number).unwrap_or(1.0);
         other.finish(notes);
         let at = format!("assert[{index}].against");
@@ -341,29 +411,34 @@ fn read_one(notes: &mut Notes, mut table: Section<'_>, index: usize) -> Option<A
     } else {
         table.require(notes, &AGAINST, read_number).map(Against::Number)
     };
-    let epochs = table.read(notes, &EPOCHS, read_epochs).unwrap_or_default();
-    table.finish(notes);
-    let (name, metric) = name.zip(metric)?;
-    let (comparison, against) = comparison.zip(against)?;
-    Some(Assertion { name, metric, subject, comparison, against, epochs, line })
+    Some(Rule { quantity: quantity?, code, subject, comparison: comparison?, against: against? })
 }
 
-fn read_metric(found: &Found<'_>) -> Result<Metric, String> {
+fn read_metric(found: &Found<'_>) -> Result<Quantity, String> {
     let word = take::text(found)?;
-    let known = Metric::ALL.into_iter().find(|metric| metric.name() == word);
-    known.ok_or_else(|| {
-        let names = || Metric::ALL.into_iter().map(Metric::name).chain([BURNED]);
-        match nearest(&word, names()) {
-            Some(closest) => format!("unknown metric; did you mean {closest}?"),
-            None => format!(
-                "unknown metric; expected one of {}",
-                names().collect::<Vec<_>>().join(", ")
-            ),
-        }
-    })
+    if word.starts_with("halt") {
+        return Err("to expect a halt, write halt = \"ends\" or \"lasts\" in place of metric, \
+                    comparison and against"
+            .into());
+    }
+
+    let released = Metric::ALL.map(|metric| (metric.name(), Quantity::Released(metric)));
+    let work = WorkMetric::NAMED.map(|metric| (metric.name(), Quantity::Work(metric)));
+    let all = released.into_iter().chain([(BURNED, Quantity::Burned)]).chain(work);
+    let (names, quantities): (Vec<_>, Vec<_>) = all.unzip();
+
+    let index = names.iter().position(|name| *name == word);
+    index.map(|index| quantities[index]).ok_or_else(|| unknown("metric", &word, &names))
 }
 
-fn read_subject(notes: &mut Notes, table: &mut Section<'_>, metric: Option<Metric>) -> Subject {
+fn unknown(what: &str, word: &str, known: &[&str]) -> String {
+    match nearest(word, known.iter().copied()) {
+        Some(closest) => format!("unknown {what}; did you mean {closest}?"),
+        None => format!("unknown {what}; expected one of {}", known.join(", ")),
+    }
+}
+
+fn read_subject(notes: &mut Notes, table: &mut Section<'_>, usual_of: Of) -> Subject {
     let role = table.read(notes, &ROLE, Role::take);
     let node = table.read(notes, &NODE, take::text);
     let behaviour = table.read(notes, &BEHAVIOUR, |found| {
@@ -377,7 +452,7 @@ fn read_subject(notes: &mut Notes, table: &mut Section<'_>, metric: Option<Metri
         let known = Of::ALL.into_iter().find(|of| of.name() == word);
         known.ok_or_else(|| "must be mean, each, any, sum, min or max".to_owned())
     });
-    let of = of.unwrap_or_else(|| metric.map_or(Of::Mean, Metric::usual_of));
+    let of = of.unwrap_or(usual_of);
     Subject { role, node, behaviour, model, of }
 }
 
@@ -413,22 +488,28 @@ fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
 pub(crate) fn check_selections(
     notes: &mut Notes,
     assertions: &[Assertion],
+    work: &WorkAssertions,
     nodes: &[NodeSpec],
     reserved: &[NodeSpec],
 ) {
     let all = [nodes, reserved].concat();
     for assertion in assertions {
+        let (metric, against) = match work.get(&assertion.name) {
+            Some(work) => ((work.metric.name(), work.metric.scope()), &work.against),
+            None => ((assertion.metric_name(), assertion.metric.scope()), &assertion.against),
+        };
         let mut check = |subject: &Subject, at| {
             check_subject(
                 notes,
                 assertion,
+                metric,
                 subject,
                 at,
                 if subject.node.is_some() { &all } else { nodes },
             );
         };
         check(&assertion.subject, "");
-        if let Against::Other { subject, .. } = &assertion.against {
+        if let Against::Other { subject, .. } = against {
             check(subject, "against.");
         }
     }
@@ -437,6 +518,7 @@ pub(crate) fn check_selections(
 fn check_subject(
     notes: &mut Notes,
     assertion: &Assertion,
+    (metric, scope): (&str, Scope),
     subject: &Subject,
     at: &str,
     nodes: &[NodeSpec],
@@ -450,10 +532,9 @@ fn check_subject(
             hint,
         );
     };
-    let scope = assertion.metric.scope();
     if scope == Scope::Subnet {
         if !subject.selects_all() {
-            let rule = format!("{} is a metric of the whole subnet", assertion.metric_name());
+            let rule = format!("{metric} is a metric of the whole subnet");
             report("metric", rule, REMOVE_SELECTION.into());
         }
         return;
@@ -481,7 +562,7 @@ fn check_subject(
         let rule = format!("no node matches {subject}");
         report("behaviour", rule, "Add a matching node, or change the selection.".into());
     } else if !selected.iter().any(|node| scope.includes(node.role)) {
-        let rule = format!("{} is a metric of {}", assertion.metric.name(), scope.name());
+        let rule = format!("{metric} is a metric of {}", scope.name());
         let what = selected.first().map_or("", |node| node.role.name());
         report("metric", rule, format!("Select such nodes; the current selection is a {what}."));
     }

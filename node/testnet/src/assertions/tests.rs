@@ -143,3 +143,20 @@ fn only_strict_comparisons_fail_on_equality() {
         assert_eq!(held, [below, equal, above], "{}", comparison.sign());
     }
 }
+
+#[test]
+fn rejects_wrong_codes_and_halts() {
+    let compared = |fields: &str| format!("comparison = '=='\nagainst = 0\n{fields}");
+    for (body, part) in [
+        (compared("metric = 'problems'\ncode = 'no_task'"), "unknown code; did you mean no_tasks?"),
+        (compared("metric = 'notices'\ncode = 'scorer_failed'"), "unknown code"),
+        (compared("metric = 'score'\ncode = 'late'"), "only to the metrics problems and notices"),
+        (compared("metric = 'score'\nrole = 'validator'"), "score is a metric of miners"),
+        (compared("metric = 'halted'"), "write halt = "),
+        ("halt = true".into(), "must be ends or lasts"),
+        ("halt = 'ends'\nnode = 'miner-1'".into(), "assert[0].node"),
+    ] {
+        let problems = parse(&format!("name = 'a'\n{body}")).unwrap_err();
+        assert!(matches!(&problems[..], [only] if only.contains(part)), "{problems:?}");
+    }
+}

@@ -1,10 +1,13 @@
 //! Computes the metrics used by assertions from the observation of a run. No I/O.
 
+pub(crate) mod work;
+
 use std::collections::BTreeMap;
 
 use ganglion_api::types::ResultRow;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::work::{RoundCount, Work, mean};
 use super::assertions::{Against, Assertion, Comparison, Of, Subject};
 use super::behaviour::Behaviour;
 use super::observe::{NodeView, Observation};
@@ -243,11 +246,22 @@ pub(crate) fn evaluate(
     wanted: u64,
 ) -> Outcome {
     let span = assertion.epochs.of(wanted);
-    let measured = selected_values(seen, reserved, assertion.metric, &assertion.subject, span);
+    compare(assertion, span, |subject| {
+        selected_values(seen, reserved, assertion.metric, subject, span)
+    })
+}
+
+/// Compares the two sides of an assertion. `values` measures a selection of nodes.
+fn compare(
+    assertion: &Assertion,
+    span: (u64, u64),
+    mut values: impl FnMut(&Subject) -> Option<BTreeMap<String, f64>>,
+) -> Outcome {
+    let measured = values(&assertion.subject);
     let against = match &assertion.against {
         Against::Number(number) => Some(*number),
         Against::Other { subject, factor } => {
-            let other = selected_values(seen, reserved, assertion.metric, subject, span);
+            let other = values(subject);
             other.and_then(|figures| aggregate(&figures, subject.of)).map(|value| value * factor)
         }
     };
@@ -321,13 +335,16 @@ pub(crate) fn selected_values(
     }
     // Reserved uids count only for an assertion that names a node.
     let named: &[NodeView] = if subject.node.is_some() { reserved } else { &[] };
-    let selected = seen.nodes.iter().chain(named).filter(|node| {
-        let record = &node.record;
-        let model = record.model.as_ref().map(Model::name).unwrap_or_default();
-        metric.scope().includes(record.role)
-            && subject.selects(&record.name, record.role, record.behaviour, &model)
-    });
+    let selected =
+        seen.nodes.iter().chain(named).filter(|node| is_selected(node, metric.scope(), subject));
     selected.map(|node| Some((node.record.name.clone(), view.node_value(metric, node)?))).collect()
+}
+
+fn is_selected(node: &NodeView, scope: Scope, subject: &Subject) -> bool {
+    let record = &node.record;
+    let model = record.model.as_ref().map(Model::name).unwrap_or_default();
+    scope.includes(record.role)
+        && subject.selects(&record.name, record.role, record.behaviour, &model)
 }
 
 /// A range of epochs that were all observed.

@@ -10,6 +10,9 @@ use crate::{folded, problems, table};
 /// Minimum incentive (5 %) for a uid without a name to get its own table row.
 const SHOWN_INCENTIVE: u16 = u16::MAX / 20;
 
+pub(super) const OUTCOME_COLUMNS: [&str; 8] =
+    ["assertion", "metric", "of", "epochs", "measured", "", "against", ""];
+
 impl Report {
     /// Renders the report as text.
     #[must_use]
@@ -58,7 +61,7 @@ impl Report {
         if !self.assertions.is_empty() {
             text.push('\n');
             text.push_str(&table::plain(
-                &["assertion", "metric", "of", "epochs", "measured", "", "against", ""],
+                &OUTCOME_COLUMNS,
                 self.assertions.iter().map(outcome_cells),
             ));
         }
@@ -219,7 +222,7 @@ fn group_cells(group: &Group) -> Vec<String> {
     ]
 }
 
-fn outcome_cells(outcome: &Outcome) -> Vec<String> {
+pub(super) fn outcome_cells(outcome: &Outcome) -> Vec<String> {
     let value = |value: Option<f64>| value.map_or_else(|| "unknown".into(), measure::show);
     let (first, last) = outcome.epochs;
     vec![
@@ -230,7 +233,7 @@ fn outcome_cells(outcome: &Outcome) -> Vec<String> {
         value(outcome.measured),
         outcome.comparison.clone(),
         value(outcome.against),
-        if outcome.held { "passed" } else { "FAILED" }.into(),
+        if outcome.held { "passed" } else { super::FAILED }.into(),
     ]
 }
 

@@ -278,7 +278,7 @@ impl Spec {
         timing.fit(contest, &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
         let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
-        let assertions = assertions::read_all(&mut notes, &mut root);
+        let assertions = assertions::read(&mut notes, &mut root, &mut entrants.work_assertions);
         let load = load::read(&mut notes, &mut root);
         let mut settings = settings::read(&mut notes, &mut root);
         settings.extend(startup_setting(timing.worker_startup));
@@ -323,7 +323,13 @@ impl Spec {
         }
         placeholder::Scope { spec: self, parts }.check(notes);
         let reserved: Vec<_> = parts.uids.reserved.iter().map(uids::Reserved::as_node).collect();
-        assertions::check_selections(notes, &self.assertions, &self.nodes, &reserved);
+        assertions::check_selections(
+            notes,
+            &self.assertions,
+            &parts.work_assertions,
+            &self.nodes,
+            &reserved,
+        );
     }
 
     pub(crate) fn is_competition(&self) -> bool {

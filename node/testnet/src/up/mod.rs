@@ -5,6 +5,7 @@ mod authorisation;
 mod contest;
 mod error;
 mod external;
+mod judgement;
 mod load_state;
 mod neurons;
 mod outcome;
@@ -35,11 +36,11 @@ use self::outcome::WarmUp;
 use self::polling::Polls;
 use self::progress::ProgressReporter;
 use self::start::Start;
-use super::assertions::Assertion;
+use super::assertions::{Assertion, WorkAssertions, WorkMetric};
 use super::control::{self, Order, Orderer};
 use super::fleet::{Fleet, respond};
 use super::layout::{Layout, Lock};
-use super::observe::{self, NodeView, Reply};
+use super::observe::{self, Extras, NodeView, Reply};
 use super::process;
 use super::screen::{Screen, Show};
 use super::services::Services;
@@ -144,6 +145,7 @@ pub(crate) async fn run(
         neurons.stop(&run.fleet, &mut screen);
     }
     let seen = run.fleet.seen().clone();
+    run.fleet.history().end_ms = units::now_ms();
     let killed = run.fleet.stop_all().await;
     for name in killed {
         screen.note(&format!("{name} did not stop within 5 s and was killed"));
@@ -180,6 +182,7 @@ struct Run {
     /// When the first node reached the requested number of epochs.
     first_done: Option<Instant>,
     assertions: Vec<Assertion>,
+    work_assertions: WorkAssertions,
     load_state: LoadState,
     /// Present only if `[serving]` requires authorised gateways.
     authorisation: Option<GatewayAuthorisation>,
@@ -293,8 +296,9 @@ impl Run {
         let seen = self.fleet.seen();
         for question in self.polls.due(&seen, tick, now) {
             let name = question.name.clone();
-            let samples_usage = polling::samples_usage(&seen, &name);
-            let task = self.replies.spawn_blocking(move || observe::poll(&question, samples_usage));
+            let usage = polling::samples_usage(&seen, &name);
+            let extras = Extras { usage, peers: self.measures(WorkMetric::RoundTrip) };
+            let task = self.replies.spawn_blocking(move || observe::poll(&question, extras));
             self.polls.started(name, task, now);
         }
     }
@@ -302,7 +306,11 @@ impl Run {
     fn merge_reply(&mut self, reply: Result<Reply, tokio::task::JoinError>) {
         if let Ok(reply) = reply {
             self.budgets.extend(&reply.budgets);
-            self.fleet.seen().take(reply);
+            let mut seen = self.fleet.seen();
+            if self.epochs.is_some() {
+                self.fleet.history().record(&seen, &reply, units::now_ms());
+            }
+            seen.take(reply);
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Decides when a run is over and whether it passed.
+//! Decides when a run is over, and takes its last measurements.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -9,21 +9,18 @@ use tokio::time::Instant;
 
 use super::neurons::Neurons;
 use super::{End, Run, UpError};
-use crate::measure::Outcome;
+use crate::load;
 use crate::observe::{Life, NodeView, Observation};
 use crate::plural::counted;
-use crate::report::Report;
 use crate::screen::Screen;
 use crate::summary::Summary;
-use crate::verdict::Evidence;
-use crate::{load, measure, problems, usage};
 
 /// Minimum number of operations for expecting every kind. With fewer, a kind may be missing by
 /// chance.
 const OPERATIONS_OF_ALL_KINDS: u64 = 400;
 
 /// Returns a failure message if some kind of operation never succeeded, although enough were sent.
-fn load_failure(report: &load::Report) -> Option<String> {
+pub(super) fn load_failure(report: &load::Report) -> Option<String> {
     let never = report.never_done();
     let enough = report.total().sent >= OPERATIONS_OF_ALL_KINDS;
     (enough && !never.is_empty()).then(|| {
@@ -42,7 +39,7 @@ pub(super) struct WarmUp {
     /// Nodes whose worker has finished its first start, successfully or not.
     settled: BTreeSet<String>,
     /// The last epoch that began while a worker was still loading.
-    epochs: u64,
+    pub(super) epochs: u64,
 }
 
 impl WarmUp {
@@ -154,56 +151,11 @@ impl Run {
         screen: &mut Screen,
     ) -> Result<Option<Summary>, UpError> {
         self.measure_learners(&mut seen, screen).await;
-        let Some(wanted) = self.epochs else { return Ok(None) };
-        let (wanted, assertions) = match &self.first_weights {
-            None => (wanted, self.assertions.clone()),
-            Some(first) if first.has_arrived() => (wanted, first.shift(&self.assertions, wanted)),
-            // No weights ever arrived, so check only the epochs that all nodes have, and skip the
-            // assertions.
-            Some(_) => {
-                let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
-                (running.map(NodeView::certified).min().unwrap_or(0), Vec::new())
-            }
-        };
-        let evidence = Evidence::of(&seen, wanted, self.batch_size, self.fleet.digits);
-        let mut failures = evidence.failures_with(&self.budgets);
-        match end {
-            End::Epochs => {}
-            End::TimedOut(sentence) => failures.insert(0, sentence.clone()),
-            End::Stopped(how) => failures.insert(
-                0,
-                format!(
-                    "the run was stopped early: {how}, with {} certified",
-                    counted(seen.newest(), "epoch")
-                ),
-            ),
-            End::AllExited => failures.insert(0, "all nodes exited before the run ended".into()),
-        }
-        for exit in self.neurons.iter().flat_map(Neurons::failures) {
-            if !failures.contains(&exit) {
-                failures.push(exit);
-            }
-        }
-        if !self.fleet.digits && self.first_weights.is_none() && *end == End::Epochs {
-            failures.extend(problems::nobody_scored(&seen, wanted));
-        }
-        failures.extend(self.contest.iter().flat_map(|contest| contest.failures(&seen)));
-        let judge = |assertion| measure::evaluate(&seen, &self.reserved, assertion, wanted);
-        let outcomes: Vec<_> = assertions.iter().map(judge).collect();
-        failures.extend(outcomes.iter().filter_map(Outcome::failure));
-        let load = self.load_state.report();
-        failures.extend(load.as_ref().err().map(|why| format!("the load did not complete: {why}")));
-        let load = load.ok().flatten();
-        failures.extend(load.and_then(load_failure));
-        let mut report = Report::of(&seen, wanted, failures, outcomes);
-        report.load = load.cloned();
-        report.usage = usage::by_role(&seen, &self.log_bytes(&seen));
-        let first = self.first_weights.as_ref().map_or(1, |first| first.first_epoch().min(wanted));
-        Ok(Some(Summary::new(report, &seen, &self.reserved, first..=wanted)))
+        Ok(self.epochs.map(|asked| self.judge(&seen, end, asked)))
     }
 
     /// Returns the size in bytes of each node's certificate log.
-    fn log_bytes(&self, seen: &Observation) -> BTreeMap<String, u64> {
+    pub(super) fn log_bytes(&self, seen: &Observation) -> BTreeMap<String, u64> {
         let size = |name: &str| -> Option<u64> {
             let files = std::fs::read_dir(self.fleet.layout.node(name)).ok()?.flatten();
             let is_log = |file: &std::fs::DirEntry| {

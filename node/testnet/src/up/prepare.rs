@@ -102,6 +102,7 @@ impl Run {
                 .leader_rule()
                 .map(|_| Contest::new(entrants.entries)),
             assertions: spec.assertions,
+            work_assertions: entrants.work_assertions,
             has_offline_nodes: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
             offline_task: None,
             services,

@@ -3,6 +3,7 @@
 mod export;
 mod keys;
 mod logs;
+mod reports;
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -61,6 +62,7 @@ Examples:
   ganglion testnet up demo/testnet.toml        the project that `ganglion new demo` writes
   ganglion testnet up examples/testnet.toml    your own nodes and models
   ganglion testnet up examples/load.toml       50 random operations in each of 100 epochs
+  ganglion testnet up --epochs 8 --html r.html a page with charts of scores and pay
   ganglion testnet up --epochs 8 --json        for scripts: the full report as one JSON object")]
     Up(UpArgs),
     /// Show the status of a running testnet
@@ -147,6 +149,8 @@ pub(crate) struct UpArgs {
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms)]
     genesis_in: Option<u64>,
     #[command(flatten)]
+    reports: reports::ReportArgs,
+    #[command(flatten)]
     dir: DirArgs,
 }
 
@@ -226,7 +230,8 @@ pub(crate) fn run(global: &Global, command: TestnetCommand) -> Result<(), Failur
     done
 }
 
-async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
+/// Runs the testnet. Returns a summary if it has a fixed number of epochs.
+async fn up(global: &Global, args: &UpArgs) -> Result<Option<internal::Summary>, Failure> {
     let flags = Flags {
         validators: args.validators,
         miners: args.miners,
@@ -235,6 +240,10 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     };
     let (spec, entrants) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
     let epochs = spec.length(args.epochs);
+    if args.reports.is_wanted() && epochs.is_none() {
+        let message = "--junit and --html need --epochs: they are written when the testnet ends";
+        return Err(Failure::input(Code::USAGE, message).with_hint("Add --epochs N."));
+    }
     if global.json && epochs.is_none() {
         let message = "--json needs --epochs: it prints one object when the testnet ends";
         return Err(Failure::input(Code::TESTNET_JSON, message));
@@ -249,12 +258,22 @@ async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
     };
     let stop = signals::intercept(STOP_GRACE);
     let stop = async { stop.requested().await.description() };
-    let Some(summary) = internal::up(options, entrants, stop).await? else { return Ok(()) };
+    Ok(internal::up(options, entrants, stop).await?)
+}
+
+async fn start(global: &Global, args: UpArgs) -> Result<(), Failure> {
+    let files = args.reports.open(args.file.as_deref())?;
+    let run = up(global, &args).await;
+    let Some(run) = run.transpose() else { return Ok(()) };
+    let written = reports::write(files, args.file.as_deref(), &run);
+
+    let summary = run?;
     if global.json {
         output::print_json(&serde_json::to_value(&summary).map_err(anyhow::Error::new)?)?;
     } else {
         output::print(&format!("\n{}", summary.text()))?;
     }
+    written?;
     match &summary.report.failures[..] {
         [] => Ok(()),
         [only] => Err(Failure::check(Code::TESTNET_FAILED, only.as_str())),

@@ -1,0 +1,112 @@
+//! Assertions about rounds, notices, links and halts, which the released `Metric` cannot express.
+
+use ganglion_base::document::{Field, Notes, Section, take};
+use ganglion_runtime::internal::{CAUSE_CODES, NOTICE_CODES};
+
+use super::{Against, Assertion, Of, unknown};
+use crate::measure::Scope;
+use crate::problems::TESTNET_CAUSES;
+use crate::spec::field;
+
+const CODE: Field = field!(
+    "code",
+    "word",
+    "a cause that `ganglion rounds` reports, or a notice of docs/OPERATING.md",
+    "",
+    "Only problems or notices with this code."
+);
+pub(super) const HALT: Field =
+    field!("halt", "word", "ends or lasts", "", "Expects that the subnet halts.");
+
+/// A quantity that is measured from a run's history. docs/TESTNET.md defines each.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum WorkMetric {
+    Score,
+    Answered,
+    Scored,
+    Problems,
+    Notices,
+    RoundTrip,
+    /// The number of halts that ended, or that lasted to the end of the run.
+    Halts {
+        ended: bool,
+    },
+}
+
+impl WorkMetric {
+    /// The metrics that the field `metric` can name.
+    pub(super) const NAMED: [Self; 6] =
+        [Self::Score, Self::Answered, Self::Scored, Self::Problems, Self::Notices, Self::RoundTrip];
+
+    pub(crate) const fn name(self) -> &'static str {
+        match self {
+            Self::Score => "score",
+            Self::Answered => "answered",
+            Self::Scored => "scored",
+            Self::Problems => "problems",
+            Self::Notices => "notices",
+            Self::RoundTrip => "round_trip",
+            Self::Halts { ended: true } => "halt_ends",
+            Self::Halts { ended: false } => "halt_lasts",
+        }
+    }
+
+    pub(crate) const fn scope(self) -> Scope {
+        match self {
+            Self::Score | Self::Answered => Scope::Miners,
+            Self::Scored => Scope::Validators,
+            Self::Problems | Self::Notices | Self::RoundTrip => Scope::Nodes,
+            Self::Halts { .. } => Scope::Subnet,
+        }
+    }
+
+    /// Returns whether the metric has a value in the epoch that a lasting halt leaves open.
+    pub(crate) const fn covers_open_epoch(self) -> bool {
+        matches!(self, Self::Notices | Self::Halts { .. })
+    }
+
+    pub(super) const fn usual_of(self) -> Of {
+        match self {
+            Self::Problems | Self::Notices | Self::Halts { .. } => Of::Sum,
+            Self::Score | Self::Answered | Self::Scored | Self::RoundTrip => Of::Mean,
+        }
+    }
+}
+
+/// The parts of an assertion that replace those of the [`Assertion`] with the same name.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct WorkAssertion {
+    pub(crate) metric: WorkMetric,
+    pub(crate) code: Option<&'static str>,
+    pub(crate) against: Against,
+}
+
+impl WorkAssertion {
+    /// Takes the right-hand side out of `assertion`, and leaves one that no value passes. A program
+    /// that evaluates only the released type then reports no success that it has not checked.
+    pub(super) const fn split(
+        assertion: &mut Assertion,
+        metric: WorkMetric,
+        code: Option<&'static str>,
+    ) -> Self {
+        let against = std::mem::replace(&mut assertion.against, Against::Number(f64::NAN));
+        Self { metric, code, against }
+    }
+}
+
+pub(super) fn read_code(
+    notes: &mut Notes,
+    table: &mut Section<'_>,
+    metric: Option<WorkMetric>,
+) -> Option<&'static str> {
+    table.read(notes, &CODE, |found| {
+        let known = match metric {
+            Some(WorkMetric::Problems) => [CAUSE_CODES, &TESTNET_CAUSES].concat(),
+            Some(WorkMetric::Notices) => NOTICE_CODES.to_vec(),
+            _ => return Err("applies only to the metrics problems and notices".into()),
+        };
+        let word = take::text(found)?;
+        let code = known.iter().copied().find(|code| *code == word);
+        code.ok_or_else(|| unknown("code", &word, &known))
+    })
+}

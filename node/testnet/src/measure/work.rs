@@ -1,0 +1,271 @@
+//! Computes the metrics about rounds, notices, links and halts from a run's history.
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+use serde::Serialize;
+
+use super::{Outcome, compare, count, is_selected};
+use crate::assertions::{Assertion, Subject, WorkAssertion, WorkMetric};
+use crate::behaviour::Behaviour;
+use crate::excuses::{Effect, Excuses};
+use crate::history::{Halt, History, NodeIndex, Round, Sample};
+use crate::observe::Observation;
+use crate::spec::Role;
+use crate::timeline::Entry;
+
+/// Why a metric is unknown.
+#[derive(Debug, thiserror::Error)]
+pub(crate) enum Gap {
+    #[error("epoch {0} was not certified")]
+    NotCertified(u64),
+    #[error("no validator scored {miner} in epoch {epoch}")]
+    NotScored { miner: String, epoch: u64 },
+    #[error("no validator sent tasks in epoch {0}")]
+    NoTasks(u64),
+    #[error("{node} dropped its report of epoch {epoch} before it was read")]
+    Lost { node: String, epoch: u64 },
+    #[error("no round trip to {0} was measured")]
+    NoPing(String),
+    #[error("no selected node took part in these epochs")]
+    Nobody,
+}
+
+/// How many of the validators' rounds were scored.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub(crate) struct RoundCount {
+    pub(crate) total: usize,
+    pub(crate) scored: usize,
+    pub(crate) mostly_unscored: bool,
+}
+
+impl RoundCount {
+    pub(crate) fn warning(self) -> Option<String> {
+        let Self { total, scored, mostly_unscored } = self;
+        mostly_unscored
+            .then(|| format!("most rounds were not scored: validators scored {scored} of {total}"))
+    }
+}
+
+/// Everything that is known about the work in a finished run.
+#[derive(Debug)]
+pub(crate) struct Work<'a> {
+    pub(crate) seen: &'a Observation,
+    pub(crate) history: &'a History,
+    pub(crate) timeline: &'a [Entry],
+    pub(crate) excuses: Excuses,
+    pub(crate) halts: Vec<Halt>,
+    /// The validators that report true scores.
+    scorers: Vec<NodeIndex>,
+}
+
+pub(crate) fn mean(values: impl IntoIterator<Item = f64>) -> Option<f64> {
+    let (sum, number) = values.into_iter().fold((0.0, 0), |(sum, n), value| (sum + value, n + 1));
+    (number > 0).then(|| sum / count(number))
+}
+
+impl<'a> Work<'a> {
+    pub(crate) fn new(
+        seen: &'a Observation,
+        history: &'a History,
+        timeline: &'a [Entry],
+        wanted: u64,
+    ) -> Self {
+        let scorers = (0..seen.nodes.len()).filter(|node| {
+            let record = &seen.nodes[*node].record;
+            let invents_scores = matches!(
+                record.behaviour,
+                Behaviour::Copier
+                    | Behaviour::HalfScorer
+                    | Behaviour::MajorityVoter
+                    | Behaviour::Ring
+            );
+            record.role == Role::Validator && !invents_scores
+        });
+        let excuses = Excuses::new(seen, timeline);
+        let halts = history.halts(wanted);
+        Self { seen, history, timeline, excuses, halts, scorers: scorers.collect() }
+    }
+
+    fn name(&self, node: NodeIndex) -> String {
+        self.seen.nodes[node].record.name.clone()
+    }
+
+    /// Returns the epoch in whose halt the run ended.
+    pub(crate) fn lasting_halt(&self) -> Option<u64> {
+        self.halts.last().filter(|halt| !halt.ended).map(|halt| halt.epoch)
+    }
+
+    /// Returns those of `epochs` in which the subnet halted, for a while or for good.
+    pub(crate) fn halts_in(
+        &self,
+        epochs: RangeInclusive<u64>,
+        ended: bool,
+    ) -> impl Iterator<Item = u64> {
+        let halts = self.halts.iter().filter(move |halt| halt.ended == ended);
+        halts.map(|halt| halt.epoch).filter(move |epoch| epochs.contains(epoch))
+    }
+
+    /// Returns an epoch's rounds, without those that a validator lost by being away.
+    pub(crate) fn rounds(&self, epoch: u64) -> impl Iterator<Item = (NodeIndex, &Round)> {
+        self.scorers.iter().filter_map(move |&node| {
+            let round = self.history.sample(node, epoch)?.round.as_ref()?;
+            let counts = round.is_scored() || !self.excuses.has(node, epoch, Effect::Away);
+            counts.then_some((node, round))
+        })
+    }
+
+    pub(crate) fn count_rounds(&self, epochs: RangeInclusive<u64>) -> RoundCount {
+        let rounds = || epochs.clone().flat_map(|epoch| self.rounds(epoch));
+        let total = rounds().count();
+        let scored = rounds().filter(|(_, round)| round.is_scored()).count();
+        RoundCount { total, scored, mostly_unscored: scored * 2 < total }
+    }
+
+    /// Evaluates an assertion for a run of `wanted` epochs. Returns its failure message too.
+    pub(crate) fn evaluate(
+        &self,
+        assertion: &Assertion,
+        work: &WorkAssertion,
+        wanted: u64,
+    ) -> (Outcome, Option<String>) {
+        let halted = self.lasting_halt().filter(|_| work.metric.covers_open_epoch());
+        let (first, last) = assertion.epochs.of(halted.unwrap_or(wanted));
+
+        let mut gap = None;
+        let whole = Assertion { against: work.against.clone(), ..assertion.clone() };
+        let mut outcome = compare(&whole, (first, last), |subject| {
+            let values = self.values(work, subject, first..=last, halted);
+            values.map_err(|error| gap = Some(error)).ok()
+        });
+        let name = work.metric.name();
+        outcome.metric = work.code.map_or_else(|| name.into(), |code| format!("{name} {code}"));
+
+        let failure = outcome.failure().map(|failure| match (work.metric, gap) {
+            (WorkMetric::Halts { ended }, _) => format!(
+                "{}: expected a halt that {} in epochs {first} to {last}, and there was none",
+                assertion.name,
+                if ended { "ends" } else { "lasts" }
+            ),
+            (_, Some(gap)) => format!("{failure}: {gap}"),
+            (_, None) => failure,
+        });
+        (outcome, failure)
+    }
+
+    fn values(
+        &self,
+        work: &WorkAssertion,
+        subject: &Subject,
+        epochs: RangeInclusive<u64>,
+        halted: Option<u64>,
+    ) -> Result<BTreeMap<String, f64>, Gap> {
+        if let WorkMetric::Halts { ended } = work.metric {
+            return Ok([("halts".into(), count(self.halts_in(epochs, ended).count()))].into());
+        }
+        let is_known = |epoch: &u64| self.seen.epochs.contains_key(epoch) || halted == Some(*epoch);
+        if let Some(epoch) = epochs.clone().find(|epoch| !is_known(epoch)) {
+            return Err(Gap::NotCertified(epoch));
+        }
+
+        let mut values = BTreeMap::new();
+        for (node, view) in self.seen.nodes.iter().enumerate() {
+            if is_selected(view, work.metric.scope(), subject)
+                && let Some(value) = self.value(work, node, epochs.clone())?
+            {
+                values.insert(self.name(node), value);
+            }
+        }
+        if values.is_empty() { Err(Gap::Nobody) } else { Ok(values) }
+    }
+
+    /// Returns a node's value, or `None` if it took part in none of the epochs.
+    fn value(
+        &self,
+        work: &WorkAssertion,
+        node: NodeIndex,
+        epochs: RangeInclusive<u64>,
+    ) -> Result<Option<f64>, Gap> {
+        let is_wanted = |code: &String| work.code.is_none_or(|wanted| wanted == code);
+        let samples = || epochs.clone().filter_map(|epoch| self.history.sample(node, epoch));
+        let mean_of = |value: fn(&Self, NodeIndex, u64) -> Result<Option<f64>, Gap>| {
+            let values = epochs.clone().map(|epoch| value(self, node, epoch));
+            Ok(mean(values.collect::<Result<Vec<_>, Gap>>()?.into_iter().flatten()))
+        };
+
+        match work.metric {
+            WorkMetric::Score => mean_of(Self::score),
+            WorkMetric::Answered => mean_of(Self::answered),
+            WorkMetric::Scored => mean_of(Self::scored),
+            WorkMetric::Problems => {
+                epochs.clone().try_for_each(|epoch| self.sample(node, epoch).map(drop))?;
+                let problems = self.seen.nodes[node].problems.iter();
+                let wanted = problems.filter(|problem| is_wanted(&problem.cause));
+                let all = wanted.flat_map(|problem| &problem.epochs);
+                let number = all.filter(|epoch| epochs.contains(epoch)).count();
+                Ok((number > 0 || samples().next().is_some()).then(|| count(number)))
+            }
+            WorkMetric::Notices => {
+                let polled = || samples().filter_map(|sample| sample.notices.as_ref());
+                let number = polled().flatten().filter(|code| is_wanted(code)).count();
+                Ok(polled().next().map(|_| count(number)))
+            }
+            WorkMetric::RoundTrip if samples().next().is_some() => {
+                let mut all: Vec<f64> =
+                    samples().flat_map(|sample| &sample.round_trips_ms).copied().collect();
+                all.sort_by(f64::total_cmp);
+                let median = all.get(all.len() / 2).copied();
+                median.map(Some).ok_or_else(|| Gap::NoPing(self.name(node)))
+            }
+            WorkMetric::RoundTrip | WorkMetric::Halts { .. } => Ok(None),
+        }
+    }
+
+    fn sample(&self, node: NodeIndex, epoch: u64) -> Result<Option<&Sample>, Gap> {
+        match self.history.sample(node, epoch) {
+            Some(sample) if sample.is_lost => Err(Gap::Lost { node: self.name(node), epoch }),
+            sample => Ok(sample),
+        }
+    }
+
+    /// Returns the rounds that list a miner, or `None` if there were rounds and none does.
+    fn rounds_of(&self, miner: NodeIndex, epoch: u64) -> Result<Option<Vec<&Round>>, Gap> {
+        self.scorers.iter().try_for_each(|node| self.sample(*node, epoch).map(drop))?;
+
+        let rounds = self.rounds(epoch).map(|(_, round)| round);
+        let (own, others): (Vec<_>, Vec<_>) =
+            rounds.partition(|round| round.miners.contains_key(&miner));
+        Ok((!own.is_empty() || others.is_empty()).then_some(own))
+    }
+
+    /// Returns a miner's mean score in the rounds of one epoch.
+    pub(crate) fn score(&self, miner: NodeIndex, epoch: u64) -> Result<Option<f64>, Gap> {
+        let Some(rounds) = self.rounds_of(miner, epoch)? else { return Ok(None) };
+
+        let scores = rounds.iter().filter(|round| round.is_scored()).filter_map(|round| {
+            let answers = round.miners[&miner];
+            answers.score.or((answers.count == 0).then_some(0.0))
+        });
+        mean(scores).map(Some).ok_or_else(|| Gap::NotScored { miner: self.name(miner), epoch })
+    }
+
+    fn answered(&self, miner: NodeIndex, epoch: u64) -> Result<Option<f64>, Gap> {
+        let Some(rounds) = self.rounds_of(miner, epoch)? else { return Ok(None) };
+
+        let sent = rounds.iter().filter(|round| round.tasks > 0);
+        let shares =
+            sent.map(|round| f64::from(round.miners[&miner].count) / f64::from(round.tasks));
+        mean(shares).map(Some).ok_or(Gap::NoTasks(epoch))
+    }
+
+    fn scored(&self, validator: NodeIndex, epoch: u64) -> Result<Option<f64>, Gap> {
+        let round = self.sample(validator, epoch)?.and_then(|sample| sample.round.as_ref());
+
+        let miners = round.iter().filter(|round| round.is_scored()).flat_map(|round| &round.miners);
+        let share = mean(miners.map(|(_, answers)| f64::from(answers.count > 0)));
+        Ok(Some(share.unwrap_or(0.0)))
+    }
+}
+
+#[cfg(test)]
+pub(crate) mod tests;

@@ -1,0 +1,108 @@
+//! The files of `--junit` and `--html`.
+
+use std::path::{Path, PathBuf};
+
+use ganglion_base::files::{Access, FileError};
+use ganglion_base::internal::OutputFile;
+
+use super::{Case, html, junit};
+use crate::summary::Summary;
+
+/// The format of a report file.
+#[derive(Clone, Copy, Debug)]
+pub enum Format {
+    /// Test results for CI.
+    Junit,
+    /// A page with charts.
+    Html,
+}
+
+/// A report that is written when the run ends.
+#[derive(Debug)]
+pub struct ReportFile {
+    format: Format,
+    path: PathBuf,
+    /// A pipe or device stays open, because closing it would end its reader.
+    stream: Option<OutputFile>,
+}
+
+impl ReportFile {
+    /// Checks that `path` can be written.
+    ///
+    /// # Errors
+    /// If it cannot.
+    pub fn open(format: Format, path: &Path) -> Result<Self, FileError> {
+        // A regular file is opened again later: it may be in the directory that the run replaces.
+        let output = OutputFile::create(path, Access::Shared, true)?;
+        let stream = output.replaces().is_none().then_some(output);
+        Ok(Self { format, path: path.into(), stream })
+    }
+
+    /// Writes a run's summary, or the error that prevented one, so that no earlier result stays.
+    ///
+    /// # Errors
+    /// If the file cannot be written.
+    pub fn write(self, title: &str, run: Result<&Summary, &str>) -> Result<(), FileError> {
+        let text = match (self.format, run) {
+            (Format::Junit, Ok(run)) => junit::render(title, &run.cases, run.seconds, &run.text()),
+            (Format::Junit, Err(error)) => {
+                junit::render(title, &[Case::new("checks", "start", [error.into()])], 0.0, "")
+            }
+            (Format::Html, Ok(run)) => html::render(title, run),
+            (Format::Html, Err(error)) => html::page(title, &[error.into()], ""),
+        };
+
+        let open = || OutputFile::create(&self.path, Access::Shared, true);
+        self.stream.map_or_else(open, Ok)?.write(text.as_bytes())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::measure::work::tests::Fixture;
+    use crate::report::Report;
+
+    fn summary(run: &Fixture, failures: Vec<String>) -> Summary {
+        let (work, last) = (run.work(), run.seen.newest());
+        let cases =
+            vec![Case::new("checks", "a", None), Case::new("events", "b", failures.clone())];
+        let report = Report::of(&run.seen, last, failures, Vec::new());
+        Summary::new(report, &work, &[], 1..=last, work.count_rounds(1..=last), cases)
+    }
+
+    fn written(format: Format, run: Result<&Summary, &str>) -> String {
+        let dir = tempfile::tempdir().unwrap();
+        assert!(ReportFile::open(format, dir.path()).is_err());
+        let path = dir.path().join("report");
+        ReportFile::open(format, &path).unwrap().write("<b>.toml", run).unwrap();
+        std::fs::read_to_string(path).unwrap()
+    }
+
+    #[test]
+    fn every_format_says_that_most_rounds_were_not_scored() {
+        let summary = summary(&Fixture::with_dead_scorer(), Vec::new());
+        let warning = "Warning: most rounds were not scored: validators scored 3 of 10.";
+
+        assert_eq!(summary.text().lines().last(), Some(warning));
+        assert_eq!(serde_json::to_value(&summary).unwrap()["rounds"]["mostly_unscored"], true);
+        assert!(written(Format::Junit, Ok(&summary)).contains(warning));
+        assert!(written(Format::Html, Ok(&summary)).contains(warning));
+    }
+
+    #[test]
+    fn failures_are_reported_and_stay_text() {
+        let text = "<b>\"&\0\u{ffff}";
+        let mut run = Fixture::with_dead_scorer();
+        run.event("pause", text, 2, None);
+        let summary = summary(&run, vec![text.into()]);
+
+        for (format, verdict) in [(Format::Junit, "failures=\"1\""), (Format::Html, ">failed<")] {
+            for file in [written(format, Ok(&summary)), written(format, Err(text))] {
+                assert!(file.contains(verdict) && file.contains("&lt;b&gt;&quot;&amp;"), "{file}");
+                assert!(!file.contains("<b>") && !file.contains(['\0', '\u{ffff}']), "{file}");
+            }
+        }
+        assert_eq!(written(Format::Html, Ok(&summary)).matches("class=\"event\"").count(), 3);
+    }
+}
