@@ -10,6 +10,7 @@ use libp2p::{Multiaddr, PeerId};
 
 use ganglion_types::{Item, SubnetId, limits, sign};
 
+use crate::faults::NetworkFaults;
 use crate::scope::{default_source, is_private};
 
 /// Default for `max_peers`. A gossip mesh needs about 8 peers and the rest is redundancy. 64
@@ -191,6 +192,8 @@ pub(crate) struct ValidatedConfig {
     pub(crate) loopback: bool,
     /// Whether private addresses of other networks are dialed.
     pub(crate) dials_private: bool,
+    /// The first faults of a node whose network a testnet controls.
+    pub(crate) faults: Option<NetworkFaults>,
 }
 
 impl ValidatedConfig {
@@ -223,7 +226,15 @@ impl ValidatedConfig {
         let all =
             listen.iter().chain(&external).chain(bootnodes.iter().map(|(_, address)| address));
         let loopback = all.into_iter().any(is_loopback);
-        Ok(Self { config, listen, external, bootnodes, loopback, dials_private: false })
+        Ok(Self {
+            config,
+            listen,
+            external,
+            bootnodes,
+            loopback,
+            dials_private: false,
+            faults: None,
+        })
     }
 }
 

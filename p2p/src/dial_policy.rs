@@ -11,6 +11,7 @@ use libp2p::multiaddr::Protocol;
 use libp2p::{Multiaddr, PeerId};
 
 use crate::config::{ValidatedConfig, ip_of, split_address};
+use crate::faults::Reachable;
 use crate::scope::{has_public_ip, is_own_network, is_private, is_public};
 
 /// Why an address is not dialed.
@@ -20,6 +21,8 @@ pub(crate) enum Skipped {
     Private,
     #[error("not dialed: it is local to this machine")]
     Loopback,
+    #[error("not dialed: the testnet has cut this node off from the peer")]
+    Partition,
 }
 
 /// The policy, shared by the service and its transport.
@@ -37,6 +40,7 @@ struct State {
     allows_loopback: bool,
     /// The peers that are connected through a relay. Dials to them are hole punches.
     relayed: HashSet<PeerId>,
+    reachable: Reachable,
 }
 
 impl DialPolicy {
@@ -47,6 +51,7 @@ impl DialPolicy {
             has_seen_internet: false,
             allows_loopback: validated.loopback,
             relayed: HashSet::new(),
+            reachable: Reachable::All,
         })));
         for (_, address) in &validated.bootnodes {
             policy.on_bootnode_address(address);
@@ -74,6 +79,10 @@ impl DialPolicy {
         self.state().has_seen_internet |= addresses.into_iter().any(has_public_ip);
     }
 
+    pub(crate) fn set_reachable(&self, reachable: Reachable) {
+        self.state().reachable = reachable;
+    }
+
     pub(crate) fn set_relayed(&self, peer: PeerId, is_relayed: bool) {
         if is_relayed {
             self.state().relayed.insert(peer);
@@ -86,6 +95,9 @@ impl DialPolicy {
     pub(crate) fn apply(&self, address: &Multiaddr, mut options: DialOpts) -> io::Result<DialOpts> {
         let Some(ip) = ip_of(address) else { return Ok(options) };
         let is_hole_punch = match address.iter().last() {
+            Some(Protocol::P2p(peer)) if !self.state().reachable.contains(&peer) => {
+                return Err(io::Error::new(io::ErrorKind::HostUnreachable, Skipped::Partition));
+            }
             Some(Protocol::P2p(peer)) => self.state().relayed.contains(&peer),
             _ => false,
         };

@@ -20,6 +20,7 @@ use crate::bucket::Bucket;
 use crate::circuit::{is_circuit, relay_of};
 use crate::config::ip_of;
 use crate::connections::SETTLED_AFTER;
+use crate::faults::Reachable;
 use crate::identity;
 use crate::partners::{PARTNER_PEERS_MAX, Partners};
 use crate::scope::is_public;
@@ -62,6 +63,8 @@ pub(crate) enum Refusal {
     Redial,
     #[error("too many transfer partners are connected")]
     Partners,
+    #[error("the testnet has cut this node off from the peer")]
+    Partition,
 }
 
 /// The IP address or relay that a connection comes from.
@@ -131,6 +134,7 @@ pub(crate) struct Gate {
     partners: Partners,
     /// Peers that are admitted even if the partner budget is exhausted.
     pub(crate) preferred: HashSet<PeerId>,
+    pub(crate) reachable: Reachable,
 }
 
 impl Gate {
@@ -216,6 +220,9 @@ impl Gate {
     fn check(&self, peer: &PeerId, origin: Option<Origin>, now: Instant) -> Result<(), Refusal> {
         if identity::hotkey_of(peer).is_none() {
             return Err(Refusal::Key);
+        }
+        if !self.reachable.contains(peer) {
+            return Err(Refusal::Partition);
         }
         if self.is_banned(peer, now) {
             return Err(Refusal::Banned);

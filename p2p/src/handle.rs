@@ -15,6 +15,7 @@ use crate::calls::{Channels, StreamReply};
 use crate::carriers::{Needs, Neighbours, Position};
 use crate::dial_outcomes::{BootnodeFailure, Mismatch};
 use crate::error::{PublishError, RequestError};
+use crate::faults::NetworkFaults;
 use crate::libp2p_metrics::MetricsReader;
 use crate::nat::Reach;
 use crate::request;
@@ -254,6 +255,7 @@ pub(crate) enum Command {
     Request { peer: Hotkey, request: proto::Request, reply: request::Reply },
     Penalize { peer: Hotkey, fault: Fault },
     OpenChannel { peer: Hotkey, reply: StreamReply },
+    SetFaults { faults: NetworkFaults, applied: oneshot::Sender<()> },
 }
 
 /// A verdict or response from the node. These use a separate channel with capacity for every

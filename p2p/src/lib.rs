@@ -71,6 +71,7 @@ mod element_limits;
 mod error;
 mod event_queue;
 mod eviction;
+mod faults;
 mod forwarding;
 mod frame;
 #[cfg(feature = "fuzzing")]

@@ -113,6 +113,18 @@ impl Service {
         }
     }
 
+    /// Pings every connection on which no ping is in flight.
+    pub(crate) fn measure_round_trips(&mut self, now: Instant) {
+        let mut due = Vec::new();
+        for (id, _, connected) in self.peers.connected() {
+            let idle = connected.links().filter(|link| link.pings.sent.is_none());
+            due.extend(idle.map(|link| (*id, link.id)));
+        }
+        for (peer, connection) in due {
+            self.ping(peer, connection, now);
+        }
+    }
+
     fn close_dead(&mut self, connection: ConnectionId) {
         metrics::connection("ping_lost");
         self.swarm.close_connection(connection);

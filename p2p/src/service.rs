@@ -26,6 +26,7 @@ use crate::dial_outcomes::DialOutcomes;
 use crate::dial_policy::DialPolicy;
 use crate::discovery::{Discovery, unix_seconds};
 use crate::event_queue::{EVENTS_MAX, EventQueue};
+use crate::faults::{FaultControl, Injected, NetworkFaults};
 use crate::gossip::{PENDING_MAX, Pending, Unsent, colocation_points};
 use crate::handle::{
     COMMANDS_MAX, Command, Completion, Event, Fault, Handle, Shared, Snapshot, StopReason, rates,
@@ -79,6 +80,7 @@ pub(crate) struct Service {
     pub(crate) slots: Slots,
     pub(crate) relaying: Relaying,
     pub(crate) dial_policy: DialPolicy,
+    pub(crate) injected: Option<Injected>,
     pub(crate) peers: PeerTable,
     pub(crate) preferred: HashSet<PeerId>,
     pub(crate) registered: HashSet<PeerId>,
@@ -148,6 +150,22 @@ pub async fn start_unlisted(config: Config) -> Result<(Handle, mpsc::Receiver<Ev
     launch(ValidatedConfig::new(config)?, false).await
 }
 
+/// Like [`start`], for a testnet's node whose network has faults or may get some. It uses no QUIC.
+///
+/// # Errors
+/// See [`start`].
+pub async fn start_with_faults(
+    config: Config,
+    dials_private: bool,
+    faults: NetworkFaults,
+) -> Result<(Handle, mpsc::Receiver<Event>, FaultControl), StartError> {
+    let validated =
+        ValidatedConfig { dials_private, faults: Some(faults), ..ValidatedConfig::new(config)? };
+    let (handle, events) = launch(validated, true).await?;
+    let control = FaultControl(handle.shared.commands.clone());
+    Ok((handle, events, control))
+}
+
 type Launched = Result<(Handle, mpsc::Receiver<Event>), StartError>;
 
 /// An `async fn` is compiled in the crate that awaits it. The box keeps libp2p's generic code in
@@ -177,6 +195,9 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
     let bootnodes = validated.bootnodes.clone();
     let mut service = Service::new(&validated, sender, snapshot, now)?;
     service.discovery.is_listed = is_listed;
+    if let Some(faults) = &validated.faults {
+        service.set_faults(faults, now);
+    }
     service.update_subscriptions();
     service.init_nat();
     service.seed(&bootnodes, validated.config.known, now);
@@ -238,8 +259,10 @@ impl Service {
             &mut metrics_builder,
         )
         .map_err(|error| StartError::Transport(std::io::Error::other(error)))?;
+        let injected = validated.faults.is_some().then(|| Injected::new(now));
+        let shaper = injected.as_ref().map(|injected| injected.shaper.clone());
         let transport =
-            transport::build(&keypair, dial_policy.clone(), circuits, &mut metrics_builder)
+            transport::build(&keypair, dial_policy.clone(), shaper, circuits, &mut metrics_builder)
                 .map_err(StartError::Transport)?;
         let (recorder, metrics_reader) = metrics_builder.finish();
         let spawn = |task: BoxFuture<'static, ()>| drop(tokio::spawn(repoll(task)));
@@ -266,6 +289,7 @@ impl Service {
             slots: Slots::default(),
             relaying,
             dial_policy,
+            injected,
             peers: PeerTable::new(),
             preferred: HashSet::new(),
             registered: HashSet::new(),
@@ -414,6 +438,9 @@ impl Service {
         self.publish_unsent();
         if due.pings {
             self.check_liveness(now);
+        }
+        if due.maintenance && self.injected.as_ref().is_some_and(|all| all.is_measuring(now)) {
+            self.measure_round_trips(now);
         }
         // A pass over a large table is too costly for every tick.
         if !due.maintenance && !due.sweep && self.peers.count() > MANY_PEERS {

@@ -66,6 +66,10 @@ impl Service {
                     self.swarm.behaviour_mut().calls.open(id, addresses, reply);
                 }
             }
+            Command::SetFaults { faults, applied } => {
+                self.set_faults(&faults, now);
+                let _ = applied.send(());
+            }
             Command::Penalize { peer, fault } => {
                 if let Some(peer) = identity::peer_of(&peer) {
                     self.penalize(peer, fault);

@@ -21,6 +21,7 @@ use metrics::{Counter, counter};
 use crate::config::ip_of;
 use crate::dial_policy::DialPolicy;
 use crate::dial_timeout::DialTimeout;
+use crate::faults::Shaper;
 use crate::libp2p_metrics::MetricsBuilder;
 use crate::metrics::BYTES;
 use crate::muxer::Upgrade;
@@ -56,10 +57,11 @@ struct WrongPeer(PeerId);
 pub(crate) fn build(
     keypair: &Keypair,
     policy: DialPolicy,
+    shaper: Option<Shaper>,
     circuits: relay::client::Transport,
     metrics_builder: &mut MetricsBuilder,
 ) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
-    let resolving = ResolvingTransport::new(ip_transport(keypair)?, policy);
+    let resolving = ResolvingTransport::new(ip_transport(keypair, shaper)?, policy);
     // Count only direct connections: a circuit's bytes are part of the connection to its relay.
     let direct = metrics_builder
         .bandwidth(resolving)
@@ -110,13 +112,22 @@ pub(crate) fn dial_cause(address: &Multiaddr, error: &TransportError<io::Error>)
 }
 
 /// Builds the TCP and QUIC transports, which dial only IP addresses.
-fn ip_transport(keypair: &Keypair) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
+fn ip_transport(
+    keypair: &Keypair,
+    shaper: Option<Shaper>,
+) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io::Error> {
+    #[cfg(feature = "quic")]
+    let is_shaped = shaper.is_some();
     let read = counter!(BYTES, "direction" => "in");
     let written = counter!(BYTES, "direction" => "out");
     let tcp = tcp::tokio::Transport::new(tcp::Config::default().nodelay(true))
         .map(move |stream, _| {
             #[cfg(target_os = "linux")]
             limit_unacknowledged_time(&stream);
+            let stream = match &shaper {
+                None => Either::Left(stream),
+                Some(shaper) => Either::Right(shaper.shape(stream.0)),
+            };
             CountingStream { stream, read: read.clone(), written: written.clone() }
         })
         .upgrade(Version::V1Lazy)
@@ -125,6 +136,10 @@ fn ip_transport(keypair: &Keypair) -> Result<Boxed<(PeerId, StreamMuxerBox)>, io
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
     #[cfg(feature = "quic")]
     let tcp = {
+        // QUIC's packets would bypass the shaper.
+        if is_shaped {
+            return Ok(tcp.boxed());
+        }
         let mut config = libp2p::quic::Config::new(keypair);
         config.max_concurrent_stream_limit = QUIC_STREAMS;
         config.max_stream_data = QUIC_STREAM_BYTES;

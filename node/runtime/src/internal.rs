@@ -5,6 +5,7 @@ pub use ganglion_services::notices::CODES as NOTICE_CODES;
 pub use ganglion_services::rounds::ROUNDS_MAX;
 
 pub use crate::jobs::loaded::decide_loading;
+pub use crate::network_faults::{FAULTS_APPLIED_FILE, FAULTS_FILE, FaultOrder, TESTNET_MARKER};
 pub use crate::package::allow_list::AllowList;
 pub use crate::package::installer::PIP_INSTALL;
 pub use crate::package::rehearsal::{Rehearsal, StoredPackage, rehearse};

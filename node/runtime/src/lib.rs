@@ -17,6 +17,7 @@ mod hosting;
 pub mod internal;
 pub mod jobs;
 pub mod manifests;
+mod network_faults;
 pub mod node;
 pub mod package;
 mod receipts;

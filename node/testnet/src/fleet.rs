@@ -55,6 +55,8 @@ pub struct Fleet {
     pub started_ms: u64,
     /// The testnet file's node settings, which added miners also get.
     pub(crate) settings: spec::Settings,
+    /// The network faults, in a testnet that may have any.
+    pub(crate) network: Mutex<Option<crate::network::Ordered>>,
     seen: Mutex<Observation>,
     /// Locked after `seen`.
     pub(crate) history: Mutex<History>,
@@ -124,6 +126,7 @@ impl Fleet {
             worker_startup_ms: None,
             started_ms: ganglion_base::units::now_ms(),
             settings: Vec::new(),
+            network: Mutex::default(),
             seen: Mutex::new(seen),
             history: Mutex::default(),
             processes: Mutex::default(),
@@ -151,6 +154,7 @@ impl Fleet {
     /// # Errors
     /// If the process cannot be spawned.
     pub fn launch(&self, name: &str) -> std::io::Result<()> {
+        self.prepare_faults(name)?;
         let behaviour = self.seen().node(name).map(|node| node.record.behaviour);
         let behaviour = behaviour.and_then(Behaviour::of_process);
         let is_large = self.seen().nodes.len() >= process::LARGE_FROM;

@@ -33,6 +33,7 @@ pub mod internal;
 pub mod layout;
 pub mod load;
 pub mod measure;
+mod network;
 pub mod observe;
 mod package;
 pub mod paths;

@@ -104,7 +104,7 @@ pub(crate) fn explorer_url<'a>(nodes: impl Iterator<Item = &'a NodeRecord>) -> O
 }
 
 /// Marker file in a testnet node's directory. Dishonest behaviours are allowed only if it exists.
-pub const MARKER: &str = "testnet-node";
+pub const MARKER: &str = ganglion_runtime::internal::TESTNET_MARKER;
 
 /// Schema identifier of the state file.
 pub const STATE_SCHEMA: &str = "ganglion/testnet-state/1";

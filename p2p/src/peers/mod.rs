@@ -235,6 +235,12 @@ impl PeerTable {
         }
     }
 
+    pub(crate) fn forget_failures(&mut self, id: &PeerId) {
+        if let Some(peer) = self.peers.get_mut(id) {
+            peer.failures = 0;
+        }
+    }
+
     fn prefix_full(&self, addresses: &[Multiaddr]) -> bool {
         let Some(prefix) = addresses.iter().find_map(prefix) else { return false };
         let shares = |peer: &Peer| {

@@ -2,6 +2,7 @@
 
 mod budgets;
 mod calls;
+mod faults;
 mod gossip;
 mod hostile;
 mod lean;

@@ -26,6 +26,7 @@ use crate::calls::{Calls, unusable};
 use crate::driver::{Clock, Driver};
 use crate::host::{self, NodeHost};
 use crate::hosting::HostedLeader;
+use crate::network_faults;
 use crate::package::Packages;
 use crate::sandbox::{check_sandbox, sandbox_of};
 use crate::submissions::{self, Submissions};
@@ -103,11 +104,14 @@ pub(super) fn network_config(
 pub(super) async fn start_network(
     config: &Config,
     network: p2p::Config,
-) -> Result<(p2p::Handle, tokio::sync::mpsc::Receiver<p2p::Event>), p2p::StartError> {
-    if ganglion_config::internal::dials_private(config) {
-        p2p::internal::start_dialing_private(network).await
+) -> Result<(p2p::Handle, tokio::sync::mpsc::Receiver<p2p::Event>), NodeError> {
+    let dials_private = ganglion_config::internal::dials_private(config);
+    if network_faults::are_ordered(&config.data_dir) {
+        network_faults::start(&config.data_dir, network, dials_private).await
+    } else if dials_private {
+        Ok(p2p::internal::start_dialing_private(network).await?)
     } else {
-        p2p::start(network).await
+        Ok(p2p::start(network).await?)
     }
 }
 
