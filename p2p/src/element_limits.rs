@@ -225,6 +225,12 @@ fn fits(mut bytes: &[u8], shape: &Shape) -> bool {
     true
 }
 
+/// Returns the content of the first field with this number, if it is length-delimited.
+pub(crate) fn first_field(mut bytes: &[u8], number: u64) -> Option<&[u8]> {
+    let fields = std::iter::from_fn(|| next_field(&mut bytes));
+    fields.take(SCALAR_FIELDS_MAX).find(|(found, _)| *found == number)?.1
+}
+
 /// Reads the next field, and returns its number and, if it is length-delimited, its content.
 fn next_field<'a>(bytes: &mut &'a [u8]) -> Option<(u64, Option<&'a [u8]>)> {
     let tag = varint(bytes)?;

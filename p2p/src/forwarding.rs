@@ -9,10 +9,12 @@ use std::time::Instant;
 
 use libp2p::PeerId;
 
-use ganglion_types::{AgreementMessage, Canonical as _, Hotkey, Item};
+use ganglion_types::Hotkey;
 
+use crate::element_limits::first_field;
 use crate::identity;
 use crate::service::Service;
+use crate::subscriptions::Subscriptions;
 use crate::topics::Topic;
 
 /// Average number of copies of a redundant vote that a node still forwards, in case the author
@@ -21,30 +23,34 @@ const VOTE_COPIES: f64 = 0.75;
 /// The same for other messages, which are more numerous, and leave anti-entropy more time.
 const ITEM_COPIES: f64 = 0.25;
 
-/// Returns the signer that a message names. The signature is not verified.
+/// The protobuf field numbers that lead to the signer of an `Item`. Every body begins with it.
+const ITEM_SIGNER: &[u64] = &[4, 1];
+/// The same for the kinds of `AgreementMessage` that have one signer.
+const VOTE_SIGNER: &[u64] = &[1, 2];
+const PROPOSAL_SIGNER: &[u64] = &[2, 3];
+const LIST_SIGNER: &[u64] = &[5, 4, 1];
+
+fn key_at(bytes: &[u8], path: &[u64]) -> Option<Hotkey> {
+    Hotkey::from_slice(path.iter().copied().try_fold(bytes, first_field)?)
+}
+
+/// Returns the signer that a message names, without decoding or verifying it.
+///
+/// A decoder can see another signer only in a message that is not canonical. The node rejects that
+/// one, so it is never forwarded.
 pub(crate) fn author(topic: Topic, bytes: &[u8]) -> Option<Hotkey> {
-    let signer = |item: &Item| Hotkey::from_slice(item.body().signer());
     match topic {
-        Topic::Tasks | Topic::Outputs | Topic::Weights | Topic::Ops => {
-            signer(&Item::from_bytes(bytes, topic.limit()).ok()?)
+        Topic::Tasks | Topic::Outputs | Topic::Weights | Topic::Ops => key_at(bytes, ITEM_SIGNER),
+        Topic::Agreement => {
+            [VOTE_SIGNER, PROPOSAL_SIGNER, LIST_SIGNER].iter().find_map(|path| key_at(bytes, path))
         }
-        Topic::Agreement => match AgreementMessage::from_bytes(bytes, topic.limit()).ok()? {
-            AgreementMessage::Vote(vote) => Some(vote.signer),
-            AgreementMessage::Proposal(proposal) => Some(proposal.signer),
-            AgreementMessage::List(item) => signer(&item),
-            AgreementMessage::Polka(_) | AgreementMessage::RoundCertificate(_) => None,
-        },
         Topic::Peers => None,
     }
 }
 
 /// Returns whether a message is an inclusion list of `signer`.
 pub(crate) fn is_list_of(signer: &Hotkey, topic: Topic, bytes: &[u8]) -> bool {
-    topic == Topic::Agreement
-        && matches!(
-            AgreementMessage::from_bytes(bytes, topic.limit()),
-            Ok(AgreementMessage::List(item)) if item.body().signer() == signer.as_bytes()
-        )
+    topic == Topic::Agreement && key_at(bytes, LIST_SIGNER) == Some(*signer)
 }
 
 impl Service {
@@ -61,18 +67,30 @@ impl Service {
             && self.peers.get(receiver).is_some_and(|member| announces(id, &member.hotkey))
     }
 
-    /// Returns whether a message may need peers without a uid as bridges, because its author lacks
-    /// members. They have no other use for it, and anyone can be such a peer of every node.
-    fn needs_strangers(&self, author: &PeerId, topic: Topic) -> bool {
+    /// Returns whether this node or any of its peers is connected to a member. One peer's word is
+    /// enough, so a false announcement can add copies of a message but cannot suppress it.
+    fn is_up(&self, member: &Hotkey) -> bool {
+        identity::peer_of(member).is_some_and(|id| self.is_reached(&id))
+            || self.peers.connected().any(|(.., peer)| peer.subscriptions.reaches(member))
+    }
+
+    /// Returns whether a message may need a peer without a uid as a bridge, because its author lacks
+    /// members. That peer has no other use for it, and anyone can be such a peer of every node.
+    pub(crate) fn needs_stranger(&self, author: &PeerId, stranger: &PeerId, topic: Topic) -> bool {
         if self.registered.is_empty() {
             return true;
         }
         let Some(announced) = self.subscriptions_of(author) else { return true };
         let members = self.preferred.iter().filter_map(identity::hotkey_of);
-        let lacked = members.filter(|member| !announced.reaches(member)).count();
+        let mut lacked = members.filter(|member| !announced.reaches(member));
         match topic {
-            Topic::Outputs => lacked > 0,
-            Topic::Tasks | Topic::Weights => lacked * 3 >= self.preferred.len(),
+            Topic::Outputs => {
+                // No bridge leads to a member that is down, but a silent peer may reach any member.
+                let is_silent =
+                    !self.subscriptions_of(stranger).is_some_and(Subscriptions::has_announcement);
+                lacked.any(|member| is_silent || self.is_up(&member))
+            }
+            Topic::Tasks | Topic::Weights => lacked.count() * 3 >= self.preferred.len(),
             Topic::Agreement | Topic::Ops | Topic::Peers => true,
         }
     }
@@ -97,7 +115,9 @@ impl Service {
         let mut count = 0;
         for receiver in mesh.filter(|peer| *peer != from) {
             let has_it = *receiver == id || self.are_connected((&id, &hotkey), receiver);
-            if !has_it && (self.class_of(receiver).has_uid() || self.needs_strangers(&id, topic)) {
+            if !has_it
+                && (self.class_of(receiver).has_uid() || self.needs_stranger(&id, receiver, topic))
+            {
                 return true;
             }
             count += 1;

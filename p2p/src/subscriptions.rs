@@ -86,6 +86,11 @@ impl Subscriptions {
         Topic::ALL.into_iter().all(|topic| self.has(topic) || (is_lean && SKIPPED.contains(&topic)))
     }
 
+    /// Returns whether the node says which members it is connected to.
+    pub(crate) fn has_announcement(&self) -> bool {
+        self.0.last().is_some_and(Subscription::is_announcement)
+    }
+
     /// Returns whether the node announces a connection to a committee member.
     pub(crate) fn reaches(&self, member: &Hotkey) -> bool {
         match self.0.last() {
