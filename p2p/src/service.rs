@@ -235,6 +235,15 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
     Ok((handle, events))
 }
 
+fn swarm_config() -> libp2p::swarm::Config {
+    let spawn = |task: BoxFuture<'static, ()>| drop(tokio::spawn(repoll(task)));
+    libp2p::swarm::Config::with_executor(spawn)
+        .with_idle_connection_timeout(IDLE_TIMEOUT)
+        // A request then leaves with its protocol's name, which saves a round trip.
+        .with_substream_upgrade_protocol_override(Version::V1Lazy)
+        .with_dial_concurrency_factor(DIAL_CONCURRENCY)
+}
+
 impl Service {
     fn new(
         validated: &ValidatedConfig,
@@ -265,15 +274,9 @@ impl Service {
             transport::build(&keypair, dial_policy.clone(), shaper, circuits, &mut metrics_builder)
                 .map_err(StartError::Transport)?;
         let (recorder, metrics_reader) = metrics_builder.finish();
-        let spawn = |task: BoxFuture<'static, ()>| drop(tokio::spawn(repoll(task)));
-        let settings = libp2p::swarm::Config::with_executor(spawn)
-            .with_idle_connection_timeout(IDLE_TIMEOUT)
-            // A request then leaves with its protocol's name, which saves a round trip.
-            .with_substream_upgrade_protocol_override(Version::V1Lazy)
-            .with_dial_concurrency_factor(DIAL_CONCURRENCY);
         let (defer, deferred) = mpsc::channel(PENDING_MAX);
         Ok(Self {
-            swarm: Swarm::new(transport, behaviour, peer_id, settings),
+            swarm: Swarm::new(transport, behaviour, peer_id, swarm_config()),
             key: config.key.clone(),
             hotkey: sign::hotkey_of(&config.key),
             peer_id,
