@@ -1,6 +1,7 @@
 //! Items: the signed envelope around a participant's messages.
 
 use ed25519_dalek::SigningKey;
+use prost::Message as _;
 
 use crate::codec::{self, Canonical, DecodeError};
 use crate::ids::{Epoch, ItemId, Signature, SubnetId};
@@ -275,6 +276,8 @@ pub struct Item {
     body: Body,
     signature: Signature,
     id: ItemId,
+    /// Length of the encoded body, which is costly to compute for a batch of answers.
+    body_bytes: usize,
 }
 
 /// The placeholder signature of evidence and of unsigned items.
@@ -288,8 +291,8 @@ impl Item {
         if let Body::Evidence(evidence) = body {
             return Self::evidence(subnet, *evidence);
         }
-        let hash = sign::preimage_hash(&subnet, body.kind(), &body.encode());
-        Self { subnet, signature: sign::sign(key, &hash), id: ItemId::new(hash), body }
+        let unsigned = Self::unsigned(subnet, body);
+        Self { signature: sign::sign(key, unsigned.id.as_bytes()), ..unsigned }
     }
 
     /// Wraps evidence in an item. Evidence is self-authenticating, so anyone can create the item,
@@ -297,15 +300,23 @@ impl Item {
     #[must_use]
     pub fn evidence(subnet: SubnetId, evidence: Evidence) -> Self {
         let id = evidence.id(&subnet);
-        Self { subnet, signature: UNSIGNED, id, body: Body::Evidence(Box::new(evidence)) }
+        let body_bytes = evidence.encoded_len();
+        Self {
+            subnet,
+            signature: UNSIGNED,
+            id,
+            body: Body::Evidence(Box::new(evidence)),
+            body_bytes,
+        }
     }
 
     /// Creates an item without a signature, for a dry run of its execution. It never verifies,
     /// unless the body is valid evidence.
     #[must_use]
     pub fn unsigned(subnet: SubnetId, body: Body) -> Self {
-        let hash = sign::preimage_hash(&subnet, body.kind(), &body.encode());
-        Self { subnet, signature: UNSIGNED, id: ItemId::new(hash), body }
+        let bytes = body.encode();
+        let id = ItemId::new(sign::preimage_hash(&subnet, body.kind(), &bytes));
+        Self { subnet, signature: UNSIGNED, id, body, body_bytes: bytes.len() }
     }
 
     /// Whether the item has a signature, valid or not.
@@ -363,22 +374,45 @@ impl Item {
             _ => signed(),
         }
     }
+
+    /// Returns the protobuf message without its body.
+    fn envelope(&self) -> proto::Item {
+        proto::Item {
+            version: PROTOCOL_VERSION,
+            subnet: self.subnet.as_bytes().to_vec(),
+            kind: self.kind().number(),
+            body: Vec::new(),
+            signature: match self.body {
+                Body::Evidence(_) => Vec::new(),
+                _ => self.signature.as_bytes().to_vec(),
+            },
+        }
+    }
 }
 
 impl Canonical for Item {
     type Proto = proto::Item;
 
     fn to_proto(&self) -> proto::Item {
-        proto::Item {
-            version: PROTOCOL_VERSION,
-            subnet: self.subnet.as_bytes().to_vec(),
-            kind: self.kind().number(),
-            body: self.body.encode(),
-            signature: match self.body {
-                Body::Evidence(_) => Vec::new(),
-                _ => self.signature.as_bytes().to_vec(),
-            },
+        proto::Item { body: self.body.encode(), ..self.envelope() }
+    }
+
+    fn encoded_len(&self) -> usize {
+        // A body is never empty, so it always has its key of one byte, and its length.
+        let header = prost::length_delimiter_len(self.body_bytes).saturating_add(1);
+        self.envelope().encoded_len().saturating_add(header).saturating_add(self.body_bytes)
+    }
+
+    fn from_bytes(bytes: &[u8], limit: usize) -> Result<Self, DecodeError> {
+        if bytes.len() > limit {
+            return Err(DecodeError::TooLarge { size: bytes.len(), limit });
         }
+        let proto = proto::Item::decode(bytes).map_err(|_| DecodeError::Protobuf)?;
+
+        // `from_proto` checks the form of the body, so only the envelope is encoded again.
+        let is_canonical = proto.encode_to_vec() == bytes;
+        let item = Self::from_proto(proto)?;
+        is_canonical.then_some(item).ok_or(DecodeError::NonCanonical)
     }
 
     fn from_proto(proto: proto::Item) -> Result<Self, DecodeError> {
@@ -398,14 +432,12 @@ impl Canonical for Item {
         }
         let signature = codec::signature(&proto.signature)?;
         let id = ItemId::new(sign::preimage_hash(&subnet, body.kind(), &proto.body));
-        Ok(Self { subnet, body, signature, id })
+        Ok(Self { subnet, body, signature, id, body_bytes: proto.body.len() })
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use prost::Message as _;
-
     use super::*;
     use crate::ids::{Digest, Hotkey};
 
@@ -437,6 +469,31 @@ mod tests {
         assert_eq!((draft.id(), draft.is_signed(), draft.verify()), (signed.id(), false, false));
         assert!(signed.is_signed());
         assert_eq!(Item::from_bytes(&draft.to_bytes(), limits::ITEM_BYTES), Ok(draft));
+    }
+
+    #[test]
+    fn the_stored_length_is_that_of_the_encoding() {
+        let Body::Weights(weights) = item().into_body() else { unreachable!() };
+        for count in (0..40).chain([4_000]) {
+            let entries = (0..count).map(|uid| (uid, u16::MAX)).collect();
+            let body = Body::Weights(Weights { entries, ..weights.clone() });
+            let item = Item::unsigned(SubnetId::new([1; 32]), body);
+            assert_eq!(item.encoded_len(), item.to_bytes().len(), "{count}");
+        }
+    }
+
+    #[test]
+    fn decoding_gives_the_same_result_as_encoding_the_whole_item_again() {
+        let proto = item().to_proto();
+        let padded = proto::Item { body: [&proto.body[..], &[0x78, 1]].concat(), ..proto.clone() };
+        for original in [proto.encode_to_vec(), padded.encode_to_vec()] {
+            for (at, bit) in (0..original.len()).flat_map(|at| (0..8).map(move |bit| (at, bit))) {
+                let mut bytes = original.clone();
+                bytes[at] ^= 1 << bit;
+                let expected = codec::from_bytes(&bytes, limits::ITEM_BYTES);
+                assert_eq!(Item::from_bytes(&bytes, limits::ITEM_BYTES), expected, "{at} {bit}");
+            }
+        }
     }
 
     #[test]

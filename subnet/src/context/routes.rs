@@ -84,10 +84,10 @@ impl Context {
         if is_needed || !is_miner || is_lazy(self) {
             return false;
         }
-        let serving: Vec<Hotkey> = self.members().filter(|peer| self.serves_lean(peer)).collect();
+        let serving =
+            self.stake_where(|peer| self.connected().contains(peer) && self.serves_lean(peer));
         // One of these is then honest, and their lists suffice to keep this node's deadline aligned.
-        self.committee().exceeds_third(self.committee().stake_of_all(&serving))
-            && self.reaches_quorum()
+        self.committee().exceeds_third(serving) && self.reaches_quorum()
     }
 
     /// Whether this miner has no use for others' answers.
@@ -122,8 +122,15 @@ impl Context {
 
     /// Whether the connected members and this node have more than 2/3 of stake.
     pub(crate) fn reaches_quorum(&self) -> bool {
-        let reached: Vec<Hotkey> = self.members().chain(self.me()).collect();
-        self.committee().is_quorum(self.committee().stake_of_all(&reached))
+        let is_reached =
+            |peer: &Hotkey| self.connected().contains(peer) || self.me() == Some(*peer);
+        self.committee().is_quorum(self.stake_where(is_reached))
+    }
+
+    /// Sums the stake of some members. It builds no set, because a miner needs it in every step.
+    fn stake_where(&self, counts: impl Fn(&Hotkey) -> bool) -> u64 {
+        let members = self.committee().members().iter().filter(|member| counts(&member.hotkey));
+        members.map(|member| member.stake).fold(0, u64::saturating_add)
     }
 
     /// Whether a peer answers the requests of lean miners.

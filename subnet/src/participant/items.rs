@@ -89,8 +89,9 @@ impl Participant {
             return Err(Rejection::Malformed);
         };
         check_round(&self.ctx, item.body())?;
-        self.round.note(signer, &item);
-        self.on_round_item(id, item.into_body());
+        self.round.note_seen(signer, &item);
+        self.on_round_item(id, item.body());
+        self.round.keep(item);
         Ok(())
     }
 

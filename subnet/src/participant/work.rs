@@ -23,21 +23,21 @@ impl Participant {
     }
 
     /// Passes an accepted round item to the roles that act on it.
-    pub(super) fn on_round_item(&mut self, id: ItemId, body: Body) {
+    pub(super) fn on_round_item(&mut self, id: ItemId, body: &Body) {
         let (miner, validator, env) = &mut self.round_roles();
         match body {
             Body::TaskBatch(batch) => {
-                miner.on_task_batch(env, id, &batch);
-                validator.marking().note_author_tasks(env, id, &batch);
+                miner.on_task_batch(env, id, batch);
+                validator.marking().note_author_tasks(env, id, batch);
             }
-            Body::TaskSeed(seed) => validator.marking().on_task_seed(env, &seed),
+            Body::TaskSeed(seed) => validator.marking().on_task_seed(env, seed),
             Body::OutputCommit(commit) => {
                 let deadline = env.ctx.window_time(env.ctx.schedule().commit_deadline);
-                env.round.committed_by(&commit, env.ctx.now().mono, deadline);
+                env.round.committed_by(commit, env.ctx.now().mono, deadline);
             }
             Body::OutputBatch(batch) => {
-                miner.copy_answers(env.ctx, &batch);
-                validator.on_output_batch(env, &batch);
+                miner.copy_answers(env.ctx, batch);
+                validator.on_output_batch(env, batch);
             }
             _ => {}
         }

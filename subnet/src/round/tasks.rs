@@ -137,12 +137,21 @@ impl Round {
     /// Records an authenticated round item, and keeps a copy for peers if it fits within
     /// `KEPT_BYTES`.
     pub fn note(&mut self, signer: Hotkey, item: &Item) {
-        let id = item.id();
-        self.seen.insert((item.kind(), signer), id);
-        let size = self.kept_bytes.saturating_add(item.to_bytes().len());
+        self.note_seen(signer, item);
+        self.keep(item.clone());
+    }
+
+    /// Records an authenticated round item, without keeping it.
+    pub(crate) fn note_seen(&mut self, signer: Hotkey, item: &Item) {
+        self.seen.insert((item.kind(), signer), item.id());
+    }
+
+    /// Keeps a recorded item for peers, if it fits within `KEPT_BYTES`.
+    pub(crate) fn keep(&mut self, item: Item) {
+        let size = self.kept_bytes.saturating_add(item.encoded_len());
         if size <= Self::KEPT_BYTES {
             self.kept_bytes = size;
-            self.kept.insert(id, item.clone());
+            self.kept.insert(item.id(), item);
         }
     }
 
@@ -174,7 +183,7 @@ impl Round {
                 round: ROUND,
                 batches,
             };
-            let size = alone.to_bytes().len();
+            let size = alone.encoded_len();
             match left.checked_sub(size) {
                 Some(rest) => left = rest,
                 None => asked.outputs = None,
