@@ -51,11 +51,19 @@ pub struct MadeTask {
 }
 
 /// Wakes the session when a caller stops waiting, so that it can cancel the abandoned call.
-struct WakeOnDrop<'a>(&'a CallQueue);
+struct WakeOnDrop<'a>(Option<&'a CallQueue>);
+
+impl WakeOnDrop<'_> {
+    fn disarm(&mut self) {
+        self.0 = None;
+    }
+}
 
 impl Drop for WakeOnDrop<'_> {
     fn drop(&mut self) {
-        self.0.wake();
+        if let Some(queue) = self.0 {
+            queue.wake();
+        }
     }
 }
 
@@ -496,12 +504,15 @@ impl WorkerHandle {
                 Class::Internal | Class::External => None,
             };
             // Declared first, so that it is dropped after the receiver.
-            let _wake = WakeOnDrop(&self.shared.link.queue);
+            let mut wake = WakeOnDrop(Some(&self.shared.link.queue));
             let (reply, result) = oneshot::channel();
             let call = Call::new(request, deadline, class, reply);
             self.shared.link.queue.push(Call { chunks, epoch: self.epoch, ..call })?;
             // A closed channel means that the supervisor task has ended.
-            result.await.unwrap_or(Err(WorkerError::Stopped))
+            let result = result.await.unwrap_or(Err(WorkerError::Stopped));
+            // Nothing is left to cancel, and waking the session would also wake another thread.
+            wake.disarm();
+            result
         };
         match timeout_at(deadline, answered).await {
             Ok(result) => result,

@@ -85,8 +85,7 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
     pub(crate) async fn next(&mut self) -> Result<Option<Vec<u8>>, LineError> {
         loop {
             if let Some(at) = self.line_end() {
-                let rest = self.buffer.split_off(at + 1);
-                let mut line = std::mem::replace(&mut self.buffer, rest);
+                let mut line = self.take(at + 1);
                 if line.pop_if(|last| *last == b'\n').is_some() && self.splits_at_cr {
                     line.pop_if(|last| *last == b'\r');
                 }
@@ -107,6 +106,16 @@ impl<R: AsyncRead + Unpin> LineReader<R> {
                 return self.finish(last).map(|last| (!last.is_empty()).then_some(last));
             }
         }
+    }
+
+    /// Removes the buffer's first `bytes`. A short line is copied, so that the buffer serves the next
+    /// read too. A buffer that has grown is given away with its line.
+    fn take(&mut self, bytes: usize) -> Vec<u8> {
+        if self.buffer.capacity() <= READ_BYTES {
+            return self.buffer.drain(..bytes).as_slice().to_vec();
+        }
+        let rest = self.buffer.split_off(bytes);
+        std::mem::replace(&mut self.buffer, rest)
     }
 
     fn line_end(&self) -> Option<usize> {

@@ -24,6 +24,8 @@ use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, Wanted};
 /// One validator's tasks.
 struct Batch<'a> {
     caller: &'a Caller,
+    /// The caller as the worker sees it, whose address is costly to encode for each task.
+    worker_caller: WorkerCaller,
     share: Share<'a>,
     /// The number of tasks, and of calls that the worker runs at once.
     count: usize,
@@ -90,6 +92,7 @@ impl JobContext {
         let crashed = AtomicBool::new(false);
         let mut batch = Batch {
             caller,
+            worker_caller: worker_caller(caller),
             share,
             count,
             concurrency: 1,
@@ -251,7 +254,6 @@ impl JobContext {
         task: usize,
         mut input: Vec<u8>,
     ) -> Result<Vec<u8>, Failure> {
-        let caller = batch.caller;
         let deadline = batch.deadline;
         if Instant::now() >= deadline {
             return Err(Failure::Late);
@@ -265,12 +267,7 @@ impl JobContext {
         if let Some(bundle) = &batch.bundle {
             input = bundle.read(task).await.map_err(|error| Failure::Storage(error.to_string()))?;
         }
-        let caller = WorkerCaller {
-            hotkey: caller.hotkey.to_string(),
-            uid: Some(caller.uid.get()),
-            stake: caller.stake,
-            permit: caller.permit,
-        };
+        let caller = batch.worker_caller.clone();
         worker.forward_until(input, Some(caller), deadline).await.map_err(|error| match error {
             WorkerError::NotJson { .. } | WorkerError::TooLarge { what: INPUT_LABEL, .. } => {
                 batch.input_failure(&error)
@@ -357,6 +354,15 @@ impl JobContext {
         };
         self.report(|round| round.count(outcome, tasks));
         self.problem(cause, message);
+    }
+}
+
+fn worker_caller(caller: &Caller) -> WorkerCaller {
+    WorkerCaller {
+        hotkey: caller.hotkey.to_string(),
+        uid: Some(caller.uid.get()),
+        stake: caller.stake,
+        permit: caller.permit,
     }
 }
 

@@ -197,8 +197,8 @@ impl Queue {
             call.started.get_or_insert(now);
         }
         for at in 0..self.calls.len() {
-            let is_contended = self.is_contended(&self.calls[at].validator);
-            self.calls[at].is_contended |= is_contended;
+            let call = &self.calls[at];
+            self.calls[at].is_contended = call.is_contended || self.is_contended(&call.validator);
         }
     }
 
@@ -280,6 +280,8 @@ impl Share<'_> {
         };
         let turn = Turn { shares: self.shares, validator: self.validator, id, deadline };
         tokio::select! {
+            // A turn that is granted at once needs no timer.
+            biased;
             _ = &mut started => return turn,
             () = sleep_until(patience_ends) => self.shares.queue().dispatch(),
         }
