@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use futures::future::{OptionFuture, join, select};
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
 use ganglion_http as http;
@@ -80,9 +81,11 @@ impl BackgroundTasks {
 
     /// Starts the tasks. `must_restart` receives the reason if the node has to start again.
     pub(super) fn start(self, must_restart: oneshot::Sender<String>) -> Vec<JoinHandle<()>> {
+        let anchoring = self.anchoring.map(|task| {
+            let exchange = OptionFuture::from(self.witness_exchange.map(Exchange::run));
+            spawn_on_own_thread(Box::pin(join(task.run(), exchange)))
+        });
         let handles = [
-            self.anchoring.map(|task| tokio::spawn(task.run())),
-            self.witness_exchange.map(|task| tokio::spawn(task.run())),
             self.registry_watcher.map(|task| tokio::spawn(task.run())),
             self.packages.map(|task| tokio::spawn(task.follow_ledger())),
             self.submissions.map(|task| tokio::spawn(task.follow_ledger())),
@@ -96,8 +99,21 @@ impl BackgroundTasks {
             ))),
             Some(tokio::spawn(crate::successor::watch(self.view, self.network, self.bootnodes))),
         ];
-        handles.into_iter().flatten().collect()
+        handles.into_iter().flatten().chain(anchoring.into_iter().flatten()).collect()
     }
+}
+
+/// Runs a task that often calls `block_in_place`. Aborting the first handle stops it, and the second
+/// resolves once it has stopped.
+///
+/// On a worker of the runtime, each such call moves that worker to another thread. glibc keeps a
+/// heap for each thread, so about ten heaps would slowly grow to the peak that one needs.
+fn spawn_on_own_thread(task: impl Future + Send + 'static) -> [JoinHandle<()>; 2] {
+    let (mut running, aborted) = oneshot::channel::<()>();
+    let thread = tokio::task::spawn_blocking(move || {
+        tokio::runtime::Handle::current().block_on(select(aborted, std::pin::pin!(task)));
+    });
+    [tokio::spawn(async move { running.closed().await }), thread]
 }
 
 /// Maintains the notice `bootnode_unreachable`. Once the node has peers, only failures of the
@@ -153,5 +169,31 @@ fn open_registry_watcher(
             tracing::error!(target: LOG, %error, "cannot open the registry; the node continues without reading it");
             None
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::thread;
+
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 1)]
+    async fn a_task_on_its_own_thread_blocks_without_moving_the_worker_and_can_be_aborted() {
+        let worker = || tokio::spawn(async { thread::current().id() });
+        let before = worker().await.unwrap();
+
+        let (report, mut reports) = tokio::sync::mpsc::channel(1);
+        let [control, ended] = spawn_on_own_thread(async move {
+            let runtime = tokio::runtime::Handle::current();
+            let during = tokio::task::block_in_place(|| runtime.block_on(worker()));
+            report.send(during.unwrap()).await.unwrap();
+            std::future::pending::<()>().await;
+        });
+        assert_eq!(reports.recv().await, Some(before));
+
+        control.abort();
+        ended.await.unwrap();
+        assert!(reports.is_closed(), "the task was dropped");
     }
 }
