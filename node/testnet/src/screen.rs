@@ -79,6 +79,14 @@ impl Screen {
         }
     }
 
+    /// Prints a warning on standard error, in every mode.
+    pub(crate) fn warn(&mut self, line: &str) {
+        let up = self.erase_table();
+        let _ = write!(self.data, "{up}").and_then(|()| self.data.flush());
+        self.drawn = 0;
+        let _ = writeln!(self.progress, "warning: {}", text::lines(line));
+    }
+
     /// Returns whether the live table is shown.
     #[must_use]
     pub fn is_live(&self) -> bool {

@@ -2,6 +2,7 @@
 //! run and shuts down.
 
 mod authorisation;
+mod capacity;
 mod contest;
 mod error;
 mod external;
@@ -212,7 +213,7 @@ impl Run {
                 _ = tick.tick() => {
                     self.reap(screen)?;
                     self.services.reap(screen);
-                    start.advance(&fleet, screen)?;
+                    self.start_nodes(&mut start, screen)?;
                     self.take_offline();
                     self.load(screen).await;
                     self.poll_nodes(period);

@@ -67,6 +67,13 @@ impl Polls {
         due.into_iter().take(count).map(|(_, _, question)| question).collect()
     }
 
+    /// Makes a node due at once, unless it is being polled.
+    pub(super) fn hurry(&mut self, name: &str) {
+        if self.0.get(name).is_some_and(|(_, task)| task.is_finished()) {
+            self.0.remove(name);
+        }
+    }
+
     pub(super) fn started(&mut self, name: String, task: AbortHandle, now: Instant) {
         self.0.insert(name, (now, task));
     }

@@ -3,12 +3,14 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use ganglion_base::units;
 use ganglion_config::manifest;
 use tokio::task::JoinSet;
 
 use super::authorisation::GatewayAuthorisation;
+use super::capacity::Size;
 use super::contest::Contest;
 use super::external::{self, FirstWeights};
 use super::load_state::LoadState;
@@ -57,7 +59,7 @@ impl Run {
         let prepare =
             |launch| Neurons::prepare(launch, scope, &base.participants, (&layout, &mut ports));
         let neurons = launch.map(prepare).transpose()?;
-        let wait = genesis_in.unwrap_or_else(|| preflight.time_to_genesis(made.len()));
+        let wait = plan_genesis(genesis_in, &preflight, (&spec, &base), screen);
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
         let text = manifest::render(&base);
         write(&layout, &made, &text, (&spec, &entrants))?;
@@ -108,6 +110,26 @@ impl Run {
             services,
         })
     }
+}
+
+/// Returns the time until genesis, and warns if that or the epoch is too short for so many nodes.
+fn plan_genesis(
+    chosen: Option<Duration>,
+    preflight: &Preflight,
+    (spec, base): (&Spec, &ganglion_types::Manifest),
+    screen: &mut Screen,
+) -> Duration {
+    let size = Size::of(spec);
+    size.warning(base).inspect(|warning| screen.warn(warning));
+
+    let advised = preflight.time_to_genesis(spec.nodes.len()) + size.time_to_connect();
+    if chosen.is_some_and(|chosen| chosen < size.time_to_connect()) {
+        screen.warn(&format!(
+            "some nodes will probably start after genesis; use --genesis-in {}s, or omit it",
+            advised.as_secs()
+        ));
+    }
+    chosen.unwrap_or(advised)
 }
 
 fn announce(spec: &Spec, layout: &Layout, has_end: bool, screen: &mut Screen) {

@@ -5,44 +5,95 @@ use std::time::Duration;
 use ganglion_base::units::now_ms;
 use tokio::time::Instant;
 
-use super::UpError;
+use super::{Run, UpError, capacity};
 use crate::fleet::Fleet;
-use crate::observe::Observation;
+use crate::observe::{Life, NodeView, Observation};
+use crate::plural::counted;
 use crate::process::LARGE_FROM;
 use crate::screen::Screen;
 use crate::spec::Role;
 
-/// Starts the bootnodes first, and the other nodes once the bootnodes respond. A large testnet
-/// spreads them over three fifths of the time to genesis, since handshakes time out if all connect at once.
+/// Time after which a node that has not connected no longer holds up the next one.
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+/// Time between notes on the progress of a gradual start.
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Starts the bootnodes first, and the other nodes once the bootnodes respond. A large testnet starts
+/// those as earlier ones connect, since handshakes time out if all connect at once.
 #[derive(Debug)]
 pub(super) struct Start {
     waiting: Vec<String>,
     bootnodes: Vec<String>,
     since: Option<Instant>,
-    pace: Option<Pace>,
+    /// Present while a large testnet starts.
+    gradual: Option<Gradual>,
 }
 
-/// Spreads the starts of some nodes evenly over a period.
-#[derive(Clone, Copy, Debug)]
-struct Pace {
-    nodes: usize,
-    began: Instant,
-    period: Duration,
+/// Limits the number of nodes that are connecting.
+#[derive(Debug)]
+struct Gradual {
+    waiting: Vec<String>,
+    /// The nodes that have not connected yet, and when they started.
+    connecting: Vec<(String, Instant)>,
+    connecting_max: usize,
+    total: usize,
+    connected: usize,
+    /// The last epoch that began while nodes were waiting.
+    early_epochs: u64,
+    noted_at: Instant,
 }
 
-impl Pace {
-    const PERIOD_MAX: Duration = Duration::from_secs(90);
-
-    fn new(nodes: usize, to_genesis: Duration, began: Instant) -> Self {
-        let period = if nodes < LARGE_FROM { Duration::ZERO } else { to_genesis * 3 / 5 };
-        Self { nodes, began, period: period.min(Self::PERIOD_MAX) }
+impl Gradual {
+    fn new(waiting: Vec<String>, connecting_max: usize, now: Instant) -> Self {
+        Self {
+            total: waiting.len(),
+            waiting,
+            connecting: Vec::new(),
+            connecting_max,
+            connected: 0,
+            early_epochs: 0,
+            noted_at: now,
+        }
     }
 
-    /// Returns the number of nodes that are not due yet.
-    fn later(self, now: Instant) -> usize {
-        let left = (self.began + self.period).saturating_duration_since(now);
-        let later = self.nodes as u128 * left.as_millis() / self.period.as_millis().max(1);
-        usize::try_from(later).unwrap_or(0)
+    /// Returns the nodes to start now. A node counts as connected once it has a peer for each running
+    /// validator, which is most of its handshakes.
+    fn due(&mut self, seen: &Observation, now: Instant) -> Vec<String> {
+        let is_running = |node: &&NodeView| node.life == Life::Running;
+        let running = seen.nodes.iter().filter(is_running);
+        let validators = running.filter(|node| node.record.role == Role::Validator).count();
+
+        self.connecting.retain(|(name, since)| {
+            let Some(node) = seen.node(name).filter(is_running) else { return false };
+            let others = validators - usize::from(node.record.role == Role::Validator);
+            let is_connected = node.status.as_ref().is_some_and(|status| status.peers >= others);
+            self.connected += usize::from(is_connected);
+            !is_connected && now < *since + CONNECT_TIMEOUT
+        });
+
+        let count = (self.connecting_max - self.connecting.len()).min(self.waiting.len());
+        let due: Vec<String> = self.waiting.drain(..count).collect();
+        self.connecting.extend(due.iter().map(|name| (name.clone(), now)));
+        due
+    }
+
+    /// Returns the number of epochs that began since the last call, if nodes are still waiting.
+    fn new_early_epochs(&mut self, seen: &Observation, now_ms: u64) -> u64 {
+        if self.waiting.is_empty() || now_ms < seen.genesis_ms {
+            return 0;
+        }
+        let more = (seen.newest() + 1).saturating_sub(self.early_epochs);
+        self.early_epochs += more;
+        more
+    }
+
+    fn progress(&self) -> String {
+        let Self { connected, total, .. } = self;
+        let line = format!("{connected} of {total} nodes are connected");
+        match total - connected - self.connecting.len() - self.waiting.len() {
+            0 => line,
+            slow => format!("{line}; stopped waiting for {}", counted(slow as u64, "node")),
+        }
     }
 }
 
@@ -52,16 +103,16 @@ impl Start {
     pub(super) fn new(seen: &Observation) -> Self {
         let names = |boot: bool| {
             let nodes = seen.nodes.iter().map(|node| &node.record);
-            let nodes = nodes.filter(|node| !node.behaviour.never_starts());
+            let nodes = nodes.filter(|node| node.from_genesis && !node.behaviour.never_starts());
             let nodes = nodes.filter(move |node| (node.role == Role::Bootnode) == boot);
             let mut nodes: Vec<_> = nodes.collect();
             nodes.sort_by_key(|node| node.role != Role::Validator);
             nodes.iter().map(|node| node.name.clone()).collect()
         };
-        Self { waiting: names(false), bootnodes: names(true), since: None, pace: None }
+        Self { waiting: names(false), bootnodes: names(true), since: None, gradual: None }
     }
 
-    pub(super) fn advance(&mut self, fleet: &Fleet, screen: &mut Screen) -> Result<(), UpError> {
+    fn advance(&mut self, fleet: &Fleet, screen: &mut Screen) -> Result<(), UpError> {
         let Some(since) = self.since else {
             self.since = Some(Instant::now());
             screen.note(&format!("starting {}", self.bootnodes.join(", ")));
@@ -69,13 +120,6 @@ impl Start {
         };
         if self.waiting.is_empty() {
             return Ok(());
-        }
-        if let Some(pace) = self.pace {
-            let due = self.waiting.len().saturating_sub(pace.later(Instant::now()));
-            let mut names: Vec<String> = self.waiting.drain(..due).collect();
-            // `testnet start` may have come first.
-            names.retain(|name| fleet.seen().node(name).is_some_and(|node| node.starts == 0));
-            return launch(fleet, &names);
         }
         let answers =
             |name: &&String| fleet.seen().node(name).is_some_and(|node| node.status.is_some());
@@ -89,16 +133,56 @@ impl Start {
             None => {
                 let count = self.waiting.len();
                 screen.note(&format!("starting {count} more nodes"));
-                let left = Duration::from_millis(fleet.seen().genesis_ms.saturating_sub(now_ms()));
-                self.pace = Some(Pace::new(count, left, Instant::now()));
-                self.advance(fleet, screen)
+                let waiting = std::mem::take(&mut self.waiting);
+                if count < LARGE_FROM {
+                    return launch(fleet, &waiting);
+                }
+                let limit = capacity::connecting_max(capacity::cores()) as usize;
+                self.gradual = Some(Gradual::new(waiting, limit, Instant::now()));
+                Ok(())
             }
         }
     }
 }
 
+impl Run {
+    /// Starts the nodes that are due, and extends the run by each epoch that begins without some.
+    pub(super) fn start_nodes(
+        &mut self,
+        start: &mut Start,
+        screen: &mut Screen,
+    ) -> Result<(), UpError> {
+        start.advance(&self.fleet, screen)?;
+        let Some(gradual) = &mut start.gradual else { return Ok(()) };
+
+        let more = gradual.new_early_epochs(&self.fleet.seen(), now_ms());
+        if let Some(wanted) = self.epochs.as_mut().filter(|_| more > 0) {
+            *wanted += more;
+            self.first_done = None;
+            screen.note(&format!("nodes are still starting: the run now ends with epoch {wanted}"));
+        }
+
+        let now = Instant::now();
+        let due = gradual.due(&self.fleet.seen(), now);
+        launch(&self.fleet, &due)?;
+        gradual.connecting.iter().for_each(|(name, _)| self.polls.hurry(name));
+
+        let is_over = gradual.connecting.is_empty();
+        if is_over || now >= gradual.noted_at + PROGRESS_INTERVAL {
+            gradual.noted_at = now;
+            screen.note(&gradual.progress());
+        }
+        if is_over {
+            start.gradual = None;
+        }
+        Ok(())
+    }
+}
+
 fn launch(fleet: &Fleet, names: &[String]) -> Result<(), UpError> {
-    for name in names {
+    // `testnet start` may have come first.
+    let is_new = |name: &&String| fleet.seen().node(name).is_some_and(|node| node.starts == 0);
+    for name in names.iter().filter(is_new) {
         fleet
             .launch(name)
             .map_err(|source| UpError::System { what: format!("start {name}"), source })?;
@@ -111,16 +195,43 @@ fn launch(fleet: &Fleet, names: &[String]) -> Result<(), UpError> {
 mod tests {
     use super::*;
 
+    /// Returns a running validator `v1`, and the miners `a` to `e`, which have no peers.
+    fn unconnected(now: Instant) -> (Observation, Gradual) {
+        let mut seen = crate::table::tests::observation();
+        seen.nodes.truncate(1);
+        let names = ["a", "b", "c", "d", "e"].map(String::from);
+        for name in &names {
+            let mut node = seen.nodes[0].clone();
+            (node.record.name, node.record.role) = (name.clone(), Role::Miner);
+            node.status.as_mut().unwrap().peers = 0;
+            seen.nodes.push(node);
+        }
+        (seen, Gradual::new(names.into(), 2, now))
+    }
+
     #[test]
-    fn only_a_large_testnet_starts_gradually_and_for_at_most_90_seconds() {
-        let now = Instant::now();
-        let later = |nodes, to_genesis| {
-            let pace = Pace::new(nodes, Duration::from_secs(to_genesis), now);
-            [0, 45, 90].map(|after| pace.later(now + Duration::from_secs(after)))
-        };
-        assert_eq!(later(10, 100), [0, 0, 0]);
-        assert_eq!(later(256, 100), [256, 64, 0]);
-        assert_eq!(later(256, 3_600), [256, 128, 0]);
-        assert_eq!(later(256, 0), [0, 0, 0]);
+    fn a_node_starts_when_an_earlier_one_connects_stops_or_takes_too_long() {
+        let began = Instant::now();
+        let later = began + CONNECT_TIMEOUT / 2;
+        let (mut seen, mut gradual) = unconnected(began);
+        assert_eq!(gradual.due(&seen, began), ["a", "b"]);
+        assert_eq!(gradual.due(&seen, later), [""; 0]);
+
+        seen.node_mut("b").unwrap().status.as_mut().unwrap().peers = 1;
+        assert_eq!(gradual.due(&seen, later), ["c"]);
+        assert_eq!(gradual.progress(), "1 of 5 nodes are connected");
+
+        seen.node_mut("c").unwrap().end_life(Life::Stopped);
+        assert_eq!(gradual.due(&seen, later), ["d"]);
+        assert_eq!(gradual.due(&seen, began + CONNECT_TIMEOUT), ["e"]);
+        assert_eq!(gradual.progress(), "1 of 5 nodes are connected; stopped waiting for 2 nodes");
+    }
+
+    #[test]
+    fn each_epoch_that_begins_while_nodes_wait_is_counted_once() {
+        let (mut seen, mut gradual) = unconnected(Instant::now());
+        seen.genesis_ms = 1_000;
+        let counts = [999, 1_000, 1_001].map(|now| gradual.new_early_epochs(&seen, now));
+        assert_eq!(counts, [0, seen.newest() + 1, 0]);
     }
 }
