@@ -26,6 +26,7 @@ from tests.harness.script import interrupt_on_signals
 
 EXAMPLES = """examples:
   bench/nodes/cost.py --binary 0.3.0=OLD/ganglion --binary now=target/release/ganglion
+  bench/nodes/cost.py --binary dist=target/dist/ganglion --limit 3.5 --keep run
   bench/nodes/cost.py --miners 24 --no-floor --json
   bench/nodes/cost.py --no-floor --keep run --during 'perf record -g -o $NET/perf.data -p $PIDS'
 """
@@ -101,10 +102,19 @@ def arguments() -> argparse.Namespace:
         metavar="GIB",
         help="stop if less memory than this is available (default: %(default)s)",
     )
+    parser.add_argument(
+        "--limit",
+        type=float,
+        metavar="RATIO",
+        help="exit with 1 if the first binary uses more than this multiple of the CPU time of the "
+        "floor with all messages, or has a void round or a missed epoch; skips the other floor",
+    )
     parser.add_argument("--json", action="store_true", help="print JSON, also for every node")
     options = parser.parse_args()
     if options.epochs > EPOCHS_MAX:
         parser.error(f"--epochs must be at most {EPOCHS_MAX}")
+    if options.limit is not None and options.no_floor:
+        parser.error("--limit needs the floor")
     return options
 
 
@@ -128,6 +138,15 @@ def run_directory(kept: Path | None, number: int) -> Iterator[Path]:
             yield Path(scratch)
 
 
+def kept_directory(path: Path | None) -> Path:
+    """Creates a directory that outlasts the run, by default among the temporary files."""
+    if path:
+        path.mkdir(parents=True)
+    path = (path or Path(tempfile.mkdtemp(prefix="ganglion-bench-"))).resolve()
+    progress(f"logs and data are kept in {path}")
+    return path
+
+
 def measure(options: argparse.Namespace, shape: Shape) -> dict[str, Measurement]:
     binaries = named_binaries(options.binary)
     settings = releases.Options(options.bystanders, options.during, options.keep_free)
@@ -143,7 +162,7 @@ def measure(options: argparse.Namespace, shape: Shape) -> dict[str, Measurement]
         with run_directory(options.keep, len(runs) + 1) as directory:
             runs[name] = releases.measure(binary, shape, settings, directory)
     if program:
-        for routing in floor.ROUTINGS:
+        for routing in floor.ROUTINGS if options.limit is None else ["everything"]:
             progress(name := f"floor, {routing}")
             with run_directory(options.keep, len(runs) + 1) as directory:
                 runs[name] = floor.measure(program, routing, shape, directory)
@@ -234,6 +253,22 @@ def print_json(shape: Shape, runs: dict[str, Measurement], rows: Rows) -> None:
     print(json.dumps({"size": asdict(shape), "runs": details, "ratios": ratios(rows)}, indent=2))
 
 
+def check_limit(rows: Rows, limit: float) -> None:
+    """Reports each binary's multiple of the floor, which is the last run, and checks the first."""
+    *binaries, (_, base) = ((name, roles["both"]) for name, roles in rows.items())
+    multiples = {}
+    for name, row in binaries:
+        if not row["cpu_ms"] or not base["cpu_ms"]:
+            raise CheckError(f"no CPU time was measured for {name} or the floor")
+        multiples[name] = row["cpu_ms"] / base["cpu_ms"]
+        progress(f"{name} uses {multiples[name]:.2f} times the CPU time of the floor")
+
+    name, row = binaries[0]
+    failures = row["void_rounds"] or row["missed_epochs"]
+    require(not failures, f"{name} had a void round or missed an epoch")
+    require(multiples[name] <= limit, f"{name} is above the limit of {limit:g}")
+
+
 def main() -> None:
     options = arguments()
     shape = Shape(*(getattr(options, one.name) for one in fields(Shape)))
@@ -241,14 +276,20 @@ def main() -> None:
     runs = measure(options, shape)
     rows = {name: by_role(run) for name, run in runs.items()}
     (print_json if options.json else print_tables)(shape, runs, rows)
+    if options.limit is not None:
+        check_limit(rows, options.limit)
 
 
-if __name__ == "__main__":
+def exit_on_failure(script: Callable[[], None]) -> None:
     try:
-        main()
+        script()
     except CheckError as error:
         sys.exit(f"error: {error}\n{error.details}".strip())
     except OSError as error:
         sys.exit(f"error: {error}")
     except KeyboardInterrupt:
         sys.exit("error: interrupted")
+
+
+if __name__ == "__main__":
+    exit_on_failure(main)

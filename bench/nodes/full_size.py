@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""Runs `testnet up` at full size, with 1,024 open files, and stops one validator for three epochs.
+"""Runs `testnet up` at full size, in round format 2 and with 1,024 open files.
 
-Use an otherwise idle Linux machine. Prints a row for each epoch, and exits with 1 unless all nodes
-have the same cuts, none missed an epoch, each running validator had all answers of 99% of the
-miners in each round, and the summed PSS stayed under 10 GiB.
+Use an otherwise idle Linux machine. A run of at least seven epochs stops one validator for two.
+Prints a row for each epoch, and exits with 1 unless all nodes have the same cuts, none missed an
+epoch, and each running validator scored all answers of 99% of the miners in each round. With up to
+16 validators, the summed PSS must also stay under 10 GiB.
 """
 
 import argparse
@@ -12,18 +13,18 @@ import sys
 import time
 from collections.abc import Iterator
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, fields
 from pathlib import Path
 from statistics import mean, median
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
-from bench.nodes.cost import positive, run_directory
+from bench.nodes.cost import exit_on_failure, kept_directory, positive
 from bench.nodes.counters import Shape, children_pss_mib, mapped_mib
 from bench.nodes.nodes import cpu_seconds, table
 from bench.nodes.releases import CONNECTIONS, Options, Subnet
 from tests.harness.api import Json
-from tests.harness.checks import CheckError, progress, require
+from tests.harness.checks import progress, require
 from tests.harness.processes import find_binary
 from tests.harness.script import interrupt_on_signals
 from tests.harness.testnet import Node, Testnet, toml
@@ -31,8 +32,13 @@ from tests.harness.testnet import Node, Testnet, toml
 OPEN_FILES = 1024
 SCORED_MIN = 0.99
 PSS_GIB_MAX = 10
-# The epochs that are certified without one validator, if the run goes on after them.
-ABSENCE = range(3, 6)
+PSS_VALIDATORS_MAX = 16
+# The rounds for which one validator is stopped. It then listens for its own key for one epoch, and
+# so has no round in that either.
+STOPPED = range(4, 6)
+# Rounds are read after this part of an epoch. They are over then, and a validator that starts has
+# time to catch up before the deadline.
+AFTER_ROUND = 0.7
 
 
 @dataclass(frozen=True)
@@ -53,22 +59,23 @@ def arguments() -> argparse.Namespace:
     for flag, default in [
         ("--validators", 16),
         ("--miners", 240),
-        ("--epochs", 10),
+        ("--epoch-seconds", 120),
+        ("--epochs", 8),
         ("--tasks", 16),
     ]:
         text = f"default: {default}"
         parser.add_argument(flag, type=positive, default=default, metavar="N", help=text)
     parser.add_argument("--binary", help="default: GANGLION_BINARY, or the release build")
-    parser.add_argument(
-        "--keep", type=Path, metavar="DIR", help="create this directory for the nodes, and keep it"
-    )
+    parser.add_argument("--keep", type=Path, metavar="DIR", help="a new directory for the nodes")
     return parser.parse_args()
 
 
 def testnet_file(shape: Shape) -> str:
     sizes = {"validators": shape.validators, "miners": shape.miners}
     general = {"epoch_length": f"{shape.epoch_seconds}s", **sizes}
-    return toml([("[testnet]", general), ("[manifest.task]", {"batch_size": shape.tasks})])
+    # A size limit selects round format 2.
+    task = {"batch_size": shape.tasks, "max_input_bytes": 4096}
+    return toml([("[testnet]", general), ("[manifest.task]", task)])
 
 
 def summed_pss_gib(net: Testnet) -> float:
@@ -90,12 +97,19 @@ def scored_answers(node: Node, epoch: int) -> list[int]:
 def follow(net: Testnet, shape: Shape) -> Iterator[Round]:
     subnet = Subnet(net, Options(bystanders=True, during=None, keep_free_gib=2))
     *steady, absent = net.role("validator")
-    running = [*steady, absent]
+    has_absence = shape.epochs > STOPPED.stop
     opened = net.genesis
     used = 0.0
     for epoch in range(1, shape.epochs + 1):
-        subnet.wait_until(opened + 0.9 * shape.epoch_seconds)
+        subnet.wait_until(opened + AFTER_ROUND * shape.epoch_seconds)
+        is_absent = has_absence and STOPPED.start <= epoch <= STOPPED.stop
+        running = steady if is_absent else [*steady, absent]
         answers = [scored_answers(node, epoch) for node in running]
+        if has_absence and epoch + 1 == STOPPED.start:
+            net.control("stop", absent.name)
+        elif has_absence and epoch + 1 == STOPPED.stop:
+            net.control("start", absent.name)
+
         least = min(map(len, answers))
         complete = min(counts.count(shape.tasks) for counts in answers)
         closed = sum(node.metrics().get(CONNECTIONS % "closed", 0) for node in steady)
@@ -107,14 +121,7 @@ def follow(net: Testnet, shape: Shape) -> Iterator[Round]:
         )
         progress(f"  {found}")
         yield found
-        if shape.epochs > ABSENCE.stop and epoch == ABSENCE.start:
-            net.control("stop", absent.name)
-            running = steady
-        elif running is steady and epoch == ABSENCE.stop:
-            net.control("start", absent.name)
-        elif epoch > ABSENCE.stop:
-            # After an absence, it listens for its own key for one epoch, and so has no round.
-            running = [*steady, absent]
+
         subnet.wait_until(opened + 1.2 * shape.epoch_seconds)
         opened = subnet.cut_time(epoch)
 
@@ -137,7 +144,7 @@ def report(shape: Shape, rounds: list[Round], histories: list[list[Json]]) -> No
             problems.append(f"{len(histories) - agreeing} nodes lack or missed epoch {one.epoch}")
         if one.least_complete < SCORED_MIN * shape.miners:
             problems.append(f"only {one.least_complete} miners were complete in epoch {one.epoch}")
-        if one.pss_gib >= PSS_GIB_MAX:
+        if shape.validators <= PSS_VALIDATORS_MAX and one.pss_gib >= PSS_GIB_MAX:
             problems.append(f"epoch {one.epoch} needed {one.pss_gib:.1f} GiB")
     headings = ["Epoch", "Nodes with the cut", "Validators", "Fewest scored", "With all answers"]
     table(
@@ -149,30 +156,22 @@ def report(shape: Shape, rounds: list[Round], histories: list[list[Json]]) -> No
 
 def main() -> None:
     options = arguments()
-    shape = Shape(options.validators, options.miners, 60, options.epochs, options.tasks)
+    shape = Shape(*(getattr(options, one.name) for one in fields(Shape)))
     binary = find_binary(options.binary)
     resource.setrlimit(resource.RLIMIT_NOFILE, (OPEN_FILES, OPEN_FILES))
     interrupt_on_signals()
-    if options.keep:
-        options.keep.mkdir(parents=True)
-    with run_directory(options.keep, 1) as directory:
-        net = Testnet(binary, directory)
-        with net.running(testnet_file(shape), genesis_in=None):
-            progress(f"  genesis is in {net.genesis - time.time():.0f} s")
-            for node in net.nodes.values():
-                node.timeout = 60
-            rounds = list(follow(net, shape))
-            path = f"/v1/epochs?from=1&limit={shape.epochs}"
-            histories = [node.get(path) for node in net.nodes.values()]
+    net = Testnet(binary, kept_directory(options.keep))
+    with net.running(testnet_file(shape), genesis_in=None):
+        progress(f"  genesis is in {net.genesis - time.time():.0f} s")
+        net.wait_until_started(net.genesis - time.time())
+        progress(f"  the last node started {net.genesis - time.time():.0f} s before genesis")
+        for node in net.nodes.values():
+            node.timeout = 60
+        rounds = list(follow(net, shape))
+        path = f"/v1/epochs?from=1&limit={shape.epochs}"
+        histories = [node.get(path) for node in net.nodes.values()]
     report(shape, rounds, histories)
 
 
 if __name__ == "__main__":
-    try:
-        main()
-    except CheckError as error:
-        sys.exit(f"error: {error}\n{error.details}".strip())
-    except OSError as error:
-        sys.exit(f"error: {error}")
-    except KeyboardInterrupt:
-        sys.exit("error: interrupted")
+    exit_on_failure(main)

@@ -23,7 +23,7 @@ T = TypeVar("T")
 WARM_UP = 1
 # Counters are read after this part of an epoch, when few messages are in flight.
 QUIET = 0.9
-# A subnet of more nodes is started as `testnet up` would start it.
+# A subnet of more nodes starts gradually, with miners at a lower priority.
 LARGE = 128
 CONNECTIONS = 'ganglion_p2p_connections_total{result="%s"}'
 
@@ -87,7 +87,9 @@ class Subnet:
         roles = ["validator", "miner"]
         if self.options.bystanders:
             roles = ["bootnode", *roles, "observer"]
-        first, *others = (node for role in roles for node in self.net.role(role))
+        offline = {row["name"] for row in self.net.records() if row["behaviour"]["is"] == "offline"}
+        nodes = (node for role in roles for node in self.net.role(role))
+        first, *others = (node for node in nodes if node.name not in offline)
         self._start(first)
         peer = self.wait(first.name, first.status, 60, 0.1)["peer_id"]
         port = next(row["p2p_port"] for row in self.net.records() if row["name"] == first.name)
