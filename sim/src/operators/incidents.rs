@@ -275,15 +275,19 @@ impl Simulation {
         let has_no_record =
             matches!(incident, Incident::LostDisk | Incident::Restore | Incident::EmptyStart);
         let must_wait = had_voted && (incident == Incident::LostLog || (is_shown && has_no_record));
-        if signs(self) && must_wait {
+        let mut is_faulty = had_voted && !incident.keeps_record();
+        let is_rash = |sim: &Self| must_wait && signs(sim);
+        if !is_rash(self) {
+            self.exceed_bound_if_faulty(at, epoch, is_faulty);
+            self.run_for(4, |sim| sim.checkers.last() >= epoch || is_rash(sim));
+        }
+        if is_rash(self) {
             return self
                 .checkers
                 .report("resume", format!("node {at} resumes by itself after a vote"));
         }
 
-        let mut is_faulty = had_voted && !incident.keeps_record();
-        self.exceed_bound_if_faulty(at, epoch, is_faulty);
-        if !self.run_for(4, |sim| sim.checkers.last() >= epoch) && is_stuck(self) {
+        if is_stuck(self) {
             if !is_faulty && incident != Incident::OldMove {
                 return self
                     .report_stall("resume", &format!("node {at} stopped signing without cause"));
@@ -296,10 +300,10 @@ impl Simulation {
         }
 
         if !self.run_until(end, |sim| sim.checkers.last() >= epoch) {
-            // Only a Byzantine node has the epoch. A validator that forgot its vote must not sign
-            // against that proof, and with a third at fault no progress is promised.
             let is_withheld = self.nodes.iter().any(|node| node.epoch() >= Some(epoch));
-            self.is_over_bound |= is_withheld && is_faulty && self.makes_a_third(at, epoch);
+            if is_withheld && is_faulty && self.makes_a_third(at, epoch) {
+                return self.overrule_proof(at, epoch);
+            }
             return self.report_stall(
                 "resume",
                 &format!("epoch {epoch} is not closed after {incident:?}"),
@@ -320,6 +324,26 @@ impl Simulation {
                 &format!("node {at} does not sign again after {incident:?}"),
             );
         }
+    }
+
+    /// Follows the remedy for an epoch that only a Byzantine node has, and proves without serving it.
+    fn overrule_proof(&mut self, at: usize, epoch: u64) {
+        self.switch_off(at);
+        for other in 0..self.nodes.len() {
+            if self.nodes[other].is_honest() {
+                self.switch_on(other);
+            } else {
+                self.switch_off(other);
+            }
+        }
+
+        self.run_for(2, |_| false);
+        self.command_resume(at, epoch);
+        if !self.run_for(RESUME_WITHIN, |sim| sim.checkers.last() >= epoch) {
+            self.report_stall("resume", &format!("the withheld epoch {epoch} is not closed"));
+        }
+        // A third of the stake was at fault, so the withheld cut may be another one.
+        self.is_over_bound = true;
     }
 
     /// Counts a validator as faulty in an epoch. If that makes a third, a fork proves nothing.
