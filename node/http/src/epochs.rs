@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use ganglion_consensus::ledger::{EpochResult, ResultHeader, ResultRow, State};
 use ganglion_persist::StoredResult;
 use ganglion_storage::Reader;
-use ganglion_storage::internal::{pruned_before, runs};
+use ganglion_storage::internal::{EpochSet, missing_results, pruned_before, runs};
 use ganglion_types::{
     Body, Canonical, Certificate, Coldkey, Cut, CutId, Epoch, EpochBundle, Hotkey, Uid, Weights,
 };
@@ -212,11 +212,24 @@ pub(super) fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ApiError
     Ok(result_runs(reader, last)?.first().map_or(last.next().get(), |run| *run.start()))
 }
 
-/// Returns the oldest epoch from which every result through `last` is stored; one after `last` if
-/// that epoch has none.
-pub(super) fn contiguous_from(reader: &Reader, last: Epoch) -> Result<u64, ApiError> {
-    let run = result_runs(reader, last)?.pop().filter(|run| *run.end() == last.get());
-    Ok(run.map_or(last.next().get(), |run| *run.start()))
+/// Like [`result_runs`], but also leaves out the results in `window` that were lost to damage.
+pub(super) fn intact_runs(
+    reader: &Reader,
+    last: Epoch,
+    window: RangeInclusive<u64>,
+) -> Result<Vec<RangeInclusive<u64>>, ApiError> {
+    let runs: EpochSet = result_runs(reader, last)?.into_iter().collect();
+    // An unreadable file must fail only the requests that need it.
+    let lost = missing_results(reader, window).unwrap_or_default();
+    Ok(runs.without(lost.ranges()).ranges().to_vec())
+}
+
+/// Returns the oldest epoch, not before `from`, from which every result through `last` is stored;
+/// one after `last` if that epoch has none.
+pub(super) fn contiguous_from(reader: &Reader, from: u64, last: Epoch) -> Result<u64, ApiError> {
+    let run = intact_runs(reader, last, from..=last.get())?.pop();
+    let run = run.filter(|run| *run.end() == last.get());
+    Ok(run.map_or(last.next().get(), |run| from.max(*run.start())))
 }
 
 /// Binary-searches `from..=last` for the first stored epoch, assuming that `last` is stored. A node

@@ -81,6 +81,11 @@ fn damage_is_reported_and_costs_nothing_that_a_peer_has() {
 
     let node = Node::run(&home, "h4", &own.api, &[]);
     node.until("the notice", |node| notice(node, "history_gaps").is_some());
+    for from in 1..=64 {
+        let page = node.get(&format!("/v1/epochs?from={from}&limit=1")).unwrap();
+        assert!(page[0]["epoch"].as_u64() >= Some(from), "paging ends at lost epoch {from}");
+    }
+
     let peer = Node::run(&home, "h3", &source.api, &[]);
     node.until("a whole history", |node| notice(node, "history_gaps").is_none());
     let statement = |api: &str| home.json(&["earnings", "--from", "genesis", "--api", api]);

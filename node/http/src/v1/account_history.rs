@@ -19,7 +19,7 @@ use utoipa::IntoParams;
 use super::accounts::coldkey_of;
 use super::outcomes::outcome_of;
 use crate::epochs::{
-    contiguous_from, cut_time, decode, header, not_kept, result_rows, result_runs, rows_of_coldkey,
+    contiguous_from, cut_time, decode, header, intact_runs, not_kept, result_rows, rows_of_coldkey,
 };
 use crate::submitted_ops::operation_of;
 use crate::{ApiError, Shared};
@@ -56,7 +56,7 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
     sources.extend((state.manifest().owner == Some(coldkey)).then_some((None, Epoch::GENESIS)));
     let last = state.epoch().get();
     let count = (ROWS_MAX / sources.len().max(1) as u64).clamp(1, EARNINGS_EPOCHS_MAX);
-    let first = contiguous_from(reader, state.epoch())?.max(last.saturating_sub(count - 1));
+    let first = contiguous_from(reader, last.saturating_sub(count - 1), state.epoch())?;
     let uids = sources.iter().filter_map(|(uid, _)| uid.map(|uid| uid.get())).collect();
     let rows = result_rows(reader, first..=last, &uids)?;
     let mut earnings = Earnings::default();
@@ -138,7 +138,7 @@ fn read_page(
     let mut page = AccountHistory::default();
     page.to = to.unwrap_or(u64::MAX).min(last.get());
     page.from = page.to + 1;
-    let runs = result_runs(reader, last)?;
+    let runs = intact_runs(reader, last, page.to.saturating_sub(EPOCHS_MAX)..=page.to)?;
     page.results_from = runs.first().map_or(last.next().get(), |run| *run.start());
     // A page never spans epochs that the node skipped, because they would appear unpaid.
     let run = runs.iter().find(|run| run.contains(&page.to));

@@ -20,11 +20,13 @@ use utoipa::IntoParams;
 
 use super::outcomes::outcome_of;
 use crate::epochs::{
-    Decided, EffectiveWeights, bundle, effective_weights, load, load_summary, result_runs,
+    Decided, EffectiveWeights, bundle, effective_weights, intact_runs, load, load_summary,
 };
 use crate::{ApiError, App, Shared, committees};
 
 const LIMIT_MAX: u64 = 100;
+/// The most lost results that a page skips.
+const LOST_MAX: u64 = 1_024;
 const LIMIT_DEFAULT: u64 = 20;
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -64,7 +66,9 @@ pub(crate) async fn list(
         let reader = app.reader()?;
         let epochs: Vec<u64> = match page.from {
             Some(from) => {
-                let runs = result_runs(&reader, now.state.epoch())?.into_iter();
+                // A page that lay within lost results would be empty, and look like the end.
+                let window = from..=last.min(from.saturating_add(LOST_MAX));
+                let runs = intact_runs(&reader, now.state.epoch(), window)?.into_iter();
                 let stored = runs.flat_map(|run| from.max(*run.start())..=*run.end());
                 let epochs = (from == 0).then_some(0).into_iter().chain(stored);
                 epochs.take(usize::try_from(limit).unwrap_or(0)).collect()
