@@ -12,3 +12,4 @@ pub use crate::package::rehearsal::{Rehearsal, StoredPackage, rehearse};
 pub use crate::returning::dropping::is_drop_requested;
 pub use crate::returning::obstacle::Obstacle;
 pub use crate::submissions::details::reported_metrics;
+pub use crate::upkeep::kept_epochs::least_history;

@@ -249,3 +249,22 @@ fn an_absurd_signing_history_gives_a_short_error() {
         assert!(output.code == 2 && output.err.contains(reason), "{:.300}", output.err);
     }
 }
+
+#[test]
+fn only_the_setting_makes_missing_old_results_count_as_expired() {
+    for (kept, is_loss) in [(None, true), (Some(2_u64), false)] {
+        let (home, dir, state) = node_with(66);
+        let backup = || home.json(&["backup", "--node", "h3", "--out", "nightly", "--force"]);
+        backup();
+
+        let (mut store, _) = Store::open(&dir, *state.subnet().as_bytes()).unwrap();
+        while store.prune_history(65).unwrap() > 0 {}
+        kept.inspect(|epochs| store.put_local("kept", &epochs.to_be_bytes()).unwrap());
+        drop(store);
+        let results = fs::read_dir(dir.join("results")).unwrap();
+        fs::remove_file(results.map(|entry| entry.unwrap().path()).min().unwrap()).unwrap();
+
+        backup();
+        assert_eq!(home.path("nightly.epoch-64").exists(), is_loss);
+    }
+}

@@ -2,6 +2,7 @@
 //! for damage (`docs/spec/history.md`).
 
 mod filling;
+pub(crate) mod kept_epochs;
 mod scrubbing;
 
 use std::path::PathBuf;
@@ -68,7 +69,10 @@ impl Retention {
             History::Auto if prunes == Some(true) => Some(HISTORY_EPOCHS),
             History::Auto => default_history(store, found)?,
             History::All => None,
-            History::Epochs(epochs) => Some(epochs),
+            History::Epochs(epochs) => {
+                kept_epochs::record(store, epochs)?;
+                Some(epochs)
+            }
         };
         Ok(Self { history_epochs, prunes, created })
     }

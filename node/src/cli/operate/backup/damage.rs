@@ -95,7 +95,7 @@ pub(super) fn keep_earlier(
 fn keep_undamaged(path: &Path, kept_from: u64) -> io::Result<Option<PathBuf>> {
     let kept = path.with_added_extension("undamaged");
 
-    // `keep_fuller` handles a file that cannot be opened.
+    // `keep_fuller` handles a file that cannot be read.
     if let Ok(file) = File::open(path) {
         // Overlapping backups take turns, where the file system has locks.
         let _ = file.lock();
@@ -123,7 +123,7 @@ fn keep_fuller(
     trailer: &Trailer,
     kept_from: u64,
 ) -> io::Result<Option<PathBuf>> {
-    let file = match File::open(path) {
+    let file = match open_readable(path) {
         Ok(file) => file,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
         Err(error) => {
@@ -157,6 +157,14 @@ fn keep_fuller(
     set_aside(path, &format!("epoch-{}", last.end()), &reason).map(Some)
 }
 
+/// Opens a file and reads it through once, so that a failing disk is not taken for an invalid backup.
+fn open_readable(path: &Path) -> io::Result<File> {
+    let mut file = File::open(path)?;
+    io::copy(&mut file, &mut io::sink())?;
+    file.rewind()?;
+    Ok(file)
+}
+
 /// Gives a backup a name that no other has, and warns of it.
 fn set_aside(path: &Path, extension: &str, reason: &str) -> io::Result<PathBuf> {
     let mut kept = path.with_added_extension(extension);
@@ -178,11 +186,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_earlier_backup_that_cannot_be_opened_is_kept() {
+    fn an_earlier_backup_that_cannot_be_read_is_kept() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("nightly");
-        // Root ignores permissions, but cannot open a link to itself.
-        std::os::unix::fs::symlink(&path, &path).unwrap();
+        // Root ignores permissions, but cannot read a directory.
+        fs::create_dir(&path).unwrap();
         let header = Header {
             schema: String::new(),
             subnet: String::new(),
@@ -191,6 +199,6 @@ mod tests {
         };
 
         let kept = keep_earlier(&path, &header, &Trailer::default(), 0).unwrap().unwrap();
-        assert!(kept.ends_with("nightly.unreadable") && kept.is_symlink());
+        assert!(kept.ends_with("nightly.unreadable") && kept.is_dir());
     }
 }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_base::text;
-use ganglion_config::settings::{Config, History};
+use ganglion_runtime::internal::least_history;
 use ganglion_storage::internal::{Expected, held_epochs};
 use serde::Serialize;
 use serde_json::json;
@@ -115,7 +115,7 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
     let kept = out.replaces().map_or(Ok(None), |path| {
         // Retention may have gone on while the files were copied.
         let (later, _) = Expected::read(dir, *subnet.as_bytes());
-        let least = least_history(&config);
+        let least = least_history(&config, *subnet.as_bytes());
         let kept_from = later.expired_before(least).max(expected.expired_before(least));
         damage::keep_earlier(path, &header, &trailer, kept_from)
     });
@@ -136,17 +136,6 @@ pub(crate) fn run(global: &Global, args: &BackupArgs) -> Result<(), Failure> {
         kept: kept.map(|path| path.display().to_string()),
     };
     report.print(global, &args.node)
-}
-
-/// The number of epochs that retention certainly keeps.
-const fn least_history(config: &Config) -> u64 {
-    match config.serving.history {
-        _ if config.archive => u64::MAX,
-        History::All => u64::MAX,
-        History::Epochs(epochs) => epochs,
-        // The node may get the setting from an environment that this command lacks.
-        History::Auto => 0,
-    }
 }
 
 impl Report {
