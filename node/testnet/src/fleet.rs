@@ -94,6 +94,11 @@ pub(crate) fn failed(sentence: impl Into<String>, hint: Option<String>) -> Contr
     ControlError::Refused { sentence: sentence.into(), cure: hint, input: false }
 }
 
+fn not_running(name: &str) -> ControlError {
+    let hint = format!("Start it with `ganglion testnet start {name}`.");
+    refused(format!("{name} is not running"), hint)
+}
+
 /// Sends the result of a control command.
 pub(crate) async fn respond(mut client: Orderer, done: Result<serde_json::Value, ControlError>) {
     let line = match done {
@@ -268,28 +273,44 @@ impl Fleet {
         name: &str,
         kill: bool,
     ) -> Result<serde_json::Value, ControlError> {
-        let _change = self.changes.lock().await;
-        self.save_rounds(name).await;
-        let life = self.life(name)?;
-        let process = self.processes().remove(name);
-        let process = match process {
-            Some(process) if life == Life::Running => process,
-            _ => {
-                let hint = format!("Start it with `ganglion testnet start {name}`.");
-                return Err(refused(format!("{name} is not running"), hint));
-            }
-        };
-        if let Some(node) = self.seen().node_mut(name) {
-            node.end_life(Life::Stopped);
-        }
-        let is_clean = if kill {
-            process.kill().await;
-            false
-        } else {
-            process.stop().await
-        };
-        self.save();
+        let is_clean = self.stop_many(&[name.into()], kill).await?;
         Ok(json!({"name": name, "in_order": is_clean}))
+    }
+
+    /// Stops running nodes at the same moment. Returns whether all shut down cleanly.
+    pub(crate) async fn stop_many(
+        &self,
+        names: &[String],
+        kill: bool,
+    ) -> Result<bool, ControlError> {
+        let _change = self.changes.lock().await;
+        let stops = names.iter().map(|name| async move {
+            self.life(name)?;
+            let process = self.processes().remove(name).ok_or_else(|| not_running(name))?;
+            if let Some(node) = self.seen().node_mut(name) {
+                node.end_life(Life::Stopped);
+            }
+            if kill {
+                process.kill().await;
+                return Ok(false);
+            }
+            Ok(process.stop().await)
+        });
+
+        let stopped: Vec<Result<_, ControlError>> = futures::future::join_all(stops).await;
+        self.save();
+        stopped.into_iter().try_fold(true, |all, is_clean| Ok(is_clean? && all))
+    }
+
+    /// Freezes or resumes a node's process.
+    pub(crate) fn pause(&self, name: &str, is_paused: bool) -> Result<(), ControlError> {
+        let sent =
+            self.processes().get_mut(name).ok_or_else(|| not_running(name))?.pause(is_paused);
+        sent.map_err(|error| failed(format!("cannot signal {name}: {error}"), None))?;
+        if let Some(node) = self.seen().node_mut(name) {
+            node.set_paused(is_paused);
+        }
+        Ok(())
     }
 
     /// Stops the `offline` nodes that must be absent from the next epoch.
@@ -308,20 +329,25 @@ impl Fleet {
         }
     }
 
-    async fn start(&self, name: &str) -> Result<serde_json::Value, ControlError> {
-        let _change = self.changes.lock().await;
+    pub(crate) async fn start(&self, name: &str) -> Result<serde_json::Value, ControlError> {
+        let change = self.changes.lock().await;
         if self.life(name)? == Life::Running {
             let hint = format!("Stop it with `ganglion testnet stop {name}`.");
             return Err(refused(format!("{name} is already running"), hint));
         }
-        self.launch_and_wait(name).await
+        self.launch_and_wait(name, change).await
     }
 
-    /// Starts a node and waits until its API responds.
-    async fn launch_and_wait(&self, name: &str) -> Result<serde_json::Value, ControlError> {
+    /// Starts a node and waits until its API responds. The wait does not delay other changes.
+    async fn launch_and_wait(
+        &self,
+        name: &str,
+        change: tokio::sync::MutexGuard<'_, ()>,
+    ) -> Result<serde_json::Value, ControlError> {
         let launched = self.launch(name);
         launched.map_err(|error| failed(format!("cannot start {name}: {error}"), None))?;
         self.save();
+        drop(change);
         self.wait_until(API_TIMEOUT, name, |seen| seen.node(name)?.status.as_ref().map(|_| ()))
             .await?;
         let pid = self.seen().node(name).and_then(|node| node.record.pid);
@@ -396,9 +422,7 @@ impl Fleet {
         if let Some(node) = self.seen().node_mut(&name) {
             node.accuracy = accuracy;
         }
-        self.launch_and_wait(&name).await?;
-        // Registration takes several epochs, and must not block stop commands.
-        drop(change);
+        self.launch_and_wait(&name, change).await?;
         client
             .send_line(&Line::Note(format!(
                 "{name} is running; computing the proof of work for its registration"

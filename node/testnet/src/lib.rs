@@ -24,6 +24,7 @@ mod compat;
 pub mod control;
 pub mod deployment;
 mod excuses;
+mod events;
 mod export;
 pub mod fleet;
 mod folded;

@@ -29,6 +29,8 @@ pub use crate::compat::Standing;
 const PAGE: u64 = 100;
 /// Longest wait for the rounds of a node that is about to stop.
 const LAST_ROUNDS_TIMEOUT: Duration = Duration::from_secs(2);
+/// The obstacle of a paused node. The released [`Life`] cannot gain a variant.
+const PAUSED: &str = "paused";
 
 /// The state of a node's process.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -126,6 +128,17 @@ impl NodeView {
         self.status.as_ref().is_some_and(|status| status.worker == state)
     }
 
+    /// Returns whether an event has frozen the node's process.
+    pub(crate) fn is_paused(&self) -> bool {
+        self.obstacle.as_deref() == Some(PAUSED)
+    }
+
+    pub(crate) fn set_paused(&mut self, is_paused: bool) {
+        self.obstacle = is_paused.then(|| PAUSED.into());
+        self.was_away = true;
+        self.status = None;
+    }
+
     /// Returns the worker's last log line, sanitised for printing.
     #[must_use]
     pub fn worker_log(&self) -> Option<String> {
@@ -150,6 +163,7 @@ impl NodeView {
     /// Records that the node's process has ended.
     pub fn end_life(&mut self, life: Life) {
         self.life = life;
+        self.obstacle.take_if(|obstacle| obstacle == PAUSED);
         self.was_away = true;
         self.status = None;
         self.record.pid = None;
@@ -361,14 +375,14 @@ impl Observation {
             detail_from,
             validator: node.record.role == Role::Validator,
         };
-        running.map(question).collect()
+        running.filter(|node| !node.is_paused()).map(question).collect()
     }
 
     /// Merges a node's reply into the observation.
     pub fn take(&mut self, reply: Reply) {
         let known = self.metagraph.as_ref().map_or(0, |metagraph| metagraph.epoch);
         let Some(node) = self.node_mut(&reply.name) else { return };
-        if node.starts != reply.starts || node.life != Life::Running {
+        if node.starts != reply.starts || node.life != Life::Running || node.is_paused() {
             return;
         }
         let budget = reply.status.as_ref().map(|status| status.budget_rao.0);

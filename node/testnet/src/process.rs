@@ -10,7 +10,7 @@ use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use rustix::process::{Pid, getpriority_process, setpriority_pgrp};
+use rustix::process::{Pid, Signal, getpriority_process, kill_process, setpriority_pgrp};
 use tokio::process::{Child, ChildStdin, Command};
 
 use super::layout::Layout;
@@ -28,6 +28,8 @@ const NICENESS: i32 = 5;
 pub struct Process {
     child: Child,
     stdin: Option<ChildStdin>,
+    /// While the node is paused, a shell that resumes it if the testnet is killed.
+    waker: Option<Child>,
 }
 
 impl Process {
@@ -79,7 +81,7 @@ impl Process {
         }
         let mut child = command.spawn()?;
         let stdin = child.stdin.take();
-        Ok(Self { child, stdin })
+        Ok(Self { child, stdin, waker: None })
     }
 
     /// Lets other processes go first when the cores are busy. The node's worker inherits that.
@@ -98,6 +100,26 @@ impl Process {
         self.child.id()
     }
 
+    /// Freezes or resumes the node.
+    pub(crate) fn pause(&mut self, is_paused: bool) -> io::Result<()> {
+        let pid = self.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?));
+        let pid = pid.ok_or(io::ErrorKind::NotFound)?;
+        if !is_paused {
+            kill_process(pid, Signal::CONT)?;
+            self.waker = None;
+            return Ok(());
+        }
+
+        // A frozen node cannot see its pipe close. The kernel resumes an orphan only if its new
+        // parent is in another session, which is not so in many containers. One without a shell
+        // ends all processes with the testnet anyway.
+        let mut waker = Command::new("/bin/sh");
+        waker.arg("-c").arg(format!("read -r _; kill -CONT {}", pid.as_raw_nonzero()));
+        waker.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
+        self.waker = waker.process_group(0).kill_on_drop(true).spawn().ok();
+        Ok(kill_process(pid, Signal::STOP)?)
+    }
+
     /// Returns the exit status, if the process has exited.
     pub fn ended(&mut self) -> Option<ExitStatus> {
         self.child.try_wait().ok().flatten()
@@ -106,6 +128,8 @@ impl Process {
     /// Requests a clean shutdown, and kills the node after a timeout. Returns `true` if it exited
     /// in time.
     pub async fn stop(mut self) -> bool {
+        // This fails only if the process has already exited.
+        let _ = self.pause(false);
         drop(self.stdin.take());
         let in_time = tokio::time::timeout(STOP_TIMEOUT, self.child.wait()).await.is_ok();
         if !in_time {

@@ -212,6 +212,8 @@ fn ready(seen: &Observation) -> String {
 pub(crate) fn state(node: &NodeView) -> String {
     let has_exited = node.problems.iter().any(|problem| problem.cause == problems::NEURON_EXITED);
     match (&node.life, &node.status) {
+        (Life::Running, _) if node.is_paused() => "paused".to_owned(),
+        (Life::Stopped, _) if node.starts == 0 && !node.record.from_genesis => "joins later".into(),
         (Life::Running, None) => "starting".to_owned(),
         (Life::Running, Some(status)) if status.halted.is_some() => "HALTED".into(),
         (Life::Running, _) if has_exited => "neuron ENDED".into(),

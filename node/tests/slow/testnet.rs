@@ -190,3 +190,74 @@ fn a_small_testnet_certifies_and_every_node_agrees() {
     assert_eq!(down.code, 0, "{down:?}");
     assert!(!ganglion.path("net").exists());
 }
+
+/// One validator and one miner, to follow a file's events.
+const PAIR: &str = "[testnet]\nepoch_length = '3s'\nvalidators = 1\nminers = 1\n\
+    [manifest.task]\nbatch_size = 4\n[manifest.hyperparameters]\nmin_difficulty = 1000\n";
+
+/// Takes about 45 s.
+#[test]
+fn a_refused_registration_and_an_unexpected_halt_fail_the_run() {
+    let _serial = one_at_a_time();
+    let ganglion = Ganglion::new();
+    let dir = ganglion.path("net").display().to_string();
+    let events =
+        "event = [{ epoch = 1, join = 'miner-1' }, { after = '4s', kill = 'validator-1' }]";
+    let file = format!("{events}\n{PAIR}registration_allowed = false\n");
+    let file = ganglion.file("t.toml", &file, 0o644);
+
+    let output = ganglion.run(&["testnet", "up", &file, "--epochs", "99", "--json", "--dir", &dir]);
+    let report: serde_json::Value =
+        serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}: {output:?}"));
+    let failures = report["failures"].to_string();
+    assert_eq!(output.code, 1);
+    assert!(failures.contains("join miner-1") && failures.contains("halt"), "{failures}");
+    assert!(report["timeline"][1]["error"].is_null(), "{}", report["timeline"]);
+}
+
+/// Takes about 35 s.
+#[test]
+fn controls_work_beside_events_and_a_paused_node_ends_with_a_killed_testnet() {
+    use std::process::{Child, Command, Stdio};
+
+    struct Killed(Child);
+    impl Drop for Killed {
+        fn drop(&mut self) {
+            let _ = self.0.kill().and_then(|()| self.0.wait());
+        }
+    }
+
+    let _serial = one_at_a_time();
+    let ganglion = Ganglion::new();
+    let dir = ganglion.path("net").display().to_string();
+    let events = "event = [{ epoch = 2, pause = 'observer' }]";
+    let file = ganglion.file("t.toml", &format!("{events}\n{PAIR}"), 0o644);
+    let mut up = Command::new(env!("CARGO_BIN_EXE_ganglion"));
+    up.args(["testnet", "up", &file, "--dir", &dir]).env("GANGLION_HOME", ganglion.path("home"));
+    let up = Killed(up.stdout(Stdio::null()).spawn().unwrap());
+    let (port, pid) = until(&ganglion, &dir, "it is paused", |seen| {
+        let paused = seen.node("observer").filter(|node| node.was_away)?;
+        Some((paused.record.api_port, seen.node("miner-1")?.record.pid?))
+    });
+
+    let control = |words: &[&str]| ganglion.json(&[&["testnet"], words, &["--dir", &dir]].concat());
+    assert_ne!(control(&["restart", "miner-1"])["pid"].as_u64().unwrap(), u64::from(pid));
+    control(&["stop", "bootnode", "--kill"]);
+    let miner = format!("python3 '{}/../examples/python/miner.py'", env!("CARGO_MANIFEST_DIR"));
+    let added = control(&["add-miner", "--command", &miner]);
+    until(&ganglion, &dir, "the added miner is paid", |seen| {
+        (seen.paid(added["hotkey"].as_str()?, u64::MAX) > 0).then_some(())
+    });
+
+    // With a new parent in the same session, as in a container, the kernel resumes no orphan.
+    #[cfg(target_os = "linux")]
+    rustix::process::set_child_subreaper(Some(rustix::process::getpid())).unwrap();
+    drop(up);
+    let has_ended = (0..100).any(|_| {
+        pause(std::time::Duration::from_millis(300));
+        std::net::TcpStream::connect(("127.0.0.1", port)).is_err()
+    });
+    #[cfg(target_os = "linux")]
+    rustix::process::set_child_subreaper(None).unwrap();
+    assert!(has_ended, "the paused node outlived its testnet");
+}

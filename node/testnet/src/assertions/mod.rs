@@ -465,7 +465,7 @@ fn read_number(found: &Found<'_>) -> Result<f64, String> {
     number.filter(|number| number.is_finite()).ok_or_else(|| "must be a number".into())
 }
 
-fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
+pub(crate) fn read_epochs(found: &Found<'_>) -> Result<Epochs, String> {
     let rule = || "must be \"all\", \"last\" or a range such as \"5..30\"".to_owned();
     let text = take::text(found)?;
     match text.as_str() {

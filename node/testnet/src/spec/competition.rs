@@ -54,7 +54,7 @@ const HOST_LEADER: Field = field!(
 );
 
 /// The parts of a testnet file that [`super::Spec`] does not contain: submissions, the package,
-/// neuron processes and fixed uids.
+/// events, neuron processes and fixed uids.
 #[derive(Clone, Debug, Default)]
 pub struct Entrants {
     /// The submissions, in the order in which they are sent.
@@ -65,6 +65,7 @@ pub struct Entrants {
     pub(crate) work_assertions: crate::assertions::WorkAssertions,
     /// The container image of each service, in the order of `Spec::services`.
     pub(crate) images: Vec<ServiceImage>,
+    pub(crate) events: Vec<crate::events::Event>,
     pub(crate) neurons: NeuronPlan,
     pub(crate) uids: Uids,
 }

@@ -32,11 +32,12 @@ use self::neuron::Weights;
 use self::timing::Timing;
 use super::assertions::{self, Assertion};
 use super::behaviour::Behaviour;
+use super::events;
 use super::load::{Plan, SETTLE_EPOCHS};
 use super::package::PackageSource;
 
 /// The highest epoch that a testnet file may refer to.
-const EPOCH_MAX: u64 = 1_000_000;
+pub(crate) const EPOCH_MAX: u64 = 1_000_000;
 /// Maximum size of a testnet file.
 const BYTES_MAX: u64 = 1024 * 1024;
 /// Maximum number of validators. Each is a process on the local machine.
@@ -266,6 +267,7 @@ impl Spec {
         let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
         neuron::apply_implied_tables(&mut notes, &document, &mut overrides);
         entrants.package = PackageSource::read(&mut notes, &mut root);
+        entrants.events = events::read_all(&mut notes, &mut root, Path::new(file));
         entrants.images = images;
         entrants.neurons.netuid = netuid;
         entrants.neurons.tempo = timing.tempo;
@@ -315,8 +317,9 @@ impl Spec {
         if notes.is_clean() { Ok((spec, entrants)) } else { Err(notes.into_problems(file).into()) }
     }
 
-    /// Assigns the uids, and checks the names in placeholders and assertions.
+    /// Assigns the uids, and checks the names in events, placeholders and assertions.
     fn resolve_names(&mut self, notes: &mut Notes, file: &Table, parts: &mut Entrants) {
+        events::check_nodes(notes, &parts.events, self);
         parts.uids.assign(notes, self);
         if !parts.neurons.nodes.is_empty() && neuron::given(file, "payout", "burn_uid").is_none() {
             parts.uids.imply_burn(self);

@@ -124,7 +124,7 @@ pub(super) fn take_url(found: &Found<'_>, services: &[ServiceSpec]) -> Result<St
         .map_err(|rule| format!("{rule}, or {{NAME}} of a [[service]]"))
 }
 
-pub(super) fn take_command(found: &Found<'_>) -> Result<Vec<String>, String> {
+pub(crate) fn take_command(found: &Found<'_>) -> Result<Vec<String>, String> {
     let words = take::texts(found)?;
     if words.first().is_none_or(String::is_empty) {
         Err("must name a program".into())

@@ -33,7 +33,9 @@ impl GatewayAuthorisation {
         let (names, hotkeys): (Vec<&str>, Vec<&str>) =
             gateways.map(|node| (node.name.as_str(), node.hotkey.as_str())).unzip();
         let validators = (seen.nodes.iter().rev()).filter(|node| {
-            node.record.role == Role::Validator && !node.record.behaviour.never_starts()
+            node.record.role == Role::Validator
+                && node.record.from_genesis
+                && !node.record.behaviour.never_starts()
         });
         let largest = validators.max_by_key(|node| node.record.stake_rao.0);
         let Some(validator) = largest.filter(|node| node.status.is_some() && !names.is_empty())

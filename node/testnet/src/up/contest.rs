@@ -62,7 +62,10 @@ impl Contest {
         let is_due = |entry: &&Entry| {
             let node = seen.node(&entry.node);
             let status = node.and_then(|node| node.status.as_ref());
+            let has_uid = node.is_none_or(|node| node.record.from_genesis)
+                || status.is_some_and(|status| status.uid.is_some());
             units::now_ms() >= seen.genesis_ms
+                && has_uid
                 && seen.newest() + 1 >= entry.submit_at
                 && (status.is_some() || node.is_none_or(|node| node.life != Life::Running))
         };

@@ -14,6 +14,7 @@ mod polling;
 mod preflight;
 mod prepare;
 mod progress;
+mod scenario;
 mod start;
 
 use std::collections::BTreeMap;
@@ -36,6 +37,7 @@ use self::neurons::{Launch, Neurons};
 use self::outcome::WarmUp;
 use self::polling::Polls;
 use self::progress::ProgressReporter;
+use self::scenario::{Count, Scenario};
 use self::start::Start;
 use super::assertions::{Assertion, WorkAssertions, WorkMetric};
 use super::control::{self, Order, Orderer};
@@ -79,6 +81,8 @@ enum End {
     Epochs,
     /// The run gave up waiting for the requested epochs, with this failure message.
     TimedOut(String),
+    /// Events have left the subnet without a quorum for good.
+    Halted,
     /// The user stopped the run with a signal or `testnet down`.
     Stopped(&'static str),
     /// No node is running any more.
@@ -94,6 +98,8 @@ pub(crate) async fn run(
 ) -> Result<Option<Summary>, UpError> {
     options.spec.check_workers()?;
     let base = setup::base_manifest(&options.spec)?;
+    crate::events::check(&options.spec, &entrants, &base, options.epochs)
+        .map_err(setup::SetupError::from)?;
     let ganglion = std::env::current_exe().map_err(|source| UpError::System {
         what: "find the ganglion executable".into(),
         source,
@@ -141,10 +147,7 @@ pub(crate) async fn run(
         source,
     })?;
     let ended = run.supervise(&listener, stop, &mut screen).await;
-    screen.leave();
-    if let Some(neurons) = &mut run.neurons {
-        neurons.stop(&run.fleet, &mut screen);
-    }
+    run.stop_tasks(&mut screen).await;
     let seen = run.fleet.seen().clone();
     run.fleet.history().end_ms = units::now_ms();
     let killed = run.fleet.stop_all().await;
@@ -157,7 +160,7 @@ pub(crate) async fn run(
     match &end {
         End::Stopped(how) => screen.note(&format!("{how}: all nodes stopped")),
         End::AllExited => screen.note("no node is running any more"),
-        End::Epochs | End::TimedOut(_) => screen.note("all nodes stopped"),
+        End::Epochs | End::Halted | End::TimedOut(_) => screen.note("all nodes stopped"),
     }
     run.report(seen, &end, &mut screen).await
 }
@@ -189,6 +192,8 @@ struct Run {
     authorisation: Option<GatewayAuthorisation>,
     /// Present only under the leader rule.
     contest: Option<Contest>,
+    /// Present only if the file has events.
+    scenario: Option<Scenario>,
     /// Whether any node has the `offline` behaviour.
     has_offline_nodes: bool,
     offline_task: Option<tokio::task::AbortHandle>,
@@ -207,6 +212,8 @@ impl Run {
         let period = Duration::from_millis((fleet.seen().epoch_ms / 10).clamp(250, 1_000));
         let mut tick = interval(period);
         tick.set_missed_tick_behavior(MissedTickBehavior::Skip);
+        let mut event_tick = interval(scenario::TICK);
+        event_tick.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut start = Start::new(&fleet.seen());
         loop {
             tokio::select! {
@@ -233,6 +240,7 @@ impl Run {
                         return Ok(end);
                     }
                 }
+                _ = event_tick.tick(), if self.scenario.is_some() => self.play_events(screen),
                 Some(reply) = self.replies.join_next() => self.merge_reply(reply),
                 Some(_) = self.commands.join_next() => {}
                 connection = listener.accept(), if self.commands.len() < COMMANDS_MAX => {
@@ -243,6 +251,30 @@ impl Run {
                 () = fleet.down() => return Ok(End::Stopped("requested by `testnet down`")),
                 how = &mut stop => return Ok(End::Stopped(how)),
             }
+        }
+    }
+
+    fn play_events(&mut self, screen: &mut Screen) {
+        let skipped = match &self.first_weights {
+            Some(first) if self.epochs.is_some() => {
+                first.has_arrived().then(|| first.first_epoch() - 1)
+            }
+            _ => Some(0),
+        };
+        let last = skipped.and(self.epochs).unwrap_or(u64::MAX);
+        if let Some(scenario) = &mut self.scenario {
+            scenario.advance(Count { skipped, last }, screen);
+        }
+    }
+
+    /// Ends the live table, the events and the neurons, before the nodes are stopped.
+    async fn stop_tasks(&mut self, screen: &mut Screen) {
+        screen.leave();
+        if let Some(scenario) = &mut self.scenario {
+            scenario.cancel().await;
+        }
+        if let Some(neurons) = &mut self.neurons {
+            neurons.stop(&self.fleet, screen);
         }
     }
 

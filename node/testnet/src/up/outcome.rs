@@ -99,7 +99,9 @@ impl Run {
     /// Returns the reason to end the run, or `None` if it should continue.
     pub(super) fn end(&mut self) -> Option<End> {
         let was_started = |node: &NodeView| node.starts > 0 || node.record.behaviour.never_starts();
-        if !self.fleet.is_alive() && self.fleet.seen().nodes.iter().all(was_started) {
+        let has_events = self.scenario.as_ref().is_some_and(|scenario| !scenario.is_over());
+        if !has_events && !self.fleet.is_alive() && self.fleet.seen().nodes.iter().all(was_started)
+        {
             return Some(End::AllExited);
         }
         let wanted = self.epochs?;
@@ -109,16 +111,23 @@ impl Run {
         let known = seen.epochs.range(1..=wanted).count() as u64 == wanted
             && seen.metagraph.as_ref().is_some_and(|metagraph| metagraph.epoch >= wanted);
         let known = known && self.contest.as_ref().is_none_or(|contest| contest.has_seen(wanted));
-        if everywhere && known && self.load_state.is_over() {
+        let is_complete = everywhere && known && self.load_state.is_over();
+        if is_complete && !has_events {
             return Some(End::Epochs);
         }
         if let Some(sentence) = self.first_weights_failure(&seen) {
             return Some(End::TimedOut(sentence));
         }
         let epoch = Duration::from_millis(seen.epoch_ms);
-        if seen.newest() >= wanted {
+        if self.scenario.as_ref().is_some_and(super::Scenario::has_timer) {
+            self.first_done = None;
+        } else if seen.newest() >= wanted {
             let first = *self.first_done.get_or_insert_with(Instant::now);
             if first.elapsed() > (epoch * 3).max(Duration::from_secs(30)) {
+                if is_complete {
+                    // The unfinished events fail the run.
+                    return Some(End::Epochs);
+                }
                 let late: Vec<&str> = running()
                     .filter(|node| node.certified() < wanted)
                     .map(|node| node.record.name.as_str())
@@ -129,6 +138,10 @@ impl Run {
                     first.elapsed().as_secs()
                 )));
             }
+        }
+        if let Some(scenario) = &self.scenario {
+            drop(seen);
+            return scenario.stall();
         }
         let since_genesis = units::now_ms().saturating_sub(seen.genesis_ms);
         let limit = (wanted + 2).saturating_mul(2).saturating_mul(seen.epoch_ms) + 60_000;

@@ -19,6 +19,7 @@ use super::outcome::WarmUp;
 use super::preflight::{self, Preflight};
 use super::progress::ProgressReporter;
 use super::{Options, Run, UpError};
+use crate::events::{Action, joins_late};
 use crate::fleet::Fleet;
 use crate::layout::Layout;
 use crate::observe::{NodeView, Observation};
@@ -29,7 +30,7 @@ use crate::serving::Audit;
 use crate::setup;
 use crate::setup::{Made, NodeRecord, explorer_url};
 use crate::spec::placeholder::Scope;
-use crate::spec::{DEFAULT_TEMPO, Entrants, Role, Spec};
+use crate::spec::{DEFAULT_TEMPO, Entrants, Model, NodeSpec, Role, Spec};
 use crate::trial::Launcher;
 
 impl Run {
@@ -48,13 +49,11 @@ impl Run {
         let is_external = spec.has_external_weights();
         let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
         Box::pin(preflight::check_competition(&spec, &entrants, &base)).await?;
-        let preflight = Preflight::run(&launcher, &spec, genesis_in.is_some(), screen).await?;
+        let tried = with_later_workers(&spec, &entrants);
+        let preflight = Preflight::run(&launcher, &tried, genesis_in.is_some(), screen).await?;
         announce(&spec, &layout, epochs.is_some(), screen);
         let mut ports = Ports::default();
-        let made = spec.nodes.iter().map(|node| setup::make_node(&layout, node, &mut ports));
-        let made: Vec<Made> = made.collect::<Result<_, _>>()?;
-        let of_nodes = made.iter().filter_map(|node| node.participant.clone());
-        base.participants = setup::arrange_by_uid(&spec, &entrants, of_nodes)?;
+        let made = make_nodes(&layout, (&spec, &entrants), &mut ports, &mut base)?;
         let scope = Scope { spec: &spec, parts: &entrants };
         let prepare =
             |launch| Neurons::prepare(launch, scope, &base.participants, (&layout, &mut ports));
@@ -79,8 +78,10 @@ impl Run {
         fleet.save();
         let burn_uid = base.hyperparameters.extensions.burn_uid().map(|uid| uid.get());
         let ignored_uid = burn_uid.filter(|uid| !entrants.uids.burn_starts_count(*uid));
+        let fleet = Arc::new(fleet);
         Ok(Self {
-            fleet: Arc::new(fleet),
+            scenario: super::Scenario::prepare(&fleet, (&spec, &entrants), &base)?,
+            fleet,
             epochs,
             batch_size: base.task.batch_size,
             replies: JoinSet::new(),
@@ -130,6 +131,46 @@ fn plan_genesis(
         ));
     }
     chosen.unwrap_or(advised)
+}
+
+/// Adds a node for each worker that an event starts, so that those are tried too.
+fn with_later_workers(spec: &Spec, parts: &Entrants) -> Spec {
+    let mut all = spec.clone();
+    for event in &parts.events {
+        let Action::Command(words) = &event.action else { continue };
+        for node in spec.nodes.iter().filter(|node| event.nodes.contains(&node.name)) {
+            let name = format!("{} in the event on line {}", node.name, event.line);
+            let model = Some(Model::Command(words.clone()));
+            all.nodes.push(NodeSpec { name, model, ..node.clone() });
+        }
+    }
+    all
+}
+
+/// Creates all keys, and enters the nodes in the manifest. Of one that joins late, that has only the
+/// balance which it will stake.
+fn make_nodes(
+    layout: &Layout,
+    (spec, parts): (&Spec, &Entrants),
+    ports: &mut Ports,
+    base: &mut ganglion_types::Manifest,
+) -> Result<Vec<Made>, UpError> {
+    let made = spec.nodes.iter().map(|node| setup::make_node(layout, node, ports));
+    let mut made: Vec<Made> = made.collect::<Result<_, _>>()?;
+
+    for node in made.iter_mut().filter(|node| joins_late(&parts.events, &node.record.name)) {
+        node.record.from_genesis = false;
+        if let Some(entry) = node.participant.take().filter(|entry| !entry.stake.is_zero()) {
+            // One more unit covers fees and the minimum balance.
+            let balance = entry.stake.get().saturating_add(ganglion_types::Rao::PER_UNIT);
+            base.accounts.push((entry.coldkey, ganglion_types::Rao::new(balance)));
+        }
+    }
+    base.accounts.sort();
+
+    let of_nodes = made.iter().filter_map(|node| node.participant.clone());
+    base.participants = setup::arrange_by_uid(spec, parts, of_nodes)?;
+    Ok(made)
 }
 
 fn announce(spec: &Spec, layout: &Layout, has_end: bool, screen: &mut Screen) {
@@ -250,6 +291,9 @@ fn write(
     let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
     let bootnodes: Vec<&NodeRecord> =
         made.iter().map(|node| &node.record).filter(is_boot).collect();
+    // The bootnodes may be stopped by the time that a late node joins.
+    let founders: Vec<&NodeRecord> =
+        made.iter().map(|node| &node.record).filter(|node| node.from_genesis).take(8).collect();
     ganglion_base::files::write_atomic(
         &layout.manifest(),
         text.as_bytes(),
@@ -272,7 +316,8 @@ fn write(
         if let Some(audit) = &audit {
             settings.extend(audit.join(&layout.node(&record.name), record.role)?);
         }
-        setup::write_node(layout, &record, &bootnodes, text, &settings)?;
+        let bootnodes = if record.from_genesis { &bootnodes } else { &founders };
+        setup::write_node(layout, &record, bootnodes, text, &settings)?;
     }
     Ok(())
 }

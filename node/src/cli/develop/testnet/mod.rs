@@ -49,6 +49,9 @@ With FILE: your own task and workers; `ganglion new` writes such a file. Each di
 started once before the nodes, to find errors and to time genesis. For a built-in task, this also
 measures accuracy on held-out tasks.
 
+An [[event]] in FILE stops, pauses, isolates or slows nodes, adds one, or revises or upgrades the
+subnet; see docs/SCENARIOS.md. An event that could not happen fails the run.
+
 A [[node]] with a neuron runs an unmodified Bittensor script; `ganglion new --bittensor` writes such
 a file. Epochs before its first weights do not count towards --epochs.
 
@@ -71,6 +74,8 @@ Examples:
     Stop(StopArgs),
     /// Start a stopped node again
     Start(NameArgs),
+    /// Stop a running node and start it again
+    Restart(StopArgs),
     /// Add a miner with a model of your own, registered while the subnet runs
     #[command(after_help = "\
 The program speaks JSON-RPC lines on standard input and output (docs/spec/worker.md).
@@ -217,6 +222,7 @@ pub(crate) fn run(global: &Global, command: TestnetCommand) -> Result<(), Failur
             TestnetCommand::Status(args) => status(global, &args).await,
             TestnetCommand::Stop(args) => stop(global, args).await,
             TestnetCommand::Start(args) => start_node(global, args).await,
+            TestnetCommand::Restart(args) => restart(global, args).await,
             TestnetCommand::AddMiner(args) => add_miner(global, args).await,
             TestnetCommand::Load(args) => load(global, &args),
             TestnetCommand::Logs(args) => logs::run(global, &args).await,
@@ -330,6 +336,15 @@ async fn start_node(global: &Global, args: NameArgs) -> Result<(), Failure> {
         return output::print_json(&value);
     }
     output::print(&format!("{} runs as process {}\n", args.name, value["pid"]))
+}
+
+async fn restart(global: &Global, args: StopArgs) -> Result<(), Failure> {
+    let name = &args.node.name;
+    let order = Order::Stop { name: name.clone(), kill: args.kill };
+    if send_control(&args.node.dir, &order).await?["in_order"] == false && !args.kill {
+        output::note(&format!("{name} did not stop within 5 s and was killed"));
+    }
+    start_node(global, args.node).await
 }
 
 async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {

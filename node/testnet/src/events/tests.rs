@@ -1,0 +1,130 @@
+use std::path::Path;
+
+use super::*;
+use crate::setup::base_manifest;
+use crate::spec::{Flags, Spec};
+
+const HALF: &str = "['validator-1', 'validator-2']";
+
+/// Checks events of the default testnet for a run of 20 epochs of 10 s. The first is on line 2.
+fn checked(events: &str, rest: &str) -> Result<Vec<Event>, String> {
+    let lines = events.replace("HALF", HALF).replace("; ", " },\n{ ");
+    let text = format!("event = [\n{{ {lines} }},\n]\n{rest}");
+    let (spec, parts) = Spec::parse_with_entrants("t", &text, &Flags::default())
+        .map_err(|error| error.to_string())?;
+    check(&spec, &parts, &base_manifest(&spec).unwrap(), Some(20))
+        .map_err(|error| error.to_string())?;
+    Ok(parts.events)
+}
+
+fn assert_refused(cases: &[(&str, usize, &str)]) {
+    for (events, line, rule) in cases {
+        let error = checked(events, "").expect_err(events);
+        assert!(error.starts_with(&format!("t:{line}: ")) && error.contains(rule), "{error}");
+        assert_eq!(error.lines().count(), 1, "{error}");
+    }
+}
+
+#[test]
+fn a_malformed_event_is_refused_once_with_its_line() {
+    assert_refused(&[
+        ("epoch = 2", 2, "has no action"),
+        ("stop = 'miner-1'", 2, "has no time"),
+        ("epoch = 0, stop = 'miner-1'", 2, "from 1 to"),
+        ("epoch = 2, stop = []", 2, "must name nodes"),
+        ("epoch = 2, stop = 'miner-1'; epoch = 3, kill = 'miner-9'", 3, "no node \"miner-9\""),
+        ("epoch = 2, stop = 'miner-1', pause = 'miner-2'", 2, "several actions"),
+        ("epoch = 2, stop = ['miner-1', 'miner-1']", 2, "named twice"),
+        ("epochs = '2..3', for = '1s', stop = 'miner-1'", 2, "cannot be combined"),
+        ("epochs = '3..2', stop = 'miner-1'", 2, "rising range"),
+        ("epochs = '2..3', join = 'miner-1'", 2, "cannot be undone"),
+        ("after = '1s', phase = 'weights', stop = 'miner-1'", 2, "needs an epoch"),
+        ("epoch = 2, latency = '1s'", 2, "needs a node"),
+        ("epoch = 2, node = 'miner-1', bandwidth = '10Mb/s'", 2, "bandwidth"),
+        ("epoch = 2, node = 'observer', command = ['x']", 2, "has no worker"),
+        ("epoch = 2, join = 'bootnode'", 2, "is a bootnode"),
+        ("epoch = 2, revise = { kapa = 1 }", 2, "unknown parameter"),
+        ("epoch = 2, revise = { kappa = 1, params.a = 1 }", 2, "both parameters and"),
+        ("epoch = 2, revise = { kappa = 70000 }", 2, "kappa"),
+        ("epoch = 2, revise = { epoch_length = '1s' }", 2, "epoch_length"),
+        ("epoch = 2, revise = { params.a = 1 }", 2, "no task params"),
+        ("epoch = 2, upgrade = 'next'", 2, "have a package"),
+    ]);
+}
+
+#[test]
+fn an_event_that_cannot_happen_is_refused() {
+    assert_refused(&[
+        ("epoch = 2, start = 'miner-1'", 2, "already running"),
+        ("epoch = 5, kill = 'miner-1'; epoch = 2, stop = 'miner-1'", 2, "is stopped"),
+        ("epoch = 2, for = '15s', pause = 'miner-1'; epoch = 3, stop = 'miner-1'", 3, "is paused"),
+        ("epoch = 5, join = 'miner-1'; epoch = 2, stop = 'miner-1'", 3, "not joined"),
+        ("epoch = 2, isolate = 'miner-1'; epoch = 3, isolate = 'miner-1'", 3, "by line 2"),
+        ("epoch = 21, stop = 'miner-1'", 2, "needs epoch 21"),
+        ("epoch = 20, join = 'miner-1'", 2, "takes effect in epoch 21"),
+        ("epoch = 2, stop = 'miner-1'; after = '5m', start = 'miner-1'", 3, "begins in epoch 32"),
+        ("epoch = 2, for = '5m', stop = 'miner-1'", 2, "lasts into epoch 31"),
+        ("epoch = 10, revise.kappa = 40000", 2, "takes effect in epoch 21"),
+        ("epoch = 1, revise.kappa = 40000; epoch = 2, revise.emission = 2", 3, "until epoch 12"),
+        ("epochs = '2..3', isolate = HALF", 2, "never comes"),
+        ("epoch = 2, kill = HALF; epoch = 3, start = HALF", 3, "never comes"),
+    ]);
+}
+
+#[test]
+fn durations_elapse_during_a_halt_and_faults_may_follow_each_other() {
+    for events in [
+        "epoch = 2, for = '1h', isolate = HALF; epoch = 3, stop = 'miner-1'",
+        "epoch = 2, kill = HALF; after = '1h', start = HALF",
+        "epoch = 2, kill = HALF; epoch = 2, phase = 'agreement', start = HALF",
+        "epoch = 2, isolate = HALF",
+        "epochs = '4..20', pause = 'validator-1'; epochs = '2..3', stop = 'validator-1'",
+        "epoch = 2, restart = HALF; after = '0s', restart = HALF",
+    ] {
+        assert_eq!(checked(events, "").err(), None, "{events}");
+    }
+}
+
+#[test]
+fn a_quorum_is_not_judged_once_a_validator_may_have_lost_its_seat() {
+    let events = "epoch = 1, stop = 'validator-1'; epochs = '15..16', stop = 'validator-4'";
+    assert!(checked(events, "").unwrap_err().contains("never comes"));
+    assert_eq!(checked(events, "rules = 3\n[committee]\nabsence_epochs = 8").err(), None);
+}
+
+#[test]
+fn nested_task_params_are_set_one_by_one() {
+    let event = "epoch = 2, revise.params = { limits.tokens = 9, 'a b' = \"1\" }";
+    let events = checked(event, "[manifest.task.params]").unwrap();
+    assert_eq!(events[0].text(), "revise limits.tokens=9, \"a b\"=\"1\"");
+}
+
+#[test]
+fn an_upgrade_moves_only_the_paths_that_the_new_project_has() {
+    let next = tempfile::tempdir().unwrap();
+    std::fs::write(next.path().join("miner.py"), "").unwrap();
+    let moved = |command: &str| {
+        let words: Vec<String> = command.split(' ').map(Into::into).collect();
+        let moved = upgrade::moved(&words, Path::new("/old/."), next.path())?;
+        Some(moved.join(" ").replace(next.path().to_str().unwrap(), "/new"))
+    };
+
+    let command = moved("env A=/old/miner.py /old/venv/python /old/miner.py").unwrap();
+    assert_eq!(command, "env A=/new/miner.py /old/venv/python /new/miner.py");
+    assert_eq!(moved("python3 /older/miner.py /old/mine.py"), None);
+}
+
+#[test]
+fn the_published_scenarios_fit_the_runs_that_their_first_lines_name() {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/testnet");
+    for name in ["partition", "no-quorum", "rolling-restart", "slow-link", "late-miner", "upgrade"]
+    {
+        let path = dir.join(format!("{name}.toml"));
+        let text = std::fs::read_to_string(&path).unwrap();
+        let epochs = text.lines().next().unwrap().rsplit(' ').next().unwrap().parse().unwrap();
+
+        let (spec, parts) = Spec::load_with_entrants(Some(&path), &Flags::default()).unwrap();
+        spec.fits(epochs).unwrap();
+        assert_eq!(check(&spec, &parts, &base_manifest(&spec).unwrap(), Some(epochs)), Ok(()));
+    }
+}
