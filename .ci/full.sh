@@ -155,9 +155,10 @@ step_operator() {
     limited 2400 "$CARGO_TARGET_DIR/release/ganglion-soak" operator --seed 1 --steps 12 --binary "$binary"
 }
 
-step_drill() {
+# Each file with events passes, and fails an assertion without them.
+step_scenarios() {
     need_binary
-    run scripts/drill.sh "$binary"
+    limited 3600 env GANGLION_BINARY="$binary" python3 tests/scenarios/run.py --jobs 2
 }
 
 # Checks deploy/ and runs it in containers.
