@@ -1,5 +1,7 @@
 //! The nodes of a running testnet, and the operations that start, stop and add them.
 
+mod stopping;
+
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard};
@@ -92,11 +94,6 @@ pub(crate) fn refused(sentence: impl Into<String>, hint: impl Into<String>) -> C
 
 pub(crate) fn failed(sentence: impl Into<String>, hint: Option<String>) -> ControlError {
     ControlError::Refused { sentence: sentence.into(), cure: hint, input: false }
-}
-
-fn not_running(name: &str) -> ControlError {
-    let hint = format!("Start it with `ganglion testnet start {name}`.");
-    refused(format!("{name} is not running"), hint)
 }
 
 /// Sends the result of a control command.
@@ -266,51 +263,6 @@ impl Fleet {
             let names = seen.nodes.iter().map(|node| node.record.name.as_str());
             refused(format!("there is no node {name:?}"), did_you_mean(name, names))
         })
-    }
-
-    pub(crate) async fn stop(
-        &self,
-        name: &str,
-        kill: bool,
-    ) -> Result<serde_json::Value, ControlError> {
-        let is_clean = self.stop_many(&[name.into()], kill).await?;
-        Ok(json!({"name": name, "in_order": is_clean}))
-    }
-
-    /// Stops running nodes at the same moment. Returns whether all shut down cleanly.
-    pub(crate) async fn stop_many(
-        &self,
-        names: &[String],
-        kill: bool,
-    ) -> Result<bool, ControlError> {
-        let _change = self.changes.lock().await;
-        let stops = names.iter().map(|name| async move {
-            self.life(name)?;
-            let process = self.processes().remove(name).ok_or_else(|| not_running(name))?;
-            if let Some(node) = self.seen().node_mut(name) {
-                node.end_life(Life::Stopped);
-            }
-            if kill {
-                process.kill().await;
-                return Ok(false);
-            }
-            Ok(process.stop().await)
-        });
-
-        let stopped: Vec<Result<_, ControlError>> = futures::future::join_all(stops).await;
-        self.save();
-        stopped.into_iter().try_fold(true, |all, is_clean| Ok(is_clean? && all))
-    }
-
-    /// Freezes or resumes a node's process.
-    pub(crate) fn pause(&self, name: &str, is_paused: bool) -> Result<(), ControlError> {
-        let sent =
-            self.processes().get_mut(name).ok_or_else(|| not_running(name))?.pause(is_paused);
-        sent.map_err(|error| failed(format!("cannot signal {name}: {error}"), None))?;
-        if let Some(node) = self.seen().node_mut(name) {
-            node.set_paused(is_paused);
-        }
-        Ok(())
     }
 
     /// Stops the `offline` nodes that must be absent from the next epoch.

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use super::neurons::Neurons;
 use super::outcome::load_failure;
-use super::{End, Run};
+use super::{End, Run, Scenario};
 use crate::assertions::{Assertion, WorkMetric};
 use crate::measure::{self, Outcome, Work};
 use crate::observe::{Life, NodeView, Observation};
@@ -27,7 +27,7 @@ struct Asserted {
 impl Run {
     /// Returns the summary of a run that was to certify `asked` epochs.
     pub(super) fn judge(&self, seen: &Observation, end: &End, asked: u64) -> Summary {
-        let mut timeline: Vec<Entry> = Vec::new();
+        let mut timeline: Vec<Entry> = self.scenario.iter().flat_map(Scenario::timeline).collect();
         timeline.sort_by_key(|entry| entry.began.map_or(u64::MAX, |began| began.time_ms));
         let history = self.fleet.history();
         let work = Work::new(seen, &history, &timeline, asked);
@@ -133,6 +133,9 @@ fn end_failure(end: &End, seen: &Observation, is_expected: bool) -> Option<Strin
     let certified = counted(seen.newest(), "epoch");
     match end {
         End::Epochs => None,
+        End::Halted => {
+            (!is_expected).then(|| format!("the run ended in a halt, with {certified} certified"))
+        }
         End::TimedOut(sentence) => (!is_expected).then(|| sentence.clone()),
         End::Stopped(how) => {
             Some(format!("the run was stopped early: {how}, with {certified} certified"))

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use futures::future::try_join_all;
+use futures::future::{join_all, try_join_all};
 use ganglion_api::Client;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep};
@@ -59,7 +59,10 @@ impl Stage {
         let Event { action, nodes, .. } = &self.events[index];
         match action {
             Action::Stop { kill } => return self.fleet.stop_many(nodes, *kill).await.map(|_| None),
-            Action::Pause => return self.pause(nodes, true).map(|()| None),
+            Action::Pause => {
+                join_all(nodes.iter().map(|name| self.fleet.save_rounds(name))).await;
+                return self.pause(nodes, true).map(|()| None);
+            }
             Action::Isolate | Action::Latency(_) | Action::Bandwidth(_) => {
                 return self.set_fault(index, true).await.map(|()| None);
             }
