@@ -96,7 +96,8 @@ impl Stage {
         let timing = {
             let mut in_force = lock(&self.parameters);
             for change in parameters::parse_all(&revision.changes).map_err(fail)? {
-                in_force.set(&change);
+                // The ledger has accepted it.
+                let _ = in_force.set(&change);
             }
             in_force.timing
         };
