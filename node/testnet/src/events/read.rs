@@ -34,8 +34,13 @@ const AFTER: Field = field!("after", "a duration", "such as \"20s\"", "", "The e
 const FOR: Field = field!("for", "a duration", "such as \"20s\"", "", "How long a fault holds.");
 const NODE: Field =
     field!("node", "nodes", "a name, or a list of names", "", "The nodes that are affected.");
-const COMMAND: Field =
-    field!("command", "a list of texts", "a program and its arguments", "", "The new worker.");
+const COMMAND: Field = field!(
+    "command",
+    "a list of texts",
+    "such as [\"python3\", \"miner.py\"]",
+    "",
+    "The new worker."
+);
 const REVISE: Field = field!(
     "revise",
     "a table",
@@ -172,7 +177,11 @@ impl Reader<'_, '_> {
 
         let keys: Vec<_> = found.iter().map(|(key, ..)| *key).collect();
         let several = format!("has several actions: {}", keys.join(", "));
-        self.require(!keys.is_empty(), "has no action", &format!("Add {ACTIONS}."));
+        self.require(
+            !keys.is_empty(),
+            "has no action",
+            &format!("Add {ACTIONS}, as in stop = \"miner-1\"."),
+        );
         self.require(keys.len() == 1, &several, "Write one event for each.");
 
         let (key, action, own) = found.pop()?;
@@ -292,7 +301,11 @@ pub(crate) fn check_nodes(notes: &mut Notes, events: &[Event], spec: &Spec) {
         let problem = event.nodes.iter().enumerate().find_map(|(at, name)| {
             let Some(node) = spec.nodes.iter().find(|node| node.name == *name) else {
                 let names = spec.nodes.iter().map(|node| node.name.as_str());
-                return Some((format!("there is no node {name:?}"), did_you_mean(name, names)));
+                let mut hint = did_you_mean(name, names);
+                if matches!(event.action, Action::Join) {
+                    hint += " A node that joins late needs a [[node]] too.";
+                }
+                return Some((format!("there is no node {name:?}"), hint));
             };
             let twice =
                 event.nodes[..at].contains(name).then_some(("is named twice", "Remove one."));

@@ -91,7 +91,10 @@ impl ProgressReporter {
 
 fn note_unready(seen: &Observation, screen: &mut Screen) {
     let is_unready = |node: &&NodeView| {
-        node.record.has_worker() && node.life == Life::Running && !node.worker_is("ready")
+        node.record.from_genesis
+            && node.record.has_worker()
+            && node.life == Life::Running
+            && !node.worker_is("ready")
     };
     let nodes = seen.nodes.iter().filter(is_unready);
     let names: Vec<&str> = nodes.map(|node| node.record.name.as_str()).collect();
