@@ -175,6 +175,7 @@ const TESTNET: &str = "
     testnet logs --lines 1 validator-1
     testnet stop miner-1
     testnet start miner-1
+    testnet restart miner-1
     ! testnet add-miner --command 'x
     ! testnet load --dir absent
     testnet down";
