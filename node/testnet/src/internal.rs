@@ -22,6 +22,12 @@ pub fn needs_export(spec: &Spec, parts: &Entrants) -> bool {
     parts.package.is_some() || !parts.entries.is_empty() || !spec.services.is_empty()
 }
 
+/// Returns whether the testnet file has an `[[event]]`.
+#[must_use]
+pub const fn has_events(parts: &Entrants) -> bool {
+    !parts.events.is_empty()
+}
+
 /// Returns whether any node runs a Bittensor neuron or a `[[node.process]]`.
 #[must_use]
 pub fn has_neurons(spec: &Spec) -> bool {

@@ -144,15 +144,7 @@ impl Export {
         out.public("invitation.txt", &format!("{invitation}\n"))?;
         out.finish()?;
         let Project { listing, mut warnings, .. } = project;
-        if !self.spec.assertions.is_empty()
-            || self.parts.entries.iter().any(|entry| entry.expect.is_some())
-        {
-            warnings.insert("only `testnet up --epochs` checks [[assert]] and `expect`".into());
-        }
-        for entry in self.parts.entries.iter().filter(|entry| entry.stop_when_fetched) {
-            warnings
-                .insert(format!("stop_when_fetched is ignored: node {} keeps running", entry.node));
-        }
+        warnings.extend(self.ignored());
         let images = containers
             .iter()
             .filter_map(|container| Some((container.image.clone(), container.dockerfile.clone()?)));
@@ -167,6 +159,25 @@ impl Export {
             left_out: listing.left_out,
             warnings: warnings.into_iter().collect(),
         })
+    }
+
+    /// Returns a warning for each part of the file that containers ignore.
+    fn ignored(&self) -> Vec<String> {
+        let Entrants { entries, events, .. } = &self.parts;
+        let mut warnings = Vec::new();
+        if !self.spec.assertions.is_empty() || entries.iter().any(|entry| entry.expect.is_some()) {
+            warnings.push("only `testnet up --epochs` checks [[assert]] and `expect`".into());
+        }
+        if !events.is_empty() {
+            let warning = "[[event]] is ignored: only `testnet up` runs events, so every node starts \
+                           at genesis and keeps running";
+            warnings.push(warning.into());
+        }
+        for entry in entries.iter().filter(|entry| entry.stop_when_fetched) {
+            warnings
+                .push(format!("stop_when_fetched is ignored: node {} keeps running", entry.node));
+        }
+        warnings
     }
 
     /// Rejects features that only `testnet up` supports, and names that map to the same host name.

@@ -175,3 +175,13 @@ fn warns_once_of_each_setting_that_nodes_would_refuse() {
         assert!(matches!(&of_invalid[..], [only] if only.contains(key)), "{of_invalid:?}");
     }
 }
+
+#[test]
+fn warns_of_events() {
+    let warned = ["", "[[event]]\nepoch = 2\nstop = 'no'"].map(|events| {
+        let dir = tempfile::tempdir().unwrap();
+        let exported = export(dir.path(), &format!("command = ['m']\n{events}"), Target::Compose);
+        exported.unwrap().warnings.iter().any(|warning| warning.starts_with("[[event]] is ignored"))
+    });
+    assert_eq!(warned, [false, true]);
+}
