@@ -9,6 +9,8 @@ fn invalid_input_creates_no_directory() {
     let file = ganglion.file("t.toml", "[testnet]\nvalidators = 0\n", 0o644);
     for (args, code, part) in [
         (vec!["up", "--json"], 2, "Add --epochs N"),
+        (vec!["up", "--epochs", "1", "--junit", "/no/such/r.xml"], 3, "cannot write /no/such"),
+        (vec!["up", &file, "--epochs", "1", "--html", &file], 2, "it is named twice"),
         (vec!["up", "--validators", "0"], 2, "0 is not in 1..=64"),
         (vec!["up", &file], 2, "t.toml:2: testnet.validators = 0: must be"),
         (vec!["status"], 1, "no testnet is running in"),

@@ -60,7 +60,7 @@ impl ReportFile {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::measure::work::tests::Fixture;
+    use crate::measure::work::tests::{Fixture, round};
     use crate::report::Report;
 
     fn summary(run: &Fixture, failures: Vec<String>) -> Summary {
@@ -88,6 +88,27 @@ mod tests {
         assert_eq!(serde_json::to_value(&summary).unwrap()["rounds"]["mostly_unscored"], true);
         assert!(written(Format::Junit, Ok(&summary)).contains(warning));
         assert!(written(Format::Html, Ok(&summary)).contains(warning));
+    }
+
+    #[test]
+    fn a_full_subnet_names_only_a_few_lines() {
+        let mut run = Fixture::new();
+        for number in 3..=251 {
+            let mut node = run.seen.nodes[1].clone();
+            node.record.name = format!("m{number}");
+            node.record.hotkey = format!("5m{number}");
+            run.seen.nodes.push(node);
+        }
+        for epoch in 1..=10 {
+            let score = |miner: u32| f64::from(miner % 5 * 20 + miner * miner * epoch % 17) / 100.0;
+            let miners: Vec<_> = (1..=251).map(|miner| (8, score(miner))).collect();
+            run.report("v1", round(epoch.into(), &miners));
+        }
+        run.event("latency", "m200", 3, Some(6));
+
+        let page = written(Format::Html, Ok(&summary(&run, Vec::new())));
+        assert!(page.contains("</i>m200<") && page.contains("</i>243 more"));
+        assert!(page.contains("<title>m199<") && !page.contains("</i>m199<"));
     }
 
     #[test]

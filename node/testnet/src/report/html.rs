@@ -54,7 +54,7 @@ pub(super) fn render(title: &str, summary: &Summary) -> String {
     body += &table("Assertions", &OUTCOME_COLUMNS, &outcomes);
 
     let columns =
-        ["uid", "name", "model", "average score", "incentive", "dividends", "paid, units"];
+        ["uid", "name", "model", "moving average", "incentive", "dividends", "paid, units"];
     let rows: Vec<_> = report.metagraph.iter().map(|row| row_cells(row, false)).collect();
     body += &table("Participants", &columns, &rows);
     let problems = report.problems.iter();

@@ -1,9 +1,12 @@
 //! Keeps text from files, nodes and workers from becoming markup.
 
-/// Escapes text for an element or a double-quoted attribute of XML or HTML.
+use ganglion_base::text::{lines, redact_urls};
+
+/// Escapes text for an element or a double-quoted attribute of XML or HTML. URLs lose their
+/// credentials, because reports are passed on.
 pub(super) fn escape(text: &str) -> String {
     // XML cannot represent control characters or the last two, even as references.
-    ganglion_base::text::lines(text)
+    lines(&redact_urls(text))
         .replace('&', "&amp;")
         .replace('<', "&lt;")
         .replace('>', "&gt;")
