@@ -11,6 +11,7 @@ use crate::behaviour::Behaviour;
 use crate::excuses::{Effect, Excuses};
 use crate::history::{Halt, History, NodeIndex, Round, Sample};
 use crate::observe::Observation;
+use crate::problems::{self, NodeProblem};
 use crate::spec::Role;
 use crate::timeline::Entry;
 
@@ -23,6 +24,8 @@ pub(crate) enum Gap {
     NotScored { miner: String, epoch: u64 },
     #[error("no validator sent tasks in epoch {0}")]
     NoTasks(u64),
+    #[error("no validator reported a round in epoch {0}")]
+    NoRounds(u64),
     #[error("{node} dropped its report of epoch {epoch} before it was read")]
     Lost { node: String, epoch: u64 },
     #[error("no round trip to {0} was measured")]
@@ -57,6 +60,8 @@ pub(crate) struct Work<'a> {
     pub(crate) halts: Vec<Halt>,
     /// The validators that report true scores.
     scorers: Vec<NodeIndex>,
+    /// The problems that the report lists, which omits second-hand duplicates.
+    listed: Vec<NodeProblem>,
 }
 
 pub(crate) fn mean(values: impl IntoIterator<Item = f64>) -> Option<f64> {
@@ -84,7 +89,8 @@ impl<'a> Work<'a> {
         });
         let excuses = Excuses::new(seen, timeline);
         let halts = history.halts(wanted);
-        Self { seen, history, timeline, excuses, halts, scorers: scorers.collect() }
+        let listed = problems::up_to(seen, wanted);
+        Self { seen, history, timeline, excuses, halts, listed, scorers: scorers.collect() }
     }
 
     fn name(&self, node: NodeIndex) -> String {
@@ -120,6 +126,23 @@ impl<'a> Work<'a> {
         let total = rounds().count();
         let scored = rounds().filter(|(_, round)| round.is_scored()).count();
         RoundCount { total, scored, mostly_unscored: scored * 2 < total }
+    }
+
+    /// Returns a failure if no round was scored, or if most were not although no miner's absence
+    /// made them void.
+    pub(crate) fn unscored(&self, epochs: RangeInclusive<u64>) -> Option<String> {
+        let all = self.count_rounds(epochs.clone());
+        if all.total == 0 {
+            return Some("no round was scored: no validator reported one".into());
+        }
+
+        let explained = epochs.map(|epoch| {
+            let is_away = |miner: &NodeIndex| self.excuses.has(*miner, epoch, Effect::Away);
+            let void = self.rounds(epoch).filter(|(_, round)| round.lacked_answers);
+            void.filter(|(_, round)| round.miners.keys().any(is_away)).count()
+        });
+        let due = all.total - explained.sum::<usize>();
+        all.warning().filter(|_| all.scored * 2 < due.max(1))
     }
 
     /// Evaluates an assertion for a run of `wanted` epochs. Returns its failure message too.
@@ -199,7 +222,9 @@ impl<'a> Work<'a> {
             WorkMetric::Scored => mean_of(Self::scored),
             WorkMetric::Problems => {
                 epochs.clone().try_for_each(|epoch| self.sample(node, epoch).map(drop))?;
-                let problems = self.seen.nodes[node].problems.iter();
+                let view = &self.seen.nodes[node];
+                let problems = if work.code.is_some() { &view.problems } else { &self.listed };
+                let problems = problems.iter().filter(|problem| problem.node == view.record.name);
                 let wanted = problems.filter(|problem| is_wanted(&problem.cause));
                 let all = wanted.flat_map(|problem| &problem.epochs);
                 let number = all.filter(|epoch| epochs.contains(epoch)).count();
@@ -260,6 +285,10 @@ impl<'a> Work<'a> {
 
     fn scored(&self, validator: NodeIndex, epoch: u64) -> Result<Option<f64>, Gap> {
         let round = self.sample(validator, epoch)?.and_then(|sample| sample.round.as_ref());
+        let is_away = self.excuses.has(validator, epoch, Effect::Away);
+        if round.is_none() && !is_away && self.rounds(epoch).next().is_none() {
+            return Err(Gap::NoRounds(epoch));
+        }
 
         let miners = round.iter().filter(|round| round.is_scored()).flat_map(|round| &round.miners);
         let share = mean(miners.map(|(_, answers)| f64::from(answers.count > 0)));

@@ -39,7 +39,9 @@ impl Run {
             self.assertions_up_to(&work, halted.map_or(asked, |epoch| (epoch - 1).max(1)));
         let asserted = self.assert(&work, &assertions, wanted);
 
-        let is_expected = halted.is_some_and(|epoch| asserted.halts.contains(&epoch));
+        // With events, a timeout is a stall despite a quorum, which they do not explain.
+        let is_expected = halted.is_some_and(|epoch| asserted.halts.contains(&epoch))
+            && (*end == End::Halted || timeline.is_empty());
         let mut checks = Vec::from_iter(end_failure(end, seen, is_expected));
         let is_complete = checks.is_empty();
         let mut evidence = Evidence::of(seen, wanted, self.batch_size, self.fleet.digits);
@@ -56,7 +58,12 @@ impl Run {
         checks.extend(self.contest.iter().flat_map(|contest| contest.failures(seen)));
         let loading = self.warm_up.as_ref().map_or(0, |warm_up| warm_up.epochs);
         let rounds = work.count_rounds(loading + 1..=wanted);
-        checks.extend(rounds.warning().filter(|_| !timeline.is_empty()));
+        // External weights have no rounds, nor has a competition without submissions.
+        let needs_rounds =
+            self.first_weights.is_none() && self.contest.is_none() && !evidence.miners.is_empty();
+        if !timeline.is_empty() && (needs_rounds || rounds.total > 0) {
+            checks.extend(work.unscored(loading + 1..=wanted));
+        }
 
         let mut cases = vec![Case::new("checks", "built-in checks", checks)];
         cases.extend(timeline.iter().map(|entry| {

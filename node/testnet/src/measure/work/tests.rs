@@ -202,3 +202,36 @@ fn a_halt_must_have_the_expected_kind_and_epoch() {
     assert!(run.assert("halt = 'lasts', epochs = '7..7'").is_ok());
     assert!(run.assert("halt = 'ends', epochs = '7..7'").is_err());
 }
+
+#[test]
+fn a_run_without_rounds_proves_nothing() {
+    let run = Fixture::new();
+    assert!(run.measure("scored", "node = 'v1'").unwrap_err().contains("no validator reported"));
+    assert!(run.work().unscored(1..=10).is_some());
+}
+
+#[test]
+fn an_absent_miner_explains_void_rounds_but_not_a_dead_scorer() {
+    let mut run = Fixture::with_dead_scorer();
+    run.event("stop", "m1", 4, None);
+    assert!(run.work().unscored(1..=10).is_some());
+
+    for epoch in 4..=10 {
+        let mut void = without_tasks(epoch);
+        void.problems[0].cause = "no_answers".into();
+        run.report("v1", void);
+    }
+    assert_eq!(run.work().unscored(1..=10), None);
+    run.timeline.clear();
+    assert!(run.work().unscored(1..=10).is_some());
+}
+
+#[test]
+fn a_problem_that_both_sides_report_counts_once() {
+    let mut run = Fixture::new();
+    run.report("v1", round(1, &[(8, 0.0)]));
+    run.report("m1", RoundReport { validator: None, ..without_tasks(1) });
+
+    assert_eq!(run.measure("problems", "role = 'miner'"), Ok(1.0));
+    assert_eq!(run.measure("problems", "code = 'scored_zero'"), Ok(1.0));
+}
