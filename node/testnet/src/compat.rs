@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use ganglion_base::document::{Notes, Section};
+use ganglion_base::document::{Notes, Problem, Problems, Section};
 use tokio::signal::unix::{SignalKind, signal};
 
 use crate::assertions::{Assertion, Comparison, Subject, check_selections};
@@ -117,14 +117,27 @@ pub fn figures(
     selected_values(seen, &[], metric, subject, span)
 }
 
+/// Refuses to discard events, because the run could then pass without them.
+pub(crate) fn without_entrants((spec, parts): (Spec, Entrants)) -> Result<Spec, SpecError> {
+    let Some(event) = parts.events.first() else { return Ok(spec) };
+    let problem = Problem {
+        line: event.line,
+        field: "event".into(),
+        found: None,
+        rule: "is not supported by this program".into(),
+        cure: "Use `ganglion testnet up`, or `Spec::load_with_entrants` in Rust.".into(),
+    };
+    Err(Problems { file: spec.file.unwrap_or_default(), list: vec![problem] }.into())
+}
+
 impl Spec {
     /// Reads a testnet file like [`Self::load_with_entrants`], but discards its submissions,
-    /// package, neuron processes and fixed uids.
+    /// package, neuron processes and fixed uids. It refuses events.
     ///
     /// # Errors
     /// See [`SpecError`].
     pub fn load(path: Option<&Path>, flags: &Flags) -> Result<Self, SpecError> {
-        Self::load_with_entrants(path, flags).map(|(spec, _)| spec)
+        Self::load_with_entrants(path, flags).and_then(without_entrants)
     }
 }
 

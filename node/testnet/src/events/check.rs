@@ -21,6 +21,7 @@ const REORDER: &str = "Change the order or the times of the events.";
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum State {
     Unborn,
+    Joining,
     Running,
     Stopped,
     Paused,
@@ -176,7 +177,8 @@ impl<'a> Rehearsal<'a> {
 
     fn validators(&self) -> impl Iterator<Item = &NodeSpec> {
         self.spec.nodes.iter().filter(|node| {
-            node.role == Role::Validator && self.states[node.name.as_str()] != State::Unborn
+            node.role == Role::Validator
+                && !matches!(self.states[node.name.as_str()], State::Unborn | State::Joining)
         })
     }
 
@@ -244,6 +246,7 @@ impl<'a> Rehearsal<'a> {
         match event.action {
             Action::Stop { .. } => self.change(event, "start", State::Stopped, State::Running)?,
             Action::Pause => self.change(event, "resume", State::Paused, State::Running)?,
+            Action::Join => self.change(event, "add", State::Joining, State::Running)?,
             _ => self.sides.retain(|_, side| *side != index),
         }
 
@@ -272,7 +275,7 @@ impl<'a> Rehearsal<'a> {
             };
             let state = match self.states.insert(name, to).unwrap_or(from) {
                 state if state == from || self.spec.nodes.iter().any(is_damaged) => continue,
-                State::Unborn => "has not joined yet",
+                State::Unborn | State::Joining => "has not joined yet",
                 State::Running => "is already running",
                 State::Stopped => "is stopped",
                 State::Paused => "is paused",
@@ -305,12 +308,14 @@ impl<'a> Rehearsal<'a> {
             let hint = "Let at least one validator be there from the start.";
             return Err(("the subnet has no validator at genesis".into(), hint.into()));
         }
-        self.change(event, "add", State::Unborn, State::Running)?;
+        self.change(event, "add", State::Unborn, State::Joining)?;
 
-        // A registration needs one cut, and a validator's stake another.
+        // A registration needs one cut, and so do a validator's admission and its stake.
         let nodes = self.spec.nodes.iter().filter(|node| event.nodes.contains(&node.name));
         let cuts = nodes.map(|node| match node.role {
-            Role::Validator => 2,
+            Role::Validator => {
+                2 + u64::from(self.parameters.hyperparameters.extensions.committee.approval)
+            }
             Role::Miner => 1,
             Role::Bootnode | Role::Observer => 0,
         });

@@ -142,6 +142,11 @@ pub(crate) fn joins_late(events: &[Event], name: &str) -> bool {
     joins.flat_map(|event| &event.nodes).any(|node| node == name)
 }
 
+/// Returns whether no event names a node.
+pub(crate) fn is_spared(events: &[Event], name: &str) -> bool {
+    events.iter().flat_map(|event| &event.nodes).all(|node| node != name)
+}
+
 /// Returns whether validators with over 2/3 of the stake can reach each other. Each member is given
 /// as its stake and its side of a partition, which is `None` while it is down.
 pub(crate) fn has_quorum<S: PartialEq>(members: &[(u64, Option<S>)]) -> bool {

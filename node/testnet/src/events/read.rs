@@ -297,6 +297,10 @@ fn assignments(table: &dyn TableLike) -> Vec<String> {
 
 /// Checks that the nodes of each event exist and suit its action.
 pub(crate) fn check_nodes(notes: &mut Notes, events: &[Event], spec: &Spec) {
+    if spec.load.is_some() && !spec.nodes.iter().any(|node| super::is_spared(events, &node.name)) {
+        notes.broken("load", "needs a node that no event names".into(), "Add an observer.".into());
+    }
+
     for (index, event) in events.iter().enumerate() {
         let problem = event.nodes.iter().enumerate().find_map(|(at, name)| {
             let Some(node) = spec.nodes.iter().find(|node| node.name == *name) else {

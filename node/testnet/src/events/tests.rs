@@ -60,6 +60,7 @@ fn an_event_that_cannot_happen_is_refused() {
         ("epoch = 2, for = '15s', pause = 'miner-1'; epoch = 3, stop = 'miner-1'", 3, "is paused"),
         ("epoch = 5, join = 'miner-1'; epoch = 2, stop = 'miner-1'", 3, "not joined"),
         ("epoch = 2, isolate = 'miner-1'; epoch = 3, isolate = 'miner-1'", 3, "by line 2"),
+        ("epoch = 2, join = 'validator-4'; epoch = 3, kill = 'validator-4'", 3, "not joined"),
         ("epoch = 21, stop = 'miner-1'", 2, "needs epoch 21"),
         ("epoch = 20, join = 'miner-1'", 2, "takes effect in epoch 21"),
         ("epoch = 2, stop = 'miner-1'; after = '5m', start = 'miner-1'", 3, "begins in epoch 32"),
@@ -112,6 +113,34 @@ fn an_upgrade_moves_only_the_paths_that_the_new_project_has() {
     let command = moved("env A=/old/miner.py /old/venv/python /old/miner.py").unwrap();
     assert_eq!(command, "env A=/new/miner.py /old/venv/python /new/miner.py");
     assert_eq!(moved("python3 /older/miner.py /old/mine.py"), None);
+}
+
+#[test]
+fn an_upgrade_that_would_leave_a_node_on_its_old_script_is_refused() {
+    let dir = tempfile::tempdir().unwrap();
+    for name in ["old", "new"] {
+        let project = dir.path().join(name);
+        std::fs::create_dir(&project).unwrap();
+        std::fs::write(project.join(format!("{name}.py")), "pass").unwrap();
+        std::fs::write(project.join("ganglion.toml"), format!("miner = 'python3 {name}.py'"))
+            .unwrap();
+    }
+
+    let root = dir.path().display();
+    let error = |flag: &str| {
+        let node =
+            format!("name = 'm', role = 'miner', command = ['python3', '{root}/old/old.py'{flag}]");
+        let rest = format!("package = '{root}/old'\nnode = [{{ {node} }}]");
+        checked(&format!("epoch = 2, upgrade = '{root}/new'"), &rest).err()
+    };
+    assert_eq!(error(""), None);
+    assert!(error(", '--fast'").unwrap().contains("m runs old.py"));
+}
+
+#[test]
+fn a_loader_that_would_discard_events_refuses_them() {
+    let parsed = Spec::parse("t", "[[event]]\nepoch = 2\nstop = 'miner-1'", &Flags::default());
+    assert!(parsed.unwrap_err().to_string().starts_with("t:1: event: is not supported"));
 }
 
 #[test]

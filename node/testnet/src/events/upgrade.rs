@@ -51,6 +51,12 @@ pub(crate) fn moved(command: &[String], from: &Path, to: &Path) -> Option<Vec<St
     command.iter().any(|word| counterpart(word).is_some()).then(|| words.collect())
 }
 
+/// Returns whether a node's command has this absolute path.
+fn names(spec: &Spec, node: &NodeSpec, file: &Path) -> bool {
+    let words = command_of(spec, node).unwrap_or_default();
+    words.iter().any(|word| word.find('/').is_some_and(|at| Path::new(&word[at..]) == file))
+}
+
 /// Checks that the subnet has what an event revises, and that the nodes can run an upgrade.
 pub(super) fn check(event: &Event, spec: &Spec, parts: &Entrants) -> Result<(), Refusal> {
     let Action::Revise(revision) = &event.action else { return Ok(()) };
@@ -66,10 +72,22 @@ pub(super) fn check(event: &Event, spec: &Spec, parts: &Entrants) -> Result<(), 
     };
     let project = Packed::of(dir).map_err(|error| (error.to_string(), error.hint()))?.project;
 
+    // A faulty first project is reported when it is published.
+    let files = Project::read(&first.dir).and_then(|project| project.select(&first.dir));
+    let mut gone = files.map(|selection| selection.files).unwrap_or_default();
+    gone.retain(|file| !dir.join(file).exists());
+
     for node in spec.participants().filter(|node| !node.behaviour.never_starts()) {
         let has_program = !program(&project, node.role).is_empty();
         let can_follow = if runs_package(spec, node, &first.dir) {
             has_program
+        } else if let Some(file) = gone.iter().find(|file| names(spec, node, &first.dir.join(file)))
+        {
+            return Err((
+                format!("{} runs {file}, which {} lacks", node.name, dir.display()),
+                "Add it there. For a miner that keeps its code, exclude it from the package."
+                    .into(),
+            ));
         } else if node.role == Role::Validator && has_program {
             // Only a node that runs the package gets its runner.
             let command = command_of(spec, node).filter(|_| !spec.is_competition());

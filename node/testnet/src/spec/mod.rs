@@ -240,7 +240,7 @@ impl Spec {
     /// # Errors
     /// See [`SpecError`].
     pub fn parse(file: &str, text: &str, flags: &Flags) -> Result<Self, SpecError> {
-        Self::parse_with_entrants(file, text, flags).map(|(spec, _)| spec)
+        Self::parse_with_entrants(file, text, flags).and_then(crate::compat::without_entrants)
     }
 
     pub(crate) fn parse_with_entrants(

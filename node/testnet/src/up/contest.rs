@@ -62,14 +62,18 @@ impl Contest {
         let is_due = |entry: &&Entry| {
             let node = seen.node(&entry.node);
             let status = node.and_then(|node| node.status.as_ref());
-            let has_uid = node.is_none_or(|node| node.record.from_genesis)
-                || status.is_some_and(|status| status.uid.is_some());
             units::now_ms() >= seen.genesis_ms
-                && has_uid
                 && seen.newest() + 1 >= entry.submit_at
                 && (status.is_some() || node.is_none_or(|node| node.life != Life::Running))
         };
-        let next = self.entries.get(self.started).filter(is_due);
+        let has_joined = |entry: &Entry| {
+            seen.node(&entry.node).is_none_or(|node| {
+                node.record.from_genesis || node.status.iter().any(|status| status.uid.is_some())
+            })
+        };
+        // A miner that joins late does not hold back those below it.
+        self.entries[self.started..].sort_by_key(|entry| !has_joined(entry));
+        let next = self.entries.get(self.started).filter(|entry| has_joined(entry)).filter(is_due);
         if self.submitting.is_empty()
             && let Some(entry) = next
         {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use tokio::task::JoinHandle;
 
+use crate::events::{Event, is_spared, joins_late};
 use crate::fleet::Fleet;
 use crate::load::{Load, LoadError, Plan, Report};
 use crate::plural::counted;
@@ -28,7 +29,13 @@ impl LoadState {
     }
 
     /// Starts the generator at genesis, and collects its result when it ends.
-    pub(super) async fn advance(&mut self, fleet: &Arc<Fleet>, genesis: bool, screen: &mut Screen) {
+    pub(super) async fn advance(
+        &mut self,
+        fleet: &Arc<Fleet>,
+        events: &[Event],
+        genesis: bool,
+        screen: &mut Screen,
+    ) {
         match self {
             Self::Waiting(plan) if genesis => {
                 let plan = *plan;
@@ -40,7 +47,12 @@ impl LoadState {
                     counted(epochs, "epoch")
                 ));
                 let layout = fleet.layout.clone();
-                let state = fleet.state();
+                // The load needs nodes that stay reachable, and must not spend a late node's stake.
+                let mut state = fleet.state();
+                state.nodes.retain(|node| !joins_late(events, &node.name));
+                for node in &mut state.nodes {
+                    node.pid = node.pid.filter(|_| is_spared(events, &node.name));
+                }
                 let work = move || Load::new(&layout, &state, plan)?.run(plan, |_| {});
                 *self = Self::Running(tokio::task::spawn_blocking(work));
             }

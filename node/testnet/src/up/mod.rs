@@ -297,7 +297,8 @@ impl Run {
     async fn load(&mut self, screen: &mut Screen) {
         let genesis = units::now_ms() >= self.fleet.seen().genesis_ms;
         let fleet = Arc::clone(&self.fleet);
-        self.load_state.advance(&fleet, genesis, screen).await;
+        let events = self.scenario.as_ref().map_or(&[][..], Scenario::events);
+        self.load_state.advance(&fleet, events, genesis, screen).await;
     }
 
     fn reap(&self, screen: &mut Screen) -> Result<(), UpError> {

@@ -50,7 +50,7 @@ started once before the nodes, to find errors and to time genesis. For a built-i
 measures accuracy on held-out tasks.
 
 An [[event]] in FILE stops, pauses, isolates or slows nodes, adds one, or revises or upgrades the
-subnet; see docs/SCENARIOS.md. An event that could not happen fails the run.
+subnet; see docs/SCENARIOS.md. With --epochs, an event that could not happen fails the run.
 
 A [[node]] with a neuron runs an unmodified Bittensor script; `ganglion new --bittensor` writes such
 a file. Epochs before its first weights do not count towards --epochs.

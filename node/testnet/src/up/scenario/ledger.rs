@@ -5,6 +5,7 @@ use std::process::Stdio;
 
 use futures::future::try_join_all;
 use ganglion_api::types::{InForce, MetagraphRow, RevisionRow, Revisions};
+use ganglion_base::diagnostics::Code;
 use ganglion_config::parameters;
 use ganglion_subnet::Schedule;
 use ganglion_types::Rao;
@@ -28,14 +29,23 @@ impl Stage {
         command.args(words).args(["--json", "--coldkey", signer]);
         command.args(["--node", &self.best_node(&SENDERS)?]);
 
-        let output =
-            command.stdin(Stdio::null()).kill_on_drop(true).output().await.map_err(fail)?;
-        if !output.status.success() {
+        command.stdin(Stdio::null()).kill_on_drop(true);
+
+        loop {
+            let output = command.output().await.map_err(fail)?;
+            if output.status.success() {
+                return serde_json::from_slice(&output.stdout).map_err(fail);
+            }
+
+            // The command gives up in a long halt. When repeated, it follows the same operation.
             let text = String::from_utf8_lossy(&output.stderr);
             let report: Value = text.lines().last().unwrap_or("").parse().unwrap_or_default();
-            return Err(fail(sanitise(report["errors"][0]["message"].as_str().unwrap_or(&text))));
+            let error = &report["errors"][0];
+            if error["code"] != Code::EPOCH_STALLED.name() {
+                return Err(fail(sanitise(error["message"].as_str().unwrap_or(&text))));
+            }
+            sleep(POLL_INTERVAL).await;
         }
-        serde_json::from_slice(&output.stdout).map_err(fail)
     }
 
     /// Returns the fewest validators whose votes decide, largest first.

@@ -295,6 +295,10 @@ impl Scenario {
         }
     }
 
+    pub(super) fn events(&self) -> &[Event] {
+        &self.stage.events
+    }
+
     pub(super) fn timeline(&self) -> Vec<Entry> {
         self.entries.clone()
     }

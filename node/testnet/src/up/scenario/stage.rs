@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 use super::clock::Clock;
 use super::workers::Workers;
 use crate::control::ControlError;
-use crate::events::{Action, Event, has_quorum};
+use crate::events::{Action, Event, has_quorum, is_spared};
 use crate::fleet::{Fleet, failed};
 use crate::network::Faults;
 use crate::observe::{Life, NodeView, Observation};
@@ -209,7 +209,7 @@ impl Stage {
         let ranked = nodes.filter_map(|node| {
             let name = &node.record.name;
             let closing = node.status.as_ref()?.closing;
-            let is_spared = self.events.iter().all(|event| !event.nodes.contains(name));
+            let is_spared = is_spared(&self.events, name);
             Some((stakes.get(&sides.get(name)), closing + 1 >= open, is_spared, closing, name))
         });
         ranked.max().map(|(.., name)| name.clone()).ok_or_else(|| fail("no node responds"))

@@ -4,13 +4,14 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
 
+use futures::future::try_join_all;
 use ganglion_api::package::{PackageState, SubnetPackages};
 use ganglion_base::files::{self, Access};
 use ganglion_config::settings;
 use ganglion_runtime::package::{Consent, Packed, allow};
 use tokio::time::sleep;
 
-use super::stage::{Done, POLL_INTERVAL, Stage, fail, lock};
+use super::stage::{Done, POLL_INTERVAL, Stage, fail, is_up, lock};
 use crate::events::upgrade::{command_of, moved, runs_package};
 use crate::observe::Life;
 use crate::problems::sanitise;
@@ -116,6 +117,7 @@ impl Stage {
         let sources = lock(sources).clone();
         let has_validator = !upgrade.packed.project.validator.is_empty();
 
+        let mut restarts = Vec::new();
         let mut upgraded = Vec::new();
         for node in &spec.nodes {
             let name = &node.name;
@@ -128,14 +130,18 @@ impl Stage {
                     }
                     None => continue,
                 }
-                // One at a time, to keep the quorum. A paused node is restarted once it resumes.
-                if self.reaches(name, 0).await {
-                    self.fleet.stop(name, false).await?;
-                    self.fleet.start(name).await?;
-                }
+                restarts.push(name);
             }
             upgraded.push((name, source));
         }
+
+        // One at a time, to keep the quorum. A paused node is restarted once it resumes.
+        let (now, paused): (Vec<_>, Vec<_>) =
+            restarts.into_iter().partition(|name| self.fleet.seen().node(name).is_some_and(is_up));
+        for name in now {
+            self.restart(name).await?;
+        }
+        try_join_all(paused.into_iter().map(|name| self.restart(name))).await?;
 
         for (name, source) in upgraded {
             while self.reaches(name, epoch).await {
@@ -146,6 +152,15 @@ impl Stage {
                 }
                 sleep(POLL_INTERVAL).await;
             }
+        }
+        Ok(())
+    }
+
+    /// Restarts a node once it responds, unless it is stopped.
+    async fn restart(&self, name: &str) -> Done {
+        if self.reaches(name, 0).await {
+            self.fleet.stop(name, false).await?;
+            self.fleet.start(name).await?;
         }
         Ok(())
     }
