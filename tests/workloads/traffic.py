@@ -1,8 +1,8 @@
 """Network traffic and memory as answers grow."""
 
-from dataclasses import dataclass
 from itertools import pairwise
 from statistics import mean
+from typing import NamedTuple
 
 from tests.harness.checks import require, wait_for
 from tests.harness.processes import memory_bytes
@@ -14,26 +14,46 @@ from .testnet import Workload, override, running
 
 SMALL, LARGE = 2_000, 200_000
 TASKS = 16
-# One testnet serves both sizes, so the gossip mesh is the same. The symmetric order cancels drift.
-SIZES = [SMALL] * 3 + [LARGE] * 6 + [SMALL] * 3
+# One testnet serves both sizes, so the gossip mesh is the same. The Thue-Morse order spreads drift,
+# bursts of load and periodic requests over both. The run must end within five minutes, when
+# Kademlia and identify add as many bytes as an epoch has.
+SIZES = [LARGE if epoch.bit_count() % 2 else SMALL for epoch in range(20)]
 # Peer discovery adds traffic to the first epochs.
 WARM_UP_EPOCHS = 5
 OBSERVER_CHANGE_MAX = 0.10
+# An epoch on a busy machine has up to a third more messages, at either size.
+MESSAGES_CHANGE_MAX = 0.35
 VALIDATOR_RATIO_MAX = 1.2
 MIB = 1 << 20
 MEMORY_MAX = 256 * MIB
 
 
-@dataclass(frozen=True)
-class Traffic:
+class Traffic(NamedTuple):
     received: float
     sent: float
+    # Copies of gossip and requests, in both directions.
+    messages: float
+    # Bytes of gossip, counting each message once.
+    distinct: float
+
+    def bytes_per_message(self) -> float:
+        return (self.received + self.sent) / self.messages
 
 
 def counters(one: Node) -> Traffic:
-    series = 'ganglion_p2p_bytes_total{{direction="{}"}}'
     metrics = one.metrics()
-    return Traffic(metrics[series.format("in")], metrics[series.format("out")])
+    gossip = "ganglion_libp2p_gossipsub_topic_msg"
+
+    def total(*names: str) -> float:
+        return sum(value for series, value in metrics.items() if series.split("{")[0] in names)
+
+    copies = total(f"{gossip}_recv_counts_unfiltered_total", f"{gossip}_sent_counts_total")
+    return Traffic(
+        received=metrics['ganglion_p2p_bytes_total{direction="in"}'],
+        sent=metrics['ganglion_p2p_bytes_total{direction="out"}'],
+        messages=copies + total("ganglion_p2p_requests_total", "ganglion_p2p_served_total"),
+        distinct=total(f"{gossip}_recv_bytes_total"),
+    )
 
 
 def wait_for_quiet(net: Workload, epoch: int) -> None:
@@ -44,7 +64,8 @@ def wait_for_quiet(net: Workload, epoch: int) -> None:
         status = validator.get("/v1/status")
         require(status["epoch"] < epoch, f"missed the sampling point of epoch {epoch}")
         left = status["deadline_in_ms"] / 1000
-        return bool(status["epoch"] == epoch - 1 and left < 0.15 * net.epoch_seconds)
+        # Just after a decision, the status may have the new epoch and still the old deadline.
+        return bool(status["epoch"] == epoch - 1 and 0 < left < 0.15 * net.epoch_seconds)
 
     limit = (WARM_UP_EPOCHS + 4) * net.epoch_seconds + 10
     wait_for(f"the end of epoch {epoch}", is_quiet, limit, pause=0.05)
@@ -70,15 +91,34 @@ def measure(net: Workload, nodes: list[Node]) -> dict[tuple[str, int], Traffic]:
     samples: dict[tuple[str, int], list[Traffic]] = {}
     for size, (old, new) in zip(SIZES, pairwise(totals), strict=True):
         for name in new:
-            used = Traffic(new[name].received - old[name].received, new[name].sent - old[name].sent)
+            used = Traffic(*(end - start for start, end in zip(old[name], new[name], strict=True)))
             samples.setdefault((name, size), []).append(used)
     # For whoever looks into a kept directory.
     lines = [f"{name} {size} {used}\n" for (name, size), used in samples.items()]
     (net.home.parent / "traffic.txt").write_text("".join(lines))
-    return {
-        key: Traffic(mean(one.received for one in used), mean(one.sent for one in used))
-        for key, used in samples.items()
+    return {key: Traffic(*map(mean, zip(*used, strict=True))) for key, used in samples.items()}
+
+
+def compare_observer(small: Traffic, large: Traffic) -> Figures:
+    """Requires that an observer's traffic does not depend on the size of the answers.
+
+    Chance and load decide how often a message is repeated: nodes forward redundant gossip at
+    random, and reconcile and resend more when an epoch is slow. All bytes on the wire are therefore
+    compared for an equal number of messages, and the gossip also without its repeats.
+    """
+    changes = {
+        "change": (large.bytes_per_message() / small.bytes_per_message(), OBSERVER_CHANGE_MAX),
+        "gossip_change": (large.distinct / small.distinct, OBSERVER_CHANGE_MAX),
+        "messages_change": (large.messages / small.messages, MESSAGES_CHANGE_MAX),
     }
+    figures: Figures = {
+        "observer_bytes_2kb": round(small.received + small.sent),
+        "observer_bytes_200kb": round(large.received + large.sent),
+    }
+    for name, (ratio, limit) in changes.items():
+        figures[f"observer_{name}_percent"] = round(100 * (ratio - 1), 1)
+        require(abs(ratio - 1) < limit, f"observer traffic changed: {figures}")
+    return figures
 
 
 def bandwidth(context: Context) -> Figures:
@@ -90,24 +130,16 @@ def bandwidth(context: Context) -> Figures:
     with running(context, spec) as net:
         observer, validators = net.nodes["observer"], net.role("validator")
         means = measure(net, [observer, *validators])
-        small, large = (
-            means[observer.name, size].received + means[observer.name, size].sent
-            for size in (SMALL, LARGE)
-        )
-        change = large / small - 1
         own = len(net.role("miner")) * TASKS * LARGE
         ratios = [
             (means[one.name, LARGE].received - means[one.name, SMALL].received) / own
             for one in validators
         ]
         figures: Figures = {
-            "observer_bytes_2kb": round(small),
-            "observer_bytes_200kb": round(large),
-            "observer_change_percent": round(100 * change, 1),
+            **compare_observer(means[observer.name, SMALL], means[observer.name, LARGE]),
             "validator_own_bytes": own,
             "validator_extra_ratio": round(max(ratios), 3),
         }
-        require(abs(change) < OBSERVER_CHANGE_MAX, f"observer traffic changed: {figures}")
         require(max(ratios) <= VALIDATOR_RATIO_MAX, f"a validator received too much: {figures}")
         require(min(ratios) > 0.9, f"the counters miss the large answers: {ratios}")
         return figures
