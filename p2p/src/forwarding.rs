@@ -5,7 +5,7 @@
 //! is forwarded to the mesh if one of its peers may lack a connection to the author, and otherwise
 //! only now and then. A member that is down therefore changes nothing for the others' messages.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use libp2p::PeerId;
 
@@ -22,6 +22,8 @@ use crate::topics::Topic;
 const VOTE_COPIES: f64 = 0.75;
 /// The same for other messages, which are more numerous, and leave anti-entropy more time.
 const ITEM_COPIES: f64 = 0.25;
+/// Time for which tasks that arrived through other peers show that their member is up.
+const DISTANT_TIME: Duration = Duration::from_secs(3_600);
 
 /// The protobuf field numbers that lead to the signer of an `Item`. Every body begins with it.
 const ITEM_SIGNER: &[u64] = &[4, 1];
@@ -67,10 +69,30 @@ impl Service {
             && self.peers.get(receiver).is_some_and(|member| announces(id, &member.hotkey))
     }
 
-    /// Returns whether this node or any of its peers is connected to a member. One peer's word is
-    /// enough, so a false announcement can add copies of a message but cannot suppress it.
+    /// Returns the signer of tasks, if it is a member to which this node has no connection.
+    pub(crate) fn distant_member(&self, topic: Topic, bytes: &[u8]) -> Option<PeerId> {
+        if topic != Topic::Tasks {
+            return None;
+        }
+        identity::peer_of(&author(topic, bytes)?).filter(|id| self.is_distant(id))
+    }
+
+    fn is_distant(&self, id: &PeerId) -> bool {
+        self.preferred.contains(id) && !self.is_reached(id)
+    }
+
+    /// Forgets the members that have since connected, left the committee or fallen silent.
+    pub(crate) fn expire_distant_members(&mut self) {
+        let mut members = std::mem::take(&mut self.distant_members);
+        members.retain(|id, heard| self.is_distant(id) && heard.elapsed() < DISTANT_TIME);
+        self.distant_members = members;
+    }
+
+    /// Returns whether this node or a peer is connected to a member, or its tasks still arrive. One
+    /// sign is enough, so a false announcement can add copies of a message but cannot suppress it.
     fn is_up(&self, member: &Hotkey) -> bool {
-        identity::peer_of(member).is_some_and(|id| self.is_reached(&id))
+        identity::peer_of(member)
+            .is_some_and(|id| self.is_reached(&id) || self.distant_members.contains_key(&id))
             || self.peers.connected().any(|(.., peer)| peer.subscriptions.reaches(member))
     }
 

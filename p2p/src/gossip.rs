@@ -210,6 +210,8 @@ pub(crate) struct PendingMessage {
     pub(crate) topic: Topic,
     /// Whether to forward it if it is accepted.
     pub(crate) forward: bool,
+    /// The unconnected member whose tasks it claims to be.
+    pub(crate) distant_member: Option<PeerId>,
 }
 
 /// Messages that wait for their verdicts.
@@ -331,6 +333,7 @@ mod tests {
             from: PeerId::random(),
             topic: Topic::Tasks,
             forward: true,
+            distant_member: None,
         }
     }
 

@@ -1,6 +1,6 @@
 //! The one task that owns the swarm.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::num::NonZeroU8;
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
@@ -88,6 +88,8 @@ pub(crate) struct Service {
     pub(crate) subscriptions: Subscriptions,
     /// When peers will have announced whether they reach the newest members.
     pub(crate) committee_settles_at: Option<Instant>,
+    /// When the tasks of each unconnected member last arrived through other peers.
+    pub(crate) distant_members: HashMap<PeerId, Instant>,
     pub(crate) discovery: Discovery,
     pub(crate) outcomes: DialOutcomes,
     pub(crate) pending: Pending,
@@ -299,6 +301,7 @@ impl Service {
             position: Position::default(),
             subscriptions: Subscriptions::none(),
             committee_settles_at: None,
+            distant_members: HashMap::new(),
             discovery: Discovery::new(now),
             outcomes: DialOutcomes::default(),
             pending: Pending::new(now),

@@ -113,6 +113,7 @@ impl Service {
 
     /// Brings this node's subscriptions in line with its role and its connections.
     pub(crate) fn update_subscriptions(&mut self) {
+        self.expire_distant_members();
         let lacked = self.preferred.iter().filter(|member| !self.is_reached(member));
         let lacked: Vec<Hotkey> = lacked.filter_map(identity::hotkey_of).collect();
         let most = (self.preferred.len() / 3).clamp(LACKS_FEW, LACKS_MAX);

@@ -196,7 +196,7 @@ impl Service {
             }
         };
         let size = message.data.len();
-        let mut waiting = PendingMessage { id, from, topic, forward: true };
+        let mut waiting = PendingMessage { id, from, topic, forward: true, distant_member: None };
         let Some(peer) = self.peers.get_mut(&from) else {
             return self.apply_verdict(&waiting, Verdict::Ignore, "unknown_peer");
         };
@@ -220,9 +220,10 @@ impl Service {
             waiting.forward = signer.is_some_and(|signer| self.should_forward_record(&signer, now));
             return self.apply_verdict(&waiting, verdict, metrics::verdict_label(verdict));
         }
+        self.apply_deferred();
+        waiting.distant_member = self.distant_member(topic, &message.data);
         waiting.forward = subscription != Some(Subscription::Lists)
             && self.should_forward(&from, topic, &message.data, now);
-        self.apply_deferred();
         // A message beyond the sender's rate was already charged to its reserve.
         let is_admitted = self.event_queue.has_capacity()
             && (!within_rate
@@ -254,6 +255,11 @@ impl Service {
             Verdict::Accept | Verdict::Ignore => MessageAcceptance::Ignore,
             Verdict::Reject => MessageAcceptance::Reject,
         };
+        if verdict == Verdict::Accept
+            && let Some(member) = message.distant_member
+        {
+            self.distant_members.insert(member, Instant::now());
+        }
         metrics::gossip(message.topic, label);
         let gossip = &mut self.swarm.behaviour_mut().gossip;
         gossip.report_message_validation_result(&message.id, &message.from, acceptance);

@@ -54,7 +54,8 @@ async fn only_verdicts_that_forward_or_penalize_wake_the_service() {
         (true, Verdict::Ignore, false),
     ] {
         let (id, from) = (gossipsub::MessageId::new(&[1]), PeerId::random());
-        let waiting = PendingMessage { id, from, topic: Topic::Tasks, forward };
+        let waiting =
+            PendingMessage { id, from, topic: Topic::Tasks, forward, distant_member: None };
         let token = service.pending.insert(waiting, now).unwrap();
         assert_eq!(token.is_urgent(verdict), is_urgent, "{forward} {verdict:?}");
         service.defer.try_send(Completion::Verdict { token, verdict }).unwrap();

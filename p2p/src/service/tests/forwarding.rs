@@ -71,3 +71,43 @@ async fn answers_need_a_bridge_only_to_a_member_that_may_be_up() {
         assert_eq!(service.needs_stranger(&miner, &stranger, Topic::Outputs), is_needed, "{case}");
     }
 }
+
+/// The member is two bridges away, so that no peer announces it.
+#[tokio::test]
+async fn accepted_tasks_show_that_a_distant_member_is_up() {
+    let [own, member, miner, stranger] =
+        [1, 2, 3, 4].map(|seed| identity::peer_of(&hotkey(seed)).unwrap());
+    let now = Instant::now();
+    let validated = ValidatedConfig::new(Config::new(key(1), SUBNET)).unwrap();
+    let (sender, mut events) = mpsc::channel(EVENTS_MAX);
+    let (snapshot, _) = watch::channel(Snapshot::default());
+    let mut service = Service::new(&validated, sender, snapshot, now).unwrap();
+    service.preferred = [own, member].into();
+    service.registered = [own, member, miner].into();
+    let connect = |service: &mut Service, peer| {
+        service.peers.on_connected(peer, Direction::Inbound, now);
+        service.connected_mut(&peer).unwrap().subscriptions =
+            Subscriptions::of(Needs::default(), Some(&[hotkey(2)]));
+    };
+    connect(&mut service, miner);
+    connect(&mut service, stranger);
+
+    let tasks = proto::TaskBatch { signer: hotkey(2).as_bytes().to_vec(), ..Default::default() };
+    let item = proto::Item { body: tasks.encode_to_vec(), ..Default::default() };
+    for (verdict, is_needed) in [(Verdict::Ignore, false), (Verdict::Accept, true)] {
+        let (topic, data) = (service.topics.hash(Topic::Tasks), item.encode_to_vec());
+        let message = gossipsub::Message { source: None, data, sequence_number: None, topic };
+        let message_id = gossipsub::MessageId::new(&[1]);
+        let event = gossipsub::Event::Message { propagation_source: stranger, message_id, message };
+        service.on_gossip(event, now);
+        let Ok(Event::Gossip { token, .. }) = events.try_recv() else { panic!("no message") };
+        service.on_completion(Completion::Verdict { token, verdict });
+        service.update_subscriptions();
+        assert_eq!(service.needs_stranger(&miner, &stranger, Topic::Outputs), is_needed);
+    }
+
+    connect(&mut service, member);
+    service.update_subscriptions();
+    service.on_disconnected(member, now);
+    assert!(!service.needs_stranger(&miner, &stranger, Topic::Outputs), "it came and stopped");
+}
