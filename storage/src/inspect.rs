@@ -100,6 +100,8 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "api.token"
         | "testnet-node"
         | "testnet-conduct.json"
+        | "network-faults.json"
+        | "network-faults.applied"
         | "audit.token"
         | "api-keys.json"
         | "api-keys.lock"
@@ -332,7 +334,9 @@ mod tests {
 
         fs::write(dir.path().join("stray"), b"x").unwrap();
         fs::write(dir.path().join("node.toml"), b"x").unwrap();
-        fs::write(dir.path().join("testnet-node"), b"x").unwrap();
+        for name in ["testnet-node", "network-faults.json", "network-faults.applied"] {
+            fs::write(dir.path().join(name), b"x").unwrap();
+        }
         fs::create_dir(dir.path().join("state.corrupt-1")).unwrap();
         // Start-up would truncate this torn tail, but inspection must leave it.
         let log = dir.path().join("certificates-00000000.log");

@@ -62,7 +62,7 @@ impl Ordered {
 
 /// Replaces an order atomically. It is not synced, so that all nodes get theirs at about one time.
 fn write_order(path: &Path, order: &FaultOrder) -> io::Result<()> {
-    let temporary = path.with_extension("tmp");
+    let temporary = path.with_extension("new");
     std::fs::write(&temporary, serde_json::to_vec(order)?)?;
     std::fs::rename(temporary, path)
 }
