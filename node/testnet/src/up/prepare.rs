@@ -126,7 +126,7 @@ fn plan_genesis(
     let advised = preflight.time_to_genesis(spec.nodes.len()) + size.time_to_connect();
     if chosen.is_some_and(|chosen| chosen < size.time_to_connect()) {
         screen.warn(&format!(
-            "some nodes will probably start after genesis; use --genesis-in {}s, or omit it",
+            "the nodes may not all connect before genesis; use --genesis-in {}s, or omit it",
             advised.as_secs()
         ));
     }

@@ -15,6 +15,10 @@ use crate::spec::Role;
 
 /// Time after which a node that has not connected no longer holds up the next one.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+/// Every node starts at least this long before genesis, whether or not the others have connected.
+const LAST_START_MS: u64 = 5_000;
+/// Time between the starts that this forces.
+const HURRIED_INTERVAL_MS: u64 = 250;
 /// Time between notes on the progress of a gradual start.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
@@ -38,8 +42,6 @@ struct Gradual {
     connecting_max: usize,
     total: usize,
     connected: usize,
-    /// The last epoch that began while nodes were waiting.
-    early_epochs: u64,
     noted_at: Instant,
 }
 
@@ -51,14 +53,13 @@ impl Gradual {
             connecting: Vec::new(),
             connecting_max,
             connected: 0,
-            early_epochs: 0,
             noted_at: now,
         }
     }
 
     /// Returns the nodes to start now. A node counts as connected once it has a peer for each running
     /// validator, which is most of its handshakes.
-    fn due(&mut self, seen: &Observation, now: Instant) -> Vec<String> {
+    fn due(&mut self, seen: &Observation, now: Instant, to_genesis_ms: u64) -> Vec<String> {
         let is_running = |node: &&NodeView| node.life == Life::Running;
         let running = seen.nodes.iter().filter(is_running);
         let validators = running.filter(|node| node.record.role == Role::Validator).count();
@@ -71,20 +72,13 @@ impl Gradual {
             !is_connected && now < *since + CONNECT_TIMEOUT
         });
 
-        let count = (self.connecting_max - self.connecting.len()).min(self.waiting.len());
+        let may_wait = to_genesis_ms.saturating_sub(LAST_START_MS) / HURRIED_INTERVAL_MS;
+        let overdue = self.waiting.len().saturating_sub(may_wait as usize);
+        let free = self.connecting_max.saturating_sub(self.connecting.len());
+        let count = free.clamp(overdue, self.waiting.len());
         let due: Vec<String> = self.waiting.drain(..count).collect();
         self.connecting.extend(due.iter().map(|name| (name.clone(), now)));
         due
-    }
-
-    /// Returns the number of epochs that began since the last call, if nodes are still waiting.
-    fn new_early_epochs(&mut self, seen: &Observation, now_ms: u64) -> u64 {
-        if self.waiting.is_empty() || now_ms < seen.genesis_ms {
-            return 0;
-        }
-        let more = (seen.newest() + 1).saturating_sub(self.early_epochs);
-        self.early_epochs += more;
-        more
     }
 
     fn progress(&self) -> String {
@@ -146,7 +140,7 @@ impl Start {
 }
 
 impl Run {
-    /// Starts the nodes that are due, and extends the run by each epoch that begins without some.
+    /// Starts the nodes that are due, and shows the progress of a gradual start.
     pub(super) fn start_nodes(
         &mut self,
         start: &mut Start,
@@ -155,15 +149,9 @@ impl Run {
         start.advance(&self.fleet, screen)?;
         let Some(gradual) = &mut start.gradual else { return Ok(()) };
 
-        let more = gradual.new_early_epochs(&self.fleet.seen(), now_ms());
-        if let Some(wanted) = self.epochs.as_mut().filter(|_| more > 0) {
-            *wanted += more;
-            self.first_done = None;
-            screen.note(&format!("nodes are still starting: the run now ends with epoch {wanted}"));
-        }
-
         let now = Instant::now();
-        let due = gradual.due(&self.fleet.seen(), now);
+        let to_genesis_ms = self.fleet.seen().genesis_ms.saturating_sub(now_ms());
+        let due = gradual.due(&self.fleet.seen(), now, to_genesis_ms);
         launch(&self.fleet, &due)?;
         gradual.connecting.iter().for_each(|(name, _)| self.polls.hurry(name));
 
@@ -214,24 +202,24 @@ mod tests {
         let began = Instant::now();
         let later = began + CONNECT_TIMEOUT / 2;
         let (mut seen, mut gradual) = unconnected(began);
-        assert_eq!(gradual.due(&seen, began), ["a", "b"]);
-        assert_eq!(gradual.due(&seen, later), [""; 0]);
+        assert_eq!(gradual.due(&seen, began, 60_000), ["a", "b"]);
+        assert_eq!(gradual.due(&seen, later, 60_000), [""; 0]);
 
         seen.node_mut("b").unwrap().status.as_mut().unwrap().peers = 1;
-        assert_eq!(gradual.due(&seen, later), ["c"]);
+        assert_eq!(gradual.due(&seen, later, 60_000), ["c"]);
         assert_eq!(gradual.progress(), "1 of 5 nodes are connected");
 
         seen.node_mut("c").unwrap().end_life(Life::Stopped);
-        assert_eq!(gradual.due(&seen, later), ["d"]);
-        assert_eq!(gradual.due(&seen, began + CONNECT_TIMEOUT), ["e"]);
+        assert_eq!(gradual.due(&seen, later, 60_000), ["d"]);
+        assert_eq!(gradual.due(&seen, began + CONNECT_TIMEOUT, 60_000), ["e"]);
         assert_eq!(gradual.progress(), "1 of 5 nodes are connected; stopped waiting for 2 nodes");
     }
 
     #[test]
-    fn each_epoch_that_begins_while_nodes_wait_is_counted_once() {
-        let (mut seen, mut gradual) = unconnected(Instant::now());
-        seen.genesis_ms = 1_000;
-        let counts = [999, 1_000, 1_001].map(|now| gradual.new_early_epochs(&seen, now));
-        assert_eq!(counts, [0, seen.newest() + 1, 0]);
+    fn all_nodes_start_before_genesis_even_if_none_connects() {
+        let now = Instant::now();
+        let (seen, mut gradual) = unconnected(now);
+        let counts = [60_000, 5_500, 5_000].map(|left| gradual.due(&seen, now, left).len());
+        assert_eq!(counts, [2, 1, 2]);
     }
 }
