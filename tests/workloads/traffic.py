@@ -21,8 +21,6 @@ SIZES = [LARGE if epoch.bit_count() % 2 else SMALL for epoch in range(20)]
 # Peer discovery adds traffic to the first epochs.
 WARM_UP_EPOCHS = 5
 OBSERVER_CHANGE_MAX = 0.10
-# An epoch on a busy machine has up to a third more messages, at either size.
-MESSAGES_CHANGE_MAX = 0.35
 VALIDATOR_RATIO_MAX = 1.2
 MIB = 1 << 20
 MEMORY_MAX = 256 * MIB
@@ -103,21 +101,23 @@ def compare_observer(small: Traffic, large: Traffic) -> Figures:
     """Requires that an observer's traffic does not depend on the size of the answers.
 
     Chance and load decide how often a message is repeated: nodes forward redundant gossip at
-    random, and reconcile and resend more when an epoch is slow. All bytes on the wire are therefore
-    compared for an equal number of messages, and the gossip also without its repeats.
+    random, and reconcile and resend more when an epoch is slow. The figures per message and
+    without repeats tell that apart from larger messages.
     """
     changes = {
-        "change": (large.bytes_per_message() / small.bytes_per_message(), OBSERVER_CHANGE_MAX),
-        "gossip_change": (large.distinct / small.distinct, OBSERVER_CHANGE_MAX),
-        "messages_change": (large.messages / small.messages, MESSAGES_CHANGE_MAX),
+        "change": (large.received + large.sent) / (small.received + small.sent),
+        "message_size_change": large.bytes_per_message() / small.bytes_per_message(),
+        "gossip_change": large.distinct / small.distinct,
     }
     figures: Figures = {
         "observer_bytes_2kb": round(small.received + small.sent),
         "observer_bytes_200kb": round(large.received + large.sent),
     }
-    for name, (ratio, limit) in changes.items():
+    for name, ratio in changes.items():
         figures[f"observer_{name}_percent"] = round(100 * (ratio - 1), 1)
-        require(abs(ratio - 1) < limit, f"observer traffic changed: {figures}")
+
+    largest = max(abs(ratio - 1) for ratio in changes.values())
+    require(largest < OBSERVER_CHANGE_MAX, f"observer traffic changed: {figures}")
     return figures
 
 
