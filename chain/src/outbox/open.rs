@@ -219,9 +219,15 @@ impl<M: Medium> Outbox<M> {
         let before = self.history.front().map_or(self.done, |flight| {
             Epoch::new(flight.payload.first().get().saturating_sub(1)).min(self.done)
         });
-        let mut records = vec![Record::Opened { chain: self.chain.clone(), done: before }];
-        records.extend(self.history.iter().flat_map(Flight::records));
-        records.push(Record::Opened { chain: self.chain.clone(), done: self.done });
+
+        // The history's records are encoded one by one. Together they take over 512 KiB, and once
+        // glibc has freed so large a block, it puts sled's buffers on a heap, which they fragment.
+        let mut frames =
+            vec![Record::Opened { chain: self.chain.clone(), done: before }.to_frame()];
+        frames
+            .extend(self.history.iter().flat_map(Flight::records).map(|record| record.to_frame()));
+
+        let mut records = vec![Record::Opened { chain: self.chain.clone(), done: self.done }];
         records.push(Record::Paid { spent: self.spent });
         records.extend(self.pending_costs.iter().map(|pending_costs| Record::Owed {
             transactions: pending_costs.transactions.clone(),
@@ -231,7 +237,9 @@ impl<M: Medium> Outbox<M> {
         if let Some((kind, reason)) = &self.parked {
             records.push(Record::Parked { kind: kind.clone(), reason: reason.clone() });
         }
-        let content: Vec<u8> = records.iter().flat_map(Record::to_frame).collect();
+        frames.extend(records.iter().map(Record::to_frame));
+
+        let content = frames.concat();
         self.medium.replace(&content)?;
         let size = u64::try_from(content.len()).unwrap_or(u64::MAX);
         self.compact_at = size.saturating_mul(2).max(limits::OUTBOX_BYTES);
