@@ -212,16 +212,19 @@ pub(super) fn first_result(reader: &Reader, last: Epoch) -> Result<u64, ApiError
     Ok(result_runs(reader, last)?.first().map_or(last.next().get(), |run| *run.start()))
 }
 
-/// Like [`result_runs`], but also leaves out the results in `window` that were lost to damage.
+/// Like [`result_runs`], but leaves out the epochs whose cut was lost to damage, and those in
+/// `window` whose result was.
 pub(super) fn intact_runs(
     reader: &Reader,
     last: Epoch,
     window: RangeInclusive<u64>,
 ) -> Result<Vec<RangeInclusive<u64>>, ApiError> {
-    let runs: EpochSet = result_runs(reader, last)?.into_iter().collect();
+    let stored: EpochSet = result_runs(reader, last)?.into_iter().collect();
+    let without_cuts = stored.clone().without(&runs(reader));
+
     // An unreadable file must fail only the requests that need it.
     let lost = missing_results(reader, window).unwrap_or_default();
-    Ok(runs.without(lost.ranges()).ranges().to_vec())
+    Ok(stored.without(without_cuts.ranges()).without(lost.ranges()).ranges().to_vec())
 }
 
 /// Returns the oldest epoch, not before `from`, from which every result through `last` is stored;
