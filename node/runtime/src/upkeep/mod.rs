@@ -69,11 +69,9 @@ impl Retention {
             History::Auto if prunes == Some(true) => Some(HISTORY_EPOCHS),
             History::Auto => default_history(store, found)?,
             History::All => None,
-            History::Epochs(epochs) => {
-                kept_epochs::record(store, epochs)?;
-                Some(epochs)
-            }
+            History::Epochs(epochs) => Some(epochs),
         };
+        kept_epochs::record(store, history_epochs)?;
         Ok(Self { history_epochs, prunes, created })
     }
 
