@@ -25,25 +25,38 @@ const SENDERS: [Role; 3] = [Role::Bootnode, Role::Validator, Role::Observer];
 impl Stage {
     /// Sends an operation signed by the coldkey of `signer`, and waits for its cut.
     async fn operate(&self, signer: &str, words: &[&str]) -> Done<Value> {
-        let mut command = process::command(&self.fleet.ganglion, &self.fleet.layout);
-        command.args(words).args(["--json", "--coldkey", signer]);
-        command.args(["--node", &self.best_node(&SENDERS)?]);
+        let node = self.best_node(&SENDERS)?;
+        loop {
+            // A repeated command follows the same operation.
+            if let Some(outcome) = self.attempt(&node, signer, words).await? {
+                return Ok(outcome);
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
 
+    /// Runs an operation's command once. Returns `None` if it stops waiting during a long halt.
+    async fn attempt(&self, node: &str, signer: &str, words: &[&str]) -> Done<Option<Value>> {
+        let mut command = process::command(&self.fleet.ganglion, &self.fleet.layout);
+        command.args(words).args(["--json", "--coldkey", signer, "--node", node]);
         command.stdin(Stdio::null()).kill_on_drop(true);
 
-        loop {
-            let output = command.output().await.map_err(fail)?;
-            if output.status.success() {
-                return serde_json::from_slice(&output.stdout).map_err(fail);
-            }
+        let output = command.output().await.map_err(fail)?;
+        if output.status.success() {
+            return serde_json::from_slice(&output.stdout).map(Some).map_err(fail);
+        }
 
-            // The command gives up in a long halt. When repeated, it follows the same operation.
-            let text = String::from_utf8_lossy(&output.stderr);
-            let report: Value = text.lines().last().unwrap_or("").parse().unwrap_or_default();
-            let error = &report["errors"][0];
-            if error["code"] != Code::EPOCH_STALLED.name() {
-                return Err(fail(sanitise(error["message"].as_str().unwrap_or(&text))));
-            }
+        let text = String::from_utf8_lossy(&output.stderr);
+        let report: Value = text.lines().last().unwrap_or("").parse().unwrap_or_default();
+        let error = &report["errors"][0];
+        if error["code"] == Code::EPOCH_STALLED.name() {
+            return Ok(None);
+        }
+        Err(fail(sanitise(error["message"].as_str().unwrap_or(&text))))
+    }
+
+    async fn await_row(&self, is_wanted: impl Fn(&MetagraphRow) -> bool) {
+        while !self.fleet.seen().metagraph.iter().flat_map(|all| &all.rows).any(&is_wanted) {
             sleep(POLL_INTERVAL).await;
         }
     }
@@ -77,7 +90,12 @@ impl Stage {
 
         // One thread leaves the other cores to the nodes.
         let role = record.role.name();
-        self.operate(name, &["register", "--hotkey", name, "--role", role, "--threads=1"]).await?;
+        let words = ["register", "--hotkey", name, "--role", role, "--threads=1"];
+        if self.attempt(&self.best_node(&SENDERS)?, name, &words).await?.is_none() {
+            // The node would refuse a second registration while this one is pending.
+            self.await_row(|row| row.hotkey == record.hotkey).await;
+        }
+
         if record.role == Role::Validator {
             if lock(&self.parameters).hyperparameters.extensions.committee.approval {
                 let words = ["admit", &record.hotkey];
@@ -91,9 +109,7 @@ impl Stage {
         let is_in = |row: &MetagraphRow| {
             row.hotkey == record.hotkey && (row.permit || record.role == Role::Miner)
         };
-        while !self.fleet.seen().metagraph.iter().flat_map(|all| &all.rows).any(is_in) {
-            sleep(POLL_INTERVAL).await;
-        }
+        self.await_row(is_in).await;
         Ok(())
     }
 
