@@ -135,6 +135,13 @@ fn an_upgrade_that_would_leave_a_node_on_its_old_script_is_refused() {
     };
     assert_eq!(error(""), None);
     assert!(error(", '--fast'").unwrap().contains("m runs old.py"));
+
+    let events = format!(
+        "epoch = 2, node = 'miner-1', command = ['python3', '{root}/old/old.py', '--fast']; \
+         epoch = 4, upgrade = '{root}/new'"
+    );
+    let error = checked(&events, &format!("package = '{root}/old'")).unwrap_err();
+    assert!(error.contains("miner-1 runs old.py"), "{error}");
 }
 
 #[test]

@@ -51,9 +51,16 @@ pub(crate) fn moved(command: &[String], from: &Path, to: &Path) -> Option<Vec<St
     command.iter().any(|word| counterpart(word).is_some()).then(|| words.collect())
 }
 
-/// Returns whether a node's command has this absolute path.
-fn names(spec: &Spec, node: &NodeSpec, file: &Path) -> bool {
-    let words = command_of(spec, node).unwrap_or_default();
+/// Returns whether a node's command, or one that an event gives it, has this absolute path.
+fn names(spec: &Spec, events: &[&Event], node: &NodeSpec, first: &Path, file: &Path) -> bool {
+    // The package's own command is replaced with the package.
+    let own = command_of(spec, node).filter(|_| !runs_package(spec, node, first));
+    let mut words = own.unwrap_or_default();
+    for event in events.iter().filter(|event| event.nodes.contains(&node.name)) {
+        if let Action::Command(command) = &event.action {
+            words.extend(spec.resolve_command(command));
+        }
+    }
     words.iter().any(|word| word.find('/').is_some_and(|at| Path::new(&word[at..]) == file))
 }
 
@@ -77,17 +84,25 @@ pub(super) fn check(event: &Event, spec: &Spec, parts: &Entrants) -> Result<(), 
     let mut gone = files.map(|selection| selection.files).unwrap_or_default();
     gone.retain(|file| !dir.join(file).exists());
 
+    let is_earlier = |other: &&Event| match other.epoch.zip(event.epoch) {
+        Some((theirs, ours)) => theirs <= ours,
+        None => other.line < event.line,
+    };
+    let earlier: Vec<&Event> = parts.events.iter().filter(is_earlier).collect();
+
     for node in spec.participants().filter(|node| !node.behaviour.never_starts()) {
-        let has_program = !program(&project, node.role).is_empty();
-        let can_follow = if runs_package(spec, node, &first.dir) {
-            has_program
-        } else if let Some(file) = gone.iter().find(|file| names(spec, node, &first.dir.join(file)))
-        {
+        let needs = |file| names(spec, &earlier, node, &first.dir, &first.dir.join(file));
+        if let Some(file) = gone.iter().find(|file| needs(*file)) {
             return Err((
                 format!("{} runs {file}, which {} lacks", node.name, dir.display()),
                 "Add it there. For a miner that keeps its code, exclude it from the package."
                     .into(),
             ));
+        }
+
+        let has_program = !program(&project, node.role).is_empty();
+        let can_follow = if runs_package(spec, node, &first.dir) {
+            has_program
         } else if node.role == Role::Validator && has_program {
             // Only a node that runs the package gets its runner.
             let command = command_of(spec, node).filter(|_| !spec.is_competition());
