@@ -11,6 +11,7 @@ pub(crate) mod upgrade;
 
 use std::path::PathBuf;
 
+use ganglion_base::text::redact_command;
 use ganglion_base::units;
 use ganglion_subnet::Schedule;
 
@@ -112,7 +113,7 @@ impl Event {
         let nodes = self.nodes.join(", ");
         match &self.action {
             Action::Command(words) => {
-                format!("{word} `{}` for {nodes}", Model::Command(words.clone()).name())
+                format!("{word} `{}` for {nodes}", Model::Command(redact_command(words)).name())
             }
             Action::Latency(ms) => format!("{word} of {} for {nodes}", units::show_ms(*ms)),
             Action::Bandwidth(bytes) => {

@@ -164,3 +164,10 @@ fn the_published_scenarios_fit_the_runs_that_their_first_lines_name() {
         assert_eq!(check(&spec, &parts, &base_manifest(&spec).unwrap(), Some(epochs)), Ok(()));
     }
 }
+
+#[test]
+fn the_text_of_a_command_hides_its_secrets() {
+    let event = "epoch = 2, node = 'miner-1', command = ['serve', '--api-key', 'hunter2']";
+    let text = checked(event, "").unwrap()[0].text();
+    assert!(text.contains("--api-key") && !text.contains("hunter2"), "{text}");
+}

@@ -1,5 +1,6 @@
 //! Renders the final report as tables and summary lines.
 
+use ganglion_base::text::redact_command;
 use ganglion_types::Rao;
 
 use super::{OffenceReport, Report, RowReport};
@@ -180,7 +181,8 @@ fn seconds_of(ms: u64) -> f64 {
 }
 
 pub(crate) fn row_cells(row: &RowReport, measured: bool) -> Vec<String> {
-    let model = row.model.as_deref().map(|model| table::elide(model, 60));
+    // Redact first, because a shortened URL or option is no longer recognised.
+    let model = redact_command(row.model.as_slice()).pop().map(|model| table::elide(&model, 60));
     let percent = |share: f64| format!("{:.1} %", share * 100.0);
     vec![
         row.uid.to_string(),
