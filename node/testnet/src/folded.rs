@@ -4,18 +4,23 @@ use std::collections::BTreeMap;
 
 use ganglion_api::types::MetagraphRow;
 
+use crate::live::LiveFaults;
 use crate::observe::{NodeView, Observation};
 use crate::report::{RowReport, row_cells};
 use crate::spec::Role;
-use crate::table::{row, share, state, units, units_short};
+use crate::table::{row, share, units, units_short};
 
 /// Number of nodes from which the table is folded.
 pub(crate) const FOLDED_FROM: usize = 33;
 
 /// Returns one row for all nodes of the same role, model and state. Shares, stake and pay are their
 /// sums, and the score is their mean.
-pub(crate) fn rows(seen: &Observation, graph: &BTreeMap<&str, &MetagraphRow>) -> Vec<Vec<String>> {
-    let kind = |node: &NodeView| (node.record.role, node.record.does(), state(node));
+pub(crate) fn rows(
+    seen: &Observation,
+    graph: &BTreeMap<&str, &MetagraphRow>,
+    faults: &LiveFaults,
+) -> Vec<Vec<String>> {
+    let kind = |node: &NodeView| (node.record.role, node.record.does(), faults.state(node));
     let mut groups: Vec<(_, Vec<&NodeView>)> = Vec::new();
     for node in &seen.nodes {
         let kind = kind(node);
@@ -24,17 +29,18 @@ pub(crate) fn rows(seen: &Observation, graph: &BTreeMap<&str, &MetagraphRow>) ->
             None => groups.push((kind, vec![node])),
         }
     }
-    groups.iter().map(|(_, nodes)| group_row(seen, nodes, graph)).collect()
+    groups.iter().map(|(_, nodes)| group_row(seen, nodes, graph, faults)).collect()
 }
 
 fn group_row(
     seen: &Observation,
     nodes: &[&NodeView],
     graph: &BTreeMap<&str, &MetagraphRow>,
+    faults: &LiveFaults,
 ) -> Vec<String> {
     let entry = |node: &NodeView| graph.get(node.record.hotkey.as_str()).copied();
     let first = nodes[0];
-    let mut cells = row(seen, first, entry(first));
+    let mut cells = row(seen, first, entry(first), faults);
     let entries: Vec<&MetagraphRow> = nodes.iter().filter_map(|node| entry(node)).collect();
     let total = |value: fn(&MetagraphRow) -> u64| entries.iter().map(|row| value(row)).sum::<u64>();
     let total_share = |value| share(u16::try_from(total(value)).unwrap_or(u16::MAX));
@@ -127,7 +133,7 @@ mod tests {
             seen.nodes.last_mut().unwrap().record.name = format!("m{number}");
         }
         seen.node_mut("m77").unwrap().end_life(Life::Stopped);
-        let text = render_short(&seen, 0, 120);
+        let text = render_short(&seen, 0, 120, &super::LiveFaults::default());
         assert!(text.lines().count() < 12, "{text}");
         assert!(text.contains("m1 +238") && text.contains("m77"), "{text}");
         assert!(render(&seen, 0, 120).lines().count() > 240);

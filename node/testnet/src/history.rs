@@ -13,7 +13,7 @@ use crate::problems;
 use crate::spec::Role;
 
 /// An epoch that is open for more than this many epoch lengths is a halt. Nodes then call it missed.
-const HALT_LENGTHS: u64 = 3;
+pub(crate) const HALT_LENGTHS: u64 = 3;
 
 /// A node's position in [`Observation::nodes`].
 pub(crate) type NodeIndex = usize;
@@ -77,6 +77,8 @@ struct Opening {
 pub(crate) struct History {
     samples: BTreeMap<(NodeIndex, u64), Sample>,
     openings: BTreeMap<u64, Opening>,
+    /// The epoch that was open when an event last started each node.
+    pub(crate) starts: BTreeMap<String, u64>,
     /// When the run ended, in Unix milliseconds.
     pub(crate) end_ms: u64,
 }
@@ -92,6 +94,13 @@ impl History {
 
     fn sample_mut(&mut self, node: NodeIndex, epoch: u64) -> &mut Sample {
         self.samples.entry((node, epoch)).or_default()
+    }
+
+    /// Drops the rounds that were certified before a node started. It opens them while it catches up.
+    pub(crate) fn drop_past_rounds(&self, name: &str, rounds: &mut Rounds) {
+        if let Some(first) = self.starts.get(name) {
+            rounds.rounds.retain(|round| round.epoch >= *first);
+        }
     }
 
     /// Records a reply that arrived at `now_ms`.
@@ -196,7 +205,8 @@ impl Fleet {
 
         let mut seen = self.seen();
         let mut history = self.history();
-        if let Ok(Some(rounds)) = rounds {
+        if let Ok(Some(mut rounds)) = rounds {
+            history.drop_past_rounds(name, &mut rounds);
             history.record_rounds(&seen, node, &rounds);
             problems::record(&mut seen, name, &rounds);
         } else if unread <= seen.newest() {

@@ -32,6 +32,7 @@ mod history;
 #[doc(hidden)]
 pub mod internal;
 pub mod layout;
+mod live;
 pub mod load;
 pub mod measure;
 mod network;

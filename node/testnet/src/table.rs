@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
 
+use super::live::LiveFaults;
 use super::observe::{Life, NodeView, Observation};
 use super::plural::counted;
 use super::spec::Role;
@@ -41,20 +42,31 @@ const OPTIONAL_COLUMNS: [&str; 6] =
 /// table is wider than `width`.
 #[must_use]
 pub fn render(seen: &Observation, now_ms: u64, width: usize) -> String {
-    render_rows(seen, now_ms, width, false)
+    render_rows(seen, now_ms, width, false, &LiveFaults::default())
 }
 
 /// Like [`render`], with one row for each group of alike nodes if the testnet is large.
-pub(crate) fn render_short(seen: &Observation, now_ms: u64, width: usize) -> String {
+pub(crate) fn render_short(
+    seen: &Observation,
+    now_ms: u64,
+    width: usize,
+    faults: &LiveFaults,
+) -> String {
     if seen.nodes.len() < folded::FOLDED_FROM {
-        return render(seen, now_ms, width);
+        return render_rows(seen, now_ms, width, false, faults);
     }
-    render_rows(seen, now_ms, width, true)
+    render_rows(seen, now_ms, width, true, faults)
         + "Rows with + add up alike nodes; `ganglion testnet status` lists each.\n"
 }
 
-fn render_rows(seen: &Observation, now_ms: u64, width: usize, is_folded: bool) -> String {
-    let mut text = status_line(seen, now_ms);
+fn render_rows(
+    seen: &Observation,
+    now_ms: u64,
+    width: usize,
+    is_folded: bool,
+    faults: &LiveFaults,
+) -> String {
+    let mut text = status_line(seen, now_ms) + &faults.halt_line(now_ms).unwrap_or_default();
     let header = [
         "uid",
         "name",
@@ -87,10 +99,10 @@ fn render_rows(seen: &Observation, now_ms: u64, width: usize, is_folded: bool) -
         .map(|row| (row.hotkey.as_str(), row))
         .collect();
     if is_folded {
-        table.add_rows(folded::rows(seen, &rows));
+        table.add_rows(folded::rows(seen, &rows, faults));
     } else {
         let entry = |node: &NodeView| rows.get(node.record.hotkey.as_str()).copied();
-        table.add_rows(seen.nodes.iter().map(|node| row(seen, node, entry(node))));
+        table.add_rows(seen.nodes.iter().map(|node| row(seen, node, entry(node), faults)));
     }
     let hide = |table: &mut comfy_table::Table, name: &str| {
         let at = header.iter().position(|known| *known == name);
@@ -224,7 +236,12 @@ pub(crate) fn state(node: &NodeView) -> String {
     }
 }
 
-pub(crate) fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow>) -> Vec<String> {
+pub(crate) fn row(
+    seen: &Observation,
+    node: &NodeView,
+    row: Option<&MetagraphRow>,
+    faults: &LiveFaults,
+) -> Vec<String> {
     let record = &node.record;
     let weight = match record.role {
         Role::Validator => units_short(row.map_or(record.stake_rao.0, |row| row.stake_rao.0)),
@@ -246,7 +263,7 @@ pub(crate) fn row(seen: &Observation, node: &NodeView, row: Option<&MetagraphRow
         row.map(|row| share(row.dividends)).unwrap_or_default(),
         paid(row.map_or(0, |row| row.paid_rao.0)),
         paid(total),
-        state(node),
+        faults.state(node),
     ]
 }
 
@@ -376,6 +393,7 @@ fn list(names: &[String]) -> String {
 
 #[cfg(test)]
 pub(super) mod tests {
+
     use ganglion_api::types::{Amount, EpochSummary, Metagraph};
 
     use super::*;

@@ -273,7 +273,8 @@ impl<'a> Rehearsal<'a> {
             let is_damaged = |node: &NodeSpec| {
                 node.name == *name && matches!(node.behaviour, Behaviour::Damaged { .. })
             };
-            let state = match self.states.insert(name, to).unwrap_or(from) {
+            let found = self.states.insert(name, to).unwrap_or(from);
+            let state = match found {
                 state if state == from || self.spec.nodes.iter().any(is_damaged) => continue,
                 State::Unborn | State::Joining => "has not joined yet",
                 State::Running => "is already running",
@@ -281,7 +282,11 @@ impl<'a> Rehearsal<'a> {
                 State::Paused => "is paused",
             };
             let rule = format!("cannot {verb} {name} in epoch {}: it {state}", self.epoch());
-            return Err((rule, REORDER.into()));
+            let hint = match (found, &event.action) {
+                (State::Paused, Action::Start) => "End the pause with `for` or `epochs` instead.",
+                _ => REORDER,
+            };
+            return Err((rule, hint.into()));
         }
         Ok(())
     }

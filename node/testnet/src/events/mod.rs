@@ -13,7 +13,9 @@ use std::path::PathBuf;
 
 use ganglion_base::text::redact_command;
 use ganglion_base::units;
+use ganglion_config::manifest::params::{self, Assignment};
 use ganglion_subnet::Schedule;
+use ganglion_types::Manifest;
 
 pub(crate) use self::check::check;
 pub(crate) use self::read::{check_nodes, read_all};
@@ -126,6 +128,30 @@ impl Event {
             }
             _ => format!("{word} {nodes}"),
         }
+    }
+
+    /// Returns a remark if a `revise` adds task params. Without new code, that is often a typo.
+    pub(crate) fn new_params(&self, all: &[Self], manifest: &Manifest) -> Option<String> {
+        let Action::Revise(own @ Revision { package: None, .. }) = &self.action else {
+            return None;
+        };
+
+        let mut known = manifest.task.params.clone().unwrap_or_default();
+        for other in all {
+            let is_earlier =
+                other.epoch.zip(self.epoch).map_or(other.line < self.line, |(a, b)| a < b);
+            if is_earlier && let Action::Revise(revision) = &other.action {
+                for assignment in revision.params.iter().flat_map(|text| text.parse::<Assignment>())
+                {
+                    // `check` reports an assignment that does not apply.
+                    let _ = assignment.apply(&mut known);
+                }
+            }
+        }
+
+        let keys = own.params.iter().filter_map(|text| Some(text.split_once('=')?.0));
+        let new: Vec<_> = keys.filter(|key| params::remove(&mut known, key).is_err()).collect();
+        (!new.is_empty()).then(|| format!(" (new to the task params: {})", new.join(", ")))
     }
 
     /// Returns the project of an `upgrade`.

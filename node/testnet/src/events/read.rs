@@ -118,7 +118,7 @@ impl Reader<'_, '_> {
     }
 
     fn event(&mut self, file: &Path) -> Option<Event> {
-        let epoch = self.read(&EPOCH, take::number("epochs", 1, EPOCH_MAX));
+        let epoch = self.read(&EPOCH, take_epoch);
         let epochs = self.read(&EPOCHS, take_epochs);
         let phase = self.read(&PHASE, take_phase);
         let after = self.read(&AFTER, take_duration);
@@ -211,8 +211,21 @@ impl Reader<'_, '_> {
     }
 }
 
+fn take_epoch(found: &Found<'_>) -> Result<u64, String> {
+    match found.as_str() {
+        Some(range) if take_epochs(found).is_ok() => {
+            Err(format!("must be one epoch; for several, write epochs = {range:?}"))
+        }
+        _ => take::number("epochs", 1, EPOCH_MAX)(found),
+    }
+}
+
 /// Returns the first epoch, and the last unless that is the run's.
 fn take_epochs(found: &Found<'_>) -> Result<(u64, Option<u64>), String> {
+    if let Some(epoch @ 1..) = found.as_integer() {
+        return Err(format!("must be a range; for one epoch, write \"{epoch}..{epoch}\""));
+    }
+
     match read_epochs(found) {
         Ok(Epochs::All) => Ok((1, None)),
         Ok(Epochs::Range(first, last)) if last <= EPOCH_MAX => Ok((first, Some(last))),
@@ -277,7 +290,12 @@ fn take_revision(found: &Found<'_>) -> Result<Revision, String> {
             revision.changes.push(text.replace(['"', '\''], ""));
         }
     }
-    parameters::parse_all(&revision.changes).map_err(|error| error.to_string())?;
+    parameters::parse_all(&revision.changes).map_err(|error| match &error {
+        parameters::ChangeError::Unknown { name } => {
+            format!("{error}; for a task param, write params.{}", name.escape_debug())
+        }
+        _ => error.to_string(),
+    })?;
     Ok(revision)
 }
 
@@ -304,8 +322,7 @@ pub(crate) fn check_nodes(notes: &mut Notes, events: &[Event], spec: &Spec) {
     for (index, event) in events.iter().enumerate() {
         let problem = event.nodes.iter().enumerate().find_map(|(at, name)| {
             let Some(node) = spec.nodes.iter().find(|node| node.name == *name) else {
-                let names = spec.nodes.iter().map(|node| node.name.as_str());
-                let mut hint = did_you_mean(name, names);
+                let mut hint = suggest_node(name, spec);
                 if matches!(event.action, Action::Join) {
                     hint += " A node that joins late needs a [[node]] too.";
                 }
@@ -322,6 +339,21 @@ pub(crate) fn check_nodes(notes: &mut Notes, events: &[Event], spec: &Spec) {
             let key = if names_nodes { event.word } else { NODE.key };
             notes.broken(&format!("event[{index}].{key}"), rule, hint);
         }
+    }
+}
+
+/// Returns the hint for an unknown name, which may be that of a `[[node]]` with a `count`.
+fn suggest_node(name: &str, spec: &Spec) -> String {
+    let names = || spec.nodes.iter().map(|node| node.name.as_str());
+    let mut numbered = names().filter(|other| {
+        other
+            .rsplit_once('-')
+            .is_some_and(|(stem, number)| stem == name && number.parse::<u32>().is_ok())
+    });
+    match (numbered.next(), numbered.next_back()) {
+        (Some(first), Some(last)) => format!("Name one of {first} to {last}, or a list of them."),
+        (Some(only), None) => format!("Did you mean {only}?"),
+        (None, _) => did_you_mean(name, names()),
     }
 }
 

@@ -171,3 +171,43 @@ fn the_text_of_a_command_hides_its_secrets() {
     let text = checked(event, "").unwrap()[0].text();
     assert!(text.contains("--api-key") && !text.contains("hunter2"), "{text}");
 }
+
+#[test]
+fn a_likely_mistake_gets_its_own_hint() {
+    assert_refused(&[
+        ("epoch = 2, kill = 'validator'", 2, "validator-1 to validator-4"),
+        ("epoch = 2, pause = 'miner-1'; epoch = 3, start = 'miner-1'", 3, "`for` or `epochs`"),
+        ("epoch = '3..4', kill = 'miner-1'", 2, "write epochs = \"3..4\""),
+        ("epochs = 3, kill = 'miner-1'", 2, "write \"3..3\""),
+        ("epoch = 2, revise = { top = 5 }", 2, "write params.top"),
+    ]);
+}
+
+#[test]
+fn a_revision_names_the_task_params_that_it_adds() {
+    let rest = "[manifest.task.params]\ntop = 1\n[manifest.hyperparameters]\nrevision_delay = 2";
+    let events =
+        "epoch = 9, revise.params.tpo = 6; epoch = 2, revise.params = { top = 5, tpo = 5 }";
+    let events = checked(events, rest).unwrap();
+    let manifest = base_manifest(&Spec::parse("t", rest, &Flags::default()).unwrap()).unwrap();
+
+    assert_eq!(events[0].new_params(&events, &manifest), None);
+    assert_eq!(events[1].new_params(&events, &manifest).unwrap(), " (new to the task params: tpo)");
+}
+
+#[test]
+fn the_live_table_shows_network_faults_and_a_halt() {
+    let events = "epoch = 2, isolate = 'miner-1'; epoch = 2, node = 'miner-2', latency = '1s'";
+    let opened = crate::timeline::Moment { epoch: 2, time_ms: 10_000 };
+    let faults = crate::live::LiveFaults::new(checked(events, "").unwrap().iter(), opened, 10_000);
+
+    let mut seen = crate::table::tests::observation();
+    for (name, state) in [("miner-1", "isolated"), ("miner-2", "slowed"), ("miner-3", "running")] {
+        seen.nodes[0].record.name = name.into();
+        let text = crate::table::render_short(&seen, 40_000, 200, &faults);
+        assert!(text.lines().any(|line| line.contains(name) && line.ends_with(state)), "{text}");
+        assert!(!text.contains("halted"), "{text}");
+    }
+    let text = crate::table::render_short(&seen, 41_000, 200, &faults);
+    assert!(text.contains("halted: epoch 2 has been open for 31 s"), "{text}");
+}

@@ -6,7 +6,7 @@ use std::ops::RangeInclusive;
 use serde::Serialize;
 
 use super::{Outcome, compare, count, is_selected};
-use crate::assertions::{Assertion, Subject, WorkAssertion, WorkMetric};
+use crate::assertions::{Assertion, Of, Subject, WorkAssertion, WorkMetric};
 use crate::behaviour::Behaviour;
 use crate::excuses::{Effect, Excuses};
 use crate::history::{Halt, History, NodeIndex, Round, Sample};
@@ -22,6 +22,8 @@ pub(crate) enum Gap {
     NotCertified(u64),
     #[error("no validator scored {miner} in epoch {epoch}")]
     NotScored { miner: String, epoch: u64 },
+    #[error("the rounds of epoch {0} were void because miners were away")]
+    Excused(u64),
     #[error("no validator sent tasks in epoch {0}")]
     NoTasks(u64),
     #[error("no validator reported a round in epoch {0}")]
@@ -39,12 +41,14 @@ pub(crate) enum Gap {
 pub(crate) struct RoundCount {
     pub(crate) total: usize,
     pub(crate) scored: usize,
+    /// The rounds that validators lost by being away, which `total` leaves out.
+    pub(crate) excused: usize,
     pub(crate) mostly_unscored: bool,
 }
 
 impl RoundCount {
     pub(crate) fn warning(self) -> Option<String> {
-        let Self { total, scored, mostly_unscored } = self;
+        let Self { total, scored, mostly_unscored, .. } = self;
         mostly_unscored
             .then(|| format!("most rounds were not scored: validators scored {scored} of {total}"))
     }
@@ -125,7 +129,18 @@ impl<'a> Work<'a> {
         let rounds = || epochs.clone().flat_map(|epoch| self.rounds(epoch));
         let total = rounds().count();
         let scored = rounds().filter(|(_, round)| round.is_scored()).count();
-        RoundCount { total, scored, mostly_unscored: scored * 2 < total }
+
+        let samples = epochs.flat_map(|epoch| {
+            self.scorers.iter().filter_map(move |node| self.history.sample(*node, epoch))
+        });
+        let excused = samples.filter(|sample| sample.round.is_some()).count() - total;
+        RoundCount { total, scored, excused, mostly_unscored: scored * 2 < total }
+    }
+
+    /// Returns whether a round was void because an event took miners away.
+    fn is_excused_void(&self, round: &Round, epoch: u64) -> bool {
+        let is_away = |miner: &NodeIndex| self.excuses.has(*miner, epoch, Effect::Away);
+        round.lacked_answers && round.miners.keys().any(is_away)
     }
 
     /// Returns a failure if no round was scored, or if most were not although no miner's absence
@@ -137,12 +152,49 @@ impl<'a> Work<'a> {
         }
 
         let explained = epochs.map(|epoch| {
-            let is_away = |miner: &NodeIndex| self.excuses.has(*miner, epoch, Effect::Away);
-            let void = self.rounds(epoch).filter(|(_, round)| round.lacked_answers);
-            void.filter(|(_, round)| round.miners.keys().any(is_away)).count()
+            self.rounds(epoch).filter(|(_, round)| self.is_excused_void(round, epoch)).count()
         });
         let due = all.total - explained.sum::<usize>();
         all.warning().filter(|_| all.scored * 2 < due.max(1))
+    }
+
+    /// Returns a failure for each upgrade or revision after which most rounds were not scored. The
+    /// count for the whole run would hide a late one.
+    pub(crate) fn unscored_revisions(&self, epochs: RangeInclusive<u64>) -> Vec<String> {
+        let revisions =
+            self.timeline.iter().filter(|entry| matches!(entry.action, "revise" | "upgrade"));
+        let revisions: BTreeMap<u64, &Entry> =
+            revisions.filter_map(|entry| Some((entry.ended?.epoch, entry))).collect();
+        let last = *epochs.end();
+
+        let failure = |(&first, entry): (&u64, &&Entry)| {
+            let (mut due, mut scored) = (0, 0);
+            for epoch in first.max(*epochs.start())..=last {
+                for (_, round) in self.rounds(epoch) {
+                    // Workers reload in a revision's first epoch.
+                    let is_excused =
+                        revisions.contains_key(&epoch) || self.is_excused_void(round, epoch);
+                    due += usize::from(round.is_scored() || !is_excused);
+                    scored += usize::from(round.is_scored());
+                }
+            }
+
+            let later = self.count_rounds(first + 1..=last);
+            let is_silent = first < last && later.total + later.excused == 0;
+            (is_silent || scored * 2 < due).then(|| {
+                let count = if is_silent {
+                    "no validator reported one".into()
+                } else {
+                    format!("validators scored {scored} of {due}")
+                };
+                format!(
+                    "most rounds were not scored after the `{}` in line {} took effect in epoch \
+                     {first}: {count}",
+                    entry.action, entry.line
+                )
+            })
+        };
+        revisions.iter().filter_map(failure).collect()
     }
 
     /// Evaluates an assertion for a run of `wanted` epochs. Returns its failure message too.
@@ -171,6 +223,12 @@ impl<'a> Work<'a> {
                 if ended { "ends" } else { "lasts" }
             ),
             (_, Some(gap)) => format!("{failure}: {gap}"),
+            (_, None) if assertion.subject.of == Of::Each => {
+                let worst =
+                    outcome.figures.iter().find(|(_, value)| Some(**value) == outcome.measured);
+                let node = worst.map(|(node, _)| format!(": the worst node is {node}"));
+                failure + &node.unwrap_or_default()
+            }
             (_, None) => failure,
         });
         (outcome, failure)
@@ -213,7 +271,13 @@ impl<'a> Work<'a> {
         let samples = || epochs.clone().filter_map(|epoch| self.history.sample(node, epoch));
         let mean_of = |value: fn(&Self, NodeIndex, u64) -> Result<Option<f64>, Gap>| {
             let values = epochs.clone().map(|epoch| value(self, node, epoch));
-            Ok(mean(values.collect::<Result<Vec<_>, Gap>>()?.into_iter().flatten()))
+            let (excused, rest): (Vec<_>, Vec<_>) =
+                values.partition(|value| matches!(value, Err(Gap::Excused(_))));
+            match mean(rest.into_iter().collect::<Result<Vec<_>, Gap>>()?.into_iter().flatten()) {
+                // With only excused epochs, the node took part but its value is unknown.
+                None => excused.into_iter().next().unwrap_or(Ok(None)),
+                known => Ok(known),
+            }
         };
 
         match work.metric {
@@ -266,6 +330,9 @@ impl<'a> Work<'a> {
     /// Returns a miner's mean score in the rounds of one epoch.
     pub(crate) fn score(&self, miner: NodeIndex, epoch: u64) -> Result<Option<f64>, Gap> {
         let Some(rounds) = self.rounds_of(miner, epoch)? else { return Ok(None) };
+        if !rounds.is_empty() && rounds.iter().all(|round| self.is_excused_void(round, epoch)) {
+            return Err(Gap::Excused(epoch));
+        }
 
         let scores = rounds.iter().filter(|round| round.is_scored()).filter_map(|round| {
             let answers = round.miners[&miner];

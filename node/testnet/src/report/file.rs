@@ -80,6 +80,14 @@ mod tests {
     }
 
     #[test]
+    fn the_page_counts_excused_rounds() {
+        let mut run = Fixture::with_dead_scorer();
+        run.event("isolate", "v1", 4, None);
+        let page = written(Format::Html, Ok(&summary(&run, Vec::new())));
+        assert!(page.contains("3 of 3, 7 more excused"));
+    }
+
+    #[test]
     fn every_format_says_that_most_rounds_were_not_scored() {
         let summary = summary(&Fixture::with_dead_scorer(), Vec::new());
         let warning = "Warning: most rounds were not scored: validators scored 3 of 10.";

@@ -37,10 +37,14 @@ pub(super) fn render(title: &str, summary: &Summary) -> String {
     }
 
     let passed = report.assertions.iter().filter(|outcome| outcome.held).count();
+    let excused = match rounds.excused {
+        0 => String::new(),
+        number => format!(", {number} more excused"),
+    };
     let figures = [
         ("Nodes", report.nodes.len().to_string()),
         ("Epochs certified", report.epochs.len().to_string()),
-        ("Rounds scored", format!("{} of {}", rounds.scored, rounds.total)),
+        ("Rounds scored", format!("{} of {}{excused}", rounds.scored, rounds.total)),
         ("Assertions passed", format!("{passed} of {}", report.assertions.len())),
         ("Halts", summary.halts.len().to_string()),
     ];

@@ -63,6 +63,7 @@ impl Run {
             self.first_weights.is_none() && self.contest.is_none() && !evidence.miners.is_empty();
         if !timeline.is_empty() && (needs_rounds || rounds.total > 0) {
             checks.extend(work.unscored(loading + 1..=wanted));
+            checks.extend(work.unscored_revisions(loading + 1..=wanted));
         }
 
         let mut cases = vec![Case::new("checks", "built-in checks", checks)];

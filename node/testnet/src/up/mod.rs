@@ -224,7 +224,8 @@ impl Run {
                     self.take_offline();
                     self.load(screen).await;
                     self.poll_nodes(period);
-                    self.progress.print(&fleet.seen(), self.contest.as_ref(), screen);
+                    let faults = self.scenario.as_ref().map(Scenario::live).unwrap_or_default();
+                    self.progress.print(&fleet.seen(), self.contest.as_ref(), &faults, screen);
                     if let Some(contest) = &mut self.contest {
                         contest.advance(&fleet, screen);
                     }
@@ -338,7 +339,11 @@ impl Run {
     }
 
     fn merge_reply(&mut self, reply: Result<Reply, tokio::task::JoinError>) {
-        if let Ok(reply) = reply {
+        if let Ok(mut reply) = reply {
+            if let Some(rounds) = &mut reply.rounds {
+                self.fleet.history().drop_past_rounds(&reply.name, rounds);
+            }
+
             self.budgets.extend(&reply.budgets);
             let mut seen = self.fleet.seen();
             if self.epochs.is_some() {

@@ -6,6 +6,7 @@ use ganglion_base::units;
 
 use super::contest::{self, Contest};
 use super::external;
+use crate::live::LiveFaults;
 use crate::observe::{Life, NodeView, Observation};
 use crate::screen::Screen;
 use crate::setup::explorer_url;
@@ -31,6 +32,7 @@ impl ProgressReporter {
         &mut self,
         seen: &Observation,
         contest: Option<&Contest>,
+        faults: &LiveFaults,
         screen: &mut Screen,
     ) {
         let now = units::now_ms();
@@ -79,7 +81,7 @@ impl ProgressReporter {
             let explorer = explorer_url(running.map(|node| &node.record)).map(|line| line + "\n");
             let standings = contest.map(|contest| contest.standings(seen)).unwrap_or_default();
             screen.table(
-                &(table::render_short(seen, now, screen::width())
+                &(table::render_short(seen, now, screen::width(), faults)
                     + &standings
                     + &explorer.unwrap_or_default()),
             );

@@ -79,6 +79,9 @@ impl Fixture {
         reply.status = observation().nodes[0].status.clone();
         reply.status.as_mut().unwrap().epoch = epoch;
         fill(&mut reply);
+        if let Some(rounds) = &mut reply.rounds {
+            self.history.drop_past_rounds(name, rounds);
+        }
         self.history.record(&self.seen, &reply, second * 1_000);
         self.history.end_ms = second * 1_000;
         self.seen.take(reply);
@@ -234,4 +237,61 @@ fn a_problem_that_both_sides_report_counts_once() {
 
     assert_eq!(run.measure("problems", "role = 'miner'"), Ok(1.0));
     assert_eq!(run.measure("problems", "code = 'scored_zero'"), Ok(1.0));
+}
+
+fn without_answers(epoch: u64) -> RoundReport {
+    let mut void = without_tasks(epoch);
+    void.problems[0].cause = "no_answers".into();
+    void
+}
+
+#[test]
+fn a_late_revision_may_cost_only_its_first_round() {
+    for action in ["upgrade", "revise"] {
+        let mut run = Fixture::new();
+        (1..=7).for_each(|epoch| run.report("v1", round(epoch, &[(8, 1.0)])));
+        run.event(action, "", 5, Some(8));
+        assert!(run.work().unscored_revisions(1..=10)[0].ends_with("no validator reported one"));
+
+        (8..=10).for_each(|epoch| run.report("v1", without_answers(epoch)));
+        assert_eq!(run.work().unscored(1..=10), None);
+        assert!(run.work().unscored_revisions(1..=10)[0].ends_with("8: validators scored 0 of 2"));
+        assert!(run.work().unscored_revisions(1..=8).is_empty());
+
+        run.event("stop", "m1", 9, None);
+        assert!(run.work().unscored_revisions(1..=10).is_empty());
+        run.timeline.pop();
+        run.report("v1", round(10, &[(8, 1.0)]));
+        assert!(run.work().unscored_revisions(1..=10).is_empty());
+    }
+}
+
+#[test]
+fn a_node_has_no_problems_from_before_its_start() {
+    let mut run = Fixture::new();
+    run.history.starts.insert("v1".into(), 4);
+    (1..=4).for_each(|epoch| run.report("v1", without_tasks(epoch)));
+
+    assert_eq!(run.seen.nodes[0].problems[0].epochs, [4].into());
+    assert_eq!(run.work().count_rounds(1..=4).total, 1);
+}
+
+#[test]
+fn the_score_skips_excused_void_rounds() {
+    let mut run = Fixture::new();
+    run.report("v1", round(1, &[(8, 0.5)]));
+    run.report("v1", without_answers(2));
+    assert!(run.measure("score", "epochs = '1..2'").is_err());
+
+    run.event("isolate", "m1", 2, Some(3));
+    assert_eq!(run.measure("score", "epochs = '1..2'"), Ok(0.5));
+    assert!(run.measure("score", "epochs = '2..2'").unwrap_err().contains("were void"));
+}
+
+#[test]
+fn a_failed_each_names_the_worst_node() {
+    let mut run = Fixture::new();
+    run.report("v1", round(1, &[(8, 1.0), (8, 0.25)]));
+    let fields = "metric = 'score', of = 'each', comparison = '>', against = 0.5, epochs = '1..1'";
+    assert!(run.assert(fields).unwrap_err().ends_with("the worst node is m2"));
 }

@@ -23,6 +23,7 @@ use self::workers::Workers;
 use super::{End, UpError};
 use crate::events::{Action, Event, Phase, Until};
 use crate::fleet::Fleet;
+use crate::live::LiveFaults;
 use crate::screen::Screen;
 use crate::spec::{Entrants, Spec};
 use crate::timeline::{Entry, Moment};
@@ -101,7 +102,7 @@ impl Scenario {
             line: event.line,
             action: event.word,
             nodes: event.nodes.clone(),
-            text: event.text(),
+            text: event.text() + &event.new_params(&parts.events, manifest).unwrap_or_default(),
             ..Entry::default()
         };
         Ok(Some(Self {
@@ -293,6 +294,14 @@ impl Scenario {
             };
             entry.error.get_or_insert_with(|| why.into());
         }
+    }
+
+    pub(super) fn live(&self) -> LiveFaults {
+        let clock = *self.stage.clock();
+        let all = self.stage.events.iter().zip(&self.progress);
+        let in_force =
+            all.filter(|(_, progress)| matches!(progress, Progress::Holding(_) | Progress::Ending));
+        LiveFaults::new(in_force.map(|(event, _)| event), clock.opened, clock.schedule.epoch)
     }
 
     pub(super) fn events(&self) -> &[Event] {

@@ -90,10 +90,18 @@ impl Stage {
         nodes.iter().map(|name| self.fleet.pause(name, is_paused)).fold(Ok(()), Result::and)
     }
 
+    /// Starts a node, and records in which epoch.
+    pub(super) async fn launch(&self, name: &str) -> Done {
+        let epoch = self.clock().opened.epoch;
+        self.fleet.history().starts.insert(name.into(), epoch);
+        self.fleet.start(name).await?;
+        Ok(())
+    }
+
     /// Starts nodes, and waits until their workers are ready.
     pub(super) async fn start(&self, nodes: &[String]) -> Done {
         let starts = nodes.iter().map(|name| async move {
-            self.fleet.start(name).await?;
+            self.launch(name).await?;
             while !self.has_ready_worker(name)? {
                 sleep(POLL_INTERVAL).await;
             }

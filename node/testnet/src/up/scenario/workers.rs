@@ -160,7 +160,7 @@ impl Stage {
     async fn restart(&self, name: &str) -> Done {
         if self.reaches(name, 0).await {
             self.fleet.stop(name, false).await?;
-            self.fleet.start(name).await?;
+            self.launch(name).await?;
         }
         Ok(())
     }
