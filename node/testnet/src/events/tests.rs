@@ -1,5 +1,7 @@
 use std::path::Path;
 
+use ganglion_base::diagnostics::Diagnose;
+
 use super::*;
 use crate::setup::base_manifest;
 use crate::spec::{Flags, Spec};
@@ -11,10 +13,14 @@ fn checked(events: &str, rest: &str) -> Result<Vec<Event>, String> {
     let lines = events.replace("HALF", HALF).replace("; ", " },\n{ ");
     let text = format!("event = [\n{{ {lines} }},\n]\n{rest}");
     let (spec, parts) = Spec::parse_with_entrants("t", &text, &Flags::default())
-        .map_err(|error| error.to_string())?;
+        .map_err(|error| with_hints(&error))?;
     check(&spec, &parts, &base_manifest(&spec).unwrap(), Some(20))
-        .map_err(|error| error.to_string())?;
+        .map_err(|error| with_hints(&error))?;
     Ok(parts.events)
+}
+
+fn with_hints(error: &impl Diagnose) -> String {
+    format!("{error} {:?}", error.diagnostics())
 }
 
 fn assert_refused(cases: &[(&str, usize, &str)]) {
