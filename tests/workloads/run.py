@@ -32,7 +32,6 @@ from tests.workloads import (
     mixed,
     params,
     private,
-    restart,
     sizes,
     small,
     traffic,
@@ -42,7 +41,6 @@ from tests.workloads.scenario import Context, Scenario
 
 SCENARIOS = [
     *sizes.SCENARIOS,
-    *restart.SCENARIOS,
     *small.SCENARIOS,
     *traffic.SCENARIOS,
     *causes.SCENARIOS,

@@ -199,11 +199,7 @@ fn warnings(now: &Snapshot, condition: &Condition, notices: &[Notice]) -> Vec<St
     let halt = problem(notices, "halted");
     let low_stake = if halt.is_none() { low_stake_warning(now, condition) } else { None };
     let others = ledger_warnings(now).into_iter().chain(missed_warning(now));
-    let not_scoring = notices
-        .iter()
-        .find(|notice| notice.code == "not_scoring" && notice.level == NoticeLevel::Warning)
-        .map(|notice| notice.text.clone());
-    halt.into_iter().chain(not_scoring).chain(others).chain(low_stake).collect()
+    halt.into_iter().chain(others).chain(low_stake).collect()
 }
 
 fn low_stake_warning(now: &Snapshot, condition: &Condition) -> Option<String> {

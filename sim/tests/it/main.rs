@@ -4,7 +4,6 @@
 mod injected;
 mod leader;
 mod marking;
-mod scoring;
 mod seats;
 mod seeds;
 mod size;

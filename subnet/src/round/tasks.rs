@@ -56,11 +56,7 @@ pub struct Round {
     /// Miner: batches to answer.
     asked: BTreeMap<ItemId, ReceivedBatch>,
     /// Miner: the answers that it has committed to.
-    pub(super) committed: Option<Vec<BatchOutputs>>,
-    /// Miner: the item that reveals them, until it is sent.
-    pub(super) reveal: Option<OutputBatch>,
-    /// Miner: when to reveal answers that an earlier process committed to, on the monotonic clock.
-    pub(super) reveal_at: Option<u64>,
+    committed: Option<Vec<BatchOutputs>>,
 }
 
 /// A validator's own tasks.
@@ -110,8 +106,6 @@ impl Round {
             scored: Vec::new(),
             asked: BTreeMap::new(),
             committed: None,
-            reveal: None,
-            reveal_at: None,
         }
     }
 
@@ -169,14 +163,13 @@ impl Round {
     }
 
     /// Miner: drops the answers to the validators with the least `stake` until the rest fit into
-    /// one item. Returns the number of answers dropped.
-    pub(crate) fn fit_answers(&mut self, stake: impl Fn(&Hotkey) -> u64) -> usize {
+    /// one item.
+    pub(crate) fn fit_answers(&mut self, stake: impl Fn(&Hotkey) -> u64) {
         // The item's envelope takes less than this.
         const FRAMING: usize = 256;
         let tasks = self.seen.iter().filter(|((kind, _), _)| *kind == Kind::TaskBatch);
         let by_stake: BTreeSet<_> = tasks.map(|((_, signer), id)| (stake(signer), *id)).collect();
         let mut left = limits::ITEM_BYTES.saturating_sub(FRAMING);
-        let mut dropped = Vec::new();
         for (_, batch) in by_stake.into_iter().rev() {
             let Some(asked) = self.asked.get_mut(&batch) else { continue };
             let Some(outputs) = &asked.outputs else { continue };
@@ -193,13 +186,9 @@ impl Round {
             let size = alone.encoded_len();
             match left.checked_sub(size) {
                 Some(rest) => left = rest,
-                None => dropped.extend(asked.outputs.take()),
+                None => asked.outputs = None,
             }
         }
-        dropped.into_iter().fold(0, |sum, mut outputs| {
-            outputs.retain(|output| !output.is_empty());
-            sum.saturating_add(self.count(&outputs))
-        })
     }
 
     /// Returns the round item with this id, if a copy was kept.

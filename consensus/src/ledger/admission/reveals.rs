@@ -5,7 +5,6 @@ use ganglion_types::{DecodeError, Sheet, WeightReveal, seed};
 use super::super::commits::CommitKey;
 use super::super::contest::RoundScores;
 use super::super::state::State;
-use super::super::support::is_withdrawal;
 use super::Inadmissible;
 use super::weights::{RowRules, wrong_preimage};
 
@@ -27,9 +26,7 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
         admit_sheet(state, reveal, commit.marks)
             .map_err(|reason| Inadmissible::Sheet { reason })?;
     } else if reveal.sheet.is_empty() {
-        if !is_withdrawal(state, &reveal.entries) {
-            RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
-        }
+        RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
     } else if RoundScores::are_revealed(state) {
         RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
         admit_scores(state, reveal).map_err(|reason| Inadmissible::Sheet { reason })?;
@@ -54,7 +51,7 @@ fn committed_sheet(reveal: &WeightReveal) -> Result<&[u8], DecodeError> {
 
 fn admit_scores(state: &State, reveal: &WeightReveal) -> Result<(), DecodeError> {
     let scores = RoundScores::decode(committed_sheet(reveal)?)?;
-    if !scores.fits_in(&reveal.entries, state) {
+    if !scores.fits(&reveal.entries, state.manifest().task.score_power) {
         return Err(DecodeError::field("values", "must be the weights that the scores give"));
     }
     Ok(())

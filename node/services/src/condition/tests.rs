@@ -358,3 +358,40 @@ fn notifies_members_of_pending_admissions() {
     assert!(text.contains(&format!("ganglion admit {}", hotkey(3))), "{text}");
     assert_eq!(votes::admissions(&state, &hotkey(3)), None);
 }
+
+#[test]
+fn reports_validators_that_only_repeat_old_weights() {
+    use ganglion_types::weights::score_root;
+    use ganglion_types::{Digest, PayoutRules, WeightReveal};
+
+    let mut node = Node::new(OBSERVER, 2, 2_000);
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    manifest.hyperparameters.extensions.payout = Some(PayoutRules::LEADER);
+    let state = State::genesis(Arc::new(manifest)).unwrap();
+    let reveal = |number, score_root| {
+        let reveal = WeightReveal {
+            signer: hotkey(number),
+            mechid: 0,
+            epoch: Epoch::new(1),
+            seq: 1,
+            committer: hotkey(number),
+            entries: vec![(2, u16::MAX)],
+            score_root,
+            salt: Digest::ZERO,
+            task_preimage: Digest::ZERO,
+            sheet: Vec::new(),
+        };
+        Item::sign(*state.subnet(), Body::WeightReveal(reveal), &key(number))
+    };
+    let (new, old) = (Digest::new([1; 32]), score_root(Vec::new()));
+    for _ in 0..6 {
+        assert_eq!(node.notice("not_scoring"), None);
+        node.monitor.executed(&state, &[reveal(1, new), reveal(2, old)]);
+        node.epoch(&[1, 2]);
+    }
+    let text = node.notice("not_scoring").unwrap();
+    assert!(text.contains("50 %") && text.contains("uid 1") && !text.contains("uid 0"), "{text}");
+    node.monitor.executed(&state, &[reveal(2, new)]);
+    node.epoch(&[1, 2]);
+    assert_eq!(node.notice("not_scoring"), None);
+}

@@ -16,7 +16,6 @@ mod dividends;
 mod factors;
 mod marks;
 mod outages;
-mod owed;
 mod sheets;
 #[cfg(test)]
 mod tests;
