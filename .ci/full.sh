@@ -63,7 +63,7 @@ step_anchors() {
 
 step_slow() {
     # Step `sim` runs these tests, optimised.
-    local skip=(--skip seeds:: --skip competitions::) module
+    local skip=(--skip seeds:: --skip competitions:: --skip _break_no_invariant) module
     for module in "${CHAIN_TESTS[@]}"; do
         skip+=(--skip "$module")
     done

@@ -137,7 +137,7 @@ step_quickstart() {
     local user=(env --chdir "$scratch/empty" -u PYTHONPATH GANGLION_HOME="$scratch/ganglion"
         PATH="$scratch/venv/bin:$(path_without_rust)")
     limited 600 "${user[@]}" pip install --quiet "$OUT"/wheels/*.whl
-    local create=(ganglion new --rules 3 demo)
+    local create=(ganglion new --rules 4 demo)
     require_in_readme "${create[@]}"
     limited 60 "${user[@]}" "${create[@]}"
     limited 600 "${user[@]}" ganglion testnet up demo/testnet.toml --epochs 3 ||

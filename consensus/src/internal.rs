@@ -10,7 +10,10 @@ pub use crate::ledger::eras::{
     first_era,
 };
 pub use crate::ledger::growth::{ENTRIES_FREE, ENTRIES_MAX, entries, opening_fee};
+pub use crate::ledger::marking::owed::{Owed, Prefix};
+pub use crate::ledger::marking::relative::relative_weights;
 pub use crate::ledger::revision::{
     approves, closes_registration, hotkeys_vote, lapses_at, owner_delay,
 };
+pub use crate::ledger::support::{has_weights, is_active};
 pub use crate::ledger::turns::Turns;

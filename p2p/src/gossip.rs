@@ -312,6 +312,12 @@ impl Unsent {
         dropped.map(|(_, topic, _)| topic)
     }
 
+    /// Removes a message, and returns whether it was buffered.
+    pub(crate) fn remove(&mut self, topic: Topic, bytes: &[u8]) -> bool {
+        let at = self.messages.iter().position(|(_, of, kept)| *of == topic && kept == bytes);
+        at.and_then(|at| self.messages.remove(at)).is_some()
+    }
+
     /// Removes and returns all buffered messages.
     pub(crate) fn take(&mut self) -> VecDeque<(Instant, Topic, Vec<u8>)> {
         std::mem::take(&mut self.messages)

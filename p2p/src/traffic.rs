@@ -105,14 +105,13 @@ impl Service {
             // This node or a peer has already published the message.
             Err(gossipsub::PublishError::Duplicate) => "duplicate",
             Err(gossipsub::PublishError::NoPeersSubscribedToTopic) => {
-                if until <= Instant::now() {
-                    "no_peers"
-                } else {
-                    if let Some(dropped) = self.unsent.push(topic, bytes, until) {
-                        metrics::published(dropped, "no_peers");
-                    }
-                    return;
+                let is_expired = until <= Instant::now();
+                let dropped =
+                    if is_expired { Some(topic) } else { self.unsent.push(topic, bytes, until) };
+                if let Some(dropped) = dropped.filter(|topic| self.expects_subscriber(*topic)) {
+                    metrics::published(dropped, "no_peers");
                 }
+                return;
             }
             // Some peers can still fetch the message after the next heartbeat advertises it.
             Err(gossipsub::PublishError::AllQueuesFull(_)) => "queues_full",
@@ -122,6 +121,13 @@ impl Service {
             }
         };
         metrics::published(topic, result);
+    }
+
+    /// Returns whether anybody needs this node's messages on a topic. From the committee's only
+    /// member, others need just the tasks.
+    fn expects_subscriber(&self, topic: Topic) -> bool {
+        let is_only_member = self.preferred.iter().eq([self.swarm.local_peer_id()]);
+        !is_only_member || (topic == Topic::Tasks && self.registered.len() > 1)
     }
 
     /// Retries the messages that had no subscribed peer.
@@ -195,6 +201,10 @@ impl Service {
                 return self.penalize(from, Fault::Invalid);
             }
         };
+        // A peer that got it by anti-entropy has published it, and gossipsub warns of a second time.
+        if subscription != Some(Subscription::Lists) && self.unsent.remove(topic, &message.data) {
+            metrics::published(topic, "duplicate");
+        }
         let size = message.data.len();
         let mut waiting = PendingMessage { id, from, topic, forward: true, distant_member: None };
         let Some(peer) = self.peers.get_mut(&from) else {

@@ -20,7 +20,7 @@ use ganglion_storage::{
     StoreError,
 };
 use ganglion_subnet::divergence::Decided;
-use ganglion_subnet::internal::{LOCAL_MARKS, restore_marks};
+use ganglion_subnet::internal::{LOCAL_ANSWERS, LOCAL_MARKS, restore_answers, restore_marks};
 use ganglion_subnet::{Behaviour, Commit, Config, Participant, Recovered};
 use ganglion_types::internal::inject;
 use ganglion_types::{
@@ -418,6 +418,9 @@ pub fn participant(
     let mut participant = Participant::new(config, state, past).ok_or(RestartError::NoCommittee)?;
     if let Some(bytes) = reader.local(ganglion_subnet::supplied::LOCAL_SUPPLIED)? {
         participant.restore_supplied(&bytes);
+    }
+    if let Some(bytes) = reader.local(LOCAL_ANSWERS)? {
+        restore_answers(&mut participant, &bytes);
     }
     for key in LOCAL_MARKS {
         if let Some(value) = reader.local(key)? {

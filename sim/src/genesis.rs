@@ -58,7 +58,10 @@ fn scores(plan: &Plan, random: &mut Random) -> Vec<u8> {
         (*sign::hotkey_of(&hotkey(miner)).as_bytes(), average.to_be_bytes())
     });
     let rows: BTreeMap<[u8; 32], [u8; 8]> = rows.collect();
-    rows.into_iter().flat_map(|(hotkey, average)| hotkey.into_iter().chain(average)).collect()
+    let rows = rows.into_iter().flat_map(|(hotkey, average)| hotkey.into_iter().chain(average));
+    // These averages take the place of scoring, so they are dated beyond the end of any run.
+    let date = [u64::MAX, 0, 0, 0, u64::MAX << 4].into_iter().flat_map(u64::to_be_bytes);
+    rows.chain(date).collect()
 }
 
 pub(crate) fn manifest(plan: &Plan, random: &mut Random) -> Manifest {

@@ -8,7 +8,6 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_persist::{Compaction, StoreWriter, snapshots, stored_answer};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{Reader, StoreError};
-use ganglion_subnet::participant::LOCAL_SCORES;
 use ganglion_subnet::round_event::RoundEvent;
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
@@ -245,11 +244,7 @@ impl Host for SimHost {
     }
 
     fn save_local(&mut self, key: &'static str, value: &[u8]) -> Result<(), StoreError> {
-        self.writer.save_local(key, value)?;
-        if key == LOCAL_SCORES {
-            self.notes.push(Note::Round(Step::Saved(value.to_vec())));
-        }
-        Ok(())
+        self.writer.save_local(key, value)
     }
 
     fn keep_fork(&mut self, fork: &Fork) -> Result<(), StoreError> {
@@ -325,7 +320,11 @@ impl Host for SimHost {
     fn report(&mut self, _: Now, report: Report) {
         self.sync.note(&report);
         match report {
-            Report::Certified(certified) => self.certified(&certified),
+            Report::Certified(certified) => {
+                self.certified(&certified);
+                let is_decided = certified.latency_ms.is_some();
+                self.notes.push(Note::Round(Step::Closed { is_decided }));
+            }
             Report::Voting { active, reason } => self.notes.push(Note::Signing(active, reason)),
             Report::Odd(odd) => self.line(|| format!("odd: {odd}")),
             Report::Round { epoch, round, proposer } => {

@@ -43,6 +43,8 @@ mod random;
 pub mod report;
 pub mod returning;
 mod routing;
+#[doc(hidden)]
+pub mod scoring;
 pub mod seats;
 pub mod simulation;
 pub mod size;

@@ -9,7 +9,7 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan, RulesChoice};
-use ganglion_sim::{leader, marking, remember, run, seats, size, strangers};
+use ganglion_sim::{leader, marking, remember, run, scoring, seats, size, strangers};
 
 #[cfg(feature = "planted-bugs")]
 mod bug_search;
@@ -128,6 +128,16 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
+    /// Let miners stay away or take scorers down, and scorers fail by themselves. Exits with 1 if an
+    /// invariant of scoring is violated
+    Scoring {
+        /// Run every seed from A up to but excluding B
+        #[arg(long, value_name = "A..B", value_parser = range, default_value = "0..100")]
+        seeds: Range<u64>,
+        /// Print each seed's plan and epochs
+        #[arg(long)]
+        trace: bool,
+    },
     /// Let four of seven validators disappear and return, and a cartel try to evict one. Exits with
     /// 1 if the subnet halts or a validator is wrongly removed from the committee
     Seats {
@@ -178,6 +188,8 @@ fn main() -> ExitCode {
     } else if let Some(Command::Strangers { options, json }) = &arguments.command {
         let report: Result<_, String> = Ok(strangers::measure(options, progress));
         conclude(report, *json, |report| report.rows.iter().all(|row| row.passed))
+    } else if let Some(Command::Scoring { seeds, trace }) = &arguments.command {
+        search_scoring(seeds.clone(), *trace)
     } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
     } else if arguments.trace
@@ -187,6 +199,21 @@ fn main() -> ExitCode {
     } else {
         campaign::simulate(&arguments)
     }
+}
+
+fn search_scoring(seeds: Range<u64>, with_trace: bool) -> ExitCode {
+    let mut violations = 0;
+    for seed in seeds.clone() {
+        if with_trace {
+            println!("{}", scoring::trace(seed));
+        }
+        if let Err(violation) = scoring::check(seed) {
+            println!("VIOLATION seed {seed}: {violation}");
+            violations += 1;
+        }
+    }
+    println!("{} seeds, {violations} with violations", seeds.end - seeds.start);
+    if violations == 0 { ExitCode::SUCCESS } else { ExitCode::FAILURE }
 }
 
 fn threads(jobs: Option<NonZero<usize>>) -> NonZero<usize> {

@@ -49,6 +49,13 @@ impl Counts {
     }
 }
 
+/// Honest validators' dividends before their factors, in the epochs with cross-marking.
+pub(crate) const HONEST_PAY: &str = "honest rao under marking";
+/// The part of [`HONEST_PAY`] whose factor was enforced.
+pub(crate) const HONEST_PAY_ENFORCED: &str = "honest rao under enforced factors";
+/// The part of [`HONEST_PAY`] that factors withheld.
+pub(crate) const HONEST_PAY_TAKEN: &str = "honest rao taken by marking";
+
 /// How often the features of the optional rules occurred in certified epochs, in one run or in many.
 #[derive(Clone, Debug, Default, Serialize)]
 #[serde(transparent)]
@@ -76,7 +83,18 @@ impl Contests {
 impl fmt::Display for Contests {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "optional rules")?;
-        self.0.iter().try_for_each(|(event, times)| writeln!(f, "  {event:<40} {times:>10}"))
+        for (event, times) in &self.0 {
+            writeln!(f, "  {event:<40} {times:>16}")?;
+        }
+        if self.get(HONEST_PAY) == 0 {
+            return Ok(());
+        }
+        let [all, enforced] = [HONEST_PAY, HONEST_PAY_ENFORCED]
+            .map(|due| 100.0 * self.get(HONEST_PAY_TAKEN) as f64 / self.get(due).max(1) as f64);
+        writeln!(
+            f,
+            "marking took {all:.3} % of honest validators' pay ({enforced:.3} % where enforced)"
+        )
     }
 }
 
@@ -244,4 +262,20 @@ fn histogram<K: fmt::Display>(
         writeln!(f, "  {:<18} {count:>9} {}", name.to_string(), "#".repeat(length))?;
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pay_that_marking_took_is_a_share_of_the_pay_under_marking() {
+        let mut contests = Contests::default();
+        assert!(!contests.to_string().contains("marking took"));
+        contests.count(HONEST_PAY, 800);
+        contests.count(HONEST_PAY_ENFORCED, 200);
+        contests.count(HONEST_PAY_TAKEN, 1);
+        let line = "marking took 0.125 % of honest validators' pay (0.500 % where enforced)\n";
+        assert!(contests.to_string().ends_with(line), "{contests}");
+    }
 }

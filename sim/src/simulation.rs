@@ -389,6 +389,9 @@ impl Simulation {
         if let Input::Fetched { job, outputs } = &input {
             self.check_round(at, || Step::Fetched { job: job.0, intact: !outputs.is_empty() });
         }
+        if matches!(input, Input::Disconnected(_)) {
+            self.check_round(at, || Step::Disconnected);
+        }
         let victim = self.victim();
         let Some(node) = self.nodes.get_mut(at) else { return };
         let now = node.now(self.now);

@@ -119,9 +119,9 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "successor.toml"
         | "successor.json"
         | "successor.rejected" => "settings",
-        "service-factors.json" | "jump.json" => "local",
+        "service-factors.json" | "scorer-records.json" | "jump.json" => "local",
         "anchors" => "anchors",
-        "worker" | "home" | "packages" | "submissions" => "worker",
+        "worker" | "home" | "packages" | "submissions" | "answers" => "worker",
         "log" | "last-error" => "log",
         "certificates.mended" => "unfinished",
         _ => "",

@@ -6,8 +6,12 @@ pub use crate::close::marks::{LOCAL_RESTORED, LOCAL_RESUMED};
 pub use crate::context::Routes;
 pub use crate::participant::hosting::{
     LOCAL_MARKS, awaits_guidance, guard_history, is_lean, is_mute, lacks_votes, marks_epoch,
-    restore_marks, resume_mark,
+    restore_answers, restore_marks, resume_mark,
 };
+pub use crate::round::activity::Freshness;
+pub use crate::round::miner::dropped_answers;
+pub use crate::round::miner::stored::LOCAL_ANSWERS;
+pub use crate::round::triage;
 pub use crate::round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot};
 
 /// Whether the reason in a [`Report::Voting`](crate::Report::Voting) means that the node may lack

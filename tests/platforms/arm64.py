@@ -28,7 +28,7 @@ class Rules3Spec(Spec):
     """A testnet file with version 3 of the ledger's rules."""
 
     def toml(self) -> str:
-        return f"rules = 3\n{super().toml()}"
+        return f"rules = 4\n{super().toml()}"
 
 
 # With 40 % of the stake, the ARM64 validator must sign every certificate.

@@ -216,15 +216,15 @@ SCENARIOS = [
     Scenario(
         "bad-entries-3",
         "crowd",
-        "bad-entries under rules 3",
-        partial(crowded, CROWD, 0, 0, rules=3),
+        "bad-entries under rules 4",
+        partial(crowded, CROWD, 0, 0, rules=4),
         600,
     ),
     Scenario(
         "bad-agents-3",
         "crowd",
-        "bad-agents under rules 3",
-        partial(crowded, AGENTS, 0, 0, episodes=True, rules=3),
+        "bad-agents under rules 4",
+        partial(crowded, AGENTS, 0, 0, episodes=True, rules=4),
         600,
     ),
     Scenario(

@@ -5,7 +5,7 @@ They use no example or template, because those have rules that older releases ca
 
 import json
 import re
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from functools import partial
 from pathlib import Path
 
@@ -14,7 +14,7 @@ from tests.harness.checks import CheckError, require, wait_for
 from tests.harness.testnet import Node
 
 from .scenario import Context, Figures, Scenario
-from .spec import Spec
+from .spec import RulesSpec, Spec
 from .testnet import Workload, running
 
 # The variable that names the binary of each release.
@@ -31,16 +31,9 @@ AGREEMENT_MIN = 64_880
 # A pair's agreement is unknown until it has compared two tasks with different scores.
 MARKING_EPOCHS_MAX = 30
 WEIGHT_SHARE_MIN = 0.45
-
-
-@dataclass(frozen=True, kw_only=True)
-class RulesSpec(Spec):
-    """A testnet file that names a version of the ledger's rules."""
-
-    rules: int
-
-    def toml(self) -> str:
-        return f"rules = {self.rules}\n{super().toml()}"
+# By then, bonds no longer show which validators started first.
+DIVIDEND_EPOCHS = range(30, 40)
+DIVIDEND_GAP_MAX = 0.01
 
 
 def participants(version: str) -> list[Json]:
@@ -129,6 +122,22 @@ def require_versions(net: Workload, release: str) -> None:
             require(commit == "unknown" or commit.startswith(release), f"{wrong}: {commit}")
 
 
+def require_equal_dividends(net: Workload, first: int) -> float:
+    """Returns how far the dividends per stake of the two versions differ."""
+    require_equal_roots(net, first + DIVIDEND_EPOCHS[-1])
+    node = net.role("validator")[0]
+    rows = [row for at in DIVIDEND_EPOCHS for row in node.get(f"/v1/epochs/{first + at}")["rows"]]
+    # Both versions have the same stake.
+    paid = {"old": 0, "new": 0}
+    for one in net.role("validator"):
+        own = (int(row["paid_rao"]) for row in rows if row["hotkey"] == one.hotkey)
+        paid[one.name.split("-")[0]] += sum(own)
+    require(min(paid.values()) > 0, f"a version's validators are not paid: {paid}")
+    gap = max(paid.values()) / min(paid.values()) - 1
+    require(gap < DIVIDEND_GAP_MAX, f"dividends per stake differ by {gap:.2%}: {paid}")
+    return gap
+
+
 def mixed(release: str, spec: Spec, context: Context) -> Figures:
     if context.release is None:
         raise CheckError(f"set {RELEASES[release]} to the binary of release {release}")
@@ -137,7 +146,8 @@ def mixed(release: str, spec: Spec, context: Context) -> Figures:
             if node.name.startswith("new-"):
                 node.binary = context.binary
                 net.start_manually(node)
-        last = net.first_round() + EPOCHS - 1
+        first = net.first_round()
+        last = first + EPOCHS - 1
         require_equal_roots(net, last)
         if spec.marking:
             last = max(last, require_marks_agree(net))
@@ -148,6 +158,8 @@ def mixed(release: str, spec: Spec, context: Context) -> Figures:
             "lowest_weight_share": round(require_even_weights(net, last), 3),
             "external_answers": require_tasks_cross(net, [context.release, context.binary]),
         }
+        if release == "db92085a" and spec is PLAIN:
+            figures["dividend_gap"] = round(require_equal_dividends(net, first), 5)
         require_versions(net, release)
         return figures
 

@@ -32,6 +32,7 @@ from tests.workloads import (
     mixed,
     params,
     private,
+    restart,
     sizes,
     small,
     traffic,
@@ -41,6 +42,7 @@ from tests.workloads.scenario import Context, Scenario
 
 SCENARIOS = [
     *sizes.SCENARIOS,
+    *restart.SCENARIOS,
     *small.SCENARIOS,
     *traffic.SCENARIOS,
     *causes.SCENARIOS,

@@ -5,7 +5,7 @@ from functools import partial
 from tests.harness.checks import require
 
 from .scenario import Context, Figures, Scenario
-from .spec import Spec, node, task, times
+from .spec import RulesSpec, node, task, times
 from .testnet import running
 
 TASKS = 16
@@ -14,6 +14,7 @@ WARM_UP, MEASURED = 8, 8
 MARKING = {"tolerance": 0.01, "warm_up": 4, "enforce": True, "excuse_unanswered": True}
 # Seconds per task. Each miner has 3 s for the 80 tasks of the five validators.
 AMPLE, SHORT = (0.002, 0.005, 0.01), (0.01, 0.05, 0.1)
+KEPT_MIN: dict[tuple[float, ...], float] = {AMPLE: 0.97, SHORT: 0.9}
 
 
 def measure(context: Context, *, speeds: tuple[float, ...], has_marking: bool) -> Figures:
@@ -22,8 +23,12 @@ def measure(context: Context, *, speeds: tuple[float, ...], has_marking: bool) -
         {**node("small", "validator"), "stake": "20"},
     ]
     miners = [node(f"miner{at}", "miner", answer_time=speed) for at, speed in enumerate(speeds)]
-    spec = Spec(
-        times(3, 1), validators + miners, task(TASKS), marking=MARKING if has_marking else {}
+    spec = RulesSpec(
+        times(3, 1),
+        validators + miners,
+        task(TASKS),
+        marking=MARKING if has_marking else {},
+        rules=4 if has_marking else 1,
     )
     with running(context, spec) as net:
         small, large = net.nodes["small"], net.nodes["large-1"]
@@ -38,9 +43,9 @@ def measure(context: Context, *, speeds: tuple[float, ...], has_marking: bool) -
             paid = {row["hotkey"]: row["paid_rao"] for row in rows}
             shares.append(paid[small.hotkey] / sum(paid.values()))
         kept = sum(shares) / len(shares) / SHARE
-        require(speeds == SHORT or kept > 0.97, f"with ample time it keeps {kept:.1%}", small.name)
         asked = MEASURED * TASKS * len(speeds)
         figures = {f"{name}_answered": round(count / asked, 3) for name, count in answered.items()}
+        require(kept >= KEPT_MIN[speeds], f"it keeps {kept:.1%} of its pay: {figures}", small.name)
         return {"pay_kept": round(kept, 3), **figures}
 
 

@@ -65,3 +65,13 @@ class Spec:
             *(("[[node]]", {**table, "behaviour": "offline"}) for table in self.manual),
         ]
         return toml(tables)
+
+
+@dataclass(frozen=True, kw_only=True)
+class RulesSpec(Spec):
+    """A testnet file that names a version of the ledger's rules."""
+
+    rules: int
+
+    def toml(self) -> str:
+        return f"rules = {self.rules}\n{super().toml()}"

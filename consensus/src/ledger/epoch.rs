@@ -11,6 +11,7 @@ use super::result::{EpochResult, ResultHeader, ResultRow};
 use super::split::split;
 use super::stake::{add, sum};
 use super::state::{Participant, State};
+use super::support::lacks_majority;
 use crate::yuma::{self, EpochInput, EpochOutput, YumaError};
 
 /// The subnet owner's share of the emission, out of 65535: Bittensor's `subnet_owner_cut`.
@@ -150,6 +151,7 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
             *stake = 0;
         }
     }
+    let no_weights = lacks_majority(state).then(|| vec![Vec::new(); state.weights.len()]);
     let input = EpochInput {
         n: state.uid_count(),
         current_block: block,
@@ -160,7 +162,7 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
         stake_frac: None,
         owner_uid: state.owner_uid().filter(|uid| !state.is_unseated(*uid)).map(Uid::get),
         validator_permit: &permits,
-        weights: &state.weights,
+        weights: no_weights.as_ref().unwrap_or(&state.weights),
         bonds: &state.bonds,
         commit_blocks: commits.as_deref(),
         rao_emission,

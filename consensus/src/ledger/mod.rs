@@ -41,7 +41,7 @@ mod former;
 pub(crate) mod growth;
 mod hotkey_changes;
 mod links;
-mod marking;
+pub(crate) mod marking;
 mod preflight;
 mod pruning;
 mod receipt;
@@ -59,6 +59,7 @@ mod split;
 pub mod stages;
 mod stake;
 mod state;
+pub(crate) mod support;
 pub(crate) mod turns;
 
 pub use admission::{Inadmissible, NONCE_WINDOW, RowRules, VALID_AHEAD_MAX, admissible};

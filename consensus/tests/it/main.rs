@@ -18,6 +18,7 @@ mod serving;
 #[path = "../fixture/sheets.rs"]
 mod sheets;
 mod sizes;
+mod small;
 mod unanswered;
 #[path = "../../../types/tests/vectors/mod.rs"]
 mod vectors;

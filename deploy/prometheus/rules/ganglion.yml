@@ -171,6 +171,19 @@ groups:
             The subnet has no miners. Check the registration cost with
             `ganglion register --dry-run`, and whether miners deregistered or were replaced.
           runbook_url: docs/ALERTS.md#ganglionnominers
+      - alert: GanglionSubnetNotScoring
+        expr: ganglion_stake_not_scoring_ratio{job="ganglion"} >= 0.5
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            {{ $labels.instance }} sees {{ $value | humanizePercentage }} of stake not scoring
+          runbook: >-
+            Half of the stake or more has stopped scoring, so pay does not follow work. `ganglion
+            status` names the validators. On their nodes, `ganglion rounds` shows whether the scorer
+            or the miners fail. If all stopped at once, suspect the last upgrade or revision.
+          runbook_url: docs/ALERTS.md#ganglionsubnetnotscoring
       - alert: GanglionRoundsVoid
         expr: increase(ganglion_rounds_void_total{job="ganglion"}[30m]) >= 3
         labels:

@@ -244,6 +244,30 @@ tests:
       - expr: ALERTS{alertname="GanglionNoMiners", alertstate="firing"}
         eval_time: 40m
         exp_samples: []
+  - name: GanglionSubnetNotScoring fires
+    interval: 1m
+    input_series:
+      - series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="m1"}'
+        values: '0x20 0.5x10'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionSubnetNotScoring", alertstate="firing"}
+        eval_time: 24m
+        exp_samples:
+          - labels: >-
+              ALERTS{alertname="GanglionSubnetNotScoring", alertstate="firing", job="ganglion",
+              instance="m1", severity="critical"}
+            value: 1
+  - name: GanglionSubnetNotScoring does not fire
+    interval: 1m
+    input_series:
+      - series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="minority"}'
+        values: '0.49x30'
+      - series: 'ganglion_stake_not_scoring_ratio{job="ganglion",instance="brief"}'
+        values: '0x22 1 1 0x5'
+    promql_expr_test:
+      - expr: ALERTS{alertname="GanglionSubnetNotScoring", alertstate="firing"}
+        eval_time: 24m
+        exp_samples: []
   - name: GanglionRoundsVoid fires
     interval: 1m
     input_series:

@@ -1,4 +1,4 @@
-//! The parts of `GET /v1/status` that report online stake and notices.
+//! The parts of `GET /v1/status` that report the stake that is online and scores, and notices.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -19,6 +19,10 @@ pub struct StatusReport {
     /// The stake that this node currently sees online; null if unknown.
     #[serde(default)]
     pub presence: Option<Presence>,
+    /// The stake that scores; null if the node is not current, or there is no miner or submission
+    /// to score.
+    #[serde(default)]
+    pub scoring: Option<Scoring>,
     /// Conditions that an operator should know about, the most severe first.
     #[serde(default)]
     pub notices: Vec<Notice>,
@@ -61,7 +65,14 @@ impl StatusReport {
     /// Creates a report with `current` false, and without presence or notices.
     #[must_use]
     pub const fn new(status: Status) -> Self {
-        Self { status, current: false, presence: None, notices: Vec::new(), network: None }
+        Self {
+            status,
+            current: false,
+            presence: None,
+            scoring: None,
+            notices: Vec::new(),
+            network: None,
+        }
     }
 }
 
@@ -99,6 +110,23 @@ impl Presence {
     pub fn percent(&self) -> u128 {
         u128::from(self.online_rao.0) * 100 / u128::from(self.total_rao.0.max(1))
     }
+}
+
+/// The part of the committee that scores. A member is in neither group until this node has seen its
+/// scores, or missed them for long enough.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct Scoring {
+    /// Stake of the validators whose new scores are in a recent cut.
+    pub scoring_rao: Amount,
+    /// Stake of the validators that have stopped scoring. From half on, the subnet does not work.
+    pub stopped_rao: Amount,
+    /// Total stake of the committee.
+    pub total_rao: Amount,
+    /// The validators that score, largest stake first.
+    pub scoring_uids: Vec<u16>,
+    /// The validators that have stopped, largest stake first.
+    pub stopped_uids: Vec<u16>,
 }
 
 /// A committee member that appears offline to this node.

@@ -199,7 +199,11 @@ fn warnings(now: &Snapshot, condition: &Condition, notices: &[Notice]) -> Vec<St
     let halt = problem(notices, "halted");
     let low_stake = if halt.is_none() { low_stake_warning(now, condition) } else { None };
     let others = ledger_warnings(now).into_iter().chain(missed_warning(now));
-    halt.into_iter().chain(others).chain(low_stake).collect()
+    let not_scoring = notices
+        .iter()
+        .find(|notice| notice.code == "not_scoring" && notice.level == NoticeLevel::Warning)
+        .map(|notice| notice.text.clone());
+    halt.into_iter().chain(not_scoring).chain(others).chain(low_stake).collect()
 }
 
 fn low_stake_warning(now: &Snapshot, condition: &Condition) -> Option<String> {

@@ -13,7 +13,7 @@ use ganglion_worker::protocol::PAYLOAD_BYTES_MAX;
 use tokio::time::{Instant, sleep};
 
 pub(crate) use self::groups::BatchReader;
-use crate::bundles::{Bundles, Spool};
+use crate::bundles::{Bundles, KeptAnswers, Spool};
 
 /// Maximum total size of the cached blobs. The oldest blob is evicted first.
 const BYTES_MAX: usize = 64 * 1024 * 1024;
@@ -31,6 +31,8 @@ const REFERENCE_BYTES: usize = 38;
 pub struct Blobs {
     inner: Arc<Mutex<Inner>>,
     pub(crate) bundles: Bundles,
+    /// `None` without a data directory.
+    pub(crate) kept: Option<KeptAnswers>,
 }
 
 #[derive(Debug, Default)]
@@ -72,7 +74,11 @@ impl Blobs {
     /// directory.
     #[must_use]
     pub fn spooled_in(dir: &Path) -> Self {
-        Self { inner: Arc::default(), bundles: Bundles::new(Spool::new(dir.to_owned())) }
+        Self {
+            inner: Arc::default(),
+            bundles: Bundles::new(Spool::new(dir.to_owned())),
+            kept: Some(KeptAnswers::new(dir)),
+        }
     }
 
     /// Converts `bytes` to a payload. Up to `inline` bytes are sent inline; anything larger is

@@ -2,7 +2,7 @@
 
 mod notice;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
@@ -134,6 +134,8 @@ pub struct Workers {
     submissions: Option<Submissions>,
     sandbox: Option<Sandbox>,
     packages: Option<Packages>,
+    /// The file with the records of scorer failures. Without one they are kept in memory.
+    records_file: Option<PathBuf>,
 }
 
 impl Workers {
@@ -211,6 +213,14 @@ impl Workers {
 
     pub(crate) fn with_submissions(self, submissions: Option<Submissions>) -> Self {
         Self { submissions, ..self }
+    }
+
+    pub(crate) fn with_records_in(self, data_dir: &Path) -> Self {
+        Self { records_file: Some(data_dir.join("scorer-records.json")), ..self }
+    }
+
+    pub(crate) fn records_file(&self) -> Option<PathBuf> {
+        self.records_file.clone()
     }
 
     pub(crate) fn with_sandbox(self, sandbox: Option<Sandbox>) -> Self {

@@ -2,4 +2,4 @@
 
 pub use crate::archive::pack::list_submission;
 pub use crate::episodes::{Episodes, Played, Tasks};
-pub use crate::sandbox::{Resident, can_pause, check_bubblewrap, tcp_warning};
+pub use crate::sandbox::{Resident, can_pause, check_bubblewrap, is_custom, tcp_warning};

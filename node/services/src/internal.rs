@@ -7,6 +7,7 @@ pub use crate::memory::Memory;
 pub use crate::proof::backward::build::{BackwardError, Payee};
 pub use crate::proof::backward::{BackwardProof, Claim};
 pub use crate::proof::build::forward_remedy;
+pub use crate::rounds::dropped::on_answers_dropped;
 pub use crate::telemetry::journal::logs_to_journal;
 use crate::view::Snapshot;
 

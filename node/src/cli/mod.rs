@@ -38,7 +38,7 @@ use crate::home::Home;
 #[command(after_help = "\
 First steps:
   ganglion testnet up                      Run the demonstration subnet on this machine
-  ganglion new --rules 3 demo              Create your own subnet, with Python workers
+  ganglion new --rules 4 demo              Create your own subnet, with Python workers
   ganglion testnet up demo/testnet.toml    Run it
 
 Add -h to a command for its common options, or --help for all options and details.

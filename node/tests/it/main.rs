@@ -28,6 +28,7 @@ mod explorer;
 mod external_weights;
 mod file_encodings;
 mod file_limits;
+mod health;
 mod hotkey_votes;
 mod http;
 mod idle_subnet;

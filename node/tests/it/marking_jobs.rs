@@ -67,6 +67,8 @@ impl Validator {
         manifest.hyperparameters =
             Hyperparameters { marking: Some(Marking::for_batch(64)), ..Hyperparameters::default() };
         manifest.epoch_ms = 600_000;
+        // A call has stalled after 1.2 s, unless its job has more time.
+        manifest.phases.weights = manifest.phases.commit_deadline + manifest.phases.margin + 2;
         manifest.task.max_output_bytes = uses_bundles.then_some(1_024);
         let config = p2p::Config::new(world::hot(0), manifest.subnet_id());
         let (network, mut events) = p2p::start(config).await.expect("the network starts");
@@ -200,7 +202,7 @@ async fn void_marks_are_not_reported_as_a_void_round() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_answer_that_stalls_the_scorer_costs_the_other_miners_one_round() {
+async fn an_answer_that_stalls_the_scorer_is_found_after_its_round() {
     let command = ["/bin/sh", "-c", STALLING_SCORER].map(str::to_owned);
     let validator = Validator::start(Worker::Command(command.into()), false).await;
     validator.make(2).await;
@@ -208,8 +210,29 @@ async fn an_answer_that_stalls_the_scorer_costs_the_other_miners_one_round() {
         let responses = (1..=3).map(|digit| response(digit, 2)).collect();
         validator.scores(Job::Score { job: JobId(4), made: OWN, responses, deadline_ms })
     };
-    assert_eq!(score(1_000).await, [[None; 2]; 3]);
+    // Scoring ends a hundredth of an epoch before the job's deadline.
+    assert_eq!(score(7_000).await, [[None; 2]; 3]);
     let full = [Some(1_000_000); 2];
-    assert_eq!(score(20_000).await, [full, full, [None; 2]]);
+    // A round that starts before the search has a suspect stalls too.
+    score(12_000).await;
+    assert_eq!(score(TIMEOUT_MS).await, [full, full, [None; 2]]);
     assert_eq!(validator.causes(), ["scorer_slow"]);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_answer_that_crashes_the_marker_bars_its_miner_from_the_markers_own_tasks() {
+    let scorer = STALLING_SCORER.replace("while read -r line; do :; done; ", "");
+    let command = ["/bin/sh", "-c", &scorer].map(str::to_owned);
+    let validator = Validator::start(Worker::Command(command.into()), false).await;
+    validator.make(2).await;
+    validator.redraw(SEED, 2, false).await;
+    let mut responses: Vec<_> = (1..=3).map(|digit| response(digit, 2)).collect();
+    let full = [Some(1_000_000); 2];
+    assert_eq!(validator.mark(&[0, 1], responses.clone()).await, [full, full, [None; 2]]);
+
+    responses[2].outputs = response(1, 2).outputs;
+    let own = Job::Score { job: JobId(4), made: OWN, responses, deadline_ms: TIMEOUT_MS };
+    assert_eq!(validator.scores(own).await, [full, full, [None; 2]]);
+    let problem = validator.view.rounds().reports(1).remove(0).problems.remove(0).message;
+    assert!(problem.starts_with("uid 4 is not scored before epoch 17"), "{problem}");
 }

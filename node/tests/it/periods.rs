@@ -53,6 +53,7 @@ fn public_with_rules_3_guards_the_committee_and_public_alone_warns() {
         ("--public", false, false),
         ("--rules 3", false, false),
         ("--public --rules 3", true, true),
+        ("--public --rules 4", true, true),
         ("--public --rules 3 --open", false, true),
     ] {
         let written = new(&ganglion, flags);
@@ -72,7 +73,7 @@ fn public_with_rules_3_guards_the_committee_and_public_alone_warns() {
 fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
     let ganglion = Ganglion::new();
     for (flags, cause) in [
-        ("--rules 4", "newer release"),
+        ("--rules 5", "newer release"),
         ("--voting 7d", "--voting needs rules = 2"),
         ("--public --rules 1", "--public needs rules = 2"),
         ("--unbonding 21d", "at most 100000 epochs with rules = 1"),
@@ -85,7 +86,7 @@ fn impossible_periods_and_unknown_rules_are_refused_with_the_cause() {
     assert!(!text.contains("\nrules =") && !text.contains("voting_epochs"), "0.2.0 reads it");
     let with = |line: &str| manifest::parse("m.toml", &format!("{line}\n{text}"));
     assert_eq!(with("rules = 1").unwrap().subnet_id(), with("").unwrap().subnet_id());
-    assert!(with("rules = 4").unwrap_err().list[0].cure.contains("newer release"));
+    assert!(with("rules = 5").unwrap_err().list[0].cure.contains("newer release"));
 }
 
 #[test]
@@ -115,7 +116,7 @@ fn a_subnet_raises_its_rules_and_its_voters_see_what_a_revision_does() {
     };
     assert_eq!(["Payout", "Links", "Timing"].map(in_use), [true, false, true]);
     assert_shows(&run("withdraw 1 --coldkey c0"), &["needs rules = 2"]);
-    assert_shows(&run("revise rules=4 --coldkey c0"), &["newer release"]);
+    assert_shows(&run("revise rules=5 --coldkey c0"), &["newer release"]);
     let raised = run("revise rules=2 revision_delay=360 committee.voting_epochs=8640 --coldkey c0");
     assert_shows(&raised, &["Every node must be upgraded", "revision_delay 2 (20s) -> 360 (1h)"]);
     world.close();

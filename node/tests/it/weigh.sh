@@ -6,6 +6,7 @@ while read -r line; do
     case $line in
     *'"method":"hello"'*) result="{\"name\":\"sh\",\"tasks\":[\"digits\"],\"features\":$2}" ;;
     *'"method":"make_task"'*) result="{\"tasks\":[{\"input\":$$,\"secret\":1}]}" ;;
+    *'"output":"raise"'*) result='"not a list of scores"' ;;
     *'"method":"score"'*)
         scores=
         while [ "${line#*\"output\":}" != "$line" ]; do

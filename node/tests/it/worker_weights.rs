@@ -155,6 +155,15 @@ async fn weigh_gets_every_miner_and_its_scaled_result_precedes_the_scores() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_worker_that_fails_on_every_answer_does_not_renew_its_weights() {
+    let validator = Validator::start(r#"["weigh"]"#, Hyperparameters::default()).await;
+    let kept = json!({"weights": null});
+    assert_eq!(validator.weighed(&[(2, "7")], &kept).await, None, "a deferred score");
+    let first = validator.round(&[(2, r#""raise""#)], &kept.to_string()).await;
+    assert!(matches!(first, Input::Extension(InputExtension::WeighFailed { .. })), "{first:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_round_without_answers_is_weighed_too() {
     let validator = Validator::start(r#"["weigh"]"#, Hyperparameters::default()).await;
     assert_eq!(validator.weighed(&[], &json!({"weights": null})).await, None);

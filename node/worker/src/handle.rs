@@ -228,13 +228,21 @@ impl WorkerHandle {
         }
     }
 
+    /// Returns how long the worker last took to load.
+    #[doc(hidden)]
+    pub fn startup_time(&self) -> Duration {
+        self.link().isolation().startup
+    }
+
     /// Returns whether a round's call is still in flight after its deadline.
     #[doc(hidden)]
     pub fn has_overdue_call(&self) -> bool {
         self.link().status().round_due.is_some_and(|due| due <= Instant::now())
     }
 
-    pub(crate) async fn restart(&self) {
+    /// Kills the worker, and returns once its next start has begun.
+    #[doc(hidden)]
+    pub async fn restart(&self) {
         let mut state = self.state();
         state.mark_unchanged();
         self.shared.launch.send_modify(|_| {});
@@ -479,9 +487,14 @@ impl WorkerHandle {
         chunks: Option<Chunks>,
     ) -> CallResult {
         let method = request.method();
+        let is_optional = matches!(
+            request,
+            Request::Feedback { .. } | Request::Health {} | Request::CheckEnvironment {}
+        );
         let started = Instant::now();
         let result = self.call_unmeasured(request, started + limit, limit, (class, chunks)).await;
-        let label = result.as_ref().map_or_else(WorkerError::label, |_| "ok");
+        let error = result.as_ref().err().filter(|error| !(is_optional && unknown_method(error)));
+        let label = error.map_or("ok", WorkerError::label);
         metrics::counter!("ganglion_worker_calls_total", "method" => method, "result" => label)
             .increment(1);
         metrics::histogram!("ganglion_worker_call_seconds", "method" => method)

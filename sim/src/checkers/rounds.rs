@@ -15,6 +15,7 @@ const COMMIT_DEADLINE: u64 = EPOCH_MS * 35 / 100;
 const SCORING: u64 = EPOCH_MS / 2 + 2;
 /// Item kinds.
 const TASK_BATCH: u32 = 16;
+const OUTPUT_COMMIT: u32 = 17;
 const OUTPUT_BATCH: u32 = 18;
 
 /// The honest process to which a [`Step`] belongs.
@@ -43,8 +44,10 @@ pub(crate) enum Step {
     Fetched { job: u64, intact: bool },
     /// Scoring began. Contains the scores that the scorer will return, by miner.
     Scoring(BTreeMap<Key, Vec<i64>>),
-    /// The score averages were stored, each as a hotkey and a big-endian `u64`.
-    Saved(Vec<u8>),
+    /// The process stored an epoch, which it had either decided itself or fetched.
+    Closed { is_decided: bool },
+    /// The process lost a connection.
+    Disconnected,
     /// The round ended with these mean scores.
     Scored(BTreeMap<Key, i64>),
     /// The round ended as void.
@@ -66,7 +69,8 @@ struct Round {
 #[derive(Debug, Default)]
 pub(crate) struct Rounds {
     rounds: BTreeMap<(usize, u64), Round>,
-    averages: BTreeMap<(usize, u64), Vec<u8>>,
+    /// Whether each process decided the last epoch itself, and has kept its connections since.
+    in_step: BTreeMap<(usize, u64), bool>,
     /// Validators by the id of their task batch.
     batches: BTreeMap<Key, Key>,
     /// Bundles that miners have announced: validator, then miner and digest.
@@ -74,6 +78,9 @@ pub(crate) struct Rounds {
     /// The ids of published output batches. Only the first publication is checked, since a
     /// restarted miner forwards its own batch when a peer sends it back.
     published: BTreeSet<Key>,
+    /// The process that first published each miner's commit of an epoch. A later one reveals by
+    /// that process's window.
+    committers: BTreeMap<(Key, u64), (usize, u64)>,
     /// The numbers of scored rounds and of void rounds.
     pub(crate) counted: (u64, u64),
 }
@@ -109,8 +116,12 @@ impl Rounds {
                 Ok(())
             }
             Step::Scoring(scores) => round.begin_scoring(by, scores),
-            Step::Saved(averages) => {
-                self.averages.insert(by.id, averages);
+            Step::Closed { is_decided } => {
+                self.in_step.insert(by.id, is_decided);
+                Ok(())
+            }
+            Step::Disconnected => {
+                self.in_step.remove(&by.id);
                 Ok(())
             }
             Step::Scored(means) => {
@@ -119,7 +130,7 @@ impl Rounds {
             }
             Step::Void => {
                 self.counted.1 += 1;
-                self.averages.get(&by.id).map_or(Ok(()), |averages| round.void(averages))
+                round.void(self.in_step.get(&by.id) == Some(&true))
             }
         }
     }
@@ -132,6 +143,10 @@ impl Rounds {
             let batch = proto::TaskBatch::decode(item.body.as_slice()).ok()?;
             self.batches.insert(wire::item_id(&item), wire::key(&batch.signer));
         }
+        if item.kind == OUTPUT_COMMIT {
+            let commit = proto::OutputCommit::decode(item.body.as_slice()).ok()?;
+            self.committers.entry((wire::key(&commit.signer), commit.epoch)).or_insert(by.id);
+        }
         let outputs = proto::OutputBatch::decode(item.body.as_slice()).ok();
         let outputs =
             outputs.filter(|batch| item.kind == OUTPUT_BATCH && batch.signer == by.key)?;
@@ -142,7 +157,8 @@ impl Rounds {
                 self.announced.insert((*validator, (by.key, wire::key(&bundle.digest))));
             }
         }
-        self.published.insert(wire::item_id(&item)).then_some(())
+        let is_own = self.committers.get(&(by.key, outputs.epoch)).is_none_or(|id| *id == by.id);
+        (self.published.insert(wire::item_id(&item)) && is_own).then_some(())
     }
 }
 
@@ -188,27 +204,11 @@ impl Round {
         Ok(())
     }
 
-    /// Checks that a round with answers is void only if the miners that answered or announced a
-    /// bundle hold less than half of the sum of all score averages.
-    fn void(&self, averages: &[u8]) -> Result<(), String> {
-        let Some(answered) = self.scoring.as_ref().filter(|all| !all.is_empty()) else {
-            return Ok(());
-        };
-        let mut held = 0;
-        let mut all = 0;
-        for row in averages.as_chunks::<40>().0 {
-            let (miner, average) = row.split_at(32);
-            let average = u64::from_be_bytes(average.try_into().unwrap_or_default());
-            // The top bit marks a suspended average, which counts as 0.
-            let average = if average >> 63 == 0 { average } else { 0 };
-            all += average;
-            let miner = wire::key(miner);
-            if answered.contains_key(&miner)
-                || self.fetches.values().any(|fetched| *fetched == miner)
-            {
-                held += average;
-            }
-        }
-        require(held * 2 < all, || format!("voids a round whose miners hold {held} of {all}"))
+    /// Checks that a round with answers is void only if the validator may have been cut off.
+    fn void(&self, is_in_step: bool) -> Result<(), String> {
+        let answered = self.scoring.as_ref().map_or(0, BTreeMap::len);
+        require(answered == 0 || !is_in_step, || {
+            format!("is connected, but voids a round that {answered} miners answered")
+        })
     }
 }

@@ -1,5 +1,6 @@
 //! Checker: with external weights, an honest validator publishes only a vector that its program supplied,
-//! only while that is valid, and as a new evaluation at most once (`docs/spec/weights.md`).
+//! only while that is valid, and as a new evaluation at most once (`docs/spec/weights.md`). Weights that
+//! it flags as expired never count as one, and pay only uids that a program named.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -49,24 +50,27 @@ struct Statement {
     epoch: u64,
     weights: BTreeMap<u32, u32>,
     has_score_root: bool,
+    is_expired: bool,
 }
 
 fn statement(bytes: &[u8]) -> Option<Statement> {
     let item = proto::Item::decode(bytes).ok()?;
-    let (author, epoch, uids, values, has_score_root) = match item.kind {
+    let (author, epoch, seq, uids, values, has_score_root) = match item.kind {
         WEIGHTS => {
             let body = proto::Weights::decode(item.body.as_slice()).ok()?;
-            (body.signer, body.epoch, body.uids, body.values, false)
+            (body.signer, body.epoch, body.seq, body.uids, body.values, false)
         }
         REVEAL => {
             let body = proto::WeightReveal::decode(item.body.as_slice()).ok()?;
             let author = if body.committer.is_empty() { body.signer } else { body.committer };
-            (author, body.epoch, body.uids, body.values, body.score_root != wire::merkle(&[]))
+            let has_score_root = body.score_root != wire::merkle(&[]);
+            (author, body.epoch, body.seq, body.uids, body.values, has_score_root)
         }
         _ => return None,
     };
     let weights = uids.into_iter().zip(values).collect();
-    Some(Statement { author: wire::key(&author), epoch, weights, has_score_root })
+    let is_expired = seq >> 62 == 3;
+    Some(Statement { author: wire::key(&author), epoch, weights, has_score_root, is_expired })
 }
 
 /// The weight vectors supplied during a run. The checker is inactive without external weights.
@@ -126,6 +130,15 @@ impl Supplied {
 
     fn check(&mut self, published: &Statement) -> Result<(), &'static str> {
         let remaining = &self.participants[published.epoch as usize - 1];
+        if published.is_expired {
+            let is_paid = |(uid, _): &&Membership| published.weights.get(uid) > Some(&0);
+            // A kept vector may date from before its validator's change of hotkey.
+            let vectors = || self.vectors.values().flatten();
+            let is_named = |paid| vectors().any(|(vector, _)| vector.values.contains_key(paid));
+            let is_old =
+                !published.has_score_root && remaining.iter().filter(is_paid).all(is_named);
+            return is_old.then_some(()).ok_or("are flagged as expired, but are new");
+        }
         let vectors = self.vectors.entry(published.author).or_default().iter_mut();
         let mut matching = vectors
             .filter(|(vector, _)| {

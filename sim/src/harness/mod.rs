@@ -1,5 +1,5 @@
 //! A subnet of production participants on a modelled network, without the checkers and the
-//! Byzantine nodes of [`crate::simulation`]. [`crate::size`] and [`crate::marking`] supply the workers.
+//! Byzantine nodes of [`crate::simulation`]. Its callers supply the workers.
 
 pub(crate) mod meter;
 mod network;

@@ -72,6 +72,8 @@ pub(crate) struct Network {
     tokens: u64,
     /// The hashes of all messages gossiped so far.
     published: BTreeSet<[u8; 32]>,
+    /// The node that was last cut off from the others, and until when.
+    cut_off: Option<(usize, u64)>,
 }
 
 impl Network {
@@ -101,6 +103,7 @@ impl Network {
             asked: BTreeMap::new(),
             tokens: 0,
             published: BTreeSet::new(),
+            cut_off: None,
         };
         (0..network.nodes.len()).try_for_each(|at| network.start(at))?;
         Ok(network)
@@ -128,6 +131,25 @@ impl Network {
             self.feed(peer, 1, Input::Disconnected(self.nodes[at].hotkey));
         }
         self.events.push(self.now, down_ms, (at, Event::Start));
+    }
+
+    /// Drops the messages between a node and all others for `duration_ms`. If that `is_noticed`,
+    /// their connections close too.
+    pub(crate) fn cut_off(&mut self, at: usize, duration_ms: u64, is_noticed: bool) {
+        self.cut_off = Some((at, self.now + duration_ms));
+        if !is_noticed {
+            return;
+        }
+        for peer in self.peers[at].clone() {
+            for (node, other) in [(at, peer), (peer, at)] {
+                self.feed(node, 1, Input::Disconnected(self.nodes[other].hotkey));
+                self.feed(node, duration_ms, Input::Connected(self.nodes[other].hotkey));
+            }
+        }
+    }
+
+    pub(crate) fn is_cut_off(&self, at: usize) -> bool {
+        self.cut_off.is_some_and(|(node, until)| node == at && self.now < until)
     }
 
     /// Runs until a node produces a [`Notice`]. Returns `None` if the time `end` is reached first.
@@ -175,7 +197,11 @@ impl Network {
     ) -> Option<u64> {
         *self.cost(from).sent.entry(traffic).or_default() += traffic.framed(length);
         *self.cost(to).received.entry(traffic).or_default() += traffic.framed(length);
-        self.hop()
+        self.hop_between(from, to)
+    }
+
+    fn hop_between(&mut self, from: usize, to: usize) -> Option<u64> {
+        self.hop().filter(|_| !self.is_cut_off(from) && !self.is_cut_off(to))
     }
 
     fn hop(&mut self) -> Option<u64> {
@@ -296,7 +322,7 @@ impl Network {
             *self.cost(to).received.entry(traffic).or_default() += size;
             let relayed =
                 if self.peers[from].contains(&to) { 0 } else { self.link.round_trip_ms / 2 };
-            if let Some(after) = self.hop() {
+            if let Some(after) = self.hop_between(from, to) {
                 let event = Event::Gossip {
                     from: self.nodes[from].hotkey,
                     channel,

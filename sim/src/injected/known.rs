@@ -160,6 +160,9 @@ pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {
         RuleBug::OldScoreMeetsNewTasks => 1,
         RuleBug::SharedZeroDefeats => 0,
         RuleBug::StalledTurnExcused => 2,
+        RuleBug::CrashForgotten => 3,
+        RuleBug::MinersVoidRounds => 1,
+        RuleBug::StaleWeightsRenewed => 2,
         _ => 0,
     }
 }

@@ -108,6 +108,8 @@ fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
         crate::leader::strategies::check(seed)
             .err()
             .map(|facts| Violation { checker: "strategies", facts })
+    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_SCORING.contains(&bug)) {
+        crate::scoring::check(seed).err().map(|facts| Violation { checker: "scoring", facts })
     } else {
         run(Plan::pinned(seed), false).violations.into_iter().next()
     };

@@ -60,7 +60,7 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::RelaunchKeepsStake, "consensus/src/ledger/relaunch/manifest.rs", any),
     (RuleBug::RelaunchDelaysRelease, "consensus/src/ledger/relaunch/manifest.rs", any),
     (RuleBug::BundleUnverified, "types/src/bundle.rs", bundles),
-    (RuleBug::WithheldBundleVoids, "subnet/src/round/validator.rs", bundles),
+    (RuleBug::WithheldBundleVoids, "subnet/src/round/counting.rs", bundles),
     (RuleBug::FetchedBundleDropped, "subnet/src/round/tasks.rs", bundles),
     (RuleBug::GroupSkipsLogReset, "subnet/src/runner.rs", any),
     (RuleBug::GroupSpansVotes, "subnet/src/runner.rs", any),
@@ -110,11 +110,18 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::OldScoreMeetsNewTasks, "subnet/src/round/turns/mod.rs", any),
     (RuleBug::SharedZeroDefeats, "consensus/src/ledger/contest/comparisons.rs", any),
     (RuleBug::StalledTurnExcused, "subnet/src/round/turns/mod.rs", any),
+    (RuleBug::CrashForgotten, "subnet/src/round/triage/mod.rs", any),
+    (RuleBug::MinersVoidRounds, "subnet/src/round/counting.rs", any),
+    (RuleBug::StaleWeightsRenewed, "subnet/src/round/expiry.rs", any),
 ];
 
 /// The bugs that `leader::strategies` must find, in place of a simulated network.
 pub(super) const OF_STRATEGIES: [RuleBug; 3] =
     [RuleBug::OldScoreMeetsNewTasks, RuleBug::SharedZeroDefeats, RuleBug::StalledTurnExcused];
+
+/// Likewise for `scoring`.
+pub(super) const OF_SCORING: [RuleBug; 3] =
+    [RuleBug::CrashForgotten, RuleBug::MinersVoidRounds, RuleBug::StaleWeightsRenewed];
 
 /// Returns a bug's source file and its predicate for plans. A test fails if a bug has no entry.
 pub(super) fn entry(bug: RuleBug) -> (&'static str, Needs) {

@@ -21,6 +21,9 @@ pub enum RulesChoice {
     /// Rules 3.
     #[value(name = "3")]
     Three,
+    /// Rules 4.
+    #[value(name = "4")]
+    Four,
 }
 
 impl Plan {
@@ -36,15 +39,18 @@ impl Plan {
         let may_upgrade =
             matches!(choice, RulesChoice::Mixed | RulesChoice::Pinned) && self.has_optional_rules();
         let upgrade = match self.seed % 500 {
+            310..350 if may_upgrade && choice == RulesChoice::Mixed => Some(Rules::V4),
             250..350 if may_upgrade => Some(Rules::V2),
             350..380 if may_upgrade => Some(Rules::V3),
             _ => None,
         };
 
         let rules = match choice {
+            _ if upgrade == Some(Rules::V4) => Rules::V3,
             _ if upgrade.is_some() => Rules::V1,
             // No other choice of a run depends on this modulus.
             RulesChoice::Mixed => match self.seed % 13 {
+                8 | 9 if (self.seed / 13) % 3 == 2 => Rules::V3,
                 8 => Rules::V1,
                 9 => Rules::V2,
                 _ => Rules::LATEST,
@@ -57,6 +63,7 @@ impl Plan {
             RulesChoice::One => Rules::V1,
             RulesChoice::Two => Rules::V2,
             RulesChoice::Three => Rules::V3,
+            RulesChoice::Four => Rules::V4,
         };
         Self { rules, upgrade, ..self }
     }
@@ -85,7 +92,7 @@ mod tests {
     #[test]
     fn chosen_rules_reach_the_manifest_and_are_not_upgraded() {
         assert_eq!(Plan::pinned(251).upgrade, Some(Rules::V2));
-        let choices = [RulesChoice::One, RulesChoice::Two, RulesChoice::Three];
+        let choices = [RulesChoice::One, RulesChoice::Two, RulesChoice::Three, RulesChoice::Four];
         for (number, choice) in (1..).zip(choices) {
             let sim = Simulation::new(plan(251, choice), false);
             assert_eq!(sim.manifest.hyperparameters.extensions.rules.number(), number);

@@ -53,3 +53,14 @@ fn injected_bugs_are_detected_and_reported() {
     assert!(show(&hunts).contains("2 of 2 found"));
     assert!(json(&hunts).contains("\"by\": \"medium\""), "{}", json(&hunts));
 }
+
+#[test]
+fn each_bug_in_scoring_breaks_its_own_invariant() {
+    let bugs = [RuleBug::CrashForgotten, RuleBug::MinersVoidRounds, RuleBug::StaleWeightsRenewed];
+    for (number, bug) in (1..).zip(bugs) {
+        let (seed, violation) =
+            hunt(bug, &Seeds { range: 0..40, known_first: true }, 1).found.unwrap();
+        assert!(violation.facts.starts_with(&format!("invariant {number}")), "{violation}");
+        assert_eq!(ganglion_sim::scoring::check(seed), Ok(()), "without {bug:?}");
+    }
+}

@@ -4,6 +4,7 @@
 mod injected;
 mod leader;
 mod marking;
+mod scoring;
 mod seats;
 mod seeds;
 mod size;

@@ -1,6 +1,8 @@
 //! More simulation runs of each kind: `cargo test --workspace --test slow`.
 
 mod competitions;
+#[path = "../it/scoring.rs"]
+mod scoring;
 #[path = "../it/seeds.rs"]
 mod seeds;
 

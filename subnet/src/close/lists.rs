@@ -22,6 +22,10 @@ impl Close {
         self.own_list
     }
 
+    pub(crate) fn has_quorum_of_lists(&self, ctx: &Context) -> bool {
+        ctx.committee().is_quorum(self.stake_seen(ctx.committee()))
+    }
+
     /// Iterates over the first list of each member.
     pub(crate) fn first_lists(&self) -> impl Iterator<Item = &Item> {
         self.first.values().filter_map(|id| self.lists.get(id)).map(|(_, item)| item)

@@ -139,6 +139,7 @@ impl Participant {
         if self.close.is_idle() {
             return;
         }
+        self.validator.confirm_round(&mut self.ctx, |ctx| self.close.has_quorum_of_lists(ctx));
         if self.close.record_third_received(&self.ctx) && !self.close.is_past_deadline() {
             // More than 1/3 of stake has reached its deadline, so this node closes its window too.
             self.on_deadline();

@@ -99,6 +99,7 @@ impl Participant {
         self.round = Round::with_batch_size(self.ctx.manifest().task.batch_size);
         self.ctx.report_phase(Phase::Window);
         self.ctx.set_timer(Timer::Deadline, deadline);
+        self.as_miner(miner::Miner::resume);
         self.as_validator(Validator::on_window_opened);
         self.as_validator(Validator::start_round);
         self.replay_early();
@@ -163,6 +164,7 @@ impl Participant {
         let receipts = executed.receipts.clone();
         let weights = executed.weights.clone();
         let state = executed.into_state(id);
+        self.validator.confirm_round(&mut self.ctx, |_| !fetched);
         // Save the scores before the epoch: after a restart, the state alone would not show a
         // hotkey swap in an external registry.
         self.validator.on_cut(&mut self.ctx, &state, &items);

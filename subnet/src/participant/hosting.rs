@@ -29,6 +29,12 @@ pub fn restore_marks(participant: &mut Participant, key: &str, value: &[u8]) {
     }
 }
 
+/// Restores the local value [`LOCAL_ANSWERS`](crate::internal::LOCAL_ANSWERS). Call this before the
+/// first step.
+pub fn restore_answers(participant: &mut Participant, value: &[u8]) {
+    participant.miner.restore(value);
+}
+
 /// The key and the value with which an operator lets `hotkey` sign in `epoch` without its record.
 #[must_use]
 pub fn resume_mark(hotkey: &Hotkey, epoch: Epoch) -> (&'static str, Vec<u8>) {

@@ -77,16 +77,18 @@ impl SealedRows {
     }
 
     /// Persists the reveal of a weight vector or an encoded sheet, and publishes the commit to it.
+    /// `flag` is set in the sequence numbers of both.
     pub(super) fn commit_to(
         &mut self,
         env: &mut RoundEnv<'_>,
         entries: Vec<(u16, u16)>,
         task_preimage: Digest,
         sheet: Option<Vec<u8>>,
+        flag: u64,
     ) {
         let (Some(key), Some(signer)) = (env.ctx.key().cloned(), env.ctx.me()) else { return };
         let epoch = env.ctx.closing();
-        let seq = env.ctx.next_seq();
+        let seq = env.ctx.next_seq() | flag;
         let scope = CommitScope { epoch, mechid: 0 };
         let reveal = WeightReveal {
             signer,
@@ -94,7 +96,7 @@ impl SealedRows {
             epoch,
             // The reveal's sequence number directly follows the commit's and is fixed now, so that
             // both items are identical whenever they are recreated.
-            seq: env.ctx.next_seq(),
+            seq: env.ctx.next_seq() | flag,
             committer: signer,
             entries,
             score_root: sheet

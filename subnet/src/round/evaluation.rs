@@ -60,8 +60,7 @@ impl Validator {
 
     /// The weights of this round; empty if it is void.
     pub(super) fn evaluated_row(&self, ctx: &Context) -> Vec<(u16, u16)> {
-        let power = ctx.manifest().task.score_power;
-        match self.current.evaluated.as_ref().map(|scores| scores.weights(power)) {
+        match self.current.evaluated.as_ref().map(|scores| scores.weights_in(ctx.state())) {
             Some(row) if row.is_empty() => {
                 placeholder(ctx.state()).map(|uid| (uid, u16::MAX)).into_iter().collect()
             }
@@ -72,7 +71,7 @@ impl Validator {
     /// The scores to reveal with `entries`, if the ledger takes them.
     pub(super) fn score_sheet(&self, ctx: &Context, entries: &[(u16, u16)]) -> Option<Vec<u8>> {
         let scores = self.current.evaluated.as_ref().filter(|scores| !scores.means.is_empty())?;
-        let fits = scores.fits(entries, ctx.manifest().task.score_power);
+        let fits = scores.fits_in(entries, ctx.state());
         (fits && RoundScores::are_revealed(ctx.state())).then(|| scores.to_bytes())
     }
 }

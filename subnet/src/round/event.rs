@@ -87,6 +87,6 @@ pub enum VoidReason {
     NoAnswers,
     /// The scorer gave no score.
     NoScores,
-    /// The miners that answered account for less than half of the sum of all average scores.
+    /// Answers are missing, and the validator was cut off from the committee.
     FewAnswers,
 }

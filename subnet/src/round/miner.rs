@@ -1,16 +1,29 @@
 //! A miner's steps in a round: it answers tasks, commits to the answers and reveals them.
 
+pub(crate) mod stored;
+
 use std::collections::BTreeSet;
 
-use ganglion_types::{Body, Hotkey, ItemId, OutputBatch, OutputCommit, Payload, Role, TaskBatch};
+use ganglion_types::{Body, Hotkey, ItemId, OutputBatch, Payload, Role, TaskBatch, task};
 
+use self::stored::{Committed, LOCAL_ANSWERS};
 use super::RoundEnv;
 use super::event::RoundEvent;
 use super::tasks::ROUND;
 use crate::behaviour::is_lazy;
 use crate::context::Context;
-use crate::effect::{Effect, Timer};
+use crate::effect::{Effect, Report, Timer};
 use crate::input::{Caller, Channel, Job, JobId};
+
+/// Follows their number in the report of dropped answers.
+const DROPPED: &str = " answers were dropped, because they do not fit into one message";
+
+/// The number of dropped answers, if that is what a [`Report::Odd`] is about. The released reports
+/// have no variant for it.
+#[must_use]
+pub fn dropped_answers(report: &str) -> Option<u32> {
+    report.strip_suffix(DROPPED)?.parse().ok()
+}
 
 /// The miner role. Its answers are recorded in the shared [`Round`](super::tasks::Round).
 #[derive(Debug, Default)]
@@ -18,9 +31,39 @@ pub(crate) struct Miner {
     /// The last batch of answers that a lazy miner received from another miner. Empty for other
     /// behaviours.
     copied_answers: Vec<Payload>,
+    /// The last commit of an earlier process, until the window of its epoch opens.
+    restored: Option<Committed>,
 }
 
 impl Miner {
+    pub(crate) fn restore(&mut self, bytes: &[u8]) {
+        self.restored = Committed::from_bytes(bytes);
+    }
+
+    /// Continues the round if an earlier process committed in it. Validators accept only the first
+    /// commit, so answering again would be useless.
+    pub(crate) fn resume(&mut self, env: &mut RoundEnv<'_>) {
+        let closing = env.ctx.closing();
+        let Some(stored) = self.restored.take_if(|stored| stored.answers.epoch <= closing) else {
+            return;
+        };
+        let now = env.ctx.now();
+        let OutputBatch { signer, epoch, .. } = stored.answers;
+        // After a halt, restarted validators begin the same epoch's round again.
+        let is_over = now.wall > stored.reveal_at.saturating_add(env.ctx.schedule().epoch);
+        if epoch != closing || Some(signer) != env.ctx.me() || is_over {
+            return;
+        }
+
+        // The earlier process may have ended before its commit reached a peer.
+        let root = task::output_root(&signer, &stored.answers.batches);
+        env.publish(Channel::Outputs, stored.commit(root));
+        let wait = stored.reveal_at.saturating_sub(now.wall).min(env.ctx.schedule().batches);
+        env.round.reveal_at = Some(now.mono.saturating_add(wait));
+        env.round.committed = Some(stored.answers.batches.clone());
+        env.round.reveal = Some(stored.answers);
+    }
+
     pub(crate) fn on_task_batch(&self, env: &mut RoundEnv<'_>, id: ItemId, batch: &TaskBatch) {
         let miner = env.ctx.own_entry().is_some_and(|(_, member)| member.role == Role::Miner);
         let due = env.ctx.window_time(env.ctx.schedule().commit);
@@ -132,31 +175,34 @@ fn commit_answers(env: &mut RoundEnv<'_>) {
     }
     let Some(signer) = env.ctx.me() else { return };
     env.ctx.report_round(RoundEvent::Committed { dropped: env.round.unanswered() });
-    env.round.fit_answers(|validator| env.ctx.committee().stake_of(validator).unwrap_or(0));
+    let stake = |validator: &Hotkey| env.ctx.committee().stake_of(validator).unwrap_or(0);
+    let dropped = env.round.fit_answers(stake);
+    if dropped > 0 {
+        env.ctx.report(Report::Odd(format!("{dropped}{DROPPED}")));
+    }
+
     let Some(root) = env.round.commit(&signer) else { return };
-    let body = Body::OutputCommit(OutputCommit {
+    let commit_seq = env.ctx.next_seq();
+    let answers = OutputBatch {
         signer,
         mechid: 0,
         epoch: env.ctx.closing(),
         seq: env.ctx.next_seq(),
         round: ROUND,
-        root,
-    });
-    env.publish(Channel::Outputs, body);
+        batches: env.round.committed().unwrap_or_default().to_vec(),
+    };
+    let now = env.ctx.now();
+    let wait = env.ctx.window_time(env.ctx.schedule().batches).saturating_sub(now.mono);
+    let stored = Committed { reveal_at: now.wall.saturating_add(wait), commit_seq, answers };
+    // The commit goes first, so that a slow disk cannot make it late.
+    env.publish(Channel::Outputs, stored.commit(root));
+    env.ctx.send(Effect::SaveLocal { key: LOCAL_ANSWERS, value: stored.to_bytes() });
+    env.round.reveal = Some(stored.answers);
 }
 
 pub(crate) fn send_answers(env: &mut RoundEnv<'_>) {
-    let Some(signer) = env.ctx.me() else { return };
-    let Some(batches) = env.round.committed().map(<[_]>::to_vec) else { return };
-    let body = Body::OutputBatch(OutputBatch {
-        signer,
-        mechid: 0,
-        epoch: env.ctx.closing(),
-        seq: env.ctx.next_seq(),
-        round: ROUND,
-        batches,
-    });
-    env.publish(Channel::Outputs, body);
+    let Some(answers) = env.round.reveal.take() else { return };
+    env.publish(Channel::Outputs, Body::OutputBatch(answers));
     env.ctx.report_round(RoundEvent::AnswersSent);
 }
 
@@ -167,7 +213,7 @@ mod tests {
     #[test]
     fn copied_answers_fill_any_number_of_tasks() {
         let inline = |byte: u8| Payload::Inline(vec![byte]);
-        let miner = Miner { copied_answers: vec![inline(1), inline(2)] };
+        let miner = Miner { copied_answers: vec![inline(1), inline(2)], restored: None };
         assert_eq!(miner.lazy_answers(3), [inline(1), inline(2), inline(1)]);
         assert!(Miner::default().lazy_answers(3).is_empty());
     }

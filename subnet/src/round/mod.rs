@@ -4,17 +4,22 @@
 //! validators and miners alike. A miner's steps are in `miner`, and a validator's in the other
 //! modules. [`tasks`] records the items of the round for both.
 
+pub(crate) mod activity;
 pub mod commit_reveal;
+mod counting;
 mod env;
 mod evaluation;
 pub mod event;
+mod expiry;
 mod heartbeat;
 pub(crate) mod marking;
 pub(crate) mod miner;
+mod owed;
 pub mod scores;
 pub(crate) mod seed_chain;
 pub mod supplied;
 pub mod tasks;
+pub mod triage;
 pub(crate) mod turns;
 mod validator;
 mod weights;
@@ -23,7 +28,9 @@ mod withdrawal;
 use ganglion_consensus::ledger::{EpochResult, State};
 use ganglion_types::{Epoch, Item, Role};
 
+use self::activity::Activity;
 use self::commit_reveal::SealedRows;
+use self::counting::Connectivity;
 use self::event::{RoundEvent, VoidReason};
 use self::heartbeat::send_heartbeat;
 use self::marking::MarkingRound;
@@ -48,6 +55,10 @@ pub(crate) struct Validator {
     seed_chains: SeedChains,
     /// The ledger rule that kept this node's last weight vector from being published, if any.
     unfit: Option<&'static str>,
+    /// Whether a round has counted, or `weigh` has succeeded, since weights were last signed.
+    has_new_scores: bool,
+    activity: Activity,
+    connectivity: Connectivity,
     marking: MarkingRound,
     current: RoundWeights,
 }
@@ -78,6 +89,9 @@ impl Validator {
             sealed: sealed.unwrap_or_default(),
             seed_chains: SeedChains::default(),
             unfit: None,
+            has_new_scores: false,
+            activity: Activity::default(),
+            connectivity: Connectivity::default(),
             marking: MarkingRound::default(),
             current: RoundWeights::default(),
         }
@@ -92,6 +106,7 @@ impl Validator {
     pub(crate) fn on_window_opened(&mut self, env: &mut RoundEnv<'_>) {
         self.marking = MarkingRound::default();
         self.current = RoundWeights::default();
+        self.connectivity = Connectivity::at_opening(env.ctx);
         self.sealed.reveal_weights(env);
     }
 
@@ -100,8 +115,12 @@ impl Validator {
         self.seed_chains.maintain_seed_chain(env, true);
     }
 
-    /// Applies the hotkey changes of the cut that leads to `after`, and saves what changed.
+    /// Ends the round, follows the cut that leads to `after`, and saves what changed.
     pub(crate) fn on_cut(&mut self, ctx: &mut Context, after: &State, items: &[Item]) {
+        self.revert_unconfirmed(ctx);
+        if ctx.own_entry().is_some_and(|(_, own)| own.role == Role::Validator) {
+            self.activity.follow(ctx.state(), after, items);
+        }
         if self.scores.follow(ctx.state(), after, items) {
             self.save_scores(ctx);
         }
@@ -137,7 +156,7 @@ impl Validator {
             }
             Role::Miner => {
                 env.ctx.set_timer(Timer::Commit, commit);
-                env.ctx.set_timer(Timer::Batches, batches);
+                env.ctx.set_timer(Timer::Batches, env.round.reveal_at.unwrap_or(batches));
             }
             Role::Validator if permit && env.may_sign() => {
                 env.ctx.set_timer(Timer::Score, score);

@@ -2,10 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_consensus::internal::Outage;
+use ganglion_consensus::internal::{Outage, relative_weights};
 use ganglion_consensus::ledger::RowRules;
 use ganglion_types::{Epoch, Hotkey, TaskSpec, average};
 
+mod rounds;
 mod stored;
 
 /// Moving averages in billionths, by hotkey.
@@ -15,7 +16,9 @@ mod stored;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Scores {
     averages: BTreeMap<Hotkey, Average>,
-    /// Void rounds since the last one that counted.
+    /// The epoch of the last round that counted, plus the rounds since then that had no answers.
+    scored: Option<Epoch>,
+    /// Consecutive refusals by [`Scores::counts`].
     void: u32,
     /// The epochs of the first and the last silent round since a miner last scored above 0.
     silence: Option<(Epoch, Epoch)>,
@@ -43,7 +46,7 @@ impl Average {
 /// with the default `activity_cutoff` of 14, this ends the miners' pay within 25 epochs.
 pub const SILENT_EPOCHS: u64 = 8;
 
-/// Maximum number of consecutive void rounds. The next round counts however few miners answered.
+/// Maximum number of consecutive rounds that [`Scores::counts`] refuses.
 pub const VOID_ROUNDS: u32 = 8;
 
 impl Scores {
@@ -78,66 +81,6 @@ impl Scores {
         self.averages.get(hotkey).map_or(0, Average::effective)
     }
 
-    /// Notes a round in which no miner answered, or none scored above 0. Returns whether that
-    /// suspends an average that had counted so far.
-    pub(crate) fn note_silence(&mut self, epoch: Epoch) -> bool {
-        let (first, last) = self.silence.unwrap_or((epoch, epoch));
-        self.silence = Some((first, last.max(epoch)));
-        if !self.is_silent() {
-            return false;
-        }
-        let had_weight = self.averages.values().any(|average| average.effective() > 0);
-        self.averages.values_mut().for_each(|average| average.suspended = true);
-        had_weight
-    }
-
-    /// Notes a round in which a miner scored above 0.
-    pub(crate) const fn end_silence(&mut self) {
-        self.silence = None;
-    }
-
-    /// Whether the miners have been silent for [`SILENT_EPOCHS`].
-    pub(crate) fn is_silent(&self) -> bool {
-        self.silent_epochs() >= SILENT_EPOCHS
-    }
-
-    /// Epochs from the first silent round to the last.
-    pub(crate) fn silent_epochs(&self) -> u64 {
-        self.silence.map_or(0, |(first, last)| last.get().saturating_sub(first.get()))
-    }
-
-    /// Returns whether a round counts, given the miners that answered. It counts if they account
-    /// for at least half of the sum of all averages, or if the previous eight rounds were void.
-    ///
-    /// A validator that was cut off from most miners thus penalises nobody, and idle registered
-    /// hotkeys, however many, cannot void a round. Call this once per round, and only for a round
-    /// that had answers.
-    pub fn counts(&mut self, answered: impl Iterator<Item = Hotkey>) -> bool {
-        self.counts_without(None, answered)
-    }
-
-    /// Like [`Scores::counts`], but leaves out the average of an absent leader if a miner with an
-    /// average answered. The leader could otherwise keep its lead by voiding most rounds.
-    pub(crate) fn counts_without(
-        &mut self,
-        absent_leader: Option<Hotkey>,
-        answered: impl Iterator<Item = Hotkey>,
-    ) -> bool {
-        let held = answered.fold(0u64, |sum, hotkey| sum.saturating_add(self.effective(&hotkey)));
-        let all = self
-            .averages
-            .values()
-            .fold(0u64, |sum, average| sum.saturating_add(average.effective()));
-        let ignored = match absent_leader {
-            Some(leader) if held > 0 => self.effective(&leader),
-            _ => 0,
-        };
-        let all = all.saturating_sub(ignored);
-        let counts = held.saturating_mul(2) >= all || self.void >= VOID_ROUNDS;
-        self.void = if counts { 0 } else { self.void.saturating_add(1) };
-        counts
-    }
-
     /// Forgets every hotkey that is not registered any more.
     pub fn retain(&mut self, registered: impl Fn(&Hotkey) -> bool) {
         self.averages.retain(|hotkey, _| registered(hotkey));
@@ -154,7 +97,7 @@ impl Scores {
         limit: u16,
     ) -> Vec<(u16, u16)> {
         let averages = miners.iter().map(|(uid, hotkey)| (*uid, self.effective(hotkey)));
-        average::weights(averages, task.score_power, limit)
+        relative_weights(averages, task.score_power, limit)
     }
 }
 
@@ -234,6 +177,17 @@ mod tests {
         assert_eq!(scores.weights(&miners, &task(2), u16::MAX), [(2, 65_535), (4, 16_384)]);
     }
 
+    #[test]
+    fn small_scores_keep_their_proportions_at_any_power() {
+        let rules = rules(4, 1, u16::MAX);
+        for power in 1..=8 {
+            let row = |unit: u64| published(&[10 * unit, 7 * unit, 5 * unit], power, &rules);
+            for digits in 0..8 {
+                assert_eq!(row(10u64.pow(digits)), row(ONE / 10), "power {power}");
+            }
+        }
+    }
+
     /// Returns the rules for a weight vector that uid 0 signs in a subnet of `count` uids.
     fn rules(count: u16, least: u16, limit: u16) -> RowRules {
         RowRules { signer: Uid::new(0), count, least, limit }
@@ -296,36 +250,6 @@ mod tests {
             }
         }
         assert!(admitted > 1_000 && refused > 1_000, "{admitted} {refused}");
-    }
-
-    #[test]
-    fn a_round_counts_if_the_responders_have_half_of_the_average_scores() {
-        let mut scores = Scores::default();
-        let only = |byte| [hotkey(byte)].into_iter();
-        assert!(scores.counts(only(1)), "nobody has earned anything");
-        scores.fold(hotkey(1), 900_000, 1_000_000);
-        scores.fold(hotkey(2), 500_000, 1_000_000);
-        scores.fold(hotkey(3), 400_000, 1_000_000);
-        // Miners that never answered do not affect the outcome, however many there are.
-        for byte in 10..200 {
-            scores.fold(hotkey(byte), 0, 1_000_000);
-        }
-        assert!(scores.counts(only(1)), "exactly half");
-        assert!(!scores.counts([hotkey(2)].into_iter().chain((10..200).map(hotkey))));
-        scores.fold(hotkey(3), 400_001, 1_000_000);
-        assert!(!scores.counts(only(1)), "less than half");
-    }
-
-    #[test]
-    fn departed_miners_void_at_most_eight_consecutive_rounds() {
-        let mut scores = Scores::default();
-        scores.fold(hotkey(1), 900_000, 1_000_000);
-        scores.fold(hotkey(2), 100_000, 1_000_000);
-        let mut round = || scores.counts([hotkey(2)].into_iter());
-        for _ in 0..2 {
-            assert!((0..VOID_ROUNDS).all(|_| !round()));
-            assert!(round());
-        }
     }
 
     #[test]

@@ -12,6 +12,7 @@ use ganglion_types::weights::score_leaf;
 use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average};
 
 use super::scores::fitted;
+use super::weights::counts_every_vector;
 use super::{RoundEnv, Validator};
 use crate::context::Context;
 use crate::effect::{Effect, Report};
@@ -116,6 +117,7 @@ impl Validator {
                 if !self.begin_weighing(env, job) {
                     return;
                 }
+                self.has_new_scores = true;
                 let cutoff = env.ctx.state().hyperparameters().activity_cutoff;
                 let valid_until = Epoch::new(env.ctx.closing().get().saturating_add(cutoff));
                 if let Some(values) = values {
@@ -175,12 +177,11 @@ impl Validator {
     /// until a cut has included them, so that the leader rule counts each vector once.
     pub(super) fn supplied_row(&mut self, env: &mut RoundEnv<'_>, uid: Uid) -> Vec<(u16, u16)> {
         let closing = env.ctx.closing();
-        let rules = env.ctx.state().hyperparameters();
         let Some(vector) = self.supplied.as_ref().filter(|vector| !vector.values.is_empty()) else {
             return Vec::new();
         };
         if closing == vector.valid_until.next() {
-            let note = "the supplied weights have expired, so this validator publishes none: check \
+            let note = "the supplied weights have expired, so they are no longer renewed: check \
                         that the program or worker that computes them is running";
             env.ctx.report(Report::Odd(note.into()));
             return Vec::new();
@@ -192,12 +193,9 @@ impl Validator {
         }
         let is_new = env.ctx.state().last_statement(uid) < vector.since;
         inject!(RuleBug::VectorCountedAgain, is_new = true);
-        // Without commit-reveal, the ledger counts every published vector as a new evaluation.
-        let counts_always =
-            rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled;
         let is_expired = closing > vector.valid_until;
         inject!(RuleBug::VectorNeverExpires, is_expired = false);
-        if is_expired || (counts_always && !is_new) {
+        if is_expired || (counts_every_vector(env.ctx.state()) && !is_new) {
             return Vec::new();
         }
         let row = vector.row(env.ctx.state(), uid);

@@ -56,7 +56,11 @@ pub struct Round {
     /// Miner: batches to answer.
     asked: BTreeMap<ItemId, ReceivedBatch>,
     /// Miner: the answers that it has committed to.
-    committed: Option<Vec<BatchOutputs>>,
+    pub(super) committed: Option<Vec<BatchOutputs>>,
+    /// Miner: the item that reveals them, until it is sent.
+    pub(super) reveal: Option<OutputBatch>,
+    /// Miner: when to reveal answers that an earlier process committed to, on the monotonic clock.
+    pub(super) reveal_at: Option<u64>,
 }
 
 /// A validator's own tasks.
@@ -106,6 +110,8 @@ impl Round {
             scored: Vec::new(),
             asked: BTreeMap::new(),
             committed: None,
+            reveal: None,
+            reveal_at: None,
         }
     }
 
@@ -163,13 +169,14 @@ impl Round {
     }
 
     /// Miner: drops the answers to the validators with the least `stake` until the rest fit into
-    /// one item.
-    pub(crate) fn fit_answers(&mut self, stake: impl Fn(&Hotkey) -> u64) {
+    /// one item. Returns the number of answers dropped.
+    pub(crate) fn fit_answers(&mut self, stake: impl Fn(&Hotkey) -> u64) -> usize {
         // The item's envelope takes less than this.
         const FRAMING: usize = 256;
         let tasks = self.seen.iter().filter(|((kind, _), _)| *kind == Kind::TaskBatch);
         let by_stake: BTreeSet<_> = tasks.map(|((_, signer), id)| (stake(signer), *id)).collect();
         let mut left = limits::ITEM_BYTES.saturating_sub(FRAMING);
+        let mut dropped = Vec::new();
         for (_, batch) in by_stake.into_iter().rev() {
             let Some(asked) = self.asked.get_mut(&batch) else { continue };
             let Some(outputs) = &asked.outputs else { continue };
@@ -186,9 +193,13 @@ impl Round {
             let size = alone.encoded_len();
             match left.checked_sub(size) {
                 Some(rest) => left = rest,
-                None => asked.outputs = None,
+                None => dropped.extend(asked.outputs.take()),
             }
         }
+        dropped.into_iter().fold(0, |sum, mut outputs| {
+            outputs.retain(|output| !output.is_empty());
+            sum.saturating_add(self.count(&outputs))
+        })
     }
 
     /// Returns the round item with this id, if a copy was kept.

@@ -1,10 +1,12 @@
 //! A validator's steps in a round: it creates tasks, collects the answers and scores them.
 
+use std::collections::BTreeMap;
+
 use ganglion_types::internal::{Rules, inject};
 use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 
 use super::evaluation::evaluate;
-use super::event::{Absence, RoundEvent, VoidReason};
+use super::event::{RoundEvent, VoidReason};
 use super::scores::SILENT_EPOCHS;
 use super::tasks::{Made, ROUND, mean_scores};
 use super::{RoundEnv, Validator};
@@ -96,6 +98,7 @@ impl Validator {
         env.ctx.report_round(RoundEvent::Absent(absent.collect()));
         let responses = env.round.responses(&miners);
         if responses.iter().flat_map(|response| &response.outputs).all(Payload::is_empty) {
+            self.scores.note_unanswered(env.ctx.closing());
             self.note_silence(env.ctx);
             self.save_scores(env.ctx);
         }
@@ -123,17 +126,6 @@ impl Validator {
         let responses = env.round.responses(&asked);
         let equal = env.ctx.manifest().task.equal_answers_expected;
         let means = mean_scores(&asked, &responses, scores, equal);
-        // A miner that announced a bundle counts as having answered, so withholding the bundle
-        // cannot void the round.
-        let has_answered = |miner: &Hotkey| match env.round.absence(miner) {
-            Some(Absence::NotFetched) => {
-                inject!(RuleBug::WithheldBundleVoids, return false);
-                true
-            }
-            absence => absence.is_none(),
-        };
-        let answered: Vec<Hotkey> =
-            asked.iter().map(|(_, miner)| *miner).filter(has_answered).collect();
         let reason = match &means {
             Some(_) => VoidReason::FewAnswers,
             None if asked.is_empty() => VoidReason::NoMiners,
@@ -157,10 +149,8 @@ impl Validator {
         if !is_scored && self.current.is_weighed && !responses.is_empty() {
             return env.ctx.report(Report::Scored { miners: Vec::new(), void: false });
         }
-        let leader = excusable_leader(env.ctx).map(|(hotkey, _)| hotkey);
-        let absent = leader.filter(|hotkey| !answered.contains(hotkey));
         let Some(means) = means else { return report_void(env.ctx, reason) };
-        if !self.scores.counts_without(absent, answered.into_iter()) {
+        if !self.admit_round(env, &asked) {
             self.save_scores(env.ctx);
             return report_void(env.ctx, reason);
         }
@@ -169,20 +159,32 @@ impl Validator {
         } else {
             env.round.keep_scores(&responses, scores);
         }
-        self.fold_round(env.ctx, means);
+        // With marking, scores that miss their sheet never reach the weights.
+        if !(env.ctx.is_marking() && self.current.is_published) {
+            self.scores.note_scored(env.ctx.closing());
+            self.has_new_scores |= !self.current.is_weighed;
+        }
+        let owed = self.owed_scores(env.ctx, &responses, scores);
+        self.fold_round(env.ctx, means, &owed);
     }
 
     /// Updates, stores and reports the averages after a round that counts.
-    fn fold_round(&mut self, ctx: &mut Context, means: Vec<(Hotkey, u32, i64)>) {
+    fn fold_round(
+        &mut self,
+        ctx: &mut Context,
+        means: Vec<(Hotkey, u32, i64)>,
+        owed: &BTreeMap<Hotkey, i64>,
+    ) {
         let alpha = ctx.manifest().task.alpha;
         let leader = excusable_leader(ctx);
         let miners = means
             .into_iter()
             .map(|(hotkey, tasks, score)| {
                 let score = self.marking.with_service(&hotkey, score);
+                let counted = owed.get(&hotkey).map_or(score, |owed| score.max(*owed));
                 let average = match leader.filter(|(leader, _)| *leader == hotkey) {
-                    Some((_, hold)) => self.scores.fold_leader(hotkey, score, alpha, hold),
-                    None => self.scores.fold(hotkey, score, alpha),
+                    Some((_, hold)) => self.scores.fold_leader(hotkey, counted, alpha, hold),
+                    None => self.scores.fold(hotkey, counted, alpha),
                 };
                 MinerScore { hotkey, tasks, score, average }
             })
@@ -200,8 +202,9 @@ impl Validator {
         }
     }
 
+    /// Stores the scores, without a round that is still provisional.
     pub(super) fn save_scores(&self, ctx: &mut Context) {
-        let value = self.scores.to_bytes();
+        let value = self.connectivity.confirmed.as_ref().unwrap_or(&self.scores).to_bytes();
         ctx.send(Effect::SaveLocal { key: LOCAL_SCORES, value });
     }
 }

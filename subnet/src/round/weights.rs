@@ -1,73 +1,117 @@
 //! Turns a validator's scores into its weight vector and publishes it.
 
-use ganglion_consensus::ledger::{Inadmissible, RowRules};
+use ganglion_consensus::ledger::{Inadmissible, RowRules, State};
 use ganglion_types::internal::inject;
-use ganglion_types::{Body, Canonical as _, Weights};
+use ganglion_types::{Body, Canonical as _, Digest, Sheet, Uid, Weights};
 
+use super::activity::{Freshness, age};
 use super::scores::fitted;
-use super::withdrawal::{rules_with_unused_uids, withdrawal_row};
+use super::withdrawal::{rules_with_unused_uids, should_withdraw, withdrawal};
 use super::{RoundEnv, Validator};
 use crate::behaviour::{Behaviour, contradict_weights, copied_row};
 use crate::context::Context;
 use crate::effect::Report;
 use crate::input::Channel;
 
+/// The form in which a validator states its weights.
+#[derive(Debug)]
+pub(super) enum Content {
+    Row(Vec<(u16, u16)>),
+    /// With cross-marking, the scores from which the ledger derives them.
+    Sheet(Sheet),
+}
+
 impl Validator {
     pub(super) fn publish_weights(&mut self, env: &mut RoundEnv<'_>) {
         self.current.is_published = true;
-        let Some(signer) = env.ctx.me() else { return };
+        let Some((uid, _)) = env.ctx.own_entry() else { return };
         if !env.may_sign() || self.repeat_commit(env) {
             return;
         }
         let Some(task_preimage) = self.seed_chains.seed_element(env.ctx) else { return };
+        let weights = self.own_weights(env, uid).or_else(|| {
+            env.round.scored.clear();
+            self.current.evaluated = None;
+            self.stand_in(env, uid)
+        });
+        let Some((content, freshness)) = weights else { return };
+        self.sign_weights(env, content, freshness, task_preimage);
+
+        // Scores stay new while the rate limit keeps them out of the cuts.
+        let state = env.ctx.state();
+        let wait = state.hyperparameters().weights_rate_limit;
+        self.has_new_scores &= age(state, state.last_statement(uid)) < wait;
+    }
+
+    /// The weights that follow from this validator's scores or supplied vector, if any.
+    fn own_weights(&mut self, env: &mut RoundEnv<'_>, uid: Uid) -> Option<(Content, Freshness)> {
         if self.current.abstains {
-            return;
+            return None;
         }
-        let Some((uid, _)) = env.ctx.own_entry() else { return };
-        if env.ctx.is_marking() {
-            if let Some(sheet) = self.marking.finish_sheet(env, &self.scores, uid) {
-                self.sealed.commit_to(env, Vec::new(), task_preimage, Some(sheet.to_bytes()));
-            }
-            return;
-        }
-        let rules = env.ctx.state().hyperparameters();
-        // Without commit-reveal there is no score root to check, so the ledger would count repeated
-        // weights as a new evaluation.
-        let would_recount = rules.extensions.leader_rule().is_some()
-            && !rules.commit_reveal_weights_enabled
-            && env.round.scored.is_empty();
-        let is_supplied = self.supplied.is_some() || rules.extensions.external_weights;
-        let entries = if is_supplied && !copies(env.ctx) {
+        let state = env.ctx.state();
+        let is_external = state.hyperparameters().extensions.external_weights;
+        let is_supplied = is_external || (self.supplied.is_some() && !env.ctx.is_marking());
+        let is_new = self.has_new_scores || is_external || env.ctx.is_competition();
+        let freshness = |is_new| if is_new { Freshness::Scored } else { Freshness::Repeated };
+
+        let row = if is_supplied && !copies(env.ctx) {
             self.supplied_row(env, uid)
         } else if self.scores.is_silent() {
-            withdrawal_row(env.ctx.state(), uid, self.scores.silent_epochs())
-        } else if would_recount {
-            Vec::new()
-        } else if !env.ctx.is_competition() && env.round.made.is_none() && env.round.is_unanswered()
-        {
-            // Without tasks of its own, a validator sees silence only in the others' rounds. In a
-            // competition nobody answers tasks, so anyone could feign that silence.
-            Vec::new()
+            let is_due = should_withdraw(state, uid, self.scores.silent_epochs());
+            return Some((withdrawal(env.ctx, uid).filter(|_| is_due)?, Freshness::Expired));
+        } else if env.ctx.is_competition() {
+            let rules = rules_with_unused_uids(state, uid);
+            self.admissible_row(env.ctx, &rules)
+        } else if sees_only_silence(env) || (self.is_stale(state) && !copies(env.ctx)) {
+            return None;
+        } else if env.ctx.is_marking() {
+            let sheet = self.marking.finish_sheet(env, uid)?;
+            let is_new = sheet.own.is_some();
+            return Some((Content::Sheet(sheet), freshness(is_new)));
+        } else if counts_every_vector(state) && env.round.scored.is_empty() {
+            return None;
         } else {
-            let rules = match env.ctx.is_competition() {
-                true => rules_with_unused_uids(env.ctx.state(), uid),
-                false => RowRules::to_write(env.ctx.state(), uid),
-            };
-            let row = self.row_to_publish(env.ctx, &rules);
-            if row.is_empty() || self.is_fit(env.ctx, &row, &rules) { row } else { Vec::new() }
+            let rules = RowRules::to_write(state, uid);
+            self.admissible_row(env.ctx, &rules)
         };
-        if entries.is_empty() {
-            return;
+        (!row.is_empty()).then(|| (Content::Row(row), freshness(is_new)))
+    }
+
+    /// The vector to publish; empty if there is none that a cut can include.
+    fn admissible_row(&mut self, ctx: &mut Context, rules: &RowRules) -> Vec<(u16, u16)> {
+        let row = self.row_to_publish(ctx, rules);
+        if row.is_empty() || self.is_fit(ctx, &row, rules) { row } else { Vec::new() }
+    }
+
+    fn sign_weights(
+        &mut self,
+        env: &mut RoundEnv<'_>,
+        content: Content,
+        freshness: Freshness,
+        task_preimage: Digest,
+    ) {
+        let Some(signer) = env.ctx.me() else { return };
+        let is_hidden = env.ctx.state().hyperparameters().commit_reveal_weights_enabled;
+        let (has_scores, sheet, entries) = match content {
+            Content::Sheet(sheet) => (sheet.own.is_some(), Some(sheet.to_bytes()), Vec::new()),
+            Content::Row(row) => {
+                (!env.round.scored.is_empty(), self.score_sheet(env.ctx, &row), row)
+            }
+        };
+        let is_implied = freshness == Freshness::implied(env.ctx.state(), has_scores || !is_hidden);
+        // Averages that were imported ahead of this node's state have no age to state.
+        let is_ahead =
+            freshness == Freshness::Repeated && self.scores.scored_at() > env.ctx.closing();
+        let flag = if is_implied || is_ahead { 0 } else { freshness.flag() };
+        if is_hidden {
+            return self.sealed.commit_to(env, entries, task_preimage, sheet, flag);
         }
-        if env.ctx.state().hyperparameters().commit_reveal_weights_enabled {
-            let sheet = self.score_sheet(env.ctx, &entries);
-            return self.sealed.commit_to(env, entries, task_preimage, sheet);
-        }
+
         let body = Body::Weights(Weights {
             signer,
             mechid: 0,
             epoch: env.ctx.closing(),
-            seq: env.ctx.next_seq(),
+            seq: env.ctx.next_seq() | flag,
             entries,
             task_preimage,
         });
@@ -112,6 +156,18 @@ impl Validator {
         };
         fitted(row, rules)
     }
+}
+
+/// Whether the leader rule takes repeated weights for a new evaluation. Without commit-reveal there
+/// is no score root to check.
+pub(super) fn counts_every_vector(state: &State) -> bool {
+    let rules = state.hyperparameters();
+    rules.extensions.leader_rule().is_some() && !rules.commit_reveal_weights_enabled
+}
+
+/// Whether a validator without tasks of its own sees that no miner answers those of the others.
+pub(super) fn sees_only_silence(env: &RoundEnv<'_>) -> bool {
+    env.round.made.is_none() && env.round.is_unanswered()
 }
 
 const fn copies(ctx: &Context) -> bool {

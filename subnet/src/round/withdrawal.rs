@@ -1,27 +1,33 @@
 //! How a validator ends the pay of miners that have all gone silent (`docs/spec/tasks.md`, "Silence").
 //!
-//! The ledger keeps a validator's last weights in force and admits no empty vector. A validator
-//! therefore abstains, which lets its weights lapse at `activity_cutoff` and cannot harm miners that
-//! other validators still reach. Once most stake abstains, it signs a vector of vacant uids: otherwise
-//! a minority that keeps signing would be the only active stake, and would decide alone.
+//! The ledger keeps a validator's last weights in force. A validator first abstains, which cannot
+//! harm miners that other validators still reach. Once most stake abstains, it signs weights that pay
+//! nobody: otherwise a minority that keeps signing would be the only active stake, and would decide
+//! alone.
 
 use ganglion_consensus::ledger::{RowRules, State};
-use ganglion_types::{Role, Uid};
+use ganglion_types::internal::Rules;
+use ganglion_types::{Role, Sheet, Uid};
 
+use super::activity::WEIGHTS_LAG;
 use super::scores::fitted;
+use super::weights::Content;
+use crate::context::Context;
 
-/// Epochs beyond `weights_rate_limit` by which an active validator's weights can lag: one for
-/// commit-reveal, and one for a missed cut.
-const WEIGHTS_LAG: u64 = 2;
 /// After this many silent epochs, withdrawing requires only more than half of the stake to abstain,
 /// instead of two thirds. With the default `activity_cutoff`, that is just before the abstainers
 /// become inactive.
 const MAJORITY_AFTER: u64 = 18;
 
-/// The vector with which `signer` withdraws its weights; empty if it should only abstain.
-pub(super) fn withdrawal_row(state: &State, signer: Uid, silent_epochs: u64) -> Vec<(u16, u16)> {
-    let row = should_withdraw(state, signer, silent_epochs).then(|| vacant_row(state, signer));
-    row.flatten().unwrap_or_default()
+/// Weights that keep `signer` active and pay nobody, if the ledger admits any.
+pub(super) fn withdrawal(ctx: &Context, signer: Uid) -> Option<Content> {
+    if ctx.is_marking() {
+        Some(Content::Sheet(Sheet { reset: true, ..Sheet::default() }))
+    } else if ctx.state().hyperparameters().extensions.rules >= Rules::V4 {
+        Some(Content::Row(Vec::new()))
+    } else {
+        vacant_row(ctx.state(), signer).map(Content::Row)
+    }
 }
 
 /// Whether enough stake abstains for `signer` to withdraw its weights.

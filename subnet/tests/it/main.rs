@@ -1,6 +1,7 @@
 //! Runs complete subnets in one process on a virtual clock: the production participant and runner,
 //! with a host that records their effects.
 
+mod absent_miners;
 mod arrival;
 mod behaviours;
 mod chain;
@@ -23,5 +24,6 @@ mod rounds;
 mod seed_chain;
 mod silent_miners;
 mod slashing_protection;
+mod stale_scores;
 mod supplied;
 mod syncing;

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_subnet::internal::dropped_answers;
 use ganglion_subnet::{Absence, RoundEvent, VoidReason};
 use ganglion_types::Uid;
 
@@ -41,7 +42,7 @@ fn bundled_answers_are_fetched_scored_and_paid_by_quality() {
     assert!(best > middle && middle > worst && worst.is_zero());
 }
 
-/// The two withholders hold most of the averages, so their silence would void the round.
+/// The two withholders hold most of the averages.
 #[test]
 fn a_withheld_bundle_scores_zero_is_reported_and_costs_the_others_nothing() {
     let mut cluster = cluster(true, &[100, 100, 100]);
@@ -80,5 +81,53 @@ fn a_job_that_returns_just_after_the_commit_timer_is_still_committed() {
         let dropped = RoundEvent::Committed { dropped: 1 };
         let reported = [4, 5].map(|miner| cluster.host(miner).round_events.contains(&dropped));
         assert_eq!(reported, [false, true]);
+    }
+}
+
+#[test]
+fn a_miner_that_restarts_after_its_commit_reveals_on_time_and_keeps_the_round() {
+    // Answers are revealed 4 s into the window, and count until 5 s.
+    for outages in [&[100][..], &[1_000, 1_000], &[3_900]] {
+        let mut cluster = cluster(false, &[100, 100]);
+        run(&mut cluster, 2);
+        let opened = cluster.now;
+        cluster.run_until(500, |_| false);
+        // Answers that it gave again would not match its commit.
+        cluster.nodes[4].skill = 0;
+        for outage in outages {
+            cluster.kill(4);
+            cluster.disk(4).round_events.clear();
+            cluster.run_until(*outage, |_| false);
+            cluster.start(4);
+            cluster.run_until(10, |_| false);
+        }
+        let has_sent = |all: &Cluster| all.host(4).round_events.contains(&RoundEvent::AnswersSent);
+        assert!(cluster.run_until(EPOCH_MS, has_sent));
+        assert!(cluster.now - opened > 3_800, "answers that come early can be copied");
+
+        cluster.nodes[4].skill = 100;
+        for epoch in [3, 4] {
+            run(&mut cluster, epoch);
+            assert_eq!(VALIDATORS.map(|at| score(&cluster, at, 4)), [FULL; 4], "{outages:?}");
+        }
+    }
+}
+
+#[test]
+fn answers_that_do_not_fit_into_the_item_are_reported() {
+    let mut cluster = cluster(false, &[100]);
+    cluster.workers.answer_bytes = 2_000;
+    run(&mut cluster, 1);
+    assert_eq!(cluster.host(4).odd.iter().find_map(|odd| dropped_answers(odd)), Some(20));
+}
+
+#[test]
+fn a_small_validator_weighs_miners_that_lack_time_as_the_others_do() {
+    let mut cluster = Cluster::new(81, manifest(&[30, 30, 30, 3], 2), &[100, 100], 0);
+    cluster.workers.time_for = [((5, 0), 10), ((5, 1), 10), ((5, 2), 10), ((5, 3), 1)].into();
+    run(&mut cluster, 12);
+    for validator in [0, 3] {
+        let weights = cluster.state(0).weights(Uid::new(validator));
+        assert!(matches!(weights, [(4, 65_535), (5, 29_000..=32_768)]), "{weights:?}");
     }
 }

@@ -118,12 +118,13 @@ fn a_simple_majority_ends_the_pay_in_time_and_stays_active() {
 }
 
 #[test]
-fn a_validator_whose_scorer_is_down_keeps_paying_the_miners() {
+fn a_validator_whose_scorer_is_down_keeps_paying_the_miners_until_its_weights_would_lapse() {
     let mut cluster = paid_miners(&[100], commit_reveal);
     cluster.workers.without_scores = [0].into();
     assert_eq!(paid(&mut cluster, LAST_WORK + 12), [true, true]);
     cluster.workers.without_tasks = [0].into();
     assert_eq!(paid(&mut cluster, UNPAID), [true, true]);
+    assert_eq!(paid(&mut cluster, LAST_WORK + 28), [false, false]);
 }
 
 #[test]

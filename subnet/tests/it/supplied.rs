@@ -1,5 +1,6 @@
 //! Weights from the subnet's own code: posted vectors, and the worker method `weigh`.
 
+use ganglion_subnet::internal::Freshness;
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
 use ganglion_subnet::{Input, InputExtension};
 use ganglion_types::{
@@ -137,7 +138,11 @@ fn weigh_replaces_the_average_and_a_failure_does_not_bring_it_back() {
     assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 8));
     cluster.workers.weigh = Some(|job| InputExtension::WeighFailed { job });
     run(&mut cluster, 13);
-    assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 11));
+    // The vector expired after epoch 11, but nobody scores and no uid is vacant, so it is kept.
+    assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 13));
+    let first = |epoch| Freshness::of(&cluster.host(0).bundles[&epoch].items[0], cluster.state(0));
+    let kinds = [8, 11, 12].map(|epoch| first(epoch).unwrap().2);
+    assert_eq!(kinds, [Freshness::Scored, Freshness::Repeated, Freshness::Expired]);
     cluster.workers.weigh = None;
     run(&mut cluster, 14);
     assert_eq!(weights(&cluster), (vec![(3, u16::MAX)], 14));

@@ -10,13 +10,15 @@ pub enum Rules {
     V1,
     /// The behaviour of release 0.3.0.
     V2,
-    /// The corrections since release 0.3.0.
+    /// The behaviour of release 0.4.0.
     V3,
+    /// The corrections since release 0.4.0.
+    V4,
 }
 
 impl Rules {
     /// The highest version that this release can execute.
-    pub const LATEST: Self = Self::V3;
+    pub const LATEST: Self = Self::V4;
 
     /// The number in a manifest file and in a revision.
     #[must_use]
@@ -25,6 +27,7 @@ impl Rules {
             Self::V1 => 1,
             Self::V2 => 2,
             Self::V3 => 3,
+            Self::V4 => 4,
         }
     }
 
@@ -35,6 +38,7 @@ impl Rules {
             1 => Some(Self::V1),
             2 => Some(Self::V2),
             3 => Some(Self::V3),
+            4 => Some(Self::V4),
             _ => None,
         }
     }

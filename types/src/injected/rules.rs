@@ -194,4 +194,10 @@ bugs! {
     SharedZeroDefeats = "shared-zero-defeats",
     /// A submission that stalls the environment is excused, and runs first again.
     StalledTurnExcused = "stalled-turn-excused",
+    /// The search for an answer that crashes the scorer starts over in each round.
+    CrashForgotten = "crash-forgotten",
+    /// A round is void if the miners that answered have under half of the averages.
+    MinersVoidRounds = "miners-void-rounds",
+    /// A validator that cannot score signs its old averages for ever.
+    StaleWeightsRenewed = "stale-weights-renewed",
 }

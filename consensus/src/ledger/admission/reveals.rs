@@ -5,6 +5,7 @@ use ganglion_types::{DecodeError, Sheet, WeightReveal, seed};
 use super::super::commits::CommitKey;
 use super::super::contest::RoundScores;
 use super::super::state::State;
+use super::super::support::is_withdrawal;
 use super::Inadmissible;
 use super::weights::{RowRules, wrong_preimage};
 
@@ -26,7 +27,9 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
         admit_sheet(state, reveal, commit.marks)
             .map_err(|reason| Inadmissible::Sheet { reason })?;
     } else if reveal.sheet.is_empty() {
-        RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
+        if !is_withdrawal(state, &reveal.entries) {
+            RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
+        }
     } else if RoundScores::are_revealed(state) {
         RowRules::for_reveal(state, uid, epoch).admit(&reveal.entries)?;
         admit_scores(state, reveal).map_err(|reason| Inadmissible::Sheet { reason })?;
@@ -51,7 +54,7 @@ fn committed_sheet(reveal: &WeightReveal) -> Result<&[u8], DecodeError> {
 
 fn admit_scores(state: &State, reveal: &WeightReveal) -> Result<(), DecodeError> {
     let scores = RoundScores::decode(committed_sheet(reveal)?)?;
-    if !scores.fits(&reveal.entries, state.manifest().task.score_power) {
+    if !scores.fits_in(&reveal.entries, state) {
         return Err(DecodeError::field("values", "must be the weights that the scores give"));
     }
     Ok(())

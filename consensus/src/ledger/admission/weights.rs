@@ -3,12 +3,15 @@
 use ganglion_types::{Epoch, Hotkey, Hyperparameters, Role, Uid, WeightCommit, Weights, seed};
 
 use super::super::state::{Participant, State};
+use super::super::support::is_withdrawal;
 use super::Inadmissible;
 
 pub(super) fn admit_weights(state: &State, weights: &Weights) -> Result<(), Inadmissible> {
     let signer =
         admit_weights_or_commit(state, false, weights.epoch, weights.mechid, &weights.signer)?;
-    RowRules::for_plain_weights(state, signer.0).admit(&weights.entries)?;
+    if !is_withdrawal(state, &weights.entries) {
+        RowRules::for_plain_weights(state, signer.0).admit(&weights.entries)?;
+    }
     let (_, signer) = signer;
     if !seed::leads_to(&weights.task_preimage, weights.epoch, &signer.seed, signer.seed_epoch) {
         return Err(wrong_preimage(signer.seed_epoch, weights.epoch));

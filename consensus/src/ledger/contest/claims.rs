@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::inject;
+use ganglion_types::internal::{Rules, inject};
 use ganglion_types::{PayoutRules, Uid};
 
 use super::super::epoch::Share;
@@ -19,11 +19,12 @@ pub(in crate::ledger) fn redistribute(
     shares: &mut [Share],
     consensus: &[u16],
 ) -> u64 {
-    let Some(rules) = state.hyperparameters().extensions.active_payout() else { return 0 };
-    let part = match total(shares.iter().map(|share| share.mining)) {
-        0 if rules.leader => TOTAL_INCENTIVE,
-        part => part,
-    };
+    let payout = state.hyperparameters().extensions.active_payout();
+    // Unless the miners' part is reserved, validators get it whenever they pay no miner.
+    let is_reserved = state.rules() >= Rules::V4 || payout.is_some_and(|rules| rules.leader);
+    let earned = total(shares.iter().map(|share| share.mining));
+    let part = if earned == 0 && is_reserved { TOTAL_INCENTIVE } else { earned };
+    let Some(rules) = payout else { return part.saturating_sub(earned) };
     let burn_uid = rules.burn_uid;
     inject!(RuleBug::BurnUidPaid, burn_uid = None);
     let is_paid = |share: &Share| Some(share.uid) != burn_uid;

@@ -11,6 +11,7 @@ use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::Rules;
 use ganglion_types::{Competition, DecodeError, Digest, Uid, average};
 
+use super::super::marking::relative::relative_weights;
 use super::super::state::State;
 
 const ROW_BYTES: usize = 6;
@@ -59,7 +60,7 @@ impl RoundScores {
         if scores.to_bytes() == bytes { Ok(scores) } else { Err(invalid()) }
     }
 
-    /// The weights above 0 that these scores give.
+    /// The weights above 0 that these scores give before `rules = 4`.
     #[must_use]
     pub fn weights(&self, score_power: u32) -> Vec<(u16, u16)> {
         weights(self.means.iter().map(|(uid, score)| (uid.get(), *score)), score_power)
@@ -71,6 +72,25 @@ impl RoundScores {
     pub fn fits(&self, entries: &[(u16, u16)], score_power: u32) -> bool {
         let weights = self.weights(score_power);
         weights.is_empty() || entries.iter().filter(|entry| entry.1 > 0).eq(&weights)
+    }
+
+    /// The weights above 0 that these scores give under the rules of `state`.
+    #[must_use]
+    pub fn weights_in(&self, state: &State) -> Vec<(u16, u16)> {
+        let power = state.manifest().task.score_power;
+        if state.rules() < Rules::V4 {
+            return self.weights(power);
+        }
+        let means = self.means.iter().map(|(uid, score)| (uid.get(), u64::from(*score)));
+        relative_weights(means, power, u16::MAX)
+    }
+
+    /// Like [`Self::fits`], under the rules of `state`. The weights of older rules still fit,
+    /// because a commit can precede the revision.
+    #[must_use]
+    pub fn fits_in(&self, entries: &[(u16, u16)], state: &State) -> bool {
+        self.fits(entries, state.manifest().task.score_power)
+            || entries.iter().filter(|entry| entry.1 > 0).eq(&self.weights_in(state))
     }
 }
 

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_types::internal::Rules;
 use ganglion_types::marking::{Lines, NO_SCORE, Sample, Selection};
 use ganglion_types::{CutId, Digest, Epoch, Sheet, Uid, seed};
 
 use super::super::state::State;
 use super::importance::Importance;
+use super::owed::whole_tasks;
 use super::{ONE, PairSums, fraction, total};
 
 /// A pair's sums decay by `1 / PAIR_DECAY_DIVISOR` in each comparison.
@@ -45,9 +47,12 @@ pub(in crate::ledger) fn compare(
     }
     let epoch = state.next_epoch();
     let batch_size = state.manifest.task.batch_size;
+    let owed = if state.rules() >= Rules::V4 { whole_tasks(state) } else { BTreeMap::new() };
     for (uid, _) in &active {
         let present = own_lines(uid).map_or(0, Lines::present);
-        let share = fraction(present.try_into().unwrap_or(0), batch_size.into()).unwrap_or(0);
+        let due = owed.get(uid).map_or(batch_size.into(), |due| u128::try_from(*due).unwrap_or(0));
+        let share = fraction(present.try_into().unwrap_or(0), due).unwrap_or(ONE);
+        let share = if sheets.contains_key(uid) { share } else { 0 };
         let record = state.marking.entry(*uid).or_default();
         record.completion = update_average(record.completion, share);
         if record.since == Epoch::GENESIS {
@@ -58,7 +63,7 @@ pub(in crate::ledger) fn compare(
     let unclaimed = state.hyperparameters().extensions.excuse_unanswered.then(|| {
         sheets.keys().map(|uid| (*uid, importance.unclaimed(state.weights(*uid)))).collect()
     });
-    let comparison = Comparison { previous, importance, unclaimed };
+    let comparison = Comparison { previous, importance, unclaimed, owed };
     for (marker, marking) in sheets {
         let sample = Sample::new(previous, &marking.element);
         for selection in before.select_marks(*marker, &sample, marking.marks) {
@@ -115,6 +120,7 @@ struct Excuse {
     columns: [Option<usize>; 2],
     /// The part of the miner's importance that the author, and the marker, need not cover.
     unclaimed: [u64; 2],
+    importance: u64,
 }
 
 struct Comparison<'a> {
@@ -123,6 +129,8 @@ struct Comparison<'a> {
     importance: Importance,
     /// With `excuse_unanswered`, [`Importance::unclaimed`] of each validator that has a sheet.
     unclaimed: Option<BTreeMap<Uid, Vec<u64>>>,
+    /// Under `rules = 4`, the tasks that miners owe each validator below the median stake.
+    owed: BTreeMap<Uid, usize>,
 }
 
 fn score(line: &[u8], column: usize) -> Option<i16> {
@@ -161,7 +169,8 @@ impl Comparison<'_> {
             let others = lines.iter().skip(task.saturating_add(1)).chain(lines.iter().take(*task));
             let next: Vec<&[u8]> = others.flatten().copied().take(reach).collect();
             let covered = add_distances(&mut sums, &columns, [line, mark], &next);
-            let done = self.coverage_credit(covered, excused(&excuses, [line, mark]));
+            let is_owed = self.owed.get(&selection.author).is_none_or(|owed| task < owed);
+            let done = self.coverage_credit(covered, excused(&excuses, [line, mark], is_owed));
             sums.done = sums.done.saturating_add(done);
         }
         (sums.due > 0).then_some(sums)
@@ -183,11 +192,15 @@ impl Comparison<'_> {
 
     fn excuses(&self, pair: [(Uid, &Sheet); 2]) -> Vec<Excuse> {
         let unclaimed = pair.map(|(uid, _)| self.unclaimed.as_ref()?.get(&uid));
-        let [Some(by_author), Some(by_marker)] = unclaimed else { return Vec::new() };
-        let miners = self.importance.by_miner.keys().zip(by_author.iter().zip(by_marker));
-        let excuse = |(miner, (author, marker)): (&Uid, (&u64, &u64))| Excuse {
+        let [(author, _), _] = pair;
+        if self.unclaimed.is_none() && !self.owed.contains_key(&author) {
+            return Vec::new();
+        }
+        let miners = self.importance.by_miner.iter().enumerate();
+        let excuse = |(at, (miner, importance)): (usize, (&Uid, &u64))| Excuse {
             columns: pair.map(|(_, sheet)| sheet.miners.binary_search(miner).ok()),
-            unclaimed: [*author, *marker],
+            unclaimed: unclaimed.map(|all| all.and_then(|all| all.get(at)).copied().unwrap_or(0)),
+            importance: *importance,
         };
         miners.map(excuse).collect()
     }
@@ -205,8 +218,12 @@ impl Comparison<'_> {
 }
 
 /// The importance that a mark need not cover, given the author's line and the mark.
-fn excused(excuses: &[Excuse], lines: [&[u8]; 2]) -> u128 {
+fn excused(excuses: &[Excuse], lines: [&[u8]; 2], is_owed: bool) -> u128 {
     total(excuses.iter().map(|excuse| {
+        // A small author's weights claim a miner that answered only the tasks that it owed.
+        if !is_owed && excuse.columns[0].and_then(|at| score(lines[0], at)).is_none() {
+            return excuse.importance;
+        }
         let sides = lines.into_iter().zip(excuse.columns).zip(excuse.unclaimed);
         let unscored = sides.filter(|((line, at), _)| at.and_then(|at| score(line, at)).is_none());
         unscored.map(|(_, unclaimed)| unclaimed).max().unwrap_or(0)

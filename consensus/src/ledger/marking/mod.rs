@@ -9,7 +9,9 @@ mod assess;
 mod assessment;
 mod compare;
 mod importance;
+pub(crate) mod owed;
 mod record;
+pub(crate) mod relative;
 
 use ganglion_types::Uid;
 use ganglion_types::marking::{Sample, Selection};

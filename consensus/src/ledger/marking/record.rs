@@ -2,10 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_types::internal::Rules;
 use ganglion_types::marking::{NO_SCORE, TOP_SCORE};
 use ganglion_types::{Epoch, Role, Sheet, TaskSpec, Uid, average};
 
 use super::super::state::State;
+use super::owed::{Owed, Prefix};
+use super::relative::relative_weights;
 use super::{ONE, fraction};
 use crate::yuma::SparseRow;
 
@@ -86,6 +89,10 @@ impl State {
         let has_service = self.hyperparameters().marking.is_some_and(|rules| rules.service_factors);
         let service = if has_service { sheet.service.as_slice() } else { &[] };
         let scores = mean_scores(sheet, service, batch_size);
+        let has_rules_4 = self.rules() >= Rules::V4;
+        let owed = if has_rules_4 { Owed::to(self, validator) } else { None };
+        let on_owed_tasks =
+            |uid, old| Some(owed.as_ref()?.score(uid, prefix(sheet, service, uid)?, old));
         let before = if sheet.reset { None } else { self.marking.get(&validator) };
         let old = |uid| before.and_then(|record| record.averages.get(&uid).copied()).unwrap_or(0);
         let miners: Vec<(Uid, u64)> = self
@@ -96,7 +103,7 @@ impl State {
             .map(|(uid, _)| (uid, old(uid).into()))
             .collect();
         let fold = |(uid, old)| {
-            let score = scores.get(&uid).copied().unwrap_or(0);
+            let score = scores.get(&uid).copied().max(on_owed_tasks(uid, old)).unwrap_or(0);
             let is_leader = self.leader_uid() == Some(uid);
             let new = if is_leader { self.fold_leader(validator, sheet, old, score) } else { None };
             let new = new.unwrap_or_else(|| average::fold(old, score, alpha));
@@ -105,7 +112,11 @@ impl State {
         let averages: BTreeMap<Uid, u32> = miners.into_iter().filter_map(fold).collect();
         let entries = averages.iter().map(|(uid, value)| (uid.get(), u64::from(*value)));
         let limit = self.hyperparameters().max_weights_limit;
-        let weights = average::weights(entries, score_power, limit);
+        let weights = if has_rules_4 {
+            relative_weights(entries, score_power, limit)
+        } else {
+            average::weights(entries, score_power, limit)
+        };
         self.marking.entry(validator).or_default().averages = averages;
         weights
     }
@@ -125,4 +136,15 @@ fn mean_scores(sheet: &Sheet, service: &[u8], batch_size: u32) -> BTreeMap<Uid, 
         mean.saturating_mul(service.into()).checked_div(TOP_SCORE.into()).unwrap_or(0)
     });
     sheet.miners.iter().copied().zip(means).collect()
+}
+
+/// A miner's scores before its first gap, multiplied by its service factor.
+fn prefix(sheet: &Sheet, service: &[u8], miner: Uid) -> Option<Prefix> {
+    let column = sheet.miners.binary_search(&miner).ok()?;
+    let service = service.get(column).copied().unwrap_or(TOP_SCORE);
+    let step = SCORE_STEP.saturating_mul(service.into()).checked_div(TOP_SCORE.into())?;
+    Some(Prefix::of(sheet.own.as_ref()?.iter().map(|line| {
+        let score = line.get(column).filter(|score| **score != NO_SCORE)?;
+        Some(step.saturating_mul((*score).into()))
+    })))
 }

@@ -129,7 +129,7 @@ impl Contest {
             .iter()
             .map(|(uid, score)| (Uid::new(*uid), u32::try_from(score * 1_000).unwrap()));
         let scores = RoundScores { leaves: Digest::ZERO, means: means.collect() };
-        let mut row = scores.weights(self.state.manifest().task.score_power);
+        let mut row = scores.weights_in(&self.state);
         if row.is_empty() {
             row.push((self.state.hyperparameters().max_allowed_uids - 1, u16::MAX));
         }

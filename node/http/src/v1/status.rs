@@ -37,6 +37,7 @@ pub(super) fn status(app: &App, access: Access) -> StatusReport {
     let mut report = StatusReport::new(app.context.view.read(|now| node(app, access, now, worker)));
     report.current = condition.current;
     report.presence = condition.presence;
+    report.scoring = condition.scoring;
     report.notices = if access.is_public() { notices.list_public() } else { notices.list() };
     report.network = Some(connectivity(&app.context.view, &*app.context.network));
     report

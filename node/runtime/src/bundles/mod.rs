@@ -1,6 +1,7 @@
 //! Bundles of round format 2: how they are stored, served and fetched (`docs/spec/tasks.md`).
 
 mod fetch;
+mod kept;
 mod serve;
 mod spool;
 
@@ -10,6 +11,7 @@ use ganglion_types::Payload;
 use ganglion_types::bundle::{BundleIndex, BundleIndexer};
 
 pub(crate) use fetch::{FetchError, Fetcher, Wanted};
+pub(crate) use kept::KeptAnswers;
 pub(crate) use serve::{Audience, Bundles};
 use spool::Body;
 pub(crate) use spool::{Spool, SpoolError};

@@ -18,7 +18,7 @@ const BODY_MEMORY_BYTES: u64 = 2 << 20;
 /// Disk budget for all bundle bodies together.
 const DISK_BYTES: u64 = 64 << 30;
 /// Free disk space that the spool leaves for the node's store.
-const RESERVE_BYTES: u64 = 1 << 30;
+pub(super) const RESERVE_BYTES: u64 = 1 << 30;
 
 /// Why a payload could not be stored.
 #[derive(Debug, thiserror::Error)]
@@ -55,6 +55,12 @@ impl Spool {
 
     pub(super) fn body(&self, allowance: u64) -> Body {
         Body { spool: self.clone(), allowance, len: 0, location: Location::Memory(Vec::new()) }
+    }
+
+    /// Returns the first `len` bytes of `file` as a complete body.
+    pub(super) fn adopt(&self, file: File, len: u64) -> Body {
+        self.0.on_disk.fetch_add(len, Ordering::Relaxed);
+        Body { spool: self.clone(), allowance: len, len, location: Location::File(Arc::new(file)) }
     }
 
     fn take_memory(&self, bytes: u64) -> bool {
@@ -122,19 +128,24 @@ impl Body {
     }
 
     pub(super) async fn read(&self, range: Range<usize>) -> io::Result<Vec<u8>> {
-        let file = match &self.location {
-            Location::File(file) => Arc::clone(file),
-            Location::Memory(buffer) => {
-                let bytes = buffer.get(range).ok_or(io::ErrorKind::UnexpectedEof)?;
-                return Ok(bytes.to_vec());
-            }
-        };
-        blocking(move || {
-            let mut bytes = vec![0; range.len()];
-            file.read_exact_at(&mut bytes, range.start as u64).map(|()| bytes)
-        })
-        .await
+        let Location::File(file) = &self.location else { return self.read_blocking(range) };
+        let file = Arc::clone(file);
+        blocking(move || read_range(&file, range)).await
     }
+
+    pub(super) fn read_blocking(&self, range: Range<usize>) -> io::Result<Vec<u8>> {
+        match &self.location {
+            Location::File(file) => read_range(file, range),
+            Location::Memory(all) => {
+                Ok(all.get(range).ok_or(io::ErrorKind::UnexpectedEof)?.to_vec())
+            }
+        }
+    }
+}
+
+fn read_range(file: &File, range: Range<usize>) -> io::Result<Vec<u8>> {
+    let mut bytes = vec![0; range.len()];
+    file.read_exact_at(&mut bytes, range.start as u64).map(|()| bytes)
 }
 
 impl Drop for Body {

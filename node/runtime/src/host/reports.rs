@@ -5,12 +5,13 @@ use std::time::{Duration, Instant};
 
 use ganglion_http::stranded_text;
 use ganglion_persist::snapshots;
+use ganglion_services::internal::on_answers_dropped;
 use ganglion_services::notices::Level;
 use ganglion_services::rounds;
 use ganglion_services::view::{LATENCIES, RECENT, ScoreView};
-use ganglion_subnet::internal::awaits_history;
+use ganglion_subnet::internal::{awaits_history, dropped_answers};
 use ganglion_subnet::{Certified, MinerScore, Phase, Rejection, Report, Spoken, SyncProgress};
-use ganglion_types::{Fork, Hotkey};
+use ganglion_types::{Fork, Hotkey, Role};
 
 use super::{LOG, NodeHost};
 
@@ -65,7 +66,10 @@ impl NodeHost {
                 self.view.update(|view| view.stranded = stranded);
             }
             Report::Work(event) => rounds::events::on_event(&self.view, self.clock, event),
-            Report::Odd(what) => tracing::warn!(target: LOG, "{what}"),
+            Report::Odd(what) => match dropped_answers(&what) {
+                Some(count) => on_answers_dropped(&self.view, count),
+                None => tracing::warn!(target: LOG, "{what}"),
+            },
         }
     }
 
@@ -170,7 +174,9 @@ impl NodeHost {
 
     fn show_scored(&self, miners: Vec<MinerScore>, void: bool) {
         rounds::events::on_scores(&self.view, &miners);
-        self.metrics.scored(miners.iter().map(|miner| u64::from(miner.tasks)).sum(), void);
+        let state = self.view.state();
+        let is_lost = void && state.participants().any(|(_, other)| other.role == Role::Miner);
+        self.metrics.scored(miners.iter().map(|miner| u64::from(miner.tasks)).sum(), is_lost);
         self.view.update(|view| {
             for miner in miners {
                 let score: &mut ScoreView = view.scores.entry(miner.hotkey).or_default();

@@ -6,6 +6,7 @@
 //! round").
 
 mod answers;
+mod custom_sandbox;
 mod episodes;
 mod history;
 
@@ -16,6 +17,7 @@ use std::time::Duration;
 use ganglion_base::diagnostics::Diagnose as _;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
+use ganglion_sandbox::internal::is_custom;
 use ganglion_sandbox::{Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
 use ganglion_subnet::internal::{Excuse, Incident, RoundEnd, Scheduler, Slot};
@@ -449,6 +451,9 @@ impl<'a> Round<'a> {
         let files = self.files(entry).await?;
         // A scorer that is loading would take CPU time from the submission.
         self.wait_for_scorer().await?;
+        if is_custom(&self.sandbox) {
+            self.test_before_turn(entry).await?;
+        }
         if Instant::now() >= self.answers_due {
             return Err(Stop::Postponed);
         }
@@ -514,10 +519,13 @@ impl<'a> Round<'a> {
             self.incident(entry, Incident::Interrupted { slot, saw_tasks: has_started(batch) })?;
             return Err(Stop::failed("timeout", "it did not finish in the time that a round has"));
         };
-        let (run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
-        if !is_loaded && !self.is_runner_tested {
-            let test = timeout_at(self.answers_due, Box::pin(sandbox.check(limits, subnet)));
-            test.await.unwrap_or(Ok(())).map_err(|fault| Stop::Void(fault.into()))?;
+        let (mut run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
+        if let Some(failure) = &mut run.failure
+            && is_custom(&self.sandbox)
+        {
+            self.test_after_failure(entry, failure).await?;
+        } else if !is_loaded && !self.is_runner_tested {
+            self.test_runner().await.unwrap_or(Ok(())).map_err(|fault| Stop::Void(fault.into()))?;
         }
         // Resuming an already loaded submission does not prove that the runner can start.
         self.is_runner_tested |= !run.load_time.is_zero();

@@ -8,7 +8,7 @@ use futures::{StreamExt as _, stream};
 use ganglion_base::units::{show_bytes, show_seconds};
 use ganglion_services::rounds::{Cause, Outcome};
 use ganglion_subnet::Caller;
-use ganglion_types::{Epoch, Payload, limits};
+use ganglion_types::{Epoch, Payload};
 use ganglion_worker::internal::INPUT_LABEL;
 use ganglion_worker::protocol::Caller as WorkerCaller;
 use ganglion_worker::{WorkerError, WorkerHandle};
@@ -17,9 +17,9 @@ use tokio::time::{Instant, timeout_at};
 
 use super::lateness::Timing;
 use super::shares::{RoundStart, Share};
-use super::{JobContext, SHARED_BYTES, call_concurrency};
+use super::{JobContext, call_concurrency};
 use crate::blobs::BatchReader;
-use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, Wanted};
+use crate::bundles::{Bundle, BundleWriter, FetchError, Wanted};
 
 /// One validator's tasks.
 struct Batch<'a> {
@@ -147,7 +147,7 @@ impl JobContext {
         }
     }
 
-    fn validators(&self) -> usize {
+    pub(super) fn validators(&self) -> usize {
         self.state.participants().filter(|(_, member)| member.permit).count().max(1)
     }
 
@@ -283,25 +283,6 @@ impl JobContext {
             }
             error => Failure::Worker(error),
         })
-    }
-
-    /// Converts a batch's answers to inline payloads, blobs or a bundle reference. One item carries
-    /// the answers to all validators, so each batch gets an equal share of the inline space.
-    async fn publishable(&self, answers: Bundle, due: Instant) -> std::io::Result<Vec<Payload>> {
-        if !self.task().uses_bundles() {
-            return self.as_blobs(&answers, SHARED_BYTES / self.validators()).await;
-        }
-        if let Some(outputs) =
-            answers.inline(limits::BUNDLES_INLINE_BYTES / self.validators()).await?
-        {
-            return Ok(outputs);
-        }
-        self.report(|round| round.bundled());
-        let schedule = self.schedule();
-        let at = |ms: u64| due + Duration::from_millis(ms.saturating_sub(schedule.commit));
-        let audience =
-            Audience::Validators { from: at(schedule.batches), until: at(schedule.score) };
-        Ok(vec![self.blobs.bundles.offer(self.epoch(), Arc::new(answers), audience)])
     }
 
     /// Returns whether an external call crashed or blocked the worker within the last epoch length.

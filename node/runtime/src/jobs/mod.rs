@@ -10,6 +10,7 @@ mod lateness;
 pub(crate) mod loaded;
 mod marking;
 mod mining;
+mod offering;
 mod reasons;
 mod scoring;
 mod shares;
@@ -57,10 +58,10 @@ struct JobContext {
     /// This validator's tasks for the current round, and other validators' tasks that it has
     /// regenerated for cross-marking.
     made: Arc<Mutex<Vec<Arc<RoundTasks>>>>,
-    /// Write-locked while the scorer handles a single answer in isolation, so that a crash can be
-    /// attributed to that answer. Other scoring calls take the read lock.
+    /// Write-locked while the worker is being unblocked, or scores one answer of a submission in
+    /// isolation. Other calls of miners and competitions take the read lock.
     scorer_lock: Arc<RwLock<()>>,
-    stalls: Arc<Mutex<scoring::Stalls>>,
+    scoring: scoring::ScoringQueue,
     call_bytes: Arc<Semaphore>,
     /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
     /// worker.
@@ -88,6 +89,7 @@ pub async fn run(
     let made = Arc::default();
     let batches = Arc::default();
     let state = view.state();
+    let (scoring, scoring_task) = scoring::ScoringQueue::new(workers.records_file(), view.clone());
     let mut context = JobContext {
         workers,
         driver,
@@ -96,7 +98,7 @@ pub async fn run(
         fetcher,
         made,
         scorer_lock: Arc::default(),
-        stalls: Arc::default(),
+        scoring,
         call_bytes,
         batches,
         shares: Arc::default(),
@@ -107,7 +109,9 @@ pub async fn run(
     };
     // These tasks are aborted when this function ends, so that they do not keep the worker alive.
     let mut background = tokio::task::JoinSet::new();
+    background.spawn(scoring_task);
     background.spawn(context.clone().check_features());
+    background.spawn(context.clone().offer_kept_answers());
     background.spawn(context.clone().unload_unused());
     background.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
     while let Some(job) = jobs.recv().await {
@@ -153,9 +157,13 @@ impl JobContext {
                 let deadline = self.scoring_deadline(after(deadline_ms.max(least)));
                 let weigher = self.weigher();
                 let ends = weigher.map_or(deadline, |_| weighing::scoring_ends(deadline));
-                let (scores, factors) = self.score(made, &responses, ends).await;
+                let scoring::ScoredRound { scores, factors, has_failed } =
+                    self.score(made, &responses, ends).await;
                 if let Some(worker) = weigher {
                     let weighed = self.weigh(worker, job, &responses, &scores, deadline).await;
+                    // A worker that cannot score must not renew its weights from old results.
+                    let weighed =
+                        if has_failed { InputExtension::WeighFailed { job } } else { weighed };
                     send_result(&self.driver, &self.view, since, Input::Extension(weighed));
                 }
                 if !factors.is_empty() {

@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_subnet::Response;
+use ganglion_subnet::internal::triage::{Bar, Fault, Status};
 use ganglion_types::Digest;
 use ganglion_worker::reasons::Reasons;
 
@@ -17,7 +18,7 @@ pub(super) const NO_ANSWER: &str =
     "no answer: it was late, too large or failed on the miner's node";
 pub(super) const NO_SUBMITTED_ANSWER: &str = "no answer: it failed or was too large";
 const SCORER_FAILED: &str = "the scorer failed on the answer";
-const STALLED: &str = "not scored: an answer in this or a recent round stalled the scorer";
+const WAITING: &str = "not scored: answers recently crashed or stalled this validator's scorer, so miners without a clean record wait for their turn";
 const NO_SCORE: &str = "the scorer gave the answer no score";
 const UNFINISHED: &str = "the scorer did not finish the task in time, so it counts for no miner";
 const SHARED: &str = "other miners gave the same answer, and its score is split among them";
@@ -41,8 +42,13 @@ impl JobContext {
             };
             let unscored = finished().filter(|(_, (_, score))| score.is_none()).count();
             let has_failed = tally.failing.contains(&miner);
-            if tally.stalling.contains(&miner) {
-                reasons.add_important(STALLED, unscored);
+            let status = tally.result.miners[miner];
+            if let Status::Barred(bar) = status {
+                reasons.add_important(&bar_text(bar), scores.len());
+                self.report(|round| round.miner_rejected(hotkey, bar_text(bar)));
+            } else if status == Status::Waiting {
+                reasons.add_important(WAITING, unscored);
+                self.report(|round| round.miner_problem(hotkey, WAITING.into()));
             } else if has_failed {
                 reasons.add_important(SCORER_FAILED, unscored);
             } else if self.weigher().is_none() {
@@ -58,7 +64,7 @@ impl JobContext {
             if let Some(text) = self.workers.service().summary(hotkey) {
                 reasons.add_important(&text, scores.len());
             }
-            let is_at_fault = has_failed || tally.stalling.contains(&miner);
+            let is_at_fault = has_failed || matches!(status, Status::Barred(_));
             let is_unscorable = is_at_fault && scores.iter().flatten().all(|score| *score == 0);
             self.report(|round| round.miner_reasons(hotkey, &reasons, is_unscorable));
         }
@@ -75,6 +81,15 @@ impl Tally {
         reasons.add_important(text, unscored.count());
         reasons
     }
+}
+
+/// Explains a bar, to its miner and to the validator.
+pub(super) fn bar_text(Bar { fault, until, .. }: Bar) -> String {
+    let effect = match fault {
+        Fault::Crash => "crashed",
+        Fault::Stall => "stalled",
+    };
+    format!("not scored before epoch {until}: one of its answers {effect} the scorer")
 }
 
 /// Counts the miners that gave each distinct answer, keyed by task and answer digest.

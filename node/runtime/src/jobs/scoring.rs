@@ -1,43 +1,54 @@
 //! A validator's last job of a round: has the worker score every answer.
 //!
-//! Answers are read from their bundles one call at a time. If a call fails, each of its answers is
-//! retried separately, so that one miner's answer cannot cost the others their scores.
+//! Answers are read from their bundles one call at a time. [`queue`] makes the calls for miners'
+//! answers, and [`submission`] those of a competition.
 
-mod stalls;
+mod queue;
+mod submission;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use futures::{StreamExt as _, stream};
 use ganglion_base::units::show_seconds;
 use ganglion_services::rounds::{Cause, Round};
+use ganglion_subnet::internal::triage::{BatchResult, FRAME_BYTES};
 use ganglion_subnet::{JobId, Response};
 use ganglion_types::{Hotkey, Payload};
 use ganglion_worker::internal::{Assessed, Means};
 use ganglion_worker::protocol::{PROBES, SAMPLING};
 use ganglion_worker::reasons::Reasons;
 use ganglion_worker::{Answer, MadeTask, Scored, WorkerError, WorkerHandle};
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
-pub(super) use self::stalls::Stalls;
+pub(super) use self::queue::ScoringQueue;
 use super::reasons::{NO_ANSWER, NO_SUBMITTED_ANSWER};
 use super::validating::RoundTasks;
 use super::{JobContext, call_concurrency};
 use crate::bundles::Bundle;
 
-/// Overhead in bytes that each answer adds to a `score` call.
-const FRAME_BYTES: usize = 640;
-
 /// Each miner's scores by task, in millionths.
 pub(super) type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
 
-/// The state of scoring one batch of tasks.
-struct Scoring<'a> {
-    context: &'a JobContext,
-    worker: &'a WorkerHandle,
-    made: &'a RoundTasks,
-    responses: &'a [Response],
+/// The outcome of scoring the answers to a validator's own tasks.
+#[derive(Default)]
+pub(super) struct ScoredRound {
+    pub(super) scores: Scores,
+    pub(super) factors: Vec<(Hotkey, i64)>,
+    /// Whether calls failed or timed out, and none that had an answer returned.
+    pub(super) has_failed: bool,
+}
+
+/// The state of scoring one batch of tasks. It outlives its round while its answers are replayed.
+struct Scoring {
+    context: JobContext,
+    worker: WorkerHandle,
+    is_own: bool,
+    inputs: Arc<Bundle>,
+    secrets: Arc<Bundle>,
+    /// The tasks to score, in order.
+    tasks: Vec<usize>,
+    responses: Vec<Response>,
     bundles: BTreeMap<Hotkey, Bundle>,
     /// In round format 1, all answers, indexed by task and then by miner. Empty otherwise.
     fetched: Vec<Vec<Answer>>,
@@ -56,41 +67,30 @@ pub(super) struct Tally {
     pub(super) metrics: Vec<Means>,
     /// Number of answers that got a metric, or a score above 0.
     pub(super) measured: usize,
-    /// Miners whose answer crashed or stalled the scorer. Their remaining answers are not scored.
-    excluded: BTreeSet<usize>,
-    /// Miners that are excluded because an answer stalled the scorer, now or in an earlier round.
-    pub(super) stalling: BTreeSet<usize>,
-    /// Miners whose answer made a call fail. Their remaining answers are scored in separate calls.
+    /// Miners on whose answer the scorer failed.
     pub(super) failing: BTreeSet<usize>,
-    /// For each task, the number of scoring calls that have not finished.
-    open: Vec<usize>,
+    /// The tasks and miners whose scores count.
+    pub(super) result: BatchResult,
+    /// Whether the round report already names a crash as the reason for unfinished tasks.
+    has_crashed: bool,
+    /// Whether a call with an answer has returned, even if it deferred the score.
+    has_handled: bool,
     /// Miners that lose all their scores of this round.
     disqualified: BTreeSet<usize>,
     /// Why the scorer cannot judge this round.
     void: Option<String>,
     /// The time that was available for scoring.
     time: Duration,
-    /// The time limit of one call; see [`Stalls`].
-    limit: Option<Duration>,
-    has_hit_limit: bool,
-    has_found_stall: bool,
-    /// When the scorer last returned scores.
-    last_reply: Option<Instant>,
 }
 
 impl Tally {
     pub(super) fn unfinished(&self) -> impl Iterator<Item = usize> {
-        (0..self.open.len()).filter(|task| self.open[*task] > 0)
+        self.result.unfinished.iter().copied()
     }
 
     pub(super) fn into_scores(mut self, responses: &[Response]) -> Scores {
         self.disqualified.iter().for_each(|miner| self.scores[*miner].fill(Some(0)));
-        // An unfinished task counts for no miner, because it is arbitrary whose answers were scored
-        // in time.
-        let unfinished: Vec<usize> = self.unfinished().collect();
-        for row in &mut self.scores {
-            unfinished.iter().for_each(|task| row[*task] = None);
-        }
+        self.result.apply(&mut self.scores);
         responses.iter().map(|response| response.hotkey).zip(self.scores).collect()
     }
 }
@@ -101,8 +101,6 @@ enum ScoreError {
     Worker(#[from] WorkerError),
     #[error("the answers cannot be read back: {0}")]
     Io(#[from] std::io::Error),
-    #[error("the call exceeded its time limit")]
-    Stalled,
 }
 
 impl ScoreError {
@@ -124,7 +122,7 @@ impl JobContext {
         made: JobId,
         responses: &[Response],
         deadline: Instant,
-    ) -> (Scores, Vec<(Hotkey, i64)>) {
+    ) -> ScoredRound {
         let Some(made) = self.tasks_of(made) else { return Default::default() };
         let tasks = made.inputs.index.count();
         let Some(mut tally) = self.tally(&made, (0..tasks).collect(), responses, deadline).await
@@ -132,7 +130,8 @@ impl JobContext {
             return Default::default();
         };
         let finished = tasks - tally.unfinished().count();
-        let time = tally.time;
+        let Tally { time, has_crashed, has_handled, .. } = tally;
+        let has_failed = !has_handled && (finished < tasks || !tally.failing.is_empty());
         let factors = self.service_factors(responses);
         self.report_reasons(&mut tally, responses);
         let mut scores = tally.into_scores(responses);
@@ -142,7 +141,7 @@ impl JobContext {
         // known.
         let has_pending = self.weigher().is_some() && !responses.is_empty();
         self.report(|round| round.scored(if has_pending { finished } else { scored }));
-        if finished < tasks {
+        if finished < tasks && !has_crashed {
             let time = show_seconds(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
             let message = format!(
                 "the scorer was too slow: it finished {finished} of {tasks} tasks in {time}. Use a faster scorer, or let it handle more calls concurrently"
@@ -152,12 +151,12 @@ impl JobContext {
         if self.is_marking() {
             let factors =
                 factors.into_iter().map(|(miner, factor)| (miner, scaled(1_000_000, factor)));
-            return (scores, factors.collect());
+            return ScoredRound { scores, factors: factors.collect(), has_failed };
         }
         for ((_, factor), (_, row)) in factors.into_iter().zip(&mut scores) {
             row.iter_mut().flatten().for_each(|score| *score = scaled(*score, factor));
         }
-        (scores, Vec::new())
+        ScoredRound { scores, factors: Vec::new(), has_failed }
     }
 
     /// Has the worker score the answers to `tasks`. Returns `None` if the worker is down or
@@ -165,11 +164,11 @@ impl JobContext {
     pub(super) async fn tally(
         &self,
         made: &RoundTasks,
-        tasks: Vec<usize>,
+        mut tasks: Vec<usize>,
         responses: &[Response],
         deadline: Instant,
     ) -> Option<Tally> {
-        let worker = &self.workers.running()?.in_epoch(made.epoch.get());
+        let worker = self.workers.running()?.in_epoch(made.epoch.get());
         let count = made.inputs.index.count();
         let started = Instant::now();
         // Fetch the blobs of all tasks. Otherwise a miner could see which tasks are being marked.
@@ -181,30 +180,35 @@ impl JobContext {
         let time = deadline.saturating_duration_since(Instant::now());
         let bundles = std::mem::take(&mut *made.answers());
         let reasons = vec![Reasons::default(); responses.len()];
-        let open = vec![0; count];
         let metrics = vec![Means::default(); responses.len()];
-        // A competition limits each submission's time itself.
-        let watches_stalls = made.is_own && !self.is_competition();
-        let limit = if watches_stalls { self.stalls().limit(time) } else { None };
-        let tally = Tally { scores, reasons, metrics, open, time, limit, ..Tally::default() };
-        let tally = Mutex::new(tally);
-        let scoring =
-            Scoring { context: self, worker, made, responses, bundles, fetched, deadline, tally };
+        if worker.has_feature(SAMPLING) {
+            // Shuffle with OS randomness: a miner that knew the order would know which answers are
+            // verified.
+            fastrand::Rng::with_seed(getrandom::u64().unwrap_or_else(|_| fastrand::u64(..)))
+                .shuffle(&mut tasks);
+        }
+        let scoring = Scoring {
+            context: self.clone(),
+            worker,
+            is_own: made.is_own,
+            inputs: Arc::clone(&made.inputs),
+            secrets: Arc::clone(&made.secrets),
+            tasks,
+            responses: responses.to_vec(),
+            bundles,
+            fetched,
+            deadline,
+            tally: Mutex::new(Tally { scores, reasons, metrics, time, ..Tally::default() }),
+        };
         scoring.report_answers();
-        scoring.apply_bars();
-        let Ok(concurrency) = call_concurrency(worker, deadline).await else {
+        let Ok(concurrency) = call_concurrency(&scoring.worker, deadline).await else {
             self.worker_problem();
             return None;
         };
-        // A sampling scorer gets one call at a time. Otherwise a miner could choose the sample by
-        // making its other answers slow to read.
-        let concurrency = if worker.has_feature(SAMPLING) { 1 } else { concurrency };
-        // A timeout needs no handling, because the tally records the unfinished tasks.
-        let _ = timeout_at(deadline, scoring.run(tasks, concurrency)).await;
-        let tally = scoring.tally.into_inner().unwrap_or_else(PoisonError::into_inner);
-        if watches_stalls {
-            self.stalls().end_round(&tally, |miner| self.state.uid_of(miner).is_some());
-        }
+        let tally = match self.is_competition() {
+            true => scoring.score_submission(concurrency).await,
+            false => self.scoring.score(scoring).await?,
+        };
         if let Some(reason) = &tally.void {
             let (cause, what) = match made.is_own {
                 true if self.is_competition() => {
@@ -217,10 +221,6 @@ impl JobContext {
             return None;
         }
         Some(tally)
-    }
-
-    fn stalls(&self) -> MutexGuard<'_, Stalls> {
-        self.stalls.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Updates the service factors and returns one per response. The list is empty if the scorer
@@ -250,6 +250,12 @@ impl JobContext {
     }
 }
 
+/// Limits a sampling scorer to one call at a time. Otherwise a miner could choose the sample by
+/// making its other answers slow to read.
+fn slots(worker: &WorkerHandle, concurrency: usize) -> usize {
+    if worker.has_feature(SAMPLING) { 1 } else { concurrency }
+}
+
 #[allow(
     clippy::cast_precision_loss,
     clippy::cast_possible_truncation,
@@ -259,14 +265,14 @@ fn scaled(score: i64, factor: f64) -> i64 {
     (score as f64 * factor).round() as i64
 }
 
-impl Scoring<'_> {
+impl Scoring {
     fn tally(&self) -> MutexGuard<'_, Tally> {
         self.tally.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Applies `change` to the round report, unless these are another validator's tasks.
     fn report(&self, change: impl FnOnce(&mut Round)) {
-        if self.made.is_own {
+        if self.is_own {
             self.context.report(change);
         }
     }
@@ -301,109 +307,24 @@ impl Scoring<'_> {
         }
     }
 
-    async fn run(&self, mut tasks: Vec<usize>, concurrency: usize) {
-        if self.worker.has_feature(SAMPLING) {
-            // Shuffle with OS randomness: a miner that knew the order would know which answers are
-            // verified.
-            fastrand::Rng::with_seed(getrandom::u64().unwrap_or_else(|_| fastrand::u64(..)))
-                .shuffle(&mut tasks);
-        }
-        let calls: Vec<_> = tasks.into_iter().flat_map(|task| self.calls(task)).collect();
-        // Count all calls first, so that a task whose calls never start is unfinished too.
-        for (task, _) in &calls {
-            self.tally().open[*task] += 1;
-        }
-        let call = |(task, miners)| async move {
-            if self.score_some(task, miners).await {
-                self.tally().open[task] -= 1;
-            }
-        };
-        stream::iter(calls).for_each_concurrent(concurrency, call).await;
-    }
-
+    /// Returns the size of an answer, which is 0 if it is missing or could not be fetched.
     fn answer_bytes(&self, task: usize, miner: usize) -> usize {
-        FRAME_BYTES
-            + match self.responses[miner].outputs.get(task) {
-                Some(Payload::Inline(bytes)) => bytes.len(),
-                Some(Payload::Blob { size, .. }) => usize::try_from(*size).unwrap_or(0),
-                Some(Payload::Bundle { .. }) | None => 0,
-            }
+        if let Some(answers) = self.fetched.get(task) {
+            return answers[miner].output.as_ref().map_or(0, Vec::len);
+        }
+        match self.responses[miner].outputs.get(task) {
+            Some(Payload::Inline(bytes)) => bytes.len(),
+            Some(Payload::Blob { size, .. }) => usize::try_from(*size).unwrap_or(0),
+            Some(Payload::Bundle { .. }) | None => 0,
+        }
     }
 
     fn task_bytes(&self, task: usize) -> usize {
-        self.made.inputs.len(task) + self.made.secrets.len(task)
+        self.inputs.len(task) + self.secrets.len(task)
     }
 
-    /// Splits the answers to a task into calls that each fit the worker protocol's line limit.
-    fn calls(&self, task: usize) -> Vec<(usize, Vec<usize>)> {
-        let capacity = self.worker.payloads().line().saturating_sub(4_096 + self.task_bytes(task));
-        let mut calls = Vec::<(usize, Vec<usize>)>::new();
-        let mut used = 0;
-        for miner in 0..self.responses.len() {
-            let bytes = self.answer_bytes(task, miner);
-            used += bytes;
-            match calls.last_mut() {
-                Some((_, miners)) if used <= capacity => miners.push(miner),
-                _ => {
-                    calls.push((task, vec![miner]));
-                    used = bytes;
-                }
-            }
-        }
-        calls
-    }
-
-    /// Scores the answers of `miners` to a task, retrying each separately if the joint call fails.
-    /// Returns `false` if time ran out.
-    async fn score_some(&self, task: usize, miners: Vec<usize>) -> bool {
-        let is_failing = |miner: &usize| self.tally().failing.contains(miner);
-        let (mut singly, together): (Vec<_>, Vec<_>) = miners.into_iter().partition(is_failing);
-        let result = self.shared_call(task, &together).await;
-        let mut crash = None;
-        match result {
-            Ok(()) => {}
-            Err(error) if error.is_late() => return false,
-            Err(error) => {
-                crash = Some(error).filter(ScoreError::is_crash);
-                singly.extend(together);
-            }
-        }
-        if let Some(error) = &crash {
-            let message = format!("the scorer failed: {error}. See the node's log");
-            self.context.problem(Cause::ScorerFailed, message);
-        }
-        for miner in singly {
-            if !self.score_singly(task, miner, crash.is_some()).await {
-                return false;
-            }
-        }
-        true
-    }
-
-    /// Scores one answer in its own call, and returns `false` if time ran out. After a scorer
-    /// crash, the call runs with no other call in flight.
-    async fn score_singly(&self, task: usize, miner: usize, after_crash: bool) -> bool {
-        let mut result = None;
-        if !after_crash {
-            let shared = self.shared_call(task, &[miner]).await;
-            result =
-                Some(shared).filter(|result| !result.as_ref().is_err_and(ScoreError::is_crash));
-        }
-        let result = match result {
-            Some(result) => result,
-            None => {
-                // A crash fails every call in flight, so only a lone call identifies its cause.
-                let result = self.exclusive_call(task, &[miner]).await;
-                if result.as_ref().is_err_and(ScoreError::is_crash) {
-                    self.tally().excluded.insert(miner);
-                }
-                result
-            }
-        };
-        let Err(error) = result else { return true };
-        if error.is_late() {
-            return false;
-        }
+    /// Records that the scorer failed on a call with only this miner's answer.
+    fn record_error(&self, miner: usize, error: &ScoreError) {
         self.tally().failing.insert(miner);
         let Response { hotkey, uid, .. } = &self.responses[miner];
         self.report(|round| {
@@ -413,17 +334,17 @@ impl Scoring<'_> {
             );
             round.problem(Cause::ScorerFailed, message);
         });
-        true
     }
 
-    /// Makes one `score` call, and returns its results and its duration.
+    /// Makes one `score` call. `deadline` is evaluated once the answers have been read.
     async fn assess(
         &self,
         task: usize,
         miners: &[usize],
-        limit: Option<Duration>,
-    ) -> Result<(Assessed, Duration), ScoreError> {
-        let bytes: usize = miners.iter().map(|miner| self.answer_bytes(task, *miner)).sum();
+        deadline: impl FnOnce() -> Instant,
+    ) -> Result<Assessed, ScoreError> {
+        let framed = |miner: &usize| FRAME_BYTES + self.answer_bytes(task, *miner);
+        let bytes: usize = miners.iter().map(framed).sum();
         let _reserved = self.context.reserve(bytes + self.task_bytes(task)).await;
         let mut answers = Vec::with_capacity(miners.len());
         for miner in miners {
@@ -432,43 +353,22 @@ impl Scoring<'_> {
                 self.answer(task, *miner).await?,
             ));
         }
-        let input = self.made.inputs.read(task).await?;
-        let secret = self.made.secrets.read(task).await?;
-        let deadline = self.call_deadline(limit).await?;
-        let started = Instant::now();
-        match self.worker.assess(MadeTask { input, secret }, answers, deadline).await {
-            // The call's own limit expired before the round's deadline, which suggests a stall.
-            Err(WorkerError::Timeout { .. }) if deadline < self.deadline => {
-                self.tally().has_hit_limit = true;
-                Err(ScoreError::Stalled)
-            }
-            result => Ok((result?, started.elapsed())),
-        }
+        let input = self.inputs.read(task).await?;
+        let secret = self.secrets.read(task).await?;
+        Ok(self.worker.assess(MadeTask { input, secret }, answers, deadline()).await?)
     }
 
-    /// Makes one `score` call and records its results. Miners that have been excluded meanwhile are
-    /// left out.
-    async fn call(
-        &self,
-        task: usize,
-        miners: &[usize],
-        limit: Option<Duration>,
-    ) -> Result<(), ScoreError> {
-        let included = |miner: &usize| !self.tally().excluded.contains(miner);
-        let miners: Vec<usize> = miners.iter().copied().filter(included).collect();
-        if miners.is_empty() {
-            return Ok(());
-        }
-        let (assessed, _) = self.assess(task, &miners, limit).await?;
+    /// Records the results of one call.
+    fn record(&self, task: usize, miners: &[usize], assessed: Assessed) {
         let (Scored { scores, findings }, reasons, metrics) = assessed;
         let tally = &mut *self.tally();
-        tally.last_reply = Some(Instant::now());
+        tally.has_handled |= miners.iter().any(|miner| self.answer_bytes(task, *miner) > 0);
         tally.void = tally.void.take().or(findings.void);
         for ((miner, sample), score) in miners.iter().zip(metrics).zip(&scores) {
             tally.metrics[*miner].add(&sample);
             tally.measured += usize::from(!sample.is_empty() || *score > Some(0));
         }
-        for ((miner, score), mut reason) in miners.into_iter().zip(scores).zip(reasons) {
+        for ((miner, score), mut reason) in miners.iter().copied().zip(scores).zip(reasons) {
             tally.scores[miner][task] = if self.is_withheld(task, miner) { None } else { score };
             let Response { hotkey, uid, outputs, .. } = &self.responses[miner];
             for rejection in findings.rejected.iter().filter(|rejection| rejection.uid == uid.get())
@@ -490,7 +390,6 @@ impl Scoring<'_> {
                 tally.reasons[miner].add(&reason);
             }
         }
-        Ok(())
     }
 
     async fn answer(&self, task: usize, miner: usize) -> std::io::Result<Answer> {

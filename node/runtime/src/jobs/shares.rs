@@ -55,6 +55,9 @@ struct Queue {
     clock: f64,
     /// The moving average of a call's seconds.
     mean: f64,
+    /// The largest share of a validator that ran out of time in the last round, and in this one.
+    cut_off_share: f64,
+    next_cut_off_share: f64,
     last_id: u64,
 }
 
@@ -99,6 +102,7 @@ impl Queue {
     fn begin_round(&mut self, round: RoundStart) {
         let is_first = self.validators.is_empty();
         let total = round.stakes.values().map(|stake| *stake as f64).sum::<f64>().max(1.0);
+        self.cut_off_share = std::mem::take(&mut self.next_cut_off_share);
         let suspect = self.take_suspect();
         // Giving up the permit for a while clears neither a debt nor a bar.
         self.validators.retain(|validator, account| {
@@ -147,8 +151,10 @@ impl Queue {
         }
         let finish = |(validator, account): (&Validator, &Account)| {
             let calls = self.calls.iter().filter(|call| call.validator == *validator).count() + 1;
+            // While time is short, a share is rounded to the nearest call instead of down.
+            let calls = calls as f64 - if account.share < self.cut_off_share { 0.5 } else { 0.0 };
             // The lower bound lets stake decide before any call has been timed.
-            (account.used + calls as f64 * self.mean.max(1e-3) / account.share, *validator)
+            (account.used + calls * self.mean.max(1e-3) / account.share, *validator)
         };
         let ready = self.validators.iter().filter(|(_, account)| {
             !account.waiting.is_empty() && awaited <= PRECEDENCE * account.share
@@ -207,13 +213,18 @@ impl Queue {
         let call = position.map(|position| self.calls.remove(position));
         if let Some(account) = self.validators.get_mut(&turn.validator) {
             account.waiting.retain(|(id, _)| *id != turn.id);
+            let is_late = Instant::now() >= turn.deadline;
+            if is_late {
+                self.next_cut_off_share = self.next_cut_off_share.max(account.share);
+            }
             if let Some(Call { started: Some(started), is_contended, .. }) = call {
                 let seconds = started.elapsed().as_secs_f64();
-                if Instant::now() >= turn.deadline {
+                if is_late {
                     account.cut_off = Some(account.cut_off.map_or(seconds, |at| at.max(seconds)));
                 }
                 self.mean += (seconds - self.mean) * account.share / 4.0;
-                if is_contended {
+                // A call that began too late to finish gave its validator nothing.
+                if is_contended && !(is_late && seconds < self.mean) {
                     account.used += seconds / account.share;
                 }
             }
@@ -238,11 +249,13 @@ impl Shares {
         if round.epoch != queue.epoch {
             queue.begin_round(round);
         }
-        let Queue { epoch, clock, .. } = *queue;
+        let Queue { epoch, clock, mean, cut_off_share, .. } = *queue;
         let account = queue.validators.entry(validator).or_default();
         account.share = account.share.max(f64::EPSILON);
         account.seen = epoch;
-        account.used = account.used.max(clock);
+        // While time is short, a share of less than one call must add up over the rounds.
+        let saved = if account.share < cut_off_share { mean / account.share } else { 0.0 };
+        account.used = account.used.max(clock - saved);
         account.has_more = epoch > account.bar.1;
         let is_small = account.share < SMALL;
         account.has_more.then(|| Share { shares: self, validator, is_small, epoch })

@@ -33,7 +33,7 @@ pub(super) struct RoundTasks {
     /// `false` for another validator's tasks, which the round report does not cover.
     pub(super) is_own: bool,
     pub(super) inputs: Arc<Bundle>,
-    pub(super) secrets: Bundle,
+    pub(super) secrets: Arc<Bundle>,
     answers: Mutex<BTreeMap<Hotkey, Bundle>>,
 }
 
@@ -45,7 +45,7 @@ impl RoundTasks {
         inputs: Arc<Bundle>,
         secrets: Bundle,
     ) -> Self {
-        Self { job, epoch, is_own, inputs, secrets, answers: Mutex::default() }
+        Self { job, epoch, is_own, inputs, secrets: Arc::new(secrets), answers: Mutex::default() }
     }
 
     pub(super) fn answers(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Bundle>> {
@@ -81,6 +81,7 @@ impl JobContext {
         self.view.set_worker(worker);
         worker.configure(self.state.task_params().map(worker_params));
         let made = async {
+            self.scoring.await_recovery(worker, deadline).await?;
             let (inputs, secrets) = self.draw(worker, draw, deadline).await?;
             let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;
             // A competition's tasks stay secret until their round ends, since new entries can join it.

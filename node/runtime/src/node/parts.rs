@@ -162,6 +162,7 @@ pub(super) fn workers(
     {
         tokio::spawn(check_sandbox(sandbox, limits, subnet));
     }
+    let workers = workers.with_records_in(&config.data_dir);
     Ok(workers.with_sandbox(sandbox).with_submissions(submissions(config, view, network)))
 }
 

@@ -159,7 +159,12 @@ impl Sandbox {
 
 /// Returns whether submissions can be paused, which only the built-in sandbox supports.
 pub fn can_pause(sandbox: &Sandbox) -> bool {
-    sandbox.settings.sandbox_command.is_empty()
+    !is_custom(sandbox)
+}
+
+/// Returns whether submissions run through `sandbox_command`, possibly on another machine.
+pub fn is_custom(sandbox: &Sandbox) -> bool {
+    !sandbox.settings.sandbox_command.is_empty()
 }
 
 /// Whether the last sandbox had to start without TCP, which depends only on the machine.

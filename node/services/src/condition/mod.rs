@@ -16,7 +16,7 @@ pub(crate) mod votes;
 
 use std::sync::Arc;
 
-use ganglion_api::condition::Presence;
+use ganglion_api::condition::{Presence, Scoring};
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Mismatch;
@@ -26,6 +26,7 @@ use ganglion_types::{Hotkey, Item};
 
 pub use self::mismatches::{describe as describe_mismatch, report as report_mismatches};
 use self::presence::PresenceTracker;
+use self::scoring::ScoringTracker;
 use crate::clock::is_clamped;
 use crate::notices::Level;
 use crate::quorum::{stake_to_certify, stake_to_halt};
@@ -53,6 +54,8 @@ pub struct Condition {
     pub current: bool,
     /// The stake online and the missing validators, if known.
     pub presence: Option<Presence>,
+    /// The stake that scores, if the node is current and there is something to score.
+    pub scoring: Option<Scoring>,
 }
 
 /// Derives the node's [`Condition`] from what the driver receives.
@@ -62,7 +65,7 @@ pub struct Monitor {
     me: Hotkey,
     state: Arc<State>,
     tracker: PresenceTracker,
-    idleness: scoring::Idleness,
+    scorers: ScoringTracker,
     /// When a peer last responded to a request, in monotonic milliseconds.
     answered_at: Option<u64>,
     /// When the node was last syncing or isolated, in monotonic milliseconds.
@@ -85,9 +88,9 @@ impl Monitor {
         Self {
             view,
             me,
+            scorers: ScoringTracker::new(&state),
             state,
             tracker,
-            idleness: scoring::Idleness::default(),
             answered_at: None,
             out_of_contact_at: 0,
             clock_off_epochs: 0,
@@ -116,7 +119,7 @@ impl Monitor {
     /// Records that a cut with these items was executed and produced `state`.
     #[doc(hidden)]
     pub fn executed(&mut self, state: &State, items: &[Item]) {
-        self.idleness.count(state, items);
+        self.scorers.record(state, items);
     }
 
     /// Records that the open epoch was certified, through agreement or by syncing.
@@ -181,10 +184,10 @@ impl Monitor {
             self.out_of_contact_at = now.mono;
         }
         let current = can_observe && (decides_alone || self.answered_at.is_some());
-        let idle =
-            presence.as_ref().and_then(|presence| self.idleness.notice(&self.state, presence));
-        self.view.notices().update("not_scoring", idle);
-        self.view.set_condition(Condition { current, presence });
+        let scoring = self.scorers.scoring(&self.state).filter(|_| current);
+        let notice = |scoring| scoring::notice(&self.state, &self.me, scoring, presence.as_ref());
+        self.view.notices().update("not_scoring", scoring.as_ref().and_then(notice));
+        self.view.set_condition(Condition { current, presence, scoring });
         self.view.notices().update("halted", halt);
         seat::report(self.view.notices(), &self.state, &self.me, current);
         if !syncing {

@@ -1,89 +1,176 @@
-//! Raises the notice `not_scoring` about validators that vote but do not score. They keep their
-//! seats, but the leader can change only while most of the stake scores.
+//! Finds the validators that have stopped scoring (`docs/OPERATING.md`, "Stake that scores").
+//!
+//! Only certified cuts are read, so a lean miner and an observer know as much as a validator.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_api::condition::Presence;
-use ganglion_consensus::internal::RoundScores;
+use ganglion_api::condition::{Presence, Scoring};
+use ganglion_api::types::Amount;
+use ganglion_consensus::internal::has_weights;
 use ganglion_consensus::ledger::State;
-use ganglion_types::marking::Sheet;
-use ganglion_types::weights::score_root;
-use ganglion_types::{Body, Hotkey, Item, Role};
+use ganglion_subnet::internal::Freshness;
+use ganglion_types::{Body, Epoch, Hotkey, Item, Role, Uid};
 
 use super::LISTED_MAX;
 use crate::notices::Level;
 
-/// Number of epochs without a new evaluation after which a validator is reported.
-const IDLE_EPOCHS: u64 = 6;
+/// Bounds on the epochs without new scores after which a validator has stopped. Between them
+/// `activity_cutoff` applies, so that it is told by the time it loses pay.
+const IDLE_EPOCHS: (u64, u64) = (3, 6);
 
-/// For each committee member, the number of consecutive cuts without a new evaluation from it.
-#[derive(Debug, Default)]
-pub(super) struct Idleness(BTreeMap<Hotkey, u64>);
-
-/// Returns the signer of `item` if the ledger counts its weights as a new evaluation.
-fn evaluator(item: &Item, state: &State) -> Option<Hotkey> {
-    let is_marking = state.hyperparameters().active_marking().is_some();
-    match item.body() {
-        Body::Weights(weights) => Some(weights.signer),
-        Body::WeightReveal(reveal) if RoundScores::are_revealed(state) => {
-            (!reveal.sheet.is_empty()).then_some(reveal.signer)
-        }
-        Body::WeightReveal(reveal) if !is_marking => {
-            (reveal.score_root != score_root(Vec::new())).then_some(reveal.signer)
-        }
-        Body::WeightReveal(reveal) => {
-            Sheet::decode(&reveal.sheet).unwrap_or_default().own.map(|_| reveal.signer)
-        }
-        _ => None,
-    }
+/// The last sign that a committee member scores.
+#[derive(Clone, Copy, Debug)]
+struct LastScores {
+    /// No later cut has new scores of the member.
+    epoch: Epoch,
+    /// Whether this node saw scores in that cut. If not, it only counts from there.
+    is_seen: bool,
 }
 
-impl Idleness {
-    /// Updates the counts for a cut with these items, which produced `state`.
-    pub(super) fn count(&mut self, state: &State, items: &[Item]) {
-        let rules = &state.hyperparameters().extensions;
-        let has_work = match rules.competition {
-            Some(_) => !state.contestants().is_empty(),
-            None => state.participants().any(|(_, participant)| participant.role == Role::Miner),
-        };
-        if rules.leader_rule().is_none() || !has_work {
+/// When each committee member last scored. Empty while there is nothing to score.
+#[derive(Debug, Default)]
+pub(super) struct ScoringTracker(BTreeMap<Uid, LastScores>);
+
+impl ScoringTracker {
+    /// Starts from what the ledger shows, so that a restart does not hide a long outage.
+    pub(super) fn new(state: &State) -> Self {
+        let Some(work) = work_since(state) else { return Self::default() };
+        let members = state.participants().filter(|(_, participant)| participant.is_member());
+        let last = members.map(|(uid, member)| {
+            // Weights are revealed in the cut after their epoch.
+            let epoch = member.last_update.next().max(work);
+            (uid, LastScores { epoch, is_seen: false })
+        });
+        Self(last.collect())
+    }
+
+    /// Records a cut with these items, which produced `state`.
+    pub(super) fn record(&mut self, state: &State, items: &[Item]) {
+        if work_since(state).is_none() {
             return self.0.clear();
         }
-        let scored: BTreeSet<_> = items.iter().filter_map(|item| evaluator(item, state)).collect();
+        let scorers: BTreeSet<_> = items.iter().filter_map(|item| scorer(item, state)).collect();
         let members = state.participants().filter(|(_, participant)| participant.is_member());
-        let idle =
-            members.map(|(_, member)| member.hotkey).filter(|hotkey| !scored.contains(hotkey));
-        self.0 = idle.map(|hotkey| (hotkey, self.0.get(&hotkey).unwrap_or(&0) + 1)).collect();
+        let last = members.map(|(uid, _)| {
+            let now = LastScores { epoch: state.epoch(), is_seen: scorers.contains(&uid) };
+            (uid, self.0.get(&uid).copied().filter(|_| !now.is_seen).unwrap_or(now))
+        });
+        self.0 = last.collect();
     }
 
-    /// Returns the notice that lists the members that are online but not scoring, if any.
-    pub(super) fn notice(&self, state: &State, presence: &Presence) -> Option<(Level, String)> {
-        let rules = state.hyperparameters();
-        let epochs = match rules.extensions.external_weights {
-            true => rules.activity_cutoff,
-            false => IDLE_EPOCHS,
-        };
-        let idle = state.participants().filter(|(uid, member)| {
-            self.0.get(&member.hotkey).is_some_and(|idle| *idle >= epochs)
-                && presence.missing.iter().all(|missing| missing.uid != uid.get())
-        });
-        let mut idle: Vec<_> = idle
-            .map(|(uid, member)| (uid, member.hotkey, u128::from(member.stake.get())))
-            .collect();
-        idle.sort_by_key(|(.., stake)| Reverse(*stake));
-        let total = u128::from(state.committee_stake().get()).max(1);
-        let percent = idle.iter().map(|(.., stake)| stake).sum::<u128>() * 100 / total;
-        let named =
-            idle.iter().take(LISTED_MAX).map(|(uid, hotkey, _)| format!("uid {uid} ({hotkey})"));
-        let more =
-            (idle.len() > LISTED_MAX).then(|| format!("and {} more", idle.len() - LISTED_MAX));
-        let named = named.chain(more).reduce(|all, name| format!("{all}, {name}"))?;
-        let text = format!(
-            "Validators with {percent} % of the stake vote, but have scored nothing for {epochs} \
-             epochs: {named}. The leader can change only while over half of the stake scores; ask \
-             their operators to run `ganglion rounds`."
-        );
-        Some((if percent >= 50 { Level::Warning } else { Level::Info }, text))
+    /// Returns who scores and who has stopped; `None` if there is nothing to score.
+    pub(super) fn scoring(&self, state: &State) -> Option<Scoring> {
+        let stake = |uid| state.participant(uid).map_or(0, |member| member.stake.get());
+        let mut members: Vec<_> = self.0.iter().collect();
+        members.sort_by_key(|(uid, _)| Reverse(stake(**uid)));
+
+        let mut scoring = Scoring::default();
+        scoring.total_rao = Amount(state.committee_stake().get());
+        for (uid, last) in members {
+            if state.epoch().get().saturating_sub(last.epoch.get()) >= idle_epochs(state) {
+                scoring.stopped_rao.0 += stake(*uid);
+                scoring.stopped_uids.push(uid.get());
+            } else if last.is_seen {
+                scoring.scoring_rao.0 += stake(*uid);
+                scoring.scoring_uids.push(uid.get());
+            }
+        }
+        (!self.0.is_empty()).then_some(scoring)
     }
 }
+
+/// Returns the epoch in which the oldest miner or contestant arrived, if there is one.
+fn work_since(state: &State) -> Option<Epoch> {
+    if state.hyperparameters().extensions.competition.is_some() {
+        let entries = state.contestants().into_iter();
+        let entries = entries.filter_map(|uid| state.submissions().get(&uid));
+        return entries.map(|entry| entry.starts.unwrap_or(entry.submitted_at)).min();
+    }
+    let miners = state.participants().filter(|(_, participant)| participant.role == Role::Miner);
+    miners.map(|(_, miner)| miner.registered_at).min()
+}
+
+fn idle_epochs(state: &State) -> u64 {
+    let rules = state.hyperparameters();
+    // A subnet's own program sets weights at its own pace.
+    let most = if rules.extensions.external_weights { u64::MAX } else { IDLE_EPOCHS.1 };
+    let waiting = rules.weights_rate_limit.saturating_sub(1);
+    let epochs = match rules.extensions.competition {
+        // Each contestant can add two epochs to every round, and publishing takes two more.
+        Some(_) => most.max(2 * state.contestants().len() as u64 + 2),
+        None => rules.activity_cutoff.clamp(IDLE_EPOCHS.0, most),
+    };
+    epochs.saturating_add(waiting)
+}
+
+/// Returns the signer of `item` if it has new scores, and does not just repeat or withdraw weights.
+fn scorer(item: &Item, state: &State) -> Option<Uid> {
+    let (signer, _, freshness) = Freshness::of(item, state)?;
+    let uid = state.uid_behind(&signer)?;
+    let counts = match item.body() {
+        // Release 0.4.0 does not flag a withdrawal.
+        Body::Weights(_) => has_weights(state, uid),
+        Body::WeightReveal(_) => true,
+        _ => false,
+    };
+    (counts && freshness == Freshness::Scored).then_some(uid)
+}
+
+/// Returns the notice `not_scoring`. It is never a problem, which would make `doctor` fail.
+pub(super) fn notice(
+    state: &State,
+    me: &Hotkey,
+    scoring: &Scoring,
+    presence: Option<&Presence>,
+) -> Option<(Level, String)> {
+    let stopped = &scoring.stopped_uids;
+    let is_own = state.uid_of(me).is_some_and(|uid| stopped.contains(&uid.get()));
+    let is_half = scoring.stopped_rao.0 >= scoring.total_rao.0.div_ceil(2);
+    let is_online = |uid: &u16| {
+        presence.is_some_and(|presence| presence.missing.iter().all(|gone| gone.uid != *uid))
+    };
+    // A minority that is offline is already reported as missing.
+    if !is_own && !is_half && !stopped.iter().any(is_online) {
+        return None;
+    }
+
+    let rules = state.hyperparameters();
+    let headline = if is_half { "The subnet is not scoring. " } else { "" };
+    let percent = u128::from(scoring.stopped_rao.0) * 100 / u128::from(scoring.total_rao.0.max(1));
+    let mut sentences = vec![format!(
+        "{headline}Validators with {percent} % of the stake have published no new scores for {} \
+         epochs or more: {}.",
+        idle_epochs(state),
+        names(state, stopped)
+    )];
+    if rules.extensions.leader_rule().is_some() {
+        sentences.push("The leader can change only while over half of the stake scores.".into());
+    } else if is_half {
+        sentences.push("Until over half of the stake scores, pay does not follow work.".into());
+    }
+    if is_own {
+        let own = "This validator is one of them, and loses its dividends when its scores expire.";
+        sentences.push(own.into());
+    }
+    let who = if is_own { "To find the cause," } else { "Ask their operators to" };
+    let remedy = match rules.extensions.external_weights {
+        true => "check the program that sets the weights",
+        false => "run `ganglion rounds`, which shows whether the scorer or the miners fail",
+    };
+    sentences.push(format!("{who} {remedy}."));
+    Some((if is_half || is_own { Level::Warning } else { Level::Info }, sentences.join(" ")))
+}
+
+fn names(state: &State, uids: &[u16]) -> String {
+    let name =
+        |uid: &u16| Some(format!("uid {uid} ({})", state.participant(Uid::new(*uid))?.hotkey));
+    let named = uids.iter().take(LISTED_MAX).filter_map(name).collect::<Vec<_>>().join(", ");
+    match uids.len().saturating_sub(LISTED_MAX) {
+        0 => named,
+        more => format!("{named} and {more} more"),
+    }
+}
+
+#[cfg(test)]
+mod tests;

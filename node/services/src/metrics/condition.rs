@@ -28,6 +28,10 @@ pub(super) fn write(text: &mut Text, view: &View) {
             text.sample("ganglion_validator_missing_ratio", &format!("uid=\"{uid}\""), value);
         }
     }
+    if let Some(scoring) = condition.scoring {
+        let share = float64(scoring.stopped_rao.0) / float64(scoring.total_rao.0.max(1));
+        text.sample("ganglion_stake_not_scoring_ratio", "", share);
+    }
     // A worker that is down gets few or no calls, so the counter of failed calls would not reveal
     // it.
     if let Some(worker) = view.worker() {

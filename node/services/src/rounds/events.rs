@@ -123,7 +123,8 @@ fn void(round: &mut Round, reason: VoidReason) {
     }
     round.validated.void = true;
     let (cause, message) = match reason {
-        VoidReason::NoMiners => (Cause::NoAnswers, "the round is void: no miner is registered"),
+        // Nothing has failed in a subnet that waits for its first miner.
+        VoidReason::NoMiners => return,
         VoidReason::NoAnswers => (
             Cause::NoAnswers,
             "the round is void: no miner answered. Check that miners run, that this node can \
@@ -131,8 +132,8 @@ fn void(round: &mut Round, reason: VoidReason) {
         ),
         VoidReason::FewAnswers => (
             Cause::NoAnswers,
-            "the round is void: the miners that answered hold less than half of all average scores. \
-             Check that this node can reach the others",
+            "the round is void: answers are missing, but this node had just started or was cut off \
+             from the committee. If this recurs, check its connections to the other validators",
         ),
         // The scoring job has already recorded the cause, unless the scorer replied without a
         // score.
@@ -205,7 +206,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     let is_newcomer = rounds.iter().all(|round| round.role.is_none());
     let Some(round) = rounds.back_mut() else { return };
     round.finished = true;
-    let idle = round.mined.batches == 0 && round.validated.tasks == 0;
+    let idle = round.mined.batches == 0 && round.validated.tasks == 0 && !round.sent;
     if idle && let Some((cause, message)) = current {
         round.problem(cause, message);
     }
@@ -236,9 +237,9 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
 fn finish_mining(round: &mut Round, unpaid: bool) {
     let bundles = round.mined.bundles as usize;
     let fetched = round.mined.fetched_by.len();
-    if round.mined.batches == 0 && !round.has_problems() {
+    if round.mined.batches == 0 && !round.sent && !round.has_problems() {
         let message = "no validator asked this miner: none sent tasks while this node was listening. \
-                       `ganglion metagraph` shows whether validators are active";
+                       `ganglion status` shows whether validators score";
         round.problem(Cause::NotAsked, message.into());
     } else if round.sent && fetched < bundles {
         let message = format!(

@@ -5,6 +5,7 @@
 //! validators, and adds them to its own rounds.
 
 mod cause;
+pub(crate) mod dropped;
 pub mod events;
 mod own_scores;
 mod round;

@@ -219,6 +219,9 @@ impl Round {
 
     pub(super) fn summary(&self) -> String {
         match self.role {
+            Some(Role::Miner) if self.sent && self.mined.batches == 0 => {
+                "sent the answers from before the restart".into()
+            }
             Some(Role::Miner) => miner_summary(&self.mined),
             Some(Role::Validator) if self.validated.tasks == 0 => "no tasks made".into(),
             Some(Role::Validator) if !self.finished && self.validated.scored_tasks == 0 => {

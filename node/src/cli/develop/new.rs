@@ -101,7 +101,7 @@ With --bittensor, the miner and the validator use only Bittensor's SDK: an axon,
 set_weights. The testnet needs the package ganglion-bittensor to run them without a chain.
 
 Examples:
-  ganglion new --rules 3 demo
+  ganglion new --rules 4 demo
   ganglion new --competition demo
   ganglion new --episodes demo
   ganglion new --bittensor demo

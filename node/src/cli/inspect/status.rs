@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
-use ganglion_api::condition::{NoticeLevel, StatusReport};
+use ganglion_api::condition::{NoticeLevel, Scoring, StatusReport};
 use ganglion_base::text;
 use ganglion_services::condition::missing_text;
 use ganglion_services::internal::{reached_text, unreachable_text};
@@ -154,6 +154,16 @@ fn stake(report: &StatusReport) -> String {
     )
 }
 
+fn scoring(stake: &Scoring) -> String {
+    let (scores, stopped, total) = (stake.scoring_rao.0, stake.stopped_rao.0, stake.total_rao.0);
+    let unknown = total.saturating_sub(scores).saturating_sub(stopped);
+    let parts = [(scores, "scores"), (stopped, "has stopped"), (unknown, "is not known yet")];
+    let parts = parts.into_iter().filter(|(rao, _)| *rao > 0).map(|(rao, what)| {
+        format!("{} % of the stake {what}", u128::from(rao) * 100 / u128::from(total.max(1)))
+    });
+    parts.collect::<Vec<_>>().join(", ")
+}
+
 /// Returns the node's notices, followed by any readiness reasons and warnings that do not duplicate
 /// a notice.
 fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)> {
@@ -219,6 +229,9 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
     if let Some(presence) = report.presence.as_ref().filter(|presence| !presence.missing.is_empty())
     {
         line("missing", missing_text(presence));
+    }
+    if let Some(stake) = &report.scoring {
+        line("scoring", scoring(stake));
     }
     line("missed", format!("{} epochs since it started", status.missed));
     for fork in &status.forks {

@@ -23,7 +23,7 @@ pub(super) const THRESHOLD_DIVISOR: u64 = 100;
 
 pub(super) const UNGUARDED: &str = "Warning: without --rules 3, --public does not make a subnet \
     safe for strangers: anyone can become a validator with next to no stake, end a newcomer's \
-    immunity and inflate the ledger. Add --rules 3, unless nodes of release 0.3.0 must take part.";
+    immunity and inflate the ledger. Add --rules 3 or 4, unless nodes of release 0.3.0 must take part.";
 
 /// The flags of `subnet new` that keep a subnet from being halted.
 #[derive(Debug, Args)]
@@ -43,7 +43,7 @@ pub(super) struct LifecycleFlags {
     #[arg(long)]
     no_entry_limit: bool,
     /// Admit new validators only if over 2/3 of the committee's stake approves [default with --public
-    /// --rules 3]
+    /// --rules 3 or higher]
     #[arg(long)]
     approval: bool,
     /// Let anyone with enough stake validate, so that miners can buy control with their pay

@@ -102,7 +102,7 @@ revision_delay epochs after that. Proposing counts as approving. `ganglion subne
 who can change each parameter.
 
 From rules = 2 the owner also waits revision_delay epochs, except to close registration. rules can
-be raised but never lowered. Upgrade every node before you propose rules=2 or rules=3.
+be raised but never lowered. Upgrade every node before you propose a higher version.
 
 In a subnet with [registry] and rules >= 2, a validator can sign with its node key: --hotkey.
 

@@ -75,7 +75,7 @@ const PERIODS: [Period; 5] = [NOTICE, VOTING, UNBONDING, IMMUNITY, ABSENCE];
 #[derive(Debug, Args)]
 #[group(skip)]
 pub(super) struct PeriodFlags {
-    /// Use the defaults for a real launch: --least-stake 0.02 and longer periods; with --rules 3,
+    /// Use the defaults for a real launch: --least-stake 0.02 and longer periods; from --rules 3,
     /// also --approval and a stake threshold of 1 %
     #[arg(long)]
     pub(super) public: bool,
@@ -129,7 +129,7 @@ impl PeriodFlags {
         if version < Rules::V2 && (self.public || self.voting.is_some()) {
             let flag = if self.public { "--public" } else { "--voting" };
             return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2"))
-                .with_hint("Use --rules 3."));
+                .with_hint("Use --rules 4."));
         }
         let mut values = Parameters::of(manifest);
         values.hyperparameters.extensions.rules = version;
@@ -238,7 +238,7 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     let short = (!short.is_empty()).then(|| {
         format!(
             "periods are too short for operators who check once a day: {}. For a real launch use \
-             `subnet new --public --rules 3` with its default periods; in a running subnet, revise \
+             `subnet new --public --rules 4` with its default periods; in a running subnet, revise \
              them.",
             short.join(", ")
         )

@@ -75,7 +75,9 @@ impl FirstWeights {
             return None;
         }
         let limit = units::show_ms(self.limit_ms);
-        if seen.epochs.values().any(|detail| burn::share(detail) >= 1.0) {
+        // Rules 4 also burn the miners' part of an epoch without weights.
+        let has_incentive = |detail: &&EpochDetail| detail.rows.iter().any(|row| row.incentive > 0);
+        if seen.epochs.values().filter(has_incentive).any(|detail| burn::share(detail) >= 1.0) {
             return Some(format!(
                 "no miner had an incentive within {limit}: everything was burned; if that is \
                  intended, set burn_uid in [payout] to the uid of a [[node]]"

@@ -70,8 +70,9 @@ fn shares(step: &Step) -> BTreeMap<u32, f64> {
 fn amounts(step: &Step) -> Check {
     let shares = shares(step);
     let share = |uid| shares.get(&uid).copied().unwrap_or(0.0);
-    let has_part =
-        step.before.payout().leader || step.results.values().any(|row| row.server_emission > 0);
+    let has_part = step.before.payout().leader
+        || step.before.has_rules_4()
+        || step.results.values().any(|row| row.server_emission > 0);
     let burn = if has_part { 1.0 - shares.values().sum::<f64>() } else { 0.0 };
     let dividends: u64 = step.results.values().map(|row| row.validator_emission).sum();
     let dividend = |amount: u64| amount as f64 / dividends.max(1) as f64;

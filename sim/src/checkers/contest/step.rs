@@ -120,6 +120,10 @@ impl View {
         self.extensions().rules >= 2
     }
 
+    pub(super) fn has_rules_4(&self) -> bool {
+        self.extensions().rules >= 4
+    }
+
     pub(super) fn compares_means(&self) -> bool {
         self.is_competition() && self.extensions().rules >= 3
     }

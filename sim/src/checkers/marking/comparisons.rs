@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use super::marks::{Assignments, sample, task_seed};
+use super::owed::whole_tasks;
 use super::sheets::{Line, Lines, Revealed};
 use super::view::{ByUid, Sums};
 use super::{Step, WHOLE};
@@ -30,7 +31,10 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
     step.events.count("epochs marked", 1);
     step.events.count("epochs marked with excuses", is_excusing.into());
     for uid in active.keys() {
-        let share = own(uid).map_or(0, Lines::present) * WHOLE / u64::from(step.task.batch_size);
+        let share = match whole_tasks(step, *uid) {
+            0 => WHOLE * u64::from(sheets.contains_key(uid)),
+            due => own(uid).map_or(0, Lines::present).min(due) * WHOLE / due,
+        };
         let record = step.now.records.entry(*uid).or_default();
         let moved = share.abs_diff(record.completion).div_ceil(64);
         record.completion = if share > record.completion {
@@ -59,8 +63,13 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
             }
             let claims = |uid| claims(&payments, step.now.weights.get(&uid));
             let claims = is_excusing.then(|| [author, *marker].map(claims));
-            let pair =
-                Pair { own, marks: marks.map(|(_, marks)| marks), payments: &payments, claims };
+            let pair = Pair {
+                own,
+                marks: marks.map(|(_, marks)| marks),
+                payments: &payments,
+                claims,
+                owed: whole_tasks(step, author),
+            };
             record(step, (author, *marker), &pair.compare(&tasks));
         }
     }
@@ -102,6 +111,8 @@ struct Pair<'a> {
     payments: &'a ByUid,
     /// The results of [`claims`] for the author and the marker, if `excuse_unanswered` is set.
     claims: Option<[ByUid; 2]>,
+    /// The number of tasks that miners owe the author.
+    owed: u64,
 }
 
 impl Pair<'_> {
@@ -129,6 +140,9 @@ impl Pair<'_> {
         let mut covered = 0;
         let mut all = 0;
         for (miner, paid) in self.payments {
+            if task as u64 >= self.owed && !line.contains_key(miner) {
+                continue;
+            }
             let sides = [line, mark].into_iter().zip(self.claims.iter().flatten());
             let unscored = sides.filter(|(scores, _)| !scores.contains_key(miner));
             all += unscored.map(|(_, claims)| claims[miner]).min().unwrap_or(*paid);

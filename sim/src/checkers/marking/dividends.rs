@@ -4,6 +4,7 @@ use ganglion_types::proto::ResultRow;
 
 use super::factors::ENFORCED;
 use super::{Check, Step, WHOLE, require};
+use crate::report::{HONEST_PAY, HONEST_PAY_ENFORCED, HONEST_PAY_TAKEN};
 
 /// The tolerance for rounding errors, as a share of the emission.
 const TOLERANCE: f64 = 1e-6;
@@ -31,6 +32,25 @@ pub(super) fn with_factors(step: &Step<'_>) -> Option<Vec<ResultRow>> {
     changes.then(|| step.results.values().cloned().map(scaled).collect())
 }
 
+/// Counts what honest validators earn before their factors, and what they have lost in `scaled`.
+/// One validator's gain does not offset another's loss.
+fn count_honest_pay(step: &mut Step<'_>, scaled: &[ResultRow]) {
+    if step.now.marking().is_none() {
+        return;
+    }
+    for (before, after) in step.results.values().zip(scaled) {
+        if !step.honest.contains(&before.uid) || step.forfeits.contains(&before.uid) {
+            continue;
+        }
+        let due = before.validator_emission as usize;
+        step.events.count(HONEST_PAY, due);
+        if before.marking.is_some_and(|assessment| assessment.status == ENFORCED) {
+            step.events.count(HONEST_PAY_ENFORCED, due);
+        }
+        step.events.count(HONEST_PAY_TAKEN, due.saturating_sub(after.validator_emission as usize));
+    }
+}
+
 pub(super) fn check(step: &mut Step<'_>) -> Check {
     let header = &step.header;
     let burned = header.extensions.map_or(0, |extensions| extensions.burned_pay);
@@ -40,11 +60,12 @@ pub(super) fn check(step: &mut Step<'_>) -> Check {
     })?;
     let rows = with_factors(step);
     step.events.count("epochs with pay withheld", rows.is_some().into());
+    let rows = rows.unwrap_or_else(|| step.results.values().cloned().collect());
+    count_honest_pay(step, &rows);
     // Under `[payout]`, the `pay` checker verifies the amounts instead.
     if step.before.has_payout() {
         return Ok(());
     }
-    let rows = rows.unwrap_or_else(|| step.results.values().cloned().collect());
     let claim = |row: &ResultRow| {
         let forfeits = step.forfeits.contains(&row.uid);
         row.server_emission + if forfeits { 0 } else { row.validator_emission }

@@ -16,6 +16,7 @@ mod dividends;
 mod factors;
 mod marks;
 mod outages;
+mod owed;
 mod sheets;
 #[cfg(test)]
 mod tests;

@@ -111,7 +111,7 @@ impl Step<'_> {
 pub(super) fn execute(step: &mut Step<'_>) -> Check {
     punish(step);
     let mut reveals: Vec<proto::WeightReveal> = step.bodies(REVEAL);
-    reveals.sort_by_key(|reveal| reveal.epoch);
+    reveals.sort_by_key(|reveal| (reveal.epoch, step.now.resolve_uid(&reveal.signer)));
     reveals.iter().try_for_each(|reveal| open(step, reveal))?;
     let plain =
         step.bodies::<proto::Weights>(WEIGHTS).into_iter().map(|body| (body.signer, body.seq));
@@ -206,15 +206,24 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
             Some(service) if has_service => *service,
             _ => 250,
         };
-        let score = sum * 4_000 / u64::from(task.batch_size) * u64::from(service) / 250;
+        let mut score = sum * 4_000 / u64::from(task.batch_size) * u64::from(service) / 250;
         let mut old = old.get(miner).copied().unwrap_or(0);
+        if let Some(own) = sheet.own.as_ref().filter(|own| own.tags.contains_key(miner)) {
+            let first = own.lines.iter().map_while(|line| line.get(miner));
+            let first: Vec<u64> =
+                first.map(|score| *score as u64 * 16 * u64::from(service)).collect();
+            score = score.max(super::owed::score(step, uid, *miner, &first, old));
+        }
         if step.now.leader == Some(*miner) {
             old = outages::note(step, uid, sheet.reset, old, score);
         }
         (*miner, fold(old, score, task.alpha))
     };
-    let averages = miners.iter().map(average).filter(|(_, average)| *average > 0).collect();
-    let weights = weights(&averages, task.score_power, step.now.rules.max_weights_limit.into());
+    let averages: ByUid = miners.iter().map(average).filter(|(_, average)| *average > 0).collect();
+    let largest = averages.values().copied().max().filter(|_| step.now.extensions().rules >= 4);
+    let unit = largest.unwrap_or(BILLION);
+    let scaled = averages.iter().map(|(miner, value)| (*miner, value * BILLION / unit)).collect();
+    let weights = weights(&scaled, task.score_power, step.now.rules.max_weights_limit.into());
     step.now.records.entry(uid).or_default().averages = averages;
     weights
 }

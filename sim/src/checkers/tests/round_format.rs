@@ -33,9 +33,8 @@ fn round() -> Vec<(u8, u64, Step)> {
     };
     let fetch =
         |miner: u8| Step::Fetch { job: miner.into(), bundle: (key(miner), key(9)), honest: true };
-    let average = |miner, average: u64| [&key(miner)[..], &average.to_be_bytes()].concat();
     vec![
-        (VALIDATOR, 0, Step::Saved([average(HONEST, 5), average(WITHHOLDER, 9)].concat())),
+        (VALIDATOR, 0, Step::Closed { is_decided: true }),
         (VALIDATOR, 30, Step::Sent(tasks.encode_to_vec())),
         announce(HONEST),
         announce(WITHHOLDER),
@@ -72,7 +71,7 @@ fn detects_each_broken_round_rule() {
     assert!(violation(|steps| steps[7].2 = no_scores).contains("true; scores it: false"));
     let paid = Step::Scored([(key(HONEST), 15), (key(WITHHOLDER), 1)].into());
     assert!(violation(|steps| steps[8].2 = paid).contains("Some(1), not 0"));
-    assert!(violation(|steps| steps[8].2 = Step::Void).contains("hold 14 of 14"));
+    assert!(violation(|steps| steps[8].2 = Step::Void).contains("is connected, but voids"));
 }
 
 #[test]

@@ -22,9 +22,7 @@ use self::scored::{ScoredAnswers, ScoredBatch};
 use self::target::{Stage, Target};
 use super::RoundEnv;
 use super::event::RoundEvent;
-use super::scores::Scores;
 use super::tasks::ROUND;
-use super::withdrawal::should_withdraw;
 use crate::context::Context;
 use crate::effect::{Effect, Timer};
 use crate::input::{Channel, Job, JobId, Response};
@@ -182,25 +180,12 @@ impl MarkingRound {
         self.service.get(miner).map_or(score, |factor| score.saturating_mul(*factor) / 1_000_000)
     }
 
-    /// Returns the round's sheet, or `None` if the validator has neither scores nor a withdrawal to
-    /// publish.
-    pub(super) fn finish_sheet(
-        &mut self,
-        env: &mut RoundEnv<'_>,
-        scores: &Scores,
-        uid: Uid,
-    ) -> Option<Sheet> {
-        if scores.is_silent() {
-            should_withdraw(env.ctx.state(), uid, scores.silent_epochs())
-                .then(|| Sheet { reset: true, ..Sheet::default() })
-        } else if env.round.made.is_none() && env.round.is_unanswered() {
-            None
-        } else {
-            let outcomes = self.targets.iter().map(Target::outcome);
-            env.ctx.report_round(RoundEvent::Marked(outcomes.collect()));
-            let has_weights = self.own.is_some() || !env.ctx.state().weights(uid).is_empty();
-            has_weights.then(|| self.sheet(env.ctx))
-        }
+    /// Returns the round's sheet, or `None` if the validator has neither scores nor weights.
+    pub(super) fn finish_sheet(&mut self, env: &mut RoundEnv<'_>, uid: Uid) -> Option<Sheet> {
+        let outcomes = self.targets.iter().map(Target::outcome);
+        env.ctx.report_round(RoundEvent::Marked(outcomes.collect()));
+        let has_weights = self.own.is_some() || !env.ctx.state().weights(uid).is_empty();
+        has_weights.then(|| self.sheet(env.ctx))
     }
 
     fn sheet(&mut self, ctx: &Context) -> Sheet {

@@ -1,13 +1,15 @@
 //! The stored form of [`Scores`], and how its averages follow miners across hotkey changes.
 //!
 //! ```text
-//! bytes   = (row ‖ outage?)* ‖ trailer?         big-endian
+//! bytes   = (row ‖ outage?)* ‖ scored? ‖ trailer?  big-endian
 //! row     = hotkey 32 ‖ average u64             the top bit of the average marks it as suspended
 //! outage  = average u64 ‖ missed u32 ‖ owed u32 ‖ excused u32 ‖ 0x00 × 12 ‖ 0xff × 8
+//! scored  = epoch u64 ‖ 0x00 × 24 ‖ 0xff × 7 ‖ 0xf0
 //! trailer = epoch u64 ‖ first silent epoch u64 ‖ last silent epoch u64 ‖ void rounds u32
 //! ```
 //! A trailer of zeros is omitted. Earlier releases wrote none. An empty outage is omitted too.
 //! To a reader that knows no outages, one is the suspended average of an unregistered hotkey.
+//! So is `scored` to releases up to 0.4.0.
 
 use ganglion_consensus::internal::Outage;
 use ganglion_consensus::ledger::{HotkeyChanges, State};
@@ -21,6 +23,8 @@ const TRAILER_BYTES: usize = 28;
 const SUSPENDED: u64 = 1 << 63;
 /// Takes the place of the average in a row that holds an outage.
 const OUTAGE: u64 = u64::MAX;
+/// Takes the place of the average in the row that dates the averages.
+const SCORED: u64 = u64::MAX << 4;
 
 impl Scores {
     /// Applies the hotkey changes and deregistrations of the cut that leads from `before` to
@@ -43,6 +47,10 @@ impl Scores {
     /// joined from a snapshot. The ledger remembers a rotation for `unbonding_epochs`.
     pub(crate) fn resume(&mut self, state: &State) {
         let stored_at = self.epoch;
+        // Releases up to 0.4.0 did not date the averages, but stored them after each round.
+        if !self.averages.is_empty() {
+            self.scored.get_or_insert(stored_at.next());
+        }
         if state.epoch() <= stored_at {
             return;
         }
@@ -72,6 +80,9 @@ impl Scores {
                 bytes.extend(OUTAGE.to_be_bytes());
             }
         }
+        if let Some(scored) = self.scored {
+            bytes.extend([scored.get(), 0, 0, 0, SCORED].into_iter().flat_map(u64::to_be_bytes));
+        }
         let (first, last) = self.silence.unwrap_or((Epoch::GENESIS, Epoch::GENESIS));
         let mut trailer = [self.epoch, first, last].map(|epoch| epoch.get().to_be_bytes()).concat();
         trailer.extend(self.void.to_be_bytes());
@@ -86,9 +97,14 @@ impl Scores {
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (rows, trailer) = bytes.as_chunks::<ROW_BYTES>();
         let mut averages: Vec<(Hotkey, Average)> = Vec::new();
+        let mut scored = None;
         for row in rows {
             let (head, word) = row.split_last_chunk()?;
             let word = u64::from_be_bytes(*word);
+            if word == SCORED {
+                scored = Some(Epoch::new(u64::from_be_bytes(*head.first_chunk()?)));
+                continue;
+            }
             if word == OUTAGE {
                 averages.last_mut()?.1.outage = read_outage(head)?;
                 continue;
@@ -98,7 +114,7 @@ impl Scores {
             let average = Average { value, suspended, outage: Outage::default() };
             averages.push((Hotkey::from_slice(head)?, average));
         }
-        let scores = Self { averages: averages.into_iter().collect(), ..Self::default() };
+        let scores = Self { averages: averages.into_iter().collect(), scored, ..Self::default() };
         if trailer.is_empty() {
             return Some(scores);
         }

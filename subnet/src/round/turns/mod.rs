@@ -41,7 +41,7 @@ pub enum Incident {
     },
     /// The scorer declared the turn void.
     Void,
-    /// The environment failed, and after a restart failed again without any submission.
+    /// The environment or a custom sandbox failed, and failed again without any submission.
     EnvironmentDown,
     /// The scorer or the environment crashed or stayed busy, and has not recovered yet.
     ScorerStopped,
@@ -158,6 +158,11 @@ impl Scheduler {
     /// Whether a contestant scores 0 without being run.
     pub fn is_suspended(&mut self, uid: Uid) -> bool {
         self.record(uid).suspended > 0
+    }
+
+    /// Whether a contestant has used an excuse for a void turn, and not earned it back yet.
+    pub fn has_void_turn(&mut self, uid: Uid) -> bool {
+        *self.record(uid).excuses(Excuse::Void) > 0
     }
 
     /// Whether a turn has started in this epoch.

@@ -16,7 +16,7 @@ pub enum Excuse {
     Files,
     /// No answer of any submission got a score.
     Unscored,
-    /// The scorer declared the turn void, or the environment failed its health check afterwards.
+    /// The scorer declared the turn void, or the environment or sandbox failed its check afterwards.
     Void,
 }
 
@@ -83,7 +83,7 @@ impl Record {
         }
     }
 
-    const fn excuses(&mut self, cause: Excuse) -> &mut u32 {
+    pub(super) const fn excuses(&mut self, cause: Excuse) -> &mut u32 {
         let [files, unscored, void] = &mut self.incidents.excuses;
         match cause {
             Excuse::Files => files,

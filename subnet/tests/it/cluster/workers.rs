@@ -16,6 +16,10 @@ pub(crate) struct Workers {
     pub(crate) withholding: BTreeSet<usize>,
     /// By miner and validator: milliseconds after its deadline at which a `Forward` job returns.
     pub(crate) overruns: BTreeMap<(usize, usize), u64>,
+    /// By miner and validator: the number of tasks that the miner has time for.
+    pub(crate) time_for: BTreeMap<(usize, usize), usize>,
+    /// The size to which inline answers are padded.
+    pub(crate) answer_bytes: usize,
     /// Validators that can fetch no bundle.
     pub(crate) unable_to_fetch: BTreeSet<usize>,
     /// Miners whose answers are all empty.
@@ -44,6 +48,18 @@ impl Workers {
         vec![payload]
     }
 
+    /// Applies `answer_bytes` and `time_for`.
+    fn shape(&self, outputs: &mut [Payload], pair: (usize, usize)) {
+        for output in &mut *outputs {
+            if let Payload::Inline(bytes) = output {
+                bytes.resize(self.answer_bytes.max(1), 0);
+            }
+        }
+        if let Some(tasks) = self.time_for.get(&pair) {
+            outputs[*tasks..].fill(Payload::EMPTY);
+        }
+    }
+
     fn unpack(&self, payloads: &[Payload]) -> Vec<u8> {
         let digits = |payload: &Payload| match payload {
             Payload::Inline(bytes) => bytes.clone(),
@@ -62,6 +78,10 @@ fn digest(digit: u8) -> Digest {
 }
 
 fn score(response: &Response, rights: &[u8]) -> Vec<Option<i64>> {
+    // A submission has no outputs, because the host runs it.
+    if response.outputs.is_empty() {
+        return vec![Some(500_000); rights.len()];
+    }
     let each = response.outputs.iter().zip(rights);
     each.map(|(output, right)| Some(i64::from(output.digest() == digest(*right)) * 1_000_000))
         .collect()
@@ -94,7 +114,8 @@ impl Cluster {
                 let skill = self.nodes[at].skill;
                 let answer = |right| if self.random.below(100) < skill { right } else { 99 };
                 let answers = self.workers.unpack(&inputs).into_iter().map(answer).collect();
-                let outputs = self.workers.pack(answers, bundled);
+                let mut outputs = self.workers.pack(answers, bundled);
+                self.workers.shape(&mut outputs, (at, caller.uid.index()));
                 let overrun = self.workers.overruns.get(&(at, caller.uid.index()));
                 (overrun.map_or(100, |late| deadline_ms + late), Input::Forwarded { job, outputs })
             }

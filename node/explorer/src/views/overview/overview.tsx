@@ -17,13 +17,14 @@ import { mechanism, purpose, verdict } from "./summary.ts";
 function Summary({ rows }: { rows: MetagraphRow[] | undefined }) {
   const subnet = useSubnet();
   const board = useBoard();
-  const { tone, title, reason } = verdict(useCondition(), useStatus(), useRecentEpochs(), rows, board);
+  const status = useStatus();
+  const { tone, title, reason } = verdict(useCondition(), status, useRecentEpochs(), rows, board);
   return (
     <div class="hero-text">
       <p class="verdict">
         <Badge tone={tone}>{title}</Badge> {reason}
       </p>
-      <h1>{purpose(subnet, rows)}.</h1>
+      <h1>{purpose(subnet, rows, status.scoring)}.</h1>
       <p class="muted">{mechanism(subnet, board)}</p>
       <div class="row">
         {useNode().playground && !subnet.external_weights && answersTasks(board) && (

@@ -21,12 +21,17 @@ function work({ task, task_params, external_weights }: Subnet): string {
   return `answer “${quote(task)}” tasks${using}`;
 }
 
-export function purpose(subnet: Subnet, rows: readonly MetagraphRow[] | undefined): string {
+export function purpose(
+  subnet: Subnet,
+  rows: readonly MetagraphRow[] | undefined,
+  scoring: Status["scoring"],
+): string {
   if (!rows) return `Miners compete to ${work(subnet)}`;
   const miners = rows.filter(({ role }) => role === "miner").length;
-  const validators = plural(rows.length - miners, "validator");
+  const scorers = scoring?.scoring_uids.length;
+  const scored = scorers ? `, scored by ${plural(scorers, "validator")}` : "";
   if (miners === 0) return `This subnet pays miners to ${work(subnet)}, but none has registered yet`;
-  return `${plural(miners, "miner")} ${miners === 1 ? "works" : "compete"} to ${work(subnet)}, scored by ${validators}`;
+  return `${plural(miners, "miner")} ${miners === 1 ? "works" : "compete"} to ${work(subnet)}${scored}`;
 }
 
 export function mechanism({ epoch_ms, external_weights }: Subnet, board: Leaderboard): string {
@@ -76,22 +81,39 @@ export function verdict(
   if (condition !== "live") return TROUBLE[condition];
   if (status.epoch === 0)
     return { tone: "accent", title: "Starting", reason: "The first epoch is under way." };
-  const { presence } = status;
+  const { presence, scoring } = status;
   const online = presence
     ? `${formatPercent(ratio(presence.online_rao, presence.total_rao), 0)} of the stake is online`
-    : "A quorum signed the last epoch";
+    : "Most of the stake signed the last epoch";
+  if (scoring && 2n * BigInt(scoring.stopped_rao) >= BigInt(scoring.total_rao)) {
+    const stopped = formatPercent(ratio(scoring.stopped_rao, scoring.total_rao), 0);
+    return { tone: "bad", title: "Not scoring", reason: `${online}, but ${stopped} has stopped scoring.` };
+  }
   if (hasLeaderRule(board) && !board.leader)
     return {
       tone: "accent",
       title: "No leader",
       reason: `${online}; miners are paid once one takes the lead.`,
     };
+  if (!scoring)
+    return { tone: "accent", title: "Waiting", reason: `${online}; there is nothing to score yet.` };
   if (rows && !rows.some(({ role, incentive }) => role === "miner" && incentive > 0)) {
     return status.epoch <= WARM_UP_EPOCHS
       ? { tone: "accent", title: "Starting", reason: `${online}; rewards begin with the first scores.` }
       : { tone: "warn", title: "Idle", reason: `${online}, but no miner earned anything in the last epoch.` };
   }
+  if (2n * BigInt(scoring.scoring_rao) <= BigInt(scoring.total_rao))
+    return {
+      tone: "neutral",
+      title: "Unknown",
+      reason: `${online}; waiting for most of it to publish scores.`,
+    };
   if (epochs[0]?.missed)
     return { tone: "warn", title: "Delayed", reason: `${online}, but the last epoch was late.` };
-  return { tone: "ok", title: "Healthy", reason: `${online}, and epochs are being certified.` };
+  const scores = formatPercent(ratio(scoring.scoring_rao, scoring.total_rao), 0);
+  return {
+    tone: "ok",
+    title: "Healthy",
+    reason: `${online}, ${scores} is scoring, and epochs are being certified.`,
+  };
 }

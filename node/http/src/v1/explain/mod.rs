@@ -18,6 +18,7 @@ use axum::response::{IntoResponse, Response};
 use ganglion_api::types::Amount;
 use ganglion_api::{ExplainedRow, Explanation};
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
+use ganglion_types::internal::Rules;
 use ganglion_types::{Epoch, Hyperparameters, Rao, Role, Uid};
 use serde::Deserialize;
 use utoipa::IntoParams;
@@ -330,6 +331,13 @@ impl<'a> Explainer<'a> {
         let any = gave(1);
         if row.consensus == 0 && any == 0 {
             return "No active validator gave it weight.".into();
+        }
+        let rules = self.rules.extensions;
+        let needs_majority = rules.rules >= Rules::V4 && rules.competition.is_none();
+        if needs_majority && self.result.rows.iter().all(|row| row.consensus == 0) {
+            return "Some validators gave it weight, but miners are paid only while over half of \
+                    the committee's stake has weights in force, and enough of it agrees on a miner."
+                .into();
         }
         let kappa = percent(u64::from(self.rules.kappa), 65_535);
         if row.consensus == 0 {

@@ -146,3 +146,21 @@ async fn a_bar_survives_rounds_without_a_permit() {
     assert!(shares.take_blockage() && !shares.take_blockage());
     assert_eq!(shares.queue().validators[&(1, 0)].bar, (1, 3));
 }
+
+#[tokio::test(start_paused = true)]
+async fn a_share_of_less_than_a_call_adds_up_whenever_the_batch_arrives() {
+    const ROUNDS: u64 = 100;
+    for (stake, cost, delay) in [(20, 130, 0), (20, 130, 300), (20, 70, 300), (4, 70, 300)] {
+        let shares = Shares::default();
+        let mut all = vec![((1_000 - stake) / 4, 5, cost); 4];
+        all.push((stake, delay, cost));
+        let (mut own, mut total) = (0, 0);
+        for epoch in 1..=ROUNDS {
+            let answers = round(&shares, epoch, &all, 16, false).await;
+            own += answers[4];
+            total += answers.iter().sum::<usize>();
+        }
+        let percent = 100_000 * own / total / stake as usize;
+        assert!((90..=110).contains(&percent), "{percent} % of its share: {all:?}");
+    }
+}

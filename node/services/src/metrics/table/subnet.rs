@@ -160,6 +160,13 @@ pub(super) const AGREEMENT: Section = Section {
         .since(Since::Where("while known"))
         .note("Absent after a start, while syncing and while cut off. See [OPERATING.md](OPERATING.md#stake-online)."),
         gauge(
+            "ganglion_stake_not_scoring_ratio",
+            Unit::Ratio,
+            "Share of the committee's stake that has stopped scoring; from 1/2 on, pay does not follow work",
+        )
+        .since(Since::Where("while known"))
+        .note("Absent while the node is not current, or there is nothing to score. See [OPERATING.md](OPERATING.md#stake-that-scores)."),
+        gauge(
             "ganglion_validator_missing_ratio",
             Unit::Ratio,
             "A validator's share of the committee's stake while this node does not hear from it; 0 otherwise",

@@ -15,7 +15,7 @@ const HISTORY: [&str; 5] = ["snapshots", "results", "eras", "milestones", "backf
 const OTHERS: &str = "node.toml last-run.json role python working-directory coldkey joined.json \
     relaunched.json relaunched-as package-consent.json api-keys.json api-key-usage.json \
     service-factors.json local-retention local-scores local-weights submissions worker \
-    packages/archives packages/memory.json audit.token";
+    packages/archives packages/memory.json audit.token scorer-records.json";
 
 /// The sets of files that are copied together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

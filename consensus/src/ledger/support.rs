@@ -1,0 +1,40 @@
+//! Whether enough stake has weights in force for miners to be paid (`docs/spec/ledger.md`,
+//! "Emission").
+
+use ganglion_types::Uid;
+use ganglion_types::internal::Rules;
+
+use super::stake::sum;
+use super::state::State;
+
+/// Whether a uid's weights are recent enough to count in the next epoch.
+#[must_use]
+pub fn is_active(state: &State, uid: Uid) -> bool {
+    let oldest = state.next_epoch().get().saturating_sub(state.hyperparameters().activity_cutoff);
+    state.participant(uid).is_some_and(|participant| participant.last_update.get() >= oldest)
+}
+
+/// Whether a uid's stored vector gives weight to anyone.
+#[must_use]
+pub fn has_weights(state: &State, uid: Uid) -> bool {
+    state.weights(uid).iter().any(|(_, weight)| *weight > 0)
+}
+
+/// Whether Yuma runs without weights, because at most half of the stake has any in force.
+///
+/// Competitions are exempt. Their rounds can outlast `activity_cutoff`, and their leader changes
+/// only by a majority anyway.
+pub(super) fn lacks_majority(state: &State) -> bool {
+    if state.rules() < Rules::V4 || state.hyperparameters().extensions.competition.is_some() {
+        return false;
+    }
+    let weighing = state.participants().filter(|(uid, member)| {
+        member.is_member() && is_active(state, *uid) && has_weights(state, *uid)
+    });
+    sum(weighing.map(|(_, member)| member.stake)).get() <= state.committee_stake().get() / 2
+}
+
+/// Whether a vector withdraws its signer's weights. Older rules need a vacant uid for that.
+pub(super) fn is_withdrawal(state: &State, entries: &[(u16, u16)]) -> bool {
+    entries.is_empty() && state.rules() >= Rules::V4
+}

@@ -1,0 +1,289 @@
+//! The task that makes all `score` calls for miners' answers, as [`Triage`] directs.
+
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use futures::FutureExt as _;
+use ganglion_base::files::{self, Access};
+use ganglion_services::rounds::Cause;
+use ganglion_services::view::View;
+use ganglion_subnet::internal::triage::{
+    Action, Bar, Batch, BatchResult, Call, Clock, Entrant, Fault, Outcome, Records, Triage,
+};
+use ganglion_subnet::{Response, Schedule};
+use ganglion_types::marking::AUTHORS;
+use ganglion_worker::internal::Assessed;
+use ganglion_worker::{WorkerError, WorkerHandle};
+use tokio::sync::{mpsc, oneshot, watch};
+use tokio::task::{JoinSet, spawn_blocking};
+use tokio::time::{Instant, sleep_until};
+
+use super::{ScoreError, Scoring, Tally, slots};
+use crate::jobs::reasons::bar_text;
+
+/// Log target, which operators name in `log_level`.
+const LOG: &str = "ganglion::jobs::scoring";
+/// Size limit of the stored records: one takes under 512 bytes.
+const FILE_BYTES: u64 = 512 * (ganglion_types::limits::UIDS as u64 + 1);
+
+type Request = (Scoring, oneshot::Sender<Tally>);
+
+/// A handle to the task.
+#[derive(Clone, Debug)]
+pub(in crate::jobs) struct ScoringQueue {
+    requests: mpsc::Sender<Request>,
+    /// Whether a call has taken the scorer down since it last began to make tasks.
+    went_down: Arc<AtomicBool>,
+}
+
+impl ScoringQueue {
+    /// Returns the handle, and the task for the caller to spawn. It keeps its records in `file`.
+    pub(in crate::jobs) fn new(
+        file: Option<PathBuf>,
+        view: View,
+    ) -> (Self, impl Future<Output = ()>) {
+        let (requests, receiver) = mpsc::channel(1 + AUTHORS);
+        let went_down = Arc::default();
+        let task = serve(receiver, file, view, Arc::clone(&went_down));
+        (Self { requests, went_down }, task)
+    }
+
+    /// Scores a batch by its deadline. Returns `None` if the node is stopping.
+    pub(super) async fn score(&self, scoring: Scoring) -> Option<Tally> {
+        let (reply, tally) = oneshot::channel();
+        self.requests.send((scoring, reply)).await.ok()?;
+        tally.await.ok()
+    }
+
+    /// Gives a scorer that went down half of the time until `deadline` to return. Otherwise a fast
+    /// miner could delay the tasks until only it can answer them.
+    pub(in crate::jobs) async fn await_recovery(
+        &self,
+        worker: &WorkerHandle,
+        deadline: Instant,
+    ) -> Result<(), WorkerError> {
+        if self.went_down.load(Ordering::Relaxed) {
+            worker.ready(deadline.saturating_duration_since(Instant::now()) / 2).await?;
+            self.went_down.store(false, Ordering::Relaxed);
+        }
+        Ok(())
+    }
+}
+
+struct Finished {
+    call: Call,
+    outcome: Outcome,
+    result: Result<Assessed, ScoreError>,
+}
+
+struct Host {
+    triage: Triage,
+    worker: WorkerHandle,
+    view: View,
+    started: Instant,
+    batches: BTreeMap<u64, Arc<Scoring>>,
+    replies: BTreeMap<u64, oneshot::Sender<Tally>>,
+    calls: JoinSet<Finished>,
+    restarts: JoinSet<()>,
+    went_down: Arc<AtomicBool>,
+    /// The error of the last failure, if that was a crash.
+    crash: Option<ScoreError>,
+}
+
+async fn serve(
+    mut requests: mpsc::Receiver<Request>,
+    file: Option<PathBuf>,
+    view: View,
+    went_down: Arc<AtomicBool>,
+) {
+    let path = file.clone();
+    let records = spawn_blocking(move || load(&path?)).await.ok().flatten().unwrap_or_default();
+    let Some(first) = requests.recv().await else { return };
+    let (stored, changes) = watch::channel(records.clone());
+    if let Some(file) = file {
+        tokio::spawn(store(file, changes));
+    }
+    let mut host = Host {
+        triage: Triage::new(records),
+        worker: first.0.worker.clone(),
+        view,
+        started: Instant::now(),
+        batches: BTreeMap::new(),
+        replies: BTreeMap::new(),
+        calls: JoinSet::new(),
+        restarts: JoinSet::new(),
+        went_down,
+        crash: None,
+    };
+    let mut state = host.worker.state();
+    host.open(first);
+    loop {
+        while let Some(action) = host.triage.poll(host.clock(), host.slots()) {
+            host.perform(action);
+        }
+        if *stored.borrow() != *host.triage.records() {
+            stored.send_replace(host.triage.records().clone());
+        }
+        let wake_at = host.triage.wake_at().map(|ms| host.started + Duration::from_millis(ms));
+        tokio::select! {
+            Some(request) = requests.recv() => host.open(request),
+            Some(Ok(finished)) = host.calls.join_next() => host.finish(finished),
+            Some(_) = host.restarts.join_next() => {}
+            Ok(()) = state.changed() => {}
+            () = sleep_until(wake_at.unwrap_or(host.started)), if wake_at.is_some() => {}
+            else => return,
+        }
+    }
+}
+
+/// Reads the records, unless the file is missing or damaged. Blocks on disk I/O.
+fn load(path: &Path) -> Option<Records> {
+    serde_json::from_slice(&files::read_bytes(path, FILE_BYTES).ok()?).ok()
+}
+
+/// Writes the records after each change, beside the calls so that a slow disk delays no score.
+async fn store(file: PathBuf, mut records: watch::Receiver<Records>) {
+    while records.changed().await.is_ok() {
+        let bytes = serde_json::to_vec(&*records.borrow_and_update()).unwrap_or_default();
+        let file = file.clone();
+        let write = move || files::write_atomic(&file, &bytes, Access::Private, true);
+        if let Ok(Err(error)) = spawn_blocking(write).await {
+            tracing::warn!(target: LOG, %error, "cannot store the records of scorer failures");
+        }
+    }
+}
+
+impl Host {
+    fn millis(&self, at: Instant) -> u64 {
+        u64::try_from(at.saturating_duration_since(self.started).as_millis()).unwrap_or(u64::MAX)
+    }
+
+    fn clock(&self) -> Clock {
+        let state = self.view.state();
+        let timing = state.timing();
+        let schedule = Schedule::new(timing.epoch_ms, &timing.phases);
+        Clock {
+            now: self.millis(Instant::now()),
+            epoch: state.next_epoch().get(),
+            epoch_ms: schedule.epoch,
+            scoring_ms: schedule.weights.saturating_sub(schedule.batches),
+        }
+    }
+
+    fn slots(&self) -> usize {
+        // Tokio's scheduling budget must not make a ready worker look busy.
+        match tokio::task::unconstrained(self.worker.ready(Duration::ZERO)).now_or_never() {
+            Some(Ok(info)) if self.restarts.is_empty() => {
+                slots(&self.worker, info.max_concurrency as usize)
+            }
+            _ => 0,
+        }
+    }
+
+    fn open(&mut self, (scoring, reply): Request) {
+        let entrant = |(miner, response): (usize, &Response)| {
+            let member = scoring.context.state.participant(response.uid);
+            let tasks = 0..scoring.inputs.index.count();
+            Entrant {
+                uid: response.uid.get(),
+                registered_at: member.map_or(0, |member| member.registered_at.get()),
+                sizes: tasks.map(|task| scoring.answer_bytes(task, miner)).collect(),
+            }
+        };
+        let line = self.worker.payloads().line();
+        let capacity = |task| line.saturating_sub(4_096 + scoring.task_bytes(task));
+        let batch = Batch {
+            is_own: scoring.is_own,
+            judges_later: scoring.context.weigher().is_some(),
+            deadline: self.millis(scoring.deadline),
+            tasks: scoring.tasks.iter().map(|task| (*task, capacity(*task))).collect(),
+            miners: scoring.responses.iter().enumerate().map(entrant).collect(),
+        };
+        let id = self.triage.open(self.clock(), batch);
+        self.batches.insert(id, Arc::new(scoring));
+        self.replies.insert(id, reply);
+    }
+
+    fn perform(&mut self, action: Action) {
+        match action {
+            Action::Call(call) => {
+                self.calls.spawn(run(Arc::clone(&self.batches[&call.batch]), call));
+            }
+            Action::Restart { is_patient } => {
+                let worker = self.worker.clone();
+                let epoch = Duration::from_millis(self.clock().epoch_ms);
+                let is_patient = is_patient && worker.startup_time() > epoch;
+                self.restarts.spawn(async move {
+                    if is_patient { worker.unblock().await } else { worker.restart().await }
+                });
+            }
+            Action::Close { batch, result } => self.close(batch, result),
+            Action::Release { batch } => drop(self.batches.remove(&batch)),
+            Action::Barred { uid, bar } => self.report_bar(uid, bar),
+        }
+    }
+
+    fn finish(&mut self, Finished { call, outcome, result }: Finished) {
+        let is_down = matches!(outcome, Outcome::Down(_));
+        if self.triage.finish(self.clock(), call.id, outcome) {
+            let scoring = &self.batches[&call.batch];
+            match result {
+                Ok(assessed) => scoring.record(call.task, &call.miners, assessed),
+                Err(error) => scoring.record_error(call.miners[0], &error),
+            }
+        } else if is_down {
+            // Abort the other calls, or one that is still queued would reach the next process.
+            self.calls = JoinSet::new();
+            self.crash = result.err().filter(ScoreError::is_crash);
+            self.went_down.store(true, Ordering::Relaxed);
+        }
+    }
+
+    fn close(&mut self, batch: u64, result: BatchResult) {
+        let scoring = &self.batches[&batch];
+        let crash = self.crash.as_ref().filter(|_| result.has_failed);
+        if let Some(error) = crash {
+            let message = format!("the scorer failed: {error}. See the node's log");
+            scoring.context.problem(Cause::ScorerFailed, message);
+        }
+        let tally = std::mem::take(&mut *scoring.tally());
+        if let Some(reply) = self.replies.remove(&batch) {
+            let _ = reply.send(Tally { result, has_crashed: crash.is_some(), ..tally });
+        }
+    }
+
+    fn report_bar(&self, uid: u16, bar: Bar) {
+        let (cause, hint) = match bar.fault {
+            Fault::Crash => (Cause::ScorerFailed, "Check answers before native code reads them"),
+            Fault::Stall => (Cause::ScorerSlow, "Limit the scorer's time for each answer"),
+        };
+        let message = format!("uid {uid} is {}. {hint}", bar_text(bar));
+        tracing::warn!(target: LOG, "{message}");
+        let epoch = self.view.state().next_epoch();
+        self.view.rounds().update(epoch, |round| round.problem(cause, message));
+    }
+}
+
+async fn run(scoring: Arc<Scoring>, call: Call) -> Finished {
+    let mut state = scoring.worker.state();
+    state.mark_unchanged();
+    let deadline = || Instant::now() + Duration::from_millis(call.limit_ms);
+    let result = scoring.assess(call.task, &call.miners, deadline).await;
+    let outcome = match &result {
+        Ok((scored, ..)) => Outcome::Scored(scored.scores.clone()),
+        Err(error) if error.is_crash() => {
+            // The call fails just before the worker stops reading as ready.
+            let _ = state.changed().await;
+            Outcome::Down(Fault::Crash)
+        }
+        Err(error) if error.is_late() && scoring.worker.has_overdue_call() => {
+            Outcome::Down(Fault::Stall)
+        }
+        Err(error) if error.is_late() => Outcome::Unsent,
+        Err(_) => Outcome::Refused,
+    };
+    Finished { call, outcome, result }
+}

@@ -1,0 +1,66 @@
+//! Scores the answers of one submission. The competition's scheduler judges its failures.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+
+use futures::{StreamExt as _, stream};
+use ganglion_services::rounds::Cause;
+use ganglion_subnet::internal::triage::{BatchResult, Status};
+use tokio::time::timeout_at;
+
+use super::{ScoreError, Scoring, Tally, slots};
+
+impl Scoring {
+    pub(super) async fn score_submission(&self, concurrency: usize) -> Tally {
+        let unfinished = self.tasks.iter().copied().collect();
+        self.tally().result =
+            BatchResult { unfinished, miners: vec![Status::Scored], has_failed: false };
+        let has_crashed = &AtomicBool::new(false);
+        let score = |task| async move {
+            match self.score_with_retries(task, has_crashed).await {
+                Ok(()) => {}
+                Err(error) if error.is_late() => return,
+                Err(error) => self.record_error(0, &error),
+            }
+            self.tally().result.unfinished.remove(&task);
+        };
+        let calls = stream::iter(self.tasks.clone());
+        let calls = calls.for_each_concurrent(slots(&self.worker, concurrency), score);
+        // A timeout needs no handling, because the tally records the unfinished tasks.
+        let _ = timeout_at(self.deadline, calls).await;
+        std::mem::take(&mut *self.tally())
+    }
+
+    /// Repeats a failed call. Once a lone call has crashed the scorer, the other tasks are skipped.
+    async fn score_with_retries(
+        &self,
+        task: usize,
+        has_crashed: &AtomicBool,
+    ) -> Result<(), ScoreError> {
+        let call = || async move {
+            if !has_crashed.load(Ordering::Relaxed) {
+                self.record(task, &[0], self.assess(task, &[0], || self.deadline).await?);
+            }
+            Ok::<(), ScoreError>(())
+        };
+        let shared = self.context.scorer_lock.read().await;
+        let mut result = call().await;
+        let is_refused = result.as_ref().is_err_and(|error| !error.is_late() && !error.is_crash());
+        if is_refused && self.tally().failing.is_empty() {
+            result = call().await;
+        }
+        drop(shared);
+        match result {
+            Err(error) if error.is_crash() => {
+                let message = format!("the scorer failed: {error}. See the node's log");
+                self.context.problem(Cause::ScorerFailed, message);
+            }
+            result => return result,
+        }
+
+        // A crash fails every call in flight, so only a lone call identifies its cause.
+        let _exclusive = self.context.scorer_lock.write().await;
+        let result = call().await;
+        has_crashed.fetch_or(result.as_ref().is_err_and(ScoreError::is_crash), Ordering::Relaxed);
+        result
+    }
+}

@@ -1,0 +1,114 @@
+use std::sync::Arc;
+
+use ganglion_api::condition::MissingValidator;
+use ganglion_types::weights::score_root;
+use ganglion_types::{Digest, Manifest, PayoutRules, WeightReveal};
+
+use super::*;
+use crate::fixture::{close, genesis, hotkey, key};
+
+const MINER: u8 = 3;
+
+/// Validators 1 and 2, with 50 and 40 units of stake, and a miner.
+struct Subnet {
+    state: State,
+    tracker: ScoringTracker,
+}
+
+impl Subnet {
+    fn new(change: impl FnOnce(&mut Manifest)) -> Self {
+        let mut manifest = Manifest::clone(genesis(true).manifest());
+        change(&mut manifest);
+        let state = State::genesis(Arc::new(manifest)).unwrap();
+        Self { tracker: ScoringTracker::new(&state), state }
+    }
+
+    /// Runs epochs in which `scorers` reveal new scores, and the others repeat old weights.
+    fn run(&mut self, epochs: u64, scorers: &[u8]) {
+        let items = [1, 2].map(|number| self.reveal(number, scorers.contains(&number)));
+        for _ in 0..epochs {
+            self.state = State::clone(&close(&self.state, Vec::new()).state);
+            self.tracker.record(&self.state, &items);
+        }
+    }
+
+    fn reveal(&self, number: u8, is_new: bool) -> Item {
+        let reveal = WeightReveal {
+            signer: hotkey(number),
+            mechid: 0,
+            epoch: self.state.epoch(),
+            seq: 1,
+            committer: hotkey(number),
+            entries: vec![(2, u16::MAX)],
+            score_root: if is_new { Digest::new([1; 32]) } else { score_root(Vec::new()) },
+            salt: Digest::ZERO,
+            task_preimage: Digest::ZERO,
+            sheet: Vec::new(),
+        };
+        Item::sign(*self.state.subnet(), Body::WeightReveal(reveal), &key(number))
+    }
+
+    fn notice(&self, me: u8, presence: Option<&Presence>) -> Option<(Level, String)> {
+        notice(&self.state, &hotkey(me), &self.tracker.scoring(&self.state)?, presence)
+    }
+}
+
+#[test]
+fn exactly_half_of_the_stake_is_a_warning_with_any_payout_and_without_presence() {
+    for payout in [None, Some(PayoutRules::LEADER)] {
+        let mut subnet = Subnet::new(|manifest| {
+            manifest.hyperparameters.extensions.payout = payout;
+            manifest.participants[1].stake = manifest.participants[0].stake;
+        });
+        subnet.run(2, &[1, 2]);
+        subnet.run(5, &[1]);
+        assert_eq!(subnet.notice(MINER, None), None);
+
+        subnet.run(1, &[1]);
+        let (level, text) = subnet.notice(MINER, None).unwrap();
+        assert!(level == Level::Warning && text.contains("50 %"), "{text}");
+        assert!(text.contains("uid 1") && !text.contains("uid 0"), "{text}");
+
+        subnet.run(1, &[2]);
+        assert_eq!(subnet.notice(MINER, None), None);
+    }
+}
+
+#[test]
+fn a_minority_is_warned_itself_and_named_to_others_while_it_is_online() {
+    let mut subnet = Subnet::new(|manifest| manifest.hyperparameters.activity_cutoff = 3);
+    subnet.run(4, &[1]);
+    let (level, text) = subnet.notice(2, None).unwrap();
+    assert!(level == Level::Warning && text.contains("This validator"), "{text}");
+
+    let online = Presence::new(90, Vec::new());
+    assert_eq!(subnet.notice(1, Some(&online)).unwrap().0, Level::Info);
+    let offline = Presence::new(90, vec![MissingValidator::new(String::new(), 1, 40)]);
+    assert_eq!(subnet.notice(1, Some(&offline)), None);
+}
+
+#[test]
+fn a_restart_assumes_no_scores_and_hides_no_outage() {
+    let mut subnet = Subnet::new(|_| ());
+    let restarted = |state: &State| ScoringTracker::new(state).scoring(state).unwrap();
+    let fresh = restarted(&subnet.state);
+    assert!(fresh.scoring_uids.is_empty() && fresh.stopped_uids.is_empty());
+
+    subnet.run(7, &[]);
+    assert_eq!(restarted(&subnet.state).stopped_uids, [0, 1]);
+}
+
+#[test]
+fn nobody_has_stopped_without_miners_or_within_the_pace_that_the_subnet_sets() {
+    let changes: [fn(&mut Manifest); 3] = [
+        |manifest| manifest.participants.truncate(2),
+        |manifest| manifest.hyperparameters.weights_rate_limit = 8,
+        |manifest| manifest.hyperparameters.extensions.external_weights = true,
+    ];
+    for change in changes {
+        let mut subnet = Subnet::new(change);
+        subnet.run(10, &[]);
+        subnet.tracker = ScoringTracker::new(&subnet.state);
+        assert_eq!(subnet.notice(1, None), None);
+    }
+}

@@ -1,0 +1,218 @@
+//! Stands in for a validator's runtime: passes its jobs through the triage to the scorer.
+
+use std::collections::BTreeMap;
+
+use ganglion_consensus::ledger::State;
+use ganglion_subnet::internal::triage::{
+    Action, Batch, BatchResult, Clock, Entrant, Outcome, Triage,
+};
+use ganglion_subnet::{Input, Job, JobId, Response};
+use ganglion_types::{Hotkey, Payload};
+
+use super::plan::{Plan, TASKS};
+use super::scorer::{Profile, Scorer};
+use super::strategy::Answer;
+use crate::random::Random;
+
+/// Each miner's scores by task, in millionths.
+pub(super) type Scores = Vec<(Hotkey, Vec<Option<i64>>)>;
+
+/// The input of a task. One task in each batch is so hard that no answer earns anything.
+pub(super) fn task_input(is_hard: bool) -> Payload {
+    Payload::Inline(vec![is_hard.into()])
+}
+
+#[derive(Debug)]
+pub(super) enum Event {
+    Done(Box<Input>),
+    /// The scores that the participant gets for its own tasks.
+    Scored {
+        epoch: u64,
+        scores: Scores,
+    },
+    Barred {
+        uid: u16,
+    },
+}
+
+/// A request for tasks that waits for the scorer.
+#[derive(Debug)]
+struct Draw {
+    job: JobId,
+    is_own: bool,
+    deadline: u64,
+}
+
+/// The answers of a batch that the triage has not released.
+#[derive(Debug)]
+struct Kept {
+    job: JobId,
+    /// The epoch, if these are the validator's own tasks.
+    own_epoch: Option<u64>,
+    hard_task: usize,
+    responses: Vec<Response>,
+    scores: Vec<Vec<Option<i64>>>,
+}
+
+#[derive(Debug)]
+pub(super) struct Host<'a> {
+    plan: &'a Plan,
+    profile: &'a Profile,
+    scorer: Scorer<'a>,
+    triage: Triage,
+    clock: Clock,
+    /// Whether a call has taken the scorer down since it last made tasks.
+    went_down: bool,
+    draws: Vec<Draw>,
+    /// By the job that drew the batch.
+    hard_tasks: BTreeMap<JobId, usize>,
+    batches: BTreeMap<u64, Kept>,
+}
+
+impl<'a> Host<'a> {
+    pub(super) fn new(plan: &'a Plan, profile: &'a Profile, now: u64) -> Self {
+        let epoch_ms = plan.manifest.epoch_ms;
+        Self {
+            plan,
+            profile,
+            scorer: Scorer::start(profile, now),
+            triage: Triage::default(),
+            clock: Clock { now, epoch: 1, epoch_ms, scoring_ms: plan.scoring_ms() },
+            went_down: false,
+            draws: Vec::new(),
+            hard_tasks: BTreeMap::new(),
+            batches: BTreeMap::new(),
+        }
+    }
+
+    /// Starts again at `time`, with nothing but the stored records.
+    pub(super) fn restart(&mut self, time: u64) -> serde_json::Result<()> {
+        let stored = serde_json::to_vec(self.triage.records())?;
+        *self = Self::new(self.plan, self.profile, time);
+        self.triage = Triage::new(serde_json::from_slice(&stored)?);
+        Ok(())
+    }
+
+    /// When to call [`Self::advance`] if no job arrives.
+    pub(super) fn due(&self) -> Option<u64> {
+        let draws = self.draws.iter().map(|draw| draw.deadline);
+        draws.chain(self.triage.wake_at()).chain(self.scorer.due(self.clock.now)).min()
+    }
+
+    pub(super) const fn set_time(&mut self, now: u64, epoch: u64) {
+        self.clock.now = now;
+        self.clock.epoch = epoch;
+    }
+
+    pub(super) fn work(&mut self, job: Job, state: &State) {
+        // A scorer that went down must be back within half of the miners' time.
+        let is_down = self.went_down && self.scorer.slots(self.clock) == 0;
+        let make_ms = self.plan.schedule().commit / if is_down { 2 } else { 1 };
+        let (job, seed, is_own, time) = match job {
+            Job::MakeTasks { job, seed, .. } => (job, seed, true, make_ms),
+            Job::Redraw { job, seed, deadline_ms, .. } => (job, seed, false, deadline_ms),
+            Job::Score { job, made, responses, deadline_ms } => {
+                return self.open((job, made), None, responses, deadline_ms, state);
+            }
+            Job::Mark { job, made, tasks, responses, deadline_ms } => {
+                return self.open((job, made), Some(tasks), responses, deadline_ms, state);
+            }
+            Job::Forward { .. } | Job::Fetch { .. } | Job::Feedback(_) => return,
+        };
+        self.hard_tasks.insert(job, usize::from(seed.as_bytes()[0]) % TASKS);
+        self.draws.push(Draw { job, is_own, deadline: self.clock.now + time });
+    }
+
+    fn open(
+        &mut self,
+        (job, made): (JobId, JobId),
+        sample: Option<Vec<usize>>,
+        responses: Vec<Response>,
+        time: u64,
+        state: &State,
+    ) {
+        let entrant = |response: &Response| Entrant {
+            uid: response.uid.get(),
+            registered_at: state.participant(response.uid).map_or(0, |it| it.registered_at.get()),
+            sizes: response.outputs.iter().map(|output| usize::from(!output.is_empty())).collect(),
+        };
+        let is_own = sample.is_none();
+        let tasks = sample.unwrap_or_else(|| (0..TASKS).collect());
+        let batch = Batch {
+            is_own,
+            judges_later: false,
+            deadline: self.clock.now + time.saturating_sub(self.clock.epoch_ms / 100),
+            tasks: tasks.into_iter().map(|task| (task, usize::MAX)).collect(),
+            miners: responses.iter().map(entrant).collect(),
+        };
+        let kept = Kept {
+            job,
+            own_epoch: is_own.then_some(self.clock.epoch),
+            hard_task: self.hard_tasks[&made],
+            scores: vec![vec![None; TASKS]; responses.len()],
+            responses,
+        };
+        self.batches.insert(self.triage.open(self.clock, batch), kept);
+    }
+
+    /// Does everything that is due.
+    pub(super) fn advance(&mut self, random: &mut Random) -> Vec<Event> {
+        let is_up = self.receive_outcomes();
+        self.went_down |= !is_up;
+        let mut events = self.draw_tasks(is_up && self.scorer.has_free_slot(self.clock));
+        while let Some(action) = self.triage.poll(self.clock, self.scorer.slots(self.clock)) {
+            match action {
+                Action::Call(call) => {
+                    let kept = &self.batches[&call.batch];
+                    let answer = |at: &usize| Answer::of(&kept.responses[*at].outputs[call.task]);
+                    let answers: Vec<_> = call.miners.iter().map(answer).collect();
+                    let is_hard = call.task == kept.hard_task;
+                    self.scorer.send(self.clock, call, (&answers, is_hard), random);
+                }
+                Action::Restart { is_patient } => self.scorer.restart(self.clock, is_patient),
+                Action::Close { batch, result } => events.extend(self.close(batch, &result)),
+                Action::Release { batch } => drop(self.batches.remove(&batch)),
+                Action::Barred { uid, .. } => events.push(Event::Barred { uid }),
+            }
+        }
+        events
+    }
+
+    /// Reports the calls that have ended. Returns `false` if one took the scorer down.
+    fn receive_outcomes(&mut self) -> bool {
+        while let Some((call, outcome)) = self.scorer.receive(self.clock.now) {
+            let counts = self.triage.finish(self.clock, call.id, outcome.clone());
+            match (outcome, self.batches.get_mut(&call.batch)) {
+                (Outcome::Scored(scores), Some(kept)) if counts => {
+                    for (miner, score) in call.miners.into_iter().zip(scores) {
+                        kept.scores[miner][call.task] = score;
+                    }
+                }
+                (Outcome::Down(_), _) => return false,
+                _ => {}
+            }
+        }
+        true
+    }
+
+    fn draw_tasks(&mut self, is_free: bool) -> Vec<Event> {
+        self.went_down &= !(is_free && self.draws.iter().any(|draw| draw.is_own));
+        let ended = self.draws.extract_if(.., |draw| is_free || draw.deadline <= self.clock.now);
+        let result = |Draw { job, is_own, .. }| {
+            let tasks = 0..if is_free { TASKS } else { 0 };
+            let inputs = tasks.map(|task| task_input(task == self.hard_tasks[&job])).collect();
+            if is_own { Input::TasksMade { job, inputs } } else { Input::Redrawn { job, inputs } }
+        };
+        ended.map(result).map(Box::new).map(Event::Done).collect()
+    }
+
+    fn close(&self, batch: u64, result: &BatchResult) -> Vec<Event> {
+        let kept = &self.batches[&batch];
+        let mut scores = kept.scores.clone();
+        result.apply(&mut scores);
+        let scores: Scores = kept.responses.iter().map(|it| it.hotkey).zip(scores).collect();
+        let own = kept.own_epoch.map(|epoch| Event::Scored { epoch, scores: scores.clone() });
+        let done = Event::Done(Box::new(Input::Scored { job: kept.job, scores }));
+        own.into_iter().chain([done]).collect()
+    }
+}

@@ -1,0 +1,77 @@
+//! Invariant 2: no miner decides whether a round counts (`docs/spec/tasks.md`, "Void rounds").
+//!
+//! The check computes the averages again from every round that the scorer finished, except where the
+//! validator was cut off, and compares them with its weights in the ledger. A round near an incident
+//! may count or not, so each average is known only within bounds.
+
+use super::{Check, require};
+use crate::scoring::history::History;
+use crate::scoring::plan::{HALF, Plan, TASKS};
+
+/// The rounding error of an average, as a share of the largest one.
+const TOLERANCE: f64 = 0.01;
+
+#[derive(Clone, Copy, Debug, Default)]
+struct Average {
+    low: f64,
+    high: f64,
+}
+
+impl Average {
+    fn fold(&mut self, score: Self, alpha: f64, is_certain: bool) {
+        let low = self.low + alpha * (score.low - self.low);
+        let high = self.high + alpha * (score.high - self.high);
+        self.low = if is_certain { low } else { low.min(self.low) };
+        self.high = if is_certain { high } else { high.max(self.high) };
+    }
+}
+
+pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
+    let alpha = f64::from(plan.manifest.task.alpha) / 1e6;
+    let rules = |epoch: u64| history.epochs[&epoch.max(1)].state.hyperparameters();
+    let larger = plan.stakes.iter().filter(|stake| **stake > plan.stakes[validator]);
+    let is_small = larger.sum::<u64>() >= HALF;
+    let mut averages = vec![Average::default(); plan.miners.len()];
+    for epoch in 1..plan.epochs {
+        let is_revised = rules(epoch.saturating_sub(2)) != rules(epoch + 1);
+        let is_certain = !history.disturbed.contains(&epoch) && !is_revised;
+        // With marking, the averages start from 0 after a withdrawal, and when it is switched on.
+        let is_blank = history.weights(validator, epoch).iter().all(|weight| *weight == 0);
+        if rules(epoch).marking.is_some() && (is_blank || is_revised) {
+            averages.iter_mut().for_each(|average| average.low = 0.0);
+        }
+
+        let Some(round) = history.rounds.get(&(validator, epoch)) else { continue };
+        let is_cut_off = history.cut_off.contains(&(validator, epoch));
+        let mut scores = averages.iter().zip(round);
+        if is_cut_off && scores.any(|(average, score)| average.low > 0.0 && score.tasks == 0) {
+            continue;
+        }
+        for (average, score) in averages.iter_mut().zip(round) {
+            // A small validator may divide by fewer tasks than it set.
+            let high = if is_small && score.tasks < TASKS { score.best } else { score.mean };
+            average.fold(Average { low: score.mean, high }, alpha, is_certain);
+        }
+        if is_certain && round.iter().any(|score| score.mean > 0.0) {
+            let in_force = epoch + u64::from(rules(epoch).commit_reveal_weights_enabled);
+            let weights = history.weights(validator, in_force);
+            require(agree(&weights, &averages, plan.manifest.task.score_power), || {
+                format!("sets {weights:?} in epoch {epoch}, but its rounds give {averages:.3?}")
+            })?;
+        }
+    }
+    Ok(())
+}
+
+/// Whether one scale puts every weight within the bounds of its average.
+fn agree(weights: &[u16], averages: &[Average], power: u32) -> bool {
+    let (mut least, mut most) = (0.0, f64::INFINITY);
+    for (weight, average) in weights.iter().zip(averages) {
+        let share = (f64::from(*weight) / f64::from(u16::MAX)).powf(1.0 / f64::from(power));
+        least = (average.low / (share + TOLERANCE)).max(least);
+        if share > TOLERANCE {
+            most = (average.high / (share - TOLERANCE)).min(most);
+        }
+    }
+    least <= most && most.is_finite()
+}

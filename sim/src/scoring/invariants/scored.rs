@@ -1,0 +1,138 @@
+//! Invariant 1: no miner keeps the others from being scored (`docs/spec/scorer-failures.md`).
+
+use super::{Check, require};
+use crate::scoring::history::History;
+use crate::scoring::plan::{Incident, Plan};
+use crate::scoring::scorer::{BACK_OFF_MS, PATIENCE_MS};
+use crate::scoring::strategy::{Answer, Miner};
+
+struct Validator<'a> {
+    plan: &'a Plan,
+    history: &'a History,
+    at: usize,
+}
+
+pub(super) fn check(plan: &Plan, history: &History, at: usize) -> Check {
+    let validator = Validator { plan, history, at };
+    validator.check_bars()?;
+    for (miner, _) in plan.miners.iter().enumerate().filter(|(_, miner)| miner.is_honest()) {
+        if plan.miners[miner].joins == 0 {
+            validator.check_equal_turns(miner)?;
+            validator.check_lost_rounds(miner)?;
+        } else {
+            validator.check_newcomer(miner)?;
+        }
+    }
+    Ok(())
+}
+
+impl Validator<'_> {
+    fn check_bars(&self) -> Check {
+        let mut bars = self.history.bars.iter().filter(|(validator, ..)| *validator == self.at);
+        bars.try_for_each(|&(_, epoch, miner)| {
+            let is_guilty = self.plan.miners[miner].attack().is_some_and(|it| it.from <= epoch);
+            require(is_guilty, || format!("bars the harmless miner {miner} in epoch {epoch}"))
+        })
+    }
+
+    /// No rival is scored on more tasks than an honest founder.
+    fn check_equal_turns(&self, miner: usize) -> Check {
+        self.sound_epochs().try_for_each(|epoch| {
+            let score = |miner| self.history.score(self.at, epoch, miner);
+            let is_ahead = |rival: &usize| {
+                score(*rival).mean > 0.0 && score(*rival).tasks > score(miner).tasks
+            };
+            let Some(rival) = (0..self.plan.miners.len()).find(is_ahead) else { return Ok(()) };
+            Err(format!("scores miner {rival} on more tasks than miner {miner} in epoch {epoch}"))
+        })
+    }
+
+    /// Each hotkey with a clean record costs one search. All others together take at most a quarter
+    /// of the rounds.
+    fn check_lost_rounds(&self, miner: usize) -> Check {
+        let is_lost = |epoch: &u64| self.history.score(self.at, *epoch, miner).tasks == 0;
+        let epochs: Vec<u64> = self.sound_epochs().collect();
+        let gaps = epochs.split(|epoch| !is_lost(epoch));
+        let longest = gaps.max_by_key(|gap| gap.len()).unwrap_or_default();
+        let allowed = self.searches() * self.search_epochs();
+        require(longest.len() as u64 <= allowed, || {
+            format!("does not score miner {miner} in epochs {longest:?}; the bound is {allowed}")
+        })?;
+
+        let lost = epochs.iter().copied().filter(is_lost).count() as u64;
+        let allowed = allowed + self.plan.epochs / 4;
+        require(lost <= allowed, || {
+            format!("does not score miner {miner} in {lost} rounds; the bound is {allowed}")
+        })
+    }
+
+    /// A newcomer waits for a search and a pause for each hostile hotkey ahead of it.
+    fn check_newcomer(&self, miner: usize) -> Check {
+        let joins = self.plan.miners[miner].joins;
+        let ahead = self.attackers().filter(|attacker| attacker.joins <= joins).count() as u64;
+        let search = self.search_epochs();
+        let allowed = 2 + self.searches() * search + ahead * (4 * search + 1);
+        let is_scored = |epoch: &u64| self.history.score(self.at, *epoch, miner).tasks > 0;
+        let first = (joins..=self.plan.epochs).find(is_scored).unwrap_or(u64::MAX);
+        let waited = self.sound_epochs().filter(|epoch| (joins + 1..first).contains(epoch)).count();
+        require(waited as u64 <= allowed, || {
+            format!("lets the newcomer {miner} wait for {waited} rounds; the bound is {allowed}")
+        })
+    }
+
+    fn attackers(&self) -> impl Iterator<Item = &Miner> {
+        self.plan.miners.iter().filter(|miner| miner.attack().is_some())
+    }
+
+    fn restarts(&self) -> impl Iterator<Item = u64> {
+        self.plan.incidents.iter().filter_map(|(epoch, (at, incident))| {
+            (*at == self.at && matches!(incident, Incident::Restart { .. })).then_some(*epoch)
+        })
+    }
+
+    /// One for each attacker that can have earned a clean record before the first bar, one for all
+    /// the others, and one for each restart, which loses the answers under suspicion.
+    fn searches(&self) -> u64 {
+        let bars = self.history.bars.iter().filter(|(validator, ..)| *validator == self.at);
+        let alert = bars.map(|(_, epoch, _)| *epoch).min().unwrap_or(u64::MAX);
+        let is_clean = |miner: usize| {
+            let has_earned = |epoch| self.history.score(self.at, epoch, miner).mean > 0.0;
+            self.plan.miners[miner].joins == 0 || (1..=alert.min(self.plan.epochs)).any(has_earned)
+        };
+        let attackers =
+            (0..self.plan.miners.len()).filter(|at| self.plan.miners[*at].attack().is_some());
+        let (clean, fresh): (Vec<_>, Vec<_>) = attackers.partition(|miner| is_clean(*miner));
+        match clean.len() + fresh.len().min(1) {
+            0 => 0,
+            culprits => (culprits + self.restarts().count()) as u64,
+        }
+    }
+
+    /// The rounds that one search may cost.
+    fn search_epochs(&self) -> u64 {
+        let scorer = &self.plan.scorers[self.at];
+        let scoring_ms = self.plan.scoring_ms();
+        let mut answers = self.attackers().filter_map(Miner::attack).map(|attack| attack.answer);
+        let may_hang = scorer.defect.is_some() || answers.any(|answer| answer != Answer::Crashes);
+        let failure_ms = scorer.load_ms + BACK_OFF_MS + if may_hang { scoring_ms } else { 0 };
+        let is_patient = may_hang && scorer.load_ms > self.plan.manifest.epoch_ms;
+        let patience_ms = if is_patient { scorer.load_ms.min(PATIENCE_MS) } else { 0 };
+        // A scorer that has failed by itself must show up to four more failures before a bar.
+        let failures = 4 + u64::from(scorer.slots > 1) + 4 * u64::from(scorer.defect.is_some());
+        (failures * failure_ms + patience_ms + scoring_ms).div_ceil(self.plan.manifest.epoch_ms)
+    }
+
+    /// The epochs in which only a miner can keep this validator from scoring.
+    fn sound_epochs(&self) -> impl Iterator<Item = u64> {
+        let scorer = &self.plan.scorers[self.at];
+        let loading = scorer.load_ms.div_ceil(self.plan.manifest.epoch_ms) + 2;
+        let starts = self.restarts().chain([0]).map(|epoch| epoch..epoch + loading);
+        let defect = scorer.defect.iter().map(|defect| &defect.epochs);
+        let defect = defect.map(|epochs| epochs.start..epochs.end + 2 * loading);
+        let excused: Vec<_> = starts.chain(defect).collect();
+        (1..=self.plan.epochs).filter(move |epoch| {
+            !self.history.disturbed.contains(epoch)
+                && !excused.iter().any(|epochs| epochs.contains(epoch))
+        })
+    }
+}

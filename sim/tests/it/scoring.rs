@@ -1,0 +1,33 @@
+//! The search among miners' strategies and failing scorers. The `slow` tests run more seeds.
+
+use ganglion_sim::scoring::{check, trace};
+
+/// Runs every fourth seed, because the seeds take turns in what they play.
+fn assert_seeds_pass(first: u64) {
+    let seeds = (first..if crate::SLOW { 1_000 } else { 8 }).step_by(4);
+    for seed in seeds {
+        if let Err(violation) = check(seed) {
+            panic!("seed {seed}: {violation}\n{}", trace(seed));
+        }
+    }
+}
+
+#[test]
+fn harmful_answers_break_no_invariant() {
+    assert_seeds_pass(0);
+}
+
+#[test]
+fn absent_miners_break_no_invariant() {
+    assert_seeds_pass(1);
+}
+
+#[test]
+fn failing_scorers_break_no_invariant() {
+    assert_seeds_pass(2);
+}
+
+#[test]
+fn all_three_together_break_no_invariant() {
+    assert_seeds_pass(3);
+}

@@ -1,0 +1,85 @@
+//! Decides whether a scored round counts (`docs/spec/tasks.md`, "Void rounds").
+//!
+//! A missing answer is the miner's fault unless the validator was cut off, and only the committee
+//! can show that. Its lists and votes follow the round, so a round that lowers an absent miner's
+//! average is provisional until they arrive.
+
+use std::collections::BTreeSet;
+
+use ganglion_types::Hotkey;
+use ganglion_types::internal::inject;
+
+use super::event::{Absence, RoundEvent, VoidReason};
+use super::scores::Scores;
+use super::{RoundEnv, Validator};
+use crate::context::Context;
+
+/// The evidence of one round on whether this validator is cut off.
+#[derive(Debug, Default)]
+pub(super) struct Connectivity {
+    /// The members that were connected when the window opened.
+    members: BTreeSet<Hotkey>,
+    /// The scores without this round, while it is provisional.
+    pub(super) confirmed: Option<Scores>,
+}
+
+impl Connectivity {
+    pub(super) fn at_opening(ctx: &Context) -> Self {
+        let members = ctx.committee().members().iter().map(|member| member.hotkey);
+        let members = members.filter(|member| ctx.connected().contains(member)).collect();
+        Self { members, confirmed: None }
+    }
+
+    /// Whether the validator opened its window with the committee, and has not lost a third of the
+    /// stake since. Members that it only ever reached through other peers are not lost.
+    fn is_in_step(&self, ctx: &Context) -> bool {
+        let committee = ctx.committee();
+        let lost = committee.stake_of_all(self.members.difference(ctx.connected()));
+        ctx.witnessed_last_close()
+            && committee.is_quorum(committee.total_stake().saturating_sub(lost))
+    }
+}
+
+impl Validator {
+    /// Returns whether the round that has just been scored counts, at least provisionally.
+    pub(super) fn admit_round(&mut self, env: &RoundEnv<'_>, asked: &[(u16, Hotkey)]) -> bool {
+        let miners = || asked.iter().map(|(_, miner)| *miner);
+        // A miner that announced a bundle has reached this validator.
+        let withholds = |miner: &Hotkey| env.round.absence(miner) == Some(Absence::NotFetched);
+        let is_heard = |miner: &Hotkey| env.round.absence(miner).is_none() || withholds(miner);
+        inject!(RuleBug::MinersVoidRounds, return self.scores.counts(miners().filter(is_heard)));
+        inject!(RuleBug::WithheldBundleVoids, return !miners().any(|miner| withholds(&miner)));
+
+        if miners().all(|miner| is_heard(&miner) || !self.scores.has_weight(&miner)) {
+            return true;
+        }
+        let counts = self.connectivity.is_in_step(env.ctx);
+        self.connectivity.confirmed = counts.then(|| self.scores.clone());
+        counts
+    }
+
+    /// Confirms a provisional round if a quorum's lists or votes have arrived in time. Later ones
+    /// only show that a partition has healed.
+    pub(crate) fn confirm_round(
+        &mut self,
+        ctx: &mut Context,
+        has_quorum: impl FnOnce(&Context) -> bool,
+    ) {
+        if self.connectivity.confirmed.is_none() {
+            return;
+        }
+        let latest = ctx.deadline().saturating_add(ctx.schedule().epoch / 2);
+        if ctx.now().mono <= latest && has_quorum(ctx) {
+            self.connectivity.confirmed = None;
+            self.save_scores(ctx);
+        }
+    }
+
+    /// Takes back a round that is still provisional when its epoch ends.
+    pub(super) fn revert_unconfirmed(&mut self, ctx: &mut Context) {
+        if let Some(scores) = self.connectivity.confirmed.take() {
+            self.scores = scores;
+            ctx.report_round(RoundEvent::Void(VoidReason::FewAnswers));
+        }
+    }
+}

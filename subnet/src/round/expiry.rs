@@ -1,0 +1,129 @@
+//! What a validator without valid scores signs (`docs/spec/tasks.md`, "Stale scores").
+//!
+//! Yuma counts only active stake, so weights may lapse only while over half of the stake scores.
+//!
+//! ```text
+//! about to lapse ─► a majority scores? ─ yes ─► sign nothing
+//!                          └ no ─► keep, flagged ─► can the flagged outvote the rest? ─► withdraw
+//! ```
+//!
+//! The flag lets all withdraw in the same epoch. If they did so one by one, a minority would for a
+//! while tip the median between the old weights and the withdrawn ones.
+
+use ganglion_consensus::internal::{has_weights, is_active};
+use ganglion_consensus::ledger::{RowRules, State};
+use ganglion_types::internal::{Rules, inject};
+use ganglion_types::{Sheet, Uid, average};
+
+use super::activity::{Freshness, age, is_lapsing, stake_of};
+use super::scores::fitted;
+use super::weights::{Content, counts_every_vector, sees_only_silence};
+use super::withdrawal::withdrawal;
+use super::{RoundEnv, Validator};
+use crate::context::Context;
+
+impl Validator {
+    /// Whether the averages are too old to be signed again.
+    pub(super) fn is_stale(&self, state: &State) -> bool {
+        inject!(RuleBug::StaleWeightsRenewed, return false);
+        age(state, self.scores.scored_at()) > state.hyperparameters().activity_cutoff
+    }
+
+    /// What to sign in place of scores, if a minority could otherwise decide pay.
+    pub(super) fn stand_in(&self, env: &RoundEnv<'_>, uid: Uid) -> Option<(Content, Freshness)> {
+        let state = env.ctx.state();
+        if !self.is_needed(state, uid) {
+            return None;
+        }
+        let is_contested = self.activity.has_scores_after(state.last_statement(uid));
+        if env.ctx.is_competition() {
+            // A round may take any number of epochs, so its length is no reason to withdraw.
+            let kept = self.kept(env.ctx, uid).filter(|_| is_contested)?;
+            return Some((kept, Freshness::Repeated));
+        }
+
+        let withdrawal = withdrawal(env.ctx, uid);
+        // Without a way to withdraw, only lapsing ends the pay of miners that deserve none.
+        if withdrawal.is_none() && self.pays_nobody(env) && !is_contested {
+            return None;
+        }
+        let is_agreed = self.activity.is_expired(uid) && self.can_outvote(state);
+        // After a restart, a validator that has withdrawn does not know the others' flags yet.
+        let has_withdrawn = !self.activity.is_expired(uid) && !has_weights(state, uid);
+        let content = match withdrawal {
+            Some(content) if is_agreed || has_withdrawn => content,
+            _ if counts_every_vector(state) && !is_lapsing(state, uid) => return None,
+            withdrawal => self.kept(env.ctx, uid).or(withdrawal)?,
+        };
+        Some((content, Freshness::Expired))
+    }
+
+    /// Whether it is time for `uid` to sign, because at most half of the stake scores.
+    fn is_needed(&self, state: &State, uid: Uid) -> bool {
+        let is_due = (self.has_stood_in(state, uid) || is_lapsing(state, uid))
+            && age(state, state.last_statement(uid)) >= state.hyperparameters().weights_rate_limit;
+        // A subnet in which nobody has set weights yet stays quiet.
+        let has_begun = state
+            .participants()
+            .any(|(_, member)| member.is_member() && member.last_update > member.registered_at);
+        let scoring = || stake_of(state, |uid| self.activity.is_scoring(state, uid));
+        is_due && has_begun && !is_majority(state, scoring())
+    }
+
+    /// Whether this validator's last weights were flagged as expired. After a restart, their epoch
+    /// tells.
+    fn has_stood_in(&self, state: &State, uid: Uid) -> bool {
+        let rules = state.hyperparameters();
+        let valid_until = match &self.supplied {
+            Some(vector) => vector.valid_until.get(),
+            None if rules.extensions.competition.is_some() => return false,
+            None => self.scores.scored_at().get().saturating_add(rules.activity_cutoff),
+        };
+        self.activity.is_expired(uid) || state.last_statement(uid).get() > valid_until
+    }
+
+    /// Whether this validator has no weights because of the miners, and not of its own worker.
+    fn pays_nobody(&self, env: &RoundEnv<'_>) -> bool {
+        match &self.supplied {
+            Some(vector) => vector.values.is_empty(),
+            None => self.scores.is_silent() || sees_only_silence(env),
+        }
+    }
+
+    /// Whether no miner is paid once all members with expired scores have withdrawn.
+    fn can_outvote(&self, state: &State) -> bool {
+        let is_expired = |uid| self.activity.is_expired(uid);
+        let rest = stake_of(state, |uid| {
+            is_active(state, uid) && has_weights(state, uid) && !is_expired(uid)
+        });
+        let rules = state.hyperparameters();
+        if rules.extensions.rules >= Rules::V4 {
+            return !is_majority(state, rest);
+        }
+        let active = stake_of(state, |uid| is_active(state, uid) || is_expired(uid));
+        rest.saturating_mul(u16::MAX.into()) < active.saturating_mul(rules.kappa.into())
+    }
+
+    /// The validator's last weights, fitted to the current rules.
+    fn kept(&self, ctx: &Context, uid: Uid) -> Option<Content> {
+        if ctx.is_marking() {
+            return Some(Content::Sheet(Sheet::default()));
+        }
+        let state = ctx.state();
+        let rules = RowRules::to_write(state, uid);
+        let row = if has_weights(state, uid) {
+            let stored = state.weights(uid).iter().map(|(uid, value)| (*uid, u64::from(*value)));
+            average::weights(stored, 1, rules.limit)
+        } else if let Some(vector) = &self.supplied {
+            vector.row(state, uid).ok()?
+        } else {
+            self.scores.weights(&ctx.miners(), &ctx.manifest().task, rules.limit)
+        };
+        let row = fitted(row, &rules);
+        rules.admit(&row).is_ok().then_some(Content::Row(row))
+    }
+}
+
+fn is_majority(state: &State, stake: u128) -> bool {
+    stake.saturating_mul(2) > u128::from(state.committee_stake().get())
+}

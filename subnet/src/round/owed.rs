@@ -1,0 +1,46 @@
+//! Scores miners on the tasks that they owe a small validator (`docs/spec/tasks.md`, "Small
+//! validators").
+
+use std::collections::BTreeMap;
+
+use ganglion_consensus::internal::{Owed, Prefix};
+use ganglion_types::Hotkey;
+use ganglion_types::internal::Rules;
+
+use super::Validator;
+use super::tasks::answer_counts;
+use crate::context::Context;
+use crate::input::Response;
+
+impl Validator {
+    /// Returns each responding miner's score on the tasks that it owed, in millionths. Empty if
+    /// this validator is owed the whole batch.
+    pub(super) fn owed_scores(
+        &self,
+        ctx: &Context,
+        responses: &[Response],
+        scores: &[(Hotkey, Vec<Option<i64>>)],
+    ) -> BTreeMap<Hotkey, i64> {
+        // With marking, the local averages mirror those of the ledger.
+        let applies =
+            !ctx.is_marking() || ctx.state().hyperparameters().extensions.rules >= Rules::V4;
+        let owed = ctx.own_entry().and_then(|(uid, _)| Owed::to(ctx.state(), uid));
+        let Some(owed) = owed.filter(|_| applies) else { return BTreeMap::new() };
+
+        let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
+        let is_shared = !ctx.manifest().task.equal_answers_expected;
+        let counts = is_shared.then(|| answer_counts(responses));
+        let score = |response: &Response| {
+            let miner = response.hotkey;
+            let each = response.outputs.iter().enumerate().map(|(task, output)| {
+                let score = scores.get(&miner)?.get(task)?.filter(|_| !output.is_empty())?;
+                let equal = counts.as_ref().and_then(|all| all.get(&(task, output.digest())));
+                let score = score.clamp(0, 1_000_000).checked_div(equal.copied().unwrap_or(1))?;
+                u64::try_from(self.marking.with_service(&miner, score)).ok()
+            });
+            let score = owed.score(response.uid, Prefix::of(each), self.scores.get(&miner));
+            (miner, i64::try_from(score).unwrap_or(0))
+        };
+        responses.iter().map(score).collect()
+    }
+}

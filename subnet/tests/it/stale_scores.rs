@@ -1,0 +1,292 @@
+//! Stale scores earn nothing, and their expiry lets no minority decide pay.
+
+use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_subnet::internal::Freshness;
+use ganglion_subnet::participant::LOCAL_SCORES;
+use ganglion_subnet::supplied::Supplied;
+use ganglion_subnet::{Input, InputExtension};
+use ganglion_types::internal::Rules;
+use ganglion_types::{
+    Body, Canonical as _, Change, Competition, Digest, Epoch, ExtensionOp, Item, Manifest, Marking,
+    Operation, PayoutRules, RegistryOp, Uid, sign,
+};
+
+use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
+use crate::revision::submit_op;
+
+const CUTOFF: u64 = 4;
+/// The last epoch in which every scorer works.
+const LAST: u64 = 3;
+/// An epoch by which the scores of `LAST` are out of force.
+const ENDED: u64 = LAST + 2 * CUTOFF + 1;
+/// Three validators precede the two miners.
+const MINERS: [u16; 2] = [3, 4];
+
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Kind {
+    Plain,
+    Hidden,
+    /// With commit-reveal, but no vacant uid.
+    Full,
+    Marked,
+    External,
+}
+
+fn described(stakes: [u64; 3], kind: Kind, version: Rules) -> Manifest {
+    let mut manifest = manifest(&stakes, 2);
+    manifest.task.batch_size = 4;
+    let rules = &mut manifest.hyperparameters;
+    rules.activity_cutoff = CUTOFF;
+    rules.bonds_moving_avg = 0;
+    rules.revision_delay = 2;
+    rules.commit_reveal_weights_enabled = kind != Kind::Plain;
+    rules.marking = (kind == Kind::Marked).then(|| Marking::for_batch(4));
+    rules.extensions.external_weights = kind == Kind::External;
+    rules.extensions.rules = version;
+    if kind == Kind::Full {
+        (rules.max_allowed_uids, rules.max_validators) = (5, 3);
+    }
+    manifest
+}
+
+/// A subnet of two flawless miners, after epoch `LAST`.
+fn working(stakes: [u64; 3], kind: Kind, version: Rules) -> Cluster {
+    let mut cluster = Cluster::new(83, described(stakes, kind, version), &[100, 100], 0);
+    if kind == Kind::External {
+        (0..3).for_each(|at| supply(&mut cluster, at, &MINERS, LAST + CUTOFF));
+    }
+    assert_eq!(paid(&mut cluster, LAST), [true, true]);
+    cluster
+}
+
+fn supply(cluster: &mut Cluster, at: usize, miners: &[u16], valid_until: u64) {
+    let values = miners.iter().map(|uid| (cluster.nodes[usize::from(*uid)].hotkey, 1));
+    let vector = Supplied::new(values, Epoch::new(valid_until));
+    cluster.give(at, Input::Extension(InputExtension::Supply(vector)));
+}
+
+fn result(cluster: &mut Cluster, epoch: u64) -> &EpochResult {
+    assert!(cluster.run_to_epoch(&[0], epoch, 3 * epoch * EPOCH_MS));
+    &cluster.host(0).results[&epoch]
+}
+
+fn row(cluster: &mut Cluster, epoch: u64, uid: u16) -> &ResultRow {
+    result(cluster, epoch).row(Uid::new(uid)).unwrap()
+}
+
+fn paid(cluster: &mut Cluster, epoch: u64) -> [bool; 2] {
+    MINERS.map(|uid| !row(cluster, epoch, uid).paid.is_zero())
+}
+
+/// Makes validator 2 favour miner 3.
+fn bias(cluster: &mut Cluster) {
+    cluster.workers.overruns = [((4, 2), EPOCH_MS / 5)].into();
+    supply(cluster, 2, &[3], 1_000);
+}
+
+/// Asserts up to epoch `end` that a biased validator with 2 % gains next to nothing.
+fn assert_outweighed(cluster: &mut Cluster, end: u64) {
+    for epoch in cluster.state(0).epoch().get()..=end {
+        let [own, favoured, other] = [2, 3, 4].map(|uid| row(cluster, epoch, uid).paid.get());
+        assert!(favoured * 95 <= other * 100, "epoch {epoch}: {favoured} and {other}");
+        assert!(own * 40 < result(cluster, epoch).header.emitted.get(), "epoch {epoch}");
+    }
+}
+
+fn restart(cluster: &mut Cluster, at: usize) {
+    cluster.kill(at);
+    cluster.start(at);
+}
+
+/// Restarts a validator with these changes to the row that dates its averages.
+fn redate(cluster: &mut Cluster, at: usize, change: fn(&mut Vec<u8>)) {
+    cluster.kill(at);
+    let bytes = cluster.disk(at).local.get_mut(LOCAL_SCORES).unwrap();
+    let trailer = bytes.split_off(bytes.len() - 28);
+    let mut date = bytes.split_off(bytes.len() - 40);
+    change(&mut date);
+    bytes.extend([date, trailer].concat());
+    cluster.start(at);
+}
+
+#[test]
+fn a_dead_scorer_ends_the_pay_despite_restarts_until_it_is_repaired() {
+    for kind in [Kind::Plain, Kind::Hidden, Kind::Marked] {
+        let mut cluster = working([40, 35, 25], kind, Rules::V3);
+        cluster.workers.without_tasks = [2].into();
+        cluster.workers.without_scores = [2].into();
+        for epoch in LAST..ENDED + CUTOFF {
+            assert_eq!(paid(&mut cluster, epoch), [true, true]);
+            let own = row(&mut cluster, epoch, 2);
+            assert!(epoch > LAST + CUTOFF + 1 || own.active, "{kind:?} {epoch}");
+            assert!(epoch < ENDED || own.paid.is_zero(), "{kind:?} {epoch}");
+            if epoch % 5 == 0 {
+                restart(&mut cluster, 2);
+            }
+        }
+        cluster.workers.without_tasks.clear();
+        cluster.workers.without_scores.clear();
+        assert!(row(&mut cluster, ENDED + CUTOFF + 4, 2).active, "{kind:?}");
+    }
+}
+
+#[test]
+fn averages_of_an_older_release_expire_too() {
+    let mut cluster = working([40, 35, 25], Kind::Plain, Rules::V3);
+    cluster.workers.without_tasks = [2].into();
+    redate(&mut cluster, 2, Vec::clear);
+    assert_eq!([ENDED - 1, ENDED].map(|epoch| row(&mut cluster, epoch, 2).active), [true, false]);
+}
+
+fn lone_signer(version: Rules) {
+    for kind in [Kind::Plain, Kind::Hidden, Kind::Full, Kind::Marked, Kind::External] {
+        let mut cluster = working([49, 49, 2], kind, version);
+        bias(&mut cluster);
+        cluster.workers.without_scores = [0].into();
+        assert_outweighed(&mut cluster, LAST + 1);
+        cluster.workers.without_tasks = [1].into();
+        assert_outweighed(&mut cluster, ENDED + 1);
+        restart(&mut cluster, 1);
+        let end = ENDED + 2 * CUTOFF;
+        assert_outweighed(&mut cluster, end);
+
+        let keeps = version < Rules::V4 && matches!(kind, Kind::Plain | Kind::Full);
+        assert_eq!(paid(&mut cluster, end), [keeps; 2], "{kind:?}");
+        let header = &result(&mut cluster, end).header;
+        let burned = (header.extensions.burned_pay.get() + 100) * 100 / header.emitted.get();
+        assert_eq!(burned, if version < Rules::V4 { 0 } else { 50 });
+
+        cluster.workers.without_scores.clear();
+        cluster.workers.without_tasks.clear();
+        (0..2).for_each(|at| supply(&mut cluster, at, &MINERS, 1_000));
+        assert_eq!(paid(&mut cluster, end + 3), [true, true]);
+    }
+}
+
+#[test]
+fn a_lone_signer_is_outvoted_or_else_the_weights_are_kept() {
+    lone_signer(Rules::V3);
+}
+
+#[test]
+fn rules_4_burn_the_miners_part_that_a_lone_signer_would_decide() {
+    lone_signer(Rules::V4);
+}
+
+#[test]
+fn an_inactive_validator_returns_to_outvote_what_has_become_a_minority() {
+    let mut cluster = working([40, 25, 35], Kind::Hidden, Rules::V3);
+    cluster.workers.without_scores = [0].into();
+    assert!(!row(&mut cluster, ENDED, 0).active);
+    cluster.workers.without_scores = [0, 1].into();
+    assert_eq!(paid(&mut cluster, ENDED + 2 * CUTOFF), [false, false]);
+}
+
+#[test]
+fn exactly_half_of_the_stake_does_not_decide_alone() {
+    for (version, keeps) in [(Rules::V3, true), (Rules::V4, false)] {
+        let mut cluster = working([25, 25, 50], Kind::Hidden, version);
+        cluster.workers.without_scores = [0, 1].into();
+        assert_eq!(paid(&mut cluster, ENDED + 1), [keeps; 2]);
+        assert!(!row(&mut cluster, ENDED + 1, 0).paid.is_zero());
+    }
+}
+
+#[test]
+fn a_peer_that_repeats_its_weights_like_0_4_0_is_not_taken_to_score() {
+    for (stakes, keeps) in [([49, 49, 2], true), ([60, 38, 2], false)] {
+        let mut cluster = working(stakes, Kind::Hidden, Rules::V3);
+        bias(&mut cluster);
+        cluster.workers.without_tasks = [0, 1].into();
+        // Averages with a date in the future are signed for ever, and without flags.
+        redate(&mut cluster, 1, |date| date[0] = 1);
+        assert_outweighed(&mut cluster, ENDED + CUTOFF);
+        assert_eq!(paid(&mut cluster, ENDED + CUTOFF), [keeps; 2]);
+        assert!(row(&mut cluster, ENDED + CUTOFF, 0).active);
+    }
+}
+
+#[test]
+fn scorers_that_judge_later_stay_paid_and_a_dead_one_among_them_does_not() {
+    let mut cluster = working([40, 35, 25], Kind::Hidden, Rules::V4);
+    cluster.workers.without_scores = [0, 1, 2].into();
+    cluster.workers.weigh = Some(|job| {
+        let values = Some(vec![(sign::hotkey_of(&key(5)), 1)]);
+        InputExtension::Weighed { job, values }
+    });
+    result(&mut cluster, LAST + 1);
+    cluster.workers.weigh = Some(|job| InputExtension::Weighed { job, values: None });
+    cluster.workers.without_tasks = [2].into();
+    let end = ENDED + CUTOFF;
+    assert_eq!(paid(&mut cluster, end), [false, true]);
+    assert_eq!([0, 1, 2].map(|uid| row(&mut cluster, end, uid).active), [true, true, false]);
+    let items = cluster.host(0).bundles[&end].items.iter();
+    let kinds = items.filter_map(|item| Some(Freshness::of(item, cluster.state(0))?.2));
+    assert_eq!(kinds.collect::<Vec<_>>(), [Freshness::Scored; 4]);
+}
+
+#[test]
+fn miners_do_not_expire_the_scores_by_staying_away() {
+    let mut cluster = working([40, 35, 25], Kind::Hidden, Rules::V4);
+    MINERS.into_iter().for_each(|miner| cluster.kill(miner.into()));
+    assert_eq!(paid(&mut cluster, LAST + 8), [true, true]);
+}
+
+#[test]
+fn a_competition_round_may_outlast_the_cutoff() {
+    let mut manifest = described([49, 49, 2], Kind::Hidden, Rules::V4);
+    let rules = &mut manifest.hyperparameters.extensions;
+    rules.payout.insert(PayoutRules::LEADER).hold = 2;
+    let competition = rules.competition.insert(Competition::DEFAULT);
+    (competition.work, competition.time_limit_ms) = (1, 500);
+    let mut cluster = Cluster::new(85, manifest, &[0, 0], 0);
+    result(&mut cluster, 1);
+    let submit = ExtensionOp::Submit { commitment: Digest::new([1; 32]), size: 1, pow_nonce: 0 };
+    let op = RegistryOp {
+        signer: *cluster.nodes[3].hotkey.as_bytes(),
+        nonce: 0,
+        valid_until: Epoch::new(5),
+        operation: Operation::Extension(submit),
+    };
+    let item = Item::sign(*cluster.state(0).subnet(), Body::RegistryOp(op), &key(4));
+    cluster.submit(0, item.to_bytes());
+    assert_eq!(paid(&mut cluster, 10), [true, false]);
+
+    // Only the smallest validator finishes its rounds, and later none does.
+    cluster.workers.without_scores = [0, 1].into();
+    for epoch in 11..11 + 3 * CUTOFF {
+        assert_eq!(paid(&mut cluster, epoch), [true, false]);
+        assert!(row(&mut cluster, epoch, 0).active, "epoch {epoch}");
+    }
+    cluster.workers.without_scores.insert(2);
+    assert_eq!(paid(&mut cluster, 11 + 5 * CUTOFF), [true, false]);
+}
+
+/// Has validators 0 and 1 agree to a change.
+fn revise(cluster: &mut Cluster, parameter: u32, value: u64) {
+    let now = cluster.state(0).epoch().get();
+    let revision = cluster.state(0).chain().next_revision;
+    let changes = vec![Change { parameter, value }];
+    submit_op(cluster, 0, Operation::Revise { effective: Epoch::new(now + 5), changes });
+    assert_outweighed(cluster, now + 1);
+    submit_op(cluster, 1, Operation::Approve { revision });
+    assert_outweighed(cluster, now + 8);
+}
+
+#[test]
+fn revisions_of_the_cutoff_and_to_rules_4_give_a_minority_no_opening() {
+    let mut manifest = described([49, 49, 2], Kind::Full, Rules::V3);
+    manifest.hyperparameters.activity_cutoff = 9;
+    let mut cluster = Cluster::new(84, manifest, &[100, 100], 0);
+    result(&mut cluster, LAST);
+    bias(&mut cluster);
+    cluster.workers.without_scores = [0, 1].into();
+    assert_outweighed(&mut cluster, LAST + 8);
+
+    revise(&mut cluster, 10, 2);
+    assert_eq!(cluster.state(0).hyperparameters().activity_cutoff, 2);
+    assert_eq!(paid(&mut cluster, LAST + 16), [true, true]);
+    revise(&mut cluster, 180, 4);
+    assert_eq!(paid(&mut cluster, LAST + 24), [false, false]);
+    assert!(!result(&mut cluster, LAST + 24).header.extensions.burned_pay.is_zero());
+}
