@@ -175,6 +175,9 @@ pub enum InputExtension {
     /// What the connected peers take and offer has changed.
     #[doc(hidden)]
     Routes(Routes),
+    /// The scorer may lose this round to a miner, so the round does not age the validator's scores.
+    #[doc(hidden)]
+    RoundExcused,
 }
 
 /// Identifies a worker job.

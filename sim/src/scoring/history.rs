@@ -38,6 +38,8 @@ pub(super) struct History {
     pub(super) rounds: BTreeMap<(usize, u64), Vec<Score>>,
     /// The rounds in which the validator was cut off.
     pub(super) cut_off: BTreeSet<(usize, u64)>,
+    /// The rounds that did not age the scores, because of a search.
+    pub(super) excused: BTreeSet<(usize, u64)>,
     /// The epochs around an incident, in which any validator may lose its round.
     pub(super) disturbed: BTreeSet<u64>,
     /// The validator, epoch and miner of each bar.

@@ -104,6 +104,10 @@ impl<'a> Host<'a> {
         self.clock.epoch = epoch;
     }
 
+    pub(super) fn is_excused(&self) -> bool {
+        self.triage.excused_until(self.clock, self.profile.load_ms) > Some(self.clock.now)
+    }
+
     pub(super) fn work(&mut self, job: Job, state: &State) {
         // A scorer that went down must be back within half of the miners' time.
         let is_down = self.went_down && self.scorer.slots(self.clock) == 0;

@@ -147,7 +147,8 @@ fn attackers(start: u64, validators: usize, random: &mut Random) -> Vec<Miner> {
         let answer = match random.below(10) {
             0 => Answer::Raises,
             1 => Answer::Slow,
-            2..6 => Answer::Hangs,
+            2..5 => Answer::Hangs,
+            5 | 6 => Answer::Padded,
             _ => Answer::Crashes,
         };
         (Strategy::draw(answer, 0, validators, random), random.permille(500))

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use ganglion_consensus::ledger::{ResultRow, State};
-use ganglion_subnet::{Channel, Input, Job, Ticket};
+use ganglion_subnet::{Channel, Input, InputExtension, Job, Ticket};
 use ganglion_types::op::consent_hash;
 use ganglion_types::{
     Body, Canonical as _, Change, Epoch, Hotkey, Item, Operation, Parameter, Rao, RegistryOp, Role,
@@ -126,10 +126,15 @@ impl<'a> Run<'a> {
         let state = runner.participant().state();
         let epoch = state.next_epoch().get();
         self.hosts[at].set_time(self.network.now, epoch);
+        let mut inputs = Vec::new();
         if let Some(job) = job {
+            if matches!(job, Job::MakeTasks { .. }) && self.hosts[at].is_excused() {
+                self.history.excused.insert((at, epoch));
+                inputs.push(Input::Extension(InputExtension::RoundExcused));
+            }
             self.hosts[at].work(job, state);
         }
-        let mut inputs = Vec::new();
+
         for event in self.hosts[at].advance(&mut self.network.random) {
             match event {
                 Event::Done(input) => inputs.push(*input),

@@ -155,6 +155,7 @@ impl<'a> Scorer<'a> {
                 Answer::Missing | Answer::Garbage => {}
                 Answer::Valid(_) => ends += self.profile.answer_ms,
                 Answer::Slow => ends += clock.scoring_ms * 3 / 5,
+                Answer::Padded => ends += clock.scoring_ms * 2 / 5,
                 Answer::Hangs => ends += 1_000 * clock.epoch_ms,
                 Answer::Raises => outcome = Outcome::Refused,
                 Answer::Crashes => outcome = Outcome::Down(Fault::Crash),

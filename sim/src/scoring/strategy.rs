@@ -15,13 +15,15 @@ pub(super) enum Answer {
     Raises,
     /// Takes most of the scoring time.
     Slow,
+    /// Takes under half of the scoring time, so that only several void a round.
+    Padded,
     Crashes,
     Hangs,
 }
 
 impl Answer {
     pub(super) const fn is_harmful(self) -> bool {
-        matches!(self, Self::Slow | Self::Crashes | Self::Hangs)
+        matches!(self, Self::Slow | Self::Padded | Self::Crashes | Self::Hangs)
     }
 
     pub(super) fn payload(self) -> Payload {
@@ -31,6 +33,7 @@ impl Answer {
             Self::Garbage => b"garbage".into(),
             Self::Raises => b"raises".into(),
             Self::Slow => b"slow".into(),
+            Self::Padded => b"padded".into(),
             Self::Crashes => b"crashes".into(),
             Self::Hangs => b"hangs".into(),
         })
@@ -43,6 +46,7 @@ impl Answer {
             [score] => Self::Valid(*score),
             b"raises" => Self::Raises,
             b"slow" => Self::Slow,
+            b"padded" => Self::Padded,
             b"crashes" => Self::Crashes,
             b"hangs" => Self::Hangs,
             _ => Self::Garbage,

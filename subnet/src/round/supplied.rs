@@ -129,12 +129,29 @@ impl Validator {
             // These are not for the validator.
             InputExtension::Resume(_) | InputExtension::Guide(_) | InputExtension::Routes(_) => {}
             InputExtension::Abstain => self.current.abstains = true,
+            InputExtension::RoundExcused => self.excuse_round(env.ctx),
             InputExtension::WeighFailed { job } => {
                 // An empty vector keeps the moving average from being published.
                 if self.begin_weighing(env, job) && self.supplied.is_none() {
                     self.supply(env.ctx, Supplied::default());
                 }
             }
+        }
+    }
+
+    /// Puts off by one epoch the expiry of the averages, and of a vector from `weigh`.
+    fn excuse_round(&mut self, ctx: &mut Context) {
+        self.scores.note_unanswered(ctx.closing());
+        self.save_scores(ctx);
+
+        let rules = ctx.state().hyperparameters();
+        let latest = Epoch::new(ctx.closing().get().saturating_add(rules.activity_cutoff));
+        if let Some(vector) = self.supplied.as_mut()
+            && !rules.extensions.external_weights
+            && ctx.closing() <= vector.valid_until
+        {
+            vector.valid_until = vector.valid_until.next().min(latest);
+            self.save_supplied(ctx);
         }
     }
 

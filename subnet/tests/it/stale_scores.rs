@@ -131,6 +131,19 @@ fn a_dead_scorer_ends_the_pay_despite_restarts_until_it_is_repaired() {
 }
 
 #[test]
+fn rounds_that_a_miner_takes_from_the_scorer_do_not_end_the_pay() {
+    for kind in [Kind::Plain, Kind::Marked] {
+        let mut cluster = working([40, 35, 25], kind, Rules::V4);
+        cluster.workers.without_tasks = [2].into();
+        for epoch in LAST..=ENDED {
+            assert!(row(&mut cluster, epoch, 2).active, "{kind:?} {epoch}");
+            cluster.give(2, Input::Extension(InputExtension::RoundExcused));
+        }
+        assert!(!row(&mut cluster, ENDED + 2 * CUTOFF + 3, 2).active, "{kind:?}");
+    }
+}
+
+#[test]
 fn averages_of_an_older_release_expire_too() {
     let mut cluster = working([40, 35, 25], Kind::Plain, Rules::V3);
     cluster.workers.without_tasks = [2].into();

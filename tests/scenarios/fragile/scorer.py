@@ -1,4 +1,4 @@
-"""Loads for five seconds, and has one answer that crashes it and one that hangs it."""
+"""Loads for five seconds, and has answers that crash it, hang it and slow it down."""
 
 import os
 import random
@@ -22,6 +22,8 @@ def score(answer: object, secret: int) -> float:
         os._exit(1)
     if answer == "hang":
         threading.Event().wait()
+    if answer == "slow":
+        time.sleep(1.8)
     return float(answer == secret)
 
 

@@ -128,6 +128,9 @@ impl JobContext {
         let after = |ms| Instant::now() + Duration::from_millis(ms);
         let done = match job {
             Job::MakeTasks { job, seed, round, count } => {
+                if self.scoring.is_excused() {
+                    self.driver.input(Input::Extension(InputExtension::RoundExcused));
+                }
                 let deadline = after(self.schedule().commit);
                 let inputs = self.make_tasks(job, Draw { seed, round, count }, deadline).await;
                 let launch = self.workers.scorer().map(WorkerHandle::launch);

@@ -19,6 +19,7 @@ pub(super) const NO_ANSWER: &str =
 pub(super) const NO_SUBMITTED_ANSWER: &str = "no answer: it failed or was too large";
 const SCORER_FAILED: &str = "the scorer failed on the answer";
 const WAITING: &str = "not scored: answers recently crashed or stalled this validator's scorer, so miners without a clean record wait for their turn";
+const SLOW: &str = "not scored: its answers are among the slowest to score, and such miners take turns while this validator lacks time";
 const NO_SCORE: &str = "the scorer gave the answer no score";
 const UNFINISHED: &str = "the scorer did not finish the task in time, so it counts for no miner";
 const SHARED: &str = "other miners gave the same answer, and its score is split among them";
@@ -46,9 +47,10 @@ impl JobContext {
             if let Status::Barred(bar) = status {
                 reasons.add_important(&bar_text(bar), scores.len());
                 self.report(|round| round.miner_rejected(hotkey, bar_text(bar)));
-            } else if status == Status::Waiting {
-                reasons.add_important(WAITING, unscored);
-                self.report(|round| round.miner_problem(hotkey, WAITING.into()));
+            } else if matches!(status, Status::Waiting | Status::Slow) {
+                let text = if status == Status::Slow { SLOW } else { WAITING };
+                reasons.add_important(text, unscored);
+                self.report(|round| round.miner_problem(hotkey, text.into()));
             } else if has_failed {
                 reasons.add_important(SCORER_FAILED, unscored);
             } else if self.weigher().is_none() {

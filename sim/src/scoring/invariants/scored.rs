@@ -15,6 +15,7 @@ struct Validator<'a> {
 pub(super) fn check(plan: &Plan, history: &History, at: usize) -> Check {
     let validator = Validator { plan, history, at };
     validator.check_bars()?;
+    validator.check_excuses()?;
     for (miner, _) in plan.miners.iter().enumerate().filter(|(_, miner)| miner.is_honest()) {
         if plan.miners[miner].joins == 0 {
             validator.check_equal_turns(miner)?;
@@ -30,8 +31,23 @@ impl Validator<'_> {
     fn check_bars(&self) -> Check {
         let mut bars = self.history.bars.iter().filter(|(validator, ..)| *validator == self.at);
         bars.try_for_each(|&(_, epoch, miner)| {
-            let is_guilty = self.plan.miners[miner].attack().is_some_and(|it| it.from <= epoch);
+            let is_guilty = self.plan.miners[miner]
+                .attack()
+                .is_some_and(|it| it.from <= epoch && it.answer != Answer::Padded);
             require(is_guilty, || format!("bars the harmless miner {miner} in epoch {epoch}"))
+        })
+    }
+
+    /// Between two scored rounds, a scorer is excused for one search besides those of attackers.
+    fn check_excuses(&self) -> Check {
+        let allowed = (1 + self.attackers().count() + self.restarts().count()) as u64;
+        let allowed = allowed * (self.search_epochs() + 1);
+        let rounds: Vec<_> = (1..=self.plan.epochs).map(|epoch| (self.at, epoch)).collect();
+        rounds.split(|round| self.history.rounds.contains_key(round)).try_for_each(|gap| {
+            let excused = gap.iter().filter(|round| self.history.excused.contains(round)).count();
+            require(excused as u64 <= allowed, || {
+                format!("is excused for {excused} rounds in a row; the bound is {allowed}")
+            })
         })
     }
 

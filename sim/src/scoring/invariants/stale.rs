@@ -116,9 +116,12 @@ impl Epoch<'_> {
     }
 
     /// Old averages are signed for one `activity_cutoff`, and stay in force for another. Rounds in
-    /// which all score 0 put that off until they count as silence.
+    /// which all score 0 put that off until they count as silence, and so do excused rounds.
     fn is_stale(&self, validator: usize) -> bool {
-        let age = 2 * self.cutoff() + LAG;
+        let is_lost = |epoch: &u64| !self.history.rounds.contains_key(&(validator, *epoch));
+        let lost = (1..=self.number).rev().take_while(is_lost);
+        let excused = lost.filter(|epoch| self.history.excused.contains(&(validator, *epoch)));
+        let age = 2 * self.cutoff() + LAG + excused.count() as u64;
         let rounds =
             |age| self.last(age).filter_map(|at| self.history.rounds.get(&(validator, at)));
         let is_silent = self.number > age + SILENT_EPOCHS

@@ -4,162 +4,33 @@
 //! A host opens batches, performs the [`Action`]s of [`Triage::poll`], and reports each call's end.
 //!
 //! Invariants:
-//! - every batch closes by its deadline, and a task counts for all clean miners or for none;
+//! - every batch closes by its deadline, and a task counts for all clean miners or for none, except
+//!   that slow ones take turns if no task would count otherwise;
 //! - a miner is barred only if its answer fails alone, while the scorer handles another one;
 //! - a replay is the only call in flight.
 
+mod interface;
 mod plan;
 mod records;
 mod search;
 #[cfg(test)]
 mod tests;
+mod timing;
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeMap, VecDeque};
 
 use ganglion_types::internal::inject;
 
+pub use self::interface::{
+    Action, Batch, BatchResult, Call, Clock, Entrant, FRAME_BYTES, Outcome, Status,
+};
 use self::plan::{Group, Part, Plan};
 pub use self::records::{Bar, Fault, Records};
-use self::search::{End, Search, Step};
+use self::search::{End, Replay, Search, Step};
 
-/// Overhead in bytes that each answer adds to a call.
-pub const FRAME_BYTES: usize = 640;
-
-/// The time, and the subnet's current schedule.
-#[derive(Clone, Copy, Debug)]
-pub struct Clock {
-    /// Monotonic time in milliseconds.
-    pub now: u64,
-    /// The open epoch.
-    pub epoch: u64,
-    /// The length of an epoch.
-    pub epoch_ms: u64,
-    /// The time from the miners' answers until the weights are due.
-    pub scoring_ms: u64,
-}
-
-/// A miner that answered a batch.
-#[derive(Clone, Debug)]
-pub struct Entrant {
-    /// Its uid.
-    pub uid: u16,
-    /// The epoch of its registration.
-    pub registered_at: u64,
-    /// The bytes of its answer to each task; 0 for a missing one.
-    pub sizes: Vec<usize>,
-}
-
-/// The answers to one validator's tasks.
-#[derive(Clone, Debug)]
-pub struct Batch {
-    /// `false` for another validator's tasks, which are being marked.
-    pub is_own: bool,
-    /// Whether the scorer may accept an answer without giving it a score yet.
-    pub judges_later: bool,
-    /// When the scores are due.
-    pub deadline: u64,
-    /// The tasks to score, in order, each with the bytes of answers that fit into one call.
-    pub tasks: Vec<(usize, usize)>,
-    /// The miners. Calls and results refer to them by index.
-    pub miners: Vec<Entrant>,
-}
-
-/// One `score` call.
-#[derive(Clone, Debug)]
-pub struct Call {
-    /// The id to pass to [`Triage::finish`].
-    pub id: u64,
-    /// The batch, which may be closed already.
-    pub batch: u64,
-    /// The task.
-    pub task: usize,
-    /// The miners whose answers to send.
-    pub miners: Vec<usize>,
-    /// The time after which the call has stalled.
-    pub limit_ms: u64,
-}
-
-/// The way in which a call ended.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Outcome {
-    /// The scorer returned these scores, one per answer.
-    Scored(Vec<Option<i64>>),
-    /// It returned an error, and keeps running.
-    Refused,
-    /// It crashed or stalled. The outcomes of the other calls in flight are ignored.
-    Down(Fault),
-    /// The call did not reach it.
-    Unsent,
-}
-
-/// What became of a miner's answers to the tasks that count.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Status {
-    /// The scorer handled them.
-    Scored,
-    /// It returned an error for some.
-    Refused,
-    /// Some did not get their turn, because the miner has no clean record yet.
-    Waiting,
-    /// The miner is barred.
-    Barred(Bar),
-}
-
-/// The part of a batch that counts.
-#[derive(Clone, Debug, Default)]
-pub struct BatchResult {
-    /// Tasks that count for no miner, because it is arbitrary whose answers were scored in time.
-    pub unfinished: BTreeSet<usize>,
-    /// The status of each miner.
-    pub miners: Vec<Status>,
-    /// Whether a crash or a stall held up the batch.
-    pub has_failed: bool,
-}
-
-impl BatchResult {
-    /// Removes the scores that do not count. They are indexed by miner and then by task.
-    pub fn apply(&self, scores: &mut [Vec<Option<i64>>]) {
-        for (row, status) in scores.iter_mut().zip(&self.miners) {
-            for (task, score) in row.iter_mut().enumerate() {
-                if self.unfinished.contains(&task) || matches!(status, Status::Barred(_)) {
-                    *score = None;
-                }
-            }
-        }
-    }
-}
-
-/// An instruction to the host.
-#[derive(Clone, Debug)]
-#[must_use]
-pub enum Action {
-    /// Start this call.
-    Call(Call),
-    /// Restart the stalled scorer.
-    Restart {
-        /// Whether it may be merely slow. If it loads for over an epoch, wait that long first.
-        is_patient: bool,
-    },
-    /// Hand over a batch's scores, but keep its answers.
-    Close {
-        /// The batch.
-        batch: u64,
-        /// The part that counts.
-        result: BatchResult,
-    },
-    /// Drop a batch's answers.
-    Release {
-        /// The batch.
-        batch: u64,
-    },
-    /// Report a new bar.
-    Barred {
-        /// The miner.
-        uid: u16,
-        /// Its bar.
-        bar: Bar,
-    },
-}
+/// After a search that found the scorer merely slow, rounds that count start no other for this many
+/// times as long.
+const REST_FACTOR: u64 = 16;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Purpose {
@@ -193,6 +64,14 @@ pub struct Triage {
     stuck_since: Option<u64>,
     /// The last epoch with a batch of the validator's own.
     own_epoch: u64,
+    /// The first epoch in which a round that counts may start a search.
+    rests_until: u64,
+    /// Whether the last search found no culprit, and no round has counted since.
+    is_unexplained: bool,
+    /// Whether the scorer's process has given a score above 0, and so has loaded what it needs.
+    is_warm: bool,
+    /// When the last call ended.
+    replied_at: u64,
     actions: VecDeque<Action>,
     last_id: u64,
 }
@@ -233,9 +112,19 @@ impl Triage {
         self.plans.values().filter(|plan| plan.is_open).map(|plan| plan.batch.deadline).min()
     }
 
+    /// Returns until when the rounds that this validator loses may be a miner's fault, so that its
+    /// scores should not age. A scorer that stays down, or whose last search failed, has no excuse.
+    #[must_use]
+    pub fn excused_until(&self, clock: Clock, load_ms: u64) -> Option<u64> {
+        let wait_ms = load_ms.saturating_mul(3).saturating_add(self.records.warm_up.extra_ms());
+        let until = self.replied_at.saturating_add(wait_ms).saturating_add(clock.epoch_ms);
+        (self.is_searching() && !self.is_unexplained).then_some(until)
+    }
+
     /// Returns the next action. `slots` is the number of calls that the scorer handles at once, or 0
     /// while it is not ready.
     pub fn poll(&mut self, clock: Clock, slots: usize) -> Option<Action> {
+        self.is_warm &= slots > 0;
         let slots = slots.min(self.records.doubt.calls_max.unwrap_or(usize::MAX).max(1));
         (self.actions.pop_front())
             .or_else(|| self.close(clock))
@@ -265,6 +154,7 @@ impl Triage {
         let result = plan.close(&mut self.records);
         if plan.batch.is_own && result.unfinished.len() < plan.batch.tasks.len() {
             self.stuck_since = None;
+            self.is_unexplained = false;
         }
         inject!(RuleBug::CrashForgotten, {
             self.records = Records::default();
@@ -274,10 +164,11 @@ impl Triage {
         Some(Action::Close { batch, result })
     }
 
-    /// Releases a closed batch, unless it finished no task and a search should find out why.
+    /// Releases a closed batch, unless it ran out of time and a search should find out why.
     fn release(&mut self, clock: Clock) -> Option<Action> {
         let is_unused = |(batch, plan): &(&u64, &Plan)| {
-            let is_held_up = self.flights.values().any(|flight| flight.sent < plan.batch.deadline);
+            let is_held_up = clock.now < plan.batch.deadline.saturating_add(clock.scoring_ms)
+                && self.flights.values().any(|flight| flight.sent < plan.batch.deadline);
             !plan.is_open && !is_held_up && !self.is_in_use(**batch)
         };
         let (&batch, _) = self.plans.iter().find(is_unused)?;
@@ -285,9 +176,10 @@ impl Triage {
         let plan = self.plans.get_mut(&batch)?;
         if std::mem::take(&mut plan.is_overrun)
             && is_free
-            && let Some(part) = plan.first_task()
+            && (plan.is_lost || clock.epoch >= self.rests_until)
+            && let Some(part) = plan.slowest_task()
         {
-            self.search = Some(Search::new((batch, plan), part, None, &self.records, clock));
+            self.search = Some(Search::new(batch, plan, part, None, &self.records, clock));
             return self.release(clock);
         }
         self.plans.remove(&batch);
@@ -299,7 +191,7 @@ impl Triage {
         if self.flights.values().any(|flight| flight.purpose != Purpose::Round) {
             return None;
         }
-        let (batch, part, purpose, limit_ms) = if let Some(batch) = self.next_batch() {
+        let (batch, part, purpose, limit_ms) = if let Some(batch) = self.next_batch(clock) {
             let plan = self.plans.get_mut(&batch)?;
             let left = plan.batch.deadline.saturating_sub(clock.now);
             (batch, plan.take()?, Purpose::Round, left.max(clock.scoring_ms))
@@ -317,6 +209,9 @@ impl Triage {
             let retry = self.retries.front()?;
             (retry.batch, retry.part.clone(), Purpose::Retry, clock.scoring_ms)
         };
+        let warm_up_ms = if self.is_warm { 0 } else { self.records.warm_up.extra_ms() };
+        let limit_ms = limit_ms.saturating_add(warm_up_ms);
+
         self.last_id = self.last_id.saturating_add(1);
         let miners = part.miners.clone();
         let call = Call { id: self.last_id, batch, task: part.task, miners, limit_ms };
@@ -325,15 +220,19 @@ impl Triage {
     }
 
     /// Batches take turns within a group, and a group waits until the earlier ones have finished.
-    fn next_batch(&self) -> Option<u64> {
+    fn next_batch(&self, clock: Clock) -> Option<u64> {
         let open = self.plans.iter().filter(|(_, plan)| plan.is_open && !self.is_blocked(plan));
         let next = open.filter_map(|(batch, plan)| {
-            let group = plan.pending.front()?.group;
+            let part = plan.pending.front()?;
+            let is_slow = plan.is_slow(part);
             // Answers to marked tasks may be ready before those to the validator's own.
-            let is_early = group > Group::First && plan.opened.epoch > self.own_epoch;
-            (!is_early).then_some((group, plan.calls, *batch))
+            let is_early =
+                (is_slow || part.group > Group::First) && plan.opened.epoch > self.own_epoch;
+            let left_ms = plan.batch.deadline.saturating_sub(clock.now);
+            let delays_weigh = is_slow && plan.batch.judges_later && left_ms < clock.scoring_ms / 3;
+            (!is_early && !delays_weigh).then_some((part.group, is_slow, plan.calls, *batch))
         });
-        let (group, _, batch) = next.min()?;
+        let (group, .., batch) = next.min()?;
         self.flights.values().all(|flight| flight.part.group >= group).then_some(batch)
     }
 
@@ -355,19 +254,43 @@ impl Triage {
                 return false;
             }
         };
+        self.replied_at = clock.now;
+
+        let was_loading = self.note_warm_up(&flight, &outcome, clock);
         match flight.purpose {
+            // The call's time says nothing about its answers. A search asks for it again.
+            Purpose::Search | Purpose::Round if was_loading => {}
             Purpose::Search => self.observe(&flight, &outcome, clock),
             Purpose::Retry if !matches!(outcome, Outcome::Down(_)) => self.on_retried(clock),
             Purpose::Round if !matches!(outcome, Outcome::Down(_)) => {
-                self.note_time(&flight, clock)
+                self.note_time(&flight, &outcome, clock);
             }
             Purpose::Retry | Purpose::Round => {}
         }
         counts
     }
 
-    /// Notes that miners with a record, in any batch, left the later groups too little time.
-    fn note_time(&mut self, flight: &Flight, clock: Clock) {
+    /// Returns whether the scorer may have loaded its model during this call, as some do lazily.
+    fn note_warm_up(&mut self, flight: &Flight, outcome: &Outcome, clock: Clock) -> bool {
+        let plan = self.plans.get(&flight.batch);
+        if self.is_warm || !plan.is_some_and(|plan| plan.any_earns(&flight.part, outcome)) {
+            return false;
+        }
+        self.is_warm = true;
+
+        let took_ms = clock.now.saturating_sub(flight.sent);
+        self.records.warm_up.measure(took_ms);
+        took_ms >= clock.scoring_ms / 8
+    }
+
+    /// Notes the time that a round's call took, and whether it left the later groups too little.
+    fn note_time(&mut self, flight: &Flight, outcome: &Outcome, clock: Clock) {
+        if let Some(plan) = self.plans.get_mut(&flight.batch) {
+            let took_ms = clock.now.saturating_sub(flight.sent);
+            plan.note_time(&flight.part, took_ms, clock);
+            plan.charge(&flight.part, outcome, took_ms, &mut self.records);
+        }
+
         if flight.part.group > Group::Proving {
             return;
         }
@@ -383,6 +306,8 @@ impl Triage {
 
     fn on_down(&mut self, flight: &Flight, fault: Fault, clock: Clock) {
         let group = flight.part.group;
+        self.is_warm = false;
+        self.records.warm_up.is_on_trial = false;
         if fault == Fault::Stall {
             let is_patient = flight.purpose == Purpose::Round && group == Group::First;
             self.actions.push_back(Action::Restart { is_patient });
@@ -396,6 +321,9 @@ impl Triage {
             return;
         }
 
+        // A failure is more pressing than the question why a round was slow.
+        self.search.take_if(|search| search.fault.is_none() && !search.has_suspect());
+
         // One call can end or block all that are in flight, so any of them may be the cause.
         self.is_urgent = self.is_searching();
         self.retries = std::mem::take(&mut self.flights).into_values().collect();
@@ -403,20 +331,23 @@ impl Triage {
             self.retries.push_front(flight.clone());
             self.concurrent = self.search.is_none().then_some(self.retries.len());
         } else if let Some(plan) = self.plans.get(&flight.batch) {
-            let (batch, part) = ((flight.batch, plan), flight.part.clone());
-            self.search = Some(Search::new(batch, part, Some(fault), &self.records, clock));
-            self.observe(flight, &Outcome::Down(fault), clock);
+            let part = flight.part.clone();
+            self.search =
+                Some(Search::new(flight.batch, plan, part, Some(fault), &self.records, clock));
+            if flight.part.miners.len() == 1 {
+                self.observe(flight, &Outcome::Down(fault), clock);
+            }
         }
     }
 
-    /// Gives the search the outcome of a call, if that had a single answer.
+    /// Gives the search the outcome of a call.
     fn observe(&mut self, flight: &Flight, outcome: &Outcome, clock: Clock) {
         if let Some(search) = &mut self.search
             && let Some(plan) = self.plans.get(&search.batch)
-            && let [miner] = *flight.part.miners.as_slice()
+            && let [miner, ..] = *flight.part.miners.as_slice()
         {
-            let call = (miner, outcome, clock.now.saturating_sub(flight.sent));
-            self.actions.extend(search.observe(call, plan, &mut self.records, clock));
+            let replay = Replay { miner, outcome, took_ms: clock.now.saturating_sub(flight.sent) };
+            self.actions.extend(search.observe(replay, plan, &mut self.records, clock));
             self.conclude(clock);
         }
     }
@@ -439,8 +370,13 @@ impl Triage {
         let Some(search) = &self.search else { return };
         let Some(plan) = self.plans.get_mut(&search.batch) else { return };
         let Step::End(end) = search.step(plan, &self.records, clock) else { return };
+        self.is_unexplained = !search.has_culprit;
         match end {
             End::Explained => {}
+            End::SlowScorer => {
+                let rest = search.cost(clock).saturating_mul(REST_FACTOR);
+                self.rests_until = clock.epoch.saturating_add(rest);
+            }
             End::OwnFailure => self.records.doubt_scorer(clock.epoch),
             End::Undecided => search.give_up(plan, &mut self.records, clock),
             End::NotRepeated => {
@@ -457,6 +393,7 @@ impl Triage {
     /// Counts a failure that no replay repeated. Returns whether such failures keep voiding rounds,
     /// as when answers exhaust the scorer's memory only together.
     fn note_unrepeated(&mut self, clock: Clock) -> bool {
+        self.is_unexplained = true;
         self.records.doubt_scorer(clock.epoch);
         self.stuck_since.replace(clock.epoch).is_some_and(|since| since < clock.epoch)
     }
@@ -467,6 +404,9 @@ impl Triage {
         self.retries.retain_mut(|Flight { batch, part, .. }| {
             let Some(plan) = self.plans.get(batch) else { return false };
             part.miners.retain(|miner| plan.groups.get(miner) == Some(&part.group));
+            if part.miners.len() > 1 {
+                part.miners.retain(|miner| !plan.slow.contains(miner));
+            }
             !part.miners.is_empty()
         });
     }

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use super::records::Records;
-use super::{Batch, BatchResult, Clock, Entrant, FRAME_BYTES, Status};
+use super::{Batch, BatchResult, Clock, Entrant, FRAME_BYTES, Outcome, Status};
 
 /// Number of groups per round that move into the first one, if no time was left for them.
 const MOVED_GROUPS: usize = 8;
+/// A slow answer that earns nothing is charged this many times its time.
+const WASTE_FACTOR: u64 = 4;
 
 /// Miners that share calls. Each group is scored on all tasks before the next one starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -17,6 +19,8 @@ pub(super) enum Group {
     Proving,
     /// One miner without a record. The fields give its place in the queue.
     New { was_barred: bool, queued_at: u64, registered_at: u64, uid: u16 },
+    /// Slow miners whose last answers earned nothing.
+    Last,
 }
 
 /// The answers of some miners to one task.
@@ -40,6 +44,10 @@ pub(super) struct Plan {
     results: BTreeMap<(usize, usize), bool>,
     /// Miners on whose answer the scorer returned an error. They get calls of their own.
     refused: BTreeSet<usize>,
+    /// Miners that get calls of their own after the rest of their group, in the order of their turns.
+    pub(super) slow: Vec<usize>,
+    /// The longest call that a search could explain, and its duration.
+    longest: Option<(u64, Part)>,
     /// Tasks on which the scorer fails without a culprit.
     pub(super) dropped: BTreeSet<usize>,
     pub(super) pending: VecDeque<Part>,
@@ -50,8 +58,10 @@ pub(super) struct Plan {
     pub(super) is_short_of_time: bool,
     /// The group whose call last took the scorer down while this batch was open.
     pub(super) failed: Option<Group>,
-    /// Whether the time ran out before any task was finished, and no search has looked at that.
+    /// Whether the time ran out, and no search has looked at that.
     pub(super) is_overrun: bool,
+    /// Whether no task counted, or `weigh` was kept from running.
+    pub(super) is_lost: bool,
     pub(super) is_open: bool,
 }
 
@@ -67,6 +77,8 @@ impl Plan {
             groups: BTreeMap::new(),
             results: BTreeMap::new(),
             refused: BTreeSet::new(),
+            slow: Vec::new(),
+            longest: None,
             dropped: BTreeSet::new(),
             pending: VecDeque::new(),
             calls: 0,
@@ -74,6 +86,7 @@ impl Plan {
             is_short_of_time: false,
             failed: None,
             is_overrun: false,
+            is_lost: false,
             is_open: true,
         };
         plan.arrange(records);
@@ -91,6 +104,25 @@ impl Plan {
     /// Whether a result shows that the scorer did its real work. Garbage gets 0 without that.
     pub(super) fn earns(&self, task: usize, miner: usize, score: Option<i64>) -> bool {
         self.size(task, miner) > 0 && score.map_or(self.batch.judges_later, |score| score > 0)
+    }
+
+    pub(super) fn any_earns(&self, part: &Part, outcome: &Outcome) -> bool {
+        let Outcome::Scored(scores) = outcome else { return false };
+        part.miners.iter().zip(scores).any(|(miner, score)| self.earns(part.task, *miner, *score))
+    }
+
+    pub(super) fn is_slow(&self, part: &Part) -> bool {
+        part.miners.iter().all(|miner| self.slow.contains(miner))
+    }
+
+    /// The time that the batch had, or a quarter of the usual if it opened late.
+    pub(super) fn time_ms(&self) -> u64 {
+        self.batch.deadline.saturating_sub(self.opened.now).max(self.opened.scoring_ms / 4)
+    }
+
+    /// The bytes of answers that fit into one call for `task`.
+    pub(super) fn capacity(&self, task: usize) -> usize {
+        self.batch.tasks.iter().find(|(other, _)| *other == task).map_or(0, |(_, bytes)| *bytes)
     }
 
     pub(super) fn result(&self, task: usize, miner: usize) -> Option<bool> {
@@ -111,9 +143,18 @@ impl Plan {
         let miners = self.batch.miners.iter().enumerate();
         self.groups =
             miners.filter_map(|(at, miner)| Some((at, group(records, miner, epoch)?))).collect();
-        let mut members = BTreeMap::<Group, Vec<usize>>::new();
+
+        let mut order = Vec::new();
         for (miner, group) in &self.groups {
-            members.entry(*group).or_default().push(*miner);
+            let record = self.entrant(*miner).map(|miner| records.get(miner)).unwrap_or_default();
+            order.push(((epoch < record.slow_until).then_some(record.next_turn), *miner, *group));
+        }
+        order.sort_unstable();
+        self.slow.clear();
+        let mut members = BTreeMap::<Group, Vec<usize>>::new();
+        for (turn, miner, group) in order {
+            self.slow.extend(turn.map(|_| miner));
+            members.entry(group).or_default().push(miner);
         }
 
         self.pending.clear();
@@ -140,8 +181,9 @@ impl Plan {
             }
             let size = size.saturating_add(FRAME_BYTES);
             used = used.saturating_add(size);
+            let shares = used <= bytes && !self.slow.contains(&miner);
             match calls.last_mut() {
-                Some(miners) if used <= bytes && miners.len() < answers_max => miners.push(miner),
+                Some(miners) if shares && miners.len() < answers_max => miners.push(miner),
                 _ => {
                     calls.push(vec![miner]);
                     used = size;
@@ -151,12 +193,63 @@ impl Plan {
         self.pending.extend(calls.into_iter().map(|miners| Part { group, task, miners }));
     }
 
-    /// Returns the foremost group's answers to the first task, if there are several to compare.
-    pub(super) fn first_task(&self) -> Option<Part> {
-        let (task, group) = (self.tasks().next()?, *self.groups.values().min()?);
-        let members = self.groups.iter().filter(|(_, other)| **other == group);
+    /// Notes the duration of a round's call, which may end after the batch has closed.
+    pub(super) fn note_time(&mut self, part: &Part, took_ms: u64, clock: Clock) {
+        if self.is_slow(part) && took_ms < clock.scoring_ms / 2 {
+            return;
+        }
+        if self.longest.as_ref().is_none_or(|(longest_ms, _)| took_ms > *longest_ms) {
+            self.longest = Some((took_ms, part.clone()));
+        }
+
+        // `weigh` has a third as long as the batch, and waits for this call.
+        let late_ms = clock.now.saturating_sub(self.batch.deadline);
+        if self.batch.judges_later && late_ms >= self.time_ms() / 4 && self.failed.is_none() {
+            self.is_lost = true;
+            self.is_overrun = true;
+        }
+    }
+
+    /// Puts off a slow miner's next turn by the epochs in which its share covers this call.
+    pub(super) fn charge(
+        &self,
+        part: &Part,
+        outcome: &Outcome,
+        took_ms: u64,
+        records: &mut Records,
+    ) {
+        let miner = part.miners.first().filter(|_| self.is_slow(part));
+        let Some(entrant) = miner.and_then(|miner| self.entrant(*miner)) else { return };
+        let earns = self.any_earns(part, outcome);
+        records.update(entrant, |record| record.note_slow_answer(earns));
+
+        // A miner that the deadline cut short keeps its place, unless it was first in the queue.
+        let first = self.slow.iter().find(|miner| self.groups.get(miner) == Some(&part.group));
+        if !self.is_open && miner != first {
+            return;
+        }
+
+        let rivals = u64::try_from(self.slow.len()).unwrap_or(u64::MAX);
+        let factor = if earns { 1 } else { WASTE_FACTOR };
+        let charged_ms = took_ms.saturating_mul(factor).saturating_mul(rivals);
+        let turn = self.opened.epoch.saturating_add(charged_ms.div_ceil(self.time_ms().max(1)));
+        records.update(entrant, |record| record.next_turn = record.next_turn.max(turn));
+    }
+
+    /// Returns the answers to compare after the time ran out: those of the longest call, and those
+    /// of the foremost group. In a round that counted, that call must have taken half of the time.
+    pub(super) fn slowest_task(&self) -> Option<Part> {
+        let (took_ms, call) = self.longest.as_ref()?;
+        if !self.is_lost && *took_ms < self.opened.scoring_ms / 2 {
+            return None;
+        }
+
+        let foremost = self.groups.values().min()?;
+        let members = self.groups.iter().filter(|(miner, group)| {
+            call.miners.contains(miner) || (*group == foremost && !self.slow.contains(miner))
+        });
         let miners: Vec<usize> = members.map(|(miner, _)| *miner).collect();
-        (miners.len() > 1).then_some(Part { group, task, miners })
+        (miners.len() > 1).then_some(Part { miners, ..*call })
     }
 
     /// Takes the next call.
@@ -198,11 +291,24 @@ impl Plan {
         true
     }
 
-    /// Returns the tasks on which a miner in `last` or an earlier group has no result.
+    /// Returns the tasks on which a miner in `last` or an earlier group has no result. If that is
+    /// all of them, one counts without the slow miners that it did not reach.
     fn unfinished(&self, last: Option<Group>) -> BTreeSet<usize> {
         let due = self.groups.iter().filter(|(_, group)| last.is_none_or(|last| **group <= last));
-        let lacks = |task: &usize| due.clone().any(|(at, _)| self.result(*task, *at).is_none());
-        self.tasks().filter(lacks).collect()
+        let due: Vec<usize> = due.map(|(miner, _)| *miner).collect();
+        let lacking = |task| due.iter().filter(move |miner| self.result(task, **miner).is_none());
+        let mut tasks: BTreeSet<_> =
+            self.tasks().filter(|task| lacking(*task).next().is_some()).collect();
+
+        if tasks.len() == self.batch.tasks.len()
+            && self.failed.is_none()
+            && let Some(first) = self.tasks().next()
+            && lacking(first).all(|miner| self.slow.contains(miner))
+            && lacking(first).count() < due.len()
+        {
+            tasks.remove(&first);
+        }
+        tasks
     }
 
     /// Ends the batch, and updates its miners' records.
@@ -212,14 +318,15 @@ impl Plan {
         let earning = self.groups.iter().filter(|(miner, _)| self.has_earned(**miner));
         let least = if self.failed == Some(Group::First) { Group::Proving } else { Group::First };
         let unfinished = self.unfinished(earning.map(|(_, group)| least.max(*group)).min());
-        let is_void = unfinished.len() == self.batch.tasks.len();
-        self.is_overrun = is_void && self.calls > 0 && self.failed.is_none();
+        self.is_lost = unfinished.len() == self.batch.tasks.len();
+        self.is_overrun = !unfinished.is_empty() && self.failed.is_none();
         self.is_open = false;
 
         let status = |(miner, entrant)| {
             let lacks = |task| !unfinished.contains(&task) && self.result(task, miner).is_none();
             match records.get(entrant).bar {
                 Some(bar) if self.opened.epoch < bar.until => Status::Barred(bar),
+                _ if self.tasks().any(lacks) && self.slow.contains(&miner) => Status::Slow,
                 _ if self.tasks().any(lacks) => Status::Waiting,
                 _ if self.refused.contains(&miner) => Status::Refused,
                 _ => Status::Scored,
@@ -278,6 +385,8 @@ fn group(records: &Records, miner: &Entrant, epoch: u64) -> Option<Group> {
     let record = records.get(miner);
     if record.bar.is_some_and(|bar| epoch < bar.until) || records.is_paused(&record, epoch) {
         None
+    } else if epoch < record.slow_until && record.attempts == 0 && !record.shares_calls {
+        Some(Group::Last)
     } else if record.is_clean() || record.shares_calls || !records.is_alert(epoch) {
         Some(Group::First)
     } else if record.rounds > 0 {

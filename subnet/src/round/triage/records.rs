@@ -20,6 +20,12 @@ const PAUSE_FACTOR: u64 = 3;
 /// Epochs without a failure of the scorer's own after which it is trusted again.
 const DOUBT_EPOCHS: u64 = 128;
 const DOUBT_MAX: usize = 4;
+/// The shortest time for which a miner counts as slow, in epochs.
+const SLOW_MIN: u64 = 64;
+/// Answers in a row without a score after which no task waits for a slow miner.
+const SLOW_ATTEMPTS: u8 = 16;
+/// The longest extra time for a scorer that loads its model in its first call.
+const WARM_UP_MAX_MS: u64 = 30_000;
 
 /// The way in which a call took the scorer down.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +63,14 @@ pub(super) struct Record {
     /// Whether the search under way points to it.
     pub(super) is_suspect: bool,
     pub(super) bar: Option<Bar>,
+    /// Before this epoch, its answers get calls of their own, after the others'.
+    pub(super) slow_until: u64,
+    /// The length of that period.
+    slow_epochs: u64,
+    /// Its place among the slow miners: the epoch up to which it has used its share of their time.
+    pub(super) next_turn: u64,
+    /// How many more of its slow answers may earn nothing before it is scored last.
+    pub(super) attempts: u8,
 }
 
 impl Record {
@@ -66,6 +80,10 @@ impl Record {
 
     pub(super) const fn make_clean(&mut self) {
         self.rounds = CLEAN_ROUNDS;
+    }
+
+    pub(super) const fn note_slow_answer(&mut self, earns: bool) {
+        self.attempts = if earns { SLOW_ATTEMPTS } else { self.attempts.saturating_sub(1) };
     }
 
     fn reset(&mut self, epoch: u64) {
@@ -84,6 +102,27 @@ pub(super) struct Doubt {
     until: u64,
 }
 
+/// The extra time for calls until the scorer's process has given a score above 0.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct WarmUp {
+    measured_ms: u64,
+    /// Whether the process gets the longest time, because the last ones stalled on every answer.
+    pub(super) is_on_trial: bool,
+}
+
+impl WarmUp {
+    pub(super) const fn extra_ms(self) -> u64 {
+        if self.is_on_trial { WARM_UP_MAX_MS } else { self.measured_ms }
+    }
+
+    /// Takes the duration of a first call. Only a trial raises the time, so slow answers cannot.
+    pub(super) fn measure(&mut self, took_ms: u64) {
+        self.measured_ms = self.extra_ms().min(took_ms.saturating_mul(2));
+        self.is_on_trial = false;
+    }
+}
+
 /// The part of a [`Triage`](super::Triage) that is stored. It has at most one record per uid.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -97,6 +136,7 @@ pub struct Records {
     /// Before this epoch, the scorer is not told of missing answers, because it fails on them.
     omits_missing_until: u64,
     pub(super) doubt: Doubt,
+    pub(super) warm_up: WarmUp,
 }
 
 impl Records {
@@ -167,8 +207,24 @@ impl Records {
             record.reset(epoch);
             record.bar = Some(bar);
         });
-        self.alert_until = self.alert_until.max(bar.until.saturating_add(ALERT_EPOCHS));
+        self.raise_alert(bar.until);
         bar
+    }
+
+    /// Marks a miner as slow after a search that took `cost` epochs.
+    pub(super) fn mark_slow(&mut self, miner: &Entrant, earns: bool, epoch: u64, cost: u64) {
+        self.update(miner, |record| {
+            let epochs = cost.max(record.slow_epochs).saturating_mul(BAR_FACTOR);
+            record.slow_epochs = epochs.clamp(SLOW_MIN, BAR_MAX);
+            record.slow_until = epoch.saturating_add(record.slow_epochs);
+            record.attempts = if earns { SLOW_ATTEMPTS } else { 0 };
+            record.shares_calls &= earns;
+        });
+    }
+
+    /// Orders miners by their records until [`ALERT_EPOCHS`] after `epoch`.
+    pub(super) fn raise_alert(&mut self, epoch: u64) {
+        self.alert_until = self.alert_until.max(epoch.saturating_add(ALERT_EPOCHS));
     }
 
     /// Pauses the miners like an unproven one whose search took `cost` epochs. The next hotkey needs

@@ -3,6 +3,7 @@
 //! ```text
 //! each answer alone ─► one fails ─► control ─► it fails again ─► controls ─► bar, next answer
 //!                                      └─ fails ───┴─ passes ───────┴─ fail ─► the scorer's own failure
+//!        └ none fails ─► the slowest together ─► as slow as their sum ─► mark them as slow
 //! ```
 //! A *control* is another miner's answer to the same task that earns a score.
 
@@ -10,10 +11,9 @@ use std::collections::VecDeque;
 
 use super::plan::{Group, Part, Plan};
 use super::records::{Fault, Records};
-use super::{Action, Clock, Outcome};
+use super::timing::{self, Passed, SLOWNESS};
+use super::{Action, Clock, FRAME_BYTES, Outcome};
 
-/// An answer stalls the scorer only if it takes this many times as long as the control.
-const SLOWNESS: u64 = 8;
 /// Controls that must pass before a bar. Those beyond the minimum stop after one scoring time.
 const CONTROLS_MIN: usize = 4;
 const CONTROLS_MAX: usize = 64;
@@ -27,19 +27,22 @@ struct Suspect {
     slow_ms: u64,
 }
 
-/// An answer that the scorer handled alone, ordered by the time that this took.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Passed {
-    took_ms: u64,
-    miner: usize,
-    score: i64,
+/// A call that the search asked for, and its outcome.
+#[derive(Clone, Copy)]
+pub(super) struct Replay<'a> {
+    /// The first or only miner in the call.
+    pub(super) miner: usize,
+    pub(super) outcome: &'a Outcome,
+    pub(super) took_ms: u64,
 }
 
 /// The reason why a search ends.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum End {
-    /// The culprits are found, or the scorer is merely slow.
+    /// The culprits are found.
     Explained,
+    /// No call failed, and no answer stands out.
+    SlowScorer,
     /// The scorer failed on an answer that it also handled.
     OwnFailure,
     /// Every answer passed alone.
@@ -58,7 +61,7 @@ pub(super) struct Search {
     pub(super) batch: u64,
     pub(super) part: Part,
     /// `None` if no call failed, but the batch ran out of time.
-    fault: Option<Fault>,
+    pub(super) fault: Option<Fault>,
     began: u64,
     untried: VecDeque<usize>,
     /// Miners outside the failed call, which are tried only to find a control.
@@ -68,13 +71,16 @@ pub(super) struct Search {
     /// The durations of the controls since the last failure.
     controls: Vec<u64>,
     suspects: VecDeque<Suspect>,
-    has_culprit: bool,
+    /// The answers to mark as slow, if they also take long together.
+    slowest: Vec<Passed>,
+    pub(super) has_culprit: bool,
     end: Option<End>,
 }
 
 impl Search {
     pub(super) fn new(
-        (batch, plan): (u64, &Plan),
+        batch: u64,
+        plan: &Plan,
         part: Part,
         fault: Option<Fault>,
         records: &Records,
@@ -102,6 +108,7 @@ impl Search {
             control: None,
             controls: Vec::new(),
             suspects: VecDeque::new(),
+            slowest: Vec::new(),
             has_culprit: false,
             end: None,
         }
@@ -117,7 +124,7 @@ impl Search {
     }
 
     /// The epochs that the search has taken, rounded up.
-    fn cost(&self, clock: Clock) -> u64 {
+    pub(super) fn cost(&self, clock: Clock) -> u64 {
         clock.now.saturating_sub(self.began).div_ceil(clock.epoch_ms.max(1)).max(1)
     }
 
@@ -166,29 +173,35 @@ impl Search {
                 let is_due = suspect.failures == 1 && self.is_suspicious();
                 try_next(next.or(is_due.then_some(&suspect.miner)), End::Undecided)
             }
-            (None, _) if self.has_culprit || self.fault.is_none() => {
-                try_next(self.untried.front(), End::Explained)
+            (None, _) if self.has_culprit => try_next(self.untried.front(), End::Explained),
+            (None, _) if !self.slowest.is_empty() => {
+                let miners = self.sample(plan).iter().map(|answer| answer.miner).collect();
+                Step::Replay { part: Part { miners, ..self.part }, limit_ms: clock.scoring_ms }
             }
+            (None, _) if self.fault.is_none() => try_next(self.untried.front(), End::SlowScorer),
             (None, _) => try_next(self.untried.front(), End::NotRepeated),
         }
     }
 
-    /// Takes the outcome of a call with only the answer of `miner`. Returns a bar, if one follows.
+    /// Takes the outcome of the last step. Returns a bar, if one follows.
     pub(super) fn observe(
         &mut self,
-        (miner, outcome, took_ms): (usize, &Outcome, u64),
+        replay: Replay<'_>,
         plan: &Plan,
         records: &mut Records,
         clock: Clock,
     ) -> Option<Action> {
+        let Replay { miner, outcome, took_ms } = replay;
         let mut barred = None;
         let is_tested = |suspect: &Suspect| self.control.is_some() || suspect.miner == miner;
         match self.suspects.front().copied().filter(is_tested) {
-            None => self.on_first_try((miner, took_ms), outcome, plan, records, clock),
+            None if !self.slowest.is_empty() => self.on_sample(replay, plan, records, clock),
+            None => self.on_first_try(replay, plan, records, clock),
             Some(suspect) if suspect.miner == miner => self.on_retry(suspect, outcome, took_ms),
             Some(suspect) if matches!(outcome, Outcome::Scored(_)) => {
                 self.controls.push(took_ms);
-                let is_long = total(self.controls.iter().copied()) >= clock.scoring_ms;
+                let total_ms = self.controls.iter().copied().fold(0, u64::saturating_add);
+                let is_long = total_ms >= clock.scoring_ms;
                 // A scorer that judges later may count every repeat for the miner.
                 let needed =
                     if is_long || plan.batch.judges_later { CONTROLS_MIN } else { CONTROLS_MAX };
@@ -211,8 +224,7 @@ impl Search {
 
     fn on_first_try(
         &mut self,
-        (miner, took_ms): (usize, u64),
-        outcome: &Outcome,
+        Replay { miner, outcome, took_ms }: Replay<'_>,
         plan: &Plan,
         records: &mut Records,
         clock: Clock,
@@ -228,44 +240,85 @@ impl Search {
         }
 
         let score = if let Outcome::Scored(scores) = outcome { scores.first() } else { None };
-        let tried = Passed { took_ms, miner, score: score.copied().flatten().unwrap_or(0) };
+        let earns = score.is_some_and(|score| plan.earns(task, miner, *score));
+        let tried = Passed { took_ms, miner, earns, score: score.copied().flatten().unwrap_or(0) };
         if plan.size(task, miner) > 0 {
             self.passed.push(tried);
             if plan.proven.contains(&miner) {
                 records.update(entrant, |record| record.make_clean());
             }
         }
-        if let Outcome::Scored(scores) = outcome
-            && scores.iter().any(|score| plan.earns(task, miner, *score))
-        {
+        if earns {
             self.control = Some(self.control.map_or(tried, |control| control.min(tried)));
         }
-        if self.untried.is_empty() && !self.has_suspect() && !self.has_culprit {
-            self.suspects.extend(self.slowest(plan, clock));
+
+        let has_all_passed = self.untried.is_empty() && !self.has_suspect() && !self.has_culprit;
+        if has_all_passed && self.fault != Some(Fault::Crash) {
+            self.compare_times(plan, clock);
         }
     }
 
-    /// Returns a suspect if no answer stalls alone, but together they use up the batch's time.
-    fn slowest(&self, plan: &Plan, clock: Clock) -> Option<Suspect> {
-        // Among the answers that take most of the time, blame the worst. Otherwise hotkeys could
-        // pad theirs to just below a better rival's time.
-        let total_ms = total(self.passed.iter().map(|passed| passed.took_ms));
-        let mut by_time = self.passed.clone();
-        by_time.sort_unstable();
-        let mut left_ms = total_ms;
-        let slowest = by_time.iter().rev().take_while(|passed| {
-            let is_slow = left_ms > total_ms / 4;
-            left_ms = left_ms.saturating_sub(passed.took_ms);
-            is_slow
+    /// Looks for the answers that use up the time, once each has passed alone.
+    fn compare_times(&mut self, plan: &Plan, clock: Clock) {
+        let slow_ms = clock.scoring_ms / 3;
+        for answer in &self.passed {
+            if timing::is_wasteful(answer, &self.passed, clock) {
+                let miner = answer.miner;
+                self.suspects.push_back(Suspect {
+                    miner,
+                    fault: Fault::Stall,
+                    failures: 1,
+                    slow_ms,
+                });
+            }
+        }
+
+        if let Some(control) = self.control.filter(|_| !self.has_suspect()) {
+            let unmarked = self.passed.iter().filter(|answer| !plan.slow.contains(&answer.miner));
+            self.slowest = timing::slowest(unmarked.copied().collect(), control, plan.time_ms());
+        }
+    }
+
+    /// As many of the slowest answers as fit into one call.
+    fn sample(&self, plan: &Plan) -> Vec<Passed> {
+        let task = self.part.task;
+        let mut used = 0usize;
+        let fitting = self.slowest.iter().take_while(|answer| {
+            let is_first = used == 0;
+            used = used.saturating_add(plan.size(task, answer.miner)).saturating_add(FRAME_BYTES);
+            is_first || used <= plan.capacity(task)
         });
-        let worst = slowest.min_by_key(|passed| passed.score);
-        let is_dominant = |passed: &&Passed| passed.took_ms > total_ms / 2;
-        let Passed { took_ms, miner, .. } = *by_time.last().filter(is_dominant).or(worst)?;
-        let time = plan.batch.deadline.saturating_sub(plan.opened.now).max(clock.scoring_ms / 4);
-        let is_slow = self.fault != Some(Fault::Crash)
-            && total_ms >= time / 2
-            && took_ms >= self.control?.took_ms.max(1).saturating_mul(SLOWNESS);
-        is_slow.then_some(Suspect { miner, fault: Fault::Stall, failures: 1, slow_ms: took_ms / 2 })
+        fitting.copied().collect()
+    }
+
+    fn on_sample(&mut self, replay: Replay<'_>, plan: &Plan, records: &mut Records, clock: Clock) {
+        // Separate calls would only slow down a scorer that handles a call's answers in parallel.
+        let sum_ms = timing::total_ms(&self.sample(plan));
+        let least_ms = (sum_ms.saturating_mul(3) / 4).min(plan.time_ms()).min(clock.scoring_ms);
+        let slowest = std::mem::take(&mut self.slowest);
+        if replay.took_ms < least_ms {
+            return;
+        }
+
+        self.has_culprit = true;
+        for answer in &slowest {
+            let Some(entrant) = plan.entrant(answer.miner) else { continue };
+            records.mark_slow(
+                entrant,
+                plan.has_earned(answer.miner) || answer.earns,
+                clock.epoch,
+                self.cost(clock),
+            );
+        }
+
+        // Fresh hotkeys must not renew the loss of a round.
+        let unproven = slowest.iter().find(|answer| !plan.proven.contains(&answer.miner));
+        if plan.is_lost || self.fault.is_some() {
+            records.raise_alert(clock.epoch);
+            if let Some(entrant) = unproven.and_then(|answer| plan.entrant(answer.miner)) {
+                records.pause(entrant, clock.epoch, self.cost(clock));
+            }
+        }
     }
 
     fn on_retry(&mut self, suspect: Suspect, outcome: &Outcome, took_ms: u64) {
@@ -312,6 +365,11 @@ impl Search {
     /// Limits the harm that the suspects can do, when there is no proof against them.
     pub(super) fn give_up(&self, plan: &mut Plan, records: &mut Records, clock: Clock) {
         plan.dropped.insert(self.part.task);
+        let has_earned = plan.groups.keys().any(|miner| plan.has_earned(*miner));
+        if self.fault == Some(Fault::Stall) && self.control.is_none() && !has_earned {
+            records.warm_up.is_on_trial = true;
+        }
+
         // A marked sample may have no task on which anything is earned.
         let is_working =
             !plan.batch.is_own || plan.proven.iter().any(|miner| plan.has_earned(*miner));
@@ -326,8 +384,4 @@ impl Search {
         }
         records.demote_suspects();
     }
-}
-
-fn total(durations: impl Iterator<Item = u64>) -> u64 {
-    durations.fold(0, u64::saturating_add)
 }

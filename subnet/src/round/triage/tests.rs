@@ -1,6 +1,8 @@
 //! Runs the policy against a modelled scorer, with the times of the launch guide.
 #![allow(clippy::arithmetic_side_effects, reason = "an overflow fails the test")]
 
+use std::collections::BTreeSet;
+
 use super::*;
 
 const EPOCH_MS: u64 = 12_000;
@@ -37,6 +39,14 @@ struct World {
     dies: Option<Box<dyn Fn(u64, usize) -> bool>>,
     /// Whether the node restarts between rounds whenever there is a suspect.
     restarts: bool,
+    /// The time that each process needs in its first call.
+    lazy_ms: u64,
+    /// Whether a call takes only as long as its slowest answer.
+    is_parallel: bool,
+    has_weigh: bool,
+    /// The epochs in which a call was still running when the weights were due.
+    overdue: BTreeSet<u64>,
+    excused: BTreeSet<u64>,
     triage: Triage,
     now: u64,
     ready_at: u64,
@@ -45,6 +55,8 @@ struct World {
     batches: BTreeMap<u64, (u64, Vec<u16>)>,
     /// For each round that counted, the miners that were scored.
     scored: BTreeMap<u64, Vec<u16>>,
+    /// The tasks that the last such round left unfinished.
+    unfinished: usize,
     barred: BTreeSet<u16>,
 }
 
@@ -62,6 +74,9 @@ impl World {
     fn run(mut self, epochs: u64, answer: impl Fn(u64, u16, usize) -> Answer) -> Self {
         for epoch in 1..=epochs {
             self.advance(epoch * EPOCH_MS, &answer);
+            if self.triage.excused_until(self.clock(), self.load_ms) > Some(self.now) {
+                self.excused.insert(epoch);
+            }
             let has_tasks = self.ready_at <= self.now + 2_000;
             self.advance(self.now + ANSWERS_AT, &answer);
             if !has_tasks {
@@ -74,14 +89,17 @@ impl World {
             };
             let batch = Batch {
                 is_own: true,
-                judges_later: false,
-                deadline: self.now + SCORING_MS,
+                judges_later: self.has_weigh,
+                deadline: self.now + if self.has_weigh { SCORING_MS * 3 / 4 } else { SCORING_MS },
                 tasks: (0..TASKS).map(|task| (task, usize::MAX)).collect(),
                 miners: uids.clone().map(entrant).collect(),
             };
             let id = self.triage.open(self.clock(), batch);
             self.batches.insert(id, (epoch, uids.collect()));
-            assert!(self.batches.len() <= 3, "old answers are released");
+            // Besides the open batch: one each for the search, a retry and the call in flight.
+            assert!(self.batches.len() <= 4, "old answers are released");
+            self.advance(self.now + SCORING_MS, &answer);
+            self.overdue.extend(self.flights.keys().map(|_| epoch));
         }
         self.advance((epochs + 1) * EPOCH_MS, &answer);
         self
@@ -129,6 +147,7 @@ impl World {
             }
             Action::Close { batch, result } if result.unfinished.len() < TASKS => {
                 let (epoch, uids) = &self.batches[&batch];
+                self.unfinished = result.unfinished.len();
                 let scored = uids.iter().zip(result.miners).filter(|row| row.1 == Status::Scored);
                 self.scored.insert(*epoch, scored.map(|(uid, _)| *uid).collect());
             }
@@ -140,9 +159,9 @@ impl World {
 
     fn start(&mut self, call: &Call, answers: &[Answer]) {
         self.calls += 1;
-        let took = answers
-            .iter()
-            .fold(5, |sum, one| if let Slow(ms) | Padded(ms) = one { sum + ms } else { sum });
+        let times = answers.iter().map(|one| if let Slow(ms) | Padded(ms) = one { *ms } else { 0 });
+        let took = times.fold(0, if self.is_parallel { u64::max } else { u64::saturating_add });
+        let took = took + 5 + if self.calls == 1 { self.lazy_ms } else { 0 };
         let took = took + if answers.contains(&ThrowsLate) { SCORING_MS / 3 } else { 0 };
         let dies = self.dies.as_ref().is_some_and(|dies| dies(self.calls, answers.len()));
         let outcome = if dies || answers.contains(&Crashes) || answers.contains(&Missing) {
@@ -262,8 +281,8 @@ fn a_slow_scorer_reaches_a_newcomer_during_an_alert() {
 fn a_clean_miner_whose_call_outlasts_the_round_cannot_starve_a_newcomer() {
     let world = world(3, 1_000).run(18, |epoch, uid, task| match (uid, epoch, task) {
         (0, START, _) => Crashes,
-        (1, 8.., 0) => Slow(1_500),
-        (1, 8.., 3) => Slow(3_700),
+        (1, 8.., 0..3) => Slow(1_000),
+        (1, 8.., 3) => Slow(2_000),
         (2, ..10, _) => Absent,
         _ => Good,
     });
@@ -271,14 +290,87 @@ fn a_clean_miner_whose_call_outlasts_the_round_cannot_starve_a_newcomer() {
 }
 
 #[test]
-fn padded_answers_do_not_get_a_slower_and_better_miner_barred() {
-    let world = world(6, 5_000).run(16, |_, uid, _| match uid {
-        0 => Slow(1_300),
-        1 => Good,
-        _ => Padded(1_090),
-    });
-    assert!(!world.barred.contains(&0));
-    assert_eq!(world.missed(0, 8..16), 0);
+fn padded_answers_do_not_get_a_slower_miner_barred() {
+    for (padded, lost) in [(Padded(1_090), 0), (Slow(1_090), 20)] {
+        let world = world(6, 5_000).run(48, |_, uid, _| match uid {
+            0 => Slow(1_300),
+            1 => Good,
+            _ => padded,
+        });
+        assert!(world.barred.is_empty());
+        assert_eq!(world.missed(1, 8..48), 0);
+        assert!(world.missed(0, 8..48) <= lost, "{}", world.missed(0, 8..48));
+    }
+}
+
+#[test]
+fn no_number_of_slow_answers_keeps_the_others_from_being_scored() {
+    for (hotkeys, slow_ms, slots) in [(3, 1_450, 1), (9, 500, 1), (9, 500, 4), (40, 2_000, 1)] {
+        let world = World { slots, ..world(2 + hotkeys, 5_000) };
+        let answer = |epoch, uid, _| Slow(if uid >= 2 && epoch >= START { slow_ms } else { 200 });
+        let world = world.run(120, answer);
+
+        // The marks lapse once within the run.
+        let search = 5 + u64::from(hotkeys) * slow_ms / EPOCH_MS;
+        let lost = u64::try_from(world.missed(0, 1..120)).unwrap();
+        assert!(lost <= 2 * search, "{hotkeys} hotkeys cost {lost} rounds");
+        assert!((2..2 + hotkeys).all(|uid| world.missed(uid, 20..70) < 50), "each gets a turn");
+        assert!(world.barred.is_empty());
+    }
+}
+
+#[test]
+fn no_task_waits_for_a_slow_miner_until_it_earns_a_score() {
+    let answer = |epoch, uid, _| match (uid, epoch) {
+        (0, _) | (_, ..START) => Good,
+        (1, 12..) => Slow(1_800),
+        _ => Padded(1_800),
+    };
+    assert_eq!(world(4, 5_000).run(10, answer).unfinished, 0);
+    assert_eq!(world(4, 5_000).run(24, answer).missed(1, 14..20), 0);
+}
+
+#[test]
+fn an_answer_that_wastes_half_of_the_time_is_barred_although_rounds_count() {
+    let world = world(3, 5_000).run(12, one_culprit(2, Padded(3_000)));
+    assert_eq!((world.missed(0, START + 3..12), world.barred), (0, [2].into()));
+}
+
+#[test]
+fn slow_answers_do_not_keep_weigh_from_running() {
+    let world = World { has_weigh: true, ..world(3, 5_000) };
+    let world = world.run(20, one_culprit(2, Slow(1_600)));
+    assert_eq!(world.overdue, [START].into());
+    assert_eq!(world.missed(2, 1..20), 0);
+}
+
+#[test]
+fn a_scorer_that_works_in_parallel_keeps_its_shared_calls() {
+    let world = World { is_parallel: true, ..world(12, 5_000) };
+    let world = world.run(30, |_, uid, _| Slow(300 + 180 * u64::from(uid)));
+    assert!((0..12).all(|uid| world.missed(uid, 1..30) == 0));
+}
+
+#[test]
+fn a_scorer_that_loads_in_its_first_call_gets_the_time() {
+    for miners in [1, 2, 30] {
+        let world = World { lazy_ms: 20_000, ..world(miners, 100) }.run(20, |_, _, _| Good);
+        assert_eq!((world.missed(0, 7..20), world.barred.len()), (0, 0));
+    }
+    let world = World { lazy_ms: 20_000, ..world(3, 100) };
+    let world = world.run(30, |epoch, uid, _| if uid == 0 && epoch > 9 { HANGS } else { Good });
+    assert_eq!((world.missed(1, 22..30), world.barred), (0, [0].into()));
+}
+
+#[test]
+fn scores_age_during_a_search_only_if_the_last_one_found_nobody() {
+    let attack = |epoch, uid, _| if uid > 0 && epoch >= START { HANGS } else { Good };
+    let attacked = world(4, 60_000).run(60, attack);
+    assert!(attacked.missed(0, 1..60) > 28);
+    assert_eq!(attacked.missed(0, (1..60).filter(|it| !attacked.excused.contains(it))), 1);
+
+    let broken = world(4, 5_000).run(60, |epoch, _, _| if epoch < START { Good } else { Crashes });
+    assert!(broken.excused.len() <= 2, "{:?}", broken.excused);
 }
 
 #[test]

@@ -37,6 +37,7 @@ pub(in crate::jobs) struct ScoringQueue {
     requests: mpsc::Sender<Request>,
     /// Whether a call has taken the scorer down since it last began to make tasks.
     went_down: Arc<AtomicBool>,
+    excused_until: watch::Receiver<Option<Instant>>,
 }
 
 impl ScoringQueue {
@@ -47,8 +48,14 @@ impl ScoringQueue {
     ) -> (Self, impl Future<Output = ()>) {
         let (requests, receiver) = mpsc::channel(1 + AUTHORS);
         let went_down = Arc::default();
-        let task = serve(receiver, file, view, Arc::clone(&went_down));
-        (Self { requests, went_down }, task)
+        let (excuses, excused_until) = watch::channel(None);
+        let task = serve(receiver, file, view, Arc::clone(&went_down), excuses);
+        (Self { requests, went_down, excused_until }, task)
+    }
+
+    /// Whether a miner may be to blame if the round that begins now is lost.
+    pub(in crate::jobs) fn is_excused(&self) -> bool {
+        self.excused_until.borrow().is_some_and(|until| Instant::now() < until)
     }
 
     /// Scores a batch by its deadline. Returns `None` if the node is stopping.
@@ -98,6 +105,7 @@ async fn serve(
     file: Option<PathBuf>,
     view: View,
     went_down: Arc<AtomicBool>,
+    excuses: watch::Sender<Option<Instant>>,
 ) {
     let path = file.clone();
     let records = spawn_blocking(move || load(&path?)).await.ok().flatten().unwrap_or_default();
@@ -127,6 +135,8 @@ async fn serve(
         if *stored.borrow() != *host.triage.records() {
             stored.send_replace(host.triage.records().clone());
         }
+        excuses.send_replace(host.excused_until());
+
         let wake_at = host.triage.wake_at().map(|ms| host.started + Duration::from_millis(ms));
         tokio::select! {
             Some(request) = requests.recv() => host.open(request),
@@ -171,6 +181,12 @@ impl Host {
             epoch_ms: schedule.epoch,
             scoring_ms: schedule.weights.saturating_sub(schedule.batches),
         }
+    }
+
+    fn excused_until(&self) -> Option<Instant> {
+        let load_ms = u64::try_from(self.worker.startup_time().as_millis()).ok()?;
+        let until = self.triage.excused_until(self.clock(), load_ms)?;
+        Some(self.started + Duration::from_millis(until))
     }
 
     fn slots(&self) -> usize {

@@ -1,0 +1,146 @@
+//! What a host tells the [`Triage`](super::Triage), and what it gets back.
+
+use std::collections::BTreeSet;
+
+use super::{Bar, Fault};
+
+/// Overhead in bytes that each answer adds to a call.
+pub const FRAME_BYTES: usize = 640;
+
+/// The time, and the subnet's current schedule.
+#[derive(Clone, Copy, Debug)]
+pub struct Clock {
+    /// Monotonic time in milliseconds.
+    pub now: u64,
+    /// The open epoch.
+    pub epoch: u64,
+    /// The length of an epoch.
+    pub epoch_ms: u64,
+    /// The time from the miners' answers until the weights are due.
+    pub scoring_ms: u64,
+}
+
+/// A miner that answered a batch.
+#[derive(Clone, Debug)]
+pub struct Entrant {
+    /// Its uid.
+    pub uid: u16,
+    /// The epoch of its registration.
+    pub registered_at: u64,
+    /// The bytes of its answer to each task; 0 for a missing one.
+    pub sizes: Vec<usize>,
+}
+
+/// The answers to one validator's tasks.
+#[derive(Clone, Debug)]
+pub struct Batch {
+    /// `false` for another validator's tasks, which are being marked.
+    pub is_own: bool,
+    /// Whether the scorer may accept an answer without giving it a score yet.
+    pub judges_later: bool,
+    /// When the scores are due.
+    pub deadline: u64,
+    /// The tasks to score, in order, each with the bytes of answers that fit into one call.
+    pub tasks: Vec<(usize, usize)>,
+    /// The miners. Calls and results refer to them by index.
+    pub miners: Vec<Entrant>,
+}
+
+/// One `score` call.
+#[derive(Clone, Debug)]
+pub struct Call {
+    /// The id to pass to [`Triage::finish`](super::Triage::finish).
+    pub id: u64,
+    /// The batch, which may be closed already.
+    pub batch: u64,
+    /// The task.
+    pub task: usize,
+    /// The miners whose answers to send.
+    pub miners: Vec<usize>,
+    /// The time after which the call has stalled.
+    pub limit_ms: u64,
+}
+
+/// The way in which a call ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The scorer returned these scores, one per answer.
+    Scored(Vec<Option<i64>>),
+    /// It returned an error, and keeps running.
+    Refused,
+    /// It crashed or stalled. The outcomes of the other calls in flight are ignored.
+    Down(Fault),
+    /// The call did not reach it.
+    Unsent,
+}
+
+/// What became of a miner's answers to the tasks that count.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Status {
+    /// The scorer handled them.
+    Scored,
+    /// It returned an error for some.
+    Refused,
+    /// Some did not get their turn, because the miner has no clean record yet.
+    Waiting,
+    /// They are slow to score, and it was the turn of other slow miners.
+    Slow,
+    /// The miner is barred.
+    Barred(Bar),
+}
+
+/// The part of a batch that counts.
+#[derive(Clone, Debug, Default)]
+pub struct BatchResult {
+    /// Tasks that count for no miner, because it is arbitrary whose answers were scored in time.
+    pub unfinished: BTreeSet<usize>,
+    /// The status of each miner.
+    pub miners: Vec<Status>,
+    /// Whether a crash or a stall held up the batch.
+    pub has_failed: bool,
+}
+
+impl BatchResult {
+    /// Removes the scores that do not count. They are indexed by miner and then by task.
+    pub fn apply(&self, scores: &mut [Vec<Option<i64>>]) {
+        for (row, status) in scores.iter_mut().zip(&self.miners) {
+            for (task, score) in row.iter_mut().enumerate() {
+                if self.unfinished.contains(&task) || matches!(status, Status::Barred(_)) {
+                    *score = None;
+                }
+            }
+        }
+    }
+}
+
+/// An instruction to the host.
+#[derive(Clone, Debug)]
+#[must_use]
+pub enum Action {
+    /// Start this call.
+    Call(Call),
+    /// Restart the stalled scorer.
+    Restart {
+        /// Whether it may be merely slow. If it loads for over an epoch, wait that long first.
+        is_patient: bool,
+    },
+    /// Hand over a batch's scores, but keep its answers.
+    Close {
+        /// The batch.
+        batch: u64,
+        /// The part that counts.
+        result: BatchResult,
+    },
+    /// Drop a batch's answers.
+    Release {
+        /// The batch.
+        batch: u64,
+    },
+    /// Report a new bar.
+    Barred {
+        /// The miner.
+        uid: u16,
+        /// Its bar.
+        bar: Bar,
+    },
+}
