@@ -70,6 +70,10 @@ pub struct Triage {
     is_unexplained: bool,
     /// Whether the scorer's process has given a score above 0, and so has loaded what it needs.
     is_warm: bool,
+    /// The longest call since the last failure. A call that scores 0 may load the model too.
+    longest_ms: u64,
+    /// One epoch after the answers of the last round that counted.
+    next_round_at: u64,
     /// When the last call ended.
     replied_at: u64,
     actions: VecDeque<Action>,
@@ -153,6 +157,7 @@ impl Triage {
         let plan = self.plans.get_mut(&batch)?;
         let result = plan.close(&mut self.records);
         if plan.batch.is_own && result.unfinished.len() < plan.batch.tasks.len() {
+            self.next_round_at = plan.opened.now.saturating_add(clock.epoch_ms);
             self.stuck_since = None;
             self.is_unexplained = false;
         }
@@ -199,6 +204,9 @@ impl Triage {
             return None;
         } else if let Some(search) = &self.search {
             match search.step(self.plans.get(&search.batch)?, &self.records, clock) {
+                Step::Replay { .. } if search.would_delay(self.next_round_at, clock) => {
+                    return None;
+                }
                 Step::Replay { part, limit_ms } => (search.batch, part, Purpose::Search, limit_ms),
                 Step::End(_) => {
                     self.conclude(clock);
@@ -228,9 +236,11 @@ impl Triage {
             // Answers to marked tasks may be ready before those to the validator's own.
             let is_early =
                 (is_slow || part.group > Group::First) && plan.opened.epoch > self.own_epoch;
-            let left_ms = plan.batch.deadline.saturating_sub(clock.now);
-            let delays_weigh = is_slow && plan.batch.judges_later && left_ms < clock.scoring_ms / 3;
-            (!is_early && !delays_weigh).then_some((part.group, is_slow, plan.calls, *batch))
+            // A call that outlasts the batch holds up `weigh` and the next round's tasks.
+            let is_late = (part.group == Group::Last || (is_slow && plan.batch.judges_later))
+                && plan.batch.deadline.saturating_sub(clock.now)
+                    < plan.time_ms().saturating_mul(2) / 5;
+            (!is_early && !is_late).then_some((part.group, is_slow, plan.calls, *batch))
         });
         let (group, .., batch) = next.min()?;
         self.flights.values().all(|flight| flight.part.group >= group).then_some(batch)
@@ -272,14 +282,17 @@ impl Triage {
 
     /// Returns whether the scorer may have loaded its model during this call, as some do lazily.
     fn note_warm_up(&mut self, flight: &Flight, outcome: &Outcome, clock: Clock) -> bool {
+        let took_ms = clock.now.saturating_sub(flight.sent);
+        self.longest_ms =
+            if matches!(outcome, Outcome::Down(_)) { 0 } else { self.longest_ms.max(took_ms) };
+
         let plan = self.plans.get(&flight.batch);
         if self.is_warm || !plan.is_some_and(|plan| plan.any_earns(&flight.part, outcome)) {
             return false;
         }
         self.is_warm = true;
 
-        let took_ms = clock.now.saturating_sub(flight.sent);
-        self.records.warm_up.measure(took_ms);
+        self.records.warm_up.measure(self.longest_ms);
         took_ms >= clock.scoring_ms / 8
     }
 
@@ -307,8 +320,8 @@ impl Triage {
     fn on_down(&mut self, flight: &Flight, fault: Fault, clock: Clock) {
         let group = flight.part.group;
         self.is_warm = false;
-        self.records.warm_up.is_on_trial = false;
         if fault == Fault::Stall {
+            self.records.warm_up.is_on_trial &= flight.purpose != Purpose::Search;
             let is_patient = flight.purpose == Purpose::Round && group == Group::First;
             self.actions.push_back(Action::Restart { is_patient });
         }
@@ -348,6 +361,7 @@ impl Triage {
         {
             let replay = Replay { miner, outcome, took_ms: clock.now.saturating_sub(flight.sent) };
             self.actions.extend(search.observe(replay, plan, &mut self.records, clock));
+            self.is_unexplained &= !search.has_culprit;
             self.conclude(clock);
         }
     }
@@ -374,6 +388,11 @@ impl Triage {
         match end {
             End::Explained => {}
             End::SlowScorer => {
+                // Smaller calls are no remedy if they finish no task.
+                if plan.is_lost && plan.batch.is_own {
+                    self.records.doubt.answers_max = None;
+                    self.records.doubt.calls_max = None;
+                }
                 let rest = search.cost(clock).saturating_mul(REST_FACTOR);
                 self.rests_until = clock.epoch.saturating_add(rest);
             }

@@ -240,7 +240,7 @@ impl Plan {
     /// of the foremost group. In a round that counted, that call must have taken half of the time.
     pub(super) fn slowest_task(&self) -> Option<Part> {
         let (took_ms, call) = self.longest.as_ref()?;
-        if !self.is_lost && *took_ms < self.opened.scoring_ms / 2 {
+        if !self.is_lost && (*took_ms < self.opened.scoring_ms / 2 || self.is_slow(call)) {
             return None;
         }
 

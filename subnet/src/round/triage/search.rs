@@ -17,6 +17,8 @@ use super::{Action, Clock, FRAME_BYTES, Outcome};
 /// Controls that must pass before a bar. Those beyond the minimum stop after one scoring time.
 const CONTROLS_MIN: usize = 4;
 const CONTROLS_MAX: usize = 64;
+/// Errors in a row after which the control is still tried again.
+const CONTROL_ERRORS: usize = 2;
 
 #[derive(Clone, Copy, Debug)]
 struct Suspect {
@@ -67,9 +69,13 @@ pub(super) struct Search {
     /// Miners outside the failed call, which are tried only to find a control.
     others: VecDeque<usize>,
     passed: Vec<Passed>,
+    /// The answers of a lost round on which the scorer returned an error.
+    refused: Vec<Passed>,
     control: Option<Passed>,
     /// The durations of the controls since the last failure.
     controls: Vec<u64>,
+    /// The control's errors in a row.
+    errors: usize,
     suspects: VecDeque<Suspect>,
     /// The answers to mark as slow, if they also take long together.
     slowest: Vec<Passed>,
@@ -105,8 +111,10 @@ impl Search {
             untried,
             others,
             passed: Vec::new(),
+            refused: Vec::new(),
             control: None,
             controls: Vec::new(),
+            errors: 0,
             suspects: VecDeque::new(),
             slowest: Vec::new(),
             has_culprit: false,
@@ -116,6 +124,14 @@ impl Search {
 
     pub(super) fn has_suspect(&self) -> bool {
         !self.suspects.is_empty()
+    }
+
+    /// Whether the next replay can wait, and might still be running at `time`.
+    pub(super) fn would_delay(&self, time: u64, clock: Clock) -> bool {
+        let left_ms = time.saturating_sub(clock.now);
+        !self.has_suspect()
+            && left_ms > 0
+            && self.passed.iter().any(|answer| answer.took_ms > left_ms)
     }
 
     /// Whether the failures point to the suspects rather than to the scorer.
@@ -199,6 +215,7 @@ impl Search {
             None => self.on_first_try(replay, plan, records, clock),
             Some(suspect) if suspect.miner == miner => self.on_retry(suspect, outcome, took_ms),
             Some(suspect) if matches!(outcome, Outcome::Scored(_)) => {
+                self.errors = 0;
                 self.controls.push(took_ms);
                 let total_ms = self.controls.iter().copied().fold(0, u64::saturating_add);
                 let is_long = total_ms >= clock.scoring_ms;
@@ -208,6 +225,10 @@ impl Search {
                 if self.controls.len() >= needed {
                     barred = self.convict(suspect, plan, records, clock);
                 }
+            }
+            // Remote services return an error now and then.
+            Some(_) if *outcome == Outcome::Refused && self.errors < CONTROL_ERRORS => {
+                self.errors = self.errors.saturating_add(1);
             }
             Some(_) => self.end = Some(End::OwnFailure),
         }
@@ -248,6 +269,9 @@ impl Search {
                 records.update(entrant, |record| record.make_clean());
             }
         }
+        if *outcome == Outcome::Refused && plan.is_lost && !plan.slow.contains(&miner) {
+            self.refused.push(tried);
+        }
         if earns {
             self.control = Some(self.control.map_or(tried, |control| control.min(tried)));
         }
@@ -261,8 +285,11 @@ impl Search {
     /// Looks for the answers that use up the time, once each has passed alone.
     fn compare_times(&mut self, plan: &Plan, clock: Clock) {
         let slow_ms = clock.scoring_ms / 3;
-        for answer in &self.passed {
-            if timing::is_wasteful(answer, &self.passed, clock) {
+        // Time alone bars only a miner that is marked as slow, and still costs a round.
+        for answer in self.passed.iter().filter(|answer| plan.slow.contains(&answer.miner)) {
+            if plan.is_lost
+                && self.control.is_some_and(|control| timing::is_excessive(answer, control, clock))
+            {
                 let miner = answer.miner;
                 self.suspects.push_back(Suspect {
                     miner,
@@ -273,9 +300,16 @@ impl Search {
             }
         }
 
-        if let Some(control) = self.control.filter(|_| !self.has_suspect()) {
+        // Miners may pad only the tasks on which nobody earns.
+        let handled = self.passed.iter().filter(|answer| !self.refused.contains(answer));
+        let fastest = handled.min().copied().filter(|_| plan.is_lost || self.fault.is_some());
+        if let Some(control) = self.control.or(fastest).filter(|_| !self.has_suspect()) {
             let unmarked = self.passed.iter().filter(|answer| !plan.slow.contains(&answer.miner));
             self.slowest = timing::slowest(unmarked.copied().collect(), control, plan.time_ms());
+            // An error uses up the time too, because every answer in its call is repeated alone.
+            if !self.refused.is_empty() {
+                self.slowest.clone_from(&self.refused);
+            }
         }
     }
 
@@ -296,8 +330,12 @@ impl Search {
         let sum_ms = timing::total_ms(&self.sample(plan));
         let least_ms = (sum_ms.saturating_mul(3) / 4).min(plan.time_ms()).min(clock.scoring_ms);
         let slowest = std::mem::take(&mut self.slowest);
-        if replay.took_ms < least_ms {
+        if self.refused.is_empty() && replay.took_ms < least_ms {
             return;
+        }
+        if !self.refused.is_empty() && *replay.outcome != Outcome::Refused {
+            self.refused.clear();
+            return self.compare_times(plan, clock);
         }
 
         self.has_culprit = true;
@@ -366,8 +404,13 @@ impl Search {
     pub(super) fn give_up(&self, plan: &mut Plan, records: &mut Records, clock: Clock) {
         plan.dropped.insert(self.part.task);
         let has_earned = plan.groups.keys().any(|miner| plan.has_earned(*miner));
-        if self.fault == Some(Fault::Stall) && self.control.is_none() && !has_earned {
+        let has_stalled = self.suspects.iter().any(|suspect| suspect.fault == Fault::Stall);
+        if has_stalled && self.control.is_none() && !has_earned {
             records.warm_up.is_on_trial = true;
+            // The first replay can use up a trial, so the next search begins with another miner.
+            if let Some(first) = self.suspects.front().and_then(|first| plan.entrant(first.miner)) {
+                records.update(first, |record| record.failed_at = clock.epoch.saturating_add(1));
+            }
         }
 
         // A marked sample may have no task on which anything is earned.

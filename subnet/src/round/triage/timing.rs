@@ -18,12 +18,9 @@ pub(super) struct Passed {
     pub(super) earns: bool,
 }
 
-/// Whether an answer takes half of the scoring time, and scores no more than a much faster one.
-pub(super) fn is_wasteful(answer: &Passed, all: &[Passed], clock: Clock) -> bool {
-    answer.took_ms >= clock.scoring_ms / 2
-        && all.iter().any(|other| {
-            other.earns && other.score >= answer.score && other.took_ms <= answer.took_ms / SLOWNESS
-        })
+/// Whether an answer takes half of the scoring time, and much longer than the control.
+pub(super) const fn is_excessive(answer: &Passed, control: Passed, clock: Clock) -> bool {
+    answer.took_ms >= clock.scoring_ms / 2 && control.took_ms <= answer.took_ms / SLOWNESS
 }
 
 /// Returns the slowest answers, slowest first, if `answers` together take a quarter of `time_ms`.

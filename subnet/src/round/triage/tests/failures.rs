@@ -1,0 +1,179 @@
+//! Answers and scorers that crash, hang or return errors.
+
+use super::*;
+
+#[test]
+fn one_culprit_costs_no_more_rounds_than_the_specification_states() {
+    let table = [
+        (5_000, 1, Crashes, 3),
+        (5_000, 4, Crashes, 3),
+        (5_000, 1, HANGS, 3),
+        (5_000, 4, HANGS, 4),
+        (60_000, 1, Crashes, 16),
+        (60_000, 4, Crashes, 21),
+        (60_000, 1, HANGS, 20),
+        (60_000, 4, HANGS, 25),
+    ];
+    for (load_ms, slots, bad, lost) in table {
+        for (miners, culprit, honest) in [(2, 0, 1), (2, 1, 0), (240, 0, 239), (240, 239, 0)] {
+            let rounds = START + lost..=START + lost + 8;
+            let world = World { slots, ..world(miners, load_ms) };
+            let world = world.run(*rounds.end(), one_culprit(culprit, bad));
+            assert_eq!(world.missed(honest, rounds), 0, "{load_ms} {slots} {lost} {miners}");
+            assert_eq!(world.barred, [culprit].into());
+            assert!(world.scored.values().all(|scored| scored.contains(&honest)));
+        }
+    }
+}
+
+#[test]
+fn a_single_bad_answer_is_found_even_in_the_first_round() {
+    for bad in [Crashes, HANGS] {
+        let once = |epoch, uid, task| if (epoch, uid, task) == (1, 2, 1) { bad } else { Good };
+        assert_eq!(world(5, 60_000).run(25, once).barred, [2].into());
+    }
+}
+
+#[test]
+fn a_culprit_that_returns_costs_at_most_one_round() {
+    // Bars of 16, 32, 64 and 128 epochs end within the run.
+    for (bad, lost) in [(Crashes, 0), (HANGS, 4)] {
+        let world = world(3, 5_000).run(300, one_culprit(0, bad));
+        assert_eq!(world.missed(1, START + 4..300), lost);
+    }
+}
+
+#[test]
+fn the_others_are_scored_although_the_node_restarts_during_every_search() {
+    for culprit in [0, 2] {
+        let world = World { restarts: true, ..world(3, 5_000) };
+        assert_eq!(world.run(20, one_culprit(culprit, Crashes)).missed(1, 8..20), 0);
+    }
+}
+
+#[test]
+fn fresh_hotkeys_take_a_quarter_of_the_time_and_a_newcomer_among_them_is_scored() {
+    for bad in [Crashes, HANGS] {
+        // One hotkey joins in every other epoch. Uid 5 is honest, and has three ahead of it.
+        let world = world(240, 60_000).run(480, |epoch, uid, _| match uid {
+            0 | 1 => Good,
+            _ if epoch < 2 * u64::from(uid) => Absent,
+            5 => Good,
+            _ => bad,
+        });
+        assert!(world.missed(0, 0..480) <= 480 / 4 + 11, "{}", world.missed(0, 0..480));
+        assert_eq!(world.missed(5, 175..480), world.missed(0, 175..480));
+        assert!(world.barred.is_disjoint(&[0, 1, 5].into()));
+    }
+}
+
+#[test]
+fn hotkeys_that_hang_only_where_nobody_earns_are_paused() {
+    let world = world(6, 20_000).run(240, |epoch, uid, task| match (uid, task) {
+        (2.., 1) if epoch >= START => HANGS,
+        (_, 1) => Garbage,
+        _ => Good,
+    });
+    assert!(world.missed(0, 40..240) <= 200 / 2, "{}", world.missed(0, 40..240));
+}
+
+#[test]
+fn scores_age_during_a_search_only_if_the_last_one_found_nobody() {
+    let attack = |epoch, uid, _| if uid > 0 && epoch >= START { HANGS } else { Good };
+    let attacked = world(4, 60_000).run(60, attack);
+    assert!(attacked.missed(0, 1..60) > 28);
+    assert_eq!(attacked.missed(0, (1..60).filter(|it| !attacked.excused.contains(it))), 1);
+
+    let broken = world(4, 5_000).run(60, |epoch, _, _| if epoch < START { Good } else { Crashes });
+    assert!(broken.excused.len() <= 2, "{:?}", broken.excused);
+}
+
+#[test]
+fn a_scorer_that_fails_by_itself_bars_nobody() {
+    for (period, miners) in (1..80).flat_map(|period| [(period, 2), (period, 30)]) {
+        let mut world = world(miners, 5_000);
+        world.dies = Some(Box::new(move |call, _| call == period));
+        let world = world.run(40, |_, _, _| Good);
+        assert!(world.barred.is_empty(), "{period}");
+        assert!(world.scored.values().all(|scored| scored.len() == usize::from(miners)));
+    }
+}
+
+#[test]
+fn a_scorer_that_fails_on_every_real_answer_bars_nobody() {
+    for (bad, bad_tasks) in [(Crashes, 0..TASKS), (HANGS, 0..TASKS), (Crashes, 1..2)] {
+        let world = world(6, 5_000).run(40, |epoch, uid, task| match uid {
+            0 => Garbage,
+            _ if (START..30).contains(&epoch) && bad_tasks.contains(&task) => bad,
+            _ => Good,
+        });
+        assert!(world.barred.is_empty());
+        assert!((1..6).all(|uid| world.missed(uid, 35..40) == 0));
+    }
+}
+
+#[test]
+fn calls_shrink_until_the_scorer_can_handle_them() {
+    let mut world = world(8, 5_000);
+    world.dies = Some(Box::new(|_, answers| answers > 2));
+    let world = world.run(12, |_, _, _| Good);
+    assert_eq!((world.missed(0, 5..12), world.barred.len()), (0, 0));
+}
+
+#[test]
+fn neither_an_error_nor_a_missing_answer_leads_to_a_bar() {
+    for (bad, lost) in [(Throws, 0), (ThrowsLate, 0), (Missing, 3)] {
+        let world = world(240, 5_000).run(10, one_culprit(7, bad));
+        assert_eq!((world.missed(0, START + lost..10), world.barred.len()), (0, 0));
+    }
+}
+
+#[test]
+fn an_error_does_not_void_the_rounds_of_a_scorer_that_needs_shared_calls() {
+    for (miners, call_ms) in [(12, 500), (240, 50)] {
+        let world = World { is_parallel: true, ..world(miners, 5_000) };
+        let world = world.run(
+            40,
+            |epoch, uid, _| if uid == 7 && epoch >= START { Throws } else { Slow(call_ms) },
+        );
+        assert_eq!((world.missed(0, START + 2..40), world.barred.len()), (0, 0));
+    }
+}
+
+#[test]
+fn calls_grow_again_if_smaller_ones_finish_no_task() {
+    let shared_calls = std::cell::Cell::new(0);
+    let mut world = World { is_parallel: true, ..world(2, 5_000) };
+    world.dies = Some(Box::new(move |_, answers| {
+        answers > 1 && shared_calls.replace(shared_calls.get() + 1) < 3
+    }));
+    assert_eq!(world.run(40, |_, _, _| Slow(2_500)).missed(0, 8..40), 0);
+}
+
+#[test]
+fn a_culprit_cannot_keep_a_scorer_from_loading_in_its_first_call() {
+    for (first, last) in
+        [(Good, Crashes), (Good, HANGS), (Garbage, Crashes), (Garbage, HANGS), (HANGS, Good)]
+    {
+        let world = World { lazy_ms: 20_000, ..world(3, 100) };
+        // The run ends before the bar does.
+        let world = world.run(24, |_, uid, _| [first, Good, last][usize::from(uid)]);
+        assert_eq!(world.barred, [if last == Good { 0 } else { 2 }].into());
+        assert_eq!(world.missed(1, 16..24), 0);
+    }
+}
+
+#[test]
+fn a_scorer_that_returns_errors_now_and_then_still_finds_a_culprit() {
+    let world = World { error_period: 20, ..world(3, 5_000) };
+    assert_eq!(world.run(40, one_culprit(2, Crashes)).barred, [2].into());
+}
+
+#[test]
+fn a_culprit_renews_the_excuse_before_its_search_ends() {
+    let attack = |epoch, uid, _| if uid < 4 && epoch >= START { Crashes } else { Good };
+    let first_bar = (1..70).find(|last| !world(8, 60_000).run(*last, attack).barred.is_empty());
+    let later = first_bar.unwrap() + 1..80;
+    let world = world(8, 60_000).run(80, attack);
+    assert_eq!(world.missed(7, later.filter(|it| !world.excused.contains(it))), 0);
+}

@@ -1,0 +1,207 @@
+//! Runs the policy against a modelled scorer, with the times of the launch guide.
+#![allow(clippy::arithmetic_side_effects, reason = "an overflow fails the test")]
+
+mod failures;
+mod slowness;
+
+use std::collections::BTreeSet;
+
+use super::*;
+
+const EPOCH_MS: u64 = 12_000;
+const SCORING_MS: u64 = 4_400;
+const ANSWERS_AT: u64 = 5_400;
+const TASKS: usize = 4;
+/// The epoch in which the trouble begins.
+const START: u64 = 3;
+
+#[derive(Clone, Copy, PartialEq)]
+enum Answer {
+    Absent,
+    Good,
+    Garbage,
+    Slow(u64),
+    /// A slow answer that scores 0.
+    Padded(u64),
+    Throws,
+    /// An error after a third of the scoring time.
+    ThrowsLate,
+    Crashes,
+    /// A missing answer, on which the scorer crashes.
+    Missing,
+}
+use Answer::{Absent, Crashes, Garbage, Good, Missing, Padded, Slow, Throws, ThrowsLate};
+const HANGS: Answer = Slow(1 << 40);
+
+#[derive(Default)]
+struct World {
+    miners: u16,
+    load_ms: u64,
+    slots: usize,
+    /// Whether a call crashes by itself, given its number in the process and its size.
+    dies: Option<Box<dyn Fn(u64, usize) -> bool>>,
+    /// Whether the node restarts between rounds whenever there is a suspect.
+    restarts: bool,
+    /// The time that each process needs in its first call.
+    lazy_ms: u64,
+    /// Whether a call takes only as long as its slowest answer.
+    is_parallel: bool,
+    has_weigh: bool,
+    /// Whether no answer gets a score before `weigh`.
+    defers: bool,
+    /// A call returns an error if its number in the process is a multiple of this.
+    error_period: u64,
+    /// The epochs in which a call was still running when the weights were due.
+    overdue: BTreeSet<u64>,
+    excused: BTreeSet<u64>,
+    triage: Triage,
+    now: u64,
+    ready_at: u64,
+    loaded_at: u64,
+    calls: u64,
+    flights: BTreeMap<(u64, u64), Outcome>,
+    batches: BTreeMap<u64, (u64, Vec<u16>)>,
+    /// For each round that counted, the miners that were scored.
+    scored: BTreeMap<u64, Vec<u16>>,
+    /// The tasks that the last such round left unfinished.
+    unfinished: usize,
+    barred: BTreeSet<u16>,
+}
+
+fn world(miners: u16, load_ms: u64) -> World {
+    World { miners, load_ms, slots: 1, ..World::default() }
+}
+
+impl World {
+    fn clock(&self) -> Clock {
+        let now = self.now;
+        Clock { now, epoch: now / EPOCH_MS, epoch_ms: EPOCH_MS, scoring_ms: SCORING_MS }
+    }
+
+    /// `answer` takes the epoch, the uid and the task.
+    fn run(mut self, epochs: u64, answer: impl Fn(u64, u16, usize) -> Answer) -> Self {
+        for epoch in 1..=epochs {
+            self.advance(epoch * EPOCH_MS, &answer);
+            if self.triage.excused_until(self.clock(), self.load_ms) > Some(self.now) {
+                self.excused.insert(epoch);
+            }
+            let has_tasks = self.ready_at <= self.now + 2_000;
+            self.advance(self.now + ANSWERS_AT, &answer);
+            if !has_tasks {
+                continue;
+            }
+            let uids = (0..self.miners).filter(|uid| answer(epoch, *uid, 0) != Absent);
+            let entrant = |uid| {
+                let sizes = (0..TASKS).map(|task| (answer(epoch, uid, task) != Missing).into());
+                Entrant { uid, registered_at: 0, sizes: sizes.collect() }
+            };
+            let batch = Batch {
+                is_own: true,
+                judges_later: self.has_weigh,
+                deadline: self.now + if self.has_weigh { SCORING_MS * 3 / 4 } else { SCORING_MS },
+                tasks: (0..TASKS).map(|task| (task, usize::MAX)).collect(),
+                miners: uids.clone().map(entrant).collect(),
+            };
+            let id = self.triage.open(self.clock(), batch);
+            self.batches.insert(id, (epoch, uids.collect()));
+            // Besides the open batch: one each for the search, a retry and the call in flight.
+            assert!(self.batches.len() <= 4, "old answers are released");
+            self.advance(self.now + SCORING_MS, &answer);
+            self.overdue.extend(self.flights.keys().map(|_| epoch));
+        }
+        self.advance((epochs + 1) * EPOCH_MS, &answer);
+        self
+    }
+
+    fn advance(&mut self, end: u64, answer: &impl Fn(u64, u16, usize) -> Answer) {
+        while self.now < end {
+            let slots = if self.now < self.ready_at { 0 } else { self.slots };
+            while let Some(action) = self.triage.poll(self.clock(), slots) {
+                self.perform(action, answer);
+            }
+            let ready = Some(self.ready_at).filter(|at| *at > self.now);
+            let reply = self.flights.keys().next().map(|(at, _)| *at);
+            self.now =
+                [ready, reply, self.triage.wake_at()].into_iter().flatten().fold(end, u64::min);
+            if reply == Some(self.now) {
+                self.reply();
+            }
+        }
+    }
+
+    fn reply(&mut self) {
+        let ((_, id), outcome) = self.flights.pop_first().unwrap();
+        if matches!(outcome, Outcome::Down(_)) {
+            self.flights.clear();
+            (self.ready_at, self.calls) = (self.now + 500 + self.load_ms, 0);
+        }
+        self.triage.finish(self.clock(), id, outcome);
+        let has_suspect = self.triage.search.as_ref().is_some_and(Search::has_suspect);
+        if self.restarts && has_suspect && self.triage.wake_at().is_none() {
+            self.triage = Triage::new(self.triage.records().clone());
+            self.batches.clear();
+        }
+    }
+
+    fn perform(&mut self, action: Action, answer: &impl Fn(u64, u16, usize) -> Answer) {
+        match action {
+            Action::Call(call) => {
+                let (epoch, uids) = &self.batches[&call.batch];
+                let answers = call.miners.iter().map(|at| answer(*epoch, uids[*at], call.task));
+                self.start(&call, &answers.collect::<Vec<_>>());
+            }
+            Action::Restart { is_patient: true } if self.load_ms > EPOCH_MS => {
+                self.ready_at += self.load_ms.min(30_000);
+            }
+            Action::Close { batch, result } if result.unfinished.len() < TASKS => {
+                let (epoch, uids) = &self.batches[&batch];
+                self.unfinished = result.unfinished.len();
+                let scored = uids.iter().zip(result.miners).filter(|row| row.1 == Status::Scored);
+                self.scored.insert(*epoch, scored.map(|(uid, _)| *uid).collect());
+            }
+            Action::Release { batch } => drop(self.batches.remove(&batch)),
+            Action::Barred { uid, .. } => self.barred.extend([uid]),
+            Action::Restart { .. } | Action::Close { .. } => {}
+        }
+    }
+
+    fn start(&mut self, call: &Call, answers: &[Answer]) {
+        self.calls += 1;
+        let times = answers.iter().map(|one| if let Slow(ms) | Padded(ms) = one { *ms } else { 0 });
+        let took = times.fold(0, if self.is_parallel { u64::max } else { u64::saturating_add });
+        if self.calls == 1 {
+            self.loaded_at = self.now + self.lazy_ms;
+        }
+        let took = took + 5 + self.loaded_at.saturating_sub(self.now);
+        let took = took + if answers.contains(&ThrowsLate) { SCORING_MS / 3 } else { 0 };
+        let dies = self.dies.as_ref().is_some_and(|dies| dies(self.calls, answers.len()));
+        let outcome = if dies || answers.contains(&Crashes) || answers.contains(&Missing) {
+            Outcome::Down(Fault::Crash)
+        } else if took > call.limit_ms {
+            Outcome::Down(Fault::Stall)
+        } else if answers.contains(&Throws)
+            || answers.contains(&ThrowsLate)
+            || self.calls.is_multiple_of(self.error_period)
+        {
+            Outcome::Refused
+        } else {
+            Outcome::Scored(
+                answers
+                    .iter()
+                    .map(|one| (!matches!(one, Garbage | Padded(_))).into())
+                    .map(|score| (!self.defers).then_some(score))
+                    .collect(),
+            )
+        };
+        self.flights.insert((self.now + took.min(call.limit_ms), call.id), outcome);
+    }
+
+    /// The rounds among `epochs` in which a miner was not scored.
+    fn missed(&self, uid: u16, epochs: impl Iterator<Item = u64>) -> usize {
+        epochs.filter(|epoch| !self.scored.get(epoch).is_some_and(|all| all.contains(&uid))).count()
+    }
+}
+
+fn one_culprit(culprit: u16, bad: Answer) -> impl Fn(u64, u16, usize) -> Answer {
+    move |epoch, uid, _| if uid == culprit && epoch >= START { bad } else { Good }
+}
