@@ -37,6 +37,10 @@ pub(super) fn check(plan: &Plan, history: &History, number: u64) -> Check {
 
 impl Epoch<'_> {
     fn check_minority(&self) -> Check {
+        if self.plan.unbiased().any(|validator| self.has_nothing_to_sign(validator)) {
+            return Ok(());
+        }
+
         let active = self.stake(|validator| self.certified.rows[validator].active);
         require(active > HALF || self.miners_pay == 0, || {
             format!("{active} % of the stake decide the miners' pay")
@@ -45,6 +49,19 @@ impl Epoch<'_> {
         require(useless.is_none_or(|miner| self.history.paid(self.number, miner) == 0), || {
             "the biased validator's miner is paid".into()
         })
+    }
+
+    /// Whether a validator has no weights to keep, while the rules give it no way to withdraw. Nor
+    /// does it withdraw before it has seen the subnet's first weights. Rules 4 need neither.
+    fn has_nothing_to_sign(&self, validator: usize) -> bool {
+        let is_blank =
+            |at, epoch| self.history.weights(at, epoch).iter().all(|weight| *weight == 0);
+        let mut earlier = 1..=self.number.saturating_sub(2);
+        let is_first = earlier.all(|epoch| self.stake(|at| !is_blank(at, epoch)) == 0);
+
+        let mut older_rules = self.rules(LAG).filter(|it| it.extensions.rules < Rules::V4);
+        is_blank(validator, self.number)
+            && older_rules.any(|rules| is_first || !rules.commit_reveal_weights_enabled)
     }
 
     fn check_work_is_paid(&self) -> Check {
@@ -77,7 +94,7 @@ impl Epoch<'_> {
         let burns = self.rules(LAG).all(|rules| rules.extensions.rules >= Rules::V4);
         // Only a reveal can name the unused uids, and no others are vacant.
         let can_outvote = self.rules(LAG).all(|rules| rules.commit_reveal_weights_enabled);
-        if (burns && stale >= HALF) || (can_outvote && stale > HALF) {
+        if (burns && stale >= HALF) || (can_outvote && 6 * stale > 500) {
             require(self.miners_pay == 0, || "miners are paid for stale scores".into())?;
         }
         let paid: u64 = self.certified.rows.iter().map(|row| row.paid.get()).sum();

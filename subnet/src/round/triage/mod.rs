@@ -236,10 +236,7 @@ impl Triage {
             // Answers to marked tasks may be ready before those to the validator's own.
             let is_early =
                 (is_slow || part.group > Group::First) && plan.opened.epoch > self.own_epoch;
-            // A call that outlasts the batch holds up `weigh` and the next round's tasks.
-            let is_late = (part.group == Group::Last || (is_slow && plan.batch.judges_later))
-                && plan.batch.deadline.saturating_sub(clock.now)
-                    < plan.time_ms().saturating_mul(2) / 5;
+            let is_late = plan.is_too_late(part, &self.records, clock);
             (!is_early && !is_late).then_some((part.group, is_slow, plan.calls, *batch))
         });
         let (group, .., batch) = next.min()?;

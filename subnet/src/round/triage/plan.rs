@@ -115,6 +115,16 @@ impl Plan {
         part.miners.iter().all(|miner| self.slow.contains(miner))
     }
 
+    /// Whether a slow miner's call might outlast the batch, and hold up `weigh` or the next round.
+    pub(super) fn is_too_late(&self, part: &Part, records: &Records, clock: Clock) -> bool {
+        let miner = part.miners.first().filter(|_| self.is_slow(part));
+        let Some(entrant) = miner.and_then(|miner| self.entrant(*miner)) else { return false };
+
+        let needed_ms = records.get(entrant).longest_ms.max(self.time_ms().saturating_mul(2) / 5);
+        (self.batch.judges_later || part.group == Group::Last)
+            && self.batch.deadline.saturating_sub(clock.now) < needed_ms
+    }
+
     /// The time that the batch had, or a quarter of the usual if it opened late.
     pub(super) fn time_ms(&self) -> u64 {
         self.batch.deadline.saturating_sub(self.opened.now).max(self.opened.scoring_ms / 4)
@@ -221,7 +231,7 @@ impl Plan {
         let miner = part.miners.first().filter(|_| self.is_slow(part));
         let Some(entrant) = miner.and_then(|miner| self.entrant(*miner)) else { return };
         let earns = self.any_earns(part, outcome);
-        records.update(entrant, |record| record.note_slow_answer(earns));
+        records.update(entrant, |record| record.note_slow_answer(earns, took_ms));
 
         // A miner that the deadline cut short keeps its place, unless it was first in the queue.
         let first = self.slow.iter().find(|miner| self.groups.get(miner) == Some(&part.group));
@@ -370,6 +380,8 @@ impl Plan {
                 records.credit(entrant, epoch);
             }
             records.update(entrant, |record| {
+                record.longest_ms = record.longest_ms.saturating_mul(15) / 16;
+
                 // A newcomer that is cut short keeps its place, unless it had all of the queue's time.
                 let had_turn = is_complete || (Some(group) == front && *group == self.reached);
                 if had_turn && *group > Group::Proving {

@@ -71,6 +71,8 @@ pub(super) struct Record {
     pub(super) next_turn: u64,
     /// How many more of its slow answers may earn nothing before it is scored last.
     pub(super) attempts: u8,
+    /// Its longest call as a slow miner, lowered a little in each round.
+    pub(super) longest_ms: u64,
 }
 
 impl Record {
@@ -82,7 +84,8 @@ impl Record {
         self.rounds = CLEAN_ROUNDS;
     }
 
-    pub(super) const fn note_slow_answer(&mut self, earns: bool) {
+    pub(super) fn note_slow_answer(&mut self, earns: bool, took_ms: u64) {
+        self.longest_ms = self.longest_ms.max(took_ms);
         self.attempts = if earns { SLOW_ATTEMPTS } else { self.attempts.saturating_sub(1) };
     }
 

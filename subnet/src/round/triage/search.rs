@@ -423,7 +423,8 @@ impl Search {
             && (self.is_suspicious() || self.suspects.len() > 1)
             && self.part.group > Group::First
         {
-            records.pause(entrant, clock.epoch, self.cost(clock));
+            // This search is short, so the reloads before and after it cost as much again.
+            records.pause(entrant, clock.epoch, self.cost(clock).saturating_mul(2));
         }
         records.demote_suspects();
     }

@@ -1,7 +1,4 @@
 //! Finds the answers that use up a round's time although none stalls the scorer.
-//!
-//! Each is judged against the clock and the fastest good answer. Other miners therefore cannot get
-//! it barred by padding their own.
 
 use super::Clock;
 

@@ -74,7 +74,7 @@ fn hotkeys_that_hang_only_where_nobody_earns_are_paused() {
         (_, 1) => Garbage,
         _ => Good,
     });
-    assert!(world.missed(0, 40..240) <= 200 / 2, "{}", world.missed(0, 40..240));
+    assert!(world.missed(0, 40..240) <= 200 / 4, "{}", world.missed(0, 40..240));
 }
 
 #[test]

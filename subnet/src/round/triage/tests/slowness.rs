@@ -143,3 +143,10 @@ fn answers_that_are_padded_only_where_nobody_earns_are_found() {
         assert_eq!((world.missed(7, 8..40), world.barred.len()), (0, 0));
     }
 }
+
+#[test]
+fn a_slow_miner_that_cannot_be_barred_rarely_holds_up_weigh() {
+    let world = World { has_weigh: true, ..world(2, 5_000) };
+    let world = world.run(40, |_, uid, task| Slow(if (uid, task) == (1, 1) { 3_300 } else { 450 }));
+    assert!(world.overdue.len() <= 8, "{:?}", world.overdue);
+}
