@@ -198,7 +198,8 @@ mod tests {
     async fn reading_continues_during_the_delay_until_the_queue_is_full() {
         let lane = Mutex::new(Lane { delay: Duration::from_secs(3_600), ..Lane::default() });
         let bytes = vec![7; 2 * QUEUE_BYTES];
-        let (mut unread, mut delivered) = (bytes.as_slice(), Vec::new());
+        let mut unread = bytes.as_slice();
+        let mut delivered = Vec::new();
 
         let carrying = tokio::task::unconstrained(carry(&mut unread, &mut delivered, &lane));
         assert!(carrying.now_or_never().is_none());

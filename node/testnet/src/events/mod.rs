@@ -103,7 +103,7 @@ impl Action {
     }
 
     /// Returns whether the action keeps a running node from following the subnet.
-    pub(crate) const fn hinders(&self) -> bool {
+    pub(crate) const fn disrupts_node(&self) -> bool {
         self.is_network_fault() || matches!(self, Self::Pause)
     }
 }

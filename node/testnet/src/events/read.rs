@@ -134,7 +134,8 @@ impl Reader<'_, '_> {
         self.require(epoch.or(after).is_some(), "has no time", "Add epoch, epochs or after.");
         self.require(epoch.is_some() || phase.is_none(), "phase needs an epoch", "Add epoch.");
 
-        let can_end = action.hinders() || matches!(action, Action::Stop { .. }) && word != RESTART;
+        let can_end =
+            action.disrupts_node() || matches!(action, Action::Stop { .. }) && word != RESTART;
         self.require(
             can_end || (epochs.is_none() && lasts.is_none()),
             &format!("{word} cannot be undone, so it takes neither epochs nor for"),

@@ -24,12 +24,12 @@ impl Evidence {
     ) -> Vec<String> {
         let excuses = &work.excuses;
         for (index, node) in self.nodes.iter_mut().enumerate() {
-            let is_hindered = |epoch| {
+            let is_disrupted = |epoch| {
                 excuses.has(index, epoch, Effect::Away) || excuses.has(index, epoch, Effect::Slowed)
             };
             // A fault may begin before the node has the previous epoch's certificate.
             node.missed.retain(|epoch| {
-                !(expected.contains(epoch) || is_hindered(*epoch) || is_hindered(epoch + 1))
+                !(expected.contains(epoch) || is_disrupted(*epoch) || is_disrupted(epoch + 1))
             });
 
             // A node that never came back cannot have the last epochs.

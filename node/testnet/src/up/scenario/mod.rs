@@ -201,7 +201,7 @@ impl Scenario {
             Some(Until::Elapsed(ms)) => {
                 Progress::Holding(Some(Instant::now() + Duration::from_millis(ms)))
             }
-            None if !event.action.hinders() => Progress::Over,
+            None if !event.action.disrupts_node() => Progress::Over,
             _ => Progress::Holding(None),
         };
         self.quiet.1 = Instant::now();
