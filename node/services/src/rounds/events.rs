@@ -205,7 +205,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     let streak = rounds.iter().rev().take_while(faultless).count();
     let is_newcomer = rounds.iter().all(|round| round.role.is_none());
     let Some(round) = rounds.back_mut() else { return };
-    round.finished = true;
+    round.finish();
     let idle = round.mined.batches == 0 && round.validated.tasks == 0 && !round.sent;
     if idle && let Some((cause, message)) = current {
         round.problem(cause, message);

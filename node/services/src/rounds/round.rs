@@ -29,6 +29,11 @@ pub enum Outcome {
 
 impl Outcome {
     pub(crate) const NAMES: [&str; 4] = ["answered", "late", "too_large", "failed"];
+
+    fn export(self, tasks: u64) {
+        let result = Self::NAMES[self as usize];
+        metrics::counter!("ganglion_round_tasks_total", "result" => result).increment(tasks);
+    }
 }
 
 /// This node's record of one scoring round.
@@ -97,6 +102,13 @@ impl Round {
         self.epoch
     }
 
+    pub(super) fn finish(&mut self) {
+        if !self.finished {
+            Outcome::Answered.export(self.mined.answered.into());
+        }
+        self.finished = true;
+    }
+
     pub(super) const fn is_finished(&self) -> bool {
         self.finished
     }
@@ -127,8 +139,10 @@ impl Round {
 
     /// Records the outcome of some of this miner's tasks.
     pub fn count(&mut self, outcome: Outcome, tasks: usize) {
-        let result = Outcome::NAMES[outcome as usize];
-        metrics::counter!("ganglion_round_tasks_total", "result" => result).increment(tasks as u64);
+        // Answers can still be dropped, so `finish` exports their number.
+        if !matches!(outcome, Outcome::Answered) {
+            outcome.export(tasks as u64);
+        }
         *match outcome {
             Outcome::Answered => &mut self.mined.answered,
             Outcome::Late => &mut self.mined.late,

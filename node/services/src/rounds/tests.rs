@@ -170,3 +170,19 @@ fn infers_zero_scores_from_a_zero_or_decaying_weight() {
     assert!(!vanishes([1_000, 950, 900, 860], 1_000));
     assert!(!vanishes([0, 0, 10, 36], 1_000));
 }
+
+#[test]
+fn a_dropped_answer_is_not_exported_as_answered() {
+    let recorder = metrics_exporter_prometheus::PrometheusBuilder::new().build_recorder();
+    metrics::with_local_recorder(&recorder, || {
+        let miner = node(MINER);
+        dropped::on_answers_dropped(&miner, 1);
+        certify(&miner, Vec::new());
+    });
+
+    let text = recorder.handle().render();
+    for result in ["answered", "too_large"] {
+        let line = format!("ganglion_round_tasks_total{{result=\"{result}\"}} 1\n");
+        assert!(text.contains(&line), "{text}");
+    }
+}
