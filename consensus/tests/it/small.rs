@@ -17,9 +17,13 @@ const EPOCHS: u64 = 160;
 
 /// Every miner solves 70 % of the tasks.
 fn equal(seed: &Digest, task: usize, miner: Uid) -> u8 {
+    solving::<70>(seed, task, miner)
+}
+
+fn solving<const PERCENT: u64>(seed: &Digest, task: usize, miner: Uid) -> u8 {
     let seed = u64::from_be_bytes(*seed.as_bytes().first_chunk().unwrap());
     let mut state = seed ^ (task as u64) << 16 ^ u64::from(miner.get());
-    if splitmix::next(&mut state) % 100 < 70 { TOP_SCORE } else { 0 }
+    if splitmix::next(&mut state) % 100 < PERCENT { TOP_SCORE } else { 0 }
 }
 
 fn subnet(stakes: &[u64], rules: Rules, score_power: u32) -> MarkedSubnet {
@@ -123,6 +127,41 @@ fn a_small_validator_keeps_its_pay_when_miners_lack_time() {
     assert_eq!(kept(20, Rules::V4, copying, [AMPLE, 89, 44]), 0, "a small copier is still found");
 }
 
+#[test]
+fn an_unpaid_miner_that_answers_everything_takes_nothing_from_a_small_validator() {
+    let judge: Judge =
+        |seed, task, miner| if miner.get() == 7 { 0 } else { equal(seed, task, miner) };
+    let paid = pay(&[245, 245, 245, 245, 20], Rules::V4, &[judge; 5], &|batch| {
+        if batch.validator.get() == 4 && batch.column < 2 { first(1) } else { u32::MAX }
+    });
+    assert!(paid[4] * 245 * 100 >= paid[0] * 20 * 90, "{paid:?}");
+}
+
+#[test]
+fn a_small_validator_that_invents_its_only_line_is_found() {
+    let mut run = subnet(&[245, 245, 245, 245, 20], Rules::V4, 2);
+    for _ in 0..EPOCHS {
+        close(&mut run, &[equal, equal, equal, equal, copying], &|batch| {
+            if batch.validator.get() == 4 { first(1) } else { u32::MAX }
+        });
+    }
+    let as_author = &run.state.marking_record(Uid::new(4)).unwrap().pairs;
+    assert_eq!(as_author.len(), 4);
+    assert!(as_author.values().all(|sums| 2 * sums.miss > sums.chance), "{as_author:?}");
+}
+
+#[test]
+fn lines_beyond_the_owed_ones_neither_complete_a_sheet_nor_are_compared() {
+    let mut run = subnet(&[245, 245, 245, 245, 20], Rules::V4, 2);
+    for _ in 0..WARM_UP {
+        close(&mut run, &[equal as Judge; 5], &|batch| {
+            if batch.validator.get() == 4 { !first(1) } else { u32::MAX }
+        });
+    }
+    let record = run.state.marking_record(Uid::new(4)).unwrap();
+    assert!(record.completion < 40_000 && record.pairs.is_empty(), "{record:?}");
+}
+
 /// Stops after the number of answers that gives the highest score.
 fn best_stop(batch: &Batch<'_>) -> u32 {
     let state = &batch.run.state;
@@ -144,10 +183,11 @@ fn only_solved(batch: &Batch<'_>) -> u32 {
 /// In each subnet, 45 % of the stake is below the median.
 #[test]
 fn picking_tasks_gains_a_miner_at_most_seven_percent() {
-    for (large, small) in [(2, 3), (2, 9), (1, 9)] {
+    let hard: Judge = solving::<40>;
+    for (large, small, judge) in [(2, 3, hard), (1, 9, equal), (3, 15, hard)] {
         let stakes =
             [vec![550 / large; large as usize], vec![450 / small; small as usize]].concat();
-        let judges = vec![equal as Judge; stakes.len()];
+        let judges = vec![judge; stakes.len()];
         // Against an equal miner, which also loses what the picker gains.
         let ratio = |pick: Choice<'_>| {
             let choose = |batch: &Batch<'_>| if batch.column == 0 { pick(batch) } else { u32::MAX };

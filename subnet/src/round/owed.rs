@@ -30,10 +30,13 @@ impl Validator {
         let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
         let is_shared = !ctx.manifest().task.equal_answers_expected;
         let counts = is_shared.then(|| answer_counts(responses));
+        // An answer that the scorer left out is no gap, but a sheet cannot tell the two apart.
+        let unscored = (!ctx.is_marking()).then_some(0);
         let score = |response: &Response| {
             let miner = response.hotkey;
             let each = response.outputs.iter().enumerate().map(|(task, output)| {
-                let score = scores.get(&miner)?.get(task)?.filter(|_| !output.is_empty())?;
+                let score = scores.get(&miner)?.get(task)?.or(unscored);
+                let score = score.filter(|_| !output.is_empty())?;
                 let equal = counts.as_ref().and_then(|all| all.get(&(task, output.digest())));
                 let score = score.clamp(0, 1_000_000).checked_div(equal.copied().unwrap_or(1))?;
                 u64::try_from(self.marking.with_service(&miner, score)).ok()

@@ -49,7 +49,10 @@ pub(in crate::ledger) fn compare(
     let batch_size = state.manifest.task.batch_size;
     let owed = if state.rules() >= Rules::V4 { whole_tasks(state) } else { BTreeMap::new() };
     for (uid, _) in &active {
-        let present = own_lines(uid).map_or(0, Lines::present);
+        let present = own_lines(uid).map_or(0, |own| match owed.get(uid) {
+            Some(owed) => (0..*owed).filter_map(|task| own.get(task)).count(),
+            None => own.present(),
+        });
         let due = owed.get(uid).map_or(batch_size.into(), |due| u128::try_from(*due).unwrap_or(0));
         let share = fraction(present.try_into().unwrap_or(0), due).unwrap_or(ONE);
         let share = if sheets.contains_key(uid) { share } else { 0 };
@@ -120,7 +123,6 @@ struct Excuse {
     columns: [Option<usize>; 2],
     /// The part of the miner's importance that the author, and the marker, need not cover.
     unclaimed: [u64; 2],
-    importance: u64,
 }
 
 struct Comparison<'a> {
@@ -147,7 +149,10 @@ impl Comparison<'_> {
         marker: &Sheet,
         selection: &Selection,
     ) -> Option<PairSums> {
-        let own = author.sheet.own.as_ref().filter(|own| own.present() >= 2)?;
+        let owed = self.owed.get(&selection.author);
+        let own = author.sheet.own.as_ref().filter(|own| own.present() >= 2 || owed.is_some())?;
+        // A small author may have only one score of a miner. The marker has scored other tasks.
+        let spare = marker.own.as_ref().filter(|_| owed.is_some());
         let seed = seed::task_seed(self.previous, &author.element);
         let marks = marker.marks.iter().find(|marks| marks.author == selection.author);
         let marks = marks.filter(|marks| marks.seed == seed).map(|marks| &marks.lines);
@@ -164,13 +169,16 @@ impl Comparison<'_> {
         let mut sums = PairSums { due: 0, done: 0, miss: 0, chance: 0 };
         for (position, task) in selection.tasks.iter().enumerate() {
             let Some(line) = own.get(*task) else { continue };
+            // Beyond the owed tasks, one miner with spare time would decide the coverage.
+            if owed.is_some_and(|owed| task >= owed) {
+                continue;
+            }
             sums.due = sums.due.saturating_add(ONE.into());
             let Some(mark) = marks.and_then(|marks| marks.get(position)) else { continue };
             let others = lines.iter().skip(task.saturating_add(1)).chain(lines.iter().take(*task));
             let next: Vec<&[u8]> = others.flatten().copied().take(reach).collect();
-            let covered = add_distances(&mut sums, &columns, [line, mark], &next);
-            let is_owed = self.owed.get(&selection.author).is_none_or(|owed| task < owed);
-            let done = self.coverage_credit(covered, excused(&excuses, [line, mark], is_owed));
+            let covered = add_distances(&mut sums, &columns, [line, mark], &next, spare);
+            let done = self.coverage_credit(covered, excused(&excuses, [line, mark]));
             sums.done = sums.done.saturating_add(done);
         }
         (sums.due > 0).then_some(sums)
@@ -192,15 +200,11 @@ impl Comparison<'_> {
 
     fn excuses(&self, pair: [(Uid, &Sheet); 2]) -> Vec<Excuse> {
         let unclaimed = pair.map(|(uid, _)| self.unclaimed.as_ref()?.get(&uid));
-        let [(author, _), _] = pair;
-        if self.unclaimed.is_none() && !self.owed.contains_key(&author) {
-            return Vec::new();
-        }
-        let miners = self.importance.by_miner.iter().enumerate();
-        let excuse = |(at, (miner, importance)): (usize, (&Uid, &u64))| Excuse {
+        let [Some(by_author), Some(by_marker)] = unclaimed else { return Vec::new() };
+        let miners = self.importance.by_miner.keys().zip(by_author.iter().zip(by_marker));
+        let excuse = |(miner, (author, marker)): (&Uid, (&u64, &u64))| Excuse {
             columns: pair.map(|(_, sheet)| sheet.miners.binary_search(miner).ok()),
-            unclaimed: unclaimed.map(|all| all.and_then(|all| all.get(at)).copied().unwrap_or(0)),
-            importance: *importance,
+            unclaimed: [*author, *marker],
         };
         miners.map(excuse).collect()
     }
@@ -218,12 +222,8 @@ impl Comparison<'_> {
 }
 
 /// The importance that a mark need not cover, given the author's line and the mark.
-fn excused(excuses: &[Excuse], lines: [&[u8]; 2], is_owed: bool) -> u128 {
+fn excused(excuses: &[Excuse], lines: [&[u8]; 2]) -> u128 {
     total(excuses.iter().map(|excuse| {
-        // A small author's weights claim a miner that answered only the tasks that it owed.
-        if !is_owed && excuse.columns[0].and_then(|at| score(lines[0], at)).is_none() {
-            return excuse.importance;
-        }
         let sides = lines.into_iter().zip(excuse.columns).zip(excuse.unclaimed);
         let unscored = sides.filter(|((line, at), _)| at.and_then(|at| score(line, at)).is_none());
         unscored.map(|(_, unclaimed)| unclaimed).max().unwrap_or(0)
@@ -231,12 +231,14 @@ fn excused(excuses: &[Excuse], lines: [&[u8]; 2], is_owed: bool) -> u128 {
 }
 
 /// Adds a mark's distances from the author's line of its task, and from each miner's first score in
-/// the `next` lines. Returns the importance of the miners that were compared.
+/// the `next` lines, or else in the marker's `spare` ones. Returns the importance of the miners that
+/// were compared.
 fn add_distances(
     sums: &mut PairSums,
     columns: &[Column],
     [line, mark]: [&[u8]; 2],
     next: &[&[u8]],
+    spare: Option<&Lines>,
 ) -> u128 {
     let mut same = Vec::new();
     let mut other = Vec::new();
@@ -246,7 +248,9 @@ fn add_distances(
         else {
             continue;
         };
-        let Some(next) = next.iter().find_map(|next| score(next, column.in_author)) else {
+        let next = next.iter().find_map(|next| score(next, column.in_author));
+        let next = next.or_else(|| spare?.iter().find_map(|line| score(line, column.in_marker)));
+        let Some(next) = next else {
             continue;
         };
         same.push(line.saturating_sub(mark));

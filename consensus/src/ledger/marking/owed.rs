@@ -41,31 +41,40 @@ impl Prefix {
 pub struct Owed {
     /// In millionths of a task.
     tasks: u128,
-    /// The miners whose share of the validator's weights exceeds their share of the pay, with the
-    /// ratio of the second to the first as a numerator and a denominator.
-    overrated: BTreeMap<Uid, (u128, u128)>,
-    /// The power of that ratio by which such a miner's score is multiplied.
+    /// For each miner with a weight, its share of the pay divided by its share of the validator's
+    /// weights, as a numerator and a denominator.
+    ratios: BTreeMap<Uid, (u128, u128)>,
+    /// The power of that ratio by which the miner's score is multiplied.
     exponent: u32,
+    /// The part of their batches that the active members are owed, averaged by stake, in millionths.
+    owed_part: u128,
 }
 
 impl Owed {
     /// Returns `None` if the validator is owed the whole batch.
     #[must_use]
     pub fn to(state: &State, validator: Uid) -> Option<Self> {
-        let tasks = owed_tasks(state, validator, median_stake(state))?;
+        let median = median_stake(state);
+        let tasks = owed_tasks(state, validator, median)?;
+
         let pay = Importance::of(state);
         let rated = state.weights(validator).iter().filter_map(|(miner, weight)| {
             let miner = Uid::new(*miner);
             Some((miner, u64::from(*weight), *pay.by_miner.get(&miner)?))
         });
         let all_weights = total(rated.clone().map(|(_, weight, _)| weight));
-        let overrated = rated.filter_map(|(miner, weight, paid)| {
+        let ratios = rated.filter_map(|(miner, weight, paid)| {
             let paid = all_weights.saturating_mul(paid.into());
             let weight = pay.total.saturating_mul(weight.into());
-            (paid < weight).then_some((miner, (paid, weight)))
+            (weight > 0).then_some((miner, (paid, weight)))
         });
         let exponent = CORRECTION.div_ceil(state.manifest.task.score_power.max(1));
-        Some(Self { tasks, overrated: overrated.collect(), exponent })
+        Some(Self {
+            tasks,
+            ratios: ratios.collect(),
+            exponent,
+            owed_part: owed_part(state, median),
+        })
     }
 
     /// Returns a miner's score on the owed tasks, in millionths. It counts if it is above the mean
@@ -79,12 +88,30 @@ impl Owed {
         let assumed = if missing < TASK { missing.saturating_mul(usual) } else { 0 };
         let sum = TASK.saturating_mul(prefix.sum.into()).saturating_add(assumed);
         let score = sum.checked_div(answered.max(self.tasks)).unwrap_or(0);
-
-        // A miner that stops before its first wrong answer would otherwise look perfect.
-        let (paid, weight) = self.overrated.get(&miner).copied().unwrap_or((1, 1));
-        let lower = |score: u128, _| score.saturating_mul(paid).checked_div(weight).unwrap_or(0);
-        u64::try_from((0..self.exponent).fold(score, lower)).unwrap_or(0)
+        u64::try_from(self.corrected(miner, score)).unwrap_or(0)
     }
+
+    /// Lowers a score as the validator's weight for the miner nears or exceeds the miner's pay. A
+    /// miner that stops before its first wrong answer would otherwise look perfect.
+    fn corrected(&self, miner: Uid, score: u128) -> u128 {
+        let Some(&(paid, weight)) = self.ratios.get(&miner) else { return score };
+
+        // Many small validators together raise the pay that they compare with, so they aim lower.
+        let mut corrected = score.saturating_mul(self.owed_part.saturating_pow(2)) / TASK / TASK;
+        for _ in 0..self.exponent {
+            corrected = corrected.saturating_mul(paid).checked_div(weight).unwrap_or(0).min(score);
+        }
+        corrected
+    }
+}
+
+fn owed_part(state: &State, median: u64) -> u128 {
+    let mut sum = 0_u128;
+    for (_, stake) in state.active_members() {
+        let part = TASK.saturating_mul(stake.min(median).into()).checked_div(median.into());
+        sum = sum.saturating_add(part.unwrap_or(0).saturating_mul(stake.into()));
+    }
+    sum.checked_div(total(state.active_members().map(|(_, stake)| stake))).unwrap_or(0)
 }
 
 /// The number of whole tasks owed to each member that is below the median stake.

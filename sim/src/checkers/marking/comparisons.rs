@@ -33,7 +33,10 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
     for uid in active.keys() {
         let share = match whole_tasks(step, *uid) {
             0 => WHOLE * u64::from(sheets.contains_key(uid)),
-            due => own(uid).map_or(0, Lines::present).min(due) * WHOLE / due,
+            due => {
+                let lines = own(uid).into_iter().flat_map(|own| &own.lines).take(due as usize);
+                lines.filter(|line| !line.is_empty()).count() as u64 * WHOLE / due
+            }
         };
         let record = step.now.records.entry(*uid).or_default();
         let moved = share.abs_diff(record.completion).div_ceil(64);
@@ -54,7 +57,11 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
         for (author, tasks) in
             sample((*marker, sheet), &previous, &candidates, step.task.batch_size)
         {
-            let Some(own) = own(&author).filter(|own| own.present() >= 2) else { continue };
+            let owed = whole_tasks(step, author);
+            let is_small = owed < step.task.batch_size.into();
+            let Some(own) = own(&author).filter(|own| is_small || own.present() >= 2) else {
+                continue;
+            };
             let seed = task_seed(&sheets[&author], &previous);
             let marks = sheet.marks.get(&author).filter(|(given, _)| *given == seed);
             if marks.is_some() && drawn.get(&author) != Some(&tasks) {
@@ -68,7 +75,8 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
                 marks: marks.map(|(_, marks)| marks),
                 payments: &payments,
                 claims,
-                owed: whole_tasks(step, author),
+                owed,
+                spare: sheet.own.as_ref().filter(|_| is_small),
             };
             record(step, (author, *marker), &pair.compare(&tasks));
         }
@@ -113,12 +121,14 @@ struct Pair<'a> {
     claims: Option<[ByUid; 2]>,
     /// The number of tasks that miners owe the author.
     owed: u64,
+    /// The marker's own lines, if the author is below the median stake.
+    spare: Option<&'a Lines>,
 }
 
 impl Pair<'_> {
     /// Compares each sampled task that the author scored.
     fn compare(&self, tasks: &[usize]) -> Vec<Sums> {
-        let due = tasks.iter().enumerate().filter(|(_, task)| !self.own.lines[**task].is_empty());
+        let due = tasks.iter().enumerate().filter(|(_, task)| self.is_due(**task));
         due.map(|(position, task)| {
             let mark = self.marks.and_then(|marks| Some((marks, marks.lines.get(position)?)));
             let sums = mark.map(|(marks, mark)| self.compare_mark(*task, marks, mark));
@@ -127,22 +137,28 @@ impl Pair<'_> {
         .collect()
     }
 
+    fn is_due(&self, task: usize) -> bool {
+        (task as u64) < self.owed && !self.own.lines[task].is_empty()
+    }
+
     fn compare_mark(&self, task: usize, marks: &Lines, mark: &Line) -> Sums {
         let lines = &self.own.lines;
         let line = &lines[task];
         let reach = if self.claims.is_some() { lines.len() } else { 1 };
         let next = |miner: &u32| {
             let later = (1..lines.len()).map(|ahead| &lines[(task + ahead) % lines.len()]);
-            later.filter(|line| !line.is_empty()).take(reach).find_map(|line| line.get(miner))
+            let spare = self.spare.iter().flat_map(|spare| &spare.lines);
+            later
+                .filter(|line| !line.is_empty())
+                .take(reach)
+                .chain(spare)
+                .find_map(|line| line.get(miner))
         };
         let mut same = Vec::new();
         let mut other = Vec::new();
         let mut covered = 0;
         let mut all = 0;
         for (miner, paid) in self.payments {
-            if task as u64 >= self.owed && !line.contains_key(miner) {
-                continue;
-            }
             let sides = [line, mark].into_iter().zip(self.claims.iter().flatten());
             let unscored = sides.filter(|(scores, _)| !scores.contains_key(miner));
             all += unscored.map(|(_, claims)| claims[miner]).min().unwrap_or(*paid);
