@@ -216,12 +216,12 @@ SCENARIOS = [
     Scenario(
         "bad-entries-3",
         "crowd",
-        "bad-entries under rules 4",
-        partial(crowded, CROWD, 0, 0, rules=4),
+        "bad-entries under rules 3",
+        partial(crowded, CROWD, 0, 0, rules=3),
         600,
     ),
     Scenario(
-        "bad-agents-3",
+        "bad-agents-4",
         "crowd",
         "bad-agents under rules 4",
         partial(crowded, AGENTS, 0, 0, episodes=True, rules=4),

@@ -11,7 +11,7 @@ use super::result::{EpochResult, ResultHeader, ResultRow};
 use super::split::split;
 use super::stake::{add, sum};
 use super::state::{Participant, State};
-use super::support::lacks_majority;
+use super::support::{abstainers, lacks_majority};
 use crate::yuma::{self, EpochInput, EpochOutput, YumaError};
 
 /// The subnet owner's share of the emission, out of 65535: Bittensor's `subnet_owner_cut`.
@@ -151,12 +151,18 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
             *stake = 0;
         }
     }
+    let mut last_update = field(|participant| participant.last_update.get(), block);
+    for uid in abstainers(state) {
+        if let Some(epoch) = last_update.get_mut(uid.index()) {
+            *epoch = 0;
+        }
+    }
     let no_weights = lacks_majority(state).then(|| vec![Vec::new(); state.weights.len()]);
     let input = EpochInput {
         n: state.uid_count(),
         current_block: block,
         last_mechanism_step_block: state.chain.last_mechanism_step.get(),
-        last_update: &field(|participant| participant.last_update.get(), block),
+        last_update: &last_update,
         block_at_registration: &field(|participant| participant.registered_at.get(), block),
         stake: &stake,
         stake_frac: None,

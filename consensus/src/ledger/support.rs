@@ -25,13 +25,27 @@ pub fn has_weights(state: &State, uid: Uid) -> bool {
 /// Competitions are exempt. Their rounds can outlast `activity_cutoff`, and their leader changes
 /// only by a majority anyway.
 pub(super) fn lacks_majority(state: &State) -> bool {
-    if state.rules() < Rules::V4 || state.hyperparameters().extensions.competition.is_some() {
+    if !needs_majority(state) {
         return false;
     }
     let weighing = state.participants().filter(|(uid, member)| {
         member.is_member() && is_active(state, *uid) && has_weights(state, *uid)
     });
     sum(weighing.map(|(_, member)| member.stake)).get() <= state.committee_stake().get() / 2
+}
+
+/// The members that Yuma takes for inactive, because they have withdrawn while a majority has
+/// weights. Their zeros would let any member of a bare majority set the consensus.
+pub(super) fn abstainers(state: &State) -> impl Iterator<Item = Uid> {
+    let applies = needs_majority(state) && !lacks_majority(state);
+    let members = state.participants().filter(move |(_, member)| {
+        applies && member.is_member() && member.last_update > member.registered_at
+    });
+    members.map(|(uid, _)| uid).filter(|uid| !has_weights(state, *uid))
+}
+
+fn needs_majority(state: &State) -> bool {
+    state.rules() >= Rules::V4 && state.hyperparameters().extensions.competition.is_none()
 }
 
 /// Whether a vector withdraws its signer's weights. Older rules need a vacant uid for that.

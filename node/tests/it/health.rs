@@ -86,6 +86,23 @@ fn a_miner_knows_whether_its_lone_validator_scores_and_stays_ready() {
 }
 
 #[test]
+fn a_weigh_without_a_vector_has_stopped_only_while_it_fails() {
+    let home = home();
+    home.file("weighs", "", 0o600);
+    let (validator, bootnode) = start(&home, "v", &[]);
+    let (miner, _) = start(&home, "m", &["--bootnode", &bootnode]);
+    until_scoring(&miner, "stopped_uids");
+
+    home.file("defers", "", 0o600);
+    for node in [&miner, &validator] {
+        node.until("the end of the alert", |node| {
+            let metrics = node.text("/metrics").unwrap_or_default();
+            metrics.contains("ganglion_stake_not_scoring_ratio 0\n")
+        });
+    }
+}
+
+#[test]
 fn a_long_outage_of_the_sandbox_is_excused_and_one_in_every_turn_is_not() {
     let home = home();
     let manifest = fs::read_to_string(home.path("s.toml")).unwrap();

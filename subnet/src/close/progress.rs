@@ -23,6 +23,9 @@ pub struct ClosingProgress {
     /// Whether the participant skips votes and some lists, so that it cannot tell who delays the epoch.
     #[doc(hidden)]
     pub is_lean: bool,
+    /// The validators whose tasks say that their `weigh` works, but has no vector yet.
+    #[doc(hidden)]
+    pub deferring: Vec<Hotkey>,
 }
 
 impl Close {
@@ -37,7 +40,13 @@ impl Close {
             }
         }
         let catching_up = ctx.phase() == Phase::CatchingUp;
-        ClosingProgress { steps, peers: ctx.connected().len(), catching_up, is_lean: ctx.is_lean() }
+        ClosingProgress {
+            steps,
+            peers: ctx.connected().len(),
+            catching_up,
+            is_lean: ctx.is_lean(),
+            deferring: Vec::new(),
+        }
     }
 }
 

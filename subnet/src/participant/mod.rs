@@ -184,6 +184,7 @@ impl Participant {
     pub fn closing_progress(&self) -> ClosingProgress {
         let mut progress = self.close.progress(&self.ctx);
         progress.catching_up |= self.sync.guard.is_waiting(&self.ctx);
+        progress.deferring.extend(&self.round.deferring);
         progress
     }
 

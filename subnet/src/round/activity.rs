@@ -12,6 +12,9 @@ use ganglion_types::{Body, Epoch, Hotkey, Item, Sheet, Uid, WeightReveal};
 pub(super) const WEIGHTS_LAG: u64 = 2;
 /// The number of cuts that a validator may miss while it keeps its weights from lapsing.
 const SPARE_EPOCHS: u64 = 3;
+/// Set in the sequence number of a task batch if its signer's `weigh` works, but has no vector yet.
+/// No cut can show that, because the signer has no weights to publish.
+pub(super) const DEFERRING: u64 = 1 << 63;
 
 /// What a validator's weights rest on.
 ///
@@ -74,7 +77,7 @@ fn has_scores(reveal: &WeightReveal) -> bool {
     }
 }
 
-/// The epochs of each member's newest scored and expired weights, in the cuts since the process
+/// The epochs of each member's newest weights of each kind, in the cuts since the process
 /// started.
 #[derive(Debug, Default)]
 pub(super) struct Activity(BTreeMap<Uid, Seen>);
@@ -82,19 +85,24 @@ pub(super) struct Activity(BTreeMap<Uid, Seen>);
 #[derive(Clone, Copy, Debug, Default)]
 struct Seen {
     scored: Option<Epoch>,
+    /// Only those with the flag, by which the signer says that its scores are still valid.
+    repeated: Option<Epoch>,
     expired: Option<Epoch>,
 }
 
 impl Activity {
     /// Reads the cut that leads from `before` to `after`.
     pub(super) fn follow(&mut self, before: &State, after: &State, items: &[Item]) {
-        for (signer, epoch, kind) in items.iter().filter_map(|item| Freshness::of(item, after)) {
+        for item in items {
+            let Some((signer, epoch, kind)) = Freshness::of(item, after) else { continue };
             let Some(uid) = before.uid_of(&signer) else { continue };
             let seen = self.0.entry(uid).or_default();
             match kind {
                 Freshness::Scored => seen.scored = seen.scored.max(Some(epoch)),
                 Freshness::Expired => seen.expired = seen.expired.max(Some(epoch)),
-                Freshness::Repeated => {}
+                // If the reveal has the flag, so had its commit.
+                Freshness::Repeated if matches!(item.body(), Body::WeightReveal(_)) => {}
+                Freshness::Repeated => seen.repeated = Some(epoch),
             }
         }
         self.0.retain(|uid, _| after.participant(*uid).is_some_and(|member| member.is_member()));
@@ -105,9 +113,17 @@ impl Activity {
         self.0.get(&uid).is_some_and(|seen| seen.expired > seen.scored)
     }
 
-    /// Whether any member has scored in a later epoch than `epoch`.
-    pub(super) fn has_scores_after(&self, epoch: Epoch) -> bool {
-        self.0.values().any(|seen| seen.scored > Some(epoch))
+    /// Whether a member has flagged weights as repeated or expired, which 0.4.0 never does.
+    pub(super) fn uses_flags(&self, uid: Uid) -> bool {
+        self.0.get(&uid).is_some_and(|seen| seen.repeated.is_some() || seen.expired.is_some())
+    }
+
+    /// Whether a member has lost some rounds, but still renews its weights from valid scores.
+    fn is_repeating(&self, state: &State, uid: Uid) -> bool {
+        let wait = state.hyperparameters().weights_rate_limit;
+        let repeated = self.0.get(&uid).and_then(|seen| seen.repeated);
+        repeated.is_some_and(|epoch| age(state, epoch) <= wait.saturating_add(WEIGHTS_LAG))
+            && age(state, state.last_statement(uid)) <= wait
     }
 
     /// Whether a member has recent scores, and weights in force that are not about to lapse.
@@ -115,7 +131,8 @@ impl Activity {
         let lag = state.hyperparameters().weights_rate_limit.saturating_add(WEIGHTS_LAG);
         let is_recent = |epoch| age(state, epoch) <= cutoff(state).max(lag);
         // After a restart, the state must do until a cut has the member's weights.
-        let has_scored = self.0.get(&uid).is_none_or(|seen| seen.scored.is_some_and(is_recent));
+        let has_scored = self.0.get(&uid).is_none_or(|seen| seen.scored.is_some_and(is_recent))
+            || self.is_repeating(state, uid);
         let has_stopped = is_lapsing(state, uid) && age(state, state.last_statement(uid)) >= lag;
         // In a competition, a round in which all score 0 also leaves no weights.
         let has_withdrawn =

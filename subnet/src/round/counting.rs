@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use ganglion_types::Hotkey;
 use ganglion_types::internal::inject;
 
-use super::event::{Absence, RoundEvent, VoidReason};
+use super::event::{RoundEvent, VoidReason};
 use super::scores::Scores;
 use super::{RoundEnv, Validator};
 use crate::context::Context;
@@ -20,14 +20,14 @@ pub(super) struct Connectivity {
     /// The members that were connected when the window opened.
     members: BTreeSet<Hotkey>,
     /// The scores without this round, while it is provisional.
-    pub(super) confirmed: Option<Scores>,
+    pub(super) before_round: Option<Scores>,
 }
 
 impl Connectivity {
     pub(super) fn at_opening(ctx: &Context) -> Self {
         let members = ctx.committee().members().iter().map(|member| member.hotkey);
         let members = members.filter(|member| ctx.connected().contains(member)).collect();
-        Self { members, confirmed: None }
+        Self { members, before_round: None }
     }
 
     /// Whether the validator opened its window with the committee, and has not lost a third of the
@@ -44,17 +44,19 @@ impl Validator {
     /// Returns whether the round that has just been scored counts, at least provisionally.
     pub(super) fn admit_round(&mut self, env: &RoundEnv<'_>, asked: &[(u16, Hotkey)]) -> bool {
         let miners = || asked.iter().map(|(_, miner)| *miner);
-        // A miner that announced a bundle has reached this validator.
-        let withholds = |miner: &Hotkey| env.round.absence(miner) == Some(Absence::NotFetched);
-        let is_heard = |miner: &Hotkey| env.round.absence(miner).is_none() || withholds(miner);
+        let is_heard = |miner: &Hotkey| env.round.absence(miner).is_none();
         inject!(RuleBug::MinersVoidRounds, return self.scores.counts(miners().filter(is_heard)));
-        inject!(RuleBug::WithheldBundleVoids, return !miners().any(|miner| withholds(&miner)));
+        inject!(
+            RuleBug::WithheldBundleVoids,
+            return miners()
+                .all(|miner| env.round.absence(&miner) != Some(crate::Absence::NotFetched))
+        );
 
         if miners().all(|miner| is_heard(&miner) || !self.scores.has_weight(&miner)) {
             return true;
         }
         let counts = self.connectivity.is_in_step(env.ctx);
-        self.connectivity.confirmed = counts.then(|| self.scores.clone());
+        self.connectivity.before_round = counts.then(|| self.scores.clone());
         counts
     }
 
@@ -65,19 +67,19 @@ impl Validator {
         ctx: &mut Context,
         has_quorum: impl FnOnce(&Context) -> bool,
     ) {
-        if self.connectivity.confirmed.is_none() {
+        if self.connectivity.before_round.is_none() {
             return;
         }
         let latest = ctx.deadline().saturating_add(ctx.schedule().epoch / 2);
         if ctx.now().mono <= latest && has_quorum(ctx) {
-            self.connectivity.confirmed = None;
+            self.connectivity.before_round = None;
             self.save_scores(ctx);
         }
     }
 
     /// Takes back a round that is still provisional when its epoch ends.
     pub(super) fn revert_unconfirmed(&mut self, ctx: &mut Context) {
-        if let Some(scores) = self.connectivity.confirmed.take() {
+        if let Some(scores) = self.connectivity.before_round.take() {
             self.scores = scores;
             ctx.report_round(RoundEvent::Void(VoidReason::FewAnswers));
         }

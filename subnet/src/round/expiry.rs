@@ -35,19 +35,27 @@ impl Validator {
         if !self.is_needed(state, uid) {
             return None;
         }
-        let is_contested = self.activity.has_scores_after(state.last_statement(uid));
-        if env.ctx.is_competition() {
-            // A round may take any number of epochs, so its length is no reason to withdraw.
-            let kept = self.kept(env.ctx, uid).filter(|_| is_contested)?;
-            return Some((kept, Freshness::Repeated));
-        }
-
+        // If the majority lapses, a minority that signed needlessly would take the whole emission.
+        let is_safe = self.is_majority_upgraded(state) || self.is_contested(state, uid);
         let withdrawal = withdrawal(env.ctx, uid);
-        // Without a way to withdraw, only lapsing ends the pay of miners that deserve none.
-        if withdrawal.is_none() && self.pays_nobody(env) && !is_contested {
+        if self.is_between_evaluations(env) {
+            // Only in a competition do kept weights not count as an evaluation.
+            let is_competition = env.ctx.is_competition();
+            let signs =
+                if is_competition { is_safe } else { renewers(state, uid).next().is_some() };
+            let is_deserted = is_competition && state.contestants().is_empty();
+            let content = self.kept(env.ctx, uid).filter(|_| !is_deserted).or(withdrawal)?;
+            return signs.then_some((content, Freshness::Repeated));
+        }
+        if !is_safe {
             return None;
         }
-        let is_agreed = self.activity.is_expired(uid) && self.can_outvote(state);
+        // Without a way to withdraw, only lapsing ends the pay of miners that deserve none.
+        if withdrawal.is_none() && self.pays_nobody(env) && !self.has_other_signer(state, uid) {
+            return None;
+        }
+
+        let is_agreed = self.activity.is_expired(uid) && self.can_outvote(state, uid);
         // After a restart, a validator that has withdrawn does not know the others' flags yet.
         let has_withdrawn = !self.activity.is_expired(uid) && !has_weights(state, uid);
         let content = match withdrawal {
@@ -70,16 +78,51 @@ impl Validator {
         is_due && has_begun && !is_majority(state, scoring())
     }
 
+    /// Whether another member's weights would outlast those of `uid`.
+    fn is_contested(&self, state: &State, uid: Uid) -> bool {
+        // Upgraded members would keep each other signing for ever, so the smaller one yields.
+        let rank = |uid| (state.participant(uid).map(|member| member.stake), uid);
+        later_signers(state, uid).any(|other| {
+            let are_upgraded = self.activity.uses_flags(uid) && self.activity.uses_flags(other);
+            !are_upgraded || rank(other) < rank(uid)
+        })
+    }
+
+    /// Whether another member still renews weights that it has not flagged as expired.
+    fn has_other_signer(&self, state: &State, uid: Uid) -> bool {
+        renewers(state, uid)
+            .any(|other| has_weights(state, other) && !self.activity.is_expired(other))
+    }
+
+    /// Whether over half of the stake is known to follow this module's rules.
+    fn is_majority_upgraded(&self, state: &State) -> bool {
+        state.hyperparameters().extensions.rules >= Rules::V4
+            || is_majority(state, stake_of(state, |uid| self.activity.uses_flags(uid)))
+    }
+
+    /// Whether nothing has expired: a competition's round may take any number of epochs, and valid
+    /// weights are not repeated where each vector counts as an evaluation.
+    fn is_between_evaluations(&self, env: &RoundEnv<'_>) -> bool {
+        let state = env.ctx.state();
+        let is_valid = env.ctx.closing().get() <= self.valid_until(state) && !self.pays_nobody(env);
+        env.ctx.is_competition() || (counts_every_vector(state) && is_valid)
+    }
+
+    /// The last epoch in which the supplied vector, or else the averages, may be signed.
+    fn valid_until(&self, state: &State) -> u64 {
+        let cutoff = state.hyperparameters().activity_cutoff;
+        match &self.supplied {
+            Some(vector) => vector.valid_until.get(),
+            None => self.scores.scored_at().get().saturating_add(cutoff),
+        }
+    }
+
     /// Whether this validator's last weights were flagged as expired. After a restart, their epoch
     /// tells.
     fn has_stood_in(&self, state: &State, uid: Uid) -> bool {
-        let rules = state.hyperparameters();
-        let valid_until = match &self.supplied {
-            Some(vector) => vector.valid_until.get(),
-            None if rules.extensions.competition.is_some() => return false,
-            None => self.scores.scored_at().get().saturating_add(rules.activity_cutoff),
-        };
-        self.activity.is_expired(uid) || state.last_statement(uid).get() > valid_until
+        let is_late = state.last_statement(uid).get() > self.valid_until(state);
+        state.hyperparameters().extensions.competition.is_none()
+            && (self.activity.is_expired(uid) || is_late)
     }
 
     /// Whether this validator has no weights because of the miners, and not of its own worker.
@@ -91,7 +134,7 @@ impl Validator {
     }
 
     /// Whether no miner is paid once all members with expired scores have withdrawn.
-    fn can_outvote(&self, state: &State) -> bool {
+    fn can_outvote(&self, state: &State, own: Uid) -> bool {
         let is_expired = |uid| self.activity.is_expired(uid);
         let rest = stake_of(state, |uid| {
             is_active(state, uid) && has_weights(state, uid) && !is_expired(uid)
@@ -100,8 +143,13 @@ impl Validator {
         if rules.extensions.rules >= Rules::V4 {
             return !is_majority(state, rest);
         }
+
+        // Older rules count a withdrawal in the median. A member that flagged but did not withdraw
+        // could then tip it, so allow for false flags of a third of the stake.
         let active = stake_of(state, |uid| is_active(state, uid) || is_expired(uid));
-        rest.saturating_mul(u16::MAX.into()) < active.saturating_mul(rules.kappa.into())
+        let others = active.saturating_sub(stake_of(state, |uid| uid == own));
+        let opposed = rest.saturating_add(active / 3).min(others);
+        opposed.saturating_mul(u16::MAX.into()) < active.saturating_mul(rules.kappa.into())
     }
 
     /// The validator's last weights, fitted to the current rules.
@@ -122,6 +170,23 @@ impl Validator {
         let row = fitted(row, &rules);
         rules.admit(&row).is_ok().then_some(Content::Row(row))
     }
+}
+
+/// The members whose weights or withdrawal, revealed or not, will outlast those of `uid`.
+fn later_signers(state: &State, uid: Uid) -> impl Iterator<Item = Uid> {
+    let cutoff = state.hyperparameters().activity_cutoff;
+    let own = state.last_statement(uid);
+    let members = state.participants().filter(|(_, participant)| participant.is_member());
+    members.filter_map(move |(other, member)| {
+        let last = state.last_statement(other);
+        (last > own.max(member.registered_at) && age(state, last) <= cutoff).then_some(other)
+    })
+}
+
+/// Those of the [`later_signers`] that have signed as recently as they could.
+fn renewers(state: &State, uid: Uid) -> impl Iterator<Item = Uid> {
+    let wait = state.hyperparameters().weights_rate_limit;
+    later_signers(state, uid).filter(move |other| age(state, state.last_statement(*other)) <= wait)
 }
 
 fn is_majority(state: &State, stake: u128) -> bool {

@@ -57,6 +57,8 @@ pub(crate) struct Validator {
     unfit: Option<&'static str>,
     /// Whether a round has counted, or `weigh` has succeeded, since weights were last signed.
     has_new_scores: bool,
+    /// Whether `weigh` has succeeded on answers since the last tasks, but left nothing to publish.
+    is_deferring: bool,
     activity: Activity,
     connectivity: Connectivity,
     marking: MarkingRound,
@@ -90,6 +92,7 @@ impl Validator {
             seed_chains: SeedChains::default(),
             unfit: None,
             has_new_scores: false,
+            is_deferring: false,
             activity: Activity::default(),
             connectivity: Connectivity::default(),
             marking: MarkingRound::default(),

@@ -120,11 +120,17 @@ impl Validator {
                 self.has_new_scores = true;
                 let cutoff = env.ctx.state().hyperparameters().activity_cutoff;
                 let valid_until = Epoch::new(env.ctx.closing().get().saturating_add(cutoff));
+                let is_counted = values.is_none() && counts_every_vector(env.ctx.state());
                 if let Some(values) = values {
-                    return self.supply(env.ctx, Supplied::new(values, valid_until));
+                    self.supply(env.ctx, Supplied::new(values, valid_until));
+                } else {
+                    self.supplied.get_or_insert_default().valid_until = valid_until;
+                    self.save_supplied(env.ctx);
                 }
-                self.supplied.get_or_insert_default().valid_until = valid_until;
-                self.save_supplied(env.ctx);
+
+                let is_empty = self.supplied.as_ref().is_some_and(|own| own.values.is_empty());
+                self.is_deferring =
+                    (is_empty || is_counted) && !env.round.responses(&env.ctx.miners()).is_empty();
             }
             // These are not for the validator.
             InputExtension::Resume(_) | InputExtension::Guide(_) | InputExtension::Routes(_) => {}

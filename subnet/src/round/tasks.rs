@@ -11,10 +11,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::internal::inject;
 use ganglion_types::weights::{SCORE_LEAF_BYTES, score_leaf};
 use ganglion_types::{
-    BatchOutputs, Canonical as _, Digest, Epoch, Hotkey, Item, ItemId, Kind, OutputBatch,
+    BatchOutputs, Body, Canonical as _, Digest, Epoch, Hotkey, Item, ItemId, Kind, OutputBatch,
     OutputCommit, Payload, TaskBatch, limits, task,
 };
 
+use super::activity::DEFERRING;
 use super::event::Absence;
 use crate::exchange::intake::Rejection;
 use crate::input::{JobId, Response};
@@ -32,6 +33,8 @@ pub struct Round {
     /// The accepted items, kept for peers that lack them.
     kept: BTreeMap<ItemId, Item>,
     kept_bytes: usize,
+    /// The signers of the task batches that have the flag [`DEFERRING`].
+    pub(crate) deferring: BTreeSet<Hotkey>,
     /// Miner: the members that signed no list in the last epoch, and have sent no tasks since.
     pub(super) down: BTreeSet<Hotkey>,
     /// Validator: own tasks.
@@ -98,6 +101,7 @@ impl Round {
             seen: BTreeMap::new(),
             kept: BTreeMap::new(),
             kept_bytes: 0,
+            deferring: BTreeSet::new(),
             down: BTreeSet::new(),
             made: None,
             commits: BTreeMap::new(),
@@ -150,6 +154,9 @@ impl Round {
     /// Records an authenticated round item, without keeping it.
     pub(crate) fn note_seen(&mut self, signer: Hotkey, item: &Item) {
         self.seen.insert((item.kind(), signer), item.id());
+        if matches!(item.body(), Body::TaskBatch(batch) if batch.seq & DEFERRING != 0) {
+            self.deferring.insert(signer);
+        }
     }
 
     /// Keeps a recorded item for peers, if it fits within `KEPT_BYTES`.

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use ganglion_types::internal::{Rules, inject};
 use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 
+use super::activity::DEFERRING;
 use super::evaluation::evaluate;
 use super::event::{RoundEvent, VoidReason};
 use super::scores::SILENT_EPOCHS;
@@ -47,11 +48,12 @@ impl Validator {
             return evaluate(env, job);
         }
         let count = env.round.count(&inputs);
+        let flag = if std::mem::take(&mut self.is_deferring) { DEFERRING } else { 0 };
         let body = Body::TaskBatch(TaskBatch {
             signer,
             mechid: 0,
             epoch: env.ctx.closing(),
-            seq: env.ctx.next_seq(),
+            seq: env.ctx.next_seq() | flag,
             round: ROUND,
             task: env.ctx.manifest().task.task_type.clone(),
             inputs,
@@ -204,7 +206,7 @@ impl Validator {
 
     /// Stores the scores, without a round that is still provisional.
     pub(super) fn save_scores(&self, ctx: &mut Context) {
-        let value = self.connectivity.confirmed.as_ref().unwrap_or(&self.scores).to_bytes();
+        let value = self.connectivity.before_round.as_ref().unwrap_or(&self.scores).to_bytes();
         ctx.send(Effect::SaveLocal { key: LOCAL_SCORES, value });
     }
 }

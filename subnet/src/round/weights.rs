@@ -98,7 +98,8 @@ impl Validator {
                 (!env.round.scored.is_empty(), self.score_sheet(env.ctx, &row), row)
             }
         };
-        let is_implied = freshness == Freshness::implied(env.ctx.state(), has_scores || !is_hidden);
+        let implied = Freshness::implied(env.ctx.state(), has_scores || !is_hidden);
+        let is_implied = freshness == Freshness::Scored && implied == Freshness::Scored;
         // Averages that were imported ahead of this node's state have no age to state.
         let is_ahead =
             freshness == Freshness::Repeated && self.scores.scored_at() > env.ctx.closing();

@@ -188,7 +188,7 @@ fn rules_4_burn_the_miners_part_that_a_lone_signer_would_decide() {
 
 #[test]
 fn an_inactive_validator_returns_to_outvote_what_has_become_a_minority() {
-    let mut cluster = working([40, 25, 35], Kind::Hidden, Rules::V3);
+    let mut cluster = working([45, 40, 15], Kind::Hidden, Rules::V3);
     cluster.workers.without_scores = [0].into();
     assert!(!row(&mut cluster, ENDED, 0).active);
     cluster.workers.without_scores = [0, 1].into();
@@ -246,7 +246,79 @@ fn miners_do_not_expire_the_scores_by_staying_away() {
 }
 
 #[test]
-fn a_competition_round_may_outlast_the_cutoff() {
+fn a_member_that_flags_its_weights_and_then_signs_new_ones_tips_no_median() {
+    for version in [Rules::V3, Rules::V4] {
+        for kind in [Kind::Hidden, Kind::Marked] {
+            let mut cluster = working([49, 49, 2], kind, version);
+            cluster.workers.without_scores = [0, 2].into();
+            assert_eq!(paid(&mut cluster, ENDED + 1), [version < Rules::V4; 2], "{kind:?}");
+            cluster.workers.without_scores = [0].into();
+            bias(&mut cluster);
+            assert_outweighed(&mut cluster, ENDED + 2 * CUTOFF);
+            assert_eq!(paid(&mut cluster, ENDED + 2 * CUTOFF), [true, true]);
+        }
+    }
+}
+
+#[test]
+fn a_lone_signer_of_withdrawals_does_not_take_the_dividends_of_valid_vectors() {
+    let mut cluster = weighed_once();
+    cluster.workers.without_tasks = [2].into();
+    for epoch in ENDED + CUTOFF..ENDED + 2 * CUTOFF {
+        let [large, small] = [0, 2].map(|uid| row(&mut cluster, epoch, uid).paid);
+        assert!(large > small, "epoch {epoch}");
+    }
+}
+
+#[test]
+fn a_validator_lapses_with_a_majority_that_may_run_0_4_0() {
+    let mut cluster = working([49, 49, 2], Kind::External, Rules::V3);
+    assert_outweighed(&mut cluster, ENDED + CUTOFF);
+    assert_eq!(cluster.state(0).last_statement(Uid::new(2)).get(), LAST + CUTOFF);
+}
+
+#[test]
+fn rounds_that_the_majority_loses_do_not_renew_a_stale_validators_pay() {
+    let mut manifest = described([30, 30, 30], Kind::Hidden, Rules::V3);
+    manifest.hyperparameters.activity_cutoff = 3;
+    let mut cluster = Cluster::new(86, manifest, &[100, 100], 0);
+    result(&mut cluster, LAST);
+    cluster.workers.without_scores = [2].into();
+    result(&mut cluster, ENDED);
+    cluster.workers.without_scores = [1, 2].into();
+    result(&mut cluster, ENDED + 3);
+    cluster.workers.without_scores = [2].into();
+    for epoch in ENDED..ENDED + 8 {
+        assert!(row(&mut cluster, epoch, 2).paid.is_zero(), "epoch {epoch}");
+    }
+}
+
+/// The leader rule without commit-reveal, in which `weigh` keeps its vector of epoch `LAST`.
+fn weighed_once() -> Cluster {
+    let mut manifest = described([40, 35, 25], Kind::Plain, Rules::V4);
+    manifest.hyperparameters.extensions.payout = Some(PayoutRules::LEADER);
+    let mut cluster = Cluster::new(87, manifest, &[100, 100], 0);
+    cluster.workers.weigh = Some(|job| {
+        let values = Some(vec![(sign::hotkey_of(&key(5)), 1)]);
+        InputExtension::Weighed { job, values }
+    });
+    result(&mut cluster, LAST);
+    cluster.workers.weigh = Some(|job| InputExtension::Weighed { job, values: None });
+    cluster
+}
+
+#[test]
+fn a_valid_vector_is_neither_repeated_nor_withdrawn_where_each_counts_as_an_evaluation() {
+    let mut cluster = weighed_once();
+    result(&mut cluster, ENDED);
+    assert_eq!(cluster.state(0).last_statement(Uid::new(0)).get(), LAST);
+
+    cluster.run_until(EPOCH_MS / 2, |_| false);
+    assert_eq!(cluster.participant(3).closing_progress().deferring.len(), 3);
+}
+
+/// A competition after epoch 10, in which miner 3 leads.
+fn competition() -> Cluster {
     let mut manifest = described([49, 49, 2], Kind::Hidden, Rules::V4);
     let rules = &mut manifest.hyperparameters.extensions;
     rules.payout.insert(PayoutRules::LEADER).hold = 2;
@@ -264,7 +336,24 @@ fn a_competition_round_may_outlast_the_cutoff() {
     let item = Item::sign(*cluster.state(0).subnet(), Body::RegistryOp(op), &key(4));
     cluster.submit(0, item.to_bytes());
     assert_eq!(paid(&mut cluster, 10), [true, false]);
+    cluster
+}
 
+#[test]
+fn a_lone_signer_of_repeated_weights_does_not_take_a_competitions_dividends() {
+    let mut cluster = competition();
+    cluster.workers.without_scores = [2].into();
+    result(&mut cluster, 13);
+    cluster.workers.without_scores = [0, 1, 2].into();
+    for epoch in 14..14 + 3 * CUTOFF {
+        let [large, small] = [0, 2].map(|uid| row(&mut cluster, epoch, uid).paid);
+        assert!(large > small, "epoch {epoch}");
+    }
+}
+
+#[test]
+fn a_competition_round_may_outlast_the_cutoff() {
+    let mut cluster = competition();
     // Only the smallest validator finishes its rounds, and later none does.
     cluster.workers.without_scores = [0, 1].into();
     for epoch in 11..11 + 3 * CUTOFF {

@@ -141,7 +141,7 @@ fn weigh_replaces_the_average_and_a_failure_does_not_bring_it_back() {
     // The vector expired after epoch 11, but nobody scores and no uid is vacant, so it is kept.
     assert_eq!(weights(&cluster), (vec![(4, u16::MAX)], 13));
     let first = |epoch| Freshness::of(&cluster.host(0).bundles[&epoch].items[0], cluster.state(0));
-    let kinds = [8, 11, 12].map(|epoch| first(epoch).unwrap().2);
+    let kinds = [8, 11, 13].map(|epoch| first(epoch).unwrap().2);
     assert_eq!(kinds, [Freshness::Scored, Freshness::Repeated, Freshness::Expired]);
     cluster.workers.weigh = None;
     run(&mut cluster, 14);

@@ -109,10 +109,13 @@ impl Monitor {
         self.tracker.connection(peer, connected, now.mono);
     }
 
-    /// Records the agreement steps that each member has signed in the open epoch.
+    /// Records what each member has signed in the open epoch.
     pub fn listen(&mut self, now: Now, progress: &ClosingProgress) {
         for (signer, step) in &progress.steps {
             self.tracker.signed(signer, *step, now.mono);
+        }
+        for validator in &progress.deferring {
+            self.scorers.defer(&self.state, validator);
         }
     }
 

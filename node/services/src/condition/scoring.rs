@@ -1,6 +1,6 @@
 //! Finds the validators that have stopped scoring (`docs/OPERATING.md`, "Stake that scores").
 //!
-//! Only certified cuts are read, so a lean miner and an observer know as much as a validator.
+//! Only certified cuts and task batches are read, so a lean miner knows as much as a validator.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -33,7 +33,7 @@ struct LastScores {
 pub(super) struct ScoringTracker(BTreeMap<Uid, LastScores>);
 
 impl ScoringTracker {
-    /// Starts from what the ledger shows, so that a restart does not hide a long outage.
+    /// Starts from what the ledger shows, so that a restart does not hide lapsed weights.
     pub(super) fn new(state: &State) -> Self {
         let Some(work) = work_since(state) else { return Self::default() };
         let members = state.participants().filter(|(_, participant)| participant.is_member());
@@ -57,6 +57,13 @@ impl ScoringTracker {
             (uid, self.0.get(&uid).copied().filter(|_| !now.is_seen).unwrap_or(now))
         });
         self.0 = last.collect();
+    }
+
+    /// Records that a validator's scorer works, but judges later. It neither scores nor has stopped.
+    pub(super) fn defer(&mut self, state: &State, validator: &Hotkey) {
+        if let Some(last) = state.uid_of(validator).and_then(|uid| self.0.get_mut(&uid)) {
+            *last = LastScores { epoch: state.epoch(), is_seen: false };
+        }
     }
 
     /// Returns who scores and who has stopped; `None` if there is nothing to score.

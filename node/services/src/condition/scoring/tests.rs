@@ -2,7 +2,9 @@ use std::sync::Arc;
 
 use ganglion_api::condition::MissingValidator;
 use ganglion_types::weights::score_root;
-use ganglion_types::{Digest, Manifest, PayoutRules, WeightReveal};
+use ganglion_types::{
+    Competition, Digest, ExtensionOp, Manifest, Operation, PayoutRules, RegistryOp, WeightReveal,
+};
 
 use super::*;
 use crate::fixture::{close, genesis, hotkey, key};
@@ -110,5 +112,63 @@ fn nobody_has_stopped_without_miners_or_within_the_pace_that_the_subnet_sets() {
         subnet.run(10, &[]);
         subnet.tracker = ScoringTracker::new(&subnet.state);
         assert_eq!(subnet.notice(1, None), None);
+    }
+}
+
+#[test]
+fn a_validator_has_not_stopped_while_it_defers_its_scores() {
+    let mut subnet = Subnet::new(|_| ());
+    subnet.run(7, &[]);
+    subnet.tracker.defer(&subnet.state, &hotkey(1));
+    subnet.run(5, &[]);
+    let scoring = subnet.tracker.scoring(&subnet.state).unwrap();
+    assert!(scoring.scoring_uids.is_empty());
+    assert_eq!(scoring.stopped_uids, [1]);
+
+    subnet.run(1, &[]);
+    assert_eq!(subnet.tracker.scoring(&subnet.state).unwrap().stopped_uids, [0, 1]);
+}
+
+fn submission(state: &State, miner: u8) -> Item {
+    let commitment = Digest::new([miner; 32]);
+    let op = RegistryOp {
+        signer: *hotkey(miner).as_bytes(),
+        nonce: 0,
+        valid_until: state.next_epoch(),
+        operation: Operation::Extension(ExtensionOp::Submit { commitment, size: 1, pow_nonce: 0 }),
+    };
+    Item::sign(*state.subnet(), Body::RegistryOp(op), &key(miner))
+}
+
+#[test]
+fn a_competition_allows_two_epochs_for_each_contestant_and_needs_none_without_entries() {
+    for (contestants, limit) in [(1, 6), (4, 10)] {
+        let miners = MINER..MINER + contestants;
+        let mut subnet = Subnet::new(|manifest| {
+            let mut miner = manifest.participants.pop().unwrap();
+            for number in miners.clone() {
+                miner.hotkey = hotkey(number);
+                manifest.participants.push(miner.clone());
+            }
+            let rules = &mut manifest.hyperparameters;
+            rules.commit_reveal_weights_enabled = true;
+            rules.extensions.payout = Some(PayoutRules::LEADER);
+            let competition = rules.extensions.competition.insert(Competition::DEFAULT);
+            competition.work = 1;
+            competition.trials = 4;
+            competition.time_limit_ms = 500;
+        });
+        subnet.run(10, &[]);
+        assert!(subnet.tracker.scoring(&subnet.state).is_none());
+
+        let entries = miners.map(|miner| submission(&subnet.state, miner)).collect();
+        subnet.state = State::clone(&close(&subnet.state, entries).state);
+        subnet.run(10, &[1, 2]);
+        assert_eq!(subnet.state.contestants().len(), usize::from(contestants));
+
+        subnet.run(limit - 1, &[]);
+        assert_eq!(subnet.notice(MINER, None), None);
+        subnet.run(1, &[]);
+        assert_eq!(subnet.notice(MINER, None).unwrap().0, Level::Warning);
     }
 }
