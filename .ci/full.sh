@@ -68,7 +68,8 @@ step_slow() {
         skip+=(--skip "$module")
     done
     GANGLION_TEST_MOUNT=required slow "${skip[@]}"
-    GANGLION_TEST_SEEDS=400 run cargo test --workspace --lib "${FEATURES[@]}" "${CLIPPY[@]}" -- outbox::tests::every_epoch
+    GANGLION_TEST_SEEDS=400 run cargo test --workspace --lib "${FEATURES[@]}" "${CLIPPY[@]}" -- \
+        outbox::tests::every_epoch outbox::tests::committee
 }
 
 # 50 random operations in each of 9 epochs, and 3 more epochs to decide the last ones.

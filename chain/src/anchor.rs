@@ -7,6 +7,7 @@ use std::pin::Pin;
 
 use ganglion_types::{Epoch, SubnetId, hex};
 
+use crate::internal::Block;
 use crate::{AnchorError, AnchorPayload, Reason, limits};
 
 /// The boxed future that [`Anchor`] methods return. It is safe to cancel, but a request that was
@@ -111,6 +112,13 @@ pub trait Anchor: fmt::Debug + Send + Sync {
         let _ = effort;
         let found = self.find(subnet, epochs);
         Box::pin(async { Ok(Searched { found: found.await?, complete: true }) })
+    }
+
+    /// Returns the canonical block at `height`, or the newest if the chain is shorter, or `None` if
+    /// the backend cannot tell. Only Ganglion's own crates use this.
+    #[doc(hidden)]
+    fn block_up_to(&self, _height: u64) -> Answer<'_, Option<Block>> {
+        Box::pin(async { Ok(None) })
     }
 
     /// Returns whether requests are being throttled because the endpoint has reported a rate limit.
@@ -285,6 +293,15 @@ pub enum Effort {
     Thorough,
     /// A few seconds, for a user who wants the anchors of all publishers.
     Lookup,
+}
+
+/// The anchors that a search keeps, so that others cannot displace them or end it early.
+#[derive(Clone, Debug)]
+pub struct Wanted {
+    /// The accounts whose anchors are kept.
+    pub publishers: Vec<Publisher>,
+    /// Anchors that begin after this epoch are dropped.
+    pub until: Epoch,
 }
 
 /// The result of [`Anchor::search`].

@@ -61,7 +61,7 @@ impl Source for Logs<'_> {
 /// Converts an error, treating a refused block range as transient, since it depends on the blocks
 /// and the endpoint's load.
 fn retryable(error: TransportError) -> AnchorError {
-    let refused = range::refusal(&error).is_some();
+    let refused = range::refusal(&error).is_some() || range::is_beyond_head(&error);
     match error.into() {
         AnchorError::Refused(reason) if refused => AnchorError::Unreachable(reason),
         other => other,
@@ -206,7 +206,7 @@ impl Evm {
                     index.insert(read, found);
                 }
                 Err(error) if range::refusal(&error).is_some() => break,
-                Err(error) => return Err(error.into()),
+                Err(error) => return Err(retryable(error)),
             }
         }
         if location(&index).is_none() {

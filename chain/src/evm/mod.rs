@@ -36,6 +36,7 @@ use ganglion_types::Epoch;
 pub use key::{Address, EvmKey};
 pub use transport::is_open;
 
+use crate::internal::{Block, Wanted};
 use crate::rpc::Endpoint;
 use crate::search::{BlockRef, Index};
 use crate::{
@@ -205,6 +206,14 @@ impl Evm {
     #[must_use]
     pub fn with_index(mut self, medium: Box<dyn Medium>) -> Self {
         self.open_index(Index::open(medium));
+        self
+    }
+
+    /// Limits searches to the `wanted` anchors. Only Ganglion's own crates use this.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn only(mut self, wanted: Wanted) -> Self {
+        self.search_index = Index::only(wanted).into();
         self
     }
 
@@ -414,6 +423,9 @@ impl Evm {
             None => None,
         };
         let warning = match self.check_code().await {
+            Ok(()) if height < self.settings.from_block => Some(Reason::new(format!(
+                "the chain ends at block {height}, below anchor_from_block, so no anchor is found"
+            ))),
             Ok(()) => self.search_index.try_lock().ok().and_then(|index| index.failure()),
             Err(error) => Some(Reason::new(error.to_string())),
         };
@@ -532,6 +544,10 @@ impl crate::Anchor for Evm {
         effort: Effort,
     ) -> Answer<'_, Searched> {
         Box::pin(self.search_logs(subnet, epochs, effort))
+    }
+
+    fn block_up_to(&self, height: u64) -> Answer<'_, Option<Block>> {
+        Box::pin(self.block_up_to(height))
     }
 
     fn is_rate_limited(&self) -> bool {

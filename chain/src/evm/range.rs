@@ -1,7 +1,7 @@
 //! Adapts the block range of `eth_getLogs` to the endpoint.
 //!
 //! Providers refuse a range with any of several codes and statuses, so every refusal other than a
-//! rate limit is answered with a smaller range. The smaller range is kept only if it is accepted.
+//! rate limit or a lag is answered with a smaller range. That range is kept only if it is accepted.
 //! An answer that is late or too large halves the range at once.
 
 use alloy::transports::{TransportError, TransportErrorKind};
@@ -23,20 +23,27 @@ const GROW_AFTER: u32 = 32;
 pub(super) struct LogRange {
     pub(super) blocks: u64,
     accepted: u32,
+    /// The largest range accepted since the last refusal.
+    proven: u64,
 }
 
 impl LogRange {
     pub(super) const fn new(blocks: u64) -> Self {
         let known = blocks > 0 && blocks < LOG_BLOCKS;
-        Self { blocks: if known { blocks } else { LOG_BLOCKS }, accepted: 0 }
+        Self { blocks: if known { blocks } else { LOG_BLOCKS }, accepted: 0, proven: 0 }
     }
 
     /// Records a successful request for `blocks`. `reduced` is true if a larger request was refused
     /// just before.
     pub(super) fn accept(&mut self, blocks: u64, reduced: bool) {
         if reduced {
-            *self = Self::new(blocks);
-        } else if blocks == self.blocks {
+            // One refusal does not outweigh a larger range that worked: it may have another cause.
+            *self = Self::new(self.proven.max(blocks));
+            return;
+        }
+
+        self.proven = self.proven.max(blocks);
+        if blocks == self.blocks {
             self.accepted = self.accepted.saturating_add(1);
             if self.accepted >= GROW_AFTER {
                 *self = Self::new(STEPS.into_iter().rfind(|step| *step > blocks).unwrap_or(0));
@@ -64,10 +71,17 @@ pub(super) fn is_timeout_or_oversize(error: &TransportError) -> bool {
     }
 }
 
+/// Returns whether the endpoint has not reached the requested blocks, as behind a load balancer.
+pub(super) fn is_beyond_head(error: &TransportError) -> bool {
+    let TransportError::ErrorResp(rpc_error) = error else { return false };
+    let text = rpc_error.message.to_lowercase();
+    ["beyond current head", "after last accepted block"].iter().any(|words| text.contains(words))
+}
+
 /// Returns the error's text if it may mean that the block range was refused.
 pub(super) fn refusal(error: &TransportError) -> Option<String> {
     match error {
-        _ if is_timeout_or_oversize(error) => None,
+        _ if is_timeout_or_oversize(error) || is_beyond_head(error) => None,
         TransportError::ErrorResp(rpc_error) if rpc_error.code != -32_601 => Some(format!(
             "{} {}",
             rpc_error.message,
@@ -128,6 +142,23 @@ mod tests {
         for error in [rpc_error, TransportErrorKind::http_error(504, String::new())] {
             assert!(is_timeout_or_oversize(&error) && refusal(&error).is_none(), "{error}");
         }
+    }
+
+    #[test]
+    fn a_lagging_endpoint_refuses_no_range() {
+        let lag = r#"{"code":-32602,"message":"block range extends beyond current head block"}"#;
+        assert_eq!(refusal(&TransportError::ErrorResp(serde_json::from_str(lag).unwrap())), None);
+    }
+
+    #[test]
+    fn a_range_that_worked_survives_one_refusal() {
+        let mut range = LogRange::new(0);
+        range.accept(100, false);
+        range.accept(1, true);
+        assert_eq!(range.blocks, 100);
+
+        range.accept(10, true);
+        assert_eq!(range.blocks, 10);
     }
 
     #[test]

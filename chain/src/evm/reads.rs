@@ -11,6 +11,7 @@ use alloy::rpc::types::Log;
 use alloy::transports::TransportError;
 
 use super::{Account, Address, Evm, EvmFinality, contract};
+use crate::internal::Block;
 use crate::search::{self, BlockRef, Heads};
 use crate::{AnchorError, AnchorPayload, ChainPoint, Publisher, Reason, Verified};
 
@@ -44,6 +45,21 @@ impl Evm {
 
     pub(super) async fn hash_at(&self, height: u64) -> Result<Option<[u8; 32]>, AnchorError> {
         Ok(self.block(height.into()).await?.map(|block| block.header.hash.0))
+    }
+
+    pub(super) async fn block_up_to(&self, height: u64) -> Result<Option<Block>, AnchorError> {
+        // An endpoint of another chain must not be taken for a reset.
+        self.check_chain().await?;
+
+        let block = match self.block(height.into()).await? {
+            None => self.block(BlockNumberOrTag::Latest).await?,
+            block => block,
+        };
+        Ok(block.filter(|block| block.header.inner.number <= height).map(|block| Block {
+            height: block.header.inner.number,
+            hash: block.header.hash.0,
+            time: block.header.inner.timestamp,
+        }))
     }
 
     /// Returns the cached final block if it is recent and the endpoint is rate-limited.

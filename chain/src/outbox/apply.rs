@@ -2,12 +2,15 @@
 
 use ganglion_types::Epoch;
 
-use super::{Flight, Judged, Notice, Outbox, OutboxError, Record, Reply, Request, Truth, TxStatus};
+use super::{Flight, Notice, Outbox, OutboxError, Record, Reply, Request, TxStatus};
 use crate::{AnchorError, AnchorPayload, Medium, Prepared, Reason, Status, limits};
 
 /// Number of pending cost queries at which they get priority instead of waiting until the outbox is
 /// idle.
 const COST_BACKLOG: usize = 2;
+
+/// The longest wait before a failed read is repeated, in milliseconds.
+const READ_RETRY_MAX: u64 = 60_000;
 
 impl<M: Medium> Outbox<M> {
     pub(super) fn on_reply(
@@ -18,9 +21,14 @@ impl<M: Medium> Outbox<M> {
         notices: &mut Vec<Notice>,
     ) -> Result<(), OutboxError> {
         match (request, reply) {
-            (Request::Find { first, last }, Reply::Found(result)) => match result {
-                Ok(found) => self.on_found(now, (first, last), &found, notices),
-                Err(error) => self.on_error(now, None, error, notices),
+            (Request::Find { last, .. }, Reply::Found(result)) => match result {
+                Ok(found) => self.on_found(now, last, &found, notices),
+                Err(error) => {
+                    self.on_error(now, None, error, notices)?;
+                    self.turn.failed();
+                    self.read_at = self.not_before.min(now.saturating_add(READ_RETRY_MAX));
+                    Ok(())
+                }
             },
             (Request::Prepare { replaces, .. }, Reply::Prepared(result)) => match result {
                 Ok((payload, prepared)) => {
@@ -43,70 +51,6 @@ impl<M: Medium> Outbox<M> {
         }
     }
 
-    fn on_found(
-        &mut self,
-        now: u64,
-        (first, last): (Epoch, Epoch),
-        all: &[Judged],
-        notices: &mut Vec<Notice>,
-    ) -> Result<(), OutboxError> {
-        self.reset_backoff();
-        for judged in all.iter().filter(|judged| judged.truth == Truth::Other) {
-            let payload = judged.found.payload;
-            if !self.reported_conflicts.contains(&payload) {
-                self.reported_conflicts.push_back(payload);
-                if self.reported_conflicts.len() > limits::OTHER_CUTS {
-                    self.reported_conflicts.pop_front();
-                }
-                notices.push(Notice::Stranger(Box::new(judged.found.clone())));
-            }
-        }
-        let same = |judged: &&Judged| judged.truth == Truth::Same;
-        // A reorganisation may have moved or removed another publisher's anchor that this node
-        // relies on.
-        let poll = self.pace.poll;
-        let mut removed = Vec::new();
-        for flight in self.flights.iter_mut().filter(|flight| {
-            flight.by.is_some() && flight.payload.first() == first && flight.last() == last
-        }) {
-            flight.check_at = now.saturating_add(poll);
-            flight.needs_recheck = false;
-            let on_chain =
-                all.iter().filter(same).find(|judged| judged.found.payload == flight.payload);
-            match on_chain {
-                Some(judged) => flight.standing = Flight::foreign(&judged.found, now).standing,
-                None => removed.push(flight.payload),
-            }
-        }
-        for payload in removed {
-            self.write(&Record::Undone { last: payload.last(), dropped: true })?;
-            self.flights.retain(|flight| flight.payload != payload);
-            self.last_search = None;
-            self.recheck_all(now);
-            notices.push(Notice::Undone(payload));
-        }
-        while let Some((queued, _)) = self.queued() {
-            let covers = |judged: &&Judged| judged.found.payload.covers(queued);
-            let Some(judged) = all.iter().filter(same).find(covers) else { break };
-            let known =
-                self.flights.iter().any(|flight| flight.last() == judged.found.payload.last());
-            if known || self.flights.len() >= limits::FLIGHTS {
-                break;
-            }
-            let mut flight = Flight::foreign(&judged.found, now);
-            flight.check_at = now.saturating_add(poll);
-            if !flight.is_final() {
-                let payload = flight.payload;
-                let point = judged.found.point;
-                self.write(&Record::Included { payload, point, by: flight.by.clone() })?;
-            }
-            notices.push(Notice::Included(flight.clone()));
-            self.flights.push(flight);
-        }
-        self.last_search = Some((first, last));
-        Ok(())
-    }
-
     fn on_prepared(
         &mut self,
         now: u64,
@@ -121,7 +65,6 @@ impl<M: Medium> Outbox<M> {
         }
         self.reset_backoff();
         self.clear_needs_funds(notices);
-        self.last_search = None;
         // Persist the transaction before it can be submitted or reported.
         self.write(&Record::Prepared { payload: *payload, prepared: prepared.clone() })?;
         notices.push(Notice::Prepared(*payload, prepared.clone()));
@@ -133,9 +76,8 @@ impl<M: Medium> Outbox<M> {
                 flight.pending_since = None;
                 flight.refused_at = None;
             }
-            _ => self.flights.push(Flight::own(*payload, prepared)),
+            _ => self.track(Flight::own(*payload, prepared)),
         }
-        self.flights.sort_by_key(|flight| flight.payload.first());
         Ok(())
     }
 
@@ -234,7 +176,6 @@ impl<M: Medium> Outbox<M> {
                     records.push(Record::Undone { last, dropped: true });
                 }
                 self.drop_flight(last);
-                self.last_search = None;
                 self.dead_in_a_row = self.dead_in_a_row.saturating_add(1);
             }
         }
@@ -254,7 +195,7 @@ impl<M: Medium> Outbox<M> {
 
     /// Schedules a recheck of all included anchors, since a reorganisation may have removed more
     /// than one.
-    fn recheck_all(&mut self, now: u64) {
+    pub(super) fn recheck_all(&mut self, now: u64) {
         for flight in self.flights.iter_mut().filter(|flight| flight.is_included()) {
             flight.needs_recheck = true;
             flight.check_at = now;
@@ -287,7 +228,8 @@ impl<M: Medium> Outbox<M> {
         error: AnchorError,
         notices: &mut Vec<Notice>,
     ) -> Result<(), OutboxError> {
-        let transient = error.is_transient();
+        // Parking only stops payments, so a node that makes none just retries.
+        let transient = error.is_transient() || self.read_only;
         self.last_search = None;
         let wait = if transient {
             self.failures = self.failures.saturating_add(1);
@@ -308,14 +250,17 @@ impl<M: Medium> Outbox<M> {
             }
             self.pace.held
         } else {
+            // High fees hold every rank, and their end must not release all at once.
+            self.turn.restart();
             if !self.needs_funds {
                 self.needs_funds = true;
                 notices.push(Notice::Held(error));
             }
             self.pace.held
         };
-        let until = now.saturating_add(wait);
-        self.not_before = self.not_before.max(until);
+        self.not_before = self.not_before.max(now.saturating_add(wait));
+
+        let until = now.saturating_add(wait.min(READ_RETRY_MAX));
         // Query the status before resubmitting, since the transaction may have arrived despite the
         // error.
         if let Some(flight) = last.and_then(|last| self.flight_mut(last)) {
@@ -331,7 +276,7 @@ impl<M: Medium> Outbox<M> {
         Ok(())
     }
 
-    fn reset_backoff(&mut self) {
+    pub(super) fn reset_backoff(&mut self) {
         self.failures = 0;
     }
 
@@ -349,6 +294,7 @@ impl<M: Medium> Outbox<M> {
         self.failures = 0;
         self.dead_in_a_row = 0;
         self.not_before = now;
+        self.read_at = now;
         for flight in &mut self.flights {
             flight.check_at = now;
         }
@@ -360,7 +306,7 @@ impl<M: Medium> Outbox<M> {
     fn back_off(&mut self) -> u64 {
         let (first, max_wait) = self.pace.back_off;
         let doubled = first.saturating_mul(1_u64 << self.failures.saturating_sub(1).min(30));
-        let wait = doubled.min(max_wait).max(1);
+        let wait = doubled.min(max_wait).min(self.read_interval()).max(1);
         let random = self.jitter.u64(..);
         let half = wait / 2;
         half.saturating_add(random.checked_rem(wait.saturating_sub(half).max(1)).unwrap_or(0))

@@ -43,6 +43,17 @@ pub fn judge(cuts: &dyn Cuts, found: &AnchorPayload) -> Truth {
     }
 }
 
+/// Returns whether an anchor begins before this node's oldest cut, and ends in one of its cuts.
+/// That cut commits to the earlier ones, so a node that joined from a snapshot can rely on it.
+fn spans_oldest_cut(cuts: &dyn Cuts, found: &AnchorPayload) -> bool {
+    cuts.head(found.first()).is_none()
+        && cuts.head(found.last()).is_some_and(|last| {
+            last.cut == found.last_cut()
+                && last.result_root == found.result_root()
+                && last.next_committee_root == found.next_committee_root()
+        })
+}
+
 /// Performs a request of the outbox. If a search with this `effort` misses an existing anchor, the
 /// epochs are anchored again, which only costs a fee.
 pub async fn carry_out_with(
@@ -57,7 +68,10 @@ pub async fn carry_out_with(
             let found = anchor.search(subnet, first..=last, effort).await;
             Reply::Found(found.map(|searched| {
                 let judged = searched.found.into_iter().map(|found| {
-                    let truth = judge(cuts, &found.payload);
+                    let truth = match judge(cuts, &found.payload) {
+                        Truth::Unknown if spans_oldest_cut(cuts, &found.payload) => Truth::Same,
+                        truth => truth,
+                    };
                     Judged { found, truth }
                 });
                 judged.collect()
@@ -129,6 +143,14 @@ mod tests {
             Truth::Unknown,
             "wrong roots, no other cuts"
         );
+    }
+
+    #[test]
+    fn an_anchor_that_begins_before_a_snapshot_is_judged_by_its_last_cut() {
+        assert!(spans_oldest_cut(&StoredCuts, &claim(&[2, 3, 4], 4, 2)));
+        for other in [claim(&[2, 3, 77], 4, 2), claim(&[2, 3, 4], 4, 9), claim(&[77, 4], 4, 2)] {
+            assert!(!spans_oldest_cut(&StoredCuts, &other), "{other:?}");
+        }
     }
 
     #[test]

@@ -60,7 +60,7 @@ impl Flight {
         }
     }
 
-    pub(super) fn foreign(found: &Found, now: u64) -> Self {
+    pub(super) fn foreign(found: &Found) -> Self {
         let standing = match found.finality {
             Finality::Final => TxStatus::Final(found.point),
             Finality::Confirmations(_) => TxStatus::Included(found.point),
@@ -70,7 +70,7 @@ impl Flight {
             attempts: Vec::new(),
             by: Some(found.publisher.clone()),
             standing,
-            check_at: now,
+            check_at: 0,
             pending_since: None,
             replace: false,
             refused_at: None,

@@ -15,6 +15,13 @@
 //! cuts are in the node's own log. It therefore needs no bound, and waiting epochs are combined
 //! into one anchor.
 //!
+//! # Invariants
+//! - While an epoch lacks a final anchor, the outbox searches for one at least once a minute,
+//!   whatever its rank and whether or not it can pay (`follow`).
+//! - It pays only after an anchor has been possible for `rank` takeover periods in which the chain
+//!   answered, and a search begun after that has found none (`turn`).
+//! - `done` moves back only if a block contradicts a final anchor (`reset`).
+//!
 //! # Crash recovery
 //! | crash after | effect of a restart |
 //! |---|---|
@@ -32,9 +39,12 @@ use crate::{AnchorError, AnchorPayload, ChainName, Found, Medium, Prepared, Stat
 mod apply;
 mod execute;
 mod flight;
+pub(crate) mod follow;
 mod open;
 mod pending_costs;
 pub(crate) mod record;
+pub(crate) mod reset;
+mod turn;
 
 #[allow(deprecated, reason = "released name")]
 pub use crate::compat::{Standing, carry_out};
@@ -43,6 +53,7 @@ pub use flight::{Flight, TxStatus};
 pub use open::OutboxError;
 use pending_costs::PendingCosts;
 pub use record::Record;
+use turn::TurnClock;
 
 /// The outbox's batching and timing settings. Times are in milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +66,8 @@ pub struct Pace {
     pub poll: u64,
     /// How long a transaction may stay pending before it is replaced with a higher fee.
     pub replace: u64,
-    /// Initial and maximum backoff after a transient error.
+    /// Initial and maximum backoff after a transient error. The interval between searches also
+    /// limits it.
     pub back_off: (u64, u64),
     /// Interval between retries while the fee cannot be paid.
     pub held: u64,
@@ -211,14 +223,18 @@ pub struct Outbox<M> {
     /// The newest certified epoch.
     tip: Epoch,
     rank: u32,
-    /// The first queued epoch, and the time when it became the first.
-    queued_since: Option<(Epoch, u64)>,
+    turn: TurnClock,
+    /// Whether this node has no key.
+    read_only: bool,
+    /// The accounts whose anchors this node relies on. Empty means any.
+    publishers: Vec<crate::Publisher>,
+    /// The time of the next search, unless this node's turn comes first.
+    read_at: u64,
     /// The anchors in flight, in epoch order. This node's own never overlap.
     flights: Vec<Flight>,
     /// The request that awaits its reply.
     pending_request: Option<Request>,
-    /// The epoch range of the last search, until a transaction is prepared or the result becomes
-    /// stale.
+    /// The epochs to pay for if the outstanding search finds no anchor of them.
     last_search: Option<(Epoch, Epoch)>,
     /// Whether the last request polled an anchor in flight.
     polled_last: bool,
@@ -279,7 +295,8 @@ impl<M: Medium> Outbox<M> {
     /// chain starves neither.
     fn decide(&mut self, now: u64) -> Next {
         let (for_flights, flights_due) = self.next_for_flights(now);
-        let (for_queue, queue_due) = self.next_for_queue(now);
+        let turn = self.turn_at(now);
+        let (for_queue, queue_due) = self.next_for_queue(now, turn);
         // Prepare right after a search, while its result is fresh.
         let searched = matches!(for_queue, Some(Request::Prepare { .. }));
         let first = if self.costs_first && now >= self.cost_at {
@@ -302,16 +319,15 @@ impl<M: Medium> Outbox<M> {
             let cost_due = self.pending_costs.front().map(|_| self.cost_at);
             return Next::Sleep([flights_due, queue_due, cost_due].into_iter().flatten().min());
         };
-        let is_for_queue = match &request {
-            Request::Find { first, last } => self.queued() == Some((*first, *last)),
-            _ => false,
-        };
-        self.polled_last =
-            matches!(request, Request::Status { .. } | Request::Find { .. }) && !is_for_queue;
+
+        if matches!(request, Request::Find { .. }) && turn.is_some_and(|turn| turn <= now) {
+            self.last_search = self.queued();
+        }
+        self.polled_last = matches!(request, Request::Status { .. });
         Next::Ask(request)
     }
 
-    /// Returns the most overdue request for the anchors in flight, or else the time when one is
+    /// Returns the most overdue request for this node's anchors, or else the time when one is
     /// due.
     fn next_for_flights(&self, now: u64) -> (Option<Request>, Option<u64>) {
         let (oldest, newest) = self.polled_ends();
@@ -332,9 +348,12 @@ impl<M: Medium> Outbox<M> {
         // After a restart all are due. Check the anchor that is not included first, because it
         // blocks the next one.
         let urgency = |flight: &&Flight| (flight.check_at, flight.is_included());
-        let due = self.flights.iter().filter(is_polled).min_by_key(urgency);
+        let due = self.own_flights().filter(is_polled).min_by_key(urgency);
         match due {
-            Some(flight) if flight.check_at <= now => (Some(poll_request(flight)), None),
+            Some(flight) if flight.check_at <= now => {
+                let attempts = flight.attempts.clone();
+                (Some(Request::Status { payload: flight.payload, attempts }), None)
+            }
             due => {
                 let checks = due.map(|flight| flight.check_at);
                 (None, checks.into_iter().chain(unsent.map(|_| self.not_before)).min())
@@ -342,48 +361,38 @@ impl<M: Medium> Outbox<M> {
         }
     }
 
-    /// Returns the next request for the queued epochs, or else the time when one is due.
-    fn next_for_queue(&mut self, now: u64) -> (Option<Request>, Option<u64>) {
-        let Some((first, last)) = self.queued() else {
-            self.queued_since = None;
-            return (None, None);
-        };
-        let since = match self.queued_since {
-            Some((epoch, since)) if epoch == first => since,
-            _ => {
-                self.queued_since = Some((first, now));
-                now
-            }
-        };
-        let has_capacity = self.flights.len() < limits::FLIGHTS;
-        let idle = self.flights.iter().all(Flight::is_included);
-        let enough = last.get().saturating_sub(first.get()).saturating_add(1) >= self.pace.every;
-        if self.parked.is_some() || !has_capacity || !idle || !enough {
-            return (None, None);
-        }
-        let turn = since.saturating_add(self.pace.takeover.saturating_mul(u64::from(self.rank)));
-        let start_at = turn.max(self.not_before);
-        if now < start_at {
-            return (None, Some(start_at));
-        }
-        // Before paying, search for another publisher's anchor of these epochs.
-        let Some(last) =
-            self.last_search.filter(|last_search| last_search.0 == first && last_search.1 <= last)
-        else {
-            return (Some(Request::Find { first, last }), None);
-        };
+    /// Returns the next search or payment, or else the time when a search is due.
+    fn next_for_queue(&mut self, now: u64, turn: Option<u64>) -> (Option<Request>, Option<u64>) {
         // Leave epochs certified since the search for the next anchor. Otherwise a slow chain would
         // be searched forever.
-        let last = last.1;
-        let used = self.highest_nonce(None);
-        (Some(Request::Prepare { first, last, replaces: Vec::new(), used }), None)
+        if let Some((first, last)) = self.last_search.take()
+            && turn.is_some_and(|turn| turn <= now)
+            && self.queued().is_some_and(|queued| queued.0 == first && last <= queued.1)
+        {
+            let used = self.highest_nonce(None);
+            return (Some(Request::Prepare { first, last, replaces: Vec::new(), used }), None);
+        }
+
+        if self.done >= self.tip {
+            return (None, None);
+        }
+
+        let search_at = turn.map_or(self.read_at, |turn| turn.min(self.read_at));
+        if now < search_at {
+            return (None, Some(search_at));
+        }
+        (Some(Request::Find { first: self.done.next(), last: self.tip }), None)
+    }
+
+    fn own_flights(&self) -> impl DoubleEndedIterator<Item = &Flight> {
+        self.flights.iter().filter(|flight| flight.by.is_none())
     }
 
     /// Returns the oldest and the newest anchor awaiting finality. Polling these suffices: the
     /// oldest becomes final first, and a reorganisation removes the newest first.
     fn polled_ends(&self) -> (Option<Epoch>, Option<Epoch>) {
         let mut open =
-            self.flights.iter().filter(|flight| !flight.is_final() && flight.is_included());
+            self.own_flights().filter(|flight| !flight.is_final() && flight.is_included());
         let oldest = open.next().map(Flight::last);
         (oldest, open.next_back().map(Flight::last).or(oldest))
     }
@@ -412,8 +421,10 @@ impl<M: Medium> Outbox<M> {
     #[must_use]
     pub fn queued(&self) -> Option<(Epoch, Epoch)> {
         let mut first = self.done.next();
-        while let Some(flight) = self.flights.iter().find(|flight| flight.payload.covers(first)) {
-            first = flight.last().next();
+        for flight in &self.flights {
+            if flight.payload.covers(first) {
+                first = flight.last().next();
+            }
         }
         let starts = self.flights.iter().map(|flight| flight.payload.first());
         let next = starts.filter(|next| *next > first).min();
@@ -470,14 +481,6 @@ impl<M: Medium> Outbox<M> {
     pub const fn needs_funds(&self) -> bool {
         self.needs_funds
     }
-}
-
-/// Returns the request that polls an anchor in flight.
-fn poll_request(flight: &Flight) -> Request {
-    if flight.by.is_some() {
-        return Request::Find { first: flight.payload.first(), last: flight.payload.last() };
-    }
-    Request::Status { payload: flight.payload, attempts: flight.attempts.clone() }
 }
 
 #[cfg(test)]

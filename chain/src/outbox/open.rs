@@ -6,7 +6,7 @@ use std::io;
 use ganglion_types::Epoch;
 
 use super::record::read_all;
-use super::{Flight, Outbox, Pace, PendingCosts, Record, TxStatus};
+use super::{Flight, Outbox, Pace, PendingCosts, Record, TurnClock, TxStatus};
 use crate::{ChainName, Medium, limits};
 
 /// An error from the outbox's file.
@@ -52,7 +52,10 @@ impl<M: Medium> Outbox<M> {
             done,
             tip: Epoch::GENESIS,
             rank: 0,
-            queued_since: None,
+            turn: TurnClock::default(),
+            read_only: false,
+            publishers: Vec::new(),
+            read_at: 0,
             flights: Vec::new(),
             pending_request: None,
             last_search: None,
@@ -121,7 +124,7 @@ impl<M: Medium> Outbox<M> {
                 Some(flight) => flight.attempts.push(prepared),
                 None => {
                     let flight = Flight::own(payload, prepared);
-                    self.flights.push(Flight { standing: TxStatus::Unknown, ..flight });
+                    self.track(Flight { standing: TxStatus::Unknown, ..flight });
                 }
             },
             // The chain is queried for the current status, so there is nothing to restore.
@@ -159,7 +162,7 @@ impl<M: Medium> Outbox<M> {
             flight.standing = standing;
             return;
         }
-        self.flights.push(Flight {
+        self.track(Flight {
             payload,
             attempts: Vec::new(),
             by,
@@ -170,6 +173,13 @@ impl<M: Medium> Outbox<M> {
             refused_at: None,
             needs_recheck: false,
         });
+    }
+
+    /// Adds an anchor in flight, keeping them in epoch order.
+    pub(super) fn track(&mut self, flight: Flight) {
+        let at =
+            self.flights.partition_point(|other| other.payload.first() <= flight.payload.first());
+        self.flights.insert(at, flight);
     }
 
     pub(super) fn flight_mut(&mut self, last: Epoch) -> Option<&mut Flight> {
@@ -186,7 +196,6 @@ impl<M: Medium> Outbox<M> {
 
     /// Moves final anchors to the history and advances `done`, up to the first gap in the epochs.
     pub(super) fn advance_done(&mut self) {
-        self.flights.sort_by_key(|flight| flight.payload.first());
         while let Some(at) = self.flights.iter().position(|flight| {
             flight.is_final()
                 && (flight.payload.covers(self.done.next()) || flight.last() <= self.done)

@@ -192,6 +192,16 @@ pub(crate) fn read_all(file: &[u8]) -> (Vec<Record>, usize) {
     (records, file.len().saturating_sub(rest.len()))
 }
 
+/// Returns why the outbox with this file is parked, if it is.
+#[must_use]
+pub fn parked_reason(file: &[u8]) -> Option<Reason> {
+    read_all(file).0.into_iter().fold(None, |parked, record| match record {
+        Record::Parked { reason, .. } => Some(reason),
+        Record::Resumed => None,
+        _ => parked,
+    })
+}
+
 fn read_one(file: &[u8]) -> Option<(Record, &[u8])> {
     let (head, rest) = file.split_at_checked(HEADER_BYTES)?;
     let (length, check) = head.split_first_chunk::<4>()?;

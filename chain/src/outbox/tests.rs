@@ -1,6 +1,8 @@
 //! Simulates the outbox against an in-memory chain with dropped transactions, reorganisations and
 //! failures, and a file that can lose power at any operation.
 
+mod committee;
+mod following;
 mod limited_endpoints;
 mod rules;
 pub(crate) mod simulation;

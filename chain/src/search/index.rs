@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use ganglion_types::{Epoch, SubnetId};
 
 use super::{BlockRef, Heads, Source, file};
+use crate::internal::Wanted;
 use crate::{AnchorError, AnchorPayload, ChainPoint, Found, Medium, Publisher, Reason, limits};
 
 /// Minimum interval between saves, multiplied by the number of stored anchors. A small index is
@@ -54,6 +55,7 @@ pub(crate) struct Index {
     medium: Option<Box<dyn Medium>>,
     saved: Option<(Instant, Contents)>,
     failure: Option<Reason>,
+    wanted: Option<Wanted>,
 }
 
 impl Index {
@@ -62,6 +64,11 @@ impl Index {
         let bytes = medium.read(0, limits::INDEX_BYTES).unwrap_or_default();
         let contents = file::from_bytes(&bytes).unwrap_or_default();
         Self { contents, medium: Some(medium), ..Self::default() }
+    }
+
+    /// Creates an index in memory that keeps only the `wanted` anchors.
+    pub(crate) fn only(wanted: Wanted) -> Self {
+        Self { wanted: Some(wanted), ..Self::default() }
     }
 
     /// Writes the index if it has changed and the save interval has passed.
@@ -166,7 +173,13 @@ impl Index {
 
     /// Records that `blocks` contain `found`. A block without any keeps its known anchors, since
     /// a lagging endpoint may have omitted them.
-    pub(crate) fn insert(&mut self, blocks: RangeInclusive<u64>, found: Vec<Entry>) {
+    pub(crate) fn insert(&mut self, blocks: RangeInclusive<u64>, mut found: Vec<Entry>) {
+        if let Some(Wanted { publishers, until }) = &self.wanted {
+            found.retain(|entry| {
+                publishers.contains(&entry.publisher) && entry.payload.first() <= *until
+            });
+        }
+
         let Contents { searched, entries, .. } = &mut self.contents;
         let heights: BTreeSet<u64> = found.iter().map(|entry| entry.point.height).collect();
         entries.retain(|entry| !heights.contains(&entry.point.height));

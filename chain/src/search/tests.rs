@@ -183,3 +183,12 @@ async fn logs_are_read_again_once_their_blocks_are_final() {
         assert_eq!(anchors.map(|entry| entry.point.height).collect::<Vec<_>>(), [99, 90, 55]);
     }
 }
+
+#[test]
+fn unwanted_anchors_are_not_indexed() {
+    let publishers = vec![entry(1, 1).publisher];
+    let mut index = Index::only(crate::internal::Wanted { publishers, until: Epoch::new(2) });
+    let strangers = Entry { publisher: Publisher::new(&[8; 32]).unwrap(), ..entry(3, 1) };
+    index.insert(1..=3, vec![entry(1, 2), entry(2, 3), strangers]);
+    assert!(index.anchors(payload(1, 1).subnet()).eq([&entry(1, 2)]));
+}

@@ -58,6 +58,7 @@ use account::{Account, TxParams};
 use client::{BlockClient, Chain, Head, Link};
 use refusal::unreachable;
 
+use crate::internal::{Block, Wanted};
 use crate::rpc::Endpoint;
 use crate::search::Index;
 use crate::{
@@ -160,6 +161,14 @@ impl Substrate {
     #[must_use]
     pub fn with_index(self, medium: Box<dyn Medium>) -> Self {
         Self { index: Index::open(medium).into(), ..self }
+    }
+
+    /// Limits searches to the `wanted` anchors. Only Ganglion's own crates use this.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn only(mut self, wanted: Wanted) -> Self {
+        self.index = Index::only(wanted).into();
+        self
     }
 
     fn hotkey(&self) -> Option<Hotkey> {
@@ -409,6 +418,14 @@ impl Anchor for Substrate {
         effort: Effort,
     ) -> Answer<'_, Searched> {
         Box::pin(self.search_blocks(subnet, epochs, effort.into()))
+    }
+
+    fn block_up_to(&self, height: u64) -> Answer<'_, Option<Block>> {
+        // Headers have no time, so a shorter chain says nothing.
+        Box::pin(async move {
+            let hash = self.link.chain().await?.hash_at(height).await?;
+            Ok(hash.map(|hash| Block { height, hash: hash.0, time: u64::MAX }))
+        })
     }
 
     fn is_rate_limited(&self) -> bool {

@@ -31,7 +31,8 @@ fn refused_for_a_minute(expires: Option<u64>, shows_pool: bool) -> (Vec<u64>, Ve
                     submitted.push(now);
                     Reply::Submitted(Err(AnchorError::Underpriced(Reason::new("1014"))))
                 }
-                other => panic!("{other:?}"),
+                Request::Find { .. } => Reply::Found(Ok(Vec::new())),
+                Request::Cost { .. } => panic!("nothing is final"),
             };
             next = step_outbox(&mut outbox, now, Input::Answer(reply)).1;
         }

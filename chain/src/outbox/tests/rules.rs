@@ -41,7 +41,7 @@ pub(super) fn step_outbox(
     (notices, request)
 }
 
-fn found(last: u64, truth: Truth, finality: Finality) -> Judged {
+pub(super) fn found(last: u64, truth: Truth, finality: Finality) -> Judged {
     let point = ChainPoint { height: 1, block: [1; 32], index: 0, transaction: [2; 32] };
     let publisher = Publisher::new(&[9; 20]).unwrap();
     Judged { found: Found { payload: payload(1, last), publisher, point, finality }, truth }
@@ -110,12 +110,11 @@ pub(super) fn submit_anchor(outbox: &mut Outbox<MemoryFile>, last: u64) {
 #[test]
 fn later_rank_waits_and_anchors_only_missing_epochs() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
-    assert_eq!(step_outbox(&mut outbox, 1_000, certified(5, 2)).1, None);
-    assert_eq!(
-        step_outbox(&mut outbox, 120_999, Input::Wake).1,
-        None,
-        "rank 2 waits two takeover periods"
-    );
+    for now in [1_000, 120_999] {
+        step_outbox(&mut outbox, now, certified(5, 2));
+        let (_, next) = step_outbox(&mut outbox, now, Input::Answer(Reply::Found(Ok(Vec::new()))));
+        assert_eq!(next, None, "rank 2 waits two takeover periods");
+    }
     let (_, find) = step_outbox(&mut outbox, 121_000, Input::Wake);
     assert_eq!(find, Some(Request::Find { first: Epoch::new(1), last: Epoch::new(5) }));
     let others = vec![found(3, Truth::Same, Finality::Final)];
@@ -141,9 +140,10 @@ fn foreign_anchor_counts_until_a_reorg_removes_it() {
     let unfinalized = vec![found(3, Truth::Same, Finality::Confirmations(1))];
     let (_, next) = step_outbox(&mut outbox, 0, Input::Answer(Reply::Found(Ok(unfinalized))));
     assert_eq!((next, outbox.queued(), outbox.done()), (None, None, Epoch::GENESIS));
-    let (_, poll) = step_outbox(&mut outbox, 1_000, Input::Wake);
+    let (_, poll) = step_outbox(&mut outbox, 30_000, Input::Wake);
     assert!(matches!(poll, Some(Request::Find { .. })));
-    let (notices, _) = step_outbox(&mut outbox, 1_000, Input::Answer(Reply::Found(Ok(Vec::new()))));
+    let (notices, _) =
+        step_outbox(&mut outbox, 30_000, Input::Answer(Reply::Found(Ok(Vec::new()))));
     assert_eq!(notices, [Notice::Undone(payload(1, 3))]);
     assert_eq!(outbox.queued(), Some((Epoch::new(1), Epoch::new(3))));
 }
@@ -225,7 +225,8 @@ fn attempts_per_anchor_are_bounded() {
                     next.id[..16].copy_from_slice(&bid.to_be_bytes());
                     Reply::Prepared(Ok((payload(1, 1), next)))
                 }
-                Request::Find { .. } | Request::Cost { .. } => panic!("{request:?}"),
+                Request::Find { .. } => Reply::Found(Ok(Vec::new())),
+                Request::Cost { .. } => panic!("{request:?}"),
             };
             next = step_outbox(&mut outbox, now, Input::Answer(reply)).1;
         }
@@ -245,7 +246,10 @@ fn refusal_parks_across_restarts_until_retry() {
     assert_eq!((notices, next), (vec![Notice::Parked(refused)], None));
     let mut outbox = open(&file, "c").unwrap();
     assert_eq!(outbox.parked().map(|(kind, _)| kind.as_str()), Some("refused"));
-    assert_eq!(step_outbox(&mut outbox, 1 << 40, certified(2, 0)).1, None);
+    let (_, read) = step_outbox(&mut outbox, 1 << 40, certified(2, 0));
+    assert!(matches!(read, Some(Request::Find { .. })), "{read:?}");
+    let nothing = Input::Answer(Reply::Found(Ok(Vec::new())));
+    assert_eq!(step_outbox(&mut outbox, 1 << 40, nothing).1, None);
     let (_, next) = step_outbox(&mut outbox, 1 << 40, Input::Retry);
     assert_eq!(next, Some(Request::Find { first: Epoch::new(1), last: Epoch::new(2) }));
     assert!(open(&file, "c").unwrap().parked().is_none());

@@ -3,6 +3,7 @@
 pub(crate) mod chain;
 mod hosted;
 pub(crate) mod node;
+mod reset;
 
 use ganglion_chain::evm::EvmKey;
 use ganglion_chain::outbox::{Cuts as _, Notice, payload};

@@ -115,7 +115,7 @@ impl<A: Anchor> Node<A> {
         }
     }
 
-    fn outbox(&mut self) -> &mut Outbox<DiskFile> {
+    pub(crate) fn outbox(&mut self) -> &mut Outbox<DiskFile> {
         let pace = Pace { takeover: 60_000, poll: 1_000, replace: 10_000, ..Pace::default() };
         let (file, name) = (&self.file, self.evm.chain().clone());
         self.outbox.get_or_insert_with(|| {
