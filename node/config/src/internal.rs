@@ -3,6 +3,7 @@
 pub use crate::manifest::declared::{declared_in, duration_ms, field_of, table_values};
 pub use crate::package::project::PythonVersion;
 pub use crate::package::requirements::{local_paths, names_own_package};
+pub use crate::settings::anchor::anchor_publishers;
 pub use crate::settings::bootnodes::bootnode_hotkeys;
 pub use crate::settings::edit::write_settings;
 pub use crate::settings::history::{prune_log, requires_checkpoint, waits_if_empty};

@@ -20,10 +20,14 @@ pub(super) fn node(target: &Target, report: &mut Report) -> bool {
         _ => Some(config.api),
     };
     let client = address.and_then(|address| Client::new(&reachable(address).to_string()).ok());
-    let response = client.map(|client| fetch_status(&client));
+    let response = client.as_ref().map(fetch_status);
     match (response, target.lock_holder) {
         (Some(Ok((status, ready))), lock_holder) => {
-            return check_status(target, &status, &ready, lock_holder, report);
+            let is_running = check_status(target, &status, &ready, lock_holder, report);
+            if is_running && let Some(client) = &client {
+                super::anchor::check_running(target, client, report);
+            }
+            return is_running;
         }
         (Some(Err(error)), Some(pid)) => {
             let process = pid.map_or_else(|| "a process".into(), |pid| format!("process {pid}"));

@@ -37,7 +37,7 @@ impl Cuts for SyntheticCuts {
 }
 
 #[derive(Debug)]
-struct DiskFile {
+pub(crate) struct DiskFile {
     file: File,
     path: PathBuf,
 }

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use ganglion_types::Hotkey;
+
 use super::resolve::{Resolver, Violation, number};
 use super::table::{Setting, ValueKind, setting};
 
@@ -132,6 +134,16 @@ pub(super) const ANCHOR_TAKEOVER: Setting = setting!(
     "60",
     "How long this node waits, per validator with more stake, before it publishes the anchor \
      itself."
+);
+pub(super) const ANCHOR_PUBLISHERS: Setting = setting!(
+    "anchor_publishers",
+    "GANGLION_ANCHOR_PUBLISHERS",
+    true,
+    "addresses",
+    "0 to 256 EVM or SS58 addresses",
+    "[]",
+    "Accounts, besides its own, whose anchors this node relies on instead of paying. List every \
+     validator that pays. If empty, any account's matching anchor counts."
 );
 pub(super) const ANCHOR_TIP_FLOOR: Setting = setting!(
     "anchor_tip_floor",
@@ -319,6 +331,19 @@ impl Resolver<'_> {
         AnchorFees { tip_floor: tip_floor.unwrap_or(0), daily_budget: daily_budget.flatten() }
     }
 
+    /// Resolves `anchor_publishers`. Must be called after [`Self::anchor`], which reads the backend.
+    pub(super) fn anchor_publishers(&mut self) -> Vec<Vec<u8>> {
+        let backend = self.last_value(&ANCHOR);
+        self.list(&ANCHOR_PUBLISHERS, 0, 256, |text| {
+            let evm = contract(text).map(Vec::from);
+            match backend.as_str() {
+                "evm" => evm,
+                "substrate" => substrate_account(text),
+                _ => substrate_account(text).or(evm),
+            }
+        })
+    }
+
     /// Resolves `anchor_place`. Commitments require a netuid; remarks do not.
     fn place(&mut self, word: &str, netuid: Option<u32>) -> Option<SubstratePlace> {
         if word == "remark" {
@@ -341,6 +366,17 @@ impl Resolver<'_> {
         }
         value
     }
+}
+
+/// Returns the addresses in the setting `anchor_publishers`.
+#[must_use]
+pub fn anchor_publishers(config: &super::Config) -> &[Vec<u8>] {
+    &config.anchor_publishers
+}
+
+fn substrate_account(text: &str) -> Result<Vec<u8>, String> {
+    let account = text.parse().map(|key: Hotkey| *key.as_bytes()).or_else(|_| genesis(text));
+    account.map(Vec::from).map_err(|rule| format!("{rule}, or an SS58 address"))
 }
 
 /// Validates the WebSocket URL of a Substrate node.

@@ -3,7 +3,7 @@
 //! A [`Config`] is always valid: [`resolve()`] is its only constructor and checks every setting.
 //! [`Config::shown`] records each value's source for `ganglion config show`.
 
-mod anchor;
+pub(crate) mod anchor;
 pub(crate) mod bootnodes;
 mod competition;
 pub(crate) mod edit;
@@ -197,6 +197,7 @@ pub struct Config {
     pub anchor: AnchorConfig,
     /// Limits on the fees of anchors.
     pub anchor_fees: AnchorFees,
+    anchor_publishers: Vec<Vec<u8>>,
     competition: CompetitionSettings,
     package_worker: Option<Role>,
     gateway_hosts: Vec<String>,

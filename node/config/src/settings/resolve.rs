@@ -109,6 +109,7 @@ pub fn resolve_with(
     let registry_rpc = r.single(&REGISTRY_RPC, socket_url);
     let anchor = r.anchor();
     let anchor_fees = r.anchor_fees();
+    let anchor_publishers = r.anchor_publishers();
 
     let shown = r.finish()?;
     let checked = "a missing value was reported as a problem";
@@ -137,6 +138,7 @@ pub fn resolve_with(
         registry_rpc,
         anchor: anchor.expect(checked),
         anchor_fees,
+        anchor_publishers,
         competition,
         package_worker,
         gateway_hosts,

@@ -293,8 +293,10 @@ pub fn all_settings() -> &'static [Setting] {
 }
 
 /// The settings that [`SETTINGS`] lacks, each after the one that precedes it in `node.toml`.
-const LATER_SETTINGS: [(Setting, Setting); 1] =
-    [(history::REQUIRE_CHECKPOINT, history::WAIT_IF_EMPTY)];
+const LATER_SETTINGS: [(Setting, Setting); 2] = [
+    (history::REQUIRE_CHECKPOINT, history::WAIT_IF_EMPTY),
+    (anchor::ANCHOR_DAILY_BUDGET, anchor::ANCHOR_PUBLISHERS),
+];
 
 /// The settings of release 0.4.0. An array's length is part of its type, so later settings are only
 /// in [`all_settings`].

@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use futures::future::{OptionFuture, join, select};
+use ganglion_config::internal::anchor_publishers;
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::Config;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
 use ganglion_services::anchors::{self, Anchors, Exchange};
+use ganglion_services::internal::limit_publishers;
 use ganglion_services::registry_watcher::{self, RegistryWatcher};
 use ganglion_services::shared_reader::SharedReader;
 use ganglion_services::view::View;
@@ -137,10 +139,14 @@ fn open_anchors(
 ) -> Option<(Anchors, anchors::Task)> {
     let settings = (&config.anchor, &config.anchor_fees);
     let ledger = (subnet, context.library.clone(), context.view.clone());
-    anchors::start(settings, &config.data_dir, hotkey, ledger).unwrap_or_else(|error| {
+    let started = anchors::start(settings, &config.data_dir, hotkey, ledger);
+    let (anchors, mut task) = started.unwrap_or_else(|error| {
         tracing::error!(target: LOG, %error, "anchoring is disabled; the node continues without it");
         None
-    })
+    })?;
+
+    limit_publishers(&mut task, anchor_publishers(config));
+    Some((anchors, task))
 }
 
 /// Creates the task that reports an external chain's registrations to the subnet. Returns `None` if

@@ -5,6 +5,8 @@ use ganglion_chain::{Anchor, Medium, Survey};
 use metrics::{counter, gauge};
 use serde::{Deserialize, Serialize};
 
+use super::DailyCost;
+
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::anchors::board";
 
@@ -67,6 +69,10 @@ pub struct AnchorStatus {
     /// smallest unit.
     #[serde(default)]
     pub spent: String,
+    /// The cost of a day's anchors at the current settings; absent without a chain, or before it
+    /// answers.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_day: Option<DailyCost>,
     /// The unspent part of `anchor_daily_budget`, in the chain's smallest unit; absent without a
     /// budget.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -183,7 +189,6 @@ impl AnchorStatus {
             Notice::Settled(flight) => {
                 counter!(SETTLED).increment(1);
                 counter!(EPOCHS).increment(flight.payload.span());
-                self.failure.take_if(|_| !self.over_budget);
                 let first = flight.payload.first();
                 let last = flight.payload.last();
                 tracing::debug!(target: LOG, %first, %last, "an anchor is final");

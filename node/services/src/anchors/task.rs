@@ -1,14 +1,18 @@
 //! The background task that drives the anchor outbox.
 
+use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::{Duration, Instant};
 
 use ganglion_base::units::now_ms;
+use ganglion_chain::internal::{
+    Continuity, ResetWatch, parked_reason, rewind, set_publishers, set_read_only, settled_blocks,
+};
 use ganglion_chain::outbox::{
     Input, Next, Notice, Outbox, OutboxError, Pace, Reply, Request, carry_out_with,
 };
-use ganglion_chain::{Anchor, AnchorError, Effort, Medium as _, Survey};
+use ganglion_chain::{Anchor, AnchorError, Effort, Medium as _, Publisher, Reason, Survey};
 use ganglion_config::settings::{AnchorBackend, AnchorConfig};
 use ganglion_storage::Reader;
 use ganglion_storage::internal::runs;
@@ -17,7 +21,7 @@ use tokio::sync::{mpsc, watch};
 
 use super::budget::Budget;
 use super::lookup::Settled;
-use super::{AnchorStatus, Anchors, Order, PaperFile, StartError, StoredCuts};
+use super::{AnchorStatus, Anchors, DailyCost, Order, PaperFile, StartError, StoredCuts};
 use crate::shared_reader::SharedReader;
 use crate::view::View;
 
@@ -49,6 +53,11 @@ pub(super) struct OutboxConfig {
     /// Whether all nodes anchor to the same chain and take turns. False for a witness log, which is
     /// per node.
     shared: bool,
+    read_only: bool,
+    /// The accounts whose anchors count. Empty means any.
+    publishers: Vec<Publisher>,
+    /// When the file was last written before this start, in Unix seconds.
+    written: u64,
 }
 
 impl OutboxConfig {
@@ -65,6 +74,12 @@ impl OutboxConfig {
         let chain = self.chain.clone();
         let seed = u64::from_le_bytes(seed);
         let mut outbox = Outbox::open(file, chain, self.done, self.pace, seed)?;
+
+        set_publishers(&mut outbox, &self.publishers);
+        if self.read_only {
+            set_read_only(&mut outbox)?;
+        }
+
         if let Some((first, last)) = outbox.leave_out(self.done)? {
             tracing::warn!(
                 target: LOG, %first, %last,
@@ -100,10 +115,33 @@ pub(super) fn open(
     let poll = if shared { Pace::default().poll } else { 50 };
     let pace = Pace { every: config.every, takeover, poll, ..Pace::default() };
     let chain = anchor.chain().clone();
+
+    let path = super::file::path(dir, &chain, "outbox");
+    let written = path.metadata().map_or(u64::MAX, |file| file.mtime().cast_unsigned());
+    let read_only = anchor.publisher().is_none();
+    let publishers = Vec::new();
     let outbox_config =
-        OutboxConfig { path: super::file::path(dir, &chain, "outbox"), chain, done, pace, shared };
+        OutboxConfig { path, chain, done, pace, shared, read_only, publishers, written };
     let outbox = outbox_config.open()?;
     Ok((outbox_config, outbox))
+}
+
+/// Applies the setting `anchor_publishers`. The node's own account always counts.
+pub fn limit_publishers(task: &mut Task, addresses: &[Vec<u8>]) {
+    if addresses.is_empty() {
+        return;
+    }
+
+    let listed = addresses.iter().filter_map(|address| Publisher::new(address));
+    task.outbox_config.publishers = listed.chain(task.anchor.publisher().cloned()).collect();
+    set_publishers(&mut task.outbox, &task.outbox_config.publishers);
+}
+
+/// Returns why a stopped node's outbox is parked, if it is. Changes no file.
+pub fn stored_parked_reason(data_dir: &Path, anchor: &dyn Anchor) -> Option<Reason> {
+    let path = super::file::path(&data_dir.join(super::DIR), anchor.chain(), "outbox");
+    let file = ganglion_base::files::read_bytes(&path, ganglion_chain::limits::OUTBOX_BYTES_MAX);
+    parked_reason(&file.ok()?)
 }
 
 /// The task that owns the outbox and publishes anchors.
@@ -123,6 +161,9 @@ pub struct Task {
     /// When the outbox must next be woken, in milliseconds since `began`.
     wake: Option<u64>,
     survey_at: Instant,
+    reset_watch: ResetWatch,
+    /// When a rate-limited endpoint is next checked for a reset.
+    reset_check_at: Instant,
     budget: Option<Budget>,
     settled: Settled,
     /// The first epoch after the certificate log's last gap, as of the previous check.
@@ -139,6 +180,8 @@ impl Task {
         let certified = view.certified();
         let began = Instant::now();
         Self {
+            reset_watch: ResetWatch::new(&settled_blocks(&outbox), outbox_config.written),
+            reset_check_at: began + STARTUP,
             outbox_config,
             outbox,
             anchor: anchors.anchor.clone(),
@@ -228,6 +271,8 @@ impl Task {
         if matches!(input, Input::Certified { .. }) {
             tokio::task::block_in_place(|| self.skip_jumped_epochs())?;
         }
+        let has_answered =
+            matches!(input, Input::Answer(Reply::Found(Ok(_)) | Reply::Status(Ok(_))));
         let (notices, next) = tokio::task::block_in_place(|| self.outbox.step(now, input))?;
         if let Next::Sleep(until) = next {
             self.wake = until;
@@ -235,6 +280,10 @@ impl Task {
         self.settled.refresh(&self.outbox, self.anchor.publisher());
         let left = self.budget.as_mut().map(|budget| budget.left(now_ms()).to_string());
         self.update_status(|status| {
+            if has_answered && !status.held && status.parked.is_none() {
+                status.failure = None;
+            }
+
             // An exhausted budget was already reported, so skip the generic notice about missing
             // funds.
             let over_budget = status.over_budget;
@@ -274,6 +323,13 @@ impl Task {
                 tokio::time::sleep(RATE_LIMIT_DELAY).await;
             }
         }
+
+        if matches!(request, Request::Find { .. })
+            && let Some(lag) = self.check_for_reset().await?
+        {
+            return Ok(Reply::Found(Err(AnchorError::Unreachable(lag))));
+        }
+
         // A backup publisher (rank above 0) expects to find an existing anchor and has no deadline,
         // so it searches thoroughly.
         let effort = if self.rank == 0 { Effort::Quick } else { Effort::Thorough };
@@ -281,6 +337,32 @@ impl Task {
         let cuts = &self.cuts;
         let reply = carry_out_with(anchor, cuts, self.subnet, request.clone(), effort).await;
         tokio::task::block_in_place(|| self.apply_budget(&request, reply))
+    }
+
+    /// Rewinds the outbox if the chain was reset. Returns a description if the endpoint only lags.
+    async fn check_for_reset(&mut self) -> Result<Option<Reason>, OutboxError> {
+        let saves_quota = self.anchor.is_rate_limited() && Instant::now() < self.reset_check_at;
+        if !self.outbox_config.shared || saves_quota {
+            return Ok(None);
+        }
+
+        let settled = settled_blocks(&self.outbox);
+        match self.reset_watch.check(self.anchor.as_ref(), &settled).await {
+            Ok(Continuity::Lagging(lag)) => return Ok(Some(lag)),
+            Ok(Continuity::Reset(kept)) => {
+                let floor = self.outbox_config.done;
+                tokio::task::block_in_place(|| rewind(&mut self.outbox, kept, floor))?;
+                tracing::warn!(
+                    target: LOG, from = %self.outbox.done().next(),
+                    "the anchor chain was reset; the epochs whose anchors it lost are queued again"
+                );
+            }
+            // A pruned block must not stop anchoring, and the search reports an outage itself.
+            Ok(Continuity::Unbroken) | Err(_) => {}
+        }
+
+        self.reset_check_at = Instant::now() + SURVEY_INTERVAL;
+        Ok(None)
     }
 
     /// Charges a new transaction to the budget before the outbox sees it, or replaces it with an
@@ -362,8 +444,14 @@ impl Task {
         let is_limited = survey.is_ok() && self.anchor.is_rate_limited();
         self.survey_at =
             Instant::now() + if is_limited { SURVEY_INTERVAL_LIMITED } else { SURVEY_INTERVAL };
+
+        let every = self.outbox_config.pace.every;
+        let epoch_ms = self.view.state().timing().epoch_ms;
         match survey {
-            Ok(survey) => self.update_status(|status| status.surveyed(&survey)),
+            Ok(survey) => self.update_status(|status| {
+                status.surveyed(&survey);
+                status.per_day = DailyCost::new(&status.chain, every, epoch_ms, &survey);
+            }),
             Err(error) => self.update_status(|status| status.warning = Some(error.to_string())),
         }
     }

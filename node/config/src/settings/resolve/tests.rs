@@ -247,6 +247,20 @@ fn anchors_on_a_substrate_chain_need_an_endpoint_a_genesis_and_a_netuid_for_comm
     );
 }
 
+#[cfg(feature = "evm")]
+#[test]
+fn anchor_publishers_are_addresses_of_the_configured_chain() {
+    let address = "0x".to_owned() + &"aB".repeat(20);
+    let case = |publisher: &str| {
+        Case::new(&format!(
+            "anchor = \"evm\"\nanchor_rpc = \"http://127.0.0.1:1\"\nanchor_chain_id = 5\n\
+             anchor_contract = \"{address}\"\nanchor_publishers = [\"{publisher}\"]\n"
+        ))
+    };
+    assert_eq!(case(&address).resolve().unwrap().anchor_publishers, [[0xab; 20]]);
+    assert!(case(&"ab".repeat(32)).problems()[0].ends_with("must be 0x and 40 hexadecimal digits"));
+}
+
 #[test]
 fn words_split_as_in_a_shell() {
     for (line, words) in [
