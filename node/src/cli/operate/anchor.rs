@@ -7,7 +7,7 @@ use std::time::Duration;
 use clap::Subcommand;
 use comfy_table::Cell;
 
-use crate::anchors::{AnchorStatus, FlightSeen};
+use crate::anchors::{AnchorStatus, DailyCost, FlightSeen};
 use crate::api::types::{AnchorFound, ForkSeen, WitnessSeen};
 use crate::cli::common::api::{ApiArgs, Rows, short};
 use crate::cli::exit::Failure;
@@ -137,6 +137,9 @@ fn status(anchors: &AnchorStatus) -> String {
         let price = anchors.price.as_deref().unwrap_or("?");
         line("balance", format!("{balance}; an anchor costs {price} at most"));
     }
+    if let Some(cost) = &anchors.per_day {
+        line("per day", per_day(cost));
+    }
     if !matches!(anchors.spent.as_str(), "" | "0") {
         line("fees", format!("{} for finalized anchors", anchors.spent));
     }
@@ -167,6 +170,23 @@ fn status(anchors: &AnchorStatus) -> String {
         );
     }
     text
+}
+
+fn per_day(cost: &DailyCost) -> String {
+    let gas = cost.gas.map(|gas| format!(", {} million gas", rounded(gas / 1e6)));
+    format!(
+        "{} anchors at anchor_every = {}{}: at most {} {} for the payer at the current price",
+        rounded(cost.anchors),
+        cost.every,
+        gas.unwrap_or_default(),
+        rounded(cost.fees_max),
+        cost.currency
+    )
+}
+
+/// Rounds the fraction of a number to three significant digits.
+fn rounded(number: f64) -> f64 {
+    if number >= 100.0 { number.round() } else { format!("{number:.2e}").parse().unwrap_or(number) }
 }
 
 fn list(anchors: &AnchorStatus) -> String {
@@ -302,6 +322,11 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
             "from_block": height,
         }));
     }
+    output::note(
+        "By default every epoch is anchored, which takes up to 437 million gas a day with epochs of \
+         10 s. Hourly anchors are recommended, and take 1.75 million: with such epochs, add \
+         anchor_every = \"360\" on every validator.",
+    );
     output::print(&format!(
         "anchor = \"evm\"\nanchor_rpc = \"{}\"\nanchor_chain_id = \"{}\"\nanchor_contract = \
          \"{address}\"\nanchor_from_block = \"{height}\"\n",
