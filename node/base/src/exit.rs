@@ -22,7 +22,8 @@ use crate::exhaustion::hint_for_exhaustion;
 use crate::text;
 
 /// Errors whose message ends with the last lines of a local process's log, each indented.
-const MULTILINE_CODES: [Code; 2] = [Code::TESTNET_NODE_ENDED, Code::TESTNET_SERVICE];
+const MULTILINE_CODES: [Code; 3] =
+    [Code::TESTNET_NODE_ENDED, Code::TESTNET_CHAIN, Code::TESTNET_SERVICE];
 
 /// An exit code.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,5 +1,7 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+pub use crate::anchors::task::{limit_publishers, stored_parked_reason};
+pub use crate::anchors::trusted::open_for_reading;
 pub use crate::condition::bootnodes::report_bootnodes;
 pub use crate::connectivity::{connectivity, reached_text, record_connectivity, unreachable_text};
 pub use crate::history::{Fetcher, RowsError, Sources, decode_pay, history_peers};

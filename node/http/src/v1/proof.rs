@@ -104,24 +104,32 @@ fn forward(app: &App, from: Epoch, epoch: Epoch, hotkey: Hotkey) -> Result<Value
 }
 
 fn backward(app: &App, at: ProofCut, epoch: Epoch, payee: Payee) -> Result<Value, ApiError> {
-    let anchored =
-        app.context.anchors.as_ref().and_then(|anchors| last_anchored(&anchors.status()));
     let state = app.context.view.state();
-    let at = match at {
-        ProofCut::Latest => state.epoch().get(),
-        ProofCut::Epoch(epoch) => epoch,
-        ProofCut::Anchored => anchored.ok_or_else(|| {
-            ApiError::not_found("this node knows no final anchor").with_cause(&Code::PROOF_CUT)
-        })?,
+    let reader = app.reader()?;
+    let prove = |at| app.sources(&reader).prove(&state, epoch.get(), payee, at);
+    let proof = match at {
+        ProofCut::Latest => prove(state.epoch().get()),
+        ProofCut::Epoch(at) => prove(at),
+        ProofCut::Anchored => {
+            let status = app.context.anchors.as_ref().map(|anchors| anchors.status());
+            from_anchor(&status.unwrap_or_default(), prove).ok_or_else(|| {
+                ApiError::not_found("this node knows no final anchor").with_cause(&Code::PROOF_CUT)
+            })?
+        }
     };
-    Ok(app.sources(&app.reader()?).prove(&state, epoch.get(), payee, at)?.to_value())
+    Ok(proof?.to_value())
 }
 
-/// The field `done` also passes epochs that the node skipped, so this reads the settled anchors.
-/// Its own come first, because a verifier refuses a stranger's.
-fn last_anchored(status: &AnchorStatus) -> Option<u64> {
-    let newest = status.settled.iter().max_by_key(|anchor| (anchor.by.is_none(), anchor.last))?;
-    Some(newest.last.min(status.certified))
+/// Proves from the node's own last anchor, because a verifier may refuse a stranger's, or else from
+/// the last of all. The field `done` is of no use, since it also passes skipped epochs.
+fn from_anchor<T, E>(
+    status: &AnchorStatus,
+    prove: impl Fn(u64) -> Result<T, E>,
+) -> Option<Result<T, E>> {
+    let newest = status.settled.iter().map(|anchor| anchor.last).max()?.min(status.certified);
+    let own = status.settled.iter().filter(|anchor| anchor.by.is_none()).map(|anchor| anchor.last);
+    let from_own = own.max().filter(|own| *own < newest).map(&prove).filter(Result::is_ok);
+    Some(from_own.unwrap_or_else(|| prove(newest)))
 }
 
 impl From<RowsError> for ApiError {
@@ -152,5 +160,27 @@ impl From<BuildError> for ApiError {
             Fault::Input => Self::not_found(error.to_string()).with_cause(&Code::EPOCH_NOT_HERE),
             _ => Self::internal(&error),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_nodes_own_anchor_is_preferred_only_if_it_proves_the_epoch() {
+        let mut status = AnchorStatus::default();
+        status.certified = 61;
+        for (last, by) in [(60, Some("0x01")), (52, None)] {
+            let anchor = json!({
+                "first": 1, "last": last, "cut": "", "state": "final", "transactions": 1, "by": by,
+            });
+            status.settled.push(serde_json::from_value(anchor).unwrap());
+        }
+
+        let cut = |epoch| from_anchor(&status, |at| if epoch <= at { Ok(at) } else { Err(at) });
+        assert_eq!([50, 58, 61].map(cut), [Ok(52), Ok(60), Err(60)].map(Some));
     }
 }

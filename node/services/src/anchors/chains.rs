@@ -132,7 +132,7 @@ pub fn evm(
 
 /// Opens the backend of a Substrate chain. It signs with `key`, and is read-only without one.
 #[cfg(feature = "substrate")]
-fn substrate(
+pub(super) fn substrate(
     config: &SubstrateConfig,
     key: Option<&SigningKey>,
     options: Options<'_>,

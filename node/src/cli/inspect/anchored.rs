@@ -1,21 +1,19 @@
-//! `ganglion verify --anchor`: checks that a proven cut is anchored on a chain.
+//! The part of `ganglion verify` that checks that a proven cut is anchored on a chain.
 
-use std::path::PathBuf;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
-use ganglion_chain::{Anchor, AnchorPayload, ChainPoint, Finality};
+use ganglion_chain::outbox::{Judged, Truth};
+use ganglion_chain::{Anchor, AnchorPayload, ChainPoint, Finality, Publisher};
 use ganglion_consensus::proof::Checkpoint;
-use ganglion_types::{Canonical as _, Hotkey, MerkleProof, SubnetId};
+use ganglion_types::{Canonical as _, MerkleProof, SubnetId};
 use serde_json::{Value, json};
 
-use crate::anchors::chains;
+use super::anchor_chain::{ChainArgs, block_on};
 use crate::api::types::AnchorFound;
 use crate::cli::exit::Failure;
-use crate::cli::output;
-use crate::config::{AnchorBackend, EvmConfig, SubstrateConfig, SubstratePlace};
 use crate::diagnostics::Code;
-use crate::{config, files};
+use crate::files;
 
 /// Size limit of the anchor file; ample for a thousand anchors with their Merkle paths.
 const FILE_BYTES_MAX: u64 = 4 << 20;
@@ -23,122 +21,77 @@ const FILE_BYTES_MAX: u64 = 4 << 20;
 /// Flags that select the anchor file and the chain to verify it on.
 #[derive(Debug, Args)]
 pub(crate) struct AnchoredArgs {
-    /// Also verify an anchor, from the output of `ganglion anchor find EPOCH --json`
+    /// Take the anchor from this output of `ganglion anchor find EPOCH --json`, without a search
     #[arg(long, value_name = "FILE", requires = "anchor_rpc")]
     anchor: Option<PathBuf>,
-    /// Accept only anchors from this account, and trust the cut that one names
-    #[arg(long, value_name = "ADDRESS", requires = "anchor", value_parser = publisher)]
-    pub(super) anchor_publisher: Option<String>,
-    /// RPC URL of a chain node that you trust
-    #[arg(long, value_name = "URL", requires = "anchor")]
-    anchor_rpc: Option<String>,
-    /// Chain id of an EVM chain
-    #[arg(long, value_name = "NUMBER", requires_all = ["anchor", "anchor_contract"])]
-    anchor_chain_id: Option<u64>,
-    /// Address of the anchor contract on the EVM chain
-    #[arg(long, value_name = "ADDRESS", requires_all = ["anchor", "anchor_chain_id"])]
-    anchor_contract: Option<String>,
-    /// Treat an anchor as final after this many blocks, if the EVM node does not report finality
-    #[arg(long, value_name = "BLOCKS", requires_all = ["anchor", "anchor_contract"])]
-    anchor_blocks: Option<u64>,
-    /// Genesis hash of a Substrate chain
-    #[arg(long, value_name = "HASH", requires = "anchor", conflicts_with = "anchor_contract")]
-    anchor_genesis: Option<String>,
-}
-
-/// Converts an EVM or Substrate address to the form in which publishers are shown.
-fn publisher(text: &str) -> Result<String, &'static str> {
-    let text = ganglion_base::text::trim(text);
-    let evm = hex::decode(text.trim_start_matches("0x"))
-        .ok()
-        .filter(|bytes| [20, 32].contains(&bytes.len()));
-    let bytes = evm.or_else(|| text.parse().ok().map(|key: Hotkey| key.as_bytes().to_vec()));
-    bytes.map(|bytes| format!("0x{}", hex::encode(bytes))).ok_or("expected an EVM or SS58 address")
+    #[command(flatten)]
+    chain: ChainArgs,
 }
 
 impl AnchoredArgs {
-    /// Verifies the anchors in `--anchor`, if given, and adds the first valid one to `report`.
+    pub(super) const fn has_publishers(&self) -> bool {
+        !self.chain.anchor_publisher.is_empty()
+    }
+
+    /// If a chain is given, adds the first valid anchor of the proven cut to `report`.
     ///
     /// # Errors
-    /// Fails if the file is unreadable or contains no valid anchor.
+    /// Fails if the file or else the chain has no valid anchor.
     pub(crate) fn check(
         &self,
         subnet: SubnetId,
         proven: Checkpoint,
         report: &mut Value,
     ) -> Result<(), Failure> {
-        let Some(path) = &self.anchor else { return Ok(()) };
-        let text = files::read_json_text(path, FILE_BYTES_MAX)?;
-        let claims: Vec<AnchorFound> = serde_json::from_str(&text).map_err(|error| {
-            let message = format!("invalid anchor file {}: {error}", path.display());
-            Failure::input(Code::ANCHOR_FORM, message)
-        })?;
-        let chain = self.chain()?;
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let runtime = runtime.map_err(|error| verification_failure(&error.to_string()))?;
-        let mut reasons = vec!["the file contains no anchors".to_owned()];
-        for claim in &claims {
-            match runtime.block_on(verify_anchor(chain.as_ref(), claim, subnet, proven)) {
-                Ok(summary)
-                    if self
-                        .anchor_publisher
-                        .as_ref()
-                        .is_some_and(|trusted| summary["publisher"] != **trusted) =>
-                {
-                    let found = summary["publisher"].as_str().unwrap_or_default();
-                    reasons
-                        .push(format!("the anchor is from {found}, not from --anchor-publisher"));
-                }
-                Ok(summary) => {
-                    merge_into_report(report, &summary);
-                    return Ok(());
-                }
-                Err(reason) => reasons.push(reason),
-            }
+        if self.chain.anchor_rpc.is_none() && !self.has_publishers() {
+            return Ok(());
         }
-        Err(verification_failure(reasons.last().map_or("", String::as_str)))
-    }
+        let from_file = self.anchor.as_deref().map(read).transpose()?;
+        let chain = self.chain.open(proven.epoch)?;
 
-    /// Opens the chain that the flags select. The anchor file is untrusted, so it must not choose
-    /// the chain.
-    fn chain(&self) -> Result<Arc<dyn Anchor>, Failure> {
-        let rpc = self.anchor_rpc.clone().unwrap_or_default();
-        let invalid = |value: &str, what: &str, rule: String| {
-            let message = format!("invalid {what} {value:?}: it {rule}");
-            Failure::input(Code::CHAIN_VALUE, message)
-        };
-        let backend = if let Some(genesis) = &self.anchor_genesis {
-            let hash = config::genesis(genesis);
-            let genesis = hash.map_err(|rule| invalid(genesis, "block hash", rule))?;
-            AnchorBackend::Substrate(SubstrateConfig {
-                rpc,
-                genesis,
-                place: SubstratePlace::Remark,
-            })
-        } else if let (Some(address), Some(chain_id)) =
-            (&self.anchor_contract, self.anchor_chain_id)
-        {
-            let contract = config::contract(address);
-            let contract = contract.map_err(|rule| invalid(address, "contract address", rule))?;
-            AnchorBackend::Evm(EvmConfig {
-                rpc,
-                chain_id,
-                contract,
-                key_file: None,
-                from_block: 0,
-                fee_cap_gwei: 0,
-                final_after: self.anchor_blocks,
-            })
-        } else {
-            let message = "the anchor's chain is not specified";
-            return Err(Failure::input(Code::CHAIN_UNNAMED, message));
-        };
-        if let Some(warning) = chains::warning(&backend) {
-            output::note(warning);
-        }
-        chains::open_with(&backend, None, chains::Options::COMMAND)
-            .map_err(|error| Failure::input(Code::CHAIN_ADDRESS, error.to_string()))
+        block_on(async {
+            let claims = match from_file {
+                Some(claims) => claims,
+                None => {
+                    let found =
+                        self.chain.find(&*chain, subnet, proven.epoch..=proven.epoch).await?;
+                    let claim =
+                        |found| AnchorFound::of(&Judged { found, truth: Truth::Unknown }, None);
+                    found.into_iter().map(claim).collect()
+                }
+            };
+
+            let mut reason = "the file contains no anchors".to_owned();
+            for claim in &claims {
+                match verify_anchor(&*chain, claim, subnet, proven, &self.chain.anchor_publisher)
+                    .await
+                {
+                    Ok(summary) => {
+                        merge_into_report(report, &summary);
+                        return Ok(());
+                    }
+                    Err(last) => reason = last,
+                }
+            }
+            Err(verification_failure(&reason))
+        })
     }
+}
+
+fn read(path: &Path) -> Result<Vec<AnchorFound>, Failure> {
+    let text = files::read_json_text(path, FILE_BYTES_MAX)?;
+    let claims: Vec<AnchorFound> = serde_json::from_str(&text).map_err(|error| {
+        let message = format!("invalid anchor file {}: {error}", path.display());
+        Failure::input(Code::ANCHOR_FORM, message)
+    })?;
+
+    // A witness log has no blocks, so an entry's id stands for both hashes.
+    if !claims.is_empty() && claims.iter().all(|claim| claim.block == claim.transaction) {
+        return Err(verification_failure(
+            "the file has entries of a node's witness log (anchor = \"embedded\"), and no anchor on a chain",
+        ));
+    }
+    Ok(claims)
 }
 
 fn verification_failure(reason: &str) -> Failure {
@@ -152,6 +105,7 @@ async fn verify_anchor(
     claim: &AnchorFound,
     subnet: SubnetId,
     proven: Checkpoint,
+    trusted: &[Publisher],
 ) -> Result<Value, String> {
     let undecodable = |what: &str| format!("cannot decode {what} of the anchor");
     let payload = hex::decode(&claim.payload).map_err(|_| undecodable("the payload"))?;
@@ -184,12 +138,19 @@ async fn verify_anchor(
     if let Finality::Confirmations(blocks) = verified.finality {
         return Err(format!("the block of the anchor is not final yet: {blocks} blocks deep"));
     }
+    if !trusted.is_empty() && !trusted.contains(&verified.publisher) {
+        return Err(format!(
+            "the anchor is from {}, not from --anchor-publisher",
+            verified.publisher
+        ));
+    }
     Ok(json!({
         "chain": chain.chain().as_str(),
         "publisher": verified.publisher.to_string(),
         "first": payload.first().get(),
         "last": payload.last().get(),
         "height": point.height,
+        "transaction": format!("0x{}", hex::encode(point.transaction)),
         "time": verified.time,
         "checked": verified.checked,
         "not_checked": verified.not_checked,

@@ -34,14 +34,17 @@ Examples:
     /// Write a proof of one row that anyone can check with `ganglion verify`
     #[command(after_help = "\
 By default a proof runs forwards from a checkpoint, and grows with each epoch. With --at it runs
-backwards and stays small; the node fetches old rows from an archive if it needs them.
+backwards and stays small; the node fetches old rows from an archive if it needs them. With
+--anchor-rpc it runs backwards from the last final anchor of a trusted publisher on that chain.
 
 Examples:
   ganglion epoch prove 12 m1 > proof.json
-  ganglion epoch prove 12 m1 --at anchored > proof.json
+  ganglion epoch prove 12 m1 --at latest > proof.json
+  ganglion epoch prove 12 m1 --anchor-publisher 0xf39f... --anchor-rpc http://127.0.0.1:8545 \\
+    --anchor-chain-id 31337 --anchor-contract 0x5fbd... > proof.json
   ganglion epoch prove 12 my-coldkey --era > proof.json
   ganglion epoch prove 12 m1 --from-checkpoint 8 --dir ~/.ganglion/nodes/v1 > proof.json")]
-    Prove(super::prove::ProveArgs),
+    Prove(Box<super::prove::ProveArgs>),
     /// Re-execute an epoch and compare every stage with the stored result
     #[command(after_help = "\
 Examples:

@@ -1,5 +1,6 @@
 //! Commands that read a subnet through a node or verify its results offline.
 
+mod anchor_chain;
 pub(crate) mod anchored;
 pub(crate) mod audit;
 pub(crate) mod earnings;

@@ -116,8 +116,11 @@ area! { ANCHORS "Anchors and other chains"
     ANCHOR_FORM "anchor-form" "The file does not contain valid anchors."
         "Write it with `ganglion anchor find EPOCH --json`.";
     ANCHOR_REFUSED "anchor-refused" "The row's proof is valid, but its anchor fails verification."
-        "Find the anchors of that epoch again with `ganglion anchor find EPOCH --json`, and check which chain and \
-         contract the subnet uses.";
+        "Check which chain, contract and publishers the subnet uses. Give those --anchor flags to both \
+         `ganglion epoch prove` and `ganglion verify`, without an anchor file.";
+    ANCHOR_MISSING "anchor-missing" "No final anchor from a trusted publisher was found."
+        "Wait for the next anchor, and name every validator that you trust: the payer can change. Replace an old \
+         proof with a new one. A validator's `ganglion anchor list` shows the anchors and who paid.";
     CHAIN_VALUE "chain-value" "A value that identifies a chain or contract is invalid."
         "Copy the value from the chain's documentation.";
     CHAIN_UNNAMED "chain-unnamed" "The anchor's chain was not specified."

@@ -100,6 +100,11 @@ area! { TESTNETS "Testnets"
         "Choose an empty or new directory with --dir.";
     TESTNET_SERVICE "testnet-service" "A service of the testnet did not get ready."
         "Run its command in a terminal; check that it listens on its port, or raise its startup_timeout.";
+    TESTNET_ANVIL "testnet-anvil" "A testnet with [chain] needs the program anvil."
+        "Install Foundry (https://getfoundry.sh), or run `npm install --global @foundry-rs/anvil@1.7.1`, and put \
+         anvil on PATH.";
+    TESTNET_CHAIN "testnet-chain" "The chain of a testnet did not start."
+        "Check the port in [chain], and `anvil --version`: 1.7.1 is known to work.";
     TESTNET_MODEL "testnet-model" "A testnet model cannot be used for mining."
         "Test it separately with `ganglion worker check`.";
     TESTNET_NO_WORKER "testnet-no-worker" "A miner or validator of a testnet has no worker for the task."

@@ -46,9 +46,9 @@ Examples:
   ganglion epoch prove 12 m1 > proof.json
   ganglion verify proof.json --genesis subnet.toml
   ganglion verify proof.json --checkpoint 8:9f86d0...
-  ganglion anchor find 12 --json > anchors.json
-  ganglion verify proof.json --anchor-publisher 0xf39f... --anchor anchors.json \\
+  ganglion verify proof.json --genesis subnet.toml --anchor-publisher 0xf39f...,0x7099... \\
     --anchor-rpc http://127.0.0.1:8545 --anchor-chain-id 31337 --anchor-contract 0x5fbd...
+  ganglion anchor find 12 --json > anchors.json
   ganglion verify proof.json --checkpoint 8:9f86d0... --anchor anchors.json \\
     --anchor-rpc wss://node.example.org --anchor-genesis 0x91b1...")]
 pub(crate) struct VerifyArgs {
@@ -87,7 +87,7 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     let is_backward = BackwardProof::is_in(&bytes);
     // With a trusted publisher, the manifest only names the subnet of a backward proof.
     if let Some(state) = &genesis
-        && !(is_backward && args.anchored.anchor_publisher.is_some())
+        && !(is_backward && args.anchored.has_publishers())
     {
         trusted = Some(Checkpoint { epoch: Epoch::GENESIS, cut: state.head() });
     }
@@ -136,7 +136,7 @@ fn refuse(global: &Global, refusal: &Refusal, is_backward: bool) -> Result<(), F
     if is_backward && let Refusal::Proof(ProofError::Checkpoint { epoch, .. }) = refusal {
         return Err(failure.with_hint(format!(
             "This proof runs backwards. Give --checkpoint the cut from `ganglion epoch show {epoch}` \
-             on a node that you trust, or use --anchor with --anchor-publisher."
+             on a node that you trust, or use --anchor-rpc with --anchor-publisher."
         )));
     }
     Err(failure)
@@ -270,6 +270,7 @@ fn text(report: &Value, header: &PayoutOutcome) -> String {
         let chain = string(&anchor["chain"]);
         let height = string(&anchor["height"]);
         line("anchored", format!("by {} on {chain}, block {height}", string(&anchor["publisher"])));
+        line("transaction", string(&anchor["transaction"]));
         line("since", format!("Unix time {} by the chain's clock", string(&anchor["time"])));
     }
     for (name, list) in [("checked", "checked"), ("NOT checked", "not_checked")] {
