@@ -119,10 +119,12 @@ pub fn figures(
 
 /// Refuses to discard events, because the run could then pass without them.
 pub(crate) fn without_entrants((spec, parts): (Spec, Entrants)) -> Result<Spec, SpecError> {
-    let Some(event) = parts.events.first() else { return Ok(spec) };
+    let event = parts.events.first().map(|event| (event.line, "event"));
+    let chain = parts.chain.map(|chain| (chain.line, "chain"));
+    let Some((line, field)) = event.or(chain) else { return Ok(spec) };
     let problem = Problem {
-        line: event.line,
-        field: "event".into(),
+        line,
+        field: field.into(),
         found: None,
         rule: "is not supported by this program".into(),
         cure: "Use `ganglion testnet up`, or `Spec::load_with_entrants` in Rust.".into(),
@@ -132,7 +134,7 @@ pub(crate) fn without_entrants((spec, parts): (Spec, Entrants)) -> Result<Spec, 
 
 impl Spec {
     /// Reads a testnet file like [`Self::load_with_entrants`], but discards its submissions,
-    /// package, neuron processes and fixed uids. It refuses events.
+    /// package, neuron processes and fixed uids. It refuses events and a chain.
     ///
     /// # Errors
     /// See [`SpecError`].

@@ -4,7 +4,7 @@ mod stopping;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use ganglion_base::diagnostics::Diagnose as _;
@@ -16,6 +16,7 @@ use serde_json::json;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::behaviour::Behaviour;
+use super::chain::{self, Chain};
 use super::control::{ControlError, Line, Order, Orderer};
 use super::history::History;
 use super::layout::Layout;
@@ -59,6 +60,7 @@ pub struct Fleet {
     pub(crate) settings: spec::Settings,
     /// The network faults, in a testnet that may have any.
     pub(crate) network: Mutex<Option<crate::network::Ordered>>,
+    pub(crate) chain: Option<Arc<Chain>>,
     seen: Mutex<Observation>,
     /// Locked after `seen`.
     pub(crate) history: Mutex<History>,
@@ -129,6 +131,7 @@ impl Fleet {
             started_ms: ganglion_base::units::now_ms(),
             settings: Vec::new(),
             network: Mutex::default(),
+            chain: None,
             seen: Mutex::new(seen),
             history: Mutex::default(),
             processes: Mutex::default(),
@@ -140,6 +143,11 @@ impl Fleet {
     /// Locks and returns the current observation.
     pub fn seen(&self) -> MutexGuard<'_, Observation> {
         self.seen.lock().expect("the lock is not poisoned")
+    }
+
+    /// Returns the testnet's chain, if `name` stands for it.
+    pub(crate) fn chain_named(&self, name: &str) -> Option<&Chain> {
+        self.chain.as_deref().filter(|_| name == chain::NAME)
     }
 
     fn processes(&self) -> MutexGuard<'_, BTreeMap<String, Process>> {
@@ -283,6 +291,9 @@ impl Fleet {
 
     pub(crate) async fn start(&self, name: &str) -> Result<serde_json::Value, ControlError> {
         let change = self.changes.lock().await;
+        if let Some(chain) = self.chain_named(name) {
+            return chain.start().await;
+        }
         if self.life(name)? == Life::Running {
             let hint = format!("Stop it with `ganglion testnet stop {name}`.");
             return Err(refused(format!("{name} is already running"), hint));
@@ -448,7 +459,7 @@ impl Fleet {
 
     fn free_name(&self, wanted: Option<String>) -> Result<String, ControlError> {
         let seen = self.seen();
-        let is_free = |name: &str| seen.node(name).is_none();
+        let is_free = |name: &str| seen.node(name).is_none() && self.chain_named(name).is_none();
         if let Some(name) = wanted {
             if let Err(error) = self.layout.home().node(&name) {
                 return Err(refused(error.to_string(), "Choose another name with --name."));

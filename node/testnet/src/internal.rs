@@ -28,6 +28,12 @@ pub const fn has_events(parts: &Entrants) -> bool {
     !parts.events.is_empty()
 }
 
+/// Returns whether the testnet file has a `[chain]`.
+#[must_use]
+pub const fn has_chain(parts: &Entrants) -> bool {
+    parts.chain.is_some()
+}
+
 /// Returns whether any node runs a Bittensor neuron or a `[[node.process]]`.
 #[must_use]
 pub fn has_neurons(spec: &Spec) -> bool {

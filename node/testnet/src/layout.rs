@@ -8,6 +8,7 @@
 //! ├── control.sock     the control socket
 //! ├── subnet.toml      the manifest
 //! ├── keys/{hotkeys,coldkeys}/NAME.json
+//! ├── chain-state.json with `[chain]`, its blocks; its keys are keys/anchors/NAME.key
 //! ├── operations/      the journal of commands that sent operations
 //! ├── wallets/NAME/    a neuron's Bittensor wallet
 //! └── nodes/NAME/      node.toml, subnet.toml, log, the node's own data; with neurons also
@@ -111,6 +112,14 @@ impl Layout {
         self.0.join("keys/aliases.json")
     }
 
+    pub(crate) fn chain_state(&self) -> PathBuf {
+        self.0.join("chain-state.json")
+    }
+
+    pub(crate) fn anchor_keys(&self) -> PathBuf {
+        self.0.join("keys/anchors")
+    }
+
     /// Returns the directory of the neurons' Bittensor wallets.
     #[must_use]
     pub fn wallets(&self) -> PathBuf {
@@ -163,7 +172,8 @@ impl Layout {
         for name in ["nodes", "keys", "logs", "wallets", "operations", "packages", "subtensor"] {
             remove(&self.0.join(name), |path| std::fs::remove_dir_all(path))?;
         }
-        for path in [self.manifest(), self.socket(), self.state(), self.lock()] {
+        for path in [self.manifest(), self.chain_state(), self.socket(), self.state(), self.lock()]
+        {
             remove(&path, |path| std::fs::remove_file(path))?;
         }
         // Keep a `.gitignore` that the user wrote or edited.

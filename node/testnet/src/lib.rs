@@ -20,6 +20,7 @@ pub mod accuracy;
 pub mod assertions;
 pub mod behaviour;
 mod burn;
+mod chain;
 mod compat;
 pub mod control;
 pub mod deployment;

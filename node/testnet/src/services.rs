@@ -1,6 +1,5 @@
 //! Runs the `[[service]]` servers of a testnet. They exit with the testnet, even if it is killed.
 
-use std::fs::File;
 use std::net::{Ipv4Addr, TcpStream};
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -9,8 +8,9 @@ use std::time::Duration;
 use ganglion_base::{files, units};
 use ganglion_openai::{Server, ServerErrorKind};
 use ganglion_worker::{Group, printable};
+use rustix::process::{Pid, Signal, kill_process_group};
 use tokio::process::{Child, Command};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use crate::layout::Layout;
 use crate::ports::Ports;
@@ -21,10 +21,11 @@ use crate::up::UpError;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 const LOG_LINES: usize = 8;
 
 #[derive(Debug)]
-struct Service {
+pub(crate) struct Service {
     spec: ServiceSpec,
     log: PathBuf,
     /// Declared before `process`, so that on drop the group is killed before the child is reaped.
@@ -51,13 +52,12 @@ impl Services {
         let began = Instant::now();
         let mut services = Self::default();
         for service in &spec.services {
-            files::create_private_dir(&layout.logs())?;
-            let log = layout.logs().join(format!("service-{}.log", service.name));
+            let words = spec.resolve_command(&service.command);
             let failed = |reason| UpError::Service { name: service.name.clone(), reason };
-            services.0.push(Service::spawn(service, spec, log).map_err(failed)?);
+            services.0.push(Service::spawn(service, &words, layout).map_err(failed)?);
         }
         for service in &mut services.0 {
-            let ready = service.wait_until_ready(began, screen).await;
+            let ready = service.wait_until_ready(began, Some(screen)).await;
             ready.map_err(|reason| UpError::Service {
                 name: service.spec.name.clone(),
                 reason: reason + &service.tail(),
@@ -73,32 +73,30 @@ impl Services {
     /// Reports and removes the services that have exited.
     pub(crate) fn reap(&mut self, screen: &mut Screen) {
         self.0.retain_mut(|service| {
-            let Ok(Some(status)) = service.process.try_wait() else { return true };
-            screen.note(&format!(
-                "service {} exited unexpectedly: {}{}",
-                service.spec.name,
-                process::how(status),
-                service.tail()
-            ));
-            false
+            service.exit_message().inspect(|message| screen.note(message)).is_none()
         });
     }
 }
 
 impl Service {
-    fn spawn(service: &ServiceSpec, spec: &Spec, log: PathBuf) -> Result<Self, String> {
+    pub(crate) fn spawn(
+        service: &ServiceSpec,
+        words: &[String],
+        layout: &Layout,
+    ) -> Result<Self, String> {
+        files::create_private_dir(&layout.logs()).map_err(|error| error.to_string())?;
+        let log = layout.logs().join(format!("service-{}.log", service.name));
         let port = service.port.unwrap_or_default();
         // Otherwise the readiness probe would mistake the other program for this service.
         if TcpStream::connect((Ipv4Addr::LOCALHOST, port)).is_ok() {
             return Err(format!("another program already listens on port {port}"));
         }
-        let words = spec.resolve_command(&service.command);
         let words: Vec<_> = words
             .iter()
             .map(|word| word.replace("{port}", &port.to_string()).replace("{host}", "127.0.0.1"))
             .collect();
         let (program, arguments) = words.split_first().ok_or("its command is empty")?;
-        let output = File::create(&log).and_then(|file| Ok((file.try_clone()?, file)));
+        let output = process::append_to(&log).and_then(|file| Ok((file.try_clone()?, file)));
         let (stdout, stderr) =
             output.map_err(|error| format!("cannot write {}: {error}", log.display()))?;
         let mut command = Command::new(program);
@@ -107,6 +105,32 @@ impl Service {
         let (_group, process) = Group::spawn(&mut command)
             .map_err(|error| format!("cannot run `{program}`: {error}"))?;
         Ok(Self { spec: service.clone(), log, _group, process })
+    }
+
+    pub(crate) fn pid(&self) -> Option<u32> {
+        self.process.id()
+    }
+
+    /// Returns a message if the service has exited.
+    pub(crate) fn exit_message(&mut self) -> Option<String> {
+        let how = process::how(self.process.try_wait().ok()??);
+        Some(format!("service {} exited unexpectedly: {how}{}", self.spec.name, self.tail()))
+    }
+
+    /// Asks the service to exit, and kills it if it does not.
+    pub(crate) async fn stop(self) {
+        if let Some(group) = self.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?)) {
+            // An error means that it has exited.
+            let _ = kill_process_group(group, Signal::TERM);
+        }
+
+        // A wrapper such as npm's exits before its server, so only the port shows the end.
+        let deadline = Instant::now() + STOP_TIMEOUT;
+        while let Ok(Ok(())) = timeout_at(deadline, self.probe(None)).await
+            && Instant::now() < deadline
+        {
+            sleep(POLL_INTERVAL).await;
+        }
     }
 
     fn address(&self) -> String {
@@ -132,15 +156,15 @@ impl Service {
         }
     }
 
-    fn tail(&self) -> String {
+    pub(crate) fn tail(&self) -> String {
         let lines = process::tail(&self.log, LOG_LINES);
         lines.iter().map(|line| format!("\n    {}", printable(line.as_bytes(), 200))).collect()
     }
 
-    async fn wait_until_ready(
+    pub(crate) async fn wait_until_ready(
         &mut self,
         began: Instant,
-        screen: &mut Screen,
+        mut screen: Option<&mut Screen>,
     ) -> Result<(), String> {
         let mut url = self.address();
         let mut server = None;
@@ -164,7 +188,9 @@ impl Service {
                     units::show_ms(self.spec.startup_ms)
                 ));
             }
-            if began.elapsed() > Duration::from_secs(3) {
+            if let Some(screen) = &mut screen
+                && began.elapsed() > Duration::from_secs(3)
+            {
                 screen.progress(&format!(
                     "service {}: starting for {} s: {state}\n",
                     self.spec.name,

@@ -450,7 +450,13 @@ pub fn write_node(
         Some(Model::Url { url, .. }) => given.push(("worker_url", vec![url.clone()])),
         None => {}
     }
-    let applies = |key: &str| node.role == Role::Validator || !key.starts_with("anchor");
+    // An observer serves the explorer, so it reads the testnet's own chain.
+    let reads_chain = node.role == Role::Observer && layout.anchor_keys().exists();
+    let applies = |key: &str| {
+        node.role == Role::Validator
+            || !key.starts_with("anchor")
+            || (reads_chain && key != "anchor_key_file")
+    };
     let settings = settings.iter().filter(|(key, _)| applies(key));
     for (key, text) in settings {
         let text = text.replace("{name}", &node.name);

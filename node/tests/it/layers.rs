@@ -375,11 +375,13 @@ const LAYERS: &[Layer] = &[
         ours: &[
             "ganglion-api",
             "ganglion-base",
+            "ganglion-chain",
             "ganglion-config",
             "ganglion-openai",
             "ganglion-packs",
             "ganglion-runtime",
             "ganglion-sandbox",
+            "ganglion-services",
             "ganglion-storage",
             "ganglion-subnet",
             "ganglion-types",

@@ -1,4 +1,4 @@
-//! Assertions about rounds, notices, links and halts, which the released `Metric` cannot express.
+//! Assertions about rounds, notices, links, anchors and halts, which the released `Metric` lacks.
 
 use ganglion_base::document::{Field, Notes, Section, take};
 use ganglion_runtime::internal::{CAUSE_CODES, NOTICE_CODES};
@@ -27,6 +27,9 @@ pub(crate) enum WorkMetric {
     Problems,
     Notices,
     RoundTrip,
+    Anchored,
+    AnchoredTwice,
+    Payers,
     /// The number of halts that ended, or that lasted to the end of the run.
     Halts {
         ended: bool,
@@ -35,8 +38,17 @@ pub(crate) enum WorkMetric {
 
 impl WorkMetric {
     /// The metrics that the field `metric` can name.
-    pub(super) const NAMED: [Self; 6] =
-        [Self::Score, Self::Answered, Self::Scored, Self::Problems, Self::Notices, Self::RoundTrip];
+    pub(super) const NAMED: [Self; 9] = [
+        Self::Score,
+        Self::Answered,
+        Self::Scored,
+        Self::Problems,
+        Self::Notices,
+        Self::RoundTrip,
+        Self::Anchored,
+        Self::AnchoredTwice,
+        Self::Payers,
+    ];
 
     pub(crate) const fn name(self) -> &'static str {
         match self {
@@ -46,6 +58,9 @@ impl WorkMetric {
             Self::Problems => "problems",
             Self::Notices => "notices",
             Self::RoundTrip => "round_trip",
+            Self::Anchored => "anchored",
+            Self::AnchoredTwice => "anchored_twice",
+            Self::Payers => "payers",
             Self::Halts { ended: true } => "halt_ends",
             Self::Halts { ended: false } => "halt_lasts",
         }
@@ -56,8 +71,14 @@ impl WorkMetric {
             Self::Score | Self::Answered => Scope::Miners,
             Self::Scored => Scope::Validators,
             Self::Problems | Self::Notices | Self::RoundTrip => Scope::Nodes,
-            Self::Halts { .. } => Scope::Subnet,
+            Self::Anchored | Self::AnchoredTwice | Self::Payers | Self::Halts { .. } => {
+                Scope::Subnet
+            }
         }
+    }
+
+    pub(crate) const fn counts_anchors(self) -> bool {
+        matches!(self, Self::Anchored | Self::AnchoredTwice | Self::Payers)
     }
 
     /// Returns whether the metric has a value in the epoch that a lasting halt leaves open.
@@ -68,7 +89,7 @@ impl WorkMetric {
     pub(super) const fn usual_of(self) -> Of {
         match self {
             Self::Problems | Self::Notices | Self::Halts { .. } => Of::Sum,
-            Self::Score | Self::Answered | Self::Scored | Self::RoundTrip => Of::Mean,
+            _ => Of::Mean,
         }
     }
 }

@@ -118,7 +118,7 @@ impl<'a> Rehearsal<'a> {
             chain: 0,
             wall: 0,
             pending: pending.collect(),
-            states: states.collect(),
+            states: [(crate::chain::NAME, State::Running)].into_iter().chain(states).collect(),
             sides: BTreeMap::new(),
             revised_from: 0,
         }

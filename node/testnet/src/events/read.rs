@@ -11,6 +11,7 @@ use toml_edit::{Key, TableLike};
 use super::{Action, Event, Phase, Revision, Until};
 use crate::assertions::{Epochs, read_epochs};
 use crate::behaviour::Behaviour;
+use crate::chain;
 use crate::network::{BANDWIDTH_MIN, LATENCY_MAX};
 use crate::spec::service::take_command;
 use crate::spec::{EPOCH_MAX, NodeSpec, Role, Spec, did_you_mean, field};
@@ -315,13 +316,18 @@ fn assignments(table: &dyn TableLike) -> Vec<String> {
 }
 
 /// Checks that the nodes of each event exist and suit its action.
-pub(crate) fn check_nodes(notes: &mut Notes, events: &[Event], spec: &Spec) {
+pub(crate) fn check_nodes(notes: &mut Notes, events: &[Event], spec: &Spec, has_chain: bool) {
     if spec.load.is_some() && !spec.nodes.iter().any(|node| super::is_spared(events, &node.name)) {
         notes.broken("load", "needs a node that no event names".into(), "Add an observer.".into());
     }
 
     for (index, event) in events.iter().enumerate() {
         let problem = event.nodes.iter().enumerate().find_map(|(at, name)| {
+            if has_chain && name == chain::NAME {
+                let fits = matches!(event.action, Action::Stop { kill: false } | Action::Start);
+                let rule = format!("{} does not apply to the chain", event.word);
+                return (!fits).then(|| (rule, "Use stop, start or restart.".into()));
+            }
             let Some(node) = spec.nodes.iter().find(|node| node.name == *name) else {
                 let mut hint = suggest_node(name, spec);
                 if matches!(event.action, Action::Join) {
@@ -354,6 +360,7 @@ fn suggest_node(name: &str, spec: &Spec) -> String {
     match (numbered.next(), numbered.next_back()) {
         (Some(first), Some(last)) => format!("Name one of {first} to {last}, or a list of them."),
         (Some(only), None) => format!("Did you mean {only}?"),
+        (None, _) if name == chain::NAME => "Add a [chain] table; it may be empty.".into(),
         (None, _) => did_you_mean(name, names()),
     }
 }

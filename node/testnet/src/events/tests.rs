@@ -159,8 +159,15 @@ fn a_loader_that_would_discard_events_refuses_them() {
 #[test]
 fn the_published_scenarios_fit_the_runs_that_their_first_lines_name() {
     let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../deploy/testnet");
-    for name in ["partition", "no-quorum", "rolling-restart", "slow-link", "late-miner", "upgrade"]
-    {
+    for name in [
+        "anchored",
+        "partition",
+        "no-quorum",
+        "rolling-restart",
+        "slow-link",
+        "late-miner",
+        "upgrade",
+    ] {
         let path = dir.join(format!("{name}.toml"));
         let text = std::fs::read_to_string(&path).unwrap();
         let epochs = text.lines().next().unwrap().rsplit(' ').next().unwrap().parse().unwrap();
@@ -216,4 +223,24 @@ fn the_live_table_shows_network_faults_and_a_halt() {
     }
     let text = crate::table::render_short(&seen, 41_000, 200, &faults);
     assert!(text.contains("halted: epoch 2 has been open for 31 s"), "{text}");
+}
+
+#[test]
+fn events_stop_and_start_only_a_chain_of_the_testnet() {
+    let outage = "epoch = 2, stop = ['chain', 'miner-1']; epoch = 4, start = 'chain'";
+    assert_eq!(checked(outage, "[chain]").unwrap().len(), 2);
+
+    let payers = "[[assert]]\nname = 'a'\nmetric = 'payers'\ncomparison = '=='\nagainst = 0";
+    for (events, rest, rule) in [
+        (outage, "", "Add a [chain]"),
+        ("epoch = 2, stop = 'miner-1'", payers, "Add a [chain]"),
+        ("epoch = 2, start = 'chain'", "[chain]", "already running"),
+        ("epoch = 2, kill = 'chain'", "[chain]", "does not apply to the chain"),
+        (outage, "[chain]\nblock_time = '1ms'", "100ms to 1m"),
+        (outage, "[chain]\n[settings]\nanchor_rpc = 'http://a'", "combined with [chain]"),
+        (outage, "[chain]\n[[node]]\nname = 'chain'\nrole = 'observer'", "needs the name"),
+    ] {
+        let error = checked(events, rest).expect_err(rest);
+        assert!(error.contains(rule), "{error}");
+    }
 }

@@ -196,6 +196,9 @@ impl Export {
         if spec.load.is_some() {
             return Err(unsupported("[load]", only_up));
         }
+        if self.parts.chain.is_some() {
+            return Err(unsupported("[chain]", only_up));
+        }
         let mut hosts: Vec<String> =
             ["prometheus", "grafana", "localhost"].map(String::from).into();
         let services = spec.services.iter().map(|service| (&service.name, services::host(service)));

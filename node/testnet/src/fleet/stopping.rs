@@ -32,6 +32,9 @@ impl Fleet {
         join_all(names.iter().map(|name| self.save_rounds(name))).await;
 
         let stops = names.iter().map(|name| async move {
+            if let Some(chain) = self.chain_named(name) {
+                return chain.stop(kill).await.map(|()| true);
+            }
             self.life(name)?;
             let process = self.processes().remove(name).ok_or_else(|| not_running(name))?;
             if let Some(node) = self.seen().node_mut(name) {

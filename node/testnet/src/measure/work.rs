@@ -1,8 +1,9 @@
-//! Computes the metrics about rounds, notices, links and halts from a run's history.
+//! Computes the metrics about rounds, notices, links, anchors and halts from a run's history.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use ganglion_types::Epoch;
 use serde::Serialize;
 
 use super::{Outcome, compare, count, is_selected};
@@ -248,6 +249,10 @@ impl<'a> Work<'a> {
         if let Some(epoch) = epochs.clone().find(|epoch| !is_known(epoch)) {
             return Err(Gap::NotCertified(epoch));
         }
+        if work.metric.counts_anchors() {
+            let number = self.count_anchors(work.metric, epochs);
+            return Ok([(work.metric.name().into(), count(number))].into());
+        }
 
         let mut values = BTreeMap::new();
         for (node, view) in self.seen.nodes.iter().enumerate() {
@@ -258,6 +263,22 @@ impl<'a> Work<'a> {
             }
         }
         if values.is_empty() { Err(Gap::Nobody) } else { Ok(values) }
+    }
+
+    fn count_anchors(&self, metric: WorkMetric, epochs: RangeInclusive<u64>) -> usize {
+        let of_epochs = epochs.map(Epoch::new).map(|epoch| {
+            self.history.anchors.iter().filter(move |anchor| anchor.payload.covers(epoch))
+        });
+        if metric == WorkMetric::Payers {
+            return of_epochs
+                .flatten()
+                .map(|anchor| &anchor.publisher)
+                .collect::<BTreeSet<_>>()
+                .len();
+        }
+
+        let least = if metric == WorkMetric::AnchoredTwice { 2 } else { 1 };
+        of_epochs.map(Iterator::count).filter(|anchors| *anchors >= least).count()
     }
 
     /// Returns a node's value, or `None` if it took part in none of the epochs.
@@ -306,7 +327,7 @@ impl<'a> Work<'a> {
                 let median = all.get(all.len() / 2).copied();
                 median.map(Some).ok_or_else(|| Gap::NoPing(self.name(node)))
             }
-            WorkMetric::RoundTrip | WorkMetric::Halts { .. } => Ok(None),
+            _ => Ok(None),
         }
     }
 

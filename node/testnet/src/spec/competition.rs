@@ -66,6 +66,7 @@ pub struct Entrants {
     /// The container image of each service, in the order of `Spec::services`.
     pub(crate) images: Vec<ServiceImage>,
     pub(crate) events: Vec<crate::events::Event>,
+    pub(crate) chain: Option<super::chain::ChainSpec>,
     pub(crate) neurons: NeuronPlan,
     pub(crate) uids: Uids,
 }

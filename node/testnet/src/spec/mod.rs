@@ -1,5 +1,6 @@
 //! Parses the testnet file and applies the flags that override it.
 
+pub(crate) mod chain;
 pub(crate) mod competition;
 mod error;
 mod load;
@@ -268,6 +269,7 @@ impl Spec {
         neuron::apply_implied_tables(&mut notes, &document, &mut overrides);
         entrants.package = PackageSource::read(&mut notes, &mut root);
         entrants.events = events::read_all(&mut notes, &mut root, Path::new(file));
+        entrants.chain = chain::read(&mut notes, &mut root);
         entrants.images = images;
         entrants.neurons.netuid = netuid;
         entrants.neurons.tempo = timing.tempo;
@@ -319,7 +321,8 @@ impl Spec {
 
     /// Assigns the uids, and checks the names in events, placeholders and assertions.
     fn resolve_names(&mut self, notes: &mut Notes, file: &Table, parts: &mut Entrants) {
-        events::check_nodes(notes, &parts.events, self);
+        events::check_nodes(notes, &parts.events, self, parts.chain.is_some());
+        chain::check(notes, self, parts);
         parts.uids.assign(notes, self);
         if !parts.neurons.nodes.is_empty() && neuron::given(file, "payout", "burn_uid").is_none() {
             parts.uids.imply_burn(self);

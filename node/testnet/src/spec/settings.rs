@@ -23,6 +23,10 @@ const ALL_NODE_SETTINGS: [&str; 14] = [
     "wait_if_empty",
 ];
 
+/// The settings whose numbers need no quotes.
+const NUMBERS: [&str; 4] =
+    ["worker_concurrency", "history_epochs", "anchor_every", "anchor_takeover"];
+
 /// Parses `[settings]`, which uses the keys of `node.toml`. `{name}` in a value is later replaced
 /// by the node's name.
 pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
@@ -33,11 +37,7 @@ pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Settings {
     }) {
         let text = section.read(notes, &setting.field, |found| {
             match (found.as_integer(), found.is_array() && setting.many) {
-                (Some(number), _)
-                    if ["worker_concurrency", "history_epochs"].contains(&setting.field.key) =>
-                {
-                    Ok(number.to_string())
-                }
+                (Some(number), _) if NUMBERS.contains(&setting.field.key) => Ok(number.to_string()),
                 _ if found.is_bool()
                     && ["explorer_playground", "prune_log", "wait_if_empty"]
                         .contains(&setting.field.key) =>

@@ -8,7 +8,6 @@ use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
 
-use super::neurons::NeuronError;
 use crate::layout::Layout;
 use crate::plural::counted;
 use crate::setup::{SetupError, State};
@@ -95,6 +94,18 @@ pub enum UpError {
     },
 }
 
+/// An error with its own code, carried as the source of an [`UpError::System`].
+#[derive(Debug, thiserror::Error)]
+#[error("{reason}")]
+struct CodedError {
+    code: Code,
+    reason: String,
+}
+
+pub(crate) fn coded_error(what: String, code: Code, reason: String) -> UpError {
+    UpError::System { what, source: io::Error::other(CodedError { code, reason }) }
+}
+
 impl From<FileError> for UpError {
     fn from(error: FileError) -> Self {
         Self::Setup(error.into())
@@ -116,8 +127,8 @@ impl Diagnose for UpError {
             Self::Silent { .. } => Code::TESTNET_NODE_SILENT,
             Self::System { source, .. } => {
                 let fault = source.get_ref().and_then(|inner| inner.downcast_ref::<MachineFault>());
-                let neuron = source.get_ref().and_then(|inner| inner.downcast_ref::<NeuronError>());
-                let code = fault.map(MachineFault::code).or(neuron.map(|fault| fault.code));
+                let coded = source.get_ref().and_then(|inner| inner.downcast_ref::<CodedError>());
+                let code = fault.map(MachineFault::code).or(coded.map(|fault| fault.code));
                 code.unwrap_or(Code::TESTNET_SYSTEM)
             }
         }

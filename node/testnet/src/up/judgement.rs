@@ -56,6 +56,7 @@ impl Run {
             checks.extend(problems::nobody_scored(seen, wanted));
         }
         checks.extend(self.contest.iter().flat_map(|contest| contest.failures(seen)));
+        checks.extend(self.anchors.iter().filter_map(|anchors| anchors.failure.clone()));
         let loading = self.warm_up.as_ref().map_or(0, |warm_up| warm_up.epochs);
         let rounds = work.count_rounds(loading + 1..=wanted);
         // External weights have no rounds, nor has a competition without submissions.

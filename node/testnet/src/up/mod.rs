@@ -1,6 +1,7 @@
 //! `ganglion testnet up`: checks workers, sets up and starts nodes, monitors them, evaluates the
 //! run and shuts down.
 
+mod anchors;
 mod authorisation;
 mod capacity;
 mod contest;
@@ -27,9 +28,11 @@ use tokio::net::{UnixListener, UnixStream};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
+use self::anchors::Anchors;
 use self::authorisation::GatewayAuthorisation;
 use self::contest::Contest;
 pub use self::error::UpError;
+pub(crate) use self::error::coded_error;
 use self::error::running;
 use self::external::FirstWeights;
 use self::load_state::LoadState;
@@ -105,6 +108,9 @@ pub(crate) async fn run(
         source,
     })?;
     let launch = Launch::find(Scope { spec: &options.spec, parts: &entrants }, &ganglion)?;
+    if entrants.chain.is_some() {
+        anchors::check_machine()?;
+    }
     let layout = &options.layout;
     let foreign = || -> Result<(), UpError> {
         match layout.is_foreign()? {
@@ -154,6 +160,7 @@ pub(crate) async fn run(
     for name in killed {
         screen.note(&format!("{name} did not stop within 5 s and was killed"));
     }
+    run.stop_chain(&mut screen).await;
     // Do not leave a stale socket behind.
     let _ = std::fs::remove_file(run.fleet.layout.socket());
     let end = ended?;
@@ -198,6 +205,8 @@ struct Run {
     has_offline_nodes: bool,
     offline_task: Option<tokio::task::AbortHandle>,
     services: Services,
+    /// Present only if the file has a chain.
+    anchors: Option<Anchors>,
 }
 
 impl Run {
@@ -224,8 +233,7 @@ impl Run {
                     self.take_offline();
                     self.load(screen).await;
                     self.poll_nodes(period);
-                    let faults = self.scenario.as_ref().map(Scenario::live).unwrap_or_default();
-                    self.progress.print(&fleet.seen(), self.contest.as_ref(), &faults, screen);
+                    self.show_progress(screen);
                     if let Some(contest) = &mut self.contest {
                         contest.advance(&fleet, screen);
                     }
@@ -252,6 +260,27 @@ impl Run {
                 () = fleet.down() => return Ok(End::Stopped("requested by `testnet down`")),
                 how = &mut stop => return Ok(End::Stopped(how)),
             }
+        }
+    }
+
+    fn show_progress(&mut self, screen: &mut Screen) {
+        if let Some(anchors) = &mut self.anchors {
+            let new = anchors.advance(&self.fleet, screen);
+            if self.epochs.is_some() {
+                self.fleet.history().anchors.extend(new);
+            }
+        }
+
+        let faults = self.scenario.as_ref().map(Scenario::live).unwrap_or_default();
+        let chain = self.anchors.as_ref().map(Anchors::live_line).unwrap_or_default();
+        self.progress.print(&self.fleet.seen(), self.contest.as_ref(), &faults, &chain, screen);
+    }
+
+    async fn stop_chain(&self, screen: &mut Screen) {
+        if let Some(chain) = self.fleet.chain.as_ref().filter(|chain| chain.is_running())
+            && let Err(error) = chain.stop(false).await
+        {
+            screen.warn(&error.to_string());
         }
     }
 

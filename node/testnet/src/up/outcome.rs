@@ -113,7 +113,12 @@ impl Run {
         let known = known && self.contest.as_ref().is_none_or(|contest| contest.has_seen(wanted));
         let is_complete = everywhere && known && self.load_state.is_over();
         if is_complete && !has_events {
-            return Some(End::Epochs);
+            let counts_anchors =
+                self.work_assertions.values().any(|work| work.metric.counts_anchors());
+            let anchors = self.anchors.as_mut().filter(|_| counts_anchors);
+            let waits =
+                anchors.is_some_and(|own| own.is_awaited(wanted, &self.fleet.history().anchors));
+            return (!waits).then_some(End::Epochs);
         }
         if let Some(sentence) = self.first_weights_failure(&seen) {
             return Some(End::TimedOut(sentence));

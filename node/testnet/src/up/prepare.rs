@@ -1,7 +1,7 @@
 //! Preparation before any node starts: measures models, creates keys and writes directories.
 
 use std::collections::BTreeMap;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,6 +9,7 @@ use ganglion_base::units;
 use ganglion_config::manifest;
 use tokio::task::JoinSet;
 
+use super::anchors::Anchors;
 use super::authorisation::GatewayAuthorisation;
 use super::capacity::Size;
 use super::contest::Contest;
@@ -19,6 +20,7 @@ use super::outcome::WarmUp;
 use super::preflight::{self, Preflight};
 use super::progress::ProgressReporter;
 use super::{Options, Run, UpError};
+use crate::chain::Chain;
 use crate::events::{Action, joins_late};
 use crate::fleet::Fleet;
 use crate::layout::Layout;
@@ -45,6 +47,7 @@ impl Run {
         let Options { layout, mut spec, genesis_in, epochs, .. } = options;
         entrants.package.iter().try_for_each(|source| source.publish(&spec, &layout, &mut base))?;
         let services = Services::start(&mut spec, &layout, screen).await?;
+        let chain = start_chain(&mut spec, &entrants, &layout, &ganglion, screen).await?;
         let launcher = Launcher::before_genesis(ganglion, base.task.clone(), &spec);
         let is_external = spec.has_external_weights();
         let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
@@ -75,8 +78,10 @@ impl Run {
         let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
         fleet.worker_startup_ms = spec.worker_startup_ms;
         fleet.settings = spec.node_settings();
+        fleet.chain = chain.clone();
         fleet.save();
-        let burn_uid = base.hyperparameters.extensions.burn_uid().map(|uid| uid.get());
+        let rules = base.hyperparameters.extensions;
+        let burn_uid = rules.burn_uid().map(|uid| uid.get());
         let ignored_uid = burn_uid.filter(|uid| !entrants.uids.burn_starts_count(*uid));
         let fleet = Arc::new(fleet);
         Ok(Self {
@@ -97,20 +102,36 @@ impl Run {
             reserved: reserved(&base, &entrants),
             first_done: None,
             load_state: LoadState::new(spec.load_of(epochs)),
-            authorisation: (base.hyperparameters.extensions.least_stake > 0)
-                .then(GatewayAuthorisation::default),
-            contest: base
-                .hyperparameters
-                .extensions
-                .leader_rule()
-                .map(|_| Contest::new(entrants.entries)),
+            authorisation: (rules.least_stake > 0).then(GatewayAuthorisation::default),
+            contest: rules.leader_rule().map(|_| Contest::new(entrants.entries)),
             assertions: spec.assertions,
             work_assertions: entrants.work_assertions,
             has_offline_nodes: spec.nodes.iter().any(|node| node.behaviour.stops_after(u64::MAX)),
             offline_task: None,
             services,
+            anchors: chain.map(|chain| Anchors::new(chain, &base)).transpose()?,
         })
     }
+}
+
+/// Starts the file's chain, if any, and adds its settings to `spec`.
+async fn start_chain(
+    spec: &mut Spec,
+    parts: &Entrants,
+    layout: &Layout,
+    ganglion: &Path,
+    screen: &mut Screen,
+) -> Result<Option<Arc<Chain>>, UpError> {
+    let Some(own) = parts.chain else { return Ok(None) };
+    let chain = Box::pin(Chain::create(own, spec, layout, ganglion)).await?;
+
+    screen.note(&format!(
+        "the chain is ready at {}, with the contract {} and a funded key for each validator",
+        chain.url(),
+        chain.contract()
+    ));
+    spec.settings.extend(chain.settings());
+    Ok(Some(Arc::new(chain)))
 }
 
 /// Returns the time until genesis, and warns if that or the epoch is too short for so many nodes.

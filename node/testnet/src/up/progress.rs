@@ -33,6 +33,7 @@ impl ProgressReporter {
         seen: &Observation,
         contest: Option<&Contest>,
         faults: &LiveFaults,
+        chain: &str,
         screen: &mut Screen,
     ) {
         let now = units::now_ms();
@@ -83,6 +84,7 @@ impl ProgressReporter {
             screen.table(
                 &(table::render_short(seen, now, screen::width(), faults)
                     + &standings
+                    + chain
                     + &explorer.unwrap_or_default()),
             );
         } else {

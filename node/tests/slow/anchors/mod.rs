@@ -3,8 +3,10 @@
 mod evm;
 mod hosted;
 mod kills;
+mod miner;
 mod old_payout;
 #[path = "../../../../chain/tests/slow/provider.rs"]
 mod provider;
 mod proxy;
 mod substrate;
+mod testnet;

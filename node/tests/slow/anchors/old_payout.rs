@@ -7,8 +7,8 @@ use crate::process::{Node, add_settings, subnet_of_two_with};
 use crate::run::Ganglion;
 
 /// The account of [`KEY`], and the next one of the development chain.
-const PUBLISHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
-const OTHER: &str = "0x70997970C51812dc3A010C7d01b50e0d17dc79C8";
+pub(super) const PUBLISHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";
+pub(super) const OTHER: &str = "0x70997970C51812dc3A010C7d01b50e0d17dc79C8";
 
 #[test]
 fn a_payout_three_eras_old_verifies_against_one_anchor_without_a_node() {

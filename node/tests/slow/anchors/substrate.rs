@@ -171,6 +171,12 @@ fn substrate_anchor_verifies_and_tampering_is_rejected() {
     let output = verify(&found, &GENESIS.replace("45", "46"));
     assert!(output.err.contains("the settings specify") && output.code == 1, "{output:?}");
 
+    // Without a file, `verify` finds the anchor that ends with the proven cut.
+    let last = home.ok(&["epoch", "prove", &found[0]["last"].to_string(), "m", "--node", "v"]);
+    let start = ["verify", &home.file("last.json", &last, 0o600), "--anchor-publisher", &publisher];
+    let flags = ["--anchor-rpc", &chain.url, "--anchor-genesis", GENESIS];
+    assert_eq!(home.json(&[start, flags].concat())["anchor"], report["anchor"]);
+
     // `registry show` uses the same client. It fails because this runtime has no registry.
     let flags = ["registry", "show", "--rpc", &chain.url, "--genesis", GENESIS, "--netuid", "1"];
     let output = home.run(&flags);

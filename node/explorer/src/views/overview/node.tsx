@@ -89,7 +89,7 @@ export function NodeHealth() {
 
 function AnchorFacts({ anchors }: { anchors: AnchorStatus }) {
   const { chain, done, certified, settled, under_way } = anchors;
-  const transaction = settled[0]?.transaction;
+  const isWitnessLog = chain.startsWith("embedded");
   const held =
     anchors.held &&
     (anchors.over_budget ? "anchoring waits for its daily budget" : "anchoring waits for funds");
@@ -99,7 +99,7 @@ function AnchorFacts({ anchors }: { anchors: AnchorStatus }) {
       <Messages tone="warn" texts={[anchors.warning ?? held]} />
       <Facts>
         <Fact label="Recorded in">
-          {chain.startsWith("embedded") ? "This node's witness log" : <Text>{chain}</Text>}
+          {isWitnessLog ? "This node's witness log" : <Text>{chain}</Text>}
         </Fact>
         <Fact label="Final">
           {done > 0 ? (
@@ -116,11 +116,11 @@ function AnchorFacts({ anchors }: { anchors: AnchorStatus }) {
         >
           {plural(Math.max(0, certified - done), "epoch")}
         </Fact>
-        {transaction && (
-          <Fact label="Latest">
-            <Hash value={transaction} what="anchor transaction" />
+        {settled.slice(0, isWitnessLog ? 1 : 4).map(({ first, last, transaction }) => (
+          <Fact label={first === last ? `Epoch ${last}` : `Epochs ${first}–${last}`}>
+            <Hash value={transaction ?? ""} what="anchor transaction" />
           </Fact>
-        )}
+        ))}
       </Facts>
     </>
   );

@@ -53,6 +53,9 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
             "Warning: this leaves out the package, submissions and services. `ganglion testnet export` includes them.",
         );
     }
+    if internal::has_chain(&parts) {
+        output::note("Warning: this leaves out the chain. Only `ganglion testnet up` runs it.");
+    }
     if internal::has_events(&parts) {
         output::note("Warning: this leaves out the events. Only `ganglion testnet up` runs them.");
     }

@@ -112,7 +112,7 @@ impl Fixture {
     fn assert(&self, fields: &str) -> Result<f64, String> {
         let text = format!(
             "assert = [{{ name = 'a', {fields} }}]\nnode = [{{ name = 'v1', role = 'validator' }},\n\
-             {{ name = 'm2', role = 'miner', worker = 'digits-knn' }}]"
+             {{ name = 'm2', role = 'miner', worker = 'digits-knn' }}]\n[chain]"
         );
         let (spec, parts) = Spec::parse_with_entrants("t.toml", &text, &Flags::default()).unwrap();
         assert!(!crate::measure::judge(&self.seen, &spec.assertions, 10)[0].held);
@@ -294,4 +294,29 @@ fn a_failed_each_names_the_worst_node() {
     run.report("v1", round(1, &[(8, 1.0), (8, 0.25)]));
     let fields = "metric = 'score', of = 'each', comparison = '>', against = 0.5, epochs = '1..1'";
     assert!(run.assert(fields).unwrap_err().ends_with("the worst node is m2"));
+}
+
+#[test]
+fn anchors_are_counted_by_epoch_and_by_payer() {
+    use ganglion_chain::{AnchorPayload, ChainPoint, CutHead, Finality, Found, Publisher};
+
+    let mut run = Fixture::new();
+    for (payer, last) in [(1, 3), (2, 4), (2, 9)] {
+        let (subnet, cut, result_root, next_committee_root) = Default::default();
+        let head =
+            CutHead { subnet, epoch: Epoch::new(last), cut, result_root, next_committee_root };
+        run.history.anchors.push(Found {
+            payload: AnchorPayload::new(&[cut; 3], &head).unwrap(),
+            publisher: Publisher::new(&[payer]).unwrap(),
+            point: ChainPoint { height: last, block: [0; 32], index: 0, transaction: [0; 32] },
+            finality: Finality::Final,
+        });
+    }
+
+    for (epochs, counts) in
+        [("all", [7.0, 2.0, 2.0]), ("4..7", [2.0, 0.0, 1.0]), ("last", [0.0; 3])]
+    {
+        let measure = |metric| run.measure(metric, &format!("epochs = '{epochs}'")).unwrap();
+        assert_eq!(["anchored", "anchored_twice", "payers"].map(measure), counts);
+    }
 }

@@ -10,7 +10,6 @@ mod prepare;
 mod tests;
 
 use std::collections::BTreeMap;
-use std::io;
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
@@ -30,6 +29,7 @@ use self::join::Joins;
 use self::node::{NodeNeurons, Running};
 use self::prepare::Preparation;
 use super::UpError;
+use super::error::coded_error;
 use crate::fleet::Fleet;
 use crate::layout::Layout;
 use crate::observe::NodeView;
@@ -44,18 +44,6 @@ const LAUNCHER: &str = "ganglion-bittensor";
 /// The timeout for linking a wallet is this many epochs plus [`LINK_TIME`].
 const LINK_EPOCHS: u32 = 10;
 const LINK_TIME: Duration = Duration::from_secs(60);
-
-/// An error that prevents neurons from running, carried as the source of an [`UpError::System`].
-#[derive(Debug, thiserror::Error)]
-#[error("{reason}")]
-pub(super) struct NeuronError {
-    pub(super) code: Code,
-    reason: String,
-}
-
-fn neuron_error(what: String, code: Code, reason: String) -> UpError {
-    UpError::System { what, source: io::Error::other(NeuronError { code, reason }) }
-}
 
 /// The launcher and working directory for starting neurons.
 #[derive(Debug)]
@@ -82,7 +70,7 @@ impl Launch {
         for (node, plan) in neurons() {
             if let Some(reason) = missing_path(&plan, &dir) {
                 let what = format!("run the neuron of {}", node.name);
-                return Err(neuron_error(what, Code::TESTNET_SCRIPT, reason));
+                return Err(coded_error(what, Code::TESTNET_SCRIPT, reason));
             }
         }
         let path = ganglion_worker::search_path().or_else(|| std::env::var_os("PATH"));
@@ -90,7 +78,7 @@ impl Launch {
         let launcher = find_launcher(dirs.chain(ganglion.parent().map(Into::into)));
         let launcher = launcher.ok_or_else(|| {
             let reason = format!("the launcher {LAUNCHER} is not on PATH");
-            neuron_error("run neurons".into(), Code::TESTNET_LAUNCHER, reason)
+            coded_error("run neurons".into(), Code::TESTNET_LAUNCHER, reason)
         })?;
         Ok(Some(Self { launcher, dir }))
     }
@@ -245,7 +233,7 @@ fn link_wallet(
     let what = format!("link the wallet of {name}");
     async move {
         let linked = link(command, api, limit).await;
-        linked.map_err(|reason| neuron_error(what, Code::TESTNET_LINK, reason))
+        linked.map_err(|reason| coded_error(what, Code::TESTNET_LINK, reason))
     }
 }
 

@@ -102,7 +102,7 @@ impl Stage {
     pub(super) async fn start(&self, nodes: &[String]) -> Done {
         let starts = nodes.iter().map(|name| async move {
             self.launch(name).await?;
-            while !self.has_ready_worker(name)? {
+            while self.fleet.chain_named(name).is_none() && !self.has_ready_worker(name)? {
                 sleep(POLL_INTERVAL).await;
             }
             Ok(())

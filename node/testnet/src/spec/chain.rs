@@ -1,0 +1,70 @@
+//! Parses `[chain]`: a development chain on which the validators anchor.
+
+use ganglion_base::document::{Field, Notes, Section, take};
+
+use super::{Entrants, Spec, field};
+use crate::chain::NAME;
+
+const BLOCK_TIME: Field =
+    field!("block_time", "time", "100ms to 1m", "\"1s\"", "The time between blocks.");
+const PORT: Field =
+    field!("port", "port", "1 to 65535", "a free one", "The loopback port of the RPC node.");
+
+/// The settings that select a chain or an account.
+const OWN_SETTINGS: [&str; 7] = [
+    "anchor",
+    "anchor_rpc",
+    "anchor_chain_id",
+    "anchor_contract",
+    "anchor_from_block",
+    "anchor_key_file",
+    "anchor_genesis",
+];
+
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct ChainSpec {
+    pub(crate) line: usize,
+    pub(crate) block_ms: u64,
+    pub(crate) port: Option<u16>,
+}
+
+pub(super) fn read(notes: &mut Notes, root: &mut Section<'_>) -> Option<ChainSpec> {
+    let mut table = root.table(notes, NAME);
+    let block_ms = table.read(notes, &BLOCK_TIME, |found| match take::duration_ms(found)? {
+        ms @ 100..=60_000 => Ok(ms),
+        _ => Err(format!("must be {}", BLOCK_TIME.bounds)),
+    });
+    let port = table.read(notes, &PORT, take::number::<u16>("port", 1, 65_535));
+    let is_there = table.is_there();
+    table.finish(notes);
+
+    let line = notes.line_of(NAME);
+    is_there.then_some(ChainSpec { line, block_ms: block_ms.unwrap_or(1_000), port })
+}
+
+/// Refuses what conflicts with `[chain]`, or needs it.
+pub(super) fn check(notes: &mut Notes, spec: &Spec, parts: &Entrants) {
+    if parts.chain.is_none() {
+        for (index, assertion) in spec.assertions.iter().enumerate() {
+            let work = parts.work_assertions.get(&assertion.name);
+            if work.is_some_and(|work| work.metric.counts_anchors()) {
+                let rule = "counts anchors on the testnet's own chain".into();
+                let hint = "Add a [chain] table; it may be empty.".into();
+                notes.broken(&format!("assert[{index}].metric"), rule, hint);
+            }
+        }
+        return;
+    }
+
+    for (key, _) in spec.settings.iter().filter(|(key, _)| OWN_SETTINGS.contains(key)) {
+        let rule = "cannot be combined with [chain], which has its own chain and keys".into();
+        let hint = "Remove it. For another chain, remove [chain] and fund the keys yourself.";
+        notes.broken(&format!("settings.{key}"), rule, hint.into());
+    }
+
+    let services = spec.services.iter().map(|service| &service.name);
+    if spec.nodes.iter().map(|node| &node.name).chain(services).any(|name| name == NAME) {
+        let rule = format!("needs the name {NAME:?}, which a node or service has");
+        notes.broken(NAME, rule, "Rename that one.".into());
+    }
+}
