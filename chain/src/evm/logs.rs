@@ -150,6 +150,12 @@ impl Evm {
         self.entries(subnet, blocks, logs)
     }
 
+    /// Returns the blocks to search. After a reset, the contract can be below its configured height.
+    const fn searched_blocks(&self, best: u64) -> RangeInclusive<u64> {
+        let from = if best < self.settings.from_block { 0 } else { self.settings.from_block };
+        from..=best
+    }
+
     pub(super) fn open_index(&mut self, mut index: Index) {
         self.cache().range = LogRange::new(*index.log_blocks());
         self.search_index = index.into();
@@ -166,7 +172,7 @@ impl Evm {
         let mut logs = Logs { evm: self, subnet, best: heads.best.height };
         index.select(subnet);
         index.follow_logs(&mut logs, &heads).await?;
-        let blocks = self.settings.from_block..=heads.best.height;
+        let blocks = self.searched_blocks(heads.best.height);
         let wanted = (subnet, *epochs.start());
         let ended = search::extend(&mut index, &mut logs, blocks, wanted, effort.into()).await?;
         *index.log_blocks() = self.cache().range.blocks;
@@ -193,7 +199,7 @@ impl Evm {
         index.select(subnet);
         let cursor = index.cursor().unwrap_or(0);
         index.follow_logs(&mut logs, &heads).await?;
-        let blocks = self.settings.from_block..=heads.best.height;
+        let blocks = self.searched_blocks(heads.best.height);
         for _ in 0..LOCATE_READS {
             let after_search = |gap: &RangeInclusive<u64>| gap.start() > blocks.start();
             // New blocks come before those that are read again.

@@ -423,9 +423,6 @@ impl Evm {
             None => None,
         };
         let warning = match self.check_code().await {
-            Ok(()) if height < self.settings.from_block => Some(Reason::new(format!(
-                "the chain ends at block {height}, below anchor_from_block, so no anchor is found"
-            ))),
             Ok(()) => self.search_index.try_lock().ok().and_then(|index| index.failure()),
             Err(error) => Some(Reason::new(error.to_string())),
         };

@@ -24,6 +24,13 @@ impl<M: Medium> Outbox<M> {
             (Request::Find { last, .. }, Reply::Found(result)) => match result {
                 Ok(found) => self.on_found(now, last, &found, notices),
                 Err(error) => {
+                    // Parking stops payments, so only a search before a payment can cause it.
+                    let error = if error.is_transient() || self.last_search.is_some() {
+                        error
+                    } else {
+                        AnchorError::Unreachable(Reason::new(error.to_string()))
+                    };
+
                     self.on_error(now, None, error, notices)?;
                     self.turn.failed();
                     self.read_at = self.not_before.min(now.saturating_add(READ_RETRY_MAX));
@@ -228,8 +235,7 @@ impl<M: Medium> Outbox<M> {
         error: AnchorError,
         notices: &mut Vec<Notice>,
     ) -> Result<(), OutboxError> {
-        // Parking only stops payments, so a node that makes none just retries.
-        let transient = error.is_transient() || self.read_only;
+        let transient = error.is_transient();
         self.last_search = None;
         let wait = if transient {
             self.failures = self.failures.saturating_add(1);

@@ -43,22 +43,31 @@ impl<M: Medium> Outbox<M> {
         self.read_at = now.saturating_add(self.read_interval());
         self.report_conflicts(all, notices);
 
-        let accepted: Vec<&Found> = all
-            .iter()
-            .filter(|judged| judged.truth == Truth::Same)
+        let accepted = self.accepted(all, Truth::Same);
+        self.refresh_adopted(now, last, &accepted, notices)?;
+
+        // A full answer omits the oldest anchors, and a node that cannot pay cannot fill a gap.
+        if self.read_only || self.parked.is_some() || self.needs_funds || all.len() >= limits::FOUND
+        {
+            self.skip_gap(&accepted)?;
+        }
+        self.adopt_final(&accepted, notices)?;
+        self.adopt_queued(&accepted, notices)?;
+
+        self.end_payment_at_next_anchor(&accepted);
+        self.wait_for_missing_cuts(last, &self.accepted(all, Truth::Unknown));
+        Ok(())
+    }
+
+    /// Returns the anchors of accepted publishers that were judged as `truth`.
+    fn accepted<'a>(&self, all: &'a [Judged], truth: Truth) -> Vec<&'a Found> {
+        all.iter()
+            .filter(|judged| judged.truth == truth)
             .map(|judged| &judged.found)
             .filter(|found| {
                 self.publishers.is_empty() || self.publishers.contains(&found.publisher)
             })
-            .collect();
-        self.refresh_adopted(now, last, &accepted, notices)?;
-
-        // A full answer omits the oldest anchors, and a node without a key cannot fill a gap.
-        if self.read_only || all.len() >= limits::FOUND {
-            self.skip_gap(&accepted)?;
-        }
-        self.adopt_final(&accepted, notices)?;
-        self.adopt_queued(&accepted, notices)
+            .collect()
     }
 
     fn report_conflicts(&mut self, all: &[Judged], notices: &mut Vec<Notice>) {
@@ -169,6 +178,9 @@ impl<M: Medium> Outbox<M> {
             let by = flight.by.clone();
             self.write(&Record::Included { payload: found.payload, point: found.point, by })?;
         }
+
+        // A backup that is no longer needed would never learn that fees have fallen.
+        self.needs_funds &= self.rank == 0;
 
         notices.push(Notice::Included(flight.clone()));
         self.track(flight);

@@ -3,7 +3,7 @@
 use ganglion_types::Epoch;
 
 use super::{Flight, Outbox};
-use crate::{Medium, limits};
+use crate::{Found, Medium, limits};
 
 /// Measures how long an anchor has been possible while the chain answered.
 #[derive(Debug, Default)]
@@ -14,6 +14,8 @@ pub(super) struct TurnClock {
     answered_at: u64,
     /// Whether a search has failed since then.
     has_failed: bool,
+    /// The first queued epoch and the last epoch of an anchor that was ahead of this node's cuts.
+    ahead: Option<(Epoch, Epoch)>,
 }
 
 impl TurnClock {
@@ -53,7 +55,34 @@ impl<M: Medium> Outbox<M> {
 
         let since = waiting.filter(|(epoch, _)| *epoch == first).map_or(now, |(_, since)| since);
         self.turn.waiting = Some((first, since));
-        let wait = self.pace.takeover.saturating_mul(u64::from(self.rank));
+
+        let is_behind = self.turn.ahead.is_some_and(|(epoch, _)| epoch == first);
+        let periods = u64::from(self.rank).saturating_add(is_behind.into());
+        let wait = self.pace.takeover.saturating_mul(periods);
         Some(since.saturating_add(wait).max(self.not_before))
+    }
+
+    /// Gives a syncing node one more takeover period to judge an anchor that ends after `tip`.
+    /// Anyone can invent such an anchor, so its range earns that delay only once.
+    pub(super) fn wait_for_missing_cuts(&mut self, tip: Epoch, unknown: &[&Found]) {
+        if let Some((first, _)) = self.queued()
+            && self.turn.ahead.is_none_or(|(_, last)| last < first)
+            && let Some(found) = unknown
+                .iter()
+                .find(|found| found.payload.covers(first) && found.payload.last() > tip)
+        {
+            self.turn.ahead = Some((first, found.payload.last()));
+        }
+    }
+
+    /// Limits the next payment to the gap before a later anchor. It keeps at least `every` epochs,
+    /// so that a stranger cannot make this node pay more often.
+    pub(super) fn end_payment_at_next_anchor(&mut self, accepted: &[&Found]) {
+        let Some((first, last)) = &mut self.last_search else { return };
+        let starts = accepted.iter().map(|found| found.payload.first().get());
+        let earliest = first.get().saturating_add(self.pace.every.max(1));
+        if let Some(next) = starts.filter(|start| *start >= earliest).min() {
+            *last = Epoch::new(next.saturating_sub(1)).min(*last);
+        }
     }
 }

@@ -47,7 +47,7 @@ struct Scenario {
 }
 
 impl Scenario {
-    /// Any 36 consecutive seeds combine each fault with each batch size and finality.
+    /// The default 12 seeds pair each fault with each batch size, and 36 also with each finality.
     fn new(seed: u64) -> Self {
         let mut rng = fastrand::Rng::with_seed(seed);
         let dead = Fault::DeadPayers(rng.u8(1..=3));

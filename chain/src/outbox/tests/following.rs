@@ -50,7 +50,7 @@ fn a_node_without_a_key_clears_its_parked_state_and_never_parks_or_pays() {
 fn a_payer_fills_a_gap_unless_the_search_omitted_the_oldest_anchors() {
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     let next = search(&mut outbox, 0, certified(9, 0), Ok(vec![anchor(4, 8)]));
-    assert!(matches!(next, Some(Request::Prepare { first, .. }) if first.get() == 1));
+    assert!(matches!(next, Some(Request::Prepare { last, .. }) if last.get() == 3));
 
     let mut outbox = open(&MemoryFile::default(), "c").unwrap();
     let newest = (1..=5_000).rev().take(limits::FOUND).map(|epoch| anchor(epoch, epoch));
@@ -116,4 +116,34 @@ fn a_rewind_is_durable_and_stops_at_the_oldest_cut() {
         let outbox = open(&file, "c").unwrap();
         assert_eq!((outbox.done().get(), outbox.history().count()), (done, kept));
     }
+}
+
+#[test]
+fn an_anchor_ahead_of_a_syncing_node_delays_its_payment_once() {
+    let ahead = Judged { truth: Truth::Unknown, ..anchor(1, 7) };
+    let mut outbox = open(&MemoryFile::default(), "c").unwrap();
+    assert_eq!(search(&mut outbox, 0, certified(3, 0), Ok(vec![ahead.clone()])), None);
+    let next = search(&mut outbox, 60_000, Input::Wake, Ok(vec![ahead.clone()]));
+    assert!(matches!(next, Some(Request::Prepare { .. })), "{next:?}");
+
+    let mut outbox = open(&MemoryFile::default(), "c").unwrap();
+    search(&mut outbox, 0, certified(3, 0), Ok(vec![ahead.clone()]));
+    search(&mut outbox, 30_000, Input::Wake, Ok(vec![ahead.clone(), anchor(1, 3)]));
+    let next = search(&mut outbox, 30_000, certified(4, 0), Ok(vec![ahead]));
+    assert!(matches!(next, Some(Request::Prepare { .. })), "{next:?}");
+}
+
+#[test]
+fn a_backup_is_not_parked_by_a_read_nor_held_once_another_pays() {
+    let mut outbox = open(&MemoryFile::default(), "c").unwrap();
+    search(&mut outbox, 0, certified(3, 1), Err(AnchorError::Refused(Reason::new("no tag"))));
+    search(&mut outbox, 1_000, Input::Wake, Ok(Vec::new()));
+    search(&mut outbox, 61_000, Input::Wake, Ok(Vec::new()));
+
+    let too_dear = Reply::Prepared(Err(AnchorError::FeeCap { need: 2, cap: 1 }));
+    step_outbox(&mut outbox, 61_000, Input::Answer(too_dear));
+    assert!(outbox.needs_funds());
+
+    search(&mut outbox, 91_000, Input::Wake, Ok(vec![anchor(2, 3)]));
+    assert_eq!((outbox.needs_funds(), outbox.done().get()), (false, 3));
 }

@@ -244,7 +244,12 @@ pub struct EvmConfig {
 }
 
 impl Resolver<'_> {
-    pub(super) fn anchor(&mut self) -> Option<AnchorConfig> {
+    /// Resolves the backend, the fee limits and the accepted publishers.
+    pub(super) fn anchoring(&mut self) -> (Option<AnchorConfig>, AnchorFees, Vec<Vec<u8>>) {
+        (self.anchor(), self.anchor_fees(), self.anchor_publishers())
+    }
+
+    fn anchor(&mut self) -> Option<AnchorConfig> {
         let word = self.backend_name();
         // Check the URL against the requested backend, even if this build does not support it.
         let requested = self.last_value(&ANCHOR);
@@ -315,7 +320,7 @@ impl Resolver<'_> {
 
     /// Resolves the fee limits. Must be called after [`Self::anchor`], which reads the fee cap.
     /// Invalid values are recorded as problems.
-    pub(super) fn anchor_fees(&mut self) -> AnchorFees {
+    fn anchor_fees(&mut self) -> AnchorFees {
         let cap = self.last_value(&ANCHOR_FEE_CAP).parse::<u128>();
         let cap = cap.map_or(u128::MAX, |gwei| gwei.saturating_mul(1_000_000_000));
         let tip_floor = self.single(&ANCHOR_TIP_FLOOR, |text| match text.parse() {
@@ -332,7 +337,7 @@ impl Resolver<'_> {
     }
 
     /// Resolves `anchor_publishers`. Must be called after [`Self::anchor`], which reads the backend.
-    pub(super) fn anchor_publishers(&mut self) -> Vec<Vec<u8>> {
+    fn anchor_publishers(&mut self) -> Vec<Vec<u8>> {
         let backend = self.last_value(&ANCHOR);
         self.list(&ANCHOR_PUBLISHERS, 0, 256, |text| {
             let evm = contract(text).map(Vec::from);

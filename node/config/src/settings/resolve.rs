@@ -107,9 +107,7 @@ pub fn resolve_with(
     let archive = r.single(&ARCHIVE, boolean);
     let snapshot_every = r.single(&SNAPSHOT_EVERY, |text| number(text, 0, 1_000_000));
     let registry_rpc = r.single(&REGISTRY_RPC, socket_url);
-    let anchor = r.anchor();
-    let anchor_fees = r.anchor_fees();
-    let anchor_publishers = r.anchor_publishers();
+    let (anchor, anchor_fees, anchor_publishers) = r.anchoring();
 
     let shown = r.finish()?;
     let checked = "a missing value was reported as a problem";

@@ -282,6 +282,7 @@ impl Task {
         self.update_status(|status| {
             if has_answered && !status.held && status.parked.is_none() {
                 status.failure = None;
+                status.over_budget = false;
             }
 
             // An exhausted budget was already reported, so skip the generic notice about missing
@@ -389,7 +390,8 @@ impl Task {
                     }
                 })
             }
-            (Request::Cost { transactions }, Reply::Cost(Ok(cost))) => {
+            // Without a receipt the charge stays: an abandoned transaction may still be included.
+            (Request::Cost { transactions }, Reply::Cost(Ok(cost @ 1..))) => {
                 budget.refund(transactions, *cost)?;
             }
             _ => {}

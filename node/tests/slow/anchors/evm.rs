@@ -5,6 +5,7 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value, json};
 
+use super::kills::rpc;
 use super::proxy::{Certificate, Proxy};
 use crate::process::{Node, add_settings, subnet_of_two};
 use crate::run::Ganglion;
@@ -141,6 +142,40 @@ fn evm_anchor_verifies_and_tampering_is_rejected() {
         let output = verify(&file);
         assert!(output.err.contains(reason) && output.code == 1, "{what}: {output:?}");
     }
+}
+
+#[test]
+fn a_node_anchors_again_after_a_reset_and_ignores_unlisted_publishers() {
+    let chain = Anvil::start();
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let (_, api) = Node::init(&home, "v", "v", &[]);
+    let key = home.file("anchor.key", KEY, 0o600);
+    let deploy = ["anchor", "deploy", "--rpc", &chain.1, "--chain-id", "31337", "--key-file", &key];
+    add_settings(&home, &format!("{}anchor_key_file = \"{key}\"\n", home.ok(&deploy)));
+
+    let anchors_of_epoch_1 = || {
+        let logs = rpc(&chain, "eth_getLogs", &json!([{ "fromBlock": "0x0" }]));
+        let data = logs.as_array().unwrap().iter().filter_map(|log| log["data"].as_str());
+        data.filter(|data| data.starts_with(&format!("0x{:064x}", 1))).count()
+    };
+
+    let empty = rpc(&chain, "evm_snapshot", &json!([]));
+    let node = Node::run(&home, "v", &api, &[]);
+    node.until("final anchors", |node| node.anchored() >= 2);
+    assert_eq!(rpc(&chain, "evm_revert", &json!([empty])), true);
+    node.until("a new anchor of epoch 1", |_| anchors_of_epoch_1() == 1);
+    drop(node);
+
+    // With anvil's second key and no outbox, the earlier anchors are a stranger's.
+    let other = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d";
+    std::fs::write(&key, other).unwrap();
+    std::fs::remove_dir_all(home.path("home/nodes/v/anchors")).unwrap();
+    add_settings(&home, &format!("anchor_publishers = [\"0x{}\"]\n", "11".repeat(20)));
+
+    let node = Node::run(&home, "v", &api, &[]);
+    node.until("a final anchor", |node| node.anchored() >= 1);
+    assert_eq!(anchors_of_epoch_1(), 2);
 }
 
 /// No request is sent to an HTTPS endpoint unless its certificate is trusted.
