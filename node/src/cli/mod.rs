@@ -176,7 +176,7 @@ enum Command {
     /// Show the participants registered on an external chain
     #[command(subcommand)]
     Registry(inspect::registry::RegistryCommand),
-    /// Verify a proof offline, without a node or keys
+    /// Verify a proof without keys or a node of the subnet
     Verify(inspect::verify::VerifyArgs),
     /// List, export and import state snapshots
     #[command(subcommand)]

@@ -54,6 +54,7 @@ pub(crate) struct Chain {
     service: ServiceSpec,
     process: Mutex<Option<Service>>,
     deployed: Deployed,
+    pub(crate) block_time: Duration,
     /// The name and address of each validator.
     pub(crate) payers: Vec<(String, String)>,
 }
@@ -83,8 +84,9 @@ impl Chain {
         layout: &Layout,
         ganglion: &Path,
     ) -> Result<Self, UpError> {
-        let block_time = Duration::from_millis(own.block_ms).as_secs_f64();
-        let line = format!("{PROGRAM} {FLAGS} --chain-id {CHAIN_ID} --block-time {block_time}");
+        let block_time = Duration::from_millis(own.block_ms);
+        let seconds = block_time.as_secs_f64();
+        let line = format!("{PROGRAM} {FLAGS} --chain-id {CHAIN_ID} --block-time {seconds}");
         let mut command: Vec<String> = line.split(' ').map(Into::into).collect();
         command.extend(["--state".into(), layout.chain_state().display().to_string()]);
         let service = ServiceSpec {
@@ -99,6 +101,7 @@ impl Chain {
             service,
             process: Mutex::default(),
             deployed: Deployed::default(),
+            block_time,
             payers: Vec::new(),
         };
 

@@ -79,8 +79,8 @@ pub(crate) struct History {
     openings: BTreeMap<u64, Opening>,
     /// The epoch that was open when an event last started each node.
     pub(crate) starts: BTreeMap<String, u64>,
-    /// The final anchors on the testnet's chain.
-    pub(crate) anchors: Vec<ganglion_chain::Found>,
+    /// The validators' anchors on the testnet's chain, or `None` if it could not be read.
+    pub(crate) anchors: Option<Vec<ganglion_chain::Found>>,
     /// When the run ended, in Unix milliseconds.
     pub(crate) end_ms: u64,
 }

@@ -73,7 +73,9 @@ impl Services {
     /// Reports and removes the services that have exited.
     pub(crate) fn reap(&mut self, screen: &mut Screen) {
         self.0.retain_mut(|service| {
-            service.exit_message().inspect(|message| screen.note(message)).is_none()
+            let Some(message) = service.exit_message() else { return true };
+            screen.note(&message);
+            false
         });
     }
 }

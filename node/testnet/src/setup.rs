@@ -450,7 +450,8 @@ pub fn write_node(
         Some(Model::Url { url, .. }) => given.push(("worker_url", vec![url.clone()])),
         None => {}
     }
-    // An observer serves the explorer, so it reads the testnet's own chain.
+    // An observer serves the explorer, so it reads the testnet's own chain. Only such a chain
+    // has keys in this directory.
     let reads_chain = node.role == Role::Observer && layout.anchor_keys().exists();
     let applies = |key: &str| {
         node.role == Role::Validator

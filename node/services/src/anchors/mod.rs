@@ -10,16 +10,19 @@
 
 mod budget;
 pub mod chains;
+mod cost;
 mod exchange;
 mod file;
 mod lookup;
 mod status;
-mod task;
+pub(crate) mod task;
+pub(crate) mod trusted;
 
 use std::path::Path;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+pub use cost::DailyCost;
 pub use exchange::{Exchange, WitnessLogs};
 pub use file::PaperFile;
 use ganglion_chain::embedded::{Embedded, Entry, Reader};

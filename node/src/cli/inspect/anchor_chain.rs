@@ -15,8 +15,10 @@ use crate::cli::output;
 use crate::config::{self, AnchorBackend, EvmConfig, SubstrateConfig, SubstratePlace};
 use crate::diagnostics::Code;
 
-/// Each search continues the one before. Together they take at most about two minutes.
-const SEARCHES: [Effort; 4] = [Effort::Quick, Effort::Thorough, Effort::Thorough, Effort::Thorough];
+/// Each search continues the one before. Together they take at most about two minutes. The last one
+/// reads past an overlapping anchor of a second payer, at which the others stop.
+const SEARCHES: [Effort; 5] =
+    [Effort::Quick, Effort::Thorough, Effort::Thorough, Effort::Thorough, Effort::Lookup];
 
 /// Flags that select a chain, and the publishers that are trusted on it.
 #[derive(Debug, Args)]
@@ -148,20 +150,26 @@ impl ChainArgs {
             if !usable.is_empty() {
                 return Ok(usable);
             }
-            if searched.complete {
-                break;
+
+            if effort == Effort::Quick && searched.found.is_empty() {
+                self.check_contract(chain).await?;
+            }
+            if effort == Effort::Quick && !searched.complete {
+                output::note("Searching older blocks, for up to two minutes.");
             }
         }
+        Err(not_found(&searched, &epochs))
+    }
 
-        // A wrong chain or contract has no anchors either.
-        if searched.found.is_empty()
+    /// Refuses a wrong EVM chain or contract, which a search takes for one without anchors.
+    async fn check_contract(&self, chain: &dyn Anchor) -> Result<(), Failure> {
+        if self.anchor_contract.is_some()
             && let Some(reason) = chain.survey().await.map_err(chain_failure)?.warning
-            && self.anchor_contract.is_some()
         {
             return Err(Failure::input(Code::CHAIN_VALUE, reason.to_string())
                 .with_hint("Give --anchor-contract the validators' setting anchor_contract."));
         }
-        Err(not_found(&searched, &epochs))
+        Ok(())
     }
 }
 
@@ -170,8 +178,10 @@ fn not_found(searched: &Searched, epochs: &RangeInclusive<Epoch>) -> Failure {
     let missing = |message: String| Failure::check(Code::ANCHOR_MISSING, message);
     match searched.found.iter().map(|anchor| anchor.payload.last()).min() {
         Some(last) if epochs.contains(&last) => {
-            missing(format!("the anchor up to epoch {last} is not final yet"))
-                .with_hint("Repeat the command when its block is final.")
+            missing(format!("the anchor up to epoch {last} is not final yet")).with_hint(
+                "Repeat the command when its block is final. If the EVM chain reports no finality, \
+                 give --anchor-blocks.",
+            )
         }
         Some(last) => {
             missing(format!("the trusted anchor of epoch {epoch} ends with the later epoch {last}"))
@@ -186,8 +196,8 @@ fn not_found(searched: &Searched, epochs: &RangeInclusive<Epoch>) -> Failure {
         None => Failure::environment(
             Code::ANCHOR_MISSING,
             format!(
-                "the chain's node is too slow for a complete search or lacks old blocks, and those \
-                 read have no anchor of epoch {epoch} from --anchor-publisher"
+                "found no anchor of epoch {epoch} from --anchor-publisher in the newest blocks; the \
+                 older ones are too many, or the chain's node lacks them"
             ),
         ),
     }

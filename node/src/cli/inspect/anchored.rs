@@ -122,7 +122,11 @@ async fn verify_anchor(
         }
     };
     if !payload.names(proven.epoch, &proven.cut, path.as_ref()) {
-        return Err(format!("the anchor does not name the proven cut, of epoch {}", proven.epoch));
+        return Err(format!(
+            "the anchor does not name the proven cut, of epoch {0}; an anchor file must be from \
+             `ganglion anchor find {0}`",
+            proven.epoch
+        ));
     }
     let hash = |text: &str, what| {
         let bytes = hex::decode(text.trim_start_matches("0x")).ok();

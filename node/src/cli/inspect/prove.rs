@@ -106,8 +106,13 @@ fn find_anchor(
         ),
         None => {
             let status: Status = args.from.api.client(global)?.get("/v1/status")?;
-            // No anchor has the default id.
-            (SubnetId::from_hex(&status.subnet).unwrap_or_default(), status.epoch)
+            let subnet = SubnetId::from_hex(&status.subnet).ok_or_else(|| {
+                Failure::environment(
+                    Code::EPOCH_UNREADABLE,
+                    "the node reports an invalid subnet id",
+                )
+            })?;
+            (subnet, status.epoch)
         }
     };
     if !(1..=last).contains(&args.epoch) {

@@ -131,7 +131,7 @@ fn status(anchors: &AnchorStatus) -> String {
     }
     line("pending", anchors.under_way.len().to_string());
     if let (Some(height), Some(finalized)) = (anchors.height, anchors.finalized) {
-        line("height", format!("{height}, final {finalized}"));
+        line("height", format!("{height}, final {finalized}, at the last periodic check"));
     }
     if let Some(balance) = &anchors.balance {
         let price = anchors.price.as_deref().unwrap_or("?");
@@ -180,7 +180,7 @@ fn per_day(cost: &DailyCost) -> String {
         cost.every,
         gas.unwrap_or_default(),
         rounded(cost.fees_max),
-        cost.currency
+        if cost.currency == "units" { "whole coins" } else { &cost.currency }
     )
 }
 
@@ -302,7 +302,11 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
         output::note(warning);
     }
     let options = chains::Options { tip_floor: args.tip_floor.into(), ..chains::Options::COMMAND };
-    let evm = chains::evm(&config, options).map_err(|error| failed(&error))?;
+    let evm = chains::evm(&config, options).map_err(|error| {
+        failed(&error).with_hint("Check --rpc, and that --key-file has 64 hexadecimal digits and mode 0600 (`chmod 600`).")
+    })?;
+    let account =
+        ganglion_chain::Anchor::publisher(&evm).map(ToString::to_string).unwrap_or_default();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let runtime = runtime.map_err(|error| failed(&error))?;
     let deployed = runtime.block_on(evm.deploy(300, Duration::from_millis(500)));
@@ -312,7 +316,11 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
              anchor_contract and run `ganglion doctor` to see whether it exists. Deploying again \
              costs at most a second fee.",
         ),
-        _ => failed(&error),
+        ganglion_chain::AnchorError::WrongChain { .. } => {
+            failed(&error).with_hint("Correct --chain-id or --rpc.")
+        }
+        _ => failed(&error)
+            .with_hint(format!("Check that the account {account} is funded, and --fee-cap.")),
     })?;
     let address = format!("0x{}", ganglion_types::hex(&address));
     if global.json {

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
+use ganglion_chain::Finality;
 use ganglion_types::Epoch;
 use serde::Serialize;
 
@@ -35,6 +36,8 @@ pub(crate) enum Gap {
     NoPing(String),
     #[error("no selected node took part in these epochs")]
     Nobody,
+    #[error("the chain could not be read")]
+    ChainUnread,
 }
 
 /// How many of the validators' rounds were scored.
@@ -250,7 +253,7 @@ impl<'a> Work<'a> {
             return Err(Gap::NotCertified(epoch));
         }
         if work.metric.counts_anchors() {
-            let number = self.count_anchors(work.metric, epochs);
+            let number = self.count_anchors(work.metric, epochs)?;
             return Ok([(work.metric.name().into(), count(number))].into());
         }
 
@@ -265,20 +268,23 @@ impl<'a> Work<'a> {
         if values.is_empty() { Err(Gap::Nobody) } else { Ok(values) }
     }
 
-    fn count_anchors(&self, metric: WorkMetric, epochs: RangeInclusive<u64>) -> usize {
-        let of_epochs = epochs.map(Epoch::new).map(|epoch| {
-            self.history.anchors.iter().filter(move |anchor| anchor.payload.covers(epoch))
-        });
-        if metric == WorkMetric::Payers {
-            return of_epochs
-                .flatten()
-                .map(|anchor| &anchor.publisher)
-                .collect::<BTreeSet<_>>()
-                .len();
+    fn count_anchors(&self, metric: WorkMetric, epochs: RangeInclusive<u64>) -> Result<usize, Gap> {
+        let anchors = self.history.anchors.as_ref().ok_or(Gap::ChainUnread)?;
+        let (mut anchored, mut twice, mut payers) = (0, 0, BTreeSet::new());
+        for epoch in epochs.map(Epoch::new) {
+            // An anchor is paid for before it is final.
+            let paid: Vec<_> =
+                anchors.iter().filter(|anchor| anchor.payload.covers(epoch)).collect();
+            anchored += usize::from(paid.iter().any(|anchor| anchor.finality == Finality::Final));
+            twice += usize::from(paid.len() > 1);
+            payers.extend(paid.into_iter().map(|anchor| &anchor.publisher));
         }
 
-        let least = if metric == WorkMetric::AnchoredTwice { 2 } else { 1 };
-        of_epochs.map(Iterator::count).filter(|anchors| *anchors >= least).count()
+        Ok(match metric {
+            WorkMetric::Payers => payers.len(),
+            WorkMetric::AnchoredTwice => twice,
+            _ => anchored,
+        })
     }
 
     /// Returns a node's value, or `None` if it took part in none of the epochs.

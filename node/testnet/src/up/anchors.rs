@@ -22,7 +22,7 @@ use crate::screen::Screen;
 use crate::spec::Role;
 
 /// How long a run that counts anchors waits for that of its last epoch. It allows for one takeover
-/// with the default settings.
+/// with the default settings, and the time of four blocks is added.
 const LAST_ANCHOR_TIMEOUT: Duration = Duration::from_secs(90);
 
 /// Checks that this program and this machine can run a chain.
@@ -44,12 +44,16 @@ pub(super) struct Anchors {
     subnet: SubnetId,
     has_backward_proofs: bool,
     read: JoinSet<Result<Vec<Found>, AnchorError>>,
-    /// The newest anchor that was shown.
-    newest: Option<Found>,
-    /// The first epoch of the anchors that are on the chain, but not final and compared yet.
-    pending_from: Option<u64>,
-    waiting_since: Option<Instant>,
-    /// Present if the chain exited by itself.
+    is_readable: bool,
+    /// The final anchors that were compared and shown, oldest first. They grow with the epochs, as
+    /// the observation does.
+    settled: Vec<Found>,
+    /// The anchors after those, newest first.
+    pending: Vec<Found>,
+    has_shown_commands: bool,
+    /// The epoch whose anchor the run waits for, and until when.
+    awaited: Option<(u64, Instant)>,
+    /// Present if the chain exited by itself, or has a false anchor.
     pub(super) failure: Option<String>,
 }
 
@@ -62,30 +66,33 @@ impl Anchors {
             subnet: manifest.subnet_id(),
             has_backward_proofs: manifest.hyperparameters.extensions.rules >= Rules::V3,
             read: JoinSet::new(),
-            newest: None,
-            pending_from: None,
-            waiting_since: None,
+            is_readable: false,
+            settled: Vec::new(),
+            pending: Vec::new(),
+            has_shown_commands: false,
+            awaited: None,
             failure: None,
         })
     }
 
-    /// Shows new anchors, and returns them.
-    pub(super) fn advance(&mut self, fleet: &Fleet, screen: &mut Screen) -> Vec<Found> {
+    /// Shows new anchors, and starts the next read.
+    pub(super) fn advance(&mut self, fleet: &Fleet, screen: &mut Screen) {
         if let Some(message) = self.chain.reap() {
             screen.note(&message);
             self.failure = Some("the chain exited unexpectedly".into());
         }
 
-        // A read fails if the chain stops meanwhile. The next one makes up for it.
-        let new = match self.read.try_join_next() {
-            Some(Ok(Ok(found))) => self.select_new(found, &fleet.seen()),
-            _ => Vec::new(),
-        };
-        for anchor in &new {
-            screen.sentence(&format!("anchored {}", self.describe(anchor)));
-            if self.newest.replace(anchor.clone()).is_none() {
-                self.how_to_prove(fleet, anchor.payload.last()).inspect(|text| screen.note(text));
-            }
+        match self.read.try_join_next() {
+            Some(Ok(Ok(found))) => self.record(found, &fleet.seen(), screen),
+            // A stopped chain stays as it was last read.
+            Some(_) if self.chain.is_running() => self.is_readable = false,
+            _ => {}
+        }
+        if !self.has_shown_commands
+            && let Some(text) = self.how_to_prove(fleet)
+        {
+            screen.note(&text);
+            self.has_shown_commands = true;
         }
 
         if self.read.is_empty() && self.chain.is_running() {
@@ -93,23 +100,43 @@ impl Anchors {
             let epochs = Epoch::GENESIS..=Epoch::new(u64::MAX);
             self.read.spawn(async move { reader.find(subnet, epochs).await });
         }
-        new
     }
 
-    /// Returns the validators' new final anchors that name a certified cut, oldest first.
-    fn select_new(&mut self, mut found: Vec<Found>, seen: &Observation) -> Vec<Found> {
-        let shown = self.newest.as_ref().map(|anchor| anchor.point);
+    /// Compares the validators' new final anchors with the certified cuts.
+    fn record(&mut self, mut found: Vec<Found>, seen: &Observation, screen: &mut Screen) {
+        let shown = self.settled.last().map(|anchor| anchor.point);
         found.retain(|anchor| Some(anchor.point) > shown && self.payer(anchor).is_some());
 
-        let mut new = Vec::new();
         while let Some(anchor) = found.last().filter(|anchor| anchor.finality == Finality::Final)
             && let Some(certified) = seen.epochs.get(&anchor.payload.last().get())
         {
-            let is_true = certified.summary.cut == anchor.payload.last_cut().to_hex();
-            new.extend(found.pop().filter(|_| is_true));
+            let what = self.describe(anchor);
+            if certified.summary.cut == anchor.payload.last_cut().to_hex() {
+                screen.sentence(&format!("anchored {what}"));
+            } else {
+                screen.warn(
+                    self.failure.insert(format!("an uncertified cut was anchored for {what}")),
+                );
+            }
+            self.settled.extend(found.pop());
         }
-        self.pending_from = found.iter().map(|anchor| anchor.payload.first().get()).min();
-        new
+        self.pending = found;
+        self.is_readable = true;
+    }
+
+    /// Returns the anchors for the verdict, or `None` if the last read failed.
+    pub(super) fn finish(&self, screen: &mut Screen) -> Option<Vec<Found>> {
+        if let Some((last, _)) = self.awaited.filter(|(last, _)| !self.has_settled(*last)) {
+            screen.note(&format!(
+                "stopped waiting for a final anchor of epoch {last}; an anchor needs a running \
+                 chain and anchor_every epochs"
+            ));
+        }
+
+        // A final one among them was not compared, so it shows only who paid.
+        let finality = Finality::Confirmations(1);
+        let pending = self.pending.iter().map(|anchor| Found { finality, ..anchor.clone() });
+        self.is_readable.then(|| self.settled.iter().cloned().chain(pending).collect())
     }
 
     fn payer(&self, anchor: &Found) -> Option<&str> {
@@ -134,7 +161,7 @@ impl Anchors {
     /// Returns the chain's line below the live table.
     pub(super) fn live_line(&self) -> String {
         let state = if self.chain.is_running() { self.chain.url() } else { "stopped".into() };
-        match &self.newest {
+        match self.settled.last() {
             Some(anchor) => {
                 format!("Chain: {state}, anchored up to epoch {}\n", anchor.payload.last())
             }
@@ -142,7 +169,8 @@ impl Anchors {
         }
     }
 
-    fn how_to_prove(&self, fleet: &Fleet, epoch: Epoch) -> Option<String> {
+    fn how_to_prove(&self, fleet: &Fleet) -> Option<String> {
+        let epoch = self.settled.last()?.payload.last();
         if !self.has_backward_proofs {
             return Some("to prove pay from the chain alone, put rules = 4 in the file".into());
         }
@@ -150,7 +178,13 @@ impl Anchors {
         let seen = fleet.seen();
         let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
         let mut records = running.map(|node| &node.record);
-        let miner = &records.find(|node| node.role == Role::Miner && node.from_genesis)?.name;
+        let rows = &seen.epochs.get(&epoch.get())?.rows;
+        let paid = records.find(|node| {
+            node.role == Role::Miner
+                && rows.iter().any(|row| row.hotkey == node.hotkey && row.paid_rao.0 > 0)
+        });
+        let miner = &paid?.name;
+
         let home = shell_word(&fleet.layout.dir().display().to_string());
         let manifest = shell_word(&fleet.layout.manifest().display().to_string());
         let payers: Vec<&str> = self.chain.payers.iter().map(|(_, address)| &**address).collect();
@@ -168,10 +202,14 @@ impl Anchors {
     }
 
     /// Returns whether a run that has certified its `last` epoch should still wait for anchors.
-    pub(super) fn is_awaited(&mut self, last: u64, anchors: &[Found]) -> bool {
-        let since = *self.waiting_since.get_or_insert_with(Instant::now);
-        let is_settled = anchors.iter().any(|anchor| anchor.payload.covers(Epoch::new(last)))
-            && self.pending_from.is_none_or(|first| first > last);
-        !is_settled && self.chain.is_running() && since.elapsed() < LAST_ANCHOR_TIMEOUT
+    pub(super) fn is_awaited(&mut self, last: u64) -> bool {
+        let limit = LAST_ANCHOR_TIMEOUT + self.chain.block_time * 4;
+        let (_, deadline) = *self.awaited.get_or_insert((last, Instant::now() + limit));
+        !self.has_settled(last) && self.chain.is_running() && Instant::now() < deadline
+    }
+
+    fn has_settled(&self, epoch: u64) -> bool {
+        self.is_readable
+            && self.settled.iter().any(|anchor| anchor.payload.covers(Epoch::new(epoch)))
     }
 }

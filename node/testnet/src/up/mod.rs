@@ -265,10 +265,7 @@ impl Run {
 
     fn show_progress(&mut self, screen: &mut Screen) {
         if let Some(anchors) = &mut self.anchors {
-            let new = anchors.advance(&self.fleet, screen);
-            if self.epochs.is_some() {
-                self.fleet.history().anchors.extend(new);
-            }
+            anchors.advance(&self.fleet, screen);
         }
 
         let faults = self.scenario.as_ref().map(Scenario::live).unwrap_or_default();
@@ -277,6 +274,8 @@ impl Run {
     }
 
     async fn stop_chain(&self, screen: &mut Screen) {
+        self.fleet.history().anchors =
+            self.anchors.as_ref().and_then(|anchors| anchors.finish(screen));
         if let Some(chain) = self.fleet.chain.as_ref().filter(|chain| chain.is_running())
             && let Err(error) = chain.stop(false).await
         {

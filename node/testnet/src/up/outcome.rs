@@ -116,8 +116,7 @@ impl Run {
             let counts_anchors =
                 self.work_assertions.values().any(|work| work.metric.counts_anchors());
             let anchors = self.anchors.as_mut().filter(|_| counts_anchors);
-            let waits =
-                anchors.is_some_and(|own| own.is_awaited(wanted, &self.fleet.history().anchors));
+            let waits = anchors.is_some_and(|own| own.is_awaited(wanted));
             return (!waits).then_some(End::Epochs);
         }
         if let Some(sentence) = self.first_weights_failure(&seen) {

@@ -82,6 +82,8 @@ fn only_a_trusted_final_anchor_of_the_same_cut_proves_pay() {
     let report: Value = good.out.parse().unwrap_or_else(|_| panic!("{good:?}"));
     assert_eq!(report["anchor"]["publisher"], PUBLISHER.to_lowercase());
 
+    assert!(run(&format!("verify proof.json {flags} {trusted}")).out.contains("your subnet"));
+
     home.file("witness.json", &run("anchor find 3 --node m --json").out, 0o600);
     home.file("inner.json", &run("epoch prove 2 m --node m --at 2").out, 0o600);
     home.file("fourth.json", &run("epoch prove 2 m --node m --at 4").out, 0o600);

@@ -120,7 +120,7 @@ area! { ANCHORS "Anchors and other chains"
          `ganglion epoch prove` and `ganglion verify`, without an anchor file.";
     ANCHOR_MISSING "anchor-missing" "No final anchor from a trusted publisher was found."
         "Wait for the next anchor, and name every validator that you trust: the payer can change. Replace an old \
-         proof with a new one. A validator's `ganglion anchor list` shows the anchors and who paid.";
+         proof with a new one. A validator's `ganglion anchor find EPOCH` shows who paid.";
     CHAIN_VALUE "chain-value" "A value that identifies a chain or contract is invalid."
         "Copy the value from the chain's documentation.";
     CHAIN_UNNAMED "chain-unnamed" "The anchor's chain was not specified."

@@ -106,6 +106,11 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     };
     if trusted.is_none() {
         report["not_checked"][0] = PUBLISHER_NOT_CHECKED.into();
+        if args.genesis.is_none()
+            && let Some(list) = report["not_checked"].as_array_mut()
+        {
+            list.insert(1, "that this is your subnet: compare its id, or add --genesis".into());
+        }
     }
     args.anchored.check(subnet, cut, &mut report)?;
     if global.json { output::print_json(&report) } else { output::print(&text(&report, &header)) }

@@ -301,20 +301,21 @@ fn anchors_are_counted_by_epoch_and_by_payer() {
     use ganglion_chain::{AnchorPayload, ChainPoint, CutHead, Finality, Found, Publisher};
 
     let mut run = Fixture::new();
+    assert!(run.measure("payers", "epochs = 'all'").unwrap_err().ends_with("could not be read"));
     for (payer, last) in [(1, 3), (2, 4), (2, 9)] {
         let (subnet, cut, result_root, next_committee_root) = Default::default();
         let head =
             CutHead { subnet, epoch: Epoch::new(last), cut, result_root, next_committee_root };
-        run.history.anchors.push(Found {
+        run.history.anchors.get_or_insert_default().push(Found {
             payload: AnchorPayload::new(&[cut; 3], &head).unwrap(),
             publisher: Publisher::new(&[payer]).unwrap(),
             point: ChainPoint { height: last, block: [0; 32], index: 0, transaction: [0; 32] },
-            finality: Finality::Final,
+            finality: if last == 4 { Finality::Confirmations(1) } else { Finality::Final },
         });
     }
 
     for (epochs, counts) in
-        [("all", [7.0, 2.0, 2.0]), ("4..7", [2.0, 0.0, 1.0]), ("last", [0.0; 3])]
+        [("all", [6.0, 2.0, 2.0]), ("4..7", [1.0, 0.0, 1.0]), ("last", [0.0; 3])]
     {
         let measure = |metric| run.measure(metric, &format!("epochs = '{epochs}'")).unwrap();
         assert_eq!(["anchored", "anchored_twice", "payers"].map(measure), counts);
