@@ -33,6 +33,8 @@ const SURVEY_INTERVAL: Duration = Duration::from_secs(60);
 /// Interval between height and balance queries to a rate-limited endpoint, which several validators
 /// may share.
 const SURVEY_INTERVAL_LIMITED: Duration = Duration::from_secs(300);
+/// Delay after an unanswered height and balance query, so that its warning ends with the outage.
+const SURVEY_RETRY: Duration = Duration::from_secs(10);
 /// Period after startup in which a rate-limited endpoint's quota is reserved for the first anchor.
 const STARTUP: Duration = Duration::from_secs(45);
 /// Delay before a status request to a rate-limited endpoint, which leaves quota for its other
@@ -443,9 +445,12 @@ impl Task {
     }
 
     fn surveyed(&mut self, survey: Result<Survey, AnchorError>) {
-        let is_limited = survey.is_ok() && self.anchor.is_rate_limited();
-        self.survey_at =
-            Instant::now() + if is_limited { SURVEY_INTERVAL_LIMITED } else { SURVEY_INTERVAL };
+        let pause = match &survey {
+            Ok(_) if self.anchor.is_rate_limited() => SURVEY_INTERVAL_LIMITED,
+            Err(AnchorError::Unreachable(_)) => SURVEY_RETRY,
+            _ => SURVEY_INTERVAL,
+        };
+        self.survey_at = Instant::now() + pause;
 
         let every = self.outbox_config.pace.every;
         let epoch_ms = self.view.state().timing().epoch_ms;
