@@ -98,9 +98,7 @@ function AnchorFacts({ anchors }: { anchors: AnchorStatus }) {
       <Messages tone="bad" texts={[anchors.stranger, anchors.parked]} />
       <Messages tone="warn" texts={[anchors.warning ?? held]} />
       <Facts>
-        <Fact label="Recorded in">
-          {isWitnessLog ? "This node's witness log" : <Text>{chain}</Text>}
-        </Fact>
+        <Fact label="Recorded in">{isWitnessLog ? "This node's witness log" : <Text>{chain}</Text>}</Fact>
         <Fact label="Final">
           {done > 0 ? (
             <>
