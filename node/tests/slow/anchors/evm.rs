@@ -197,7 +197,8 @@ fn a_chain_behind_tls_is_reached_if_its_certificate_is_trusted() {
     assert_ne!(home.run(&plain).code, 0, "no TLS, no answer");
     assert_eq!(proxy.requests(), 0, "no request precedes the certificate check");
     let made = home.run_with(&deploy, &[("SSL_CERT_FILE", &trusted)], "");
-    assert_eq!((made.code, made.err.as_str()), (0, ""), "{made:?}");
+    assert_eq!((made.code, made.err.lines().count()), (0, 1), "{made:?}");
+    assert!(made.err.contains("Hourly anchors are recommended"), "{made:?}");
     assert!(made.out.contains(&format!("anchor_rpc = \"{rpc}\"")), "{made:?}");
     assert!(proxy.requests() > 5);
 }
