@@ -151,7 +151,9 @@ impl Triage {
 
     fn close(&mut self, clock: Clock) -> Option<Action> {
         let (&batch, _) = self.plans.iter().find(|(batch, plan)| {
-            let is_done = plan.pending.is_empty() && !self.is_in_use(**batch);
+            let next = plan.pending.front();
+            let is_done = next.is_none_or(|part| plan.is_too_late(part, &self.records, clock))
+                && !self.is_in_use(**batch);
             plan.is_open && (is_done || clock.now >= plan.batch.deadline)
         })?;
         let plan = self.plans.get_mut(&batch)?;

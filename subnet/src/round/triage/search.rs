@@ -19,6 +19,10 @@ const CONTROLS_MIN: usize = 4;
 const CONTROLS_MAX: usize = 64;
 /// Errors in a row after which the control is still tried again.
 const CONTROL_ERRORS: usize = 2;
+/// An answer may fail only sometimes. All are tried this many more times if that is quick, and a
+/// suspect may pass `PASSES` times.
+const SWEEPS: usize = 3;
+const PASSES: usize = 8;
 
 #[derive(Clone, Copy, Debug)]
 struct Suspect {
@@ -76,6 +80,10 @@ pub(super) struct Search {
     controls: Vec<u64>,
     /// The control's errors in a row.
     errors: usize,
+    /// The replays that the first suspect has passed.
+    passes: usize,
+    /// How often all answers were tried again.
+    sweeps: usize,
     suspects: VecDeque<Suspect>,
     /// The answers to mark as slow, if they also take long together.
     slowest: Vec<Passed>,
@@ -115,6 +123,8 @@ impl Search {
             control: None,
             controls: Vec::new(),
             errors: 0,
+            passes: 0,
+            sweeps: 0,
             suspects: VecDeque::new(),
             slowest: Vec::new(),
             has_culprit: false,
@@ -156,7 +166,8 @@ impl Search {
             Some(Group::First) if !self.has_culprit => self.effort(clock),
             _ => 2,
         };
-        suspect.failures >= needed.saturating_add(records.doubt.failures)
+        let doubt = records.doubt.failures.saturating_add(self.passes.min(1));
+        suspect.failures >= needed.saturating_add(doubt)
     }
 
     fn stall_ms(&self, suspect: Suspect) -> u64 {
@@ -213,7 +224,7 @@ impl Search {
         match self.suspects.front().copied().filter(is_tested) {
             None if !self.slowest.is_empty() => self.on_sample(replay, plan, records, clock),
             None => self.on_first_try(replay, plan, records, clock),
-            Some(suspect) if suspect.miner == miner => self.on_retry(suspect, outcome, took_ms),
+            Some(suspect) if suspect.miner == miner => self.on_retry(suspect, replay, plan),
             Some(suspect) if matches!(outcome, Outcome::Scored(_)) => {
                 self.errors = 0;
                 self.controls.push(took_ms);
@@ -222,7 +233,7 @@ impl Search {
                 // A scorer that judges later may count every repeat for the miner.
                 let needed =
                     if is_long || plan.batch.judges_later { CONTROLS_MIN } else { CONTROLS_MAX };
-                if self.controls.len() >= needed {
+                if self.controls.len() >= needed.saturating_mul(self.passes.saturating_add(1)) {
                     barred = self.convict(suspect, plan, records, clock);
                 }
             }
@@ -253,6 +264,9 @@ impl Search {
         let task = self.part.task;
         self.untried.retain(|other| *other != miner);
         self.others.retain(|other| *other != miner);
+        self.passed.retain(|answer| answer.miner != miner);
+        self.control = self.passed.iter().filter(|answer| answer.earns).min().copied();
+
         let Some(entrant) = plan.entrant(miner) else { return };
         if let Outcome::Down(fault) = *outcome {
             records.update(entrant, |record| record.failed_at = clock.epoch);
@@ -277,9 +291,18 @@ impl Search {
         }
 
         let has_all_passed = self.untried.is_empty() && !self.has_suspect() && !self.has_culprit;
-        if has_all_passed && self.fault != Some(Fault::Crash) {
+        if has_all_passed && self.should_sweep_again(plan) {
+            self.sweeps = self.sweeps.saturating_add(1);
+            self.untried.extend(&self.part.miners);
+        } else if has_all_passed && self.fault != Some(Fault::Crash) {
             self.compare_times(plan, clock);
         }
+    }
+
+    fn should_sweep_again(&self, plan: &Plan) -> bool {
+        let is_quick = timing::total_ms(&self.passed) < plan.time_ms() / 4;
+        let is_unexplained = self.fault.is_some() && self.refused.is_empty();
+        is_unexplained && is_quick && self.sweeps < SWEEPS && !plan.batch.judges_later
     }
 
     /// Looks for the answers that use up the time, once each has passed alone.
@@ -359,7 +382,8 @@ impl Search {
         }
     }
 
-    fn on_retry(&mut self, suspect: Suspect, outcome: &Outcome, took_ms: u64) {
+    fn on_retry(&mut self, suspect: Suspect, replay: Replay<'_>, plan: &Plan) {
+        let Replay { outcome, took_ms, .. } = replay;
         if matches!(outcome, Outcome::Down(_)) || took_ms >= self.stall_ms(suspect) {
             let failures = suspect.failures.saturating_add(1);
             self.suspects.pop_front();
@@ -367,6 +391,9 @@ impl Search {
             self.controls.clear();
         } else if took_ms >= suspect.slow_ms {
             self.end = Some(End::Undecided);
+        } else if self.passes < PASSES && self.control.is_some() && !plan.batch.judges_later {
+            self.passes = self.passes.saturating_add(1);
+            self.controls.clear();
         } else {
             self.end = Some(End::OwnFailure);
         }
@@ -381,6 +408,7 @@ impl Search {
     ) -> Option<Action> {
         self.suspects.pop_front();
         self.controls.clear();
+        self.passes = 0;
         self.has_culprit = true;
         if plan.size(self.part.task, suspect.miner) == 0 {
             // Honest miners leave tasks unanswered too.

@@ -177,3 +177,11 @@ fn a_culprit_renews_the_excuse_before_its_search_ends() {
     let world = world(8, 60_000).run(80, attack);
     assert_eq!(world.missed(7, later.filter(|it| !world.excused.contains(it))), 0);
 }
+
+#[test]
+fn an_answer_that_crashes_only_sometimes_is_barred() {
+    for load_ms in 14_000..14_020 {
+        let world = world(3, load_ms).run(30, one_culprit(1, Flaky));
+        assert_eq!(world.barred, [1].into(), "{load_ms}");
+    }
+}

@@ -27,10 +27,12 @@ enum Answer {
     /// An error after a third of the scoring time.
     ThrowsLate,
     Crashes,
+    /// Crashes the scorer in about three calls of five.
+    Flaky,
     /// A missing answer, on which the scorer crashes.
     Missing,
 }
-use Answer::{Absent, Crashes, Garbage, Good, Missing, Padded, Slow, Throws, ThrowsLate};
+use Answer::{Absent, Crashes, Flaky, Garbage, Good, Missing, Padded, Slow, Throws, ThrowsLate};
 const HANGS: Answer = Slow(1 << 40);
 
 #[derive(Default)]
@@ -175,6 +177,8 @@ impl World {
         let took = took + 5 + self.loaded_at.saturating_sub(self.now);
         let took = took + if answers.contains(&ThrowsLate) { SCORING_MS / 3 } else { 0 };
         let dies = self.dies.as_ref().is_some_and(|dies| dies(self.calls, answers.len()));
+        let chance = (call.id * self.load_ms).pow(2) % 1_009 % 5;
+        let dies = dies || (answers.contains(&Flaky) && chance < 3);
         let outcome = if dies || answers.contains(&Crashes) || answers.contains(&Missing) {
             Outcome::Down(Fault::Crash)
         } else if took > call.limit_ms {
