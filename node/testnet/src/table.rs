@@ -318,7 +318,7 @@ pub fn sentence(seen: &Observation, detail: &EpochDetail) -> String {
     let is_miner = |row: &&ResultRow| row.incentive > 0;
     let best = detail.rows.iter().filter(is_miner).max_by_key(|row| (row.incentive, row.paid_rao));
     let earned = match best {
-        None => "no miner earned, because no validator has set weights yet".to_owned(),
+        None => "no miner earned, because validators give no miner weight".to_owned(),
         Some(row) => earned(seen, detail, row),
     };
     sentence_with(seen, detail, &earned)
@@ -614,7 +614,7 @@ subnet 01234567  epoch 1 certified, closing 2  phase window  closes in 4 s
         seen.nodes[0].held.clear();
         assert_eq!(
             sentence(&seen, &unpaid),
-            "Epoch 1: no miner earned, because no validator has set weights yet; v1 decided in the \
+            "Epoch 1: no miner earned, because validators give no miner weight; v1 decided in the \
              first round."
         );
     }

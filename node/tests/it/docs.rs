@@ -20,7 +20,7 @@ fn documented_commands_exist() {
                 continue;
             }
             seen += 1;
-            let ends = |word: &String| ["--", ">"].contains(&word.as_str());
+            let ends = |word: &String| word == "--" || word == ">" || word.ends_with("[@]}");
             let words: Vec<String> = words.take_while(|word| !ends(word)).collect();
             let output = Command::new(env!("CARGO_BIN_EXE_ganglion"))
                 .args(words)

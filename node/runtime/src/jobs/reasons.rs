@@ -21,7 +21,7 @@ const SCORER_FAILED: &str = "the scorer failed on the answer";
 const WAITING: &str = "not scored: answers recently crashed or stalled this validator's scorer, so miners without a clean record wait for their turn";
 const SLOW: &str = "not scored: its answers are among the slowest to score, and such miners take turns while this validator lacks time";
 const NO_SCORE: &str = "the scorer gave the answer no score";
-const UNFINISHED: &str = "the scorer did not finish the task in time, so it counts for no miner";
+const UNFINISHED: &str = "the scorer failed or ran out of time, so the task adds 0 for every miner";
 const SHARED: &str = "other miners gave the same answer, and its score is split among them";
 
 impl JobContext {

@@ -157,7 +157,8 @@ pub(super) fn notice(
         sentences.push("Until over half of the stake scores, pay does not follow work.".into());
     }
     if is_own {
-        let own = "This validator is one of them, and loses its dividends when its scores expire.";
+        let own =
+            "This validator is one of them. Stale scores earn nothing while most stake scores.";
         sentences.push(own.into());
     }
     let who = if is_own { "To find the cause," } else { "Ask their operators to" };

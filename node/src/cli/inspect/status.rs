@@ -157,7 +157,11 @@ fn stake(report: &StatusReport) -> String {
 fn scoring(stake: &Scoring) -> String {
     let (scores, stopped, total) = (stake.scoring_rao.0, stake.stopped_rao.0, stake.total_rao.0);
     let unknown = total.saturating_sub(scores).saturating_sub(stopped);
-    let parts = [(scores, "scores"), (stopped, "has stopped"), (unknown, "is not known yet")];
+    let parts = [
+        (scores, "scored recently"),
+        (stopped, "has stopped"),
+        (unknown, "is yet to be seen scoring"),
+    ];
     let parts = parts.into_iter().filter(|(rao, _)| *rao > 0).map(|(rao, what)| {
         format!("{} % of the stake {what}", u128::from(rao) * 100 / u128::from(total.max(1)))
     });

@@ -131,11 +131,11 @@ impl Report {
         let slowest = self.epochs.iter().filter_map(|epoch| epoch.seconds).fold(0.0, f64::max);
         text.push_str(&match certified {
             1 => format!(
-                "1 epoch certified, {paid} units paid; it was decided {slowest:.1} s after its \
+                "1 epoch certified, {paid} units emitted; it was decided {slowest:.1} s after its \
                  deadline.\n"
             ),
             _ => format!(
-                "{certified} epochs certified, {paid} units paid in each; the slowest was \
+                "{certified} epochs certified, {paid} units emitted in each; the slowest was \
                  decided {slowest:.1} s after its deadline, and the longest time between two was \
                  {:.1} s.\n",
                 seconds_of(self.longest_gap_ms)
@@ -313,7 +313,7 @@ epochs = \"last\"
     fn varying_emission_is_shown_as_a_range() {
         let mut report = Report::of(&observation(), 1, Vec::new(), Vec::new());
         report.epochs.push(EpochReport { emitted_rao: Amount(50), ..report.epochs[0].clone() });
-        let range = format!("{} to {} units paid", Rao::new(50), Rao::new(100));
+        let range = format!("{} to {} units emitted", Rao::new(50), Rao::new(100));
         assert!(report.text().contains(&range), "{}", report.text());
     }
 }

@@ -251,6 +251,10 @@ impl Host {
                 Err(error) => scoring.record_error(call.miners[0], &error),
             }
         } else if is_down {
+            tracing::info!(
+                target: LOG,
+                "replaying answers to find why the scorer went down, which may restart it again"
+            );
             // Abort the other calls, or one that is still queued would reach the next process.
             self.calls = JoinSet::new();
             self.crash = result.err().filter(ScoreError::is_crash);
