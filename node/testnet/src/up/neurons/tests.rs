@@ -132,7 +132,7 @@ async fn processes_wait_for_the_endpoint_and_for_setup_and_restart_with_their_no
         let failure = node.failure.take().unwrap();
         assert!(failure.starts_with("the process c of m1 exited unexpectedly"), "{failure}");
         let mut log = process::append_to(&layout.endpoint_log("m1")).unwrap();
-        io::Write::write_all(&mut log, b"subtensor: warning: dropped\n").unwrap();
+        std::io::Write::write_all(&mut log, b"subtensor: warning: dropped\n").unwrap();
         node.reap(&fleet, screen);
         let view = &mut fleet.seen().nodes[1];
         view.end_life(Life::Stopped);
