@@ -318,12 +318,28 @@ impl Simulation {
         // A validator that is slashed leaves a quorum that the others must restore.
         (0..self.nodes.len()).for_each(|other| self.switch_on(other));
         let is_back = |sim: &Self| sim.nodes[at].signing && sim.nodes[at].epoch() > Some(epoch + 1);
-        if !has_equivocated && !self.run_for(RESUME_WITHIN, is_back) {
+        if has_equivocated || self.run_for(RESUME_WITHIN, is_back) {
+            return;
+        }
+        if !(waits && self.overrule_claim(at) && self.run_for(RESUME_WITHIN, is_back)) {
             self.report_stall(
                 "resume",
                 &format!("node {at} does not sign again after {incident:?}"),
             );
         }
+    }
+
+    /// Resumes a validator that a false claim keeps waiting in a later epoch than that of its
+    /// incident. Returns whether that is the case.
+    fn overrule_claim(&mut self, at: usize) -> bool {
+        let last = self.checkers.last();
+        let node = &self.nodes[at];
+        let is_misled = !node.signing && node.epoch() == Some(last) && node.byzantine_claim > last;
+        if is_misled {
+            self.users.events.count("waits prolonged by a false claim", 1);
+            self.command_resume(at, last + 1);
+        }
+        is_misled
     }
 
     /// Follows the remedy for an epoch that only a Byzantine node has, and proves without serving it.
