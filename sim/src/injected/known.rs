@@ -20,7 +20,7 @@ pub(super) const fn of_bug(bug: Bug) -> u64 {
         Bug::SealedLost => 2,
         Bug::CommitMadeAnew => 301,
         Bug::FirstHeightNotResumed => 58,
-        Bug::OwnVotesForeign => 1814,
+        Bug::OwnVotesForeign => 347,
         Bug::ItemsNotLogged => 14,
         Bug::RecordNotSynced => 0,
         Bug::NameNotSynced => 0,
