@@ -22,7 +22,7 @@ import tomllib
 from ganglion_sdk import ApiError, Client, GanglionError, Testnet
 from ganglion_sdk.testnet import find_binary
 
-EPOCHS_MAX = 40
+EPOCHS_MAX = 100
 REQUEST_SECONDS = 120
 
 

@@ -8,6 +8,7 @@ const OPEN_MESSAGES: &str = "
     LeadRow RecentScore Reign WinningEntry
     Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     Outage TrialScores Root
+    SetTrack ReviseTracks Tracks Track TrackMiner TracksRow PlacementRow TrackResult
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
     ScoresRequest ScoresResponse ScoreRow ScoreReason DecidedRequest
     ManifestRequest ManifestResponse PackageRequest PackageResponse
@@ -32,7 +33,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     // and `ExtensionOp` must keep them.
     let task = ["Task", "TaskParams", "TaskParam", "TaskParamValue", "TaskParamArray"];
     let operation = ["ExtensionOp", "ByHotkey", "Revise", "ReviseTaskParams"];
-    for message in task.into_iter().chain(operation) {
+    let tracks = ["ReviseTracks", "Tracks", "Track"];
+    for message in task.into_iter().chain(operation).chain(tracks) {
         config.type_attribute(format!(".ganglion.v1.{message}"), "#[derive(Eq, Hash)]");
     }
     for message in OPEN_MESSAGES.split_whitespace() {

@@ -3,7 +3,8 @@
 pub use crate::agreement::wal::logged_signature;
 pub use crate::ledger::contest::outage::Outage;
 pub use crate::ledger::contest::{
-    RoundScores, fetch_epochs, has_payout, history_roots, longest_trial, winning_submission,
+    RoundScores, fetch_epochs, has_payout, history_roots, longest_sequential_trial, longest_trial,
+    track_results, winning_submission,
 };
 pub use crate::ledger::eras::{
     ERA_EPOCHS, HistoryRoots, WHOLE_SHARE, all_eras, closed_eras, complete_era, epoch_row,
@@ -16,4 +17,8 @@ pub use crate::ledger::revision::{
     approves, closes_registration, hotkeys_vote, lapses_at, owner_delay,
 };
 pub use crate::ledger::support::{has_weights, is_active};
+pub use crate::ledger::tracks::{
+    TrackResult, TrackState, proposed_tracks, scored_since, track_flags, track_weights, tracks,
+    violations,
+};
 pub use crate::ledger::turns::Turns;

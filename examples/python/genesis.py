@@ -14,6 +14,7 @@ import re
 import sys
 import tomllib
 from decimal import Decimal
+from typing import Any
 
 from verify import blake3, tagged
 
@@ -222,6 +223,44 @@ def extensions(manifest):
     return varint(34 << 3 | 2) + varint(len(body)) + body if body else b""
 
 
+def param_value(value: object) -> bytes:
+    """A `oneof`, so it is encoded even if it is zero or empty."""
+    if isinstance(value, str):
+        return encode([value.encode()])
+    if isinstance(value, bool):
+        return varint(3 << 3) + varint(value)
+    if isinstance(value, int):
+        return varint(2 << 3) + varint(2 * value if value >= 0 else -2 * value - 1)
+    if isinstance(value, list):
+        return encode(0, 0, 0, message([[param_value(one) for one in value]]))
+    if isinstance(value, dict):
+        return encode(0, 0, 0, 0, [params(value)])
+    raise NoManifest(f"invalid param {value}: expected a string, an integer, a boolean, an array or a table")
+
+
+def params(table: dict[str, Any]) -> bytes:
+    return encode([encode(key.encode(), param_value(value)) for key, value in sorted(table.items())])
+
+
+def tracks(manifest: dict[str, Any]) -> bytes:
+    """In the order of the file; empty without tracks."""
+    return encode([
+        encode(name.encode(), millionths(one["share"]), millionths(one.get("least_score", 0)), params(one.get("params", {})))
+        for name, one in manifest.get("tracks", {}).items()
+    ])
+
+
+def placements(manifest: dict[str, Any]) -> dict[bytes, int]:
+    """The track of each hotkey that is not on the first. A miner that names none is on the first active one."""
+    names = list(manifest.get("tracks", {}))
+    default = next((at for at, name in enumerate(names) if millionths(manifest["tracks"][name]["share"])), 0)
+    found = {
+        address(one["hotkey"]): names.index(one["track"]) if "track" in one else unnamed
+        for kind, unnamed in (("validator", 0), ("miner", default)) for one in manifest.get(kind, [])
+    }
+    return {hotkey: track for hotkey, track in found.items() if track}
+
+
 def merkle(leaves):
     nodes = [blake3(b"\0" + leaf) for leaf in leaves]
     while len(nodes) > 1:
@@ -243,22 +282,27 @@ def derive(text):
         rules = [encode(*rules) + consensus_mode(manifest["hyperparameters"]) + marking(manifest) + extensions(manifest)]
         phases = [manifest["phases"][name] for name in PHASES]
         task = manifest["task"]
+        task_params = [params(task["params"])] if "params" in task else []
         task = [
             task["type"].encode(), task["scorer"].encode(), task["batch_size"], task["alpha"],
             task["score_power"], int(task["equal_answers_expected"]),
+            size(task.get("max_input_bytes", 0)), size(task.get("max_output_bytes", 0)),
+            task_params,
         ]
+        track_table, placed = tracks(manifest), placements(manifest)
         genesis_time, epoch_ms = moment(manifest["genesis_time"]), duration(manifest["epoch_length"])
         balances = {address(one["coldkey"]): rao(one["balance"]) for one in manifest.get("account", [])}
         owner = address(manifest["owner"]) if "owner" in manifest else b""
         parent = bytes.fromhex(manifest.get("parent", ""))
         salt = bytes.fromhex(manifest["salt"])
         name = manifest["name"].encode()
-    except (KeyError, ValueError, TypeError, AttributeError, StopIteration, ArithmeticError) as error:
+    except (KeyError, ValueError, TypeError, AttributeError, StopIteration, ArithmeticError, RecursionError) as error:
         raise NoManifest(f"it is no manifest: {error!r}") from None
     subnet = tagged("ganglion/subnet", encode(
         1, name, salt, genesis_time, epoch_ms, message(phases), message(task), rules,
         [encode(*one) for one in members],
         [encode(coldkey, balance) for coldkey, balance in sorted(balances.items())], owner, parent,
+        b"", encode(b"", track_table, [encode(*one) for one in sorted(placed.items())]),
     ))
 
     price = min(max(FIRST_BURN_PRICE, named["min_burn"]), named["max_burn"])
@@ -266,12 +310,16 @@ def derive(text):
     accounts = {coldkey: 0 for _, coldkey, _, _, _ in members} | balances
     rows = {number: [] for number in range(1, TABLES + 1)}
     rows[1] = [(b"", chain)]
+    if track_table:
+        rows[1].append((b"\x0a", encode(track_table)))
     rows[2] = [(coldkey, encode(balance)) for coldkey, balance in sorted(accounts.items())]
     for uid, (hotkey, coldkey, role, stake, tail) in enumerate(members):
         seed = tail or bytes(32)
         row = encode(hotkey, coldkey, role, stake, int(role == 1), 0, 0, seed, 0, 0, TAKE_MAX)
         rows[3].append((uid.to_bytes(2, "big"), row))
-    rows[12] = [(b"", encode(rules, epoch_ms, message(phases)))]
+        if hotkey in placed:
+            rows[1].append((b"\x0c" + uid.to_bytes(2, "big"), encode(placed[hotkey])))
+    rows[12] = [(b"", encode(rules, epoch_ms, message(phases)))] + [(b"\x01", row) for row in task_params]
 
     def stage(table):
         return merkle([len(key).to_bytes(2, "big") + key + value for key, value in rows[table]])

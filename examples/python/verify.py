@@ -12,6 +12,7 @@ Exit code 0: proven. 1: refused, with the reason's code. 2: wrong usage.
 
 import argparse
 import json
+import re
 import sys
 from typing import Any
 
@@ -365,7 +366,7 @@ def marking_text(marking):
 
 
 def header_payout(row):
-    """Burned pay and standings in field 7 of a header. Empty if it is absent or has an unknown layout."""
+    """Burned pay, standings and tracks in field 7 of a header. Empty if it is absent or has an unknown layout."""
     def contender(data):
         if data is None:
             return None
@@ -376,28 +377,63 @@ def header_payout(row):
     def by_number(data, wanted):
         return {number: value for number, wire, value in fields(data) if wire == wanted}
 
+    def amount(rao: int) -> Any:
+        return rao if rao <= 1 << 53 else str(rao)
+
+    def standings(data: bytes, number: int) -> dict[str, Any]:
+        found = by_number(data, 2).get(number)
+        if found is None:
+            return {}
+        numbers, parts = by_number(found, 0), by_number(found, 2)
+        return {"standings": {
+            "counted": 1 in numbers, "margin_ppm": numbers.get(2, 0), "hold": numbers.get(3, 0),
+            "leader": contender(parts.get(4)), "challenger": contender(parts.get(5)),
+        }}
+
+    def track(data: bytes) -> dict[str, Any]:
+        numbers, name = by_number(data, 0), root_bytes(by_number(data, 2).get(1, b"")).rstrip(b"\0")
+        expect(re.fullmatch(rb"[a-z0-9_.-]+", name))
+        return {
+            "name": name.decode(), "share_ppm": numbers.get(2, 0), "paid_rao": amount(numbers.get(3, 0)),
+            "miners": numbers.get(4, 0), **standings(data, 5),
+        }
+
     try:
         extensions = by_number(row, 2).get(7, b"")
-        burned, standings = by_number(extensions, 0).get(1), by_number(extensions, 2).get(2)
-        payout = {"burned_pay_rao": burned if burned <= 1 << 53 else str(burned)} if burned else {}
-        if standings is not None:
-            numbers, parts = by_number(standings, 0), by_number(standings, 2)
-            payout["standings"] = {
-                "counted": 1 in numbers, "margin_ppm": numbers.get(2, 0), "hold": numbers.get(3, 0),
-                "leader": contender(parts.get(4)), "challenger": contender(parts.get(5)),
-            }
-        return payout
+        burned = by_number(extensions, 0).get(1)
+        tracks = [track(data) for number, data in by_number(extensions, 2).items() if 5 <= number <= 12]
+        return {
+            **({"burned_pay_rao": amount(burned)} if burned else {}),
+            **standings(extensions, 2),
+            **({"tracks": tracks} if tracks else {}),
+        }
     except NotCanonical:
         return {}
 
 
+def root_bytes(root: bytes) -> bytes:
+    """The 32 bytes of a `Root`, which is four words, each after a tag. Empty if it is malformed."""
+    if len(root) != 36 or root[::9] != b"\x09\x11\x19\x21":
+        return b""
+    return bytes(byte for at, byte in enumerate(root) if at % 9)
+
+
 def payout_text(payout):
     text = f", {payout['burned_pay_rao']} rao burned" if "burned_pay_rao" in payout else ""
-    if "standings" not in payout:
-        return text
-    standings = payout["standings"]
+    if "tracks" not in payout:
+        return text + standings_text(payout)
+    for track in payout["tracks"]:
+        text += f"; track {track['name']} ({track['share_ppm'] / 10000:g} %) paid {track['paid_rao']} rao"
+        text += standings_text(track)
+    return text
+
+
+def standings_text(outcome: dict[str, Any]) -> str:
+    if "standings" not in outcome:
+        return ""
+    standings = outcome["standings"]
     leader, challenger = standings["leader"], standings["challenger"]
-    text += f", leader uid {leader['uid']} (epoch {leader['epochs']} of its lead)" if leader else ", no leader"
+    text = f", leader uid {leader['uid']} (epoch {leader['epochs']} of its lead)" if leader else ", no leader"
     if challenger:
         lead = f"lead {challenger['lead_ppm'] / 10000:+.2f} %, " if leader else ""
         text += f", challenger uid {challenger['uid']} ({lead}{challenger['epochs']} of {standings['hold']} epochs)"
@@ -598,9 +634,9 @@ def row_id(row: bytes, name: str, number: int, field: str) -> bytes:
 
 
 def header_root(row: bytes, number: int, field: str) -> bytes:
-    root: bytes = row_fields(row_fields(row, "header", {7: bytes})[0], "header", {number: bytes})[0]
-    need(len(root) == 36 and root[::9] == b"\x09\x11\x19\x21", "row", f"header.row has no valid {field}")
-    return bytes(byte for at, byte in enumerate(root) if at % 9)
+    root = root_bytes(row_fields(row_fields(row, "header", {7: bytes})[0], "header", {number: bytes})[0])
+    need(root, "row", f"header.row has no valid {field}")
+    return root
 
 
 def pay_claim(row: bytes) -> dict[str, Any]:

@@ -25,10 +25,9 @@ pub(crate) fn planted(arguments: &Arguments, name: &str) -> ExitCode {
     };
     if arguments.trace
         && let [bug] = bugs.as_slice()
-        && let Some(seed) = arguments.seed
     {
         bug.choose();
-        return crate::trace(arguments, seed);
+        return crate::trace(arguments);
     }
     // Silence the panic hook, since panics are reported as violations.
     std::panic::set_hook(Box::new(|_| {}));

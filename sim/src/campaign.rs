@@ -8,7 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use clap::ValueEnum as _;
-use ganglion_sim::plan::{Mode, RulesChoice};
+use ganglion_sim::plan::{Mode, RulesChoice, TRACK_SEEDS};
 use ganglion_sim::report::{Contests, Summary};
 use ganglion_sim::returning::JUMPS;
 use ganglion_sim::{remember, run_once_counting, run_plan_twice_counting};
@@ -21,6 +21,8 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// From this many seeds on, a run fails unless it has exercised every rule.
 const CAMPAIGN_SEEDS: u64 = 1_000;
+/// Likewise for the seeds with tracks.
+const TRACK_CAMPAIGN_SEEDS: u64 = 60;
 
 /// A seed that violated an invariant.
 #[derive(Debug, Serialize)]
@@ -117,8 +119,8 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
         eprintln!("no node jumped, so these seeds show nothing about long absences");
         return ExitCode::FAILURE;
     }
-    let missing = outcome.contests.missing();
-    let is_vacuous = is_campaign(arguments, outcome.summary.seeds) && !missing.is_empty();
+    let missing = missing_events(arguments, &outcome);
+    let is_vacuous = !missing.is_empty();
     if is_vacuous {
         eprintln!("these events never occurred, so their rules were not tested: {missing:?}");
     }
@@ -129,15 +131,23 @@ pub(crate) fn simulate(arguments: &Arguments) -> ExitCode {
     }
 }
 
-/// Returns whether enough unfiltered seeds ran that every required event must have occurred.
-fn is_campaign(arguments: &Arguments, seeds: u64) -> bool {
+/// Returns the events that did not occur, although enough unfiltered seeds ran to require them.
+fn missing_events(arguments: &Arguments, outcome: &Outcome) -> Vec<&'static str> {
     let is_filtered = arguments.optional_rules
         || arguments.seat_rules
         || arguments.marking
         || arguments.long_absences
         || !matches!(arguments.rules, RulesChoice::Mixed | RulesChoice::Pinned)
         || arguments.format.is_some();
-    arguments.mode == Mode::Bounded && !is_filtered && seeds >= CAMPAIGN_SEEDS
+    if is_filtered || arguments.mode != Mode::Bounded {
+        return Vec::new();
+    }
+
+    match (TRACK_SEEDS.contains(&arguments.seeds().start), outcome.summary.seeds) {
+        (true, TRACK_CAMPAIGN_SEEDS..) => outcome.contests.missing_with_tracks(),
+        (false, CAMPAIGN_SEEDS..) => outcome.contests.missing(),
+        _ => Vec::new(),
+    }
 }
 
 impl Run<'_> {

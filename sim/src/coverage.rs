@@ -57,6 +57,7 @@ const REQUIRED: &[&str] = &[
     "restores of several nodes",
     "restores without an intact peer",
     "revisions to rules 2",
+    "revisions to rules 4",
     "segments deleted",
     "sheets forged",
     "stake refused as not admitted",
@@ -75,11 +76,44 @@ const REQUIRED: &[&str] = &[
     "vectors counted",
 ];
 
+const REQUIRED_WITH_TRACKS: &[&str] = &[
+    "averages below least_score",
+    "epochs that pay only some tracks",
+    "epochs that pay several tracks",
+    "epochs with several leaders",
+    "leads won by a streak",
+    "marks compared",
+    "successors derived",
+    "switches",
+    "switches of a leader",
+    "switches refused on trial",
+    "tracks added",
+    "tracks expired as silent",
+    "tracks expired as stale",
+    "tracks gained",
+    "tracks gained during a trial",
+    "tracks kept in a void round",
+    "tracks proposed by the owner",
+    "tracks retired",
+    "tracks reweighed",
+    "tracks skipped by a minority",
+    "tracks weighed by a minority",
+    "tracks with new params",
+    "trials lost",
+    "uids pruned",
+];
+
 impl Contests {
     /// Returns the required events that have not occurred.
     #[must_use]
     pub fn missing(&self) -> Vec<&'static str> {
         REQUIRED.iter().copied().filter(|event| self.get(event) == 0).collect()
+    }
+
+    /// Returns the events that the seeds with tracks require, and that have not occurred.
+    #[must_use]
+    pub fn missing_with_tracks(&self) -> Vec<&'static str> {
+        REQUIRED_WITH_TRACKS.iter().copied().filter(|event| self.get(event) == 0).collect()
     }
 }
 

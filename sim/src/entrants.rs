@@ -1,6 +1,7 @@
 //! Simulated users of the optional rules: they publish records, submit, come and go, and revise the
 //! rules. A submission has no bytes; its score follows from its commitment.
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Channel, Response};
 use ganglion_types::internal::Rules;
@@ -45,11 +46,15 @@ impl Simulation {
     /// Submits random operations for the optional rules. Runs about four times per epoch.
     pub(crate) fn use_optional_rules(&mut self) {
         let Some(contest) = self.contest else { return };
-        if self.random.permille(250) {
+        if self.random.permille(if self.plan.has_tracks() { 50 } else { 250 }) {
             self.submit(Self::draw_records);
         }
-        if self.random.permille(150) {
+        // New hotkeys run no node, and tracks need several working miners.
+        if self.random.permille(if self.plan.has_tracks() { 40 } else { 150 }) {
             self.submit(Self::draw_membership);
+        }
+        if self.plan.has_lone_miner() && self.random.permille(200) {
+            self.submit(|sim, state| sim.register_miner(state).into_iter().collect());
         }
         if self.plan.upgrade.is_some() && self.random.permille(500) {
             self.submit(Self::revise_rules);
@@ -83,7 +88,7 @@ impl Simulation {
             Some(Entrant { hot, cold, uid: state.uid_of(&sign::hotkey_of(&hotkey(hot)))? })
         });
         let seated: Vec<Entrant> = seated.collect();
-        let leader = seated.iter().find(|entrant| Some(entrant.uid) == state.leader_uid());
+        let leader = seated.iter().find(|entrant| leads(state, entrant.uid));
         if leader.is_some() && self.random.permille(150) {
             return leader.copied();
         }
@@ -132,7 +137,7 @@ impl Simulation {
         // Under rules 2 a leader rarely submits, since that gives up its lead. In runs with long
         // trials newcomers rarely do either, so that only their immunity protects them from
         // pruning.
-        let hesitates = (has_rules_2(state) && state.leader_uid() == Some(uid))
+        let hesitates = (has_rules_2(state) && leads(state, uid))
             || (self.has_long_trials() && seat.registered_at.get() > 0);
         if hesitates && !self.random.permille(if self.has_long_trials() { 20 } else { 100 }) {
             return Vec::new();
@@ -239,9 +244,10 @@ impl Simulation {
         self.propose_changes(state, changes)
     }
 
-    /// Proposes or approves the revision from rules 1, once a contest has had time to begin.
+    /// Proposes or approves the revision to newer rules, once a contest has had time to begin.
     fn revise_rules(&mut self, state: &State) -> Operations {
-        let is_due = !has_rules_2(state) && state.epoch().get() >= 3;
+        let is_older = Some(state.hyperparameters().extensions.rules) < self.plan.upgrade;
+        let is_due = is_older && state.epoch().get() >= 3;
         let version = self.plan.upgrade.unwrap_or(self.plan.rules).number().into();
         self.pursue_change(state, is_due.then_some(("rules", version)))
     }
@@ -307,7 +313,7 @@ impl Simulation {
             return Vec::new();
         }
         let state = runner.participant().state();
-        let is_uneven = !self.has_long_trials();
+        let is_uneven = !self.has_long_trials() && !self.plan.has_tracks();
         let rows = contestants.iter().filter_map(|contestant| {
             let commitment = &state.submissions().get(&contestant.uid)?.commitment;
             let tuned = if self.plan.has_tuned_entries() {
@@ -321,6 +327,11 @@ impl Simulation {
         });
         rows.collect()
     }
+}
+
+/// Returns whether a uid leads its track.
+pub(crate) fn leads(state: &State, uid: Uid) -> bool {
+    TrackState::of_miner(state, uid).leader_uid() == Some(uid)
 }
 
 pub(crate) fn has_rules_2(state: &State) -> bool {

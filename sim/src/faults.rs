@@ -97,6 +97,7 @@ impl Simulation {
         self.use_extras();
         self.use_long_absences();
         self.revise_marking();
+        self.use_tracks();
     }
 
     /// Partitions the honest nodes into halves, so that attackers above the fault bound can send

@@ -8,7 +8,7 @@ use ganglion_consensus::agreement::Watermark;
 use ganglion_persist::{Compaction, StoreWriter, snapshots, stored_answer};
 use ganglion_storage::faulty::FaultyDisk;
 use ganglion_storage::{Reader, StoreError};
-use ganglion_subnet::round_event::RoundEvent;
+use ganglion_subnet::round_event::{RoundEvent, VoidReason};
 use ganglion_subnet::runner::Host;
 use ganglion_subnet::{
     AnswerToken, AskId, Certified, Channel, Commit, GossipToken, Job, Now, Rejection, Report,
@@ -19,6 +19,7 @@ use ganglion_types::{Canonical as _, Epoch, Fork, Hotkey, ItemId, Uid, proto};
 use crate::catch_up::SyncReports;
 use crate::checkers::durability::Durability;
 use crate::checkers::rounds::Step;
+use crate::checkers::tracks::RoundStep;
 
 /// A node's data directory on its simulated disk.
 pub(crate) const HOME: &str = "/node";
@@ -66,6 +67,8 @@ pub(crate) enum Note {
     Signing(bool, &'static str),
     /// An event in the scoring round.
     Round(Step),
+    /// Likewise, for the checker of tracks.
+    TrackRound(RoundStep),
     /// A line for the readable trace.
     Line(String),
     /// The process emitted a message or a worker job.
@@ -337,13 +340,21 @@ impl Host for SimHost {
                 self.line(|| format!("frozen, {} forks known", forks.len()));
             }
             Report::Stranded(why) => self.line(|| format!("stranded: {why:?}")),
-            Report::Work(RoundEvent::Opened { at, .. }) => {
+            Report::Work(RoundEvent::Void(VoidReason::FewAnswers)) => {
+                self.notes.push(Note::TrackRound(RoundStep::CutOff));
+            }
+            Report::Work(RoundEvent::Opened { at, epoch }) => {
+                self.notes.push(Note::TrackRound(RoundStep::Opened(epoch.get())));
                 self.notes.push(Note::Round(Step::Opened { at }));
             }
             Report::Scored { void: true, .. } => self.notes.push(Note::Round(Step::Void)),
             Report::Scored { miners, .. } => {
                 let scores = miners.iter().map(|miner| (*miner.hotkey.as_bytes(), miner.score));
                 self.notes.push(Note::Round(Step::Scored(scores.collect())));
+                let averages = miners
+                    .iter()
+                    .map(|miner| (*miner.hotkey.as_bytes(), (miner.score, miner.average)));
+                self.notes.push(Note::TrackRound(RoundStep::Counted(averages.collect())));
             }
             Report::Item { .. }
             | Report::Heard { .. }

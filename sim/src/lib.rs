@@ -50,6 +50,7 @@ pub mod simulation;
 pub mod size;
 pub mod strangers;
 mod trace;
+mod tracks;
 mod workers;
 
 #[cfg(feature = "planted-bugs")]
@@ -148,8 +149,11 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
     let progressed = if needs_liveness { check_liveness(&mut sim, goal) } else { None };
     if progressed == Some(true) {
         sim.check_seats_regained();
-        sim.check_stranger();
-        sim.check_ages();
+        // These two build subnets of their own, which have no tracks.
+        if !sim.plan.has_tracks() {
+            sim.check_stranger();
+            sim.check_ages();
+        }
         if sim.violations().is_empty() {
             sim.run_epilogue();
         }
@@ -165,8 +169,9 @@ fn run_to_end(plan: Plan, with_lines: bool, contests: &mut Contests) -> Outcome 
         contests.add(&sim.checkers.seats.events);
         contests.count("runs with seat rules", 1);
     }
+    contests.add(&sim.checkers.scores.events);
+    contests.add(&sim.checkers.marking.events);
     if sim.markers.is_some() {
-        contests.add(&sim.checkers.marking.events);
         contests.count("runs with marking", 1);
     }
     if let Some(contest) = sim.contest {

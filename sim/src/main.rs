@@ -8,7 +8,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Parser;
-use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan, RulesChoice};
+use ganglion_sim::plan::{EPOCHS, Format, Mode, Plan, RulesChoice, with_tracks};
 use ganglion_sim::{leader, marking, remember, run, scoring, seats, size, strangers};
 
 #[cfg(feature = "planted-bugs")]
@@ -62,6 +62,9 @@ struct Arguments {
     /// Skip the seeds that have no cross-marking, and fail if no mark is compared
     #[arg(long, requires = "seeds", conflicts_with_all = ["planted", "mode"])]
     marking: bool,
+    /// Run subnets with tracks, by adding 1000000000 to each seed
+    #[arg(long, conflicts_with_all = ["mode", "rules"])]
+    tracks: bool,
     /// Run without archives, and stop nodes until their peers have pruned. Fail if none jumps
     #[arg(long, conflicts_with = "planted")]
     long_absences: bool,
@@ -152,7 +155,8 @@ enum Command {
 impl Arguments {
     fn seeds(&self) -> Range<u64> {
         let single = self.seed.map(|seed| seed..seed.saturating_add(1));
-        single.or_else(|| self.seeds.clone()).unwrap_or(SEARCH_SEEDS)
+        let seeds = single.or_else(|| self.seeds.clone()).unwrap_or(SEARCH_SEEDS);
+        if self.tracks { with_tracks(seeds) } else { seeds }
     }
 
     fn plan(&self, seed: u64) -> Plan {
@@ -192,10 +196,8 @@ fn main() -> ExitCode {
         search_scoring(seeds.clone(), *trace)
     } else if let Some(name) = &arguments.planted {
         planted(&arguments, name)
-    } else if arguments.trace
-        && let Some(seed) = arguments.seed
-    {
-        trace(&arguments, seed)
+    } else if arguments.trace {
+        trace(&arguments)
     } else {
         campaign::simulate(&arguments)
     }
@@ -258,9 +260,9 @@ fn planted(_: &Arguments, name: &str) -> ExitCode {
     ExitCode::from(2)
 }
 
-fn trace(arguments: &Arguments, seed: u64) -> ExitCode {
+fn trace(arguments: &Arguments) -> ExitCode {
     remember();
-    let plan = arguments.plan(seed);
+    let plan = arguments.plan(arguments.seeds().start);
     println!("{plan}");
     let outcome = run(plan, true);
     for line in &outcome.lines {
@@ -310,6 +312,7 @@ mod tests {
         assert!(parse("sim --seed 3 --format 2").unwrap().plan(3).bundles.is_some());
         assert_eq!(parse("sim --seed 3 --rules 2").unwrap().plan(3).rules.number(), 2);
         assert_eq!(parse("sim --seed 3 --planted all").unwrap().plan(3).rules.number(), 1);
+        assert_eq!(parse("sim --seed 3 --tracks").unwrap().seeds().start, 1_000_000_003);
         assert!(parse("sim size --miners 24 --json").unwrap().command.is_some());
         assert_eq!(parse("sim --planted all").unwrap().seeds(), SEARCH_SEEDS);
     }

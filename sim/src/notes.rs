@@ -46,18 +46,7 @@ impl Simulation {
                 self.proved.insert(*epoch);
                 self.line(at, || format!("PROVED a fork of epoch {epoch}"));
             }
-            Note::Refused(token, bytes) => {
-                let from = usize::try_from(token >> 48).unwrap_or(0);
-                let is_sender_honest = self.nodes.get(from).is_some_and(Node::is_honest);
-                if honest && !is_sender_honest {
-                    self.checkers.check_verdict(at, bytes, false);
-                }
-                if honest && is_sender_honest {
-                    let what = crate::checkers::wire::short(bytes);
-                    let facts = format!("node {at} refuses {what}… of honest node {from}");
-                    self.checkers.report("blame", facts);
-                }
-            }
+            Note::Refused(token, bytes) => self.check_refusal(at, honest, *token, bytes),
             Note::Signing(active, reason) => {
                 if let Some(node) = self.nodes.get_mut(at) {
                     node.signing = *active;
@@ -68,6 +57,7 @@ impl Simulation {
                 self.note_window(at, step);
                 self.check_round(at, || step.clone());
             }
+            Note::TrackRound(step) => self.check_track_round(at, step),
             Note::Line(text) => self.line(at, || text.clone()),
             Note::Accepted(gossip) => {
                 if honest && gossip.is_byzantine {
@@ -94,6 +84,19 @@ impl Simulation {
             if matches!(note, Note::Committed(_)) {
                 self.update_fault_bound();
             }
+        }
+    }
+
+    fn check_refusal(&mut self, at: usize, honest: bool, token: u64, bytes: &[u8]) {
+        let from = usize::try_from(token >> 48).unwrap_or(0);
+        let is_sender_honest = self.nodes.get(from).is_some_and(Node::is_honest);
+        if honest && !is_sender_honest {
+            self.checkers.check_verdict(at, bytes, false);
+        }
+        if honest && is_sender_honest {
+            let what = crate::checkers::wire::short(bytes);
+            let facts = format!("node {at} refuses {what}… of honest node {from}");
+            self.checkers.report("blame", facts);
         }
     }
 }

@@ -15,9 +15,11 @@ mod rules;
 pub(crate) mod seats;
 #[cfg(test)]
 mod tests;
+pub(crate) mod tracks;
 
 pub use bundles::{Bundles, Format, Serving};
 pub use rules::RulesChoice;
+pub use tracks::{TRACK_SEEDS, with_tracks};
 
 /// Epoch length of every simulated subnet, in milliseconds of virtual time.
 pub const EPOCH_MS: u64 = 10_000;
@@ -365,6 +367,8 @@ impl Plan {
         // Prefer small committees: the cost of a run is quadratic in their size, and most bugs need
         // few.
         let count = match random.below(40) {
+            // Tracks need the time for more miners.
+            _ if TRACK_SEEDS.contains(&seed) => 4,
             0..34 => random.between(4, 6),
             34..39 => random.between(7, 9),
             _ => random.between(10, 13),
@@ -472,6 +476,7 @@ impl fmt::Display for Plan {
         self.bundles.as_ref().map_or(Ok(()), |bundles| write!(f, "; {bundles}"))?;
         self.contest().map_or(Ok(()), |contest| write!(f, "; {contest}; {:?}", self.extras()))?;
         self.marking().map_or(Ok(()), |marking| write!(f, "; {marking:?}"))?;
+        self.tracks().map_or(Ok(()), |tracks| write!(f, "; {tracks:?}"))?;
         self.seat_rules().map_or(Ok(()), |rules| write!(f, "; {rules:?}"))
     }
 }

@@ -37,6 +37,7 @@ use crate::node::Node;
 use crate::operators::departed::Forger;
 use crate::plan::contest::Contest;
 use crate::plan::seats::SeatRules;
+use crate::plan::tracks::TrackPlan;
 use crate::plan::{EPOCH_MS, Mode, Plan, Weather};
 use crate::random::Random;
 use crate::report::Counts;
@@ -120,6 +121,7 @@ pub struct Simulation {
     pub(crate) contest: Option<Contest>,
     pub(crate) seat_rules: Option<SeatRules>,
     pub(crate) markers: Option<Markers>,
+    pub(crate) tracks: Option<TrackPlan>,
     /// The epoch until which each absent node stays switched off.
     pub(crate) away: BTreeMap<usize, u64>,
     pub(crate) forger: Option<Forger>,
@@ -180,6 +182,7 @@ impl Simulation {
             manifest.hyperparameters.extensions.rewards.era_epochs = 2 + (plan.seed % 7) as u32;
         }
         let marking = plan.marking().inspect(|marking| marking.apply(&mut manifest));
+        let tracks = plan.tracks().inspect(|tracks| tracks.apply(&mut manifest));
         let manifest = Arc::new(manifest);
         let subnet = manifest.subnet_id();
         let mut nodes = genesis::nodes(&plan, &subnet, &mut random);
@@ -209,6 +212,7 @@ impl Simulation {
             contest: plan.contest(),
             seat_rules,
             markers,
+            tracks,
             away: BTreeMap::new(),
             forger: None,
             plan,
@@ -220,6 +224,7 @@ impl Simulation {
             checkers,
         };
         sim.checkers.marking.task = sim.manifest.to_proto().task.unwrap_or_default();
+        sim.checkers.scores.alpha = sim.manifest.task.alpha;
         sim.collusion.half = genesis::half(&sim.plan, &nodes);
         for node in nodes {
             sim.add(node);

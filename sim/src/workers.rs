@@ -12,6 +12,9 @@ const WRONG: u8 = 99;
 
 impl Simulation {
     pub(crate) fn work(&mut self, at: usize, job: Job) {
+        if self.work_in_outage(at, &job) {
+            return;
+        }
         let Some(job) = self.work_marked(at, job) else { return };
         match job {
             // Without working miners, no tasks are needed.
@@ -48,7 +51,7 @@ impl Simulation {
         }
     }
 
-    fn is_competition(&self) -> bool {
+    pub(crate) fn is_competition(&self) -> bool {
         self.manifest.hyperparameters.extensions.competition.is_some()
     }
 
@@ -87,12 +90,21 @@ impl Simulation {
         });
         let scores: Vec<_> =
             if self.is_competition() { self.evaluate(at, responses) } else { scores.collect() };
+        let scores = self.scores_in_outage(at, scores);
+
+        let retired = self.retired_miners(at);
+        self.check_round(at, || Step::Unscored(retired));
+
         self.check_round(at, || {
             let given = scores
                 .iter()
                 .map(|(miner, each)| (*miner.as_bytes(), each.iter().flatten().copied().collect()));
             Step::Scoring(given.collect())
         });
+
+        let unscored = self.unscored_miners(at, &scores);
+        self.check_round(at, || Step::Unscored(unscored));
+        self.note_scores(at, responses, &scores);
         self.finish_job(at, 50, Input::Scored { job, scores });
     }
 }

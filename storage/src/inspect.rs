@@ -111,6 +111,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "last-run.json"
         | "joined.json"
         | "role"
+        | "track"
         | "python"
         | "working-directory"
         | "coldkey"
@@ -119,7 +120,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "successor.toml"
         | "successor.json"
         | "successor.rejected" => "settings",
-        "service-factors.json" | "scorer-records.json" | "jump.json" => "local",
+        "service-factors.json" | "scorer-records.json" | "scorer-records" | "jump.json" => "local",
         "anchors" => "anchors",
         "worker" | "home" | "packages" | "submissions" | "answers" => "worker",
         "log" | "last-error" => "log",

@@ -178,6 +178,18 @@ pub enum InputExtension {
     /// The scorer may lose this round to a miner, so the round does not age the validator's scores.
     #[doc(hidden)]
     RoundExcused,
+    /// The same for some tracks only. The scores of the others age as usual.
+    #[doc(hidden)]
+    TracksExcused {
+        /// Those tracks.
+        tracks: Vec<ganglion_types::internal::TrackId>,
+    },
+    /// The worker made no tasks for some tracks; comes before [`Input::TasksMade`].
+    #[doc(hidden)]
+    TracksSkipped {
+        /// Those tracks.
+        tracks: Vec<ganglion_types::internal::TrackId>,
+    },
 }
 
 /// Identifies a worker job.

@@ -12,7 +12,7 @@ pub use crate::round::activity::Freshness;
 pub use crate::round::miner::dropped_answers;
 pub use crate::round::miner::stored::LOCAL_ANSWERS;
 pub use crate::round::triage;
-pub use crate::round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot};
+pub use crate::round::turns::{Excuse, Incident, RoundEnd, Scheduler, Slot, TrackTask};
 
 /// Whether the reason in a [`Report::Voting`](crate::Report::Voting) means that the node may lack
 /// certified epochs. The released report carries its cause only as text.

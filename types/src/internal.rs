@@ -6,6 +6,7 @@ pub use crate::inject;
 pub use crate::parameters::catalogue::DECLARATIONS;
 pub use crate::parameters::declaration::{Bounds, Declaration, Topic, default_parameters};
 pub use crate::parameters::unit::Unit;
+pub use crate::tracks::{GenesisTracks, TRACKS_MAX, Track, TrackFlags, TrackId, Tracks};
 
 /// The messages of `docs/spec/proto/history.proto`.
 #[allow(missing_docs, clippy::all, clippy::pedantic, reason = "generated code")]

@@ -61,6 +61,7 @@ pub mod ss58;
 pub mod submission;
 pub mod task;
 pub mod task_params;
+mod tracks;
 pub mod weights;
 
 #[allow(deprecated, reason = "released name")]

@@ -188,6 +188,7 @@ impl Operation {
                 | Self::Extension(
                     ExtensionOp::SetRecord { .. }
                         | ExtensionOp::Submit { .. }
+                        | ExtensionOp::SetTrack { .. }
                         | ExtensionOp::ByHotkey(_)
                 )
         )

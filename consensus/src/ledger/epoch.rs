@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_types::internal::TrackId;
 use ganglion_types::{Coldkey, Rao, Uid, limits};
 
 use super::contest::{self, Evaluations, ResultExtensions};
@@ -12,6 +13,7 @@ use super::split::split;
 use super::stake::{add, sum};
 use super::state::{Participant, State};
 use super::support::{abstainers, lacks_majority};
+use super::tracks::{self, TrackResult, TrackState};
 use crate::yuma::{self, EpochInput, EpochOutput, YumaError};
 
 /// The subnet owner's share of the emission, out of 65535: Bittensor's `subnet_owner_cut`.
@@ -71,13 +73,20 @@ pub(super) fn close(
     let budget = state.hyperparameters().emission;
     let owner_part = state.manifest.owner.map_or(0, |_| fraction(budget.get(), OWNER_CUT));
     let shared = budget.get().saturating_sub(owner_part);
-    let mut output = run(state, shared)?;
+    let mut output = run_yuma(state, shared, None)?;
 
     let assessments = marking::assess(state);
     let mut payout = claims(state, &output, forfeits);
     marking::withhold(&mut payout, &assessments);
-    let standings = contest::advance(state, &output, evaluations);
-    let burned = contest::redistribute(state, &mut payout, &output.consensus);
+    contest::store_incentives(state, &output.incentive);
+    let (burned, standings) = if state.has_tracks() {
+        tracks::divide(state, &mut payout, evaluations)?
+    } else {
+        let standings = contest::advance(state, TrackId::FIRST, &output.consensus, evaluations);
+        let track = state.track(TrackId::FIRST);
+        (contest::redistribute(track, &mut payout, &output.consensus), vec![standings])
+    };
+
     let claimed: Vec<u64> =
         payout.iter().map(|share| share.mining.saturating_add(share.validating)).collect();
     let reached = state.supply().saturating_add(u128::from(budget.get()));
@@ -100,6 +109,13 @@ pub(super) fn close(
     state.chain.last_mechanism_step = state.next_epoch();
     let permits = state.external_permits().unwrap_or(output.new_validator_permit.clone());
     grant_permits(state, &permits);
+
+    let payments: Vec<Payment> =
+        payout.iter().zip(&paid).map(|(share, paid)| Payment::of(state, share, *paid)).collect();
+    let mut rows = Vec::with_capacity(payments.len());
+    rows.extend(state.participants().zip(&payments).filter_map(|((uid, participant), payment)| {
+        result_row(uid, participant, payment, &output, assessments.get(&uid).copied())
+    }));
     let header = ResultHeader {
         epoch: state.next_epoch(),
         budget,
@@ -108,14 +124,13 @@ pub(super) fn close(
         // `execute` fills these in after the operations have run.
         burned: Rao::ZERO,
         slashed: Rao::ZERO,
-        extensions: ResultExtensions { burned_pay, standings, history: None },
+        extensions: ResultExtensions {
+            burned_pay,
+            standings: standings.first().copied().flatten(),
+            history: None,
+            tracks: TrackResult::all(state, &rows, standings),
+        },
     };
-    let payments: Vec<Payment> =
-        payout.iter().zip(&paid).map(|(share, paid)| Payment::of(state, share, *paid)).collect();
-    let mut rows = Vec::with_capacity(payments.len());
-    rows.extend(state.participants().zip(&payments).filter_map(|((uid, participant), payment)| {
-        result_row(uid, participant, payment, &output, assessments.get(&uid).copied())
-    }));
     pay(state, &header, payments);
 
     let earned = |values: &[i64]| values.iter().any(|value| *value != 0);
@@ -131,7 +146,13 @@ fn fraction(amount: u64, share: u64) -> u64 {
     part.and_then(|part| u64::try_from(part).ok()).unwrap_or(0)
 }
 
-fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
+/// Runs Yuma on the whole matrix, or on the columns of one `track`. For a track, only the consensus
+/// and the incentives have a meaning.
+pub(super) fn run_yuma(
+    state: &State,
+    rao_emission: u64,
+    track: Option<TrackState<'_>>,
+) -> Result<EpochOutput, YumaError> {
     let rules = state.hyperparameters();
     let block = state.next_epoch().get();
     let slots = state.slots.iter();
@@ -147,7 +168,7 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
     let mut stake = field(Participant::stake_weight, 0);
     // Yuma sees no stake on an unseated validator, so that it does not return the permit.
     for (uid, stake) in (0..=u16::MAX).map(Uid::new).zip(&mut stake) {
-        if state.is_unseated(uid) {
+        if state.is_unseated(uid) || track.is_some_and(|track| track.is_skipped_by(uid)) {
             *stake = 0;
         }
     }
@@ -157,7 +178,13 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
             *epoch = 0;
         }
     }
-    let no_weights = lacks_majority(state).then(|| vec![Vec::new(); state.weights.len()]);
+    let weights = if track.map_or_else(|| lacks_majority(state), TrackState::lacks_majority) {
+        Some(vec![Vec::new(); state.weights.len()])
+    } else {
+        track.map(TrackState::columns)
+    };
+    let no_bonds = track.map(|_| vec![Vec::new(); state.bonds.len()]);
+
     let input = EpochInput {
         n: state.uid_count(),
         current_block: block,
@@ -168,8 +195,8 @@ fn run(state: &State, rao_emission: u64) -> Result<EpochOutput, YumaError> {
         stake_frac: None,
         owner_uid: state.owner_uid().filter(|uid| !state.is_unseated(*uid)).map(Uid::get),
         validator_permit: &permits,
-        weights: no_weights.as_ref().unwrap_or(&state.weights),
-        bonds: &state.bonds,
+        weights: weights.as_ref().unwrap_or(&state.weights),
+        bonds: no_bonds.as_ref().unwrap_or(&state.bonds),
         commit_blocks: commits.as_deref(),
         rao_emission,
         parameters: yuma::Hyperparameters {

@@ -134,11 +134,17 @@ impl State {
         self.weights.resize(slots, SparseRow::new());
         self.bonds.resize(slots, SparseRow::new());
         self.slots.resize(slots, None);
+        // A hotkey that moves to another uid stays on its track.
+        let tracks: BTreeMap<_, _> =
+            self.participants().map(|(uid, known)| (known.hotkey, self.track_of(uid))).collect();
         let uids = (0..=u16::MAX).map(Uid::new).take(slots);
         for uid in uids {
             let hotkey = next.get(&uid).map(|participant| participant.hotkey);
             if self.participant(uid).map(|participant| participant.hotkey) != hotkey {
                 self.clear_uid_data(uid);
+                if let Some(hotkey) = hotkey {
+                    self.place_newcomer(uid, tracks.get(&hotkey).copied());
+                }
             }
             if let Some(slot) = self.slots.get_mut(uid.index()) {
                 *slot = next.get(&uid).copied();
@@ -160,10 +166,11 @@ impl State {
         }
     }
 
-    /// Under `rules = 2` and the leader rule, gives each miner whose hotkey the chain has swapped
-    /// its new one, so that it keeps its lead, share and submission.
+    /// Under `rules = 2` with the leader rule or tracks, gives each miner whose hotkey the chain has
+    /// swapped its new one, so that it keeps its track, lead, share and submission.
     fn swap_miner_hotkeys(&mut self, registry: &ExternalRegistry, members: &[ExternalMember]) {
-        if self.rules() < Rules::V2 || self.hyperparameters().extensions.leader_rule().is_none() {
+        let has_leader = self.hyperparameters().extensions.leader_rule().is_some();
+        if self.rules() < Rules::V2 || !(has_leader || self.has_tracks()) {
             return;
         }
         inject!(RuleBug::SwapEndsLead, return);

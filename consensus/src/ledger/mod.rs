@@ -60,6 +60,7 @@ pub mod stages;
 mod stake;
 mod state;
 pub(crate) mod support;
+pub(crate) mod tracks;
 pub(crate) mod turns;
 
 pub use admission::{Inadmissible, NONCE_WINDOW, RowRules, VALID_AHEAD_MAX, admissible};

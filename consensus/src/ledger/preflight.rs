@@ -1,6 +1,6 @@
 //! Predicts the outcome of an operation before it is signed.
 
-use ganglion_types::{Coldkey, Epoch, Operation, Rao, RegistryOp};
+use ganglion_types::{Coldkey, Epoch, ExtensionOp, Operation, Rao, RegistryOp};
 
 use super::admission::{Inadmissible, admit_operation};
 use super::execute::try_operation;
@@ -134,7 +134,10 @@ fn revision_capacity_from(
     proposer: &Coldkey,
     failure: &Failure,
 ) -> Option<Epoch> {
-    let (Operation::Revise { .. } | Operation::ReviseTaskParams { .. }) = operation else {
+    let (Operation::Revise { .. }
+    | Operation::ReviseTaskParams { .. }
+    | Operation::Extension(ExtensionOp::ReviseTracks { .. })) = operation
+    else {
         return None;
     };
     let blocking = match failure {

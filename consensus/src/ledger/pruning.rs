@@ -1,12 +1,14 @@
 //! Chooses the uid that a registration takes in a full subnet (`docs/spec/operations.md`, "Registrations").
 
-use std::collections::BTreeSet;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::internal::{Rules, inject};
 use ganglion_types::{Epoch, Uid};
 
 use super::contest::SubmissionStatus;
 use super::state::State;
+use super::tracks::TrackState;
 
 /// Under `rules = 3`, a paid uid is pruned only while less than this part of all uids is immune.
 const TURNOVER_DIVISOR: u16 = 32;
@@ -56,6 +58,7 @@ impl State {
     /// replaces payment, and paid former leaders and queued submissions go last. Under
     /// `rules = 2`, the end of a queue that fills over half of the uids goes before an immune uid.
     /// Under `rules = 3`, no immune uid is pruned, and a paid one only while few uids are immune.
+    /// With tracks, a paid miner's rank on its track replaces payment.
     ///
     /// These are never pruned: committee members, unseated validators whose stake would earn a
     /// permit, the owner's uid, the burn uid, the leader, submissions on trial, uids registered in
@@ -107,14 +110,30 @@ impl State {
         self.queue().into_iter().skip(half).rfind(|uid| candidates.exposed.contains(uid))
     }
 
+    /// With tracks, what replaces the pay of each paid miner: a value that falls with its rank on
+    /// its track. Pay would let a large track push out all miners of a small one.
+    fn ranks_in_tracks(&self) -> BTreeMap<Uid, u64> {
+        let mut ranks = BTreeMap::new();
+        inject!(RuleBug::TrackPrunedByPay, return ranks);
+        for track in TrackState::active(self).filter(|_| self.has_tracks()) {
+            let mut paid: Vec<Uid> = track.miners().filter(|uid| self.merit(*uid) > 0).collect();
+            paid.sort_by_key(|uid| Reverse(self.merit(*uid)));
+            ranks.extend(paid.into_iter().zip((1..=u64::MAX).rev()));
+        }
+        ranks
+    }
+
     pub(super) fn pruning_candidates(&self) -> Candidates {
         let rules = self.hyperparameters();
         let epoch = self.next_epoch();
         let mut protected = self.reserved_uids();
         protected.extend([self.owner_uid(), rules.extensions.burn_uid()].into_iter().flatten());
-        let leader = self.leader_uid();
-        inject!(RuleBug::LeaderPruned, leader = None);
-        protected.extend(leader);
+        for track in TrackState::active(self) {
+            inject!(RuleBug::LeaderPruned, continue);
+            protected.extend(track.leader_uid());
+        }
+
+        let ranks = self.ranks_in_tracks();
         let mut found = Candidates::default();
         for (uid, participant) in self.participants().filter(|(_, other)| !other.is_member()) {
             let age = epoch.get().saturating_sub(participant.registered_at.get());
@@ -126,7 +145,8 @@ impl State {
             {
                 continue;
             }
-            let key = (self.merit(uid), participant.registered_at, uid);
+            let merit = ranks.get(&uid).copied().unwrap_or_else(|| self.merit(uid));
+            let key = (merit, participant.registered_at, uid);
             match self.submissions.get(&uid) {
                 Some(entry) if entry.status == SubmissionStatus::OnTrial => {}
                 _ if is_immune && self.rules() >= Rules::V3 => found.immune.push(key),

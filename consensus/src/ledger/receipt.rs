@@ -237,7 +237,7 @@ pub enum ExtensionRefusal {
         max: u64,
     },
     /// The signer is a validator, and only miners can submit.
-    #[error("only miners can submit")]
+    #[error("only miners can submit or choose a track")]
     NotMiner,
     /// The miner's current submission leads or is on trial, so it cannot be replaced.
     #[error(
@@ -328,6 +328,12 @@ pub enum ExtensionRefusal {
     /// The ledger has the maximum number of accounts and positions.
     #[error("the ledger is full: no account or delegation can be opened until others close")]
     LedgerFull,
+    /// The track does not exist, or is retired.
+    #[error("the track does not exist, or is retired")]
+    NoTrack,
+    /// The subnet's rules are too old for tracks.
+    #[error("tracks need rules = 4, which the subnet does not have")]
+    TracksNeedRules,
 }
 
 impl ExtensionRefusal {
@@ -357,6 +363,8 @@ impl ExtensionRefusal {
             Self::AlreadyAdmitted => "already_admitted",
             Self::NoRestaking => "no_restaking",
             Self::OldRules => "old_rules",
+            Self::NoTrack => "no_track",
+            Self::TracksNeedRules => "tracks_need_rules",
             Self::NotProposer => "not_proposer",
             Self::RevisionFinal => "revision_final",
             Self::LedgerFull => "ledger_full",

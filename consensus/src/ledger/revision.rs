@@ -9,6 +9,7 @@ use ganglion_types::{
 
 use super::stake::sum;
 use super::state::{Participant, State};
+use super::tracks::{tracks, violations};
 
 /// The maximum number of pending revisions.
 pub const REVISIONS_MAX: usize = 16;
@@ -53,6 +54,12 @@ impl Revision {
         if self.task_params.is_some() {
             return ParameterClass::Owner;
         }
+        inject!(
+            RuleBug::TrackOwnerDecides,
+            if self.changes.is_empty() {
+                return ParameterClass::Owner;
+            }
+        );
         let classes = self.changes.iter().filter_map(|change| Parameter::of(change.parameter));
         classes.map(|parameter| parameter.class).max().unwrap_or(ParameterClass::Committee)
     }
@@ -293,7 +300,7 @@ impl State {
         let has_capacity =
             rules.registry_max_uids.is_some() || rules.max_allowed_uids >= self.uid_count();
         let is_upward = rules.extensions.rules >= version;
-        (set && has_capacity && is_upward && parameters.violations(&self.manifest).is_empty())
+        (set && has_capacity && is_upward && violations(self, &parameters, tracks(self)).is_empty())
             .then_some(parameters)
     }
 

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::{
-    Body, Canonical, Epoch, Hotkey, Item, ItemId, Kind, Operation, RegistryOp, limits,
+    Body, Canonical, Epoch, ExtensionOp, Hotkey, Item, ItemId, Kind, Operation, RegistryOp, limits,
 };
 
 /// The maximum number of weight vectors or commits per signer and mechanism in one cut, and of
@@ -230,7 +230,11 @@ fn by_priority<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
             Body::Evidence(evidence) if evidence.slashes() => (0, Epoch::GENESIS),
             Body::WeightCommit(_) => (1, Epoch::GENESIS),
             Body::RegistryOp(RegistryOp { operation, .. })
-                if matches!(operation.inner(), Operation::ReviseTaskParams { .. }) =>
+                if matches!(
+                    operation.inner(),
+                    Operation::ReviseTaskParams { .. }
+                        | Operation::Extension(ExtensionOp::ReviseTracks { .. })
+                ) =>
             {
                 (5, Epoch::GENESIS)
             }

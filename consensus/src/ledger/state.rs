@@ -23,6 +23,7 @@ use super::result::EpochResult;
 use super::revision::Revision;
 use super::rows::CachedDigests;
 use super::seats::Seat;
+use super::tracks::TrackRows;
 use crate::yuma::SparseRow;
 
 /// The number of cuts before the latest one to which a registration's proof of work may be bound.
@@ -204,7 +205,9 @@ pub struct State {
     pub(super) revisions: BTreeMap<u64, Revision>,
     pub(super) external: Option<External>,
     pub(super) marking: BTreeMap<Uid, MarkingRecord>,
+    /// The lead of the first track, or of a subnet without tracks.
     pub(super) lead: Lead,
+    pub(super) tracks: TrackRows,
     pub(super) submissions: BTreeMap<Uid, Submission>,
     pub(super) records: BTreeMap<(Uid, String), Record>,
     pub(super) links: BTreeMap<Hotkey, Link>,
@@ -277,6 +280,7 @@ impl State {
             external: None,
             marking: BTreeMap::new(),
             lead: Lead::default(),
+            tracks: TrackRows::genesis(&manifest),
             submissions: BTreeMap::new(),
             records: BTreeMap::new(),
             links: BTreeMap::new(),
@@ -524,6 +528,7 @@ impl State {
         self.weights.resize(slots, SparseRow::new());
         self.bonds.resize(slots, SparseRow::new());
         self.clear_uid_data(uid);
+        self.place_newcomer(uid, None);
         if let Some(slot) = self.slots.get_mut(uid.index()) {
             *slot = Some(newcomer);
             self.uids.insert(newcomer.hotkey, uid);
@@ -550,10 +555,16 @@ impl State {
         self.clear_marking(uid);
         self.clear_contest(uid);
         self.seats.remove(&uid);
+        self.tracks.placements.remove(&uid);
         self.records.retain(|(of, _), _| {
             inject!(RuleBug::RecordsInherited, return true);
             *of != uid
         });
+        self.clear_column(uid);
+    }
+
+    /// Removes a uid's consensus, and the entries for it in all weight and bond vectors.
+    pub(super) fn clear_column(&mut self, uid: Uid) {
         if let Some(value) = self.consensus.as_mut().and_then(|all| all.get_mut(uid.index())) {
             *value = 0;
         }

@@ -2,10 +2,11 @@
 //! "Emission").
 
 use ganglion_types::Uid;
-use ganglion_types::internal::Rules;
+use ganglion_types::internal::{Rules, inject};
 
 use super::stake::sum;
 use super::state::State;
+use super::tracks::TrackState;
 
 /// Whether a uid's weights are recent enough to count in the next epoch.
 #[must_use]
@@ -25,12 +26,16 @@ pub fn has_weights(state: &State, uid: Uid) -> bool {
 /// Competitions are exempt. Their rounds can outlast `activity_cutoff`, and their leader changes
 /// only by a majority anyway.
 pub(super) fn lacks_majority(state: &State) -> bool {
+    is_minority(state, |uid| has_weights(state, uid))
+}
+
+fn is_minority(state: &State, weighs: impl Fn(Uid) -> bool) -> bool {
     if !needs_majority(state) {
         return false;
     }
-    let weighing = state.participants().filter(|(uid, member)| {
-        member.is_member() && is_active(state, *uid) && has_weights(state, *uid)
-    });
+    let weighing = state
+        .participants()
+        .filter(|(uid, member)| member.is_member() && is_active(state, *uid) && weighs(*uid));
     sum(weighing.map(|(_, member)| member.stake)).get() <= state.committee_stake().get() / 2
 }
 
@@ -42,6 +47,28 @@ pub(super) fn abstainers(state: &State) -> impl Iterator<Item = Uid> {
         applies && member.is_member() && member.last_update > member.registered_at
     });
     members.map(|(uid, _)| uid).filter(|uid| !has_weights(state, *uid))
+}
+
+impl TrackState<'_> {
+    /// Whether a validator's stored vector gives weight to a miner on this track.
+    #[must_use]
+    pub fn is_weighed_by(self, validator: Uid) -> bool {
+        let mut weights = self.state.weights(validator).iter();
+        weights.any(|(uid, weight)| *weight > 0 && self.contains(Uid::new(*uid)))
+    }
+
+    /// Whether the track's share is burned, because at most half of the stake weighs it.
+    #[must_use]
+    pub fn lacks_majority(self) -> bool {
+        inject!(RuleBug::TrackMinorityPays, return false);
+        is_minority(self.state, |uid| self.is_weighed_by(uid))
+    }
+
+    /// Whether a validator is left out of this track's median, like the [`abstainers`].
+    pub(super) fn is_skipped_by(self, validator: Uid) -> bool {
+        inject!(RuleBug::TrackMedianShared, return false);
+        needs_majority(self.state) && !self.is_weighed_by(validator)
+    }
 }
 
 fn needs_majority(state: &State) -> bool {

@@ -18,6 +18,7 @@ use ganglion_subnet::supplied::Supplied;
 use ganglion_types::{Certificate, Epoch, Round};
 
 use super::ledger::{BASE, Scenario};
+use super::tracks::TRACKS;
 use crate::edit::edited;
 
 /// The subnet id and epoch used in the frozen storage encodings.
@@ -225,7 +226,11 @@ pub(super) fn snapshot_edited(bytes: &[u8]) {
 
 /// Edits rows of a valid state. If they decode, the state must re-encode to the same rows.
 pub(super) fn state_rows(bytes: &[u8]) {
-    let Scenario { subnet, state } = &*BASE;
+    edit_rows(&BASE, bytes);
+    edit_rows(&TRACKS, bytes);
+}
+
+fn edit_rows(Scenario { subnet, state }: &Scenario, bytes: &[u8]) {
     let mut rows = state.rows();
     for edit in bytes.chunks(12).take(16) {
         let Some((&[table, row], script)) = edit.split_first_chunk::<2>() else { continue };

@@ -3,7 +3,7 @@
 use std::sync::{Arc, LazyLock};
 
 use arbitrary::{Arbitrary as _, Result, Unstructured};
-use ganglion_consensus::ledger::{State, admissible, execute as run};
+use ganglion_consensus::ledger::{Payout, State, admissible, execute as run};
 use ganglion_types::{
     Body, Change, Competition, CutId, Digest, Epoch, ExtensionOp, Item, Operation, PayoutRules,
     Rao, RegistryOp, Role, TaskParams, WeightReveal, Weights,
@@ -248,37 +248,43 @@ pub(crate) fn item(u: &mut Unstructured<'_>, subnet: &Subnet, closing: u64) -> R
     })
 }
 
+/// Executes the admissible ones among `items`, and checks what must hold for any cut.
+pub(super) fn close(subnet: &Subnet, state: &State, mut items: Vec<Item>) -> (State, Payout) {
+    let closing = state.next_epoch().get();
+    let all = run(state, closing * 10_000, &items);
+    let refused = items.iter().find(|item| admissible(state, item).is_err());
+    assert_eq!(all.is_err(), refused.is_some(), "{:?} with {refused:?}", all.err());
+    items.retain(|item| admissible(state, item).is_ok());
+    let Ok(executed) = run(state, closing * 10_000, &items) else {
+        panic!("admissible items were refused")
+    };
+
+    // The result must not depend on the order of items or on duplicates.
+    items.reverse();
+    items.extend(items.first().cloned());
+    let again = run(state, closing * 10_000, &items).map(|again| again.roots);
+    assert!(again.is_ok_and(|roots| roots == executed.roots), "the result depends on item order");
+
+    let cut = CutId::new([u8::try_from(closing).unwrap_or(0); 32]);
+    let payout = executed.payout.clone();
+    let next = executed.into_state(cut);
+    let read = State::from_rows(Arc::clone(&subnet.manifest), cut, &next.rows());
+    match read {
+        Ok(read) => assert_eq!(read.root(), next.root(), "the state changed in a round trip"),
+        Err(error) => panic!("cannot decode the state's own rows: {error}"),
+    }
+    assert!(!next.committee().is_empty(), "the committee is empty");
+    (next, payout)
+}
+
 fn epochs(u: &mut Unstructured<'_>, Scenario { subnet, state }: &Scenario) -> Result<()> {
     let mut state = state.clone();
     for _ in 0..u.int_in_range(1..=3)? {
         let closing = state.next_epoch().get();
-        let mut items = (0..u.int_in_range(0..=12)?)
+        let items = (0..u.int_in_range(0..=12)?)
             .map(|_| item(u, subnet, closing))
             .collect::<Result<Vec<Item>>>()?;
-        let all = run(&state, closing * 10_000, &items);
-        let refused = items.iter().find(|item| admissible(&state, item).is_err());
-        assert_eq!(all.is_err(), refused.is_some(), "{:?} with {refused:?}", all.err());
-        items.retain(|item| admissible(&state, item).is_ok());
-        let Ok(executed) = run(&state, closing * 10_000, &items) else {
-            panic!("admissible items were refused")
-        };
-        // The result must not depend on the order of items or on duplicates.
-        items.reverse();
-        items.extend(items.first().cloned());
-        let again = run(&state, closing * 10_000, &items).map(|again| again.roots);
-        assert!(
-            again.is_ok_and(|roots| roots == executed.roots),
-            "the result depends on item order"
-        );
-        let cut = CutId::new([u8::try_from(closing).unwrap_or(0); 32]);
-        let next = executed.into_state(cut);
-        let read = State::from_rows(Arc::clone(&subnet.manifest), cut, &next.rows());
-        match read {
-            Ok(read) => assert_eq!(read.root(), next.root(), "the state changed in a round trip"),
-            Err(error) => panic!("cannot decode the state's own rows: {error}"),
-        }
-        assert!(!next.committee().is_empty(), "the committee is empty");
-        state = next;
+        state = close(subnet, &state, items).0;
     }
     Ok(())
 }
@@ -288,4 +294,5 @@ pub(super) fn execute(bytes: &[u8]) {
     for scenario in [&*BASE, &*REVISABLE, &*COMPETITION] {
         let _ = epochs(&mut Unstructured::new(bytes), scenario);
     }
+    let _ = super::tracks::epochs(&mut Unstructured::new(bytes));
 }

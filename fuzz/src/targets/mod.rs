@@ -17,6 +17,7 @@ mod stored_epochs;
 pub(crate) mod submission;
 pub(crate) mod subtensor;
 mod text;
+mod tracks;
 mod wire;
 mod yuma;
 

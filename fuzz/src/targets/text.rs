@@ -205,6 +205,8 @@ pub(super) fn api_answer(bytes: &[u8]) {
     let _ = serde_json::from_slice::<ganglion::api::account_history::AccountHistory>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::account_history::Earnings>(bytes);
     let _ = serde_json::from_slice::<ganglion::api::internal::StatementPage>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::internal::TracksReport>(bytes);
+    let _ = serde_json::from_slice::<ganglion::api::internal::ProposedTracks>(bytes);
 }
 
 /// Checks that a slashing-protection file is either rejected with a message or round-trips.
@@ -264,6 +266,7 @@ pub(super) fn testnet_control(bytes: &[u8]) {
         assert_eq!(serde_json::from_slice::<Order>(&again).ok(), Some(order));
     }
     let _ = serde_json::from_slice::<Line>(bytes);
+    let _ = serde_json::from_slice::<ganglion::testnet::internal::Request>(bytes);
 }
 
 /// Checks that untrusted task inputs and answers reach a worker unchanged and on one line. Also

@@ -10,6 +10,7 @@ use super::history::{EpochGaps, Payouts};
 use super::links::LinkedUid;
 pub use super::payout_text::{describe_payout, show_lead, show_percent};
 use super::scoreboard::{BestScore, CompetitionTask, EntryScores, ScoreToBeat};
+use super::tracks::{MinerTrack, TrackOutcome, TrackRule};
 use super::types::{Amount, EpochDetail, EpochSummary, Metagraph};
 
 /// `GET /v1/competition`: the leader and the challengers after the last certified epoch.
@@ -60,6 +61,14 @@ pub struct Leaderboard {
     /// Whether this node answers tasks by running the leading submission.
     #[serde(default)]
     pub hosts_leader: bool,
+    /// The track that this leaderboard is for; omitted without tracks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub track: Option<TrackRule>,
+    /// The names of the tracks that are not retired.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub tracks: Vec<String>,
 }
 
 /// The table `[payout]`.
@@ -218,7 +227,7 @@ pub struct ChallengerRow {
     pub lead_ppm: i32,
     /// Number of counted epochs in the challenger's streak or trial so far.
     pub epochs: u16,
-    /// Number of counted epochs needed to take the lead.
+    /// Number of counted epochs needed to take the lead; in a trial under `rules = 4`, at most.
     pub hold: u16,
     /// The first epoch of the trial; null for a live miner.
     pub starts: Option<u64>,
@@ -312,7 +321,7 @@ pub struct PayoutOutcome {
     /// Miners' pay that was burned; omitted if there was none. It is part of the emission.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub burned_pay_rao: Option<Amount>,
-    /// The leader and the challenger, if the subnet has the leader rule.
+    /// The leader and the challenger, if the subnet has the leader rule; with tracks, the default's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub standings: Option<Standings>,
 }
@@ -325,7 +334,8 @@ pub struct Standings {
     pub counted: bool,
     /// The lead that a challenger must exceed; 0 without a leader.
     pub margin_ppm: u32,
-    /// Number of counted epochs that a challenger needs to take the lead.
+    /// Number of counted epochs that a challenger needs to take the lead; in a trial under
+    /// `rules = 4`, at most.
     pub hold: u16,
     /// The leader.
     pub leader: Option<Contender>,
@@ -358,6 +368,10 @@ macro_rules! with_payout {
             /// The fields of `[payout]`.
             #[serde(flatten)]
             pub payout: PayoutOutcome,
+            /// Each track's result; omitted without tracks.
+            #[serde(default, skip_serializing_if = "Vec::is_empty")]
+            #[doc(hidden)]
+            pub tracks: Vec<TrackOutcome>,
             $(
                 /// The data that this node lacks for the epoch.
                 #[serde(flatten)]
@@ -369,7 +383,7 @@ macro_rules! with_payout {
             /// Combines the common fields with the payout fields.
             #[must_use]
             pub fn new($field: $inner, payout: PayoutOutcome) -> Self {
-                Self { $field, payout $(, $gaps: $kind::default())? }
+                Self { $field, payout, tracks: Vec::new() $(, $gaps: $kind::default())? }
             }
         }
     };
@@ -391,6 +405,14 @@ pub struct MetagraphReport {
     /// The uids that have a record `name`; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub names: Vec<DisplayName>,
+    /// Each track's result; omitted without tracks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub tracks: Vec<TrackOutcome>,
+    /// Each miner's track in the next epoch; omitted without tracks.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
+    pub miner_tracks: Vec<MinerTrack>,
 }
 
 /// A name that a participant chose for itself. Anyone can choose any name.
@@ -407,7 +429,14 @@ impl MetagraphReport {
     /// Creates a metagraph without links and names.
     #[must_use]
     pub const fn new(metagraph: Metagraph, payout: PayoutOutcome) -> Self {
-        Self { metagraph, payout, links: Vec::new(), names: Vec::new() }
+        Self {
+            metagraph,
+            payout,
+            links: Vec::new(),
+            names: Vec::new(),
+            tracks: Vec::new(),
+            miner_tracks: Vec::new(),
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use crate::tracks::OwnTrack;
 use crate::types::{Amount, Status};
 
 /// `GET /v1/status`, with the node's present condition.
@@ -29,6 +30,10 @@ pub struct StatusReport {
     /// How peers reach this node, and whom it cannot reach.
     #[serde(default)]
     pub network: Option<Connectivity>,
+    /// This miner's track; omitted on other nodes, and without tracks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub track: Option<OwnTrack>,
 }
 
 /// How peers reach a node, and whom it cannot reach.
@@ -72,6 +77,7 @@ impl StatusReport {
             scoring: None,
             notices: Vec::new(),
             network: None,
+            track: None,
         }
     }
 }

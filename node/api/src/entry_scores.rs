@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus, TrialScores};
 use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, Epoch, Uid};
@@ -80,34 +81,42 @@ pub(crate) fn reign_scores(reign: &Reign, reported: &Reported) -> Option<EntrySc
     combine(reign.scores, reported.get(&EntryId::Won(reign.since, reign.submission?)))
 }
 
-pub(crate) fn task(state: &State) -> CompetitionTask {
+pub(crate) fn task(state: &State, track: TrackState<'_>) -> CompetitionTask {
     let task = &state.manifest().task;
     CompetitionTask {
         name: task.task_type.clone(),
-        params: state.task_params().map(worker_params).unwrap_or_default(),
+        params: track.params().as_ref().map(worker_params).unwrap_or_default(),
         batch_size: task.batch_size,
         score_power: task.score_power,
     }
 }
 
-pub(crate) fn score_to_beat(state: &State, reported: &Reported) -> Option<ScoreToBeat> {
-    let leader = state.leader()?;
+pub(crate) fn score_to_beat(
+    state: &State,
+    track: TrackState<'_>,
+    reported: &Reported,
+) -> Option<ScoreToBeat> {
+    let leader = track.leader()?;
     let medians = reported.get(&EntryId::Won(leader.since, leader.submission?));
-    let leader_score_ppm = state.leader_score().or(medians.map(|medians| medians.recent))?;
+    let leader_score_ppm = track.leader_score().or(medians.map(|medians| medians.recent))?;
     let is_in_score = state.hyperparameters().extensions.rules >= Rules::V3;
     let root = if is_in_score { 1.0 } else { 1.0 / f64::from(state.manifest().task.score_power) };
-    let factor = (1.0 + f64::from(state.margin()) / 1e6).powf(root);
-    let score_ppm = (f64::from(leader_score_ppm) * factor).round() as u32;
-    Some(ScoreToBeat { score_ppm, leader_score_ppm, certified: state.leader_score().is_some() })
+    let factor = (1.0 + f64::from(track.margin()) / 1e6).powf(root);
+    let score_ppm = track.least_score().max((f64::from(leader_score_ppm) * factor).round() as u32);
+    Some(ScoreToBeat { score_ppm, leader_score_ppm, certified: track.leader_score().is_some() })
 }
 
-pub(crate) fn best_scores(state: &State, reported: &Reported) -> Vec<BestScore> {
-    let won = state.former_leaders().iter().rev().filter(|reign| reign.until > Some(reign.since));
-    let won = won.chain(state.leader()).filter_map(|reign| {
+pub(crate) fn best_scores(
+    state: &State,
+    track: TrackState<'_>,
+    reported: &Reported,
+) -> Vec<BestScore> {
+    let won = track.former_leaders().iter().rev().filter(|reign| reign.until > Some(reign.since));
+    let won = won.chain(track.leader()).filter_map(|reign| {
         let EntryScores { score_ppm, certified, .. } = reign_scores(reign, reported)?;
         Some(BestScore { epoch: reign.since.get(), score_ppm, certified })
     });
-    let now = score_to_beat(state, reported).map(|target| BestScore {
+    let now = score_to_beat(state, track, reported).map(|target| BestScore {
         epoch: state.epoch().get(),
         score_ppm: target.leader_score_ppm,
         certified: target.certified,

@@ -43,7 +43,7 @@ pub struct HistoryPoint {
     /// Paid in this epoch, delegators included.
     pub paid_rao: Amount,
     /// Rank by incentive among miners, from 1. Null for a validator; in a large subnet, only some
-    /// points have a rank.
+    /// points have a rank. With tracks, it is among the miners that are still on the same track.
     pub rank: Option<u16>,
     /// Stake after the epoch; null if the participant was not on the committee.
     pub stake_rao: Option<Amount>,

@@ -2,12 +2,18 @@
 
 #[cfg(feature = "consensus")]
 pub use crate::entry_scores::{EntryId, Medians, Reported, entry_scores};
+#[cfg(feature = "consensus")]
+pub use crate::leaderboard::track_result;
 pub use crate::ledger::LedgerReport;
 pub use crate::package_readme::PackageReadme;
 pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]
-pub use crate::privacy::{Privacy, former_winners, private_epochs, reads_all};
+pub use crate::privacy::{Privacy, former_winners, private_epochs, reads_all, reigns};
 pub use crate::proof_cut::ProofCut;
 pub use crate::revisions::{HotkeyVoter, RevisionsReport};
 pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
 pub use crate::statement::{StatementPage, StatementPeriod, StatementRow, StatementTotals};
+pub use crate::track_text::track_changes;
+pub use crate::tracks::{
+    MinerTrack, OwnTrack, ProposedTracks, TrackOutcome, TrackRow, TrackRule, TracksReport,
+};

@@ -3,7 +3,9 @@
 use std::cmp::Reverse;
 
 use ganglion_base::text;
-use ganglion_consensus::internal::{longest_trial, winning_submission};
+use ganglion_consensus::internal::{
+    TrackResult, TrackState, longest_trial, track_results, winning_submission,
+};
 use ganglion_consensus::ledger::{self, EpochResult, Reign, ResultExtensions, State};
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
 use ganglion_types::internal::Rules;
@@ -19,6 +21,8 @@ use crate::types::Amount;
 
 /// Display names are truncated to this many characters.
 const NAME_CHARS: usize = 40;
+const WITHIN_TRACKS: &str =
+    "Each track has its share of the miners' pay, and what follows applies within that share.";
 
 impl DisplayName {
     /// Returns the display name of `uid`, if its `name` record is non-empty text.
@@ -33,65 +37,97 @@ impl DisplayName {
 
 impl From<ResultExtensions> for PayoutOutcome {
     fn from(extensions: ResultExtensions) -> Self {
-        let contender = |contender: ledger::Contender| Contender {
-            uid: contender.uid.get(),
-            epochs: contender.epochs,
-            lead_ppm: contender.lead,
-        };
-        let standings = extensions.standings.map(|standings| Standings {
-            counted: standings.counted,
-            margin_ppm: standings.margin,
-            hold: standings.hold,
-            leader: standings.leader.map(contender),
-            challenger: standings.challenger.map(contender),
-        });
+        let standings = extensions.standings.map(standings);
         let burned = extensions.burned_pay.get();
         Self { burned_pay_rao: (burned > 0).then_some(Amount(burned)), standings }
     }
 }
 
+pub(crate) fn standings(standings: ledger::Standings) -> Standings {
+    let contender = |contender: ledger::Contender| Contender {
+        uid: contender.uid.get(),
+        epochs: contender.epochs,
+        lead_ppm: contender.lead,
+    };
+    Standings {
+        counted: standings.counted,
+        margin_ppm: standings.margin,
+        hold: standings.hold,
+        leader: standings.leader.map(contender),
+        challenger: standings.challenger.map(contender),
+    }
+}
+
+/// Returns a track's part of a result, if the track was active in that epoch.
+#[must_use]
+pub fn track_result<'a>(result: &'a EpochResult, track: TrackState<'_>) -> Option<&'a TrackResult> {
+    track_results(&result.header.extensions).find(|own| Some(own.name()) == track.name())
+}
+
 impl Leaderboard {
-    /// Builds the leaderboard from a state, its last epoch's result and the validators' reports.
+    /// Builds a track's leaderboard from a state, its last epoch's result and the validators' reports.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_reports(state: &State, result: &EpochResult, reported: &Reported) -> Self {
+    pub fn with_reports(
+        state: &State,
+        track: TrackState<'_>,
+        result: &EpochResult,
+        reported: &Reported,
+    ) -> Self {
         let extensions = state.hyperparameters().extensions;
         let outcome = result.header.extensions;
+        let standings = match track.name() {
+            Some(_) => track_result(result, track).and_then(|own| own.standings),
+            None => outcome.standings,
+        };
+
         let rules = extensions.leader_rule();
-        let builder = RowBuilder { state, reported, rules: rules.unwrap_or(PayoutRules::OFF) };
+        let builder =
+            RowBuilder { state, track, reported, rules: rules.unwrap_or(PayoutRules::OFF) };
         let (mode, challengers) = match (rules, extensions.competition) {
             (None, _) => ("proportional", Vec::new()),
-            (Some(_), None) => ("live", builder.streaks(result)),
+            (Some(_), None) => ("live", builder.streaks(result, standings)),
             (Some(_), Some(_)) => ("submissions", builder.trials()),
         };
         let (leader, former_leaders) = builder.leaders();
+        let within = track.name().map(|_| WITHIN_TRACKS.to_owned());
         let pending = state.queue().len();
         Self {
             epoch: state.epoch().get(),
             cut: state.head().to_hex(),
             mode: mode.into(),
-            rule: describe_payout(&extensions),
+            rule: within.into_iter().chain(describe_payout(&extensions)).collect(),
             payout: extensions.payout.map(Into::into),
             competition: extensions.competition.map(|table| CompetitionRule::new(&table, pending)),
-            margin_ppm: state.margin(),
-            counted: outcome.standings.map(|standings| standings.counted),
+            margin_ppm: track.margin(),
+            counted: standings.map(|standings| standings.counted),
             burned_pay_rao: Amount(outcome.burned_pay.get()),
             leader,
             challengers,
             queue: extensions.competition.map(|table| builder.queue(&table)).unwrap_or_default(),
             decided: builder.decided(),
             former_leaders,
-            task: extensions.competition.map(|_| task(state)),
-            score_to_beat: score_to_beat(state, reported),
-            best_scores: best_scores(state, reported),
+            task: extensions.competition.map(|_| task(state, track)),
+            score_to_beat: score_to_beat(state, track, reported),
+            best_scores: best_scores(state, track, reported),
             rules: extensions.rules.number(),
             hosts_leader: false,
+            track: track.track().map(Into::into),
+            tracks: TrackState::active(state)
+                .filter_map(TrackState::name)
+                .map(Into::into)
+                .collect(),
         }
     }
 }
 
 /// The most epochs until the trial of the submission that has `ahead` others before it.
-pub(crate) fn longest_wait(state: &State, table: &Competition, ahead: usize) -> u64 {
+pub(crate) fn longest_wait(
+    state: &State,
+    track: TrackState<'_>,
+    table: &Competition,
+    ahead: usize,
+) -> u64 {
     if ahead >= usize::from(table.trials) {
         return table.longest_wait(longest_trial(state), ahead as u64, 0);
     }
@@ -100,16 +136,21 @@ pub(crate) fn longest_wait(state: &State, table: &Competition, ahead: usize) -> 
         Some(starts) => starts.get().saturating_sub(state.epoch().get()),
         None => table.longest_wait(0, 0, 0),
     };
-    state.queue().iter().take(ahead + 1).map(wait).max().unwrap_or(0)
+    track.queue().iter().take(ahead + 1).map(wait).max().unwrap_or(0)
 }
 
 struct RowBuilder<'a> {
     state: &'a State,
+    track: TrackState<'a>,
     reported: &'a Reported,
     rules: PayoutRules,
 }
 
 impl RowBuilder<'_> {
+    fn is_own(&self, uid: Uid) -> bool {
+        TrackState::of_miner(self.state, uid).id == self.track.id
+    }
+
     fn hotkey(&self, uid: Uid) -> String {
         self.state.participant(uid).map(|miner| miner.hotkey.to_string()).unwrap_or_default()
     }
@@ -119,9 +160,9 @@ impl RowBuilder<'_> {
     }
 
     fn leaders(&self) -> (Option<LeaderRow>, Vec<LeaderRow>) {
-        let leader = self.state.leader();
+        let leader = self.track.leader();
         let mut shares = self.rules.shares.into_iter().skip(1);
-        let former = self.state.former_leaders().iter().map(|reign| {
+        let former = self.track.former_leaders().iter().map(|reign| {
             let is_skipped =
                 reign.uid.is_none() && self.state.hyperparameters().extensions.rules >= Rules::V2;
             let share = if is_skipped { 0 } else { shares.next().unwrap_or(0) };
@@ -168,7 +209,8 @@ impl RowBuilder<'_> {
             name: self.name(uid),
             lead_ppm,
             epochs,
-            hold: self.rules.hold,
+            hold: ganglion_consensus::internal::TrackState::of_miner(self.state, uid)
+                .deciding_epochs(),
             starts: None,
             commitment: None,
             size: None,
@@ -178,20 +220,24 @@ impl RowBuilder<'_> {
         }
     }
 
-    fn streaks(&self, result: &EpochResult) -> Vec<ChallengerRow> {
-        let streaks = self.state.streaks().iter();
+    fn streaks(
+        &self,
+        result: &EpochResult,
+        standings: Option<ledger::Standings>,
+    ) -> Vec<ChallengerRow> {
+        let streaks = self.track.streaks().iter();
         let mut rows: Vec<_> = streaks
             .map(|(uid, streak)| self.challenger(*uid, streak.epochs, streak.lead))
             .collect();
         rows.sort_by_key(|row| Reverse((row.epochs, row.lead_ppm)));
         if rows.is_empty() {
-            // The uid may have been reassigned after the epoch was paid.
+            // The uid may have been reassigned, or have switched tracks, after the epoch was paid.
             let is_same = |rival: &ledger::Contender| {
                 result.row(rival.uid).and_then(|row| self.state.uid_of(&row.hotkey))
                     == Some(rival.uid)
+                    && self.is_own(rival.uid)
             };
-            let rival =
-                result.header.extensions.standings.and_then(|standings| standings.challenger);
+            let rival = standings.and_then(|standings| standings.challenger);
             rows.extend(
                 rival.filter(is_same).map(|rival| self.challenger(rival.uid, 0, rival.lead)),
             );
@@ -202,7 +248,7 @@ impl RowBuilder<'_> {
     /// Returns the pending submissions with `status`, each with the number of submissions ahead of
     /// it.
     fn pending(&self, status: SubmissionStatus) -> impl Iterator<Item = (usize, Uid, &Submission)> {
-        self.state.queue().into_iter().enumerate().filter_map(move |(ahead, uid)| {
+        self.track.queue().into_iter().enumerate().filter_map(move |(ahead, uid)| {
             let submission = self.state.submissions().get(&uid)?;
             (submission.status == status).then_some((ahead, uid, submission))
         })
@@ -231,7 +277,7 @@ impl RowBuilder<'_> {
     fn queue(&self, table: &Competition) -> Vec<QueueRow> {
         let row = |(ahead, uid, submission): (usize, Uid, &Submission)| {
             let starts = submission.starts.map(Epoch::get);
-            let longest_wait = longest_wait(self.state, table, ahead);
+            let longest_wait = longest_wait(self.state, self.track, table, ahead);
             QueueRow {
                 place: ahead + 1,
                 uid: uid.get(),
@@ -264,7 +310,8 @@ impl RowBuilder<'_> {
                 scores: entry_scores(*uid, submission, self.reported),
             })
         };
-        let mut rows: Vec<_> = self.state.submissions().iter().filter_map(row).collect();
+        let own = self.state.submissions().iter().filter(|(uid, _)| self.is_own(**uid));
+        let mut rows: Vec<_> = own.filter_map(row).collect();
         rows.sort_by_key(|row| Reverse(row.decided_at));
         rows
     }

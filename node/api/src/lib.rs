@@ -51,6 +51,8 @@ mod statement;
 pub mod submissions;
 mod task_params;
 mod token;
+mod track_text;
+mod tracks;
 pub mod types;
 
 pub use client::{ApiError, Client, reachable};

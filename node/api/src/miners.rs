@@ -53,6 +53,21 @@ pub trait AskMiners: Send + Sync {
         None
     }
 
+    /// Like [`Self::ask`], for the miners of `track` if one is named.
+    #[doc(hidden)]
+    fn ask_in_track(
+        &self,
+        track: Option<String>,
+        input: Vec<u8>,
+        miners: u16,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
+        match track {
+            Some(_) => Box::pin(std::future::ready(Err("this node cannot ask a track".into()))),
+            None => self.ask(input, miners, timeout),
+        }
+    }
+
     /// Fetches one of a validator's latest tasks. The number is taken modulo the task count.
     ///
     /// # Errors

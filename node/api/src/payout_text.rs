@@ -123,7 +123,13 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
     let mut text = format!(
         "A challenger takes the lead if its weight exceeds the leader's by more than {margin} {how}."
     );
-    if extensions.competition.is_some() && extensions.rules >= Rules::V3 {
+    if extensions.competition.is_some() && extensions.rules >= Rules::V4 {
+        text = format!(
+            "A challenger takes the lead once validators are sure that its mean score on the same \
+             tasks exceeds the leader's by more than {margin} divided by score_power, or by less \
+             near a perfect score. A clear win takes about 12 epochs, and a close one hundreds."
+        );
+    } else if extensions.competition.is_some() && extensions.rules >= Rules::V3 {
         text = format!(
             "A challenger takes the lead if, over {hold} on the same tasks, its mean score exceeds \
              the leader's by more than {margin} divided by score_power. A second trial must confirm \

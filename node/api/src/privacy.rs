@@ -1,6 +1,6 @@
 //! Decides who may read a submission (`docs/spec/submissions.md`, "Private submissions").
 
-use ganglion_consensus::internal::winning_submission;
+use ganglion_consensus::internal::{TrackState, winning_submission};
 use ganglion_consensus::ledger::{Reign, State, Submission, SubmissionStatus};
 use ganglion_types::{Hotkey, Uid};
 
@@ -10,10 +10,15 @@ pub fn private_epochs(state: &State) -> u32 {
     state.hyperparameters().extensions.competition.map_or(0, |rules| rules.private_epochs)
 }
 
-/// Returns the former leaders' submissions that outlive their rows, newest first. Each comes with the
-/// uid that its miner had.
+/// Returns the former leaders' submissions that outlive their rows, each track's newest first. Each
+/// comes with the uid that its miner had.
 pub fn former_winners(state: &State) -> impl Iterator<Item = (Uid, Submission)> {
-    state.former_leaders().iter().filter_map(winning_submission)
+    TrackState::all(state).flat_map(TrackState::former_leaders).filter_map(winning_submission)
+}
+
+/// Returns a track's leader and former leaders, newest first.
+pub fn reigns(track: TrackState<'_>) -> impl Iterator<Item = &Reign> {
+    track.leader().into_iter().chain(track.former_leaders())
 }
 
 /// The access rule for one submission's content, and for messages that may quote it.
@@ -49,11 +54,12 @@ impl<'a> Privacy<'a> {
             reign.submission == Some(row.commitment)
                 && winning_submission(reign).is_some_and(|(_, winner)| winner.author == row.author)
         };
-        let reign = state.leader().filter(|reign| reign.uid == author || has_won(reign));
-        let released_at = reign.map(|reign| reign.since.get().saturating_add(epochs));
+        let leaders = TrackState::all(state).filter_map(TrackState::leader);
+        let led = leaders.filter(|reign| reign.uid == author || has_won(reign));
+        let released_at = led.map(|reign| reign.since.get().saturating_add(epochs)).min();
         let is_released = first
             .is_some_and(|(_, entry)| entry.status == SubmissionStatus::Replaced)
-            || state.former_leaders().iter().any(has_won)
+            || TrackState::all(state).flat_map(TrackState::former_leaders).any(has_won)
             || released_at.is_some_and(|epoch| epoch <= state.next_epoch().get());
         Self { state, author, is_private: !is_released, released_at }
     }

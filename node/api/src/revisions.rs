@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
+use super::tracks::ProposedTracks;
 use super::types::Amount;
 
 /// `GET /v1/parameters`: the parameters that apply in the next epoch.
@@ -73,6 +74,9 @@ pub struct RevisionsReport {
     /// The committee's members, largest stake first, if their hotkeys may vote; otherwise empty.
     #[serde(default)]
     pub hotkey_voters: Vec<HotkeyVoter>,
+    /// The tables of the revisions that change tracks; omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub proposed_tracks: Vec<ProposedTracks>,
 }
 
 /// A committee member whose node key may vote.

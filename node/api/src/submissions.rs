@@ -3,6 +3,8 @@
 //! Fields that end in `_ppm` are millionths. Reports and record values are untrusted text.
 
 #[cfg(feature = "consensus")]
+use ganglion_consensus::internal::TrackState;
+#[cfg(feature = "consensus")]
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
 #[cfg(feature = "consensus")]
 use ganglion_types::Uid;
@@ -13,7 +15,7 @@ use utoipa::ToSchema;
 #[cfg(feature = "consensus")]
 use super::entry_scores::{Reported, entry_scores};
 #[cfg(feature = "consensus")]
-use super::privacy::{Privacy, private_epochs};
+use super::privacy::{Privacy, private_epochs, reigns};
 use super::rounds::ScoreReason;
 use super::scoreboard::{EntryScores, MetricValue};
 use super::types::Amount;
@@ -66,8 +68,12 @@ pub struct SubmissionDetail {
     pub longest_wait_epochs: Option<u64>,
     /// Number of counted epochs in the trial so far.
     pub epochs: u16,
-    /// Number of counted epochs after which a trial is decided.
+    /// Number of counted epochs after which a trial is decided; under `rules = 4`, at the latest.
     pub hold: u16,
+    /// Under `rules = 4`, a further score to beat by the margin: 0, or that of an earlier entry which
+    /// lost only for lack of evidence.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unproven_score_ppm: Option<u32>,
     /// Whether the figures are those of the second trial, which confirms a win under `rules = 3`.
     #[serde(default)]
     pub second_trial: bool,
@@ -88,6 +94,9 @@ pub struct SubmissionDetail {
     /// For the current leader of a private competition, the first epoch in which the submission is
     /// public.
     pub released_at: Option<u64>,
+    /// The track to which the place and the margin refer; absent in a subnet without tracks.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track: Option<String>,
 }
 
 /// How much of a submission the queried node stores.
@@ -266,15 +275,20 @@ impl SubmissionDetail {
     #[must_use]
     pub fn of(state: &State, uid: Uid, row: &Submission) -> Self {
         let rules = state.hyperparameters().extensions;
-        let hold = rules.payout.map_or(0, |payout| payout.hold);
         // A former winner's uid may have another submission by now, or another miner.
         let holder = (state.submissions().get(&uid) == Some(row)).then_some(uid);
+        let won_on = TrackState::all(state).find(|track| {
+            reigns(*track).any(|reign| {
+                reign.submission == Some(row.commitment) && Some(reign.since) == row.decided_at
+            })
+        });
+        let track = won_on.unwrap_or(TrackState::of_miner(state, uid));
         let ahead =
-            state.queue().iter().position(|other| Some(*other) == holder).map(|at| at as u64);
+            track.queue().iter().position(|other| Some(*other) == holder).map(|at| at as u64);
         let miner = holder.and_then(|uid| state.participant(uid));
         let wait = match (rules.competition, ahead) {
             (Some(table), Some(ahead)) if row.status == SubmissionStatus::Queued => {
-                Some(crate::leaderboard::longest_wait(state, &table, ahead as usize))
+                Some(crate::leaderboard::longest_wait(state, track, &table, ahead as usize))
             }
             _ => None,
         };
@@ -292,15 +306,17 @@ impl SubmissionDetail {
             starts: row.starts.map(|epoch| epoch.get()),
             longest_wait_epochs: wait,
             epochs: row.epochs,
-            hold,
+            hold: track.deciding_epochs(),
+            unproven_score_ppm: (rules.rules.number() >= 4).then_some(row.unproven_score),
             second_trial: row.is_second_trial,
             lead_in_score: row.scores.is_some_and(|scores| scores.lead.is_some()),
             lead_ppm: row.lead,
-            margin_ppm: state.margin(),
+            margin_ppm: track.margin(),
             decided_at: row.decided_at.map(|epoch| epoch.get()),
             scores: entry_scores(uid, row, &Reported::new()),
             private: privacy.is_private,
             released_at: privacy.released_at,
+            track: track.name().map(String::from),
         }
     }
 }

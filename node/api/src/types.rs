@@ -238,7 +238,8 @@ pub struct MetagraphRow {
     pub paid_rao: Amount,
     /// The part of `paid_rao` that went to delegators.
     pub paid_delegators_rao: Amount,
-    /// Rank by incentive among miners, from 1; null for a validator.
+    /// Rank by incentive among miners, from 1; null for a validator. With tracks, the rank by pay
+    /// within the track; null on a retired one.
     pub rank: Option<u16>,
     /// Epoch in which the participant last set weights.
     pub last_update: u64,

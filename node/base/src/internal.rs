@@ -1,5 +1,6 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+pub use crate::document::named::named_tables;
 pub use crate::exhaustion::hint_for_exhaustion;
 pub use crate::output_file::OutputFile;
 pub use crate::publishing::{

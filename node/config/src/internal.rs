@@ -1,6 +1,9 @@
 //! Unsupported: these items serve Ganglion's own crates and may change in any release.
 
+pub use crate::intended_track::{intend_track, intended_track};
 pub use crate::manifest::declared::{declared_in, duration_ms, field_of, table_values};
+pub use crate::manifest::parse::parse_participants;
+pub use crate::manifest::tracks::{TRACK, list_shares, read_tracks, render_tracks};
 pub use crate::package::project::PythonVersion;
 pub use crate::package::requirements::{local_paths, names_own_package};
 pub use crate::settings::anchor::anchor_publishers;
@@ -11,3 +14,4 @@ pub use crate::settings::metrics::metrics_address;
 pub use crate::settings::node_flag::node_flag;
 pub use crate::settings::package::{PackageSettings, package_settings};
 pub use crate::settings::reach::dials_private;
+pub use crate::track_changes::{TrackChanges, TrackError};

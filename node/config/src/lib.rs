@@ -8,6 +8,7 @@
 pub mod address;
 pub mod home;
 pub mod intended_role;
+mod intended_track;
 #[doc(hidden)]
 pub mod internal;
 pub mod invitation;
@@ -18,4 +19,5 @@ pub mod parameters;
 pub mod paths;
 pub mod pow;
 pub mod settings;
+mod track_changes;
 pub mod wallet;

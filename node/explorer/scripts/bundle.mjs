@@ -3,6 +3,7 @@ import { build } from "esbuild";
 import { readFile } from "node:fs/promises";
 import { join, relative } from "node:path";
 import { gzipSync } from "node:zlib";
+import { minify } from "terser";
 
 export const root = join(import.meta.dirname, "..");
 
@@ -39,14 +40,22 @@ async function compile(entryPoints, banner) {
   return outputFiles.map((file) => [relative(root, file.path), Buffer.from(file.contents)]);
 }
 
-/** The files of `dist/`, as a map from path to contents. */
-export async function bundle() {
+/** The files as esbuild writes them, which takes a fraction of the time of `bundle`. */
+export async function quickBundle() {
   return new Map([
     ["index.html", Buffer.from(await read("src/index.html"))],
     ["assets/icon.svg", Buffer.from(await read("src/icon.svg"))],
     ...(await compile({ app: "src/main.tsx" }, { js: await licenceNotice() })),
     ...(await compile({ events: "src/api/worker.ts" }, {})),
   ]);
+}
+
+/** The files of `dist/`, as a map from path to contents. */
+export async function bundle() {
+  const files = await quickBundle();
+  // Terser only renames variables here. It reuses names across scopes, which saves 3 kB after gzip.
+  const { code } = await minify(files.get("assets/app.js").toString(), { compress: false, ecma: 2020 });
+  return files.set("assets/app.js", Buffer.from(code));
 }
 
 export function gzippedBytes(files) {

@@ -3,7 +3,7 @@
 import { createServer, request as httpRequest } from "node:http";
 import { extname } from "node:path";
 import { pipeline } from "node:stream";
-import { bundle } from "./bundle.mjs";
+import { quickBundle } from "./bundle.mjs";
 
 /** The policy that the node sends. */
 const CONTENT_SECURITY_POLICY =
@@ -39,7 +39,7 @@ function proxy(request, response) {
 let built;
 
 async function serveFile(path, response) {
-  if (path === "index.html" || !built) built = bundle();
+  if (path === "index.html" || !built) built = quickBundle();
   const contents = (await built).get(path);
   if (!contents) return response.writeHead(404).end();
   response.writeHead(200, {

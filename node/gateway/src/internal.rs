@@ -1,5 +1,6 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+pub use crate::track::{Track, TrackHead};
 use crate::wire::Failure;
 
 /// Parses the message of a failure that released formats identify only by its text: a miner's RPC

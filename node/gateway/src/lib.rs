@@ -24,6 +24,7 @@ mod render;
 mod routing;
 #[cfg(test)]
 mod tests;
+mod track;
 pub mod wire;
 
 pub use dispatch::{Answer, CallError, Dispatcher, Search, Timeouts};

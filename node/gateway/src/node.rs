@@ -8,6 +8,7 @@ use futures::future::BoxFuture;
 use ganglion_types::{Hotkey, SubnetId};
 
 use crate::budget::Budget;
+use crate::track::Track;
 use crate::wire::Failure;
 
 /// The subnet after its last certified epoch.
@@ -50,6 +51,12 @@ pub struct Miner {
 pub trait Node: Send + Sync {
     /// Returns the current state of the subnet. Called for every request.
     fn subnet(&self) -> Arc<Subnet>;
+
+    /// Returns the active tracks, the default one first. If there are none, calls go to any miner.
+    #[doc(hidden)]
+    fn tracks(&self) -> Vec<Arc<Track>> {
+        Vec::new()
+    }
 
     /// Returns an error message for clients if this node is not authorised to call miners.
     fn refusal(&self) -> Option<String> {

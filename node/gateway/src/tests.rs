@@ -2,6 +2,7 @@
 
 mod audit;
 mod messages;
+mod tracks;
 
 mod clients;
 
@@ -54,6 +55,7 @@ fn key(uid: u16) -> SigningKey {
 
 struct Scripted {
     miners: Vec<(Behaviour, u64)>,
+    tracks: Mutex<Vec<Arc<internal::Track>>>,
     called: Mutex<Vec<u16>>,
     open: Arc<AtomicUsize>,
 }
@@ -77,6 +79,10 @@ impl Node for Scripted {
             output_limit: 1_000,
             miners: (0..).zip(&self.miners).map(miner).collect(),
         })
+    }
+
+    fn tracks(&self) -> Vec<Arc<internal::Track>> {
+        lock(&self.tracks).clone()
     }
 
     fn call<'a>(
@@ -214,6 +220,7 @@ impl Fixture {
     fn new(miners: &[(Behaviour, u64)]) -> Self {
         let node = Arc::new(Scripted {
             miners: miners.to_vec(),
+            tracks: Mutex::default(),
             called: Mutex::default(),
             open: Arc::default(),
         });

@@ -53,6 +53,7 @@ const PUBLIC: &[&str] = &[
     "/v1/submissions",
     "/v1/submissions/{participant}",
     "/v1/subnet",
+    "/v1/tracks",
 ];
 /// The routes that `explorer_playground` adds.
 const PLAYGROUND: [&str; 4] =

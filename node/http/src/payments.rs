@@ -3,8 +3,8 @@
 //! A result row has one payment, and Yuma's amounts before forfeits and cross-marking factors. The
 //! parts are estimated from these, and are exact for a uid that earned in one role only.
 
-use ganglion_consensus::internal::has_payout;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_services::internal::explains_pay;
 
 /// An epoch's validator reward totals, before and after the applied cross-marking factors.
 #[derive(Clone, Copy, Debug)]
@@ -30,13 +30,13 @@ impl Payments {
         Self { earned: sum(|row| row.validator_emission), left: sum(after_factor), scale: None }
     }
 
-    /// Like [`Self::of`], but also correct if `[payout]` replaced the incentives.
+    /// Like [`Self::of`], but also correct if `[payout]` or tracks replaced the incentives.
     pub(crate) fn of_result(result: &EpochResult) -> Self {
         let header = &result.header;
         let payments = Self::of(&result.rows);
         let mining = result.rows.iter().map(|row| row.server_emission).fold(0, u64::saturating_add);
         let shared = header.emitted.get().saturating_sub(header.owner_part.get());
-        let is_replaced = has_payout(&header.extensions);
+        let is_replaced = explains_pay(&header.extensions);
         let scale = is_replaced.then(|| (shared, mining.saturating_add(payments.earned)));
         Self { scale, ..payments }
     }

@@ -55,6 +55,12 @@ pub trait SubmissionStore: Send + Sync + std::fmt::Debug {
         false
     }
 
+    /// The setting `host_track`; `None` stands for the default track.
+    #[doc(hidden)]
+    fn hosted_track(&self) -> Option<&str> {
+        None
+    }
+
     /// Returns the medians of the validators' reports. Any visitor can trigger this call, so
     /// implementations must not send peer requests for each one.
     #[doc(hidden)]

@@ -3,7 +3,6 @@
 //! The workers run as child processes like any other (`ganglion worker NAME`), so a model that hangs
 //! or crashes does not affect the node.
 
-use std::io::{BufReader, stdin, stdout};
 use std::path::Path;
 
 use self::digits::classify::{Centroid, Knn, LogReg, Majority};
@@ -12,7 +11,7 @@ use self::digits::workers::{LearningMiner, Miner};
 use self::digits::{Mlp, TASK};
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
 use ganglion_worker::Role;
-use ganglion_worker::serve::{Worker, serve};
+use ganglion_worker::serve::Worker;
 
 pub mod calibrate;
 mod chat;
@@ -21,6 +20,8 @@ pub mod digits;
 mod embeddings;
 #[cfg(feature = "fuzzing")]
 pub mod fuzzing;
+#[doc(hidden)]
+pub mod internal;
 mod pack;
 pub mod self_test;
 mod served;
@@ -163,11 +164,7 @@ pub fn run_with(
     server: Option<ServerOptions>,
     scorer: Option<&str>,
 ) -> Result<(), RunError> {
-    match builtin(name)?.make {
-        Some(make) => Ok(serve(make().as_mut(), BufReader::new(stdin().lock()), stdout().lock())?),
-        None if name == MODEL_SERVER => Ok(served::run(server, scorer.unwrap_or(name))?),
-        None => Ok(served::run(server, name)?),
-    }
+    internal::run(name, server, scorer, Vec::new())
 }
 
 #[cfg(test)]

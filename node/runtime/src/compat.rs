@@ -59,7 +59,16 @@ impl Workers {
     ) -> Result<Self, UnknownBuiltin> {
         let params = manifest.task.params.as_ref();
         let startup_timeout = STARTUP_TIMEOUT;
-        let setup = Setup { role, hotkey: None, params, startup_timeout, packages: None };
+        let tracks = &manifest.extensions.tracks.tracks;
+        let setup = Setup {
+            role,
+            hotkey: None,
+            params,
+            tracks,
+            track: None,
+            startup_timeout,
+            packages: None,
+        };
         Self::start(worker, manifest, setup, program, dir)
     }
 }

@@ -7,18 +7,21 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ed25519_dalek::SigningKey;
+use ganglion_api::LeaderAnswer;
 use ganglion_api::types::TaskAnswer;
-use ganglion_api::{LeaderAnswer, worker_params};
 use ganglion_base::units::now_ms;
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_sandbox::{Instance, Limits, Sandbox};
 use ganglion_services::view::View;
+use ganglion_subnet::internal::TrackTask;
+use ganglion_types::internal::TrackId;
 use ganglion_types::task::request_digest;
 use ganglion_types::{Body, Canonical as _, Digest, Item, Receipt, Uid, hex, sign};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout_at};
 
-use crate::submissions::{Submissions, Unavailable, Unpacked, hosted};
+use crate::submissions::{Submissions, Unavailable, Unpacked};
 use crate::workers::{Runners, conditions};
 
 /// Log target, which operators name in `log_level`.
@@ -80,7 +83,8 @@ struct Target {
     commitment: Digest,
     limits: Limits,
     cores: u16,
-    params: Option<serde_json::Value>,
+    track: TrackId,
+    task: TrackTask,
     /// The package whose runner is used.
     package: Option<Digest>,
 }
@@ -131,17 +135,27 @@ impl Host {
     async fn leader(&mut self) -> Result<&mut Running, String> {
         let state = self.view.state();
         let sandbox = self.runners.sandbox(&state);
-        let target = sandbox.as_ref().ok().and_then(|(_, package)| target(&state, *package));
+        let target = sandbox.as_ref().ok().and_then(|(_, package)| self.target(&state, *package));
         let is_current = |running: &Running| {
             Some(&running.target) == target.as_ref() && running.instance.failure().is_none()
         };
         if !self.running.as_ref().is_some_and(is_current) {
             self.stop().await;
             let (sandbox, _) = sandbox?;
-            let target = target.ok_or_else(|| hosted(&state).err().unwrap_or_default())?;
+            let target =
+                target.ok_or_else(|| self.submissions.hosted(&state).err().unwrap_or_default())?;
             self.running = Some(self.load(&state, &sandbox, target).await?);
         }
         self.running.as_mut().ok_or_else(String::new)
+    }
+
+    fn target(&self, state: &State, package: Option<Digest>) -> Option<Target> {
+        let track = self.submissions.track_to_host(state)?.id;
+        let (uid, row) = self.submissions.hosted(state).ok()?;
+        let (limits, subnet) = conditions(state, track)?;
+        let task = TrackTask::of(TrackState::of(state, track));
+        let commitment = row.commitment;
+        Some(Target { uid, commitment, limits, cores: subnet.cores, track, task, package })
     }
 
     async fn load(
@@ -156,8 +170,11 @@ impl Host {
         {
             return Err(why.clone());
         }
-        let (submission, (limits, subnet)) =
-            state.submissions().get(&target.uid).zip(conditions(state)).ok_or_else(String::new)?;
+        let (submission, (limits, subnet)) = state
+            .submissions()
+            .get(&target.uid)
+            .zip(conditions(state, target.track))
+            .ok_or_else(String::new)?;
         let files =
             self.submissions.unpacked(submission).await.map_err(|unavailable| {
                 let (Unavailable::Missing(why)
@@ -226,10 +243,4 @@ fn note(state: &State) -> Option<&'static str> {
         "This subnet has episodes, but a hosted leader has no environment or tools. It takes each \
          input as the first observation of a new episode, and returns one action.",
     )
-}
-
-fn target(state: &State, package: Option<Digest>) -> Option<Target> {
-    let ((uid, row), (limits, subnet)) = hosted(state).ok().zip(conditions(state))?;
-    let params = state.task_params().map(worker_params);
-    Some(Target { uid, commitment: row.commitment, limits, cores: subnet.cores, params, package })
 }

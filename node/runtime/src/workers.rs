@@ -8,14 +8,18 @@ use std::time::Duration;
 
 use ganglion_api::worker_params;
 use ganglion_config::settings::{Serving, Worker};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_gateway::admission::Admission;
 use ganglion_http::WorkerHealth;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions, UnknownBuiltin};
 use ganglion_sandbox::{Limits, Sandbox, Subnet};
+use ganglion_services::internal::track_setups;
+use ganglion_types::internal::{TrackId, Tracks};
 use ganglion_types::{Competition, Digest, Hotkey, Manifest, Role, TaskParams, TaskSpec};
 use ganglion_worker as worker;
+use ganglion_worker::internal::TrackSetup;
 use ganglion_worker::{PayloadLimits, WorkerHandle, WorkerSpec, WorkerState};
 
 use crate::calls::model_server::ModelServer;
@@ -50,12 +54,14 @@ pub fn worker_spec(
 
 /// Returns the resource limits and the task description with which a submission runs in the next
 /// epoch, or `None` outside a competition.
-pub(crate) fn conditions(state: &State) -> Option<(Limits, Subnet)> {
+pub(crate) fn conditions(state: &State, track: TrackId) -> Option<(Limits, Subnet)> {
     let rules = state.hyperparameters().extensions.competition?;
     let id = state.subnet().to_hex();
     let task = &state.manifest().task;
     let mut subnet = subnet_of(&id, task, &rules);
-    subnet.params = state.task_params().map(worker_params);
+    let track = TrackState::of(state, track);
+    subnet.track = track.name().map(String::from);
+    subnet.params = track.params().as_ref().map(worker_params);
     Some((limits_of(&rules), subnet))
 }
 
@@ -94,8 +100,18 @@ pub(crate) struct Setup<'a> {
     pub(crate) hotkey: Option<Hotkey>,
     /// The task's parameters in force.
     pub(crate) params: Option<&'a TaskParams>,
+    pub(crate) tracks: &'a Tracks,
+    /// The track of the node's uid, or the one that it is joining.
+    pub(crate) track: Option<TrackId>,
     pub(crate) startup_timeout: Duration,
     pub(crate) packages: Option<&'a Packages>,
+}
+
+/// A worker that has not been started.
+#[derive(Clone, Debug)]
+struct Planned {
+    spec: WorkerSpec,
+    tracks: Vec<TrackSetup>,
 }
 
 /// Chooses the program that loads a competition's submissions.
@@ -126,7 +142,7 @@ impl Runners {
 pub struct Workers {
     running: Arc<OnceLock<WorkerHandle>>,
     /// The manifest's scorer, which runs if the node is a validator and no worker is configured.
-    scorer: Option<Arc<WorkerSpec>>,
+    scorer: Option<Arc<Planned>>,
     /// The model server behind the worker, if `worker_url` is set.
     model_server: Option<Arc<ModelServer>>,
     admission: Admission,
@@ -153,9 +169,8 @@ impl Workers {
                 worker_spec(command, role, &manifest.subnet_id().to_hex(), &manifest.task);
             spec.dir = Some(dir.to_owned());
             spec.hotkey = setup.hotkey.map(|hotkey| hotkey.to_string());
-            spec.params = setup.params.map(worker_params);
             spec.limits.hello = setup.startup_timeout;
-            spec
+            Planned { spec, tracks: track_setups(setup.tracks, setup.params, role, setup.track) }
         };
         let idle = Self { packages: setup.packages.cloned(), ..Self::default() };
         let command = match worker {
@@ -189,10 +204,10 @@ impl Workers {
         Ok(Self { running: Arc::new(running), ..idle })
     }
 
-    fn spawn(&self, spec: WorkerSpec) -> WorkerHandle {
+    fn spawn(&self, Planned { spec, tracks }: Planned) -> WorkerHandle {
         let worker = match &self.packages {
-            Some(packages) => packages.spawn_worker(spec),
-            None => WorkerHandle::spawn(spec),
+            Some(packages) => packages.spawn_worker(spec, &tracks),
+            None => WorkerHandle::spawn_tracks(spec, None, &tracks),
         };
         worker.watch_health(HEALTH_EVERY);
         worker
@@ -219,8 +234,12 @@ impl Workers {
         Self { records_file: Some(data_dir.join("scorer-records.json")), ..self }
     }
 
-    pub(crate) fn records_file(&self) -> Option<PathBuf> {
-        self.records_file.clone()
+    pub(crate) fn records_file(&self, track: TrackId) -> Option<PathBuf> {
+        let first = self.records_file.clone()?;
+        Some(match track {
+            TrackId::FIRST => first,
+            TrackId(id) => first.with_file_name(format!("scorer-records/{id}.json")),
+        })
     }
 
     pub(crate) fn with_sandbox(self, sandbox: Option<Sandbox>) -> Self {
@@ -263,7 +282,7 @@ impl Workers {
     #[must_use]
     pub fn scorer(&self) -> Option<&WorkerHandle> {
         match &self.scorer {
-            Some(spec) => Some(self.running.get_or_init(|| self.spawn(WorkerSpec::clone(spec)))),
+            Some(spec) => Some(self.running.get_or_init(|| self.spawn(Planned::clone(spec)))),
             None => self.running(),
         }
     }

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ganglion_worker::internal::TrackHello;
 use ganglion_worker::protocol::{
     ANY_TASK, Forward, ForwardReply, Hello, PROTOCOL, RpcError, read_reply,
 };
@@ -75,7 +76,7 @@ impl Instance {
 
     /// Waits until the runner has loaded.
     pub(crate) async fn hello(&mut self) -> Result<(), Failure> {
-        let Subnet { id, task, params, payloads, .. } = self.subnet.clone();
+        let Subnet { id, task, params, payloads, track, .. } = self.subnet.clone();
         let hello = Hello {
             protocol: PROTOCOL,
             role: Role::Miner,
@@ -89,7 +90,7 @@ impl Instance {
             max_line_bytes: Some(payloads.line()),
         };
         let limit = self.subnet.load_time.unwrap_or(self.limits.time);
-        self.send("hello", hello, Instant::now() + limit);
+        self.send("hello", TrackHello { hello, track, is_first: false }, Instant::now() + limit);
         let info = self.receive().await?.and_then(|info| {
             serde_json::from_str::<WorkerInfo>(info.get()).map_err(|error| quote(error.to_string()))
         });

@@ -61,6 +61,9 @@ pub struct Subnet {
     /// Whether runners may be paused, and so must be unable to send `SIGCONT`.
     #[doc(hidden)]
     pub keep_loaded: bool,
+    /// The submission's track, whose params `params` must include.
+    #[doc(hidden)]
+    pub track: Option<String>,
 }
 
 impl From<&WorkerSpec> for Subnet {

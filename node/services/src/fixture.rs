@@ -50,6 +50,27 @@ pub(crate) fn staked(units: &[u64]) -> State {
     State::genesis(Arc::new(Manifest { participants, ..manifest(false) })).unwrap()
 }
 
+/// Adds the tracks `a` with miner 3, `b` with miner 4, and the retired `c` with miner 5.
+#[cfg(test)]
+pub(crate) fn add_tracks(manifest: &mut Manifest) {
+    use ganglion_types::internal::{Rules, Track, TrackId};
+
+    manifest.hyperparameters.extensions.rules = Rules::V4;
+    let genesis = &mut manifest.extensions.tracks;
+    for (name, share) in [("a", 700_000), ("b", 300_000), ("c", 0)] {
+        genesis.tracks.0.push(Track {
+            name: name.into(),
+            share,
+            least_score: 200_000,
+            ..Track::default()
+        });
+    }
+    for number in [4, 5] {
+        manifest.participants.push(participant(number, Role::Miner, 0));
+        genesis.miners.insert(hotkey(number), TrackId(number - 3));
+    }
+}
+
 /// Returns a genesis state like [`genesis`], but with an external registry.
 pub fn following(registry: RegistrySource) -> State {
     State::genesis(Arc::new(Manifest { registry: Some(registry), ..manifest(true) })).unwrap()

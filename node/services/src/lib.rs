@@ -21,6 +21,7 @@ mod memory;
 pub mod metrics;
 pub mod network;
 pub mod notices;
+mod own_track;
 pub mod proof;
 pub mod quorum;
 pub mod registry_watcher;

@@ -8,6 +8,7 @@ use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use ganglion_api::AskMiners;
 use ganglion_api::types::{TaskAnswer, TaskAnswers, TaskFailure};
+use ganglion_consensus::internal::TrackState;
 use ganglion_p2p as p2p;
 use ganglion_types::task::request_digest;
 use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, Role, SubnetId, Uid, hex, proto};
@@ -148,14 +149,15 @@ impl TaskClient {
         Ok(TaskAnswers { answers, failures })
     }
 
-    /// Returns the other miners by descending incentive in the last epoch, then by uid.
+    /// Returns the default track's other miners by descending incentive, then by uid.
     fn ranked(&self) -> Vec<(Uid, Hotkey)> {
         let view = self.view.now();
         let incentive = |uid: Uid| {
             let row = view.result.as_ref().and_then(|result| result.row(uid));
             row.map_or(0, |row| row.incentive)
         };
-        let miners = view.state.participants();
+        let track = TrackState::default_of(&view.state);
+        let miners = view.state.participants().filter(|(uid, _)| track.contains(*uid));
         let mut miners: Vec<(Uid, Hotkey)> = miners
             .filter(|(_, member)| member.role == Role::Miner && member.hotkey != self.me)
             .map(|(uid, member)| (uid, member.hotkey))

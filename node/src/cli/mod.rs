@@ -116,6 +116,8 @@ enum Command {
     /// Publish, delete and list participants' records
     #[command(subcommand)]
     Record(wallet::record::RecordCommand),
+    /// Move a miner to another track
+    SetTrack(wallet::track::SetTrackArgs),
     /// Give a validator the weight vector that it publishes
     SetWeights(operate::set_weights::SetWeightsArgs),
     /// Serve the subnet to Bittensor's clients, as a chain would
@@ -371,6 +373,7 @@ fn run(cli: Cli) -> Result<(), Failure> {
         Command::Peers(args) => inspect::peers::run(&cli.global, &args),
         Command::Subtensor(args) => operate::subtensor::run(&cli.global, args),
         Command::SetWeights(args) => operate::set_weights::run(&cli.global, &args),
+        Command::SetTrack(args) => wallet::track::run(&cli.global, &args),
         Command::Restake(args) => wallet::seats::restake(&cli.global, &args),
         Command::Admit(args) => wallet::seats::admit(&cli.global, &args),
         Command::Earnings(args) => inspect::earnings::run(&cli.global, &args),

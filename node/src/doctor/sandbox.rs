@@ -61,7 +61,8 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
         report.note("sandbox", warning);
     }
     if competition.keep_loaded {
-        let sizes = vec![competition.max_bytes; usize::from(competition.trials) + 1];
+        let tracks = manifest.extensions.tracks.tracks.active().count().max(1);
+        let sizes = vec![competition.max_bytes; tracks * (usize::from(competition.trials) + 1)];
         match decide_loading(&sandbox_of(config), competition, &sizes, 0) {
             Ok(reason) => report.good("loading", reason),
             Err(reason) => {

@@ -3,6 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
+use ganglion_config::internal::intended_track;
+use ganglion_services::internal::track_setups;
 use tokio::time::timeout;
 
 use super::package::{PACKAGE_REMEDY, lacks_package_worker};
@@ -103,14 +105,23 @@ async fn program(target: &Target, command: &[String], report: &mut Report) {
     let mut spec = worker_spec(command.to_vec(), role, &subnet, &target.manifest.task);
     spec.hotkey = target.hotkey().map(|hotkey| hotkey.to_string());
     spec.limits.hello = target.config.worker_startup_timeout;
-    let handle = WorkerHandle::spawn(spec);
+
+    let genesis = &target.manifest.extensions.tracks;
+    let own = intended_track(&target.config.data_dir).and_then(|name| genesis.tracks.id_of(&name));
+    let own = own.or_else(|| genesis.miners.get(&target.hotkey()?).copied());
+    let mut tracks = track_setups(&genesis.tracks, target.manifest.task.params.as_ref(), role, own);
+    tracks.truncate(1);
+
+    let handle = WorkerHandle::spawn_tracks(spec, None, &tracks);
     let mut state = handle.state();
     let settled = state.wait_for(|state| *state != WorkerState::Starting);
     let settled = timeout(WORKER_TIMEOUT, settled).await;
     let reason = match settled {
         Ok(Ok(state)) => match &*state {
             WorkerState::Ready(info) => {
-                report.good("worker", format!("{} {} answers", info.name, info.version));
+                let on =
+                    handle.track().map_or_else(String::new, |name| format!(" on track {name}"));
+                report.good("worker", format!("{} {} answers{on}", info.name, info.version));
                 None
             }
             WorkerState::BackOff { reason, .. } => Some(reason.clone()),

@@ -35,6 +35,7 @@ pub async fn measure(
     state: Option<PathBuf>,
 ) -> Result<Measured, WorkerError> {
     let launcher = Launcher {
+        track: None,
         ganglion: ganglion.to_owned(),
         subnet: subnet.to_owned(),
         task: DEFAULT_PACK.defaults(),

@@ -9,7 +9,11 @@ pub(crate) fn mining_pay(detail: &EpochDetail) -> impl Iterator<Item = (&ResultR
     let emitted = u128::from(detail.summary.emitted_rao.0);
     let paid = || detail.rows.iter().filter(|row| row.paid_rao.0 > 0);
     let claims = ONE + paid().map(|row| u128::from(row.dividends)).sum::<u128>();
-    paid().filter(|row| row.incentive > 0).filter_map(move |row| {
+
+    // A leader, or the miner of a track, can be paid without an incentive.
+    let is_miner =
+        move |row: &&ResultRow| row.incentive > 0 || (row.dividends == 0 && claims > ONE);
+    paid().filter(is_miner).filter_map(move |row| {
         // A validator with an incentive gets one payment for both roles. Round its dividends up
         // before subtracting them, so that rounding leaves the burn uid no mining pay.
         let dividends = u128::from(row.dividends) + u128::from(row.dividends > 0);
@@ -76,6 +80,13 @@ pub(crate) mod tests {
         for assertion in Spec::parse("t.toml", text, &Flags::default()).unwrap().assertions {
             assert_eq!(crate::measure::evaluate(&seen, &reserved, &assertion, 1).failure(), None);
         }
+    }
+
+    #[test]
+    fn a_paid_miner_without_an_incentive_counts() {
+        let mut detail = burning(70).epochs[&1].clone();
+        detail.rows[1].incentive = 0;
+        assert_eq!([share(&detail)], [0.7]);
     }
 
     #[test]

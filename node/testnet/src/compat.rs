@@ -121,7 +121,8 @@ pub fn figures(
 pub(crate) fn without_entrants((spec, parts): (Spec, Entrants)) -> Result<Spec, SpecError> {
     let event = parts.events.first().map(|event| (event.line, "event"));
     let chain = parts.chain.map(|chain| (chain.line, "chain"));
-    let Some((line, field)) = event.or(chain) else { return Ok(spec) };
+    let track = parts.tracks.nodes.values().next().map(|choice| (choice.line, "track"));
+    let Some((line, field)) = event.or(chain).or(track) else { return Ok(spec) };
     let problem = Problem {
         line,
         field: field.into(),
@@ -134,7 +135,7 @@ pub(crate) fn without_entrants((spec, parts): (Spec, Entrants)) -> Result<Spec, 
 
 impl Spec {
     /// Reads a testnet file like [`Self::load_with_entrants`], but discards its submissions,
-    /// package, neuron processes and fixed uids. It refuses events and a chain.
+    /// package, neuron processes and fixed uids. It refuses events, a chain and a node's track.
     ///
     /// # Errors
     /// See [`SpecError`].

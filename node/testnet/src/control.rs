@@ -130,6 +130,14 @@ impl Diagnose for ControlError {
 pub async fn give(
     layout: &Layout,
     order: &Order,
+    note: impl FnMut(&str),
+) -> Result<Value, ControlError> {
+    send(layout, order, note).await
+}
+
+pub(crate) async fn send(
+    layout: &Layout,
+    order: &impl Serialize,
     mut note: impl FnMut(&str),
 ) -> Result<Value, ControlError> {
     let dir = layout.dir().display().to_string();
@@ -172,7 +180,11 @@ pub fn listen(layout: &Layout) -> io::Result<UnixListener> {
 
 /// The server's end of a connection to a control client.
 #[derive(Debug)]
-pub struct Orderer(UnixStream);
+pub struct Orderer {
+    stream: UnixStream,
+    /// The track of [`Order::AddMiner`].
+    pub(crate) track: Option<String>,
+}
 
 impl Orderer {
     /// Reads the command from a new connection.
@@ -184,15 +196,15 @@ impl Orderer {
         let read =
             async { BufReader::new((&mut stream).take(64 << 10)).read_line(&mut line).await };
         tokio::time::timeout(REQUEST_TIMEOUT, read).await??;
-        let order = serde_json::from_str(&line)?;
-        Ok((Self(stream), order))
+        let crate::internal::Request { order, track } = serde_json::from_str(&line)?;
+        Ok((Self { stream, track }, order))
     }
 
     /// Sends one response line. Write errors are ignored, so a command completes even if its client
     /// disconnects.
     pub async fn send_line(&mut self, line: &Line) {
         let text = serde_json::to_string(line).expect("the type serialises to JSON") + "\n";
-        let _ = self.0.write_all(text.as_bytes()).await;
+        let _ = self.stream.write_all(text.as_bytes()).await;
     }
 }
 

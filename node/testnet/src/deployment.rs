@@ -174,6 +174,7 @@ pub(crate) fn write(
         if node.role == Role::Bootnode {
             bootnodes.push(dns_address(&node.name, &keys.hotkey));
         }
+        parts.tracks.place(&mut manifest, &node.name, keys.hotkey);
         manifest.participants.extend(keys.participant);
     }
     manifest.participants = setup::arrange_by_uid(spec, parts, manifest.participants)?;

@@ -382,6 +382,8 @@ impl Fleet {
         let change = self.changes.lock().await;
         let name = self.free_name(name)?;
         let record = self.add_node(&name, model)?;
+        ganglion_config::internal::intend_track(&self.layout.node(&name), client.track.as_deref())
+            .map_err(|error| failed(error.to_string(), None))?;
         if let Some(node) = self.seen().node_mut(&name) {
             node.accuracy = accuracy;
         }
@@ -401,6 +403,9 @@ impl Fleet {
             rows.iter().find(|row| row.hotkey == record.hotkey).map(|row| row.uid)
         };
         let uid = self.wait_until(epoch * 10 + API_TIMEOUT, &name, live).await?;
+        if let Some(track) = &client.track {
+            self.set_track(&name, track).await?;
+        }
         Ok(AddedMiner { record, uid, accuracy })
     }
 
@@ -410,7 +415,8 @@ impl Fleet {
         client: &mut Orderer,
         model: &Model,
     ) -> Result<Option<f64>, ControlError> {
-        let launcher = self.launcher().map_err(|error| failed(error.to_string(), None))?;
+        let mut launcher = self.launcher().map_err(|error| failed(error.to_string(), None))?;
+        launcher.track = self.find_track(client.track.as_deref()).await?;
         let broken = |error| {
             let reason = trial::reason(error);
             let hint = match launcher.pack() {
@@ -452,6 +458,7 @@ impl Fleet {
             ganglion: self.ganglion.clone(),
             subnet: self.seen().subnet.clone(),
             task: manifest::parse("the testnet's manifest", &self.manifest)?.task,
+            track: None,
             startup_ms: self.worker_startup_ms,
             server: ganglion_packs::ServerOptions::default(),
         })

@@ -81,6 +81,11 @@ pub(crate) struct History {
     pub(crate) starts: BTreeMap<String, u64>,
     /// The validators' anchors on the testnet's chain, or `None` if it could not be read.
     pub(crate) anchors: Option<Vec<ganglion_chain::Found>>,
+    /// The pay of each epoch that had tracks, and the latest tracks. Every run keeps these.
+    pub(crate) track_pay: BTreeMap<u64, crate::tracks::Pay>,
+    pub(crate) tracks: Vec<ganglion_api::internal::TrackRow>,
+    /// The late miners that are not on their track yet.
+    pub(crate) unplaced: BTreeSet<String>,
     /// When the run ended, in Unix milliseconds.
     pub(crate) end_ms: u64,
 }

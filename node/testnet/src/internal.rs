@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
+use crate::control::{ControlError, Order};
 use crate::deployment::{DeploymentBundle, DeploymentError, Handed};
 pub use crate::export::{Export, Exported, Target};
 use crate::layout::Layout;
@@ -13,6 +14,7 @@ pub use crate::spec::service::image_name;
 use crate::spec::{Entrants, Spec};
 pub use crate::summary::Summary;
 pub use crate::timeline::{Entry, Moment};
+pub use crate::tracks::tracks_table;
 use crate::up::{Options, UpError};
 
 /// Returns whether the testnet uses features that an export supports but a deployment bundle does
@@ -95,4 +97,28 @@ pub fn process_logs(layout: &Layout, node: &str) -> BTreeMap<String, PathBuf> {
 #[must_use]
 pub fn package_dir(parts: &Entrants) -> Option<PathBuf> {
     parts.package.as_ref().map(|source| source.dir.clone())
+}
+
+/// A control command, with the field that the released [`Order`] cannot gain.
+#[derive(Debug, serde::Serialize, serde::Deserialize)]
+pub struct Request {
+    /// The command.
+    #[serde(flatten)]
+    pub order: Order,
+    /// The track of a miner that is added.
+    pub track: Option<String>,
+}
+
+impl Request {
+    /// Sends the command, and waits for its result.
+    ///
+    /// # Errors
+    /// See [`ControlError`].
+    pub async fn send(
+        &self,
+        layout: &Layout,
+        note: fn(&str),
+    ) -> Result<serde_json::Value, ControlError> {
+        crate::control::send(layout, self, note).await
+    }
 }

@@ -53,6 +53,7 @@ pub mod spec;
 mod summary;
 pub mod table;
 mod timeline;
+mod tracks;
 pub mod trial;
 pub mod up;
 pub mod usage;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use ganglion_api::Client;
 use ganglion_api::condition::StatusReport;
-use ganglion_api::history::Payouts;
+use ganglion_api::internal::TrackRow;
 use ganglion_api::rounds::Rounds;
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Metagraph, MetagraphRow, Peer, Score, Status,
@@ -21,6 +21,7 @@ use serde::{Deserialize, Serialize};
 use super::problems::{self, NodeProblem};
 use super::setup::NodeRecord;
 use super::spec::Role;
+use super::tracks::{self, Pay};
 use super::usage::{self, Usage};
 #[allow(deprecated, reason = "released name")]
 pub use crate::compat::Standing;
@@ -244,6 +245,9 @@ pub struct Reply {
     details: Vec<EpochDetail>,
     /// The emission budget of each epoch in `details`, in rao.
     pub(crate) budgets: BTreeMap<u64, u64>,
+    /// The pay of those epochs that had tracks.
+    pub(crate) track_pay: BTreeMap<u64, Pay>,
+    pub(crate) tracks: Option<Vec<TrackRow>>,
     metagraph: Option<Metagraph>,
     scores: Option<Vec<Score>>,
     usage: Option<(u64, Usage)>,
@@ -265,6 +269,8 @@ impl Reply {
             held: Vec::new(),
             details: Vec::new(),
             budgets: BTreeMap::new(),
+            track_pay: BTreeMap::new(),
+            tracks: None,
             metagraph: None,
             scores: None,
             usage: None,
@@ -309,11 +315,15 @@ pub(crate) fn poll(question: &Question, extras: Extras) -> Reply {
     // of the others.
     for epoch in (question.detail_from..=status.epoch).take(4) {
         let Ok(detail) = client.get(&format!("/v1/epochs/{epoch}")) else { break };
-        let Ok(payouts) = client.get::<Payouts>(&format!("/v1/epochs/{epoch}/payouts")) else {
+        let Ok(payouts) = client.get::<Pay>(&format!("/v1/epochs/{epoch}/payouts")) else {
             break;
         };
         reply.details.push(detail);
-        reply.budgets.insert(epoch, payouts.budget_rao.0);
+        reply.budgets.insert(epoch, payouts.totals.budget_rao.0);
+        if !payouts.tracks.is_empty() {
+            reply.track_pay.insert(epoch, payouts);
+            reply.tracks = tracks::ask(&question.api);
+        }
     }
     // Every node has the same metagraph, so the first to report an epoch suffices.
     if !reply.details.is_empty() || (question.validator && !reply.held.is_empty()) {

@@ -340,6 +340,12 @@ fn miner(key: &KeyPair) -> GenesisParticipant {
 /// `unmarked` lists the errors that remain without the `[marking]` table.
 fn locate_in_file(spec: &Spec, problem: Problem, unmarked: &[Problem]) -> Problem {
     let field = problem.field.clone();
+    if field == "rules" {
+        let given = spec.overrides.iter().find(|entry| entry.key == field);
+        let cure = format!("{} It belongs above the first table.", problem.cure);
+        return Problem { line: given.map_or(1, |entry| entry.line), cure, ..problem };
+    }
+
     let cause =
         spec.overrides.iter().find(|entry| field == format!("{}.{}", entry.table, entry.key));
     // If a default value conflicts with cross-marking, report the line of `[marking]`.

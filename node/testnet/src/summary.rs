@@ -10,7 +10,7 @@ use crate::measure::{RoundCount, Work};
 use crate::observe::NodeView;
 use crate::report::{Case, Charts, FAILED, Report};
 use crate::timeline::{Entry, Moment};
-use crate::{burn, table};
+use crate::{burn, table, tracks};
 
 pub(crate) const TIMELINE_COLUMNS: [&str; 6] = ["", "event", "line", "began", "ended", ""];
 
@@ -29,6 +29,11 @@ pub struct Summary {
     timeline: Vec<Entry>,
     pub(crate) halts: Vec<Halt>,
     pub(crate) rounds: RoundCount,
+    /// The tracks at the end of the run.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tracks: Vec<ganglion_api::internal::TrackRow>,
+    #[serde(skip)]
+    pub(crate) track_rows: Vec<Vec<String>>,
     #[serde(skip)]
     pub(crate) cases: Vec<Case>,
     #[serde(skip)]
@@ -64,6 +69,8 @@ impl Summary {
             timeline: work.timeline.to_vec(),
             halts: work.halts.clone(),
             rounds,
+            tracks: work.history.tracks.clone(),
+            track_rows: tracks::rows(seen, &work.history.tracks),
             cases,
             charts,
             seconds: work.history.end_ms.saturating_sub(seen.genesis_ms) as f64 / 1e3,
@@ -96,7 +103,7 @@ impl Summary {
         let burned =
             burn::clause(self.burned).map(|clause| format!("In this run, {clause}{end}.\n"));
 
-        let mut text = self.report.tables();
+        let mut text = tracks::render(self.track_rows.clone()) + &self.report.tables();
         if !self.timeline.is_empty() {
             text += &table::plain(&TIMELINE_COLUMNS, self.timeline_rows().into_iter());
             text.push('\n');

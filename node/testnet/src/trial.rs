@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use ganglion_api::internal::TrackRule;
 use ganglion_config::keys::KeyPair;
 use ganglion_packs as models;
 use ganglion_packs::{Pack, ServerOptions};
@@ -13,6 +14,7 @@ use ganglion_worker::internal::NO_ANSWER;
 use ganglion_worker::{Role, WorkerError, WorkerHandle, WorkerSpec, WorkerState};
 
 use super::accuracy::{self, Measured};
+use super::spec::tracks::TrackPlan;
 use super::spec::{Model, Spec};
 
 /// Starts a testnet's workers for test runs.
@@ -23,6 +25,7 @@ pub(crate) struct Launcher {
     /// The subnet id in hex, or zeros before the manifest is final.
     pub(crate) subnet: String,
     pub(crate) task: TaskSpec,
+    pub(crate) track: Option<TrackRule>,
     /// `worker_startup_timeout`, if it is not the default.
     pub(crate) startup_ms: Option<u64>,
     /// Options for calling model servers. The URL is set per worker.
@@ -40,7 +43,18 @@ impl Launcher {
             model: setting("worker_model"),
             ..ServerOptions::default()
         };
-        Self { ganglion, subnet: "0".repeat(64), task, startup_ms: spec.worker_startup_ms, server }
+        Self {
+            ganglion,
+            subnet: "0".repeat(64),
+            task,
+            track: None,
+            startup_ms: spec.worker_startup_ms,
+            server,
+        }
+    }
+
+    pub(crate) fn for_node(&self, tracks: &TrackPlan, node: &str) -> Self {
+        Self { track: tracks.of(node).map(TrackRule::from), ..self.clone() }
     }
 
     pub(crate) fn pack(&self) -> Option<&'static dyn Pack> {
@@ -74,7 +88,12 @@ impl Launcher {
             spec.env.push((learner.frozen_env.into(), "1".into()));
         }
         spec.dir = state.map(Path::to_owned);
-        Ok(Trial { handle: WorkerHandle::spawn(spec), started: Instant::now() })
+
+        for (key, value) in self.track.iter().filter_map(|own| own.params.as_object()).flatten() {
+            spec.params.get_or_insert_default()[key] = value.clone();
+        }
+        let track = self.track.as_ref().map(|track| track.name.clone());
+        Ok(Trial { handle: WorkerHandle::spawn_in_track(spec, track), started: Instant::now() })
     }
 }
 

@@ -51,7 +51,7 @@ const ROUTES: [(Class, &str, &str); 11] = [
          /v1/metagraph /v1/node /v1/openapi.json /v1/ops/{id} /v1/package /v1/parameters \
          /v1/participants/{participant}/history /v1/peers /v1/records /v1/registration \
          /v1/registry /v1/revisions /v1/seats /v1/shares /v1/status /v1/submissions \
-         /v1/submissions/{participant} /v1/subnet",
+         /v1/submissions/{participant} /v1/subnet /v1/tracks",
     ),
     (
         Class::Private,

@@ -77,6 +77,7 @@ const LEDGER: &str = "
     delegate 2 --hotkey h0 --coldkey c1
     undelegate 2 --hotkey h0 --coldkey c1
     take 5% --hotkey h0 --coldkey c0
+    ! set-track a --hotkey h0
     ! restake on --hotkey h0 --coldkey c0
     ! admit h0 --coldkey c0
     subnet revise max_validators=32 --coldkey c1

@@ -302,7 +302,8 @@ fn assert_reported_scores(world: &World) {
     let reported = [(EntryId::Won(reign.since, reign.submission.unwrap()), medians)].into();
     let result =
         ganglion_consensus::ledger::execute(&state, state.chain().time + 1, &[]).unwrap().result;
-    let board = Leaderboard::with_reports(&state, &result, &reported);
+    let track = ganglion_consensus::internal::TrackState::default_of(&state);
+    let board = Leaderboard::with_reports(&state, track, &result, &reported);
     let scores = board.leader.unwrap().scores.unwrap();
     assert_eq!((scores.lead_ppm, scores.certified), (Some(13_800_000), false));
     assert_eq!(board.score_to_beat.unwrap().score_ppm, 504_975);

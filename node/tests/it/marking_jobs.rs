@@ -13,8 +13,10 @@ use ganglion::view::View;
 use ganglion::workers::Workers;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
+use ganglion_services::clock::Clock;
 use ganglion_services::rounds::Round;
-use ganglion_subnet::{Input, Job, JobId, Response};
+use ganglion_services::rounds::events::on_event;
+use ganglion_subnet::{Input, Job, JobId, Response, RoundEvent, VoidReason};
 use ganglion_types::{Digest, Hyperparameters, Marking, Payload, Role, Uid};
 use tokio::sync::mpsc;
 
@@ -235,4 +237,13 @@ async fn an_answer_that_crashes_the_marker_bars_its_miner_from_the_markers_own_t
     assert_eq!(validator.scores(own).await, [full, full, [None; 2]]);
     let problem = validator.view.rounds().reports(1).remove(0).problems.remove(0).message;
     assert!(problem.starts_with("uid 4 is not scored before epoch 17"), "{problem}");
+
+    // A round that only the barred miner answers is no failure of the scorer.
+    let view = &validator.view;
+    view.rounds().open(Round::new(&view.state(), Some(Role::Validator)));
+    let responses = vec![response(3, 2)];
+    let alone = Job::Score { job: JobId(5), made: OWN, responses, deadline_ms: TIMEOUT_MS };
+    assert_eq!(validator.scores(alone).await, [[None; 2]]);
+    on_event(view, Clock::start(), RoundEvent::Void(VoidReason::NoScores));
+    assert_eq!(validator.causes(), ["no_answers"]);
 }

@@ -193,3 +193,21 @@ fn a_long_rate_limit_a_refusing_proxy_and_a_split_model_are_named() {
     let err = home.run_with(&DOWNLOAD, &env, "").err;
     assert!(err.contains("proxy") && err.contains("407"), "{err}");
 }
+
+#[test]
+fn a_track_selects_its_own_model() {
+    let (url, _) = server();
+    let (home, digest) = (Ganglion::new(), hex::encode(Sha256::digest(FILE)));
+    subnet_of_two(&home, "10s");
+    let line = format!(
+        "subnet new --name t --task chat --participants v.toml --rules 4 --track a=0.5 --track b=0.5 \
+         --param weights_url={url}/moved --track-param b:model=Small --track-param b:weights_sha256={digest}"
+    );
+    home.ok(&line.split(' ').collect::<Vec<_>>());
+    assert!(home.ok(&["subnet", "show", "t.toml"]).contains("model      Small\nof track   b"));
+
+    let steps = home.ok(&[&DOWNLOAD[..], &["--track", "b"]].concat());
+    assert!(steps.contains("small.gguf") && steps.contains("--track b --worker-url"), "{steps}");
+    assert!(home.run(&DOWNLOAD).err.contains("no weights_sha256"));
+    assert!(home.run(&[&DOWNLOAD[..], &["--track", "c"]].concat()).err.contains("no track"));
+}

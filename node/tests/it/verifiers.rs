@@ -229,6 +229,32 @@ fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
 }
 
 #[test]
+fn both_verifiers_derive_the_same_genesis_with_tracks_and_task_params() {
+    let Some(derive) = example("genesis.py") else { return };
+    let ganglion = Ganglion::new();
+    let mut plain = crate::world::manifest(&[50, 50], 3, Hyperparameters::default());
+    plain.hyperparameters = Hyperparameters::default();
+    let plain = ganglion::manifest::render(&plain)
+        .replacen("\n[[miner]]", "\n[[miner]]\ntrack = \"a\"", 2)
+        .replace("\n[task]\n", "\n[task]\nmax_input_bytes = 4096\n");
+
+    for params in ["", "[task.params]", "[task.params]\nmodel = \"m\""] {
+        let text = format!(
+            "rules = 4\n{plain}\n{params}\n[tracks.old]\nshare = 0\n[tracks.z]\nshare = 0.7\n\
+             [tracks.a]\nshare = 0.3\nleast_score = 0.25\n\
+             params = {{ n = [0, -3, 300, false, true, '', []], B = {{ empty = {{}} }} }}\n"
+        );
+        let manifest = ganglion::manifest::parse("m.toml", &text).unwrap();
+        assert_eq!(manifest.extensions.tracks.miners.len(), 3);
+
+        let head = State::genesis(Arc::new(manifest)).unwrap().head().to_hex();
+        let file = ganglion.file("m.toml", &text, 0o644);
+        let output = Command::new("python3").arg(&derive).arg(&file).output().unwrap();
+        assert_eq!(String::from_utf8(output.stdout).unwrap(), format!("0:{head}\n"), "{params}");
+    }
+}
+
+#[test]
 fn the_python_verifier_encodes_every_declared_parameter() {
     let Some(derive) = example("genesis.py") else { return };
     let ganglion = Ganglion::new();

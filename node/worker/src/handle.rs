@@ -1,7 +1,9 @@
 //! The node's handle to a worker: cheap to clone, with one async method per protocol call.
 
+pub(crate) mod tracks;
+
 use std::ops::Range;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use serde::de::DeserializeOwned;
@@ -10,6 +12,7 @@ use serde_json::value::RawValue;
 use tokio::sync::{Semaphore, mpsc, oneshot, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 
+use self::tracks::TrackSetup;
 use crate::error::WorkerError;
 use crate::internal::INPUT_LABEL;
 use crate::isolation::NextRound;
@@ -105,6 +108,9 @@ struct Shared {
     launch: watch::Sender<Launch>,
     state: watch::Receiver<WorkerState>,
     stop: watch::Sender<bool>,
+    other_tracks: Mutex<Vec<WorkerHandle>>,
+    /// Starts their supervisors, since any thread may add a track.
+    runtime: tokio::runtime::Handle,
 }
 
 impl WorkerHandle {
@@ -112,24 +118,38 @@ impl WorkerHandle {
     ///
     /// Never fails: a command that cannot be started shows as [`WorkerState::BackOff`].
     pub fn spawn(spec: WorkerSpec) -> Self {
-        let program = Arc::new(Program::new(spec.command.clone()));
-        Self::spawn_as(spec, Launch::Run(program))
+        Self::spawn_tracks(spec, None, &[])
     }
 
     /// Like [`Self::spawn`], but runs `launch`. The command in `spec` then only names the worker in
     /// logs.
     pub fn spawn_as(spec: WorkerSpec, launch: Launch) -> Self {
-        let (launch, launched) = watch::channel(launch);
+        Self::spawn_tracks(spec, Some(launch), &[])
+    }
+
+    /// Starts one process for each of `tracks`. `spec` provides the defaults of both arguments.
+    #[doc(hidden)]
+    pub fn spawn_tracks(spec: WorkerSpec, launch: Option<Launch>, tracks: &[TrackSetup]) -> Self {
+        let command = Launch::Run(Arc::new(Program::new(spec.command.clone())));
+        let (launch, launched) = watch::channel(launch.unwrap_or(command));
+        let unnamed = TrackSetup { name: None, params: spec.params.clone(), has_own_dir: false };
+        let track = tracks.first().cloned().unwrap_or(unnamed);
+
         let round_calls = Semaphore::new(spec.queue_max + CONCURRENCY_MAX as usize);
-        let (assignment, assigned) =
-            watch::channel(Assignment { role: spec.role, params: spec.params.clone() });
+        let (assignment, assigned) = watch::channel(Assignment { role: spec.role, track });
         let link = Arc::new(Link::new(spec));
         let (state_in, state) = watch::channel(WorkerState::Starting);
         let (stop, stop_out) = watch::channel(false);
         let orders = (assigned, launched);
         tokio::spawn(process::supervise(Arc::clone(&link), orders, state_in, stop_out));
-        let shared = Arc::new(Shared { link, round_calls, assignment, launch, state, stop });
-        Self { shared, epoch: None }
+
+        let other_tracks = Mutex::default();
+        let runtime = tokio::runtime::Handle::current();
+        let shared =
+            Shared { link, round_calls, assignment, launch, state, stop, other_tracks, runtime };
+        let worker = Self { shared: Arc::new(shared), epoch: None };
+        worker.set_tracks(tracks);
+        worker
     }
 
     /// Returns a handle to the same worker that adds the parameter `epoch` to its calls.
@@ -190,8 +210,8 @@ impl WorkerHandle {
     /// is restarted. Does nothing if the parameters are unchanged.
     pub fn configure(&self, params: Option<Value>) {
         self.shared.assignment.send_if_modified(|current| {
-            let changed = current.params != params;
-            current.params = params;
+            let changed = current.track.params != params;
+            current.track.params = params;
             changed
         });
     }
@@ -206,6 +226,9 @@ impl WorkerHandle {
     /// Stops the running process at once and runs `launch` instead. Does nothing if `launch` is
     /// unchanged.
     pub fn set_launch(&self, launch: Launch) {
+        // The lock keeps a new track from starting with the old program.
+        let others = self.other_tracks();
+        others.iter().for_each(|other| other.set_launch(launch.clone()));
         self.shared.launch.send_if_modified(|current| {
             let changed = *current != launch;
             *current = launch;
@@ -257,6 +280,7 @@ impl WorkerHandle {
     /// Starts the program of a later [`Self::set_launch`] now, so that it has loaded by then. The
     /// process gets no messages until that call. `None` stops a preloaded process.
     pub fn preload(&self, program: Option<Arc<Program>>) {
+        self.other_tracks().iter().for_each(|other| other.preload(program.clone()));
         let link = &self.shared.link;
         let launch = self.launch();
         let mut standby = link.standby();
@@ -273,6 +297,7 @@ impl WorkerHandle {
 
     /// Announces the next round, so that external calls do not delay it.
     pub fn reserve(&self, round: NextRound) {
+        self.other_tracks().iter().for_each(|other| other.reserve(round));
         self.shared.link.isolation().reserve(round);
         self.shared.link.queue.wake();
     }
@@ -465,8 +490,15 @@ impl WorkerHandle {
     /// when the process has exited.
     pub async fn stop(&self) {
         self.shared.stop.send_replace(true);
-        // An error means that the supervisor task has ended, and with it the process.
-        let _ = self.state().wait_for(|state| *state == WorkerState::Stopped).await;
+        let others = self.other_tracks().clone();
+        for other in &others {
+            other.shared.stop.send_replace(true);
+        }
+
+        for worker in others.iter().chain([self]) {
+            // An error means that the supervisor task has ended, and with it the process.
+            let _ = worker.state().wait_for(|state| *state == WorkerState::Stopped).await;
+        }
     }
 
     pub(crate) async fn ask<T: DeserializeOwned>(

@@ -145,12 +145,16 @@ impl WorkerHandle {
     pub fn watch_health(&self, every: Duration) {
         self.link().health().every = Some(every);
         self.link().queue.wake();
+        self.other_tracks().iter().for_each(|other| other.watch_health(every));
     }
 
     /// Returns why the worker or its model server is unhealthy. The worker may still accept calls.
     pub fn fault(&self) -> Option<String> {
+        let of_other = self.other_tracks().iter().find_map(|other| {
+            Some(format!("track {}: {}", other.track()?, other.fault().or(other.start_failure())?))
+        });
         let record = self.link().health();
-        record.server_fault.clone().or_else(|| record.fault.clone())
+        record.server_fault.clone().or_else(|| record.fault.clone()).or(of_other)
     }
 
     /// Records why the worker's model server is unusable; `None` clears the fault. This never

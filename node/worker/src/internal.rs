@@ -4,6 +4,7 @@ pub use crate::confinement::{
     Confinement, Enforcement, enforcement, kernel_limit, launch_if_asked,
 };
 pub use crate::environment::{EPISODES, Environment, Transition};
+pub use crate::handle::tracks::{TrackHello, TrackSetup, track_input};
 pub use crate::measures::{Better, METRICS_MAX, Means, Measure};
 pub use crate::python::{
     bundled_sdk, provide_sdk, recall_interpreter, remember_interpreter, sync_installation,

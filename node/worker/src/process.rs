@@ -11,11 +11,11 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use serde_json::Value;
 use tokio::sync::watch;
 use tokio::time::sleep;
 
 use crate::handle::WorkerState;
+use crate::handle::tracks::TrackSetup;
 use crate::health::HealthRecord;
 use crate::isolation::Isolation;
 use crate::launch::{Launch, Program, Standby};
@@ -39,7 +39,7 @@ pub(crate) struct Link {
 #[derive(Clone, Debug)]
 pub(crate) struct Assignment {
     pub(crate) role: Role,
-    pub(crate) params: Option<Value>,
+    pub(crate) track: TrackSetup,
 }
 
 /// The status of the latest worker process.
@@ -123,8 +123,9 @@ pub(crate) async fn supervise(
         };
         let Some(Down { reason, blame }) = down else { break };
         let worker = spec.label();
+        let track = assignment.borrow().track.name.clone();
         if blame == Blame::Nobody {
-            tracing::info!(target: "ganglion::worker::process", worker, %reason, "restarting the worker");
+            tracing::info!(target: "ganglion::worker::process", worker, track, %reason, "restarting the worker");
             continue;
         }
         metrics::counter!("ganglion_worker_restarts_total").increment(1);
@@ -139,7 +140,7 @@ pub(crate) async fn supervise(
         attempt = if served { 1 } else { attempt.saturating_add(1) };
         let pause = back_off(&spec.limits, attempt);
         link.status().start_failure = (!served).then(|| reason.clone());
-        tracing::warn!(target: "ganglion::worker::process", worker, attempt, ?pause, %reason, "worker is down");
+        tracing::warn!(target: "ganglion::worker::process", worker, track, attempt, ?pause, %reason, "worker is down");
         state.send_replace(WorkerState::BackOff { attempt, reason });
         tokio::select! {
             () = sleep(pause) => {}

@@ -8,6 +8,7 @@ use std::path::PathBuf;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::value::RawValue;
 
+use crate::internal::TrackHello;
 pub use crate::probes::{MakeProbe, Probe, ProbeVerdict, ScoreProbe};
 pub use crate::weights::{Weigh, WeighedMiner};
 
@@ -141,7 +142,7 @@ impl RpcError {
 #[derive(Debug, Serialize)]
 #[serde(untagged)]
 pub(crate) enum Request {
-    Hello(Hello),
+    Hello(TrackHello),
     Forward(Forward),
     Configure {
         params: Option<serde_json::Value>,
@@ -516,7 +517,7 @@ mod tests {
 
     #[test]
     fn requests_write_the_published_parameters() {
-        let hello = Request::Hello(Hello {
+        let hello = Hello {
             protocol: 1,
             role: Role::Miner,
             subnet: "ab".into(),
@@ -527,7 +528,8 @@ mod tests {
             max_input_bytes: None,
             max_output_bytes: None,
             max_line_bytes: None,
-        });
+        };
+        let hello = Request::Hello(TrackHello { hello, track: None, is_first: false });
         let line = RequestLine {
             jsonrpc: "2.0",
             id: 7,

@@ -53,6 +53,7 @@ class _Hello:
     max_input_bytes: int = DEFAULT_PAYLOAD_BYTES
     max_output_bytes: int = DEFAULT_PAYLOAD_BYTES
     max_line_bytes: int | None = None
+    track: str | None = None
 
 
 def _read(hint: Any, value: Any, name: str = "params") -> Any:
@@ -191,6 +192,7 @@ class Worker:
             dir=Path(hello.dir) if hello.dir else None,
             max_input_bytes=hello.max_input_bytes,
             max_output_bytes=hello.max_output_bytes,
+            track=hello.track,
         )
         if task in tasks:  # Otherwise the node reports the mismatch: load no model for it.
             context = self._load("setup", context)

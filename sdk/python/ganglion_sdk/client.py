@@ -111,25 +111,37 @@ class Client:
         """Returns the latest certified epochs, newest first."""
         return list(self.get("/v1/epochs", limit=limit))
 
-    def competition(self) -> dict[str, Any]:
-        """Returns the leader, its challengers and the state of all submissions."""
-        return dict(self.get("/v1/competition"))
+    def competition(self, track: str | None = None) -> dict[str, Any]:
+        """Returns the leader, its challengers and the state of all submissions.
+
+        In a subnet with tracks, they are those of `track`, or of the default track.
+        """
+        return dict(self.get("/v1/competition", track=track))
 
     def rounds(self, limit: int | None = None) -> dict[str, Any]:
         """Returns the node's latest `rounds`, newest first, and its current `problem`."""
         return dict(self.get("/v1/rounds", limit=limit))
 
     def submit(
-        self, input: Any, *, miners: int = 1, timeout: float = 5.0, verify: bool = True
+        self,
+        input: Any,
+        *,
+        track: str | None = None,
+        miners: int = 1,
+        timeout: float = 5.0,
+        verify: bool = True,
     ) -> TaskResult:
         """Sends a task to the best `miners` miners and waits up to `timeout` seconds.
 
-        The node allows a timeout of at most 600 seconds.
+        The node allows a timeout of at most 600 seconds. In a subnet with tracks it asks only the
+        miners of `track`, or of the default track.
 
         Raises ApiError if no miner answers, and ReceiptError if a receipt is invalid.
         """
         input_json = _json.encode(input)
         body = b'{"input":%b,"miners":%d,"timeout_ms":%d}' % (input_json, miners, timeout * 1000)
+        if track is not None:
+            body = b'%b,"track":%b}' % (body[:-1], _json.encode(track))
         response = self._request("POST", "/v1/tasks", body, wait=timeout)
         try:
             answers = [self._answer(raw, input_json, verify) for raw in response["answers"]]
@@ -144,16 +156,20 @@ class Client:
         return TaskResult(answers, failures, input_json)
 
     @overload
-    def ask(self, input: Any, *, timeout: float = 5.0) -> Any: ...
+    def ask(self, input: Any, *, track: str | None = None, timeout: float = 5.0) -> Any: ...
     @overload
-    def ask(self, input: Any, output_type: type[T], *, timeout: float = 5.0) -> T: ...
-    def ask(self, input: Any, output_type: Any = Any, *, timeout: float = 5.0) -> Any:
+    def ask(
+        self, input: Any, output_type: type[T], *, track: str | None = None, timeout: float = 5.0
+    ) -> T: ...
+    def ask(
+        self, input: Any, output_type: Any = Any, *, track: str | None = None, timeout: float = 5.0
+    ) -> Any:
         """Returns the best miner's verified output, converted to `output_type`.
 
         Raises ValueError if the output does not fit that type.
         """
         convert = converter(output_type, "output")
-        return convert(self.submit(input, timeout=timeout).answers[0].output)
+        return convert(self.submit(input, track=track, timeout=timeout).answers[0].output)
 
     def get(self, path: str, **query: str | int | None) -> Any:
         """Returns the JSON response of any GET route."""

@@ -29,7 +29,7 @@ class Context:
     """Information about the subnet, this node and the current call."""
 
     params: Mapping[str, Any] = field(default_factory=dict)
-    """The subnet's task params."""
+    """The subnet's task params, with those of the track in place of equal keys."""
     state: Any = None
     """The return value of the `setup` or `configure` hook."""
     task: str = ""
@@ -61,6 +61,8 @@ class Context:
     """In a validator's functions and a miner: the round's epoch; None outside a round."""
     burn_hotkey: str | None = None
     """In `weigh`: the hotkey whose weight is burned, if the subnet has a burn uid."""
+    track: str | None = None
+    """The track that this process serves; None in a subnet without tracks."""
 
     @property
     def cancelled(self) -> bool:
@@ -142,6 +144,6 @@ class Feedback:
     score: float | None = None
     """The validators' common opinion, 0 to 1; None if none of them scored this node."""
     field: tuple[Participant, ...] = ()
-    """All participants, this node included."""
+    """All participants, or with tracks the miners of this one. This node is included."""
     latest_scores: RoundScores | None = None
     """In a miner: the newest round that validators have reported on, usually two epochs back."""

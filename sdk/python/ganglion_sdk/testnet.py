@@ -146,6 +146,14 @@ class Testnet:
             if row["role"] == "miner"
         }
 
+    def tracks(self) -> dict[str, str]:
+        """Returns each miner's track by node name; nothing in a subnet without tracks."""
+        names = {hotkey: name for name, hotkey in self.hotkeys.items()}
+        graph = self.client().metagraph()
+        nodes = {row["uid"]: names.get(row["hotkey"], row["hotkey"]) for row in graph["rows"]}
+        miners = graph.get("miner_tracks", [])
+        return {nodes[miner["uid"]]: miner["track"] for miner in miners if miner["uid"] in nodes}
+
     def log(self, node: str) -> str:
         """Returns the last 64 MiB of a node's log, which includes what its worker printed."""
         return read_tail(self._node_dir(node) / "log", 64 << 20)

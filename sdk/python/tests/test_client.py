@@ -116,3 +116,10 @@ def test_an_unreachable_node_is_named():
 def test_a_missing_binary_is_explained(tmp_path):
     with pytest.raises(TestnetError, match="install the ganglion-node wheel"):
         Testnet(binary=tmp_path / "missing")
+
+
+def test_the_leaderboard_names_a_track_only_if_asked(server):
+    server.routes["/v1/competition"] = (200, {"leader": 1})
+    server.routes["/v1/competition?track=b"] = (200, {"leader": 2})
+    client = Client(server.address)
+    assert (client.competition(), client.competition("b")) == ({"leader": 1}, {"leader": 2})

@@ -86,8 +86,8 @@ impl Durability {
     /// Returns a violation if the sequence number of an outgoing item is not yet durably reserved.
     pub(crate) fn check_item(&mut self, item: &proto::Item) -> Option<String> {
         let (signer, seq) = numbered(item)?;
-        // The top two bits are flags (`docs/spec/items.md`).
-        let seq = seq & (u64::MAX >> 2);
+        // The top 18 bits are flags (`docs/spec/items.md`).
+        let seq = seq & (u64::MAX >> 18);
         if self.me.is_none_or(|me| me.as_slice() != signer) || seq < self.reserved {
             return None;
         }

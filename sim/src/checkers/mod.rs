@@ -19,6 +19,7 @@
 //! | `rounds` | in round format 2, a bundle is fetched after the commit deadline, scored if it arrives, and scores 0 if not |
 //! | `params` | task params change only as proposed, and not before their epoch |
 //! | `pay`, `leader`, `trials`, `queue`, `records`, `links`, `serving`, `admission`, `restaking`, `revisions` | the optional rules hold; see `contest` |
+//! | `tracks`, `scores` | tracks change only as signed and approved, and each is scored and expires on its own |
 //! | `supplied` | external weights are published as supplied, while valid, and count once |
 //! | `relaunch` | a successor carries the state of its parent |
 //! | `sheets`, `marks`, `comparisons`, `factors`, `dividends` | the rules of cross-marking hold; see `marking` |
@@ -47,6 +48,7 @@ pub mod signatures;
 pub(crate) mod supplied;
 #[cfg(test)]
 mod tests;
+pub(crate) mod tracks;
 mod window;
 pub(crate) mod wire;
 
@@ -116,6 +118,7 @@ pub struct Checkers {
     pub(crate) eras: eras::Eras,
     pub(crate) supplied: supplied::Supplied,
     pub(crate) marking: marking::Marking,
+    pub(crate) scores: tracks::Scores,
     /// The simulation time of the events being reported.
     pub(crate) now: u64,
     /// The epochs whose commit returned an error, by node. They may be durable nevertheless.
@@ -153,6 +156,8 @@ impl Checkers {
         let seats = seats::Seats::new(&genesis);
         let marking = marking::Marking::new(&genesis);
         let eras = eras::Eras::new(&genesis);
+        let mut scores = tracks::Scores::default();
+        scores.committed(0, &genesis);
         let ledger = ledger::Ledger::new(genesis);
         Self {
             chain: chain::Chain::new(subnet),
@@ -170,6 +175,7 @@ impl Checkers {
             eras,
             supplied,
             marking,
+            scores,
             now: 0,
             attempted: BTreeMap::new(),
             verdicts: HashMap::default(),
@@ -370,6 +376,9 @@ impl Checkers {
     /// Checks an item that an honest node publishes.
     pub(crate) fn item(&mut self, bytes: &[u8]) {
         self.opening.item(bytes);
+        if let Err(facts) = self.scores.item(bytes) {
+            self.report("scores", facts);
+        }
         let facts = self.signatures.item(bytes, &self.honest);
         self.extend("signatures", facts);
         if let Some(facts) = self.evidence.item(bytes, &self.honest) {
@@ -435,9 +444,10 @@ impl Checkers {
                 self.report("params", facts);
             }
             let rows = self.ledger.rows();
+            self.scores.committed(epoch, rows);
             let marking = self.marking.committed(committed, rows, &self.honest);
             let power = self.marking.task.score_power;
-            let contest = self.contest.committed(self.marking.with_factors(committed), rows, power);
+            let contest = self.contest.committed(self.marking.adjusted(committed), rows, power);
             for (checker, facts) in marking.into_iter().chain(contest) {
                 self.report(checker, facts);
             }

@@ -133,7 +133,7 @@ fn optional(rows: &Rows, without: &Hotkeys) -> BTreeMap<Vec<u8>, Vec<u8>> {
     let participants = participants(rows);
     let kept = table(rows, CHAIN).map(|(key, row)| {
         let kept = match key.as_slice() {
-            [3] => {
+            [3] | [13, _] => {
                 let mut lead: proto::LeadRow = decode(row);
                 for reign in lead.leader.iter_mut().chain(&mut lead.former) {
                     reign.since = 0;
@@ -157,6 +157,8 @@ fn optional(rows: &Rows, without: &Hotkeys) -> BTreeMap<Vec<u8>, Vec<u8>> {
                 }
                 seat.encode_to_vec()
             }
+            [10] => decode::<proto::TracksRow>(row).tracks.unwrap_or_default().encode_to_vec(),
+            [12, ..] => decode::<proto::PlacementRow>(row).track.encode_to_vec(),
             _ => Vec::new(),
         };
         (key.clone(), kept)

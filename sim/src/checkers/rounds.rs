@@ -44,6 +44,8 @@ pub(crate) enum Step {
     Fetched { job: u64, intact: bool },
     /// Scoring began. Contains the scores that the scorer will return, by miner.
     Scoring(BTreeMap<Key, Vec<i64>>),
+    /// These miners are left out, because their tracks are retired or will get no score.
+    Unscored(BTreeSet<Key>),
     /// The process stored an epoch, which it had either decided itself or fetched.
     Closed { is_decided: bool },
     /// The process lost a connection.
@@ -116,6 +118,13 @@ impl Rounds {
                 Ok(())
             }
             Step::Scoring(scores) => round.begin_scoring(by, scores),
+            Step::Unscored(miners) => {
+                round.fetches.retain(|_, miner| !miners.contains(miner));
+                if let Some(scores) = &mut round.scoring {
+                    scores.retain(|miner, _| !miners.contains(miner));
+                }
+                Ok(())
+            }
             Step::Closed { is_decided } => {
                 self.in_step.insert(by.id, is_decided);
                 Ok(())

@@ -69,7 +69,7 @@ impl Simulation {
         if rules.burn_uid.is_some() && self.users.random.permille(80) {
             self.submit(Self::revise_burn_uid);
         }
-        if rules.has_owner && self.users.random.permille(60) {
+        if rules.has_owner && self.plan.bundles.is_some() && self.users.random.permille(60) {
             self.submit(Self::revise_package);
         }
         if rules.is_external {

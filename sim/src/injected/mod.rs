@@ -4,7 +4,7 @@
 mod any;
 #[allow(clippy::match_same_arms, reason = "one line for each bug")]
 mod catalogue;
-#[allow(clippy::match_same_arms, reason = "one line for each bug")]
+#[allow(clippy::match_same_arms, clippy::too_many_lines, reason = "one line for each bug")]
 mod known;
 mod rules;
 mod table;
@@ -21,7 +21,7 @@ pub use ganglion_types::injected::{Bug, RuleBug, choose};
 pub use table::{json, known_seeds, show};
 
 use crate::checkers::Violation;
-use crate::plan::Plan;
+use crate::plan::{Plan, with_tracks};
 use crate::{remember, run};
 
 /// The result of the search for one bug.
@@ -38,7 +38,7 @@ pub struct Hunt<B = Bug> {
 /// The seeds to try in a search.
 #[derive(Clone, Debug)]
 pub struct Seeds {
-    /// The range of seeds, tried in order.
+    /// The range of seeds, tried in order. For a bug in tracks, it counts the seeds with tracks.
     pub range: Range<u64>,
     /// Whether to start with the seed that is known to expose the bug.
     pub known_first: bool,
@@ -62,7 +62,10 @@ pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<
             return Hunt { bug, seeds: 1, found: Some((seed, violation)) };
         }
     }
-    let next = AtomicU64::new(seeds.range.start);
+
+    let needs_tracks = any.name().starts_with("track-");
+    let range = if needs_tracks { with_tracks(seeds.range.clone()) } else { seeds.range.clone() };
+    let next = AtomicU64::new(range.start);
     let first = AtomicU64::new(u64::MAX);
     let found = Mutex::new(Vec::new());
     std::thread::scope(|scope| {
@@ -70,7 +73,7 @@ pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<
             scope.spawn(|| {
                 loop {
                     let seed = next.fetch_add(1, Ordering::Relaxed);
-                    if seed >= seeds.range.end || seed > first.load(Ordering::Relaxed) {
+                    if seed >= range.end || seed > first.load(Ordering::Relaxed) {
                         return;
                     }
                     if suits(&seed)
@@ -88,9 +91,8 @@ pub fn hunt<B: Into<AnyBug> + Copy>(bug: B, seeds: &Seeds, jobs: usize) -> Hunt<
     let mut found = found.into_inner().unwrap_or_default();
     found.sort_by_key(|(seed, _)| *seed);
     let found = found.into_iter().next();
-    let end = found.as_ref().map_or(seeds.range.end, |(seed, _)| seed + 1);
-    let tried =
-        (seeds.range.start..end).filter(suits).count() as u64 + u64::from(seeds.known_first);
+    let end = found.as_ref().map_or(range.end, |(seed, _)| seed + 1);
+    let tried = (range.start..end).filter(suits).count() as u64 + u64::from(seeds.known_first);
     Hunt { bug, seeds: tried, found }
 }
 
@@ -108,6 +110,9 @@ fn simulate(bug: AnyBug, seed: u64) -> Option<Violation> {
         crate::leader::strategies::check(seed)
             .err()
             .map(|facts| Violation { checker: "strategies", facts })
+    } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_PROMISES.contains(&bug)) {
+        let facts = crate::leader::promises::check(seed).err();
+        facts.map(|facts| Violation { checker: "promises", facts })
     } else if matches!(bug, AnyBug::Rule(bug) if rules::OF_SCORING.contains(&bug)) {
         crate::scoring::check(seed).err().map(|facts| Violation { checker: "scoring", facts })
     } else {

@@ -113,11 +113,54 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::CrashForgotten, "subnet/src/round/triage/mod.rs", any),
     (RuleBug::MinersVoidRounds, "subnet/src/round/counting.rs", any),
     (RuleBug::StaleWeightsRenewed, "subnet/src/round/expiry.rs", any),
+    (RuleBug::TrackSharesIgnored, "consensus/src/ledger/tracks/pay.rs", Plan::has_tracks),
+    (RuleBug::TrackShareNotBurned, "consensus/src/ledger/tracks/pay.rs", Plan::has_tracks),
+    (RuleBug::TrackLeastScoreIgnored, "consensus/src/ledger/tracks/pay.rs", live_tracks),
+    (RuleBug::TrackMinorityPays, "consensus/src/ledger/support.rs", live_tracks),
+    (RuleBug::TrackSwitchKeepsWeights, "consensus/src/ledger/tracks/changes.rs", live_tracks),
+    (RuleBug::TrackSwitchKeepsCommits, "consensus/src/ledger/execute/weights.rs", |plan| live_tracks(plan) && plan.hidden),
+    (RuleBug::TrackSwitchKeepsAverage, "subnet/src/round/scores/tracks.rs", live_tracks),
+    (RuleBug::TrackRetiredLeads, "consensus/src/ledger/tracks/changes.rs", competing_tracks),
+    (RuleBug::TrackWinRestartsAll, "consensus/src/ledger/contest/leaders.rs", competing_tracks),
+    (RuleBug::TrackRevisionRestartsAll, "consensus/src/ledger/contest/trials.rs", competing_tracks),
+    (RuleBug::TrackUnscoredCounts, "consensus/src/ledger/contest/mod.rs", |plan| live_tracks(plan) && leaders(plan)),
+    (RuleBug::TrackNeverExpires, "subnet/src/round/scores/tracks.rs", live_tracks),
+    (RuleBug::TrackVoidScoresZero, "subnet/src/round/tracks.rs", live_tracks),
+    (RuleBug::TrackPrunedByPay, "consensus/src/ledger/pruning.rs", |plan| live_tracks(plan) && plan.has_lone_miner()),
+    (RuleBug::TrackOwnerDecides, "consensus/src/ledger/revision.rs", |plan| plan.has_tracks() && !leaders(plan)),
+    (RuleBug::TrackVoidUncovered, "consensus/src/ledger/marking/compare.rs", |plan| plan.has_tracks() && plan.has_marking()),
+    (RuleBug::TrackMedianShared, "consensus/src/ledger/support.rs", live_tracks),
+    (RuleBug::TrackTrialAbandoned, "consensus/src/ledger/tracks/changes.rs", competing_tracks),
+    (RuleBug::TrackLowLeaderPaid, "consensus/src/ledger/contest/recent.rs", competing_tracks),
+    (RuleBug::TrackRevived, "consensus/src/ledger/tracks/changes.rs", Plan::has_tracks),
+    (RuleBug::TrackLostInRelaunch, "consensus/src/ledger/relaunch/manifest.rs", live_tracks),
+    (RuleBug::TrialIgnoresNoise, "consensus/src/ledger/contest/evidence.rs", any),
+    (RuleBug::RareRoundsIgnored, "consensus/src/ledger/contest/evidence.rs", any),
+    (RuleBug::ThirdVetoesTrial, "consensus/src/ledger/contest/sequential.rs", any),
+    (RuleBug::MarginUnreachable, "consensus/src/ledger/contest/evidence.rs", any),
+    (RuleBug::CopyOvertakes, "consensus/src/ledger/contest/sequential.rs", any),
+    (RuleBug::UnprovenLeadForgotten, "consensus/src/ledger/contest/sequential.rs", any),
+    (RuleBug::LowScoreWins, "consensus/src/ledger/contest/sequential.rs", any),
+    (RuleBug::MarginClearedByLuck, "consensus/src/ledger/contest/evidence.rs", any),
+    (RuleBug::TrialNeverEnds, "consensus/src/ledger/contest/sequential.rs", any),
 ];
 
 /// The bugs that `leader::strategies` must find, in place of a simulated network.
 pub(super) const OF_STRATEGIES: [RuleBug; 3] =
     [RuleBug::OldScoreMeetsNewTasks, RuleBug::SharedZeroDefeats, RuleBug::StalledTurnExcused];
+
+/// Likewise for `leader::promises`.
+pub(super) const OF_PROMISES: [RuleBug; 9] = [
+    RuleBug::TrialIgnoresNoise,
+    RuleBug::RareRoundsIgnored,
+    RuleBug::ThirdVetoesTrial,
+    RuleBug::MarginUnreachable,
+    RuleBug::CopyOvertakes,
+    RuleBug::UnprovenLeadForgotten,
+    RuleBug::LowScoreWins,
+    RuleBug::MarginClearedByLuck,
+    RuleBug::TrialNeverEnds,
+];
 
 /// Likewise for `scoring`.
 pub(super) const OF_SCORING: [RuleBug; 3] =
@@ -131,6 +174,14 @@ pub(super) fn entry(bug: RuleBug) -> (&'static str, Needs) {
 
 const fn any(_: &Plan) -> bool {
     true
+}
+
+fn live_tracks(plan: &Plan) -> bool {
+    plan.has_tracks() && !competition(plan)
+}
+
+fn competing_tracks(plan: &Plan) -> bool {
+    plan.has_tracks() && competition(plan)
 }
 
 fn floods(plan: &Plan) -> bool {

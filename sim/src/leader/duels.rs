@@ -38,6 +38,18 @@ impl Round<'_> {
         self.model(950) * if is_impaired { percent } else { 100 } / 100
     }
 
+    /// Draws the scores of a model and of a 70 % leader whose results differ on a fifth of the tasks.
+    fn retrained(&mut self, accuracy: u64) -> [u64; 2] {
+        let first = (900 - accuracy) / 2;
+        let mut passed = [0; 2];
+        for _ in 0..self.tasks {
+            let task = self.random.below(1_000);
+            passed[0] += u64::from((first..first + accuracy).contains(&task));
+            passed[1] += u64::from(task < 700);
+        }
+        passed.map(|count| count * PERFECT / self.tasks)
+    }
+
     /// Draws two scores after scaling both accuracies by the epoch's common factor of 20 to 100 %.
     fn varying(&mut self, accuracies: [u64; 2]) -> [u64; 2] {
         let ease = 200 + self.shared * 4 / 5;
@@ -74,6 +86,13 @@ impl Duel {
             S::JustAhead => better(|r| [r.model(970), r.model(950)]),
             S::NoisyAhead => better(|r| [r.model(550), r.model(500)]),
             S::HardAhead => better(|r| [r.model(450), r.model(300)]),
+            S::RetrainedLevel => other(|r| r.retrained(700)),
+            S::RetrainedAhead => better(|r| r.retrained(720)),
+            S::BarelyAhead => better(|r| [r.model(980), r.model(970)]),
+            S::Perfect => better(|r| [PERFECT, r.model(992)]),
+            S::LeaderDownLong => other(|r| [r.model(950), r.impaired(0..9, 0)]),
+            S::RareAhead => better(|r| [r.either(100, PERFECT, 480_000), HALF]),
+            S::RareLeader => other(|r| [140_000, r.either(50, PERFECT, 100_000)]),
             S::Identical => other(|r| [r.model(950); 2]),
             S::Behind => other(|r| [r.model(800), r.model(950)]),
             S::Level => other(|r| [r.model(950), r.model(950)]),
@@ -111,6 +130,8 @@ struct Run {
     validators: u16,
     /// The number of validators, counted from uid 0, that report false scores during the trial.
     cartel: u16,
+    /// The number of validators, counted from the last, that report nothing during the trial.
+    silent: u16,
     tasks: u64,
     random: Random,
 }
@@ -127,7 +148,9 @@ impl Run {
         let uids @ [challenger, leader, third] = [0, 1, 2].map(|at| Uid::new(validators + at));
         let tasks = options.tasks;
         let random = Random::new(u64::MAX);
-        let mut run = Self { duel, subnet, uids, validators, cartel, tasks, random };
+        let cartel = cartel.max((setting == Setting::Hostile).into());
+        let silent = (setting == Setting::Silent).into();
+        let mut run = Self { duel, subnet, uids, validators, cartel, silent, tasks, random };
         while run.subnet.state.leader().is_none() {
             // Under the older rules, an entry that often scores 0 can lose even without a leader.
             if run.subnet.state.queue().is_empty() {
@@ -149,7 +172,8 @@ impl Run {
         let contestants = self.subnet.state.contestants();
         let shared = self.random.below(1_000);
         let mut round = Round { number, tasks: self.tasks, shared, random: &mut self.random };
-        let means = (0..self.validators).map(|at| {
+        let reporting = self.validators - number.map_or(0, |_| self.silent);
+        let means = (0..reporting).map(|at| {
             if number.is_some() && at < self.cartel {
                 return Means::from([(self.uids[usize::from(self.duel.is_better)], PERFECT)]);
             }

@@ -5,6 +5,8 @@
 
 mod duels;
 mod live;
+#[doc(hidden)]
+pub mod promises;
 mod queue;
 mod report;
 mod scores;
@@ -116,6 +118,20 @@ pub enum Scenario {
     ThirdDwarfs,
     /// Duel: challenger 45 % accurate, leader 30 %; with few tasks, both often score 0
     HardAhead,
+    /// Duel: both 70 % accurate, with different results on a fifth of the tasks
+    RetrainedLevel,
+    /// Duel: like `retrained-level`, but the challenger is 72 % accurate
+    RetrainedAhead,
+    /// Duel: challenger 98 % accurate, leader 97 %
+    BarelyAhead,
+    /// Duel: challenger 100 % accurate, leader 99.2 %
+    Perfect,
+    /// Duel: like `leader-down`, but for 9 epochs
+    LeaderDownLong,
+    /// Duel: challenger scores 0.48, but 1 in a tenth of the rounds; leader scores 0.50
+    RareAhead,
+    /// Duel: challenger scores 0.14; leader scores 0.10, but 1 in 5 % of the rounds
+    RareLeader,
 }
 
 /// The leader rule's margin, and whether a cartel of validators reports false scores.
@@ -131,6 +147,10 @@ pub enum Setting {
     Cartel,
     /// Both `floor` and `cartel`
     FloorCartel,
+    /// In a duel, one of the equal validators publishes no scores
+    Silent,
+    /// In a duel, one of the equal validators acts as the cartel does
+    Hostile,
 }
 
 impl Setting {
@@ -232,7 +252,14 @@ pub fn measure(
         .filter(|scenario| !options.duels || duels::Duel::of(**scenario).is_some());
     let cases: Vec<(Scenario, Setting)> = scenarios
         .flat_map(|scenario| options.setting.iter().map(|setting| (*scenario, *setting)))
+        .filter(|(scenario, setting)| {
+            duels::Duel::of(*scenario).is_some()
+                || !matches!(setting, Setting::Silent | Setting::Hostile)
+        })
         .collect();
+    if cases.is_empty() && !options.setting.is_empty() {
+        return Err("the settings `silent` and `hostile` apply only to duels".into());
+    }
     let started = AtomicUsize::new(0);
     let finished = AtomicUsize::new(0);
     let work = || {

@@ -1,6 +1,7 @@
 //! Measures how long each submission in a long queue waits for its trial, against the specified
 //! bound.
 
+use ganglion_consensus::internal::longest_trial;
 use ganglion_consensus::ledger::SubmissionStatus;
 use ganglion_types::Competition;
 
@@ -28,13 +29,7 @@ pub(super) fn measure(
     options: &Options,
 ) -> Result<Figures, String> {
     let mut arena = Arena::new(models.len(), models, setting, options)?;
-    let hold = setting.rules().hold;
-    // Rules 2 skip up to three epochs in which the leader fails, and rules 3 have a second trial.
-    let longest_trial = match options.rules {
-        1 => hold,
-        2 => hold + 3,
-        _ => 2 * hold,
-    };
+    let longest_trial = longest_trial(&arena.subnet.state);
     for place in 1..models.len() {
         arena.subnet.submit(miner(place), place as u8);
     }

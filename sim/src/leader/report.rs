@@ -1,6 +1,7 @@
 //! The figures of the runs, and whether they meet the targets.
 
 use std::fmt;
+use std::ops::RangeInclusive;
 
 use clap::ValueEnum;
 
@@ -12,6 +13,8 @@ use super::{Options, Scenario, Setting};
 const UNEARNED_MAX: f64 = 0.05;
 /// The epochs within which a model of 97 % must take the lead.
 const EPOCHS_TO_LEAD_MAX: u64 = 100;
+/// The same for a submission under rules 4, whose trials take longer in order to exclude luck.
+const EPOCHS_TO_PROVE_MAX: u64 = 384;
 
 /// The median and the maximum of some numbers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -108,11 +111,13 @@ pub struct Outcome {
 
 impl Outcome {
     /// Describes the target that this outcome misses, if any. Outside the default setting, only the
-    /// queue's bound and finite shares are required.
-    fn missed(&self) -> Option<&'static str> {
+    /// queue's bound, finite shares and the odds of duels are required.
+    fn missed(&self, options: &Options) -> Option<&'static str> {
         use Scenario::{Best, BestCloned, Equal, Improver, LeaderLeaves, SlightlyBetter};
+        let is_sequential = options.rules >= 4 && matches!(self.figures, Figures::Trials { .. });
+        let limit = if is_sequential { EPOCHS_TO_PROVE_MAX } else { EPOCHS_TO_LEAD_MAX };
         let is_slow = |led, runs, epochs: Option<Spread>| {
-            led < runs || epochs.is_none_or(|epochs| epochs.max > EPOCHS_TO_LEAD_MAX)
+            led < runs || epochs.is_none_or(|epochs| epochs.max > limit)
         };
         let (is_missed, target) = match (&self.figures, self.scenario) {
             (&Figures::Queue { late, .. }, _) => (late > 0, "a trial began after its bound"),
@@ -121,9 +126,13 @@ impl Outcome {
             {
                 (true, "a share is not a finite number")
             }
+            (&Figures::Duel { runs, won, .. }, _) => {
+                let (least, most) = self.duel_target(options)?.into_inner();
+                let is_met = (least * runs..=most * runs).contains(&(1_000 * won));
+                (!is_met, "too many trials have the wrong verdict")
+            }
             _ if self.setting != Setting::Default => return None,
-            (Figures::Duel { .. }, _)
-            | (_, Scenario::LeaderSkips | Scenario::LeaderRare)
+            (_, Scenario::LeaderSkips | Scenario::LeaderRare)
             | (Figures::Trials { .. }, SlightlyBetter | LeaderLeaves) => return None,
             (&Figures::Pay { with_rule, .. }, Best | BestCloned) => {
                 (with_rule < 1.0 - UNEARNED_MAX, "the best model gets less than 95 %")
@@ -139,10 +148,32 @@ impl Outcome {
             }
             (&Figures::Trials { won, runs, epochs_to_lead, replaced, .. }, _) => (
                 is_slow(won, runs, epochs_to_lead) || replaced > 0,
-                "the challenger does not take the lead within 100 epochs and keep it",
+                "the challenger does not take the lead in time and keep it",
             ),
         };
         is_missed.then_some(target)
+    }
+
+    /// The wins in 1,000 duels that rules 4 must give with four validators.
+    fn duel_target(&self, options: &Options) -> Option<RangeInclusive<u64>> {
+        let has_cartel = self.setting == Setting::Cartel;
+        let has_targets = options.rules >= 4
+            && options.validators == 4
+            && options.attempts >= 100
+            && (has_cartel || self.setting == Setting::Default);
+        let wins = match self.scenario {
+            Scenario::Level | Scenario::VaryingLevel => 0..=10,
+            Scenario::RetrainedLevel => 0..=1,
+            Scenario::CrashesTogether => 0..=60,
+            _ if options.tasks < 32 => return None,
+            Scenario::LeaderDownLong => 0..=10,
+            Scenario::RetrainedAhead if has_cartel => 800..=1_000,
+            Scenario::BarelyAhead if has_cartel => 750..=1_000,
+            Scenario::BarelyAhead => 900..=1_000,
+            Scenario::JustAhead | Scenario::RetrainedAhead | Scenario::Perfect => 950..=1_000,
+            _ => return None,
+        };
+        has_targets.then_some(wins)
     }
 }
 
@@ -160,8 +191,9 @@ pub struct Report {
 
 impl Report {
     pub(super) fn new(options: &Options, outcomes: Vec<Outcome>) -> Self {
-        let missed =
-            |outcome: &Outcome| Some(format!("{}: {}", name(&outcome.scenario), outcome.missed()?));
+        let missed = |outcome: &Outcome| {
+            Some(format!("{}: {}", name(&outcome.scenario), outcome.missed(options)?))
+        };
         let missed = outcomes.iter().filter_map(missed).collect();
         Self { options: options.clone(), outcomes, missed }
     }
@@ -242,8 +274,11 @@ mod tests {
 
     #[test]
     fn figures_beyond_a_threshold_miss_their_target() {
-        let misses =
-            |scenario, setting, figures| Outcome { scenario, setting, figures }.missed().is_some();
+        let flags = "leader --rules 4 --validators 4 --attempts 1000";
+        let options: Options = clap::Parser::parse_from(flags.split(' '));
+        let misses = |scenario, setting, figures| {
+            Outcome { scenario, setting, figures }.missed(&options).is_some()
+        };
         let pay = |with_rule, epochs| Figures::Pay {
             without_rule: 0.5,
             with_rule,
@@ -261,6 +296,10 @@ mod tests {
             assert!(misses(Scenario::Best, Setting::Default, pay(share, 1)));
             assert!(misses(Scenario::Relays, Setting::FloorCartel, pay(share, 1)));
         }
+        let duel = |won| Figures::Duel { runs: 1_000, won, epochs_to_verdict: None };
+        assert!(!misses(Scenario::RetrainedLevel, Setting::Cartel, duel(1)));
+        assert!(misses(Scenario::RetrainedLevel, Setting::Cartel, duel(2)));
+        assert!(misses(Scenario::Perfect, Setting::Default, duel(949)));
         let late = Figures::Queue { tried: 1, longest_wait: 12, bound: 11, late: 1, changes: 0 };
         assert!(misses(Scenario::QueueEqual, Setting::FloorCartel, late));
     }

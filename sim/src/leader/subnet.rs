@@ -5,6 +5,7 @@ use std::sync::{Arc, LazyLock};
 
 use ganglion_consensus::internal::RoundScores;
 use ganglion_consensus::ledger::{EpochResult, Outcome, State, execute};
+use ganglion_types::internal::{Track, TrackId, Tracks};
 use ganglion_types::op::PowChallenge;
 use ganglion_types::{
     Body, CutId, Digest, ExtensionOp, Extensions, GenesisParticipant, Hyperparameters, Item,
@@ -18,7 +19,7 @@ use crate::simulation::GENESIS;
 
 pub(crate) const VALIDATORS: usize = 10;
 /// The maximum length of a run.
-const EPOCHS_MAX: usize = 16_000;
+const EPOCHS_MAX: usize = 64_000;
 
 /// The elements of the task-seed chain by epoch. The ledger lets all validators share one.
 static SEEDS: LazyLock<Vec<Digest>> = LazyLock::new(|| {
@@ -57,6 +58,16 @@ impl Subnet {
         miners: usize,
         extensions: Extensions,
     ) -> Result<Self, String> {
+        Self::with_tracks(stakes, miners, extensions, Vec::new())
+    }
+
+    /// Like [`Self::with_stakes`]. The miners are assigned to the tracks in turn.
+    pub(super) fn with_tracks(
+        stakes: &[u64],
+        miners: usize,
+        extensions: Extensions,
+        tracks: Vec<Track>,
+    ) -> Result<Self, String> {
         let validators = stakes.iter().enumerate().map(|(at, stake)| GenesisParticipant {
             role: Role::Validator,
             stake: Rao::new(stake * Rao::PER_UNIT),
@@ -64,6 +75,12 @@ impl Subnet {
             ..participant(at, Rao::ZERO)
         });
         let miners = (0..miners).map(|at| participant(stakes.len() + at, Rao::ZERO));
+        let assigned =
+            miners.clone().zip((0..tracks.len() as u8).cycle()).filter(|(_, id)| *id > 0);
+        let mut added = ganglion_types::manifest::ManifestExtensions::default();
+        added.tracks.miners = assigned.map(|(miner, id)| (miner.hotkey, TrackId(id))).collect();
+        added.tracks.tracks = Tracks(tracks);
+
         let manifest = Manifest {
             name: "leader".into(),
             salt: [0; 16],
@@ -76,7 +93,7 @@ impl Subnet {
             accounts: Vec::new(),
             owner: None,
             parent: None,
-            extensions: ganglion_types::manifest::ManifestExtensions::default(),
+            extensions: added,
             registry: None,
         };
         let state = State::genesis(Arc::new(manifest)).map_err(|rules| format!("{rules:?}"))?;

@@ -5,7 +5,7 @@ use ganglion_types::bundle::BundleIndexer;
 use ganglion_types::{Digest, Hotkey, Payload};
 
 use crate::bundles::Purpose;
-use crate::entrants::has_rules_2;
+use crate::entrants::{has_rules_2, leads};
 use crate::simulation::Simulation;
 
 impl Simulation {
@@ -87,15 +87,15 @@ impl Simulation {
         if after > deadline_ms {
             self.line(at, || "its marks miss the deadline".into());
         }
-        self.finish_job(at, after, Input::Scored { job, scores: scores.collect() });
+        let scores = self.scores_in_outage(at, scores.collect());
+        self.finish_job(at, after, Input::Scored { job, scores });
     }
 
     /// Returns whether a miner is down. Under rules 2, the leader is down in every fifth epoch.
     fn has_outage(&self, at: usize) -> bool {
         let node = &self.nodes[at];
         node.runner.as_ref().map(|runner| runner.participant().state()).is_some_and(|state| {
-            let leads =
-                state.leader_uid().is_some_and(|uid| state.uid_of(&node.hotkey) == Some(uid));
+            let leads = state.uid_of(&node.hotkey).is_some_and(|uid| leads(state, uid));
             leads && has_rules_2(state) && state.epoch().get().is_multiple_of(5)
         })
     }

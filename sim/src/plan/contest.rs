@@ -18,6 +18,8 @@ const SHARE: u64 = 400;
 const EPOCHS: u64 = 28;
 /// Epochs of a run with long trials.
 const LONG_EPOCHS: u64 = 48;
+/// Epochs of a competition with tracks, enough for a first leader to lose a trial.
+const TRACK_TRIAL_EPOCHS: u64 = 36;
 
 /// The main feature of a run with optional rules. Any of them may also have records and a burn.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -62,9 +64,11 @@ impl Contest {
         matches!(self.feature, Feature::Leader | Feature::Switched)
     }
 
-    fn draw(rules: Rules, random: &mut Random) -> Self {
+    fn draw(plan: &Plan, random: &mut Random) -> Self {
         let feature = match random.below(10) {
             0 => Feature::Records,
+            // Most subnets with tracks pay in proportion.
+            5 | 6 if plan.has_tracks() => Feature::Records,
             1 => Feature::Burn,
             2..4 => Feature::Leader,
             4..6 => Feature::Switched,
@@ -93,9 +97,15 @@ impl Contest {
             rules.fetch_epochs = random.between(1, 2) as u16;
             extensions.competition = Some(rules);
         }
-        let is_crowded = random.permille(600);
-        let has_long_trials =
-            feature == Feature::Competition && rules >= Rules::V2 && random.permille(400);
+        let is_crowded = random.permille(600) || plan.has_lone_miner();
+        if is_crowded && plan.has_tracks() {
+            // Each trial of each track needs a uid.
+            extensions.competition.iter_mut().for_each(|rules| rules.trials = 1);
+        }
+        let has_long_trials = feature == Feature::Competition
+            && plan.rules >= Rules::V2
+            && !plan.has_tracks()
+            && random.permille(400);
         Self { feature, extensions, is_crowded, has_long_trials }
     }
 }
@@ -128,8 +138,8 @@ impl Plan {
     /// Draws the seed's optional rules, if it has any.
     pub(crate) fn contest(&self) -> Option<Contest> {
         let mut random = Random::new(self.seed ^ SALT);
-        (random.permille(SHARE) && self.mode == Mode::Bounded)
-            .then(|| Contest::draw(self.rules, &mut random))
+        ((random.permille(SHARE) || self.has_tracks()) && self.mode == Mode::Bounded)
+            .then(|| Contest::draw(self, &mut random))
     }
 
     /// Returns whether the subnet has records, a burn, the leader rule or a competition.
@@ -151,6 +161,7 @@ impl Plan {
         let is_short =
             |contest: Contest| contest.feature == Feature::Competition && !contest.has_long_trials;
         self.seed.is_multiple_of(4)
+            && !self.has_tracks()
             && self.rules >= Rules::V2
             && self.contest().is_some_and(is_short)
     }
@@ -168,6 +179,11 @@ impl Plan {
         }
         if contest.has_long_trials {
             self.epochs = self.epochs.max(LONG_EPOCHS);
+        }
+        if self.has_tracks() {
+            self.miners = if is_competition { 8 } else { 4 };
+            self.working |= !is_competition;
+            self.epochs = self.epochs.max(if is_competition { TRACK_TRIAL_EPOCHS } else { 0 });
         }
         if self.has_long_queue() {
             self.miners = self.validators.len() + 9;

@@ -21,7 +21,7 @@ pub(crate) struct Extras {
     /// Whether validators' own programs supply the weights.
     pub(crate) is_external: bool,
     pub(crate) burn_uid: Option<Uid>,
-    /// Whether the subnet has an owner, which proposes new packages.
+    /// Whether the subnet has an owner, which proposes new packages or tracks.
     pub(crate) has_owner: bool,
 }
 
@@ -45,23 +45,25 @@ impl Plan {
     pub(crate) fn extras(&self) -> Extras {
         let Some(contest) = self.contest() else { return Extras::default() };
         let mut random = Random::new(self.seed ^ SALT);
-        let is_live = contest.feature != Feature::Competition;
-        let may_burn = is_live && contest.extensions.payout.is_some();
+        // Competitions and tracks allow neither external weights nor a burn uid.
+        let is_plain = contest.feature != Feature::Competition && !self.has_tracks();
+        let may_burn = is_plain && contest.extensions.payout.is_some();
         let first_miner = Uid::new(self.validators.len() as u16);
         Extras {
-            has_links: random.permille(400),
+            // Their signatures are slow, and tracks do not affect them.
+            has_links: random.permille(400) && !self.has_tracks(),
             least_stake: if random.permille(300) {
                 random.between(20_000, 250_000) as u32
             } else {
                 0
             },
             is_external: random.permille(550)
-                && is_live
+                && is_plain
                 && self.bundles.is_none()
                 && !self.has_marking(),
             burn_uid: (random.permille(400) && may_burn).then_some(first_miner),
             // Packages are named in the task params, which only round format 2 has.
-            has_owner: self.bundles.is_some(),
+            has_owner: self.bundles.is_some() || self.has_tracks(),
         }
     }
 }

@@ -15,6 +15,7 @@ use crate::random::Random;
 const SALT: u64 = 0x11bd_0000_0000;
 /// The share of [`Mode::Bounded`] seeds without a competition that have marking, in thousandths.
 const SHARE: u64 = 240;
+const SHARE_WITH_TRACKS: u64 = 400;
 /// Epochs of a run that switches marking, enough to switch it both on and off.
 const SWITCHED_EPOCHS: u64 = 28;
 
@@ -127,7 +128,8 @@ impl Plan {
         let mut random = Random::new(self.seed ^ SALT);
         let is_excluded =
             self.contest().is_some_and(|contest| contest.feature == Feature::Competition);
-        let is_drawn = random.permille(SHARE) && self.mode == Mode::Bounded && !is_excluded;
+        let share = if self.has_tracks() { SHARE_WITH_TRACKS } else { SHARE };
+        let is_drawn = random.permille(share) && self.mode == Mode::Bounded && !is_excluded;
         is_drawn.then(|| MarkingPlan::draw(self, &mut random))
     }
 

@@ -35,6 +35,11 @@ impl Plan {
 
     /// Sets the rules. The optional rules depend on them, so the plan is fitted to those afterwards.
     pub(super) fn under(self, choice: RulesChoice) -> Self {
+        if self.has_tracks() {
+            let upgrade = (self.seed % 11 == 10 && !self.has_lone_miner()).then_some(Rules::V4);
+            return Self { rules: upgrade.map_or(Rules::V4, |_| Rules::V3), upgrade, ..self };
+        }
+
         // Only runs with optional rules propose the revision.
         let may_upgrade =
             matches!(choice, RulesChoice::Mixed | RulesChoice::Pinned) && self.has_optional_rules();

@@ -77,3 +77,17 @@ fn no_strategy_breaks_an_invariant_of_competitions() {
         assert_eq!(ganglion_sim::leader::strategies::check(seed), Ok(()), "seed {seed}");
     }
 }
+
+#[test]
+fn no_strategy_breaks_an_invariant_of_rules_4_or_across_tracks() {
+    for seed in 0..20 {
+        assert_eq!(ganglion_sim::leader::strategies::check_rules_4(seed), Ok(()), "seed {seed}");
+    }
+}
+
+#[test]
+fn trials_keep_the_promises_of_rules_4() {
+    for seed in 0..27 {
+        assert_eq!(ganglion_sim::leader::promises::check(seed), Ok(()), "seed {seed}");
+    }
+}

@@ -8,6 +8,7 @@ mod scoring;
 mod seats;
 mod seeds;
 mod size;
+mod tracks;
 
 /// Whether the shared tests run their larger set of seeds.
 const SLOW: bool = false;

@@ -29,13 +29,19 @@ fn luck_and_cartels_rarely_win_and_better_entries_do() {
         let (won, _) = duel(&flags);
         assert!(wins.contains(&won), "{flags}: {won}");
     }
-    let [old, new] = [2, 3]
+    let lengths = [4, 3, 2]
         .map(|rules| duel(&format!("--rules {rules} --scenario far-ahead --setting default")).1);
-    assert!(new <= old, "{new} epochs against {old}");
+    assert!(lengths.is_sorted(), "newer rules take longer: {lengths:?}");
 }
 
 #[test]
 fn no_strategy_of_many_breaks_an_invariant() {
     let broken = (0..3_000).filter_map(|seed| Some((seed, strategies::check(seed).err()?)));
+    assert_eq!(broken.take(10).collect::<Vec<_>>(), []);
+}
+
+#[test]
+fn no_strategy_of_many_breaks_an_invariant_of_rules_4_or_across_tracks() {
+    let broken = (0..1_000).filter_map(|seed| Some((seed, strategies::check_rules_4(seed).err()?)));
     assert_eq!(broken.take(10).collect::<Vec<_>>(), []);
 }

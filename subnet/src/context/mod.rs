@@ -6,6 +6,7 @@ mod routes;
 
 use ed25519_dalek::SigningKey;
 use ganglion_consensus::certificate::{Committee, Member};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Participant as LedgerEntry, State};
 use ganglion_types::internal::inject;
 use ganglion_types::{
@@ -278,6 +279,7 @@ impl Context {
     pub(crate) fn miners(&self) -> Vec<(u16, Hotkey)> {
         let all = self.state().participants();
         all.filter(|(_, member)| member.role == Role::Miner)
+            .filter(|(uid, _)| TrackState::of_miner(self.state(), *uid).is_active())
             .map(|(uid, member)| (uid.get(), member.hotkey))
             .collect()
     }

@@ -14,8 +14,8 @@ use std::time::Duration;
 
 use ganglion_types::bucket::TokenBucket;
 use ganglion_types::{
-    Body, Canonical as _, DecodeError, Hotkey, Item, Kind, Manifest, Operation, Payload,
-    RegistryOp, SubnetId, TaskSpec, limits,
+    Body, Canonical as _, DecodeError, ExtensionOp, Hotkey, Item, Kind, Manifest, Operation,
+    Payload, RegistryOp, SubnetId, TaskSpec, limits,
 };
 
 use crate::effect::Verdict;
@@ -153,14 +153,17 @@ pub const fn size_max(kind: Kind) -> usize {
 }
 
 /// Returns the maximum encoded size of this item: the [`size_max`] of its kind, except for the two
-/// large operations, `ProvideRegistry` and `ReviseTaskParams`.
+/// large operations, `ProvideRegistry`, `ReviseTaskParams` and `ReviseTracks`.
 #[must_use]
 pub const fn size_limit(item: &Item) -> usize {
     let usual = size_max(item.kind());
     let Body::RegistryOp(op) = item.body() else { return usual };
     match op.operation.inner() {
         Operation::ProvideRegistry { .. } => limits::REGISTRY_ITEM_BYTES,
-        Operation::ReviseTaskParams { .. } => usual.saturating_add(limits::TASK_PARAMS_BYTES),
+        Operation::ReviseTaskParams { .. }
+        | Operation::Extension(ExtensionOp::ReviseTracks { .. }) => {
+            usual.saturating_add(limits::TASK_PARAMS_BYTES)
+        }
         _ => usual,
     }
 }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_consensus::internal::RoundScores;
+use ganglion_consensus::internal::{RoundScores, TrackState};
 use ganglion_consensus::ledger::State;
 use ganglion_types::extensions::MILLION;
 use ganglion_types::weights::{score_leaf, score_root};
@@ -19,21 +19,32 @@ use crate::effect::{Effect, MinerScore, Report};
 use crate::input::{Job, JobId, Response};
 
 impl Validator {
-    /// Computes and stores the round's scores. The round is void unless every contestant has
-    /// scores.
+    /// Computes and stores the round's scores. A track's round is void unless each of its
+    /// contestants has scores.
     pub(super) fn on_evaluated(
         &mut self,
         env: &mut RoundEnv<'_>,
         scores: &[(Hotkey, Vec<Option<i64>>)],
     ) {
-        let row = |(uid, hotkey): (Uid, Hotkey)| {
+        let row = |uid| {
+            let hotkey = env.ctx.state().participant(uid)?.hotkey;
             let (_, row) = scores.iter().find(|(of, row)| *of == hotkey && !row.is_empty())?;
             Some((uid, hotkey, row.as_slice()))
         };
-        let Some(rows) = contestants(env.ctx).map(row).collect::<Option<Vec<_>>>() else {
+        let mut rows = Vec::new();
+        self.new_tracks.clear();
+        for track in TrackState::active(env.ctx.state()) {
+            let own: Option<Vec<_>> = track.contestants().into_iter().map(row).collect();
+            if let Some(own) = own.filter(|own| !own.is_empty()) {
+                rows.extend(own);
+                self.new_tracks.insert(track.id);
+            }
+        }
+        if rows.is_empty() {
             env.ctx.report_round(RoundEvent::Void(VoidReason::NoScores));
             return env.ctx.report(Report::Scored { miners: Vec::new(), void: true });
-        };
+        }
+
         let mut miners = Vec::new();
         let mut means = BTreeMap::new();
         for (uid, hotkey, row) in rows {

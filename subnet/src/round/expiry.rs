@@ -165,7 +165,7 @@ impl Validator {
         } else if let Some(vector) = &self.supplied {
             vector.row(state, uid).ok()?
         } else {
-            self.scores.weights(&ctx.miners(), &ctx.manifest().task, rules.limit)
+            self.scores.weights_in(state, &ctx.miners(), rules.limit)
         };
         let row = fitted(row, &rules);
         rules.admit(&row).is_ok().then_some(Content::Row(row))

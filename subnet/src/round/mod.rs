@@ -19,13 +19,17 @@ pub mod scores;
 pub(crate) mod seed_chain;
 pub mod supplied;
 pub mod tasks;
+mod tracks;
 pub mod triage;
 pub(crate) mod turns;
 mod validator;
 mod weights;
 mod withdrawal;
 
+use std::collections::BTreeSet;
+
 use ganglion_consensus::ledger::{EpochResult, State};
+use ganglion_types::internal::TrackId;
 use ganglion_types::{Epoch, Item, Role};
 
 use self::activity::Activity;
@@ -57,6 +61,8 @@ pub(crate) struct Validator {
     unfit: Option<&'static str>,
     /// Whether a round has counted, or `weigh` has succeeded, since weights were last signed.
     has_new_scores: bool,
+    /// The tracks whose round has counted since weights were last signed.
+    new_tracks: BTreeSet<TrackId>,
     /// Whether `weigh` has succeeded on answers since the last tasks, but left nothing to publish.
     is_deferring: bool,
     activity: Activity,
@@ -76,6 +82,8 @@ struct RoundWeights {
     abstains: bool,
     /// Whether the time to publish weights has passed.
     is_published: bool,
+    /// The tracks for which the worker made no tasks.
+    skipped: Vec<TrackId>,
 }
 
 impl Validator {
@@ -92,6 +100,7 @@ impl Validator {
             seed_chains: SeedChains::default(),
             unfit: None,
             has_new_scores: false,
+            new_tracks: BTreeSet::new(),
             is_deferring: false,
             activity: Activity::default(),
             connectivity: Connectivity::default(),

@@ -4,10 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_consensus::internal::{Outage, relative_weights};
 use ganglion_consensus::ledger::RowRules;
+use ganglion_types::internal::TrackId;
 use ganglion_types::{Epoch, Hotkey, TaskSpec, average};
 
 mod rounds;
 mod stored;
+mod tracks;
+
+pub(crate) use tracks::TrackOutcome;
 
 /// Moving averages in billionths, by hotkey.
 ///
@@ -24,6 +28,8 @@ pub struct Scores {
     silence: Option<(Epoch, Epoch)>,
     /// The epoch of the ledger state to which the hotkeys in `averages` refer; genesis if unknown.
     epoch: Epoch,
+    /// Empty in a subnet without tracks.
+    tracks: BTreeMap<TrackId, tracks::TrackRounds>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

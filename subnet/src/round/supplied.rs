@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use ganglion_consensus::ledger::{HotkeyChanges, Inadmissible, RowRules, State};
-use ganglion_types::internal::inject;
+use ganglion_types::internal::{TrackId, inject};
 use ganglion_types::weights::score_leaf;
 use ganglion_types::{Digest, Epoch, Hotkey, Item, ItemId, Uid, average};
 
@@ -135,7 +135,9 @@ impl Validator {
             // These are not for the validator.
             InputExtension::Resume(_) | InputExtension::Guide(_) | InputExtension::Routes(_) => {}
             InputExtension::Abstain => self.current.abstains = true,
-            InputExtension::RoundExcused => self.excuse_round(env.ctx),
+            InputExtension::RoundExcused => self.excuse_round(env.ctx, None),
+            InputExtension::TracksExcused { tracks } => self.excuse_round(env.ctx, Some(&tracks)),
+            InputExtension::TracksSkipped { tracks } => self.current.skipped = tracks,
             InputExtension::WeighFailed { job } => {
                 // An empty vector keeps the moving average from being published.
                 if self.begin_weighing(env, job) && self.supplied.is_none() {
@@ -146,8 +148,9 @@ impl Validator {
     }
 
     /// Puts off by one epoch the expiry of the averages, and of a vector from `weigh`.
-    fn excuse_round(&mut self, ctx: &mut Context) {
+    fn excuse_round(&mut self, ctx: &mut Context, only: Option<&[TrackId]>) {
         self.scores.note_unanswered(ctx.closing());
+        self.scores.excuse_tracks(ctx.closing(), only);
         self.save_scores(ctx);
 
         let rules = ctx.state().hyperparameters();

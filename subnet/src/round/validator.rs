@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_types::internal::{Rules, inject};
 use ganglion_types::{Body, Hotkey, OutputBatch, Payload, TaskBatch, seed};
 
@@ -9,7 +10,7 @@ use super::activity::DEFERRING;
 use super::evaluation::evaluate;
 use super::event::{RoundEvent, VoidReason};
 use super::scores::SILENT_EPOCHS;
-use super::tasks::{Made, ROUND, mean_scores};
+use super::tasks::{Made, ROUND};
 use super::{RoundEnv, Validator};
 use crate::context::Context;
 use crate::effect::{Effect, MinerScore, Report};
@@ -126,24 +127,16 @@ impl Validator {
         }
         let asked = env.ctx.miners();
         let responses = env.round.responses(&asked);
-        let equal = env.ctx.manifest().task.equal_answers_expected;
-        let means = mean_scores(&asked, &responses, scores, equal);
-        let reason = match &means {
-            Some(_) => VoidReason::FewAnswers,
-            None if asked.is_empty() => VoidReason::NoMiners,
-            None if responses.is_empty() => VoidReason::NoAnswers,
-            None => VoidReason::NoScores,
-        };
-        match &means {
-            Some(means) if means.iter().any(|(_, _, score)| *score > 0) => {
-                self.marking.set_reset(self.scores.is_silent());
-                self.scores.end_silence();
-            }
-            Some(_) => self.note_silence(env.ctx),
+        let scored = self.score_tracks(env.ctx, &responses, scores);
+        let is_scored = !scored.tracks.is_empty();
+        if scored.means.iter().any(|(_, _, score)| *score > 0) {
+            self.marking.set_reset(self.scores.is_silent());
+            self.scores.end_silence();
+        } else if is_scored {
             // A scorer that returns no scores gives no information about the miners.
-            None => {}
+            self.note_silence(env.ctx);
         }
-        let is_scored = means.is_some();
+
         if is_scored && !self.current.is_weighed {
             self.drop_supplied(env.ctx);
         }
@@ -151,11 +144,19 @@ impl Validator {
         if !is_scored && self.current.is_weighed && !responses.is_empty() {
             return env.ctx.report(Report::Scored { miners: Vec::new(), void: false });
         }
-        let Some(means) = means else { return report_void(env.ctx, reason) };
-        if !self.admit_round(env, &asked) {
-            self.save_scores(env.ctx);
+        if !is_scored {
+            let reason = match (asked.is_empty(), responses.is_empty()) {
+                (true, _) => VoidReason::NoMiners,
+                (_, true) => VoidReason::NoAnswers,
+                _ => VoidReason::NoScores,
+            };
             return report_void(env.ctx, reason);
         }
+        if !self.admit_round(env, &scored.asked) {
+            self.save_scores(env.ctx);
+            return report_void(env.ctx, VoidReason::FewAnswers);
+        }
+
         if env.ctx.is_marking() {
             self.marking.keep_lines(env, &responses, scores);
         } else {
@@ -165,9 +166,12 @@ impl Validator {
         if !(env.ctx.is_marking() && self.current.is_published) {
             self.scores.note_scored(env.ctx.closing());
             self.has_new_scores |= !self.current.is_weighed;
+            for track in scored.tracks {
+                self.scores.note_track_scored(track, env.ctx.closing());
+                self.new_tracks.insert(track);
+            }
         }
-        let owed = self.owed_scores(env.ctx, &responses, scores);
-        self.fold_round(env.ctx, means, &owed);
+        self.fold_round(env.ctx, scored.means, &scored.owed);
     }
 
     /// Updates, stores and reports the averages after a round that counts.
@@ -178,14 +182,13 @@ impl Validator {
         owed: &BTreeMap<Hotkey, i64>,
     ) {
         let alpha = ctx.manifest().task.alpha;
-        let leader = excusable_leader(ctx);
         let miners = means
             .into_iter()
             .map(|(hotkey, tasks, score)| {
                 let score = self.marking.with_service(&hotkey, score);
                 let counted = owed.get(&hotkey).map_or(score, |owed| score.max(*owed));
-                let average = match leader.filter(|(leader, _)| *leader == hotkey) {
-                    Some((_, hold)) => self.scores.fold_leader(hotkey, counted, alpha, hold),
+                let average = match excusable_hold(ctx, &hotkey) {
+                    Some(hold) => self.scores.fold_leader(hotkey, counted, alpha, hold),
                     None => self.scores.fold(hotkey, counted, alpha),
                 };
                 MinerScore { hotkey, tasks, score, average }
@@ -216,16 +219,17 @@ fn report_void(ctx: &mut Context, reason: VoidReason) {
     ctx.report(Report::Scored { miners: Vec::new(), void: true });
 }
 
-/// The leader's current hotkey and `hold`, unless the weights come from the ledger's averages under
+/// `hold` if `miner` leads its track, unless the weights come from the ledger's averages under
 /// rules 1, which excuse no outage.
-fn excusable_leader(ctx: &Context) -> Option<(Hotkey, u16)> {
+fn excusable_hold(ctx: &Context, miner: &Hotkey) -> Option<u16> {
     let state = ctx.state();
     let extensions = state.hyperparameters().extensions;
     if ctx.is_marking() && extensions.rules < Rules::V2 {
         return None;
     }
-    let uid = state.leader_uid()?;
-    Some((state.participant(uid)?.hotkey, extensions.leader_rule()?.hold))
+    let hold = extensions.leader_rule()?.hold;
+    let uid = state.uid_of(miner)?;
+    (TrackState::of_miner(state, uid).leader_uid() == Some(uid)).then_some(hold)
 }
 
 fn fetch_bundle(env: &mut RoundEnv<'_>, miner: Hotkey) {

@@ -1,5 +1,6 @@
 //! Turns a validator's scores into its weight vector and publishes it.
 
+use ganglion_consensus::internal::{has_weights, tracks};
 use ganglion_consensus::ledger::{Inadmissible, RowRules, State};
 use ganglion_types::internal::inject;
 use ganglion_types::{Body, Canonical as _, Digest, Sheet, Uid, Weights};
@@ -40,7 +41,10 @@ impl Validator {
         // Scores stay new while the rate limit keeps them out of the cuts.
         let state = env.ctx.state();
         let wait = state.hyperparameters().weights_rate_limit;
-        self.has_new_scores &= age(state, state.last_statement(uid)) < wait;
+        if age(state, state.last_statement(uid)) >= wait {
+            self.has_new_scores = false;
+            self.new_tracks.clear();
+        }
     }
 
     /// The weights that follow from this validator's scores or supplied vector, if any.
@@ -71,8 +75,12 @@ impl Validator {
         } else if counts_every_vector(state) && env.round.scored.is_empty() {
             return None;
         } else {
+            // If all miners are below `least_score`, only an empty vector ends their pay.
+            let may_be_empty = !tracks(state).is_empty() && (is_new || has_weights(state, uid));
             let rules = RowRules::to_write(state, uid);
-            self.admissible_row(env.ctx, &rules)
+            let row = self.admissible_row(env.ctx, &rules);
+            return (may_be_empty || !row.is_empty())
+                .then(|| (Content::Row(row), freshness(is_new)));
         };
         (!row.is_empty()).then(|| (Content::Row(row), freshness(is_new)))
     }
@@ -95,7 +103,8 @@ impl Validator {
         let (has_scores, sheet, entries) = match content {
             Content::Sheet(sheet) => (sheet.own.is_some(), Some(sheet.to_bytes()), Vec::new()),
             Content::Row(row) => {
-                (!env.round.scored.is_empty(), self.score_sheet(env.ctx, &row), row)
+                let has_scores = !env.round.scored.is_empty() && !row.is_empty();
+                (has_scores, self.score_sheet(env.ctx, &row), row)
             }
         };
         let implied = Freshness::implied(env.ctx.state(), has_scores || !is_hidden);
@@ -104,6 +113,7 @@ impl Validator {
         let is_ahead =
             freshness == Freshness::Repeated && self.scores.scored_at() > env.ctx.closing();
         let flag = if is_implied || is_ahead { 0 } else { freshness.flag() };
+        let flag = flag | self.track_bits(env.ctx);
         if is_hidden {
             return self.sealed.commit_to(env, entries, task_preimage, sheet, flag);
         }
@@ -153,7 +163,7 @@ impl Validator {
         } else if ctx.is_competition() {
             self.evaluated_row(ctx)
         } else {
-            self.scores.weights(&ctx.miners(), &ctx.manifest().task, rules.limit)
+            self.scores.weights_in(ctx.state(), &ctx.miners(), rules.limit)
         };
         fitted(row, rules)
     }

@@ -27,3 +27,4 @@ mod slashing_protection;
 mod stale_scores;
 mod supplied;
 mod syncing;
+mod tracks;

@@ -1,10 +1,11 @@
 //! The operations of the optional rules.
 
 use crate::codec::{self, Canonical, DecodeError};
-use crate::ids::{Digest, Hotkey};
+use crate::ids::{Digest, Epoch, Hotkey};
 use crate::link::LinkOp;
 use crate::proto::extension_op::Op;
 use crate::proto::{by_hotkey, registry_op};
+use crate::tracks::Tracks;
 use crate::{Operation, proto};
 
 /// Maximum length of a record's name in bytes.
@@ -58,6 +59,19 @@ pub enum ExtensionOp {
     /// instead of its coldkey. It needs `rules = 2` and an external registry. With any other
     /// operation inside, it is inadmissible and its encoding is invalid.
     ByHotkey(Box<Operation>),
+    /// Moves a miner to another track, where it starts without scores.
+    SetTrack {
+        /// The track's name.
+        track: String,
+    },
+    /// Proposes new tracks, under `rules = 4`. It is signed like `revise`. Unsupported.
+    #[doc(hidden)]
+    ReviseTracks {
+        /// The first epoch in which they should apply.
+        effective: Epoch,
+        /// The whole table.
+        tracks: Tracks,
+    },
 }
 
 /// Whether a record may have this name: 1 to 32 characters from `a-z`, `0-9`, `_`, `.` and `-`.
@@ -81,6 +95,8 @@ impl ExtensionOp {
             Self::Restake { .. } => "restake",
             Self::Withdraw { .. } => "withdraw",
             Self::ByHotkey(operation) => operation.name(),
+            Self::SetTrack { .. } => "set_track",
+            Self::ReviseTracks { .. } => "revise_tracks",
         }
     }
 }
@@ -93,6 +109,9 @@ fn encode_by_hotkey(operation: &Operation) -> Option<by_hotkey::Op> {
         registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::Withdraw(op)) }) => {
             Some(by_hotkey::Op::Withdraw(op))
         }
+        registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::ReviseTracks(op)) }) => {
+            Some(by_hotkey::Op::ReviseTracks(op))
+        }
         _ => None,
     }
 }
@@ -102,6 +121,9 @@ fn decode_by_hotkey(op: Option<by_hotkey::Op>) -> Result<Operation, DecodeError>
         by_hotkey::Op::Revise(op) => registry_op::Op::Revise(op),
         by_hotkey::Op::ReviseTaskParams(op) => registry_op::Op::ReviseTaskParams(op),
         by_hotkey::Op::Approve(op) => registry_op::Op::Approve(op),
+        by_hotkey::Op::ReviseTracks(op) => {
+            registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::ReviseTracks(op)) })
+        }
         by_hotkey::Op::Withdraw(op) => {
             registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::Withdraw(op)) })
         }
@@ -123,6 +145,11 @@ impl Canonical for ExtensionOp {
             }),
             Self::Withdraw { revision } => Op::Withdraw(proto::Withdraw { revision: *revision }),
             Self::ByHotkey(op) => Op::ByHotkey(proto::ByHotkey { op: encode_by_hotkey(op) }),
+            Self::SetTrack { track } => Op::SetTrack(proto::SetTrack { track: track.clone() }),
+            Self::ReviseTracks { effective, tracks } => Op::ReviseTracks(proto::ReviseTracks {
+                effective: effective.get(),
+                tracks: Some(tracks.to_proto()),
+            }),
             Self::Link(link) => Op::Link(link.to_proto()),
             Self::Heartbeat => Op::Heartbeat(proto::Heartbeat {}),
             Self::Admit { hotkey } => {
@@ -152,6 +179,14 @@ impl Canonical for ExtensionOp {
             }),
             Op::Withdraw(op) => Ok(Self::Withdraw { revision: op.revision }),
             Op::ByHotkey(by) => decode_by_hotkey(by.op).map(Box::new).map(Self::ByHotkey),
+            Op::SetTrack(op) if !is_record_name(&op.track) => {
+                Err(DecodeError::field("track", "must be 1 to 32 of a-z, 0-9, _, . and -"))
+            }
+            Op::SetTrack(op) => Ok(Self::SetTrack { track: op.track }),
+            Op::ReviseTracks(op) => Ok(Self::ReviseTracks {
+                effective: Epoch::new(op.effective),
+                tracks: Tracks::from_proto(op.tracks.unwrap_or_default())?,
+            }),
             Op::Link(op) => LinkOp::from_proto(op).map(Self::Link),
             Op::Heartbeat(_) => Ok(Self::Heartbeat),
             Op::Admit(op) => {

@@ -200,4 +200,64 @@ bugs! {
     MinersVoidRounds = "miners-void-rounds",
     /// A validator that cannot score signs its old averages for ever.
     StaleWeightsRenewed = "stale-weights-renewed",
+    /// A few failed rounds of the leader decide a trial.
+    TrialIgnoresNoise = "trial-ignores-noise",
+    /// An entry wins before its rare failures can show.
+    RareRoundsIgnored = "rare-rounds-ignored",
+    /// A verdict always needs over two thirds of the stake.
+    ThirdVetoesTrial = "third-vetoes-trial",
+    /// The margin can require a score above 1.
+    MarginUnreachable = "margin-unreachable",
+    /// An entry wins while an earlier one is undecided.
+    CopyOvertakes = "copy-overtakes",
+    /// A copy wins when its original runs out of time.
+    UnprovenLeadForgotten = "unproven-lead-forgotten",
+    /// A submission below `least_score` takes the lead.
+    LowScoreWins = "low-score-wins",
+    /// A lead wins as soon as noise lifts it over the margin.
+    MarginClearedByLuck = "margin-cleared-by-luck",
+    /// A trial without a verdict has no time limit.
+    TrialNeverEnds = "trial-never-ends",
+    /// All tracks get equal shares of the pay.
+    TrackSharesIgnored = "track-shares-ignored",
+    /// The share of a track without paid miners goes to the others.
+    TrackShareNotBurned = "track-share-not-burned",
+    /// Miners below `least_score` get weight.
+    TrackLeastScoreIgnored = "track-least-score-ignored",
+    /// A track is paid although at most half of the stake weighs it.
+    TrackMinorityPays = "track-minority-pays",
+    /// A miner keeps its weights and bonds when it switches tracks.
+    TrackSwitchKeepsWeights = "track-switch-keeps-weights",
+    /// A commit from before a switch gives weight on the new track.
+    TrackSwitchKeepsCommits = "track-switch-keeps-commits",
+    /// A validator keeps a miner's average when it switches tracks.
+    TrackSwitchKeepsAverage = "track-switch-keeps-average",
+    /// A retired track keeps its leader and queue.
+    TrackRetiredLeads = "track-retired-leads",
+    /// A win restarts the trials of all tracks.
+    TrackWinRestartsAll = "track-win-restarts-all",
+    /// Any revision of the tracks restarts all trials.
+    TrackRevisionRestartsAll = "track-revision-restarts-all",
+    /// Repeated weights for a track count as a new evaluation.
+    TrackUnscoredCounts = "track-unscored-counts",
+    /// A validator weighs a track for ever after its last scores.
+    TrackNeverExpires = "track-never-expires",
+    /// A track's void round counts as a score of 0.
+    TrackVoidScoresZero = "track-void-scores-zero",
+    /// Pruning compares the pay of miners on different tracks.
+    TrackPrunedByPay = "track-pruned-by-pay",
+    /// The owner revises the tracks alone.
+    TrackOwnerDecides = "track-owner-decides",
+    /// A track that nobody could score lowers the validators' coverage.
+    TrackVoidUncovered = "track-void-uncovered",
+    /// Validators that skip a track count in its median.
+    TrackMedianShared = "track-median-shared",
+    /// A miner switches tracks during its trial.
+    TrackTrialAbandoned = "track-trial-abandoned",
+    /// A leading submission is paid below `least_score`.
+    TrackLowLeaderPaid = "track-low-leader-paid",
+    /// A revision may rename a track, or bring back a retired one.
+    TrackRevived = "track-revived",
+    /// A relaunch puts all miners on the first track.
+    TrackLostInRelaunch = "track-lost-in-relaunch",
 }

@@ -116,21 +116,26 @@ impl Manifest {
         }
         // Besides the uids for the committee, the owner's permit, the leader and the trials, one
         // must remain to receive the weights of a round in which every submission scores 0.
-        let minimum = rules.max_validators.saturating_add(table.trials).saturating_add(3);
+        let tracks = self.extensions.tracks.tracks.active().count().max(1);
+        let tracks = u16::try_from(tracks).unwrap_or(u16::MAX);
+        let contestants = table.trials.saturating_add(1).saturating_mul(tracks);
+        let minimum = rules.max_validators.saturating_add(contestants).saturating_add(2);
         if rules.max_allowed_uids < minimum {
             let rule = format!("must be at least {minimum} with [competition]");
             let hint = "raise it, or lower max_validators or competition.trials";
             reject(found, "hyperparameters.max_allowed_uids", &rule, hint);
         }
         let available = self.epoch_ms.saturating_mul(self.phases.commit_deadline.into()) / 1_000;
+        let available = available.checked_div(tracks.into()).unwrap_or(0);
         if table.round_ms() > available {
             let others = Competition { time_limit_ms: 0, ..*table }.round_ms();
             let turns = u64::from(table.trials).saturating_add(1);
             let each = available.saturating_sub(others).checked_div(turns);
             let rule = format!(
-                "must be at most {} ms, for the leader and {} trials to run before commit_deadline",
+                "must be at most {} ms, for the leader and {} trials{} to run before commit_deadline",
                 each.unwrap_or(0),
-                table.trials
+                table.trials,
+                if tracks > 1 { " of each track" } else { "" }
             );
             let hint = match others {
                 0 => "lower it or competition.trials, or use longer epochs",

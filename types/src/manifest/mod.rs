@@ -10,6 +10,7 @@ mod marking_rules;
 mod rules;
 mod succession;
 mod succession_rules;
+mod track_rules;
 
 pub use consensus_mode::{ConsensusMode, UnknownConsensusMode};
 pub use rules::Violation;

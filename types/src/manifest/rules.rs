@@ -30,6 +30,7 @@ impl Manifest {
         self.check_task(&mut found);
         self.check_parameters(&mut found);
         self.check_participants(&mut found);
+        self.check_track_miners(&mut found);
         self.check_supply(&mut found);
         self.check_succession(&mut found);
         found
@@ -49,6 +50,7 @@ impl Manifest {
         self.check_hyperparameters(found);
         self.check_marking(found);
         self.check_extensions(found);
+        self.check_tracks(found);
     }
     fn check_head(&self, found: &mut Vec<Violation>) {
         let printable = |c: char| c.is_ascii_graphic() || c == ' ';

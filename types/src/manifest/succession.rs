@@ -3,8 +3,9 @@
 use std::sync::Arc;
 
 use super::{GenesisParticipant, Manifest, Role};
-use crate::codec::{self, DecodeError};
+use crate::codec::{self, Canonical as _, DecodeError};
 use crate::ids::{Coldkey, Epoch, Hotkey, SubnetId, Uid};
+use crate::tracks::{GenesisTracks, TrackId, Tracks};
 use crate::{Rao, limits, proto};
 
 /// The optional parts of a manifest that are not parameters. The default adds no bytes to the id.
@@ -13,6 +14,9 @@ use crate::{Rao, limits, proto};
 pub struct ManifestExtensions {
     /// Present if the subnet continues the ledger of another one.
     pub succession: Option<Arc<Succession>>,
+    /// The tracks at genesis. Unsupported.
+    #[doc(hidden)]
+    pub tracks: GenesisTracks,
 }
 
 /// The parent of a subnet, and the part of its ledger that the other manifest fields cannot express.
@@ -121,7 +125,8 @@ impl CarriedRow {
     /// Whether a manifest may carry a row with this table and key: an optional row of the chain table, or a former hotkey.
     #[must_use]
     pub const fn is_allowed(table: u8, key: &[u8]) -> bool {
-        matches!((table, key), (1, [3..=u8::MAX, ..]) | (11, _))
+        // The manifest has fields of its own for the tracks and their miners.
+        matches!((table, key), (1, [3..=9 | 13..=u8::MAX, ..]) | (11, _))
     }
 }
 
@@ -224,19 +229,33 @@ impl Succession {
 
 impl From<Succession> for ManifestExtensions {
     fn from(succession: Succession) -> Self {
-        Self { succession: Some(Arc::new(succession)) }
+        Self { succession: Some(Arc::new(succession)), ..Self::default() }
     }
 }
 
 impl ManifestExtensions {
     pub(super) fn to_proto(&self) -> Option<proto::ManifestExtensions> {
-        let succession = self.succession.as_ref()?;
-        Some(proto::ManifestExtensions { succession: Some(succession.to_proto()) })
+        let GenesisTracks { tracks, miners } = &self.tracks;
+        let miners = miners.iter().map(|(hotkey, track)| proto::TrackMiner {
+            hotkey: hotkey.as_bytes().to_vec(),
+            track: track.0.into(),
+        });
+        (*self != Self::default()).then(|| proto::ManifestExtensions {
+            succession: self.succession.as_deref().map(Succession::to_proto),
+            tracks: (!tracks.is_empty()).then(|| tracks.to_proto()),
+            track_miners: miners.collect(),
+        })
     }
 
     pub(super) fn from_proto(proto: proto::ManifestExtensions) -> Result<Self, DecodeError> {
         let succession = proto.succession.map(Succession::from_proto).transpose()?;
-        Ok(Self { succession: succession.map(Arc::new) })
+        let tracks = proto.tracks.map(Tracks::from_proto).transpose()?.unwrap_or_default();
+        // An invalid entry is dropped here, so the manifest is refused as not canonical.
+        let miners = proto.track_miners.iter().filter_map(|miner| {
+            Some((Hotkey::from_slice(&miner.hotkey)?, TrackId(miner.track.try_into().ok()?)))
+        });
+        let tracks = GenesisTracks { tracks, miners: miners.collect() };
+        Ok(Self { succession: succession.map(Arc::new), tracks })
     }
 }
 

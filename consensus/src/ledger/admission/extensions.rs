@@ -42,6 +42,11 @@ const fn require(is_met: bool, refusal: ExtensionRefusal) -> Result<(), Inadmiss
     if is_met { Ok(()) } else { Err(Inadmissible::Extension(refusal)) }
 }
 
+pub(super) fn admit_tracks(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
+    require(state.rules() >= Rules::V4, ExtensionRefusal::TracksNeedRules)?;
+    super::operations::admit_effective(state, effective)
+}
+
 pub(super) fn admit_extension(
     state: &State,
     op: &RegistryOp,
@@ -67,6 +72,11 @@ pub(super) fn admit_extension(
             ExtensionOp::Withdraw { .. } => {
                 require(state.rules() >= Rules::V2, ExtensionRefusal::OldRules)
             }
+            ExtensionOp::SetTrack { .. } => require(state.has_tracks(), ExtensionRefusal::NoTrack),
+            ExtensionOp::ReviseTracks { .. } if !state.may_propose(&coldkey) => {
+                Err(Inadmissible::NoVoice { coldkey })
+            }
+            ExtensionOp::ReviseTracks { effective, .. } => admit_tracks(state, *effective),
             _ => require(rules.records_per_uid > 0, ExtensionRefusal::NoRecords),
         };
     };

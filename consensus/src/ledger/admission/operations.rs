@@ -10,7 +10,7 @@ use ganglion_types::{
 use super::super::receipt::ExtensionRefusal;
 use super::super::revision::{as_voter, hotkeys_vote};
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
-use super::extensions::{admit_extension, admit_heartbeat, admit_link};
+use super::extensions::{admit_extension, admit_heartbeat, admit_link, admit_tracks};
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
 
 pub(in crate::ledger) fn admit_operation(
@@ -167,6 +167,9 @@ fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<
         }
         Operation::Revise { effective, changes } => admit_changes(state, *effective, changes),
         Operation::ReviseTaskParams { effective, .. } => admit_effective(state, *effective),
+        Operation::Extension(ExtensionOp::ReviseTracks { effective, .. }) => {
+            admit_tracks(state, *effective)
+        }
         Operation::Approve { .. } => Ok(()),
         _ => refuse(ExtensionRefusal::ColdkeyOnly),
     }
@@ -180,7 +183,7 @@ fn admit_changes(state: &State, effective: Epoch, changes: &[Change]) -> Result<
     admit_effective(state, effective)
 }
 
-fn admit_effective(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
+pub(super) fn admit_effective(state: &State, effective: Epoch) -> Result<(), Inadmissible> {
     let latest = state.latest_effective();
     if effective > latest {
         return Err(Inadmissible::Effective { effective, latest });

@@ -54,6 +54,9 @@ fn committed_sheet(reveal: &WeightReveal) -> Result<&[u8], DecodeError> {
 
 fn admit_scores(state: &State, reveal: &WeightReveal) -> Result<(), DecodeError> {
     let scores = RoundScores::decode(committed_sheet(reveal)?)?;
+    if !state.has_tracks() && scores.means.len() > RoundScores::PER_TRACK {
+        return Err(DecodeError::field("sheet", "must list the contestants' scores by uid"));
+    }
     if !scores.fits_in(&reveal.entries, state) {
         return Err(DecodeError::field("values", "must be the weights that the scores give"));
     }

@@ -8,17 +8,18 @@ use ganglion_types::{PayoutRules, Uid};
 
 use super::super::epoch::Share;
 use super::super::split::split;
-use super::super::state::State;
+use super::super::tracks::TrackState;
 
 /// The sum of Yuma's raw incentives, ignoring rounding, when any uid has an incentive.
-const TOTAL_INCENTIVE: u64 = 1 << 32;
+pub(in crate::ledger) const TOTAL_INCENTIVE: u64 = 1 << 32;
 
 /// Replaces the mining claims in `shares`. Returns the claim that is burned.
 pub(in crate::ledger) fn redistribute(
-    state: &State,
+    track: TrackState<'_>,
     shares: &mut [Share],
     consensus: &[u16],
 ) -> u64 {
+    let state = track.state;
     let payout = state.hyperparameters().extensions.active_payout();
     // Unless the miners' part is reserved, validators get it whenever they pay no miner.
     let is_reserved = state.rules() >= Rules::V4 || payout.is_some_and(|rules| rules.leader);
@@ -38,7 +39,7 @@ pub(in crate::ledger) fn redistribute(
     let kept = [MILLION.saturating_sub(burn), burn].map(u64::from);
     let kept = split(rest, &kept).first().copied().unwrap_or(0);
     let (prizes, proportional) =
-        if rules.leader { prizes(state, &rules, kept, consensus) } else { (BTreeMap::new(), kept) };
+        if rules.leader { prizes(track, &rules, kept, consensus) } else { (BTreeMap::new(), kept) };
     for (share, claim) in shares.iter_mut().zip(split(proportional, &incentives)) {
         let prize = if is_paid(share) { prizes.get(&share.uid) } else { None };
         share.mining = claim.saturating_add(prize.copied().unwrap_or(0));
@@ -49,13 +50,14 @@ pub(in crate::ledger) fn redistribute(
 /// Returns the claims of the leader and of former leaders on `amount`, and the remainder to split
 /// by incentive.
 fn prizes(
-    state: &State,
+    track: TrackState<'_>,
     rules: &PayoutRules,
     amount: u64,
     consensus: &[u16],
 ) -> (BTreeMap<Uid, u64>, u64) {
+    let state = track.state;
     let mut prizes = BTreeMap::new();
-    let Some(leader) = state.leader_uid() else {
+    let Some(leader) = track.leader_uid() else {
         inject!(RuleBug::BurnWithoutLeaderPaid, return (prizes, amount));
         // Nobody claims the amount, so it is burned.
         return (prizes, 0);
@@ -66,13 +68,13 @@ fn prizes(
     let proportional = parts.pop().unwrap_or(0);
     // Validators do not run the submissions of former leaders, so those have no weight.
     let is_competition = state.hyperparameters().extensions.competition.is_some();
-    let former = state.share_holders().chain(std::iter::repeat(None));
+    let former = track.share_holders().chain(std::iter::repeat(None));
     for (uid, part) in std::iter::once(None).chain(former).zip(parts) {
         // The leader gets the first share, and each one that no former leader holds.
         let uid = uid.unwrap_or(leader);
         inject!(RuleBug::FormerLeaderUnpaid, uid = leader);
         let is_working = if state.compares_mean_scores() {
-            !super::recent::has_failed(state, rules.hold)
+            !super::recent::has_failed(track, rules.hold)
         } else {
             consensus.get(uid.index()).is_some_and(|weight| *weight > 0)
         };

@@ -5,7 +5,7 @@
 
 use ganglion_types::Uid;
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::inject;
+use ganglion_types::internal::{TrackId, inject};
 
 use super::super::external::stake_of;
 use super::super::state::State;
@@ -22,11 +22,11 @@ const BEHIND: i128 = 3;
 
 /// Adds the new evaluations to every trial, and decides those that are due.
 pub(super) fn advance(state: &mut State, hold: u16, evaluations: &Evaluations) {
-    recent::update(state, evaluations);
+    recent::update(state, TrackId::FIRST, evaluations);
     let mut is_first = true;
-    for uid in state.on_trial() {
+    for uid in state.track(TrackId::FIRST).on_trial() {
         let Some(mut trial) = state.submissions.get(&uid).cloned() else { continue };
-        compare(state, uid, &mut trial, evaluations);
+        compare(state, uid, &mut trial, evaluations, state.margin());
         match verdict(state, &trial, hold) {
             Some(false) => {
                 decide(state, uid, trial, false);
@@ -52,10 +52,17 @@ pub(super) fn advance(state: &mut State, hold: u16, evaluations: &Evaluations) {
     }
 }
 
-/// Adds each evaluation that has scores for both the challenger and the leader.
-fn compare(state: &State, uid: Uid, trial: &mut Submission, evaluations: &Evaluations) {
+/// Adds each evaluation that has scores for both the challenger and the leader. The squares are
+/// those of the excesses over `margin`.
+pub(super) fn compare(
+    state: &State,
+    uid: Uid,
+    trial: &mut Submission,
+    evaluations: &Evaluations,
+    margin: u32,
+) {
     for (validator, evaluation) in evaluations {
-        let leader = match state.leader_uid() {
+        let leader = match state.track(state.track_of(uid)).leader_uid() {
             Some(leader) => evaluation.scores.get(&leader).copied(),
             None => Some(0),
         };
@@ -67,7 +74,7 @@ fn compare(state: &State, uid: Uid, trial: &mut Submission, evaluations: &Evalua
                 RuleBug::SharedZeroDefeats,
                 leader = if *own == 0 && leader == 0 { MILLION } else { leader }
             );
-            trial.tallies.entry(*validator).or_default().compare(*own, leader, state.margin());
+            trial.tallies.entry(*validator).or_default().compare(*own, leader, margin);
         }
     }
     let tallies = || trial.tallies.iter();
@@ -103,7 +110,11 @@ fn needs_second_trial(state: &State, trial: &Submission) -> bool {
 }
 
 /// Whether `holds` is true of the tallies of members with over two thirds of the stake.
-fn has_quorum(state: &State, trial: &Submission, holds: impl Fn(&Tally) -> bool) -> bool {
+pub(super) fn has_quorum(
+    state: &State,
+    trial: &Submission,
+    holds: impl Fn(&Tally) -> bool,
+) -> bool {
     let members = trial.tallies.iter().filter(|(_, tally)| holds(tally));
     let stake = stake_of(members.map(|(uid, _)| state.voting_stake(*uid)));
     stake.saturating_mul(3) > u128::from(state.committee_stake().get()).saturating_mul(2)

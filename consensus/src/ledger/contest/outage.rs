@@ -58,26 +58,28 @@ impl Outage {
 
 impl State {
     /// Notes the leader's score in a validator's sheet, and returns its new average. Returns `None`
-    /// if the ledger excuses no outages.
+    /// if `miner` does not lead, or the ledger excuses no outages.
     pub(in crate::ledger) fn fold_leader(
         &mut self,
+        miner: Uid,
         validator: Uid,
         sheet: &Sheet,
         average: u64,
         score: u64,
     ) -> Option<u64> {
-        if self.rules() < Rules::V2 {
+        if self.rules() < Rules::V2 || !self.is_leader(miner) {
             return None;
         }
         inject!(RuleBug::OutageNotExcused, return None);
         let hold = self.hyperparameters().extensions.leader_rule()?.hold;
-        let mut outage = self.lead.outages.remove(&validator).unwrap_or_default();
+        let track = self.track_of(miner);
+        let mut outage = self.lead_mut(track).outages.remove(&validator).unwrap_or_default();
         if sheet.reset {
             outage.end();
         }
         let average = outage.fold(average, score, self.manifest.task.alpha, hold);
         if outage != Outage::default() {
-            self.lead.outages.insert(validator, outage);
+            self.lead_mut(track).outages.insert(validator, outage);
         }
         Some(average)
     }

@@ -2,11 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::internal::{Rules, TrackId, inject};
 use ganglion_types::{Competition, Digest, Epoch, Hotkey, Uid};
 
 use super::super::receipt::ExtensionRefusal;
 use super::super::state::State;
+use super::super::tracks::TrackState;
 use super::TrialScores;
 
 /// The wait of the smallest submissions, unless `fetch_epochs` is lower.
@@ -44,6 +45,11 @@ pub struct Submission {
     pub leader_failures: u8,
     /// Under `rules = 3`, whether the figures are those of the second trial, which confirms a win.
     pub is_second_trial: bool,
+    /// Under `rules = 4`, the score of an earlier entry that lost only for lack of evidence, in
+    /// millionths. This one must beat that entry by the margin.
+    pub unproven_score: u32,
+    /// Under `rules = 4`, the score with which the miner's previous submission lost; 0 if none did.
+    pub(in crate::ledger) previous_score: u32,
     /// Whether a win keeps the submission available after this row is gone.
     pub(in crate::ledger) is_kept_as_winner: bool,
 }
@@ -76,7 +82,7 @@ pub struct Tally {
     pub own: u64,
     /// Under `rules = 2`, the sum of the leader's scores.
     pub leader: u64,
-    /// Under `rules = 2`, the sum of the squared differences between the two. Under `rules = 3`,
+    /// Under `rules = 2`, the sum of the squared differences between the two. Only under `rules = 3`,
     /// each difference is less the margin.
     pub squares: u64,
 }
@@ -152,6 +158,8 @@ impl Submission {
             scores: None,
             leader_failures: 0,
             is_second_trial: false,
+            unproven_score: 0,
+            previous_score: 0,
             is_kept_as_winner: false,
         }
     }
@@ -163,7 +171,29 @@ impl Submission {
         self.scores = None;
         self.leader_failures = 0;
         self.is_second_trial = false;
+        self.unproven_score = 0;
         self.tallies.clear();
+    }
+}
+
+impl TrackState<'_> {
+    /// The track's part of [`State::queue`].
+    #[must_use]
+    pub fn queue(self) -> Vec<Uid> {
+        self.state.queue().into_iter().filter(|uid| self.contains(*uid)).collect()
+    }
+
+    /// The track's part of [`State::contestants`].
+    #[must_use]
+    pub fn contestants(self) -> Vec<Uid> {
+        let leader = self.leader_uid().filter(|uid| self.state.submissions.contains_key(uid));
+        leader.into_iter().chain(self.on_trial()).collect()
+    }
+
+    pub(super) fn on_trial(self) -> Vec<Uid> {
+        let mut queue = self.queue();
+        queue.retain(|uid| self.state.submission_status(*uid) == Some(SubmissionStatus::OnTrial));
+        queue
     }
 }
 
@@ -188,11 +218,11 @@ impl State {
         queue.into_iter().map(|(.., uid)| uid).collect()
     }
 
-    /// The uids whose submissions validators run in the next epoch: the leader, then the trials in order.
+    /// The uids whose submissions validators run in the next epoch: for each track, the leader and
+    /// then the trials in order.
     #[must_use]
     pub fn contestants(&self) -> Vec<Uid> {
-        let leader = self.leader_uid().filter(|uid| self.submissions.contains_key(uid));
-        leader.into_iter().chain(self.on_trial()).collect()
+        TrackState::active(self).flat_map(TrackState::contestants).collect()
     }
 
     /// The proof-of-work difficulty of a submission in the next cut, as expected number of hashes;
@@ -202,12 +232,6 @@ impl State {
         let rules = self.hyperparameters().extensions.competition?;
         let pending = self.submissions.values().filter(|submission| submission.status.is_pending());
         Some(rules.difficulty(pending.count()))
-    }
-
-    pub(super) fn on_trial(&self) -> Vec<Uid> {
-        let mut queue = self.queue();
-        queue.retain(|uid| self.submission_status(*uid) == Some(SubmissionStatus::OnTrial));
-        queue
     }
 
     pub(in crate::ledger) fn submission_status(&self, uid: Uid) -> Option<SubmissionStatus> {
@@ -225,9 +249,14 @@ impl State {
         if !self.is_miner(uid) {
             return Err(ExtensionRefusal::NotMiner);
         }
-        if self.leader_uid() == Some(uid) && self.rules() >= Rules::V2 {
-            self.end_lead();
-            let ended = self.lead.former.first_mut();
+        let track = self.track_of(uid);
+        if !self.track(track).is_active() {
+            return Err(ExtensionRefusal::NoTrack);
+        }
+
+        if self.is_leader(uid) && self.rules() >= Rules::V2 {
+            self.end_lead(track);
+            let ended = self.lead_mut(track).former.first_mut();
             inject!(RuleBug::ResubmitKeepsShare, ended = None);
             if let Some(reign) = ended {
                 // Otherwise it could fill the former leaders' shares by winning again and again.
@@ -245,19 +274,23 @@ impl State {
         }
         let mut submission = Submission::queued(author, commitment, size, self.next_epoch());
         submission.is_kept_as_winner = self.rules() >= Rules::V3;
+        if self.rules() >= Rules::V4 && status == Some(SubmissionStatus::Lost) {
+            let scores = self.submissions.get(&uid).and_then(|previous| previous.scores);
+            submission.previous_score = scores.map_or(0, |scores| scores.own);
+        }
         self.submissions.insert(uid, submission);
         Ok(())
     }
 
     /// Runs at the end of an epoch: schedules the submissions near the head of the queue, and
     /// starts the trials that are due.
-    pub(in crate::ledger) fn advance_queue(&mut self) {
+    pub(in crate::ledger) fn advance_queue(&mut self, track: TrackId) {
         let Some(rules) = self.hyperparameters().extensions.competition else { return };
         let next = self.next_epoch().next();
         let trials = usize::from(rules.trials);
         let version = self.rules();
         let mut may_run = true;
-        for (position, uid) in self.queue().into_iter().enumerate() {
+        for (position, uid) in self.track(track).queue().into_iter().enumerate() {
             let Some(submission) = self.submissions.get_mut(&uid) else { continue };
             // Schedule ahead, so that validators fetch the next submissions during these trials.
             if position < trials.saturating_mul(2) {

@@ -4,8 +4,10 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::Uid;
+use ganglion_types::internal::{TrackId, inject};
 
 use super::super::state::State;
+use super::super::tracks::TrackState;
 use super::comparisons::SURE;
 use super::trials::median;
 use super::{Evaluations, Submission};
@@ -29,21 +31,25 @@ pub(super) fn of_winner(trial: &Submission) -> BTreeMap<Uid, RecentScore> {
 }
 
 /// Moves each validator's average an eighth of the way to its new score.
-pub(super) fn update(state: &mut State, evaluations: &Evaluations) {
-    let Some(leader) = state.leader_uid() else { return };
+pub(super) fn update(state: &mut State, track: TrackId, evaluations: &Evaluations) {
+    let Some(leader) = state.track(track).leader_uid() else { return };
     for (validator, evaluation) in evaluations {
         let Some(&score) = evaluation.scores.get(&leader) else { continue };
         let first = RecentScore { average: score, zeros: 0 };
-        let recent = state.lead.recent.entry(*validator).or_insert(first);
+        let recent = state.lead_mut(track).recent.entry(*validator).or_insert(first);
         recent.average = recent.average.saturating_mul(7).saturating_add(score) / 8;
         recent.zeros = if score == 0 { recent.zeros.saturating_add(1) } else { 0 };
     }
-    let averages = state.lead.recent.iter().map(|(uid, recent)| (*uid, recent.average));
-    state.lead.score = median(state, averages).or(state.lead.score);
+    let averages = state.lead(track).recent.iter().map(|(uid, recent)| (*uid, recent.average));
+    state.lead_mut(track).score = median(state, averages).or(state.lead(track).score);
 }
 
-/// Whether the leader has scored 0 for so long that hard tasks no longer explain it.
-pub(super) fn has_failed(state: &State, hold: u16) -> bool {
-    let failed = state.lead.recent.iter().filter(|(_, recent)| recent.zeros >= hold.max(SURE));
-    state.is_majority(failed.map(|(uid, _)| *uid))
+/// Whether the leader is below its track's `least_score`, or has scored 0 for so long that hard
+/// tasks no longer explain it.
+pub(super) fn has_failed(track: TrackState<'_>, hold: u16) -> bool {
+    let lead = track.state.lead(track.id);
+    let failed = lead.recent.iter().filter(|(_, recent)| recent.zeros >= hold.max(SURE));
+    let is_too_low = lead.score.is_some_and(|score| score < track.least_score());
+    inject!(RuleBug::TrackLowLeaderPaid, is_too_low = false);
+    is_too_low || track.state.is_majority(failed.map(|(uid, _)| *uid))
 }

@@ -8,11 +8,12 @@
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::Rules;
-use ganglion_types::{Competition, DecodeError, Digest, Uid, average};
+use ganglion_types::internal::{Rules, TRACKS_MAX};
+use ganglion_types::{DecodeError, Digest, Epoch, Uid, average};
 
 use super::super::marking::relative::relative_weights;
 use super::super::state::State;
+use super::super::tracks::{scored_since, track_weights};
 
 const ROW_BYTES: usize = 6;
 
@@ -26,6 +27,9 @@ pub struct RoundScores {
 }
 
 impl RoundScores {
+    /// The most contestants of one track: its leader and `Competition::TRIALS_MAX` trials.
+    pub const PER_TRACK: usize = 9;
+
     /// Whether the subnet's reveals carry scores.
     #[must_use]
     pub fn are_revealed(state: &State) -> bool {
@@ -52,7 +56,7 @@ impl RoundScores {
         let invalid = || DecodeError::field("sheet", "must list the contestants' scores by uid");
         let (leaves, rows) = bytes.split_first_chunk().ok_or_else(invalid)?;
         let rows = rows.as_chunks::<ROW_BYTES>().0.iter();
-        let rows = rows.take(usize::from(Competition::TRIALS_MAX).saturating_add(1));
+        let rows = rows.take(Self::PER_TRACK.saturating_mul(TRACKS_MAX));
         let means = rows.map(|&[high, low, ref score @ ..]| {
             (Uid::new(u16::from_be_bytes([high, low])), u32::from_be_bytes(*score).min(MILLION))
         });
@@ -83,6 +87,26 @@ impl RoundScores {
         }
         let means = self.means.iter().map(|(uid, score)| (uid.get(), u64::from(*score)));
         relative_weights(means, power, u16::MAX)
+    }
+
+    /// The vector that the ledger stores in place of the entries of a reveal of `epoch`, if any.
+    ///
+    /// Validators cannot scale the tracks themselves: a contestant could then invalidate their
+    /// reveals by switching after the commit.
+    pub(in crate::ledger) fn derived_weights(
+        &self,
+        state: &State,
+        epoch: Epoch,
+    ) -> Option<Vec<(u16, u16)>> {
+        if state.has_tracks() {
+            let means = self.means.iter().filter(|(uid, _)| scored_since(state, **uid) < epoch);
+            let means =
+                means.map(|(uid, score)| (uid.get(), u64::from(*score).saturating_mul(1_000)));
+            return Some(track_weights(state, means));
+        }
+        // Any entries fit scores that the older rules round to 0.
+        let is_unchecked = self.weights(state.manifest().task.score_power).is_empty();
+        is_unchecked.then(|| self.weights_in(state)).filter(|weights| !weights.is_empty())
     }
 
     /// Like [`Self::fits`], under the rules of `state`. The weights of older rules still fit,

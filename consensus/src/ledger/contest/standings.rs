@@ -5,6 +5,7 @@ use ganglion_types::{Rao, Uid, proto};
 
 use super::super::eras::HistoryRoots;
 use super::super::message;
+use super::super::tracks::{TrackResult, TrackResults};
 
 /// The part of a result's header that comes from optional rules. The default adds no bytes to it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -15,6 +16,12 @@ pub struct ResultExtensions {
     /// The leader and the foremost challenger; `None` unless the leader rule is on.
     pub standings: Option<Standings>,
     pub(in crate::ledger) history: Option<HistoryRoots>,
+    pub(in crate::ledger) tracks: TrackResults,
+}
+
+/// The result of each active track; empty in a subnet without tracks.
+pub fn track_results(extensions: &ResultExtensions) -> impl Iterator<Item = &TrackResult> {
+    extensions.tracks.iter().flatten()
 }
 
 /// The roots over all earlier epochs; `None` before `rules = 3`.
@@ -37,7 +44,7 @@ pub struct Standings {
     pub counted: bool,
     /// The lead that a challenger must exceed, in millionths; 0 without a leader.
     pub margin: u32,
-    /// The counted epochs that a challenger needs.
+    /// The counted epochs that a challenger needs; in a trial under `rules = 4`, at most.
     pub hold: u16,
     /// The leader.
     pub leader: Option<Contender>,
@@ -58,8 +65,8 @@ pub struct Contender {
     pub lead: i32,
 }
 
-impl ResultExtensions {
-    pub(in crate::ledger) fn to_proto(self) -> Option<proto::ResultExtensions> {
+impl Standings {
+    pub(in crate::ledger) fn to_proto(self) -> proto::Standings {
         let contender = |contender: Contender| {
             message!(Contender {
                 uid: contender.uid.get().into(),
@@ -67,21 +74,47 @@ impl ResultExtensions {
                 lead: contender.lead
             })
         };
-        let table = self.standings.map(|standings| {
-            message!(Standings {
-                counted: standings.counted,
-                margin: standings.margin,
-                hold: standings.hold.into(),
-                leader: standings.leader.map(contender),
-                challenger: standings.challenger.map(contender),
-            })
-        });
+        message!(Standings {
+            counted: self.counted,
+            margin: self.margin,
+            hold: self.hold.into(),
+            leader: self.leader.map(contender),
+            challenger: self.challenger.map(contender),
+        })
+    }
+
+    pub(in crate::ledger) fn from_proto(proto: proto::Standings) -> Option<Self> {
+        let contender = |contender: proto::Contender| {
+            let uid = Uid::new(contender.uid.try_into().ok()?);
+            Some(Contender { uid, epochs: contender.epochs, lead: contender.lead })
+        };
+        Some(Self {
+            counted: proto.counted,
+            margin: proto.margin,
+            hold: proto.hold.try_into().ok()?,
+            leader: proto.leader.and_then(contender),
+            challenger: proto.challenger.and_then(contender),
+        })
+    }
+}
+
+impl ResultExtensions {
+    pub(in crate::ledger) fn to_proto(self) -> Option<proto::ResultExtensions> {
+        let mut tracks = track_results(&self).map(|track| track.to_proto());
         (self != Self::default()).then(|| {
             message!(ResultExtensions {
                 burned_pay: self.burned_pay.get(),
-                standings: table,
+                standings: self.standings.map(Standings::to_proto),
                 eras_root: self.history.map(|roots| root_to_proto(&roots.eras)),
                 epochs_root: self.history.map(|roots| root_to_proto(&roots.epochs)),
+                track_1: tracks.next(),
+                track_2: tracks.next(),
+                track_3: tracks.next(),
+                track_4: tracks.next(),
+                track_5: tracks.next(),
+                track_6: tracks.next(),
+                track_7: tracks.next(),
+                track_8: tracks.next(),
             })
         })
     }
@@ -89,21 +122,22 @@ impl ResultExtensions {
     /// Drops any field that is out of range. The caller re-encodes the value and compares the
     /// bytes, and so rejects such input.
     pub(in crate::ledger) fn from_proto(proto: proto::ResultExtensions) -> Self {
-        let contender = |contender: proto::Contender| {
-            let uid = Uid::new(contender.uid.try_into().ok()?);
-            Some(Contender { uid, epochs: contender.epochs, lead: contender.lead })
-        };
-        let standings = proto.standings.and_then(|standings| {
-            Some(Standings {
-                counted: standings.counted,
-                margin: standings.margin,
-                hold: standings.hold.try_into().ok()?,
-                leader: standings.leader.and_then(contender),
-                challenger: standings.challenger.and_then(contender),
-            })
-        });
         let roots = root_from_proto(proto.eras_root).zip(root_from_proto(proto.epochs_root));
-        let history = roots.map(|(eras, epochs)| HistoryRoots { eras, epochs });
-        Self { burned_pay: Rao::new(proto.burned_pay), standings, history }
+        let tracks = [
+            proto.track_1,
+            proto.track_2,
+            proto.track_3,
+            proto.track_4,
+            proto.track_5,
+            proto.track_6,
+            proto.track_7,
+            proto.track_8,
+        ];
+        Self {
+            burned_pay: Rao::new(proto.burned_pay),
+            standings: proto.standings.and_then(Standings::from_proto),
+            history: roots.map(|(eras, epochs)| HistoryRoots { eras, epochs }),
+            tracks: tracks.map(|track| track.and_then(TrackResult::from_proto)),
+        }
     }
 }

@@ -4,10 +4,11 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 use ganglion_types::extensions::MILLION;
-use ganglion_types::internal::inject;
+use ganglion_types::internal::{TrackId, inject};
 use ganglion_types::{PayoutRules, Uid};
 
 use super::super::state::State;
+use super::super::tracks::TrackState;
 use super::{Contender, relative};
 
 /// A live miner's run of epochs in which it was ahead of the leader by more than the margin.
@@ -22,10 +23,10 @@ pub struct Streak {
 }
 
 impl State {
-    /// The live miners that are ahead of the leader, by uid.
+    /// The live miners that are ahead of the leader, by uid. With tracks, those of the default one.
     #[must_use]
     pub const fn streaks(&self) -> &BTreeMap<Uid, Streak> {
-        &self.lead.streaks
+        &self.default_lead().streaks
     }
 }
 
@@ -34,15 +35,16 @@ fn weight(consensus: &[u16], uid: Uid) -> u16 {
 }
 
 /// The miners other than the leader that have a consensus weight.
-fn rivals<'a>(state: &'a State, consensus: &'a [u16]) -> impl Iterator<Item = Uid> + 'a {
-    let uids = state.participants().map(|(uid, _)| uid);
-    uids.filter(|uid| {
-        state.may_lead(*uid) && Some(*uid) != state.leader_uid() && weight(consensus, *uid) > 0
+fn rivals(track: TrackState<'_>, consensus: &[u16]) -> impl Iterator<Item = Uid> {
+    track.miners().filter(move |uid| {
+        track.state.may_lead(*uid)
+            && Some(*uid) != track.leader_uid()
+            && weight(consensus, *uid) > 0
     })
 }
 
-fn lead_of(state: &State, consensus: &[u16], uid: Uid) -> i32 {
-    state.leader_uid().map_or(0, |leader| {
+fn lead_of(track: TrackState<'_>, consensus: &[u16], uid: Uid) -> i32 {
+    track.leader_uid().map_or(0, |leader| {
         let leader = weight(consensus, leader);
         relative(weight(consensus, uid), leader, leader).min(MILLION.cast_signed())
     })
@@ -57,34 +59,36 @@ fn rank(state: &State, consensus: &[u16], uid: Uid) -> impl Ord + use<> {
 
 /// Updates the streaks for a counted epoch, and gives the lead to a miner whose streak reaches
 /// `hold`.
-pub(super) fn advance(state: &mut State, rules: &PayoutRules, consensus: &[u16]) {
-    let leader = state.leader_uid().map_or(0, |uid| weight(consensus, uid));
-    let margin = state.margin();
+pub(super) fn advance(state: &mut State, id: TrackId, rules: &PayoutRules, consensus: &[u16]) {
+    let track = state.track(id);
+    let leader = track.leader_uid().map_or(0, |uid| weight(consensus, uid));
+    let margin = track.margin();
     inject!(RuleBug::MarginIgnored, margin = 0);
     let threshold = u64::from(leader).saturating_mul(MILLION.saturating_add(margin).into());
     let is_ahead =
         |uid: &Uid| u64::from(weight(consensus, *uid)).saturating_mul(MILLION.into()) > threshold;
     let longer = |uid| {
-        let epochs = state.lead.streaks.get(&uid).map_or(0, |streak| streak.epochs);
-        (uid, Streak { epochs: epochs.saturating_add(1), lead: lead_of(state, consensus, uid) })
+        let epochs = track.streaks().get(&uid).map_or(0, |streak| streak.epochs);
+        (uid, Streak { epochs: epochs.saturating_add(1), lead: lead_of(track, consensus, uid) })
     };
     // Rebuilding the map ends the streak of every miner that is not ahead in this epoch.
-    let streaks: BTreeMap<_, _> = rivals(state, consensus).filter(is_ahead).map(longer).collect();
+    let streaks: BTreeMap<_, _> = rivals(track, consensus).filter(is_ahead).map(longer).collect();
     inject!(
         RuleBug::StreakKept,
-        streaks = state.lead.streaks.clone().into_iter().chain(streaks).collect()
+        streaks = track.streaks().clone().into_iter().chain(streaks).collect()
     );
-    state.lead.streaks = streaks;
-    let complete = state.lead.streaks.iter().filter(|(_, streak)| streak.epochs >= rules.hold);
+
+    state.lead_mut(id).streaks = streaks;
+    let complete = state.lead(id).streaks.iter().filter(|(_, streak)| streak.epochs >= rules.hold);
     if let Some((uid, streak)) = complete.max_by_key(|(uid, _)| rank(state, consensus, **uid)) {
         state.take_lead(*uid, streak.lead);
     }
 }
 
 /// The rival with the longest streak, and among those the highest consensus weight.
-pub(super) fn top_challenger(state: &State, consensus: &[u16]) -> Option<Contender> {
-    let epochs = |uid: &Uid| state.lead.streaks.get(uid).map_or(0, |streak| streak.epochs);
-    let uid =
-        rivals(state, consensus).max_by_key(|uid| (epochs(uid), rank(state, consensus, *uid)))?;
-    Some(Contender { uid, epochs: epochs(&uid).into(), lead: lead_of(state, consensus, uid) })
+pub(super) fn top_challenger(track: TrackState<'_>, consensus: &[u16]) -> Option<Contender> {
+    let epochs = |uid: &Uid| track.streaks().get(uid).map_or(0, |streak| streak.epochs);
+    let uid = rivals(track, consensus)
+        .max_by_key(|uid| (epochs(uid), rank(track.state, consensus, *uid)))?;
+    Some(Contender { uid, epochs: epochs(&uid).into(), lead: lead_of(track, consensus, uid) })
 }

@@ -3,10 +3,11 @@
 
 use std::cmp::Reverse;
 
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::internal::{Rules, TrackId, inject};
 use ganglion_types::{PayoutRules, Uid};
 
 use super::super::state::State;
+use super::super::tracks::TrackState;
 use super::verdicts::{EXCUSED_FAILURES, Terms, verdict};
 use super::{Contender, Evaluations, Submission, SubmissionStatus, Tally, relative, round_scores};
 
@@ -29,7 +30,7 @@ pub struct TrialScores {
 /// Adds the new evaluations to every trial, and decides those that are due.
 pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Evaluations) {
     let cap = rules.margin.saturating_mul(2).max(MIN_LEAD_CAP).cast_signed();
-    let trials = state.on_trial();
+    let trials = state.track(TrackId::FIRST).on_trial();
     for uid in &trials {
         count(state, *uid, evaluations, cap);
     }
@@ -53,7 +54,7 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
 
 /// Ends a trial. A winner takes the lead.
 pub(super) fn decide(state: &mut State, uid: Uid, mut trial: Submission, has_won: bool) {
-    if has_won && state.leader().is_none() {
+    if has_won && TrackState::of_miner(state, uid).leader().is_none() {
         trial.lead = 0;
     }
     let lead = trial.lead;
@@ -167,16 +168,16 @@ pub(super) fn median<T: Ord>(state: &State, values: impl Iterator<Item = (Uid, T
 }
 
 /// The trial that is decided next.
-pub(super) fn top_challenger(state: &State) -> Option<Contender> {
-    let uid = state.on_trial().into_iter().next()?;
-    let trial = state.submissions.get(&uid)?;
+pub(super) fn top_challenger(track: TrackState<'_>) -> Option<Contender> {
+    let uid = track.on_trial().into_iter().next()?;
+    let trial = track.state.submissions.get(&uid)?;
     Some(Contender { uid, epochs: trial.epochs.into(), lead: trial.lead })
 }
 
 impl State {
     /// Under `rules = 2`, discards all comparisons if a revision since `before` has changed what is
     /// measured. Evaluations of this epoch, which are revealed in the next, do not count either.
-    pub(in crate::ledger) fn restart_revised_trials(&mut self, before: &Self) {
+    pub(in crate::ledger) fn restart_revised_trials(&mut self, track: TrackId, before: &Self) {
         let limits = |state: &Self| {
             let competition = state.hyperparameters().extensions.competition?;
             let sizes =
@@ -197,19 +198,27 @@ impl State {
         };
         let is_same = self.rules() == before.rules()
             && limits(self) == limits(before)
-            && self.task_params == before.task_params;
+            && self.track(track).params() == before.track(track).params();
+        inject!(
+            RuleBug::TrackRevisionRestartsAll,
+            is_same = is_same && self.tracks.table == before.tracks.table
+        );
         if is_same || self.rules() < Rules::V2 {
             return;
         }
         inject!(RuleBug::RevisionKeepsTallies, return);
-        self.lead.streaks.clear();
-        self.lead.score = None;
-        self.lead.recent.clear();
+        let lead = self.lead_mut(track);
+        lead.streaks.clear();
+        lead.score = None;
+        lead.recent.clear();
+
         let starts = Some(self.next_epoch().next());
-        let trials = self.submissions.values_mut();
-        for trial in trials.filter(|submission| submission.status == SubmissionStatus::OnTrial) {
+        for uid in self.track(track).queue() {
+            let Some(trial) = self.submissions.get_mut(&uid) else { continue };
             trial.restart();
-            trial.starts = starts;
+            if trial.status == SubmissionStatus::OnTrial {
+                trial.starts = starts;
+            }
         }
     }
 }

@@ -21,7 +21,9 @@ pub(in crate::ledger) const EXCUSED_FAILURES: u8 = 3;
 #[must_use]
 pub fn longest_trial(state: &State) -> u16 {
     let hold = state.hyperparameters().extensions.leader_rule().map_or(0, |rules| rules.hold);
-    if state.rules() >= Rules::V3 {
+    if state.rules() >= Rules::V4 {
+        super::evidence::longest(hold)
+    } else if state.rules() >= Rules::V3 {
         hold.saturating_mul(2)
     } else if state.rules() >= Rules::V2 {
         hold.saturating_add(EXCUSED_FAILURES.into())

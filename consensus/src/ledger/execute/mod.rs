@@ -194,8 +194,10 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.state.merge_unbonding(state);
     run.halve_emission();
     run.revise();
-    run.state.restart_revised_trials(state);
-    run.state.advance_queue();
+    for track in run.state.active_track_ids() {
+        run.state.restart_revised_trials(track, state);
+        run.state.advance_queue(track);
+    }
     run.state.chain.epoch = run.epoch;
     run.state.price_scarcity();
 
@@ -441,7 +443,7 @@ impl Execution {
             marking::compare(&mut self.state, before, &self.sheets);
         } else if self.state.commits.values().all(|commit| commit.marks == 0) {
             self.state.marking.clear();
-            self.state.lead.outages.clear();
+            self.state.leads_mut().for_each(|lead| lead.outages.clear());
         }
     }
 

@@ -83,6 +83,9 @@ impl Execution {
             Operation::ReviseTaskParams { effective, params } => {
                 self.propose(by, *effective, &[], Some(params))
             }
+            Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }) => {
+                self.propose_tracks(by, *effective, tracks)
+            }
             Operation::Approve { revision } => self.approve(by, *revision),
             Operation::Extension(ExtensionOp::Admit { hotkey }) => self.admit(by, hotkey),
             Operation::Extension(ExtensionOp::Restake { hotkey, on }) => {
@@ -111,6 +114,9 @@ impl Execution {
             }
             Operation::Extension(ExtensionOp::Submit { commitment, size, .. }) => {
                 self.state.submit(uid, by, *commitment, *size).map_err(Failure::Extension)
+            }
+            Operation::Extension(ExtensionOp::SetTrack { track }) => {
+                self.state.set_track(uid, track).map_err(Failure::Extension)
             }
             // Only operations on revisions are admissible here, and those use no account.
             Operation::Extension(ExtensionOp::ByHotkey(inner)) => {

@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::inject;
+use ganglion_types::internal::{TrackFlags, inject};
 use ganglion_types::{Epoch, Sheet, Uid, WeightReveal, weights};
 
 use super::super::commits::CommitKey;
 use super::super::contest::{Evaluation, RoundScores};
 use super::super::marking::Revealed;
 use super::super::receipt::Outcome;
+use super::super::tracks::track_flags;
 use super::{Execution, Statements};
 
 impl Execution {
@@ -47,14 +48,25 @@ impl Execution {
         if key.epoch < row {
             return Outcome::Outdated { row };
         }
+
+        // The commit's flags count, because the reveal's were chosen with knowledge of the others.
+        let flags = track_flags(&self.state, key.epoch, commit.seq);
+        let mut derived = None;
         if !RoundScores::are_revealed(&self.state) {
-            self.record_evaluation(key, reveal.score_root != weights::score_root(Vec::new()));
-        } else if let Ok(RoundScores { means, .. }) = RoundScores::decode(&reveal.sheet) {
-            self.evaluations.insert(key.uid, Evaluation { epoch: key.epoch, scores: means });
+            let is_new = reveal.score_root != weights::score_root(Vec::new());
+            self.record_evaluation(key, is_new, &flags);
+        } else if let Ok(scores) = RoundScores::decode(&reveal.sheet) {
+            derived = scores.derived_weights(&self.state, key.epoch);
+            let evaluation =
+                Evaluation { scores: scores.means, ..Evaluation::new(key.epoch, &flags) };
+            self.evaluations.insert(key.uid, evaluation);
         } else {
-            self.record_evaluation(key, false);
+            self.record_evaluation(key, false, &flags);
         }
-        let derived = (commit.marks > 0).then(|| self.reveal_sheet(key, reveal, commit.marks));
+        if commit.marks > 0 {
+            derived = Some(self.reveal_sheet(key, reveal, commit.marks, &flags));
+        }
+
         let entries = derived.as_ref().unwrap_or(&reveal.entries);
         let preimage = reveal.task_preimage;
         // The commit cannot refer to participants that registered in its own epoch or later.
@@ -65,10 +77,10 @@ impl Execution {
     }
 
     /// Records whether a validator's latest revealed weights come from a round that it scored.
-    fn record_evaluation(&mut self, key: CommitKey, is_new: bool) {
+    fn record_evaluation(&mut self, key: CommitKey, is_new: bool, flags: &TrackFlags) {
         inject!(RuleBug::StaleWeightsCount, is_new = true);
         if is_new {
-            self.evaluations.insert(key.uid, Evaluation::new(key.epoch));
+            self.evaluations.insert(key.uid, Evaluation::new(key.epoch, flags));
         } else {
             self.evaluations.remove(&key.uid);
         }
@@ -81,11 +93,12 @@ impl Execution {
         key: CommitKey,
         reveal: &WeightReveal,
         marks: u16,
+        flags: &TrackFlags,
     ) -> Vec<(u16, u16)> {
         // The reveal is admissible, so its sheet decodes.
         let sheet = Sheet::decode(&reveal.sheet).unwrap_or_default();
-        self.record_evaluation(key, sheet.own.is_some());
-        let weights = self.state.apply_sheet(key.uid, key.epoch, &sheet);
+        self.record_evaluation(key, sheet.own.is_some(), flags);
+        let weights = self.state.apply_sheet(key.uid, key.epoch, &sheet, &flags.expired);
         let is_on_time = key.epoch.next() == self.epoch;
         inject!(RuleBug::LateSheetCompared, is_on_time = true);
         if is_on_time {

@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::{Rules, inject};
+use ganglion_types::internal::{Rules, Tracks, inject};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Change, Coldkey, Epoch, TaskParams};
 
@@ -39,6 +39,22 @@ impl Execution {
         let number = self.state.chain.next_revision;
         self.state.revisions.insert(number, revision);
         self.state.chain.next_revision = number.saturating_add(1);
+        Ok(())
+    }
+
+    /// Proposes tracks. The revision itself changes nothing, which makes it one for the committee.
+    pub(super) fn propose_tracks(
+        &mut self,
+        by: &Coldkey,
+        effective: Epoch,
+        tracks: &Tracks,
+    ) -> Result<(), Failure> {
+        if !self.state.allows_tracks(tracks) {
+            return Err(Failure::Rules);
+        }
+        let number = self.state.chain.next_revision;
+        self.propose(by, effective, &[], None)?;
+        self.state.tracks.proposed.insert(number, tracks.clone());
         Ok(())
     }
 
@@ -97,6 +113,8 @@ impl Execution {
         let pending = self.state.revisions.iter();
         let pending: Vec<_> =
             pending.map(|(id, revision)| (*id, lapses_at(&self.state, revision))).collect();
+
+        let mut due_tracks = Vec::new();
         for (number, lapses) in pending {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
             if revision.approved_at.is_none() {
@@ -111,6 +129,9 @@ impl Execution {
                 (Some(_), _) if due && revision.task_params.is_some() => {
                     self.adopt_task_params(revision.task_params);
                 }
+                (Some(_), _) if due && self.state.tracks.proposed.contains_key(&number) => {
+                    due_tracks.extend(self.state.tracks.proposed.remove(&number));
+                }
                 // A due revision that would now break a manifest rule is dropped without effect.
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
                 (Some(_), None) if due => {}
@@ -118,6 +139,12 @@ impl Execution {
                 _ => drop(self.state.revisions.insert(number, revision)),
             }
         }
+
+        // Tracks come last, so that they cannot invalidate parameters that are due with them.
+        for tracks in due_tracks {
+            self.state.adopt_tracks(tracks);
+        }
+        self.state.tracks.proposed.retain(|number, _| self.state.revisions.contains_key(number));
         if absence(&self.state) != period {
             self.state.restart_absence();
         }

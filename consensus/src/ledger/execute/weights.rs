@@ -1,10 +1,12 @@
 //! Steps 2 and 3: applies plain weight vectors and weight commits, and expires old commits.
 
+use ganglion_types::internal::inject;
 use ganglion_types::{Digest, Epoch, Hotkey, ItemId, Uid, WeightCommit, Weights};
 
 use super::super::commits::{Commit, CommitKey};
 use super::super::contest::Evaluation;
 use super::super::receipt::Outcome;
+use super::super::tracks::{scored_since, track_flags};
 use super::{ByUid, Execution, Statements};
 
 impl Execution {
@@ -24,7 +26,8 @@ impl Execution {
                 &registrations,
                 |_| true,
             );
-            self.evaluations.insert(*uid, Evaluation::new(epoch));
+            self.evaluations
+                .insert(*uid, Evaluation::new(epoch, &track_flags(&self.state, epoch, row.seq)));
             self.receipts.insert(id, Outcome::Applied);
         }
     }
@@ -107,15 +110,17 @@ impl Execution {
         }
     }
 
-    /// The epoch in which each uid was registered; `None` for a vacant one. Every weight is checked
-    /// against this compact copy, because the participants of a large subnet would not stay in the
-    /// CPU cache.
+    /// The epoch in which each uid registered or switched tracks; `None` for a vacant one. Every
+    /// weight is checked against this compact copy, because the participants of a large subnet would
+    /// not stay in the CPU cache.
     pub(super) fn registration_epochs(&self) -> Vec<Option<Epoch>> {
-        self.state
-            .slots
-            .iter()
-            .map(|slot| slot.as_ref().map(|participant| participant.registered_at))
-            .collect()
+        let slots = self.state.slots.iter();
+        inject!(
+            RuleBug::TrackSwitchKeepsCommits,
+            return slots.map(|slot| slot.map(|miner| miner.registered_at)).collect()
+        );
+        let slots = (0..=u16::MAX).map(Uid::new).zip(slots);
+        slots.map(|(uid, slot)| slot.is_some().then(|| scored_since(&self.state, uid))).collect()
     }
 
     /// Stores a uid's weight vector of `epoch`, and advances its seed to `preimage` if that is

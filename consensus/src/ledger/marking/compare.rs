@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ganglion_types::internal::Rules;
+use ganglion_types::internal::{Rules, TrackId, inject};
 use ganglion_types::marking::{Lines, NO_SCORE, Sample, Selection};
 use ganglion_types::{CutId, Digest, Epoch, Sheet, Uid, seed};
 
@@ -62,7 +62,12 @@ pub(in crate::ledger) fn compare(
             record.since = epoch;
         }
     }
-    let importance = Importance::of(before);
+
+    let mut importance = Importance::of(before);
+    for track in unscored_tracks(before, sheets, &active) {
+        inject!(RuleBug::TrackVoidUncovered, continue);
+        importance.leave_out(before.track(track).miners());
+    }
     let unclaimed = state.hyperparameters().extensions.excuse_unanswered.then(|| {
         sheets.keys().map(|uid| (*uid, importance.unclaimed(state.weights(*uid)))).collect()
     });
@@ -78,6 +83,28 @@ pub(in crate::ledger) fn compare(
             pairs.entry(*marker).or_default().decay_and_add(&added);
         }
     }
+}
+
+/// The tracks that at least half of the stake with scores has left out. Their miners are still paid
+/// for a while, and must not lower anyone's coverage by staying away.
+fn unscored_tracks(
+    state: &State,
+    sheets: &BTreeMap<Uid, Revealed>,
+    active: &[(Uid, u64)],
+) -> Vec<TrackId> {
+    let void = active.iter().filter_map(|(uid, stake)| {
+        let sheet = &sheets.get(uid)?.sheet;
+        sheet.own.is_some().then(|| (state.void_tracks(sheet, state.epoch()), *stake))
+    });
+    let void: Vec<_> = void.collect();
+    let all = total(void.iter().map(|(_, stake)| *stake));
+
+    let mut tracks = state.active_track_ids();
+    tracks.retain(|track| {
+        let without = void.iter().filter(|(tracks, _)| tracks.contains(track));
+        total(without.map(|(_, stake)| *stake)).saturating_mul(2) >= all
+    });
+    tracks
 }
 
 /// Moves the completion `average` one step towards `share`. The step is rounded up, so that the

@@ -25,6 +25,17 @@ impl Importance {
         Self { total: total(by_miner.values().copied()), by_miner }
     }
 
+    /// Removes `miners`. If none of the others was paid, they all count the same.
+    pub(super) fn leave_out(&mut self, miners: impl Iterator<Item = Uid>) {
+        for miner in miners {
+            self.by_miner.remove(&miner);
+        }
+        if self.by_miner.values().all(|importance| *importance == 0) {
+            self.by_miner.values_mut().for_each(|importance| *importance = 1);
+        }
+        self.total = total(self.by_miner.values().copied());
+    }
+
     /// For each miner in order of uid, the part of its importance that a validator's `weights` do
     /// not claim. Yuma pays the validator nothing for that part, so the validator need not cover
     /// it.

@@ -1,12 +1,13 @@
 //! The rows of state table 15, and how a sheet updates a validator's averages.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_types::internal::Rules;
+use ganglion_types::internal::{Rules, TrackId};
 use ganglion_types::marking::{NO_SCORE, TOP_SCORE};
-use ganglion_types::{Epoch, Role, Sheet, TaskSpec, Uid, average};
+use ganglion_types::{Epoch, Sheet, TaskSpec, Uid, average};
 
 use super::super::state::State;
+use super::super::tracks::{TrackState, scored_since, track_weights};
 use super::owed::{Owed, Prefix};
 use super::relative::relative_weights;
 use super::{ONE, fraction};
@@ -75,16 +76,21 @@ impl PairSums {
 }
 
 impl State {
-    /// Folds a validator's sheet of `epoch` into its averages, and returns its weight vector.
+    /// Folds a validator's sheet of `epoch` into its averages, and returns its weight vector. The
+    /// averages on the `expired` tracks are dropped.
     pub(in crate::ledger) fn apply_sheet(
         &mut self,
         validator: Uid,
         epoch: Epoch,
         sheet: &Sheet,
+        expired: &BTreeSet<TrackId>,
     ) -> SparseRow {
         if sheet.own.is_none() && !sheet.reset {
-            return self.weights(validator).to_vec();
+            let mut row = self.weights(validator).to_vec();
+            row.retain(|(uid, _)| !expired.contains(&self.track_of(Uid::new(*uid))));
+            return row;
         }
+
         let TaskSpec { batch_size, alpha, score_power, .. } = self.manifest.task;
         let has_service = self.hyperparameters().marking.is_some_and(|rules| rules.service_factors);
         let service = if has_service { sheet.service.as_slice() } else { &[] };
@@ -95,30 +101,52 @@ impl State {
             |uid, old| Some(owed.as_ref()?.score(uid, prefix(sheet, service, uid)?, old));
         let before = if sheet.reset { None } else { self.marking.get(&validator) };
         let old = |uid| before.and_then(|record| record.averages.get(&uid).copied()).unwrap_or(0);
-        let miners: Vec<(Uid, u64)> = self
-            .participants()
-            .filter(|(_, participant)| {
-                participant.role == Role::Miner && participant.registered_at < epoch
-            })
-            .map(|(uid, _)| (uid, old(uid).into()))
+        let miners: Vec<(Uid, u64)> = TrackState::active(self)
+            .filter(|track| !expired.contains(&track.id))
+            .flat_map(TrackState::miners)
+            .filter(|uid| scored_since(self, *uid) < epoch)
+            .map(|uid| (uid, old(uid).into()))
             .collect();
+
+        let void = self.void_tracks(sheet, epoch);
         let fold = |(uid, old)| {
             let score = scores.get(&uid).copied().max(on_owed_tasks(uid, old)).unwrap_or(0);
-            let is_leader = self.leader_uid() == Some(uid);
-            let new = if is_leader { self.fold_leader(validator, sheet, old, score) } else { None };
+            let is_void = void.contains(&self.track_of(uid));
+            let new = if is_void {
+                Some(old)
+            } else {
+                self.fold_leader(uid, validator, sheet, old, score)
+            };
             let new = new.unwrap_or_else(|| average::fold(old, score, alpha));
             Some((uid, u32::try_from(new).ok().filter(|new| *new > 0)?))
         };
         let averages: BTreeMap<Uid, u32> = miners.into_iter().filter_map(fold).collect();
+
         let entries = averages.iter().map(|(uid, value)| (uid.get(), u64::from(*value)));
         let limit = self.hyperparameters().max_weights_limit;
-        let weights = if has_rules_4 {
+        let weights = if self.has_tracks() {
+            track_weights(self, entries)
+        } else if has_rules_4 {
             relative_weights(entries, score_power, limit)
         } else {
             average::weights(entries, score_power, limit)
         };
         self.marking.entry(validator).or_default().averages = averages;
         weights
+    }
+
+    /// The tracks for which a sheet of `epoch` has no score. Their averages stay as they are.
+    pub(super) fn void_tracks(&self, sheet: &Sheet, epoch: Epoch) -> Vec<TrackId> {
+        let Some(own) = sheet.own.as_ref().filter(|_| self.has_tracks()) else { return Vec::new() };
+        let mut void = self.active_track_ids();
+        for (column, uid) in sheet.miners.iter().enumerate() {
+            let is_scored = own.iter().any(|line| line.get(column) != Some(&NO_SCORE));
+            // A miner that has switched since was scored on another track.
+            if is_scored && scored_since(self, *uid) < epoch {
+                void.retain(|track| !self.track(*track).contains(*uid));
+            }
+        }
+        void
     }
 }
 

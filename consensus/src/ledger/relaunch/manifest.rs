@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::internal::inject;
-use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedMember, CarriedRow, Succession};
+use ganglion_types::internal::{GenesisTracks, TrackId, inject};
+use ganglion_types::manifest::{
+    AmountKind, CarriedAmount, CarriedMember, CarriedRow, ManifestExtensions, Succession,
+};
 use ganglion_types::{
     Coldkey, Digest, Epoch, GenesisParticipant, Hotkey, Hyperparameters, Manifest, Rao, Role,
     TaskSpec, Uid,
@@ -58,6 +60,9 @@ impl State {
         succession.queue = state.queue();
         state.restart_epochs();
         succession.rows = state.carried_rows();
+        let mut extensions = ManifestExtensions::from(succession);
+        extensions.tracks = self.carried_tracks();
+
         let balances = state.accounts.iter().map(|(coldkey, account)| (*coldkey, account.balance));
         Ok(Manifest {
             name: self.manifest.name.clone(),
@@ -72,8 +77,15 @@ impl State {
             owner: self.manifest.owner,
             parent: Some(self.head),
             registry: None,
-            extensions: succession.into(),
+            extensions,
         })
+    }
+
+    fn carried_tracks(&self) -> GenesisTracks {
+        let miners = self.participants().map(|(uid, miner)| (miner.hotkey, self.track_of(uid)));
+        let miners = miners.filter(|(_, track)| *track != TrackId::FIRST).collect();
+        inject!(RuleBug::TrackLostInRelaunch, miners = [].into());
+        GenesisTracks { tracks: self.tracks.table.tracks.clone(), miners }
     }
 
     fn carried_rules(&self) -> Hyperparameters {
@@ -153,11 +165,13 @@ impl State {
             entry: reign.entry.map(|entry| WinningEntry { submitted_at: Epoch::GENESIS, ..entry }),
             ..*reign
         };
-        self.lead = Lead {
-            leader: self.lead.leader.as_ref().map(restart),
-            former: self.lead.former.iter().map(restart).collect(),
-            ..Lead::default()
-        };
+        for lead in self.leads_mut() {
+            *lead = Lead {
+                leader: lead.leader.as_ref().map(restart),
+                former: lead.former.iter().map(restart).collect(),
+                ..Lead::default()
+            };
+        }
         for submission in self.submissions.values_mut() {
             if submission.status.is_pending() {
                 submission.status = SubmissionStatus::Queued;

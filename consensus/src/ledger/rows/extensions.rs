@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::extensions::{MILLION, RECORD_VALUE_BYTES, is_record_name};
 use ganglion_types::internal::history::EraRow;
-use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Role, Uid, limits, proto};
+use ganglion_types::{Coldkey, Digest, Epoch, Extensions, Hotkey, Uid, limits, proto};
 
 use super::super::contest::outage::Outage;
 use super::super::contest::{
@@ -18,6 +18,7 @@ use super::super::message;
 use super::super::records::Record;
 use super::super::seats::Seat;
 use super::super::state::State;
+use super::super::tracks::{TrackRows, TrackState};
 use super::keys::Key;
 use super::values::Value;
 use super::{Cell, Rows, StateError, Table};
@@ -29,8 +30,12 @@ const LINK: u8 = 6;
 const SEAT: u8 = 7;
 const OPEN_ERA: u8 = 8;
 const ERA: u8 = 9;
+const TRACKS: u8 = 10;
+const PROPOSED_TRACKS: u8 = 11;
+const PLACEMENT: u8 = 12;
+const LATER_LEAD: u8 = 13;
 
-/// The key of a lead, submission, record, link, seat or era row in the chain table.
+/// The key of an optional row in the chain table.
 pub(super) enum ExtensionKey {
     Lead,
     Submission(Uid),
@@ -40,6 +45,12 @@ pub(super) enum ExtensionKey {
     OpenEra,
     /// A closed era, by its first epoch.
     Era(u64),
+    Tracks,
+    /// The tracks of a pending revision, by its number.
+    ProposedTracks(u64),
+    Placement(Uid),
+    /// The lead of a track after the first, by its id.
+    LaterLead(u8),
 }
 
 impl ExtensionKey {
@@ -56,6 +67,10 @@ impl ExtensionKey {
             (&SEAT, uid) => Uid::from_key(uid).map(Self::Seat),
             (&OPEN_ERA, []) => Some(Self::OpenEra),
             (&ERA, first) => u64::from_key(first).map(Self::Era),
+            (&TRACKS, []) => Some(Self::Tracks),
+            (&PROPOSED_TRACKS, number) => u64::from_key(number).map(Self::ProposedTracks),
+            (&PLACEMENT, uid) => Uid::from_key(uid).map(Self::Placement),
+            (&LATER_LEAD, [track]) => Some(Self::LaterLead(*track)),
             _ => None,
         }
     }
@@ -69,6 +84,10 @@ impl ExtensionKey {
             Self::Seat(uid) => [&[SEAT][..], &uid.to_key()].concat(),
             Self::OpenEra => vec![OPEN_ERA],
             Self::Era(first) => [&[ERA][..], &first.to_be_bytes()].concat(),
+            Self::Tracks => vec![TRACKS],
+            Self::ProposedTracks(number) => [&[PROPOSED_TRACKS][..], &number.to_key()].concat(),
+            Self::Placement(uid) => [&[PLACEMENT][..], &uid.to_key()].concat(),
+            Self::LaterLead(track) => vec![LATER_LEAD, *track],
         }
     }
 
@@ -81,10 +100,14 @@ impl ExtensionKey {
             Self::Seat(uid) => format!("the seat of uid {uid}"),
             Self::OpenEra => "the open era".into(),
             Self::Era(first) => format!("the era from epoch {first}"),
+            Self::Tracks => "the tracks".into(),
+            Self::ProposedTracks(number) => format!("the tracks of revision {number}"),
+            Self::Placement(uid) => format!("the track of uid {uid}"),
+            Self::LaterLead(track) => format!("the leader of track {track}"),
         }
     }
 
-    fn error(&self, rule: &'static str) -> StateError {
+    pub(super) fn error(&self, rule: &'static str) -> StateError {
         StateError::Row { table: Table::Chain, key: self.to_bytes(), rule }
     }
 }
@@ -98,12 +121,18 @@ pub(super) struct ExtensionRows {
     pub(super) links: BTreeMap<Hotkey, Link>,
     pub(super) seats: BTreeMap<Uid, Seat>,
     pub(super) eras: Eras,
+    pub(super) tracks: TrackRows,
 }
 
 impl ExtensionRows {
     pub(super) fn put(&mut self, key: ExtensionKey, bytes: &[u8]) -> Result<(), &'static str> {
         match key {
-            ExtensionKey::Lead | ExtensionKey::Seat(_) if bytes.is_empty() => {
+            ExtensionKey::Lead
+            | ExtensionKey::LaterLead(_)
+            | ExtensionKey::Placement(_)
+            | ExtensionKey::Seat(_)
+                if bytes.is_empty() =>
+            {
                 return Err("is empty");
             }
             ExtensionKey::Lead => self.lead = Value::from_bytes(bytes)?,
@@ -127,13 +156,26 @@ impl ExtensionRows {
                 }
                 self.eras.push_closed(era);
             }
+            ExtensionKey::Tracks => self.tracks.set_table(Value::from_bytes(bytes)?),
+            ExtensionKey::ProposedTracks(number) => {
+                self.tracks.proposed.insert(number, Value::from_bytes(bytes)?);
+            }
+            ExtensionKey::Placement(uid) => {
+                self.tracks.placements.insert(uid, Value::from_bytes(bytes)?);
+            }
+            // Rows arrive in order of key, so the tracks are known by now.
+            ExtensionKey::LaterLead(track) => {
+                let at = usize::from(track).checked_sub(1);
+                let lead = at.and_then(|at| self.tracks.later_leads.get_mut(at));
+                *lead.ok_or("belongs to no track")? = Value::from_bytes(bytes)?;
+            }
         }
         Ok(())
     }
 }
 
 impl State {
-    /// The lead, submission, record, link, seat and era rows, in ascending order of key.
+    /// The optional rows, in ascending order of key.
     pub(super) fn extension_rows(&self) -> Rows<'_> {
         let lead = Some(&self.lead).filter(|lead| **lead != Lead::default());
         let lead = lead.map(|lead| (ExtensionKey::Lead, Cell::Lead(lead)));
@@ -151,29 +193,31 @@ impl State {
         let open = self.eras.open.iter().map(|era| (ExtensionKey::OpenEra, Cell::OpenEra(era)));
         let closed =
             self.eras.closed.iter().map(|era| (ExtensionKey::Era(era.first), Cell::Era(era)));
-        Box::new(rows.chain(open).chain(closed).map(|(key, value)| (key.to_bytes(), value)))
+        let rows = rows.chain(open).chain(closed).chain(self.track_rows());
+        Box::new(rows.map(|(key, value)| (key.to_bytes(), value)))
     }
 
     pub(super) fn check_extensions(&self) -> Result<(), StateError> {
-        let is_miner = |uid: Uid| {
-            self.participant(uid).is_some_and(|participant| participant.role == Role::Miner)
-        };
         let is_vacant = |uid: &Uid| self.participant(*uid).is_none();
-        let reigns = self.lead.leader.iter().chain(&self.lead.former).filter_map(|reign| reign.uid);
-        if !reigns.chain(self.lead.streaks.keys().copied()).all(is_miner)
-            || self.lead.incentives.keys().chain(&self.lead.evaluated).any(is_vacant)
-            || self.lead.outages.keys().chain(self.lead.recent.keys()).any(is_vacant)
-        {
-            return Err(ExtensionKey::Lead.error("names a uid that is vacant or not a miner"));
+        for track in TrackState::all(self) {
+            let lead = self.lead(track.id);
+            let reigns = lead.leader.iter().chain(&lead.former).filter_map(|reign| reign.uid);
+            if !reigns.chain(lead.streaks.keys().copied()).all(|uid| track.contains(uid))
+                || lead.incentives.keys().chain(&lead.evaluated).any(is_vacant)
+                || lead.outages.keys().chain(lead.recent.keys()).any(is_vacant)
+            {
+                return Err(ExtensionKey::Lead.error("names a uid that is vacant or not a miner"));
+            }
         }
+
         let is_competition = self.hyperparameters().extensions.competition.is_some();
         for (uid, submission) in &self.submissions {
             let is_leading = submission.status == SubmissionStatus::Leading;
             let rule = if !is_competition {
                 "is in a subnet without a competition"
-            } else if !is_miner(*uid) || submission.tallies.keys().any(is_vacant) {
+            } else if !self.is_miner(*uid) || submission.tallies.keys().any(is_vacant) {
                 "names a uid that is vacant or not a miner"
-            } else if is_leading != (self.leader_uid() == Some(*uid)) {
+            } else if is_leading != self.is_leader(*uid) {
                 "contradicts the row of the leader"
             } else {
                 continue;
@@ -396,6 +440,8 @@ impl Value for Submission {
             scores: self.scores.as_ref().map(Value::to_proto),
             leader_failures: self.leader_failures.into(),
             second_trial: self.is_second_trial,
+            unproven_score: self.unproven_score,
+            previous_score: self.previous_score,
             kept_as_winner: self.is_kept_as_winner,
         })
     }
@@ -420,6 +466,8 @@ impl Value for Submission {
             scores: proto.scores.and_then(Value::from_proto),
             leader_failures: proto.leader_failures.try_into().ok()?,
             is_second_trial: proto.second_trial,
+            unproven_score: proto.unproven_score,
+            previous_score: proto.previous_score,
             is_kept_as_winner: proto.kept_as_winner,
         })
     }

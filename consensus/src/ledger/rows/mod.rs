@@ -10,6 +10,7 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use ganglion_types::internal::Tracks;
 use ganglion_types::internal::history::EraRow;
 use ganglion_types::{Coldkey, Epoch, Hotkey, Parameters, Rao, TaskParams, Uid, ids};
 
@@ -24,6 +25,7 @@ use super::records::Record;
 use super::revision::Revision;
 use super::seats::Seat;
 use super::state::{Account, Chain, Participant, State};
+use super::tracks::{Placement, TrackTable};
 use crate::yuma::SparseRow;
 
 mod digests;
@@ -32,6 +34,7 @@ mod extensions;
 mod keys;
 mod marking;
 mod read;
+mod tracks;
 mod values;
 
 pub(super) use digests::{CachedDigests, leaf};
@@ -256,6 +259,9 @@ enum Cell<'a> {
     Seat(&'a Seat),
     OpenEra(&'a OpenEra),
     Era(&'a EraRow),
+    Tracks(&'a TrackTable),
+    ProposedTracks(&'a Tracks),
+    Placement(&'a Placement),
 }
 
 /// Evaluates `$call` with `$value` bound to the content of any cell.
@@ -282,6 +288,9 @@ macro_rules! with_value {
             Cell::Seat($value) => $call,
             Cell::OpenEra($value) => $call,
             Cell::Era($value) => $call,
+            Cell::Tracks($value) => $call,
+            Cell::ProposedTracks($value) => $call,
+            Cell::Placement($value) => $call,
         }
     };
 }

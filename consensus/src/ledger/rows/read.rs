@@ -110,6 +110,7 @@ impl Reader {
             external: self.external.remove(&()),
             marking: self.marking,
             lead: self.extensions.lead,
+            tracks: self.extensions.tracks,
             submissions: self.extensions.submissions,
             records: self.extensions.records,
             links: self.extensions.links,
@@ -156,6 +157,7 @@ impl State {
         self.check_task_params()?;
         self.check_consensus()?;
         self.check_marking()?;
+        self.check_tracks()?;
         self.check_extensions()?;
         if self.external.is_some() && !self.follows() {
             return Err(row_error(

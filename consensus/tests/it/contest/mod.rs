@@ -9,7 +9,9 @@ mod records;
 mod relaunch;
 mod rules_2;
 mod rules_3;
+mod rules_4;
 mod submissions;
+mod tracks;
 
 use std::collections::BTreeMap;
 

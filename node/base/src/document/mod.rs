@@ -5,6 +5,7 @@
 //! later on the finished value look up their line through [`Notes::at`].
 
 mod misplaced;
+pub(crate) mod named;
 mod pieces;
 mod problem;
 pub mod take;

@@ -10,11 +10,12 @@ pub mod extensions;
 pub mod fields;
 pub mod marking;
 pub mod params;
-mod parse;
+pub(crate) mod parse;
 mod relaunch;
 mod render;
 pub mod round;
 mod timetable;
+pub(crate) mod tracks;
 
 use std::path::Path;
 

@@ -167,7 +167,7 @@ fn entries(params: &TaskParams) -> impl Iterator<Item = String> {
     params.0.iter().map(|(key, value)| format!("{} = {}", render_key(key), render_value(value)))
 }
 
-fn render_key(key: &str) -> String {
+pub(super) fn render_key(key: &str) -> String {
     let bare = |c: char| c.is_ascii_alphanumeric() || c == '_' || c == '-';
     if !key.is_empty() && key.chars().all(bare) { key.to_owned() } else { quoted(key) }
 }

@@ -3,13 +3,14 @@
 use std::collections::BTreeMap;
 
 use ganglion_base::document::{Field, Notes, Problems, Section, take};
-use ganglion_types::internal::default_parameters;
+use ganglion_types::internal::{GenesisTracks, TrackId, default_parameters};
 use ganglion_types::manifest::CarriedMember;
 use ganglion_types::{
     Coldkey, CutId, Digest, GenesisParticipant, Hotkey, Manifest, Parameters, Rao, RegistrySource,
     Role, TaskSpec, limits,
 };
 
+use super::tracks::{TRACK, list_shares, read_tracks};
 use super::{declared, extensions, fields, marking, params, relaunch};
 
 /// Lists whose length depends on the size of a ledger. Their tables are parsed one at a time.
@@ -43,12 +44,15 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
     let (registry, max_uids) = read_registry(notes_ref, &mut root).unzip();
     hyperparameters.registry_max_uids = max_uids.flatten();
     let succession = relaunch::read(notes_ref, &mut root);
-    let (genesis, members, paths) = read_genesis(notes_ref, &mut root, succession.is_some());
+    let tracks = read_tracks(notes_ref, &mut root, "tracks");
+    let mut tracks = GenesisTracks { tracks, miners: BTreeMap::new() };
+    let (genesis, members, paths) =
+        read_genesis(notes_ref, &mut root, succession.is_some(), &mut tracks);
     root.finish(notes_ref);
 
     // Use placeholders for unreadable fields, so that the other fields are still validated in this
     // run. The manifest is returned only if there was no problem.
-    let manifest = Manifest {
+    let mut manifest = Manifest {
         name: name.unwrap_or_else(|| "unnamed".into()),
         salt: salt.unwrap_or_default(),
         genesis_time: genesis_time.unwrap_or(1),
@@ -63,9 +67,12 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
         extensions: relaunch::extensions(succession, members),
         registry,
     };
+    manifest.extensions.tracks = tracks;
+
     for violation in manifest.violations() {
         let field = path_in_file(&violation.field, &paths);
-        if !notes.has_problem(&field) {
+        // `read_tracks` has reported the rules of its table.
+        if !notes.has_problem(&field) && field != "tracks" {
             notes.broken(&field, violation.rule, sentence(&violation.cure));
         }
     }
@@ -77,9 +84,21 @@ pub fn parse(file: &str, text: &str) -> Result<Manifest, Problems> {
 /// # Errors
 /// All problems, ordered by line.
 pub fn parse_genesis(file: &str, text: &str) -> Result<Genesis, Problems> {
+    parse_participants(file, text, &mut GenesisTracks::default())
+}
+
+/// Parses genesis tables, and enters their miners in `tracks`.
+///
+/// # Errors
+/// All problems, ordered by line.
+pub fn parse_participants(
+    file: &str,
+    text: &str,
+    tracks: &mut GenesisTracks,
+) -> Result<Genesis, Problems> {
     let (document, mut notes) = Notes::parse_with_lists(file, text, LONG_LISTS)?;
     let mut root = Section::root(&document);
-    let (genesis, ..) = read_genesis(&mut notes, &mut root, false);
+    let (genesis, ..) = read_genesis(&mut notes, &mut root, false, tracks);
     root.finish(&mut notes);
     if notes.is_clean() { Ok(genesis) } else { Err(notes.into_problems(file)) }
 }
@@ -176,13 +195,29 @@ fn read_genesis(
     notes: &mut Notes,
     root: &mut Section<'_>,
     is_successor: bool,
+    tracks: &mut GenesisTracks,
 ) -> (Genesis, Vec<CarriedMember>, Vec<String>) {
     let mut entries = Vec::new();
     for (key, role) in [("validator", Role::Validator), ("miner", Role::Miner)] {
         for (index, (position, mut table)) in root.tables(notes, key).into_iter().enumerate() {
             let member = is_successor.then(|| relaunch::read_member(notes, &mut table));
+            // A validator keeps the track that it would mine on across a relaunch.
+            let has_track = role == Role::Miner || is_successor;
+            let track = has_track.then(|| table.read(notes, &TRACK, take::text)).flatten();
             let participant = read_participant(notes, table, role, is_successor);
-            entries.push((position, member, format!("{key}[{index}]"), participant));
+
+            let path = format!("{key}[{index}]");
+            let default =
+                if role == Role::Miner { tracks.tracks.default_id() } else { TrackId::FIRST };
+            match track.map_or(Some(default), |name| tracks.tracks.id_of(&name)) {
+                Some(TrackId::FIRST) => {}
+                Some(id) => drop(tracks.miners.insert(participant.hotkey, id)),
+                None => {
+                    let hint = list_shares(&tracks.tracks);
+                    notes.broken(&format!("{path}.track"), "is not a track".into(), hint);
+                }
+            }
+            entries.push((position, member, path, participant));
         }
     }
     // Uids follow the order in the file, even if validators and miners are interleaved.

@@ -11,7 +11,7 @@ use ganglion_types::{Epoch, Hotkey, SubnetId, Uid};
 
 use super::fields;
 
-const fn field(key: &'static str, unit: &'static str, bounds: &'static str) -> Field {
+pub(super) const fn field(key: &'static str, unit: &'static str, bounds: &'static str) -> Field {
     Field { key, unit, bounds, default: "", about: "", origin: "" }
 }
 

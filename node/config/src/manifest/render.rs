@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use ganglion_base::document::{Field, comment};
 use ganglion_base::units;
 use ganglion_types::ids::hex;
+use ganglion_types::internal::{GenesisTracks, TrackId};
 use ganglion_types::{GenesisParticipant, Manifest, Parameters, Role};
 
 use super::declared::table_values;
@@ -24,6 +25,13 @@ pub fn render(manifest: &Manifest) -> String {
     head(&mut text, manifest);
     phases(&mut text, manifest);
     task(&mut text, manifest);
+    let tracks = &manifest.extensions.tracks;
+    if !tracks.tracks.is_empty() {
+        text.push_str(
+            "\n# The order of the tracks is part of the id. Newcomers start on the first.",
+        );
+        text.push_str(&super::tracks::render_tracks(&tracks.tracks));
+    }
     hyperparameters(&mut text, manifest);
     marking(&mut text, manifest);
     extensions(&mut text, manifest);
@@ -31,7 +39,7 @@ pub fn render(manifest: &Manifest) -> String {
     if let Some(succession) = manifest.succession() {
         relaunch::render(&mut text, succession);
         for (participant, member) in manifest.participants.iter().zip(&succession.members) {
-            participant_table(&mut text, participant, "carried over");
+            participant_table(&mut text, participant, "carried over", tracks);
             relaunch::render_member(&mut text, member);
         }
         let accounts = Genesis { participants: Vec::new(), accounts: manifest.accounts.clone() };
@@ -65,13 +73,17 @@ pub fn render(manifest: &Manifest) -> String {
             "[[miner]] has a hotkey and a coldkey, [[account]] a coldkey and a balance.",
         );
     }
-    text.push_str(&render_genesis(&genesis));
+    text.push_str(&genesis_tables(&genesis, tracks));
     text
 }
 
 /// Renders only the genesis tables, as `ganglion subnet entry` prints them.
 #[must_use]
 pub fn render_genesis(genesis: &Genesis) -> String {
+    genesis_tables(genesis, &GenesisTracks::default())
+}
+
+fn genesis_tables(genesis: &Genesis, tracks: &GenesisTracks) -> String {
     let committee = Committee::of(&genesis.participants, u16::MAX);
     let mut text = String::new();
     for (uid, participant) in genesis.participants.iter().enumerate() {
@@ -79,7 +91,7 @@ pub fn render_genesis(genesis: &Genesis) -> String {
         if participant.role == Role::Validator && genesis.participants.len() > 1 {
             let _ = write!(about, ", {} of the stake", committee.share(participant.stake));
         }
-        participant_table(&mut text, participant, &about);
+        participant_table(&mut text, participant, &about, tracks);
     }
     for (coldkey, balance) in &genesis.accounts {
         let _ = write!(text, "\n[[account]]\ncoldkey = \"{coldkey}\"\nbalance = {balance}\n");
@@ -87,7 +99,12 @@ pub fn render_genesis(genesis: &Genesis) -> String {
     text
 }
 
-fn participant_table(text: &mut String, participant: &GenesisParticipant, about: &str) {
+fn participant_table(
+    text: &mut String,
+    participant: &GenesisParticipant,
+    about: &str,
+    tracks: &GenesisTracks,
+) {
     let GenesisParticipant { hotkey, coldkey, role, stake, seed_tail } = participant;
     let _ = write!(text, "\n[[{}]] # {about}\nhotkey = \"{hotkey}\"\n", role.name());
     let _ = writeln!(text, "coldkey = \"{coldkey}\"");
@@ -96,6 +113,12 @@ fn participant_table(text: &mut String, participant: &GenesisParticipant, about:
     }
     if let Some(tail) = seed_tail {
         let _ = writeln!(text, "seed_tail = \"{tail}\"");
+    }
+
+    let id =
+        tracks.miners.get(hotkey).copied().or((*role == Role::Miner).then_some(TrackId::FIRST));
+    if let Some(track) = id.and_then(|id| tracks.tracks.get(id)) {
+        let _ = writeln!(text, "track = {}", quoted(&track.name));
     }
 }
 

@@ -2,6 +2,8 @@
 
 use std::path::PathBuf;
 
+use ganglion_types::extensions::is_record_name;
+
 use super::resolve::Resolver;
 use super::table::{Setting, ValueKind, setting};
 
@@ -45,6 +47,15 @@ pub(super) const HOST_LEADER: Setting = setting!(
     "Whether this node runs the leading submission in the sandbox, to answer POST /v1/tasks and the \
      playground."
 );
+pub(super) const HOST_TRACK: Setting = setting!(
+    "host_track",
+    "GANGLION_HOST_TRACK",
+    false,
+    "word",
+    "the name of a track",
+    "",
+    "The track whose leader host_leader runs. Without it, that is the first active track."
+);
 pub(super) const SUBMISSION_QUOTA: Setting = setting!(
     "submission_quota",
     "GANGLION_SUBMISSION_QUOTA",
@@ -65,6 +76,7 @@ pub struct CompetitionSettings {
     pub runner_paths: Vec<PathBuf>,
     pub sandbox_command: Vec<String>,
     pub host_leader: bool,
+    pub host_track: Option<String>,
     /// Bytes; `None` is `auto`.
     pub submission_quota: Option<u64>,
 }
@@ -77,9 +89,14 @@ impl Resolver<'_> {
             runner_paths: self.paths(&RUNNER_PATHS, 32),
             sandbox_command: self.command(&SANDBOX_COMMAND),
             host_leader: self.single(&HOST_LEADER, boolean).unwrap_or_default(),
+            host_track: self.single(&HOST_TRACK, track),
             submission_quota: self.single(&SUBMISSION_QUOTA, quota).flatten(),
         }
     }
+}
+
+fn track(name: &str) -> Result<String, String> {
+    is_record_name(name).then(|| name.into()).ok_or_else(|| "must be the name of a track".into())
 }
 
 fn quota(text: &str) -> Result<Option<u64>, String> {

@@ -14,6 +14,9 @@ pub struct ExtraConfigArgs {
     /// File or directory that a confined package may use; may be repeated
     #[arg(long = "package-path", value_name = "PATH", help_heading = "Settings")]
     package_paths: Vec<String>,
+    /// A validator's reference model for one track; may be repeated
+    #[arg(long = "worker-reference", value_name = "TRACK=URL", help_heading = "Settings")]
+    worker_references: Vec<String>,
     /// Program that loads a submission in a competition, such as 'python3 runner.py'
     #[arg(long, value_name = "COMMAND", help_heading = "Settings")]
     pub runner_command: Option<String>,
@@ -27,6 +30,9 @@ pub struct ExtraConfigArgs {
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
     pub host_leader: Option<String>,
+    /// Track whose leader to host [default: the first]
+    #[arg(long, value_name = "NAME", help_heading = "Settings")]
+    pub host_track: Option<String>,
     /// Disk space for other miners' submissions, such as 200GiB [default: auto]
     #[arg(long, value_name = "SIZE", help_heading = "Settings")]
     pub submission_quota: Option<String>,
@@ -65,6 +71,7 @@ impl ExtraConfigArgs {
             "package_worker" => single(&self.package_worker),
             "confine_packages" => single(&self.confine_packages),
             "package_paths" => self.package_paths.clone(),
+            "worker_references" => self.worker_references.clone(),
             "metrics" => single(&self.metrics),
             "audit_calls" => single(&self.audit_calls),
             "require_checkpoint" => single(&self.require_checkpoint),
@@ -76,6 +83,7 @@ impl ExtraConfigArgs {
             "runner_paths" => self.runner_paths.clone(),
             "sandbox_command" => single(&self.sandbox_command),
             "host_leader" => single(&self.host_leader),
+            "host_track" => single(&self.host_track),
             "submission_quota" => single(&self.submission_quota),
             _ => Vec::new(),
         }

@@ -202,6 +202,7 @@ pub struct Config {
     package_worker: Option<Role>,
     gateway_hosts: Vec<String>,
     audit_calls: bool,
+    worker_references: Vec<String>,
     gaps: history::Gaps,
     dial_private: bool,
     packages: package::PackageSettings,
@@ -227,6 +228,12 @@ impl Config {
     #[must_use]
     pub const fn package_worker(&self) -> Option<Role> {
         self.package_worker
+    }
+
+    /// Returns the setting `worker_references`.
+    #[must_use]
+    pub fn worker_references(&self) -> &[String] {
+        &self.worker_references
     }
 
     /// Returns the setting `audit_calls`.
@@ -320,6 +327,7 @@ fn flag_name(key: &str) -> String {
             | "audit_gateways"
             | "package_paths"
             | "runner_paths"
+            | "worker_references"
     );
     // A list's flag is repeated for each value, so its name is singular.
     let name = if is_list { key.strip_suffix('s').unwrap_or(key) } else { key };

@@ -11,6 +11,9 @@ impl Setting {
     pub fn redact(&self, values: &[String]) -> Vec<String> {
         match self.kind() {
             Some(ValueKind::Command) => command(values),
+            _ if self.field.key == super::serving::WORKER_REFERENCES.field.key => {
+                values.iter().map(|entry| text::redact_urls(entry).into_owned()).collect()
+            }
             Some(ValueKind::Url | ValueKind::Urls) => {
                 values.iter().map(|url| text::redact_url(url)).collect()
             }

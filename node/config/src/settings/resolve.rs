@@ -12,7 +12,7 @@ use toml_edit::Item;
 
 use super::anchor::socket_url;
 use super::extra_args::ExtraConfigArgs;
-use super::serving::WORKER_URL;
+use super::serving::{WORKER_REFERENCES, WORKER_URL, reference};
 use super::table::*;
 use super::{Address, Config, ConfigError, FILE_NAME, LogFormat, Shown, Source, Worker, reach};
 use crate::home::Home;
@@ -81,7 +81,7 @@ pub fn resolve_with(
     let mut r = Resolver::new(args, extra, env, &data_dir)?;
     let manifest = r.file(&MANIFEST);
     let hotkey = r.key(&HOTKEY, home);
-    let password_file = r.file(&PASSWORD_FILE);
+    let password = r.file(&PASSWORD_FILE).map(PasswordSource::File);
     let listen = r.list(&LISTEN, 1, 8, |text| address(text, false));
     let external = r.list(&EXTERNAL, 0, 8, |text| address(text, false));
     let nat = r.single(&NAT, reach::nat);
@@ -98,6 +98,7 @@ pub fn resolve_with(
     let package_worker = r.package_worker(&mut worker, &mut serving.worker_url);
     let packages = r.packages();
     let (gateway_hosts, audit_calls) = r.gateway();
+    let worker_references = r.list(&WORKER_REFERENCES, 0, 16, reference);
     let competition = r.competition();
     let gaps = r.gaps();
     let max_connections = r.single(&MAX_CONNECTIONS, |text| number(text, 4, 4_096));
@@ -109,14 +110,14 @@ pub fn resolve_with(
     let registry_rpc = r.single(&REGISTRY_RPC, socket_url);
     let (anchor, anchor_fees, anchor_publishers) = r.anchoring();
 
-    let shown = r.finish()?;
     let checked = "a missing value was reported as a problem";
     Ok(Config {
+        // This comes first: it fails if a value below is missing.
+        shown: r.finish()?,
         data_dir,
         manifest: manifest.expect(checked),
         hotkey: hotkey.expect(checked),
-        password: password_file
-            .map_or(PasswordSource::Ask(Prompt::OnTerminal), PasswordSource::File),
+        password: password.unwrap_or(PasswordSource::Ask(Prompt::OnTerminal)),
         listen,
         external,
         nat: nat.expect(checked),
@@ -141,12 +142,12 @@ pub fn resolve_with(
         package_worker,
         gateway_hosts,
         audit_calls,
+        worker_references,
         gaps,
         dial_private,
         packages,
         metrics,
         home: home.path().to_owned(),
-        shown,
     })
 }
 

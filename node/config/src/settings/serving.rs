@@ -4,6 +4,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use ganglion_types::extensions::is_record_name;
 use serde::{Deserialize, Serialize};
 
 use super::explorer::Explorer;
@@ -21,6 +22,16 @@ pub(super) const WORKER_URL: Setting = setting!(
     "A running server to use as the worker: a miner's model, or the reference model of a validator's \
      scorer. For chat and embeddings it must be OpenAI-compatible; for other tasks each input is \
      posted to the URL, and the response is the output."
+);
+pub(super) const WORKER_REFERENCES: Setting = setting!(
+    "worker_references",
+    "GANGLION_WORKER_REFERENCES",
+    true,
+    ValueKind::Urls.unit(),
+    "0 to 16, each TRACK=URL",
+    "[]",
+    "A validator's reference model for each track after the first, whose reference is worker_url. A \
+     track without one is not scored. All get the key in worker_api_key_file."
 );
 pub(super) const WORKER_API_KEY_FILE: Setting = setting!(
     "worker_api_key_file",
@@ -193,6 +204,11 @@ pub struct Serving {
 
 fn url(text: &str) -> Result<String, String> {
     ganglion_openai::check_url(text).map(|_| text.to_owned()).map_err(str::to_owned)
+}
+
+pub(super) fn reference(text: &str) -> Result<String, String> {
+    let entry = text.split_once('=').filter(|(track, _)| is_record_name(track));
+    url(entry.ok_or("must be a track's name, = and a URL")?.1).map(|_| text.to_owned())
 }
 
 pub(super) fn address(text: &str) -> Result<SocketAddr, String> {

@@ -12,10 +12,13 @@ export interface Basics {
   node: NodeInfo;
   /** The latest epochs, newest first. */
   epochs: EpochSummary[];
-  board: Leaderboard;
+  /** One for each active track, starting with the default one. A subnet without tracks has one. */
+  boards: [Leaderboard, ...Leaderboard[]];
 }
 
 export const BasicsContext = createContext<Basics | undefined>(undefined);
+/** The board of the track that a page is about. */
+export const BoardContext = createContext<Leaderboard | undefined>(undefined);
 
 function loaded<T>(value: T | null | undefined): T {
   if (value == null) throw new Error("a view was rendered before the node answered");
@@ -26,7 +29,8 @@ export const useStatus = (): Status => loaded(useStore(live).status);
 export const useConnected = (): boolean => useStore(live).connection === "live";
 export const useSubnet = (): Subnet => loaded(useContext(BasicsContext)).subnet;
 export const useNode = (): NodeInfo => loaded(useContext(BasicsContext)).node;
-export const useBoard = (): Leaderboard => loaded(useContext(BasicsContext)).board;
+export const useBoard = (): Leaderboard => loaded(useContext(BoardContext));
+export const useBoards = (): Leaderboard[] => loaded(useContext(BasicsContext)).boards;
 export const useRecentEpochs = (): EpochSummary[] => loaded(useContext(BasicsContext)).epochs;
 
 /** Renders the component again at this interval, and returns this computer's time. */

@@ -1,4 +1,6 @@
 // Types of the API's responses. `npm run schema` generates `schema.ts` from docs/openapi.json.
+import type { PayoutOutcome, TrackOutcome } from "./schema.ts";
+
 export type * from "./schema.ts";
 export type { Amount as Rao, Board as AnchorStatus } from "./schema.ts";
 // The routes answer with these types plus the fields of optional rules.
@@ -12,3 +14,6 @@ export type {
   StatusReport as Status,
   SubnetReport as Subnet,
 } from "./schema.ts";
+
+/** What `[payout]` and tracks add to the header of a result. */
+export type Outcome = PayoutOutcome & { tracks?: TrackOutcome[] };

@@ -1,10 +1,11 @@
 import { useEffect, useRef } from "preact/hooks";
 import { get } from "../api/client.ts";
-import { BasicsContext, useLoad, type Basics, type Resource } from "../api/hooks.ts";
+import { BasicsContext, BoardContext, useLoad, type Basics, type Resource } from "../api/hooks.ts";
 import { isJoining, live } from "../api/live.ts";
 import { useStore } from "../api/store.ts";
 import type { EpochSummary, Leaderboard, NodeInfo, Status, Subnet } from "../api/types.ts";
 import { Empty, ErrorState, Hash, Loading, Text } from "../ui/index.ts";
+import { boardPath } from "../views/tracks/tracks.ts";
 import { Banners } from "./banners.tsx";
 import { Header } from "./header.tsx";
 import { Page } from "./page.tsx";
@@ -21,7 +22,8 @@ async function loadBasics(signal: AbortSignal): Promise<Basics> {
     get<EpochSummary[]>(`v1/epochs?limit=${RECENT_EPOCHS}`, signal),
     get<Leaderboard>("v1/competition", signal),
   ]);
-  return { subnet, node, epochs, board };
+  const others = board.tracks?.slice(1).map((name) => get<Leaderboard>(boardPath(name), signal)) ?? [];
+  return { subnet, node, epochs, boards: [board, ...(await Promise.all(others))] };
 }
 
 /** Stands in for every view until the node has told which subnet it serves. */
@@ -71,9 +73,11 @@ function useMainFocus(path: string) {
 
 export function App() {
   const { status } = useStore(live);
-  const { path } = useStore(place);
+  const { path, query } = useStore(place);
   const subnetId = status && !isJoining(status) ? status.subnet : null;
   const basics = useLoad(subnetId, loadBasics, { everyMs: BASICS_INTERVAL_MS });
+  const boards = basics.data?.boards;
+  const board = boards?.find(({ track }) => track?.name === query.get("track")) ?? boards?.[0];
   const main = useMainFocus(path);
   const skip = (event: Event) => {
     event.preventDefault();
@@ -87,7 +91,9 @@ export function App() {
       <Header path={path} basics={basics.data} />
       <Banners />
       <main id="main" class="frame stack" ref={main} tabIndex={-1}>
-        {basics.data ? <Page key={subnetId} path={path} /> : <Pending status={status} basics={basics} />}
+        <BoardContext.Provider value={board}>
+          {basics.data ? <Page key={subnetId} path={path} /> : <Pending status={status} basics={basics} />}
+        </BoardContext.Provider>
       </main>
       {status && <Footer status={status} />}
     </BasicsContext.Provider>

@@ -12,7 +12,7 @@ import {
   formatTime,
   Notice,
   ratio,
-  sentence,
+  Sentence,
   Text,
   type Tone,
 } from "../ui/index.ts";
@@ -61,7 +61,7 @@ function message(condition: Condition, status: Status | null, at: number): Messa
       return ["bad", "The subnet has forked.", text];
     }
     case "halted":
-      return ["bad", "This node has halted.", <Text>{sentence(status.halted ?? "")}</Text>];
+      return ["bad", "This node has halted.", <Sentence>{status.halted ?? ""}</Sentence>];
     case "joining":
       return ["warn", "This node is joining from a snapshot.", joiningText(status)];
     case "catching_up":
@@ -105,7 +105,7 @@ function Notices({ status }: { status: Status }) {
       )}
       {notices.map(({ code, level, text }) => (
         <Notice key={code} tone={LEVELS[level]}>
-          <Text>{sentence(text)}</Text>
+          <Sentence>{text}</Sentence>
         </Notice>
       ))}
     </aside>

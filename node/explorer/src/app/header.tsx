@@ -65,10 +65,10 @@ function ThemeSwitch() {
 
 export function Header({ path, basics }: { path: string; basics: Basics | undefined }) {
   const { status } = useStore(live);
-  const home = basics && isCompetition(basics.board) ? "/leaderboard" : "/overview";
-  const hasTasks = !basics || (!basics.subnet.external_weights && answersTasks(basics.board));
+  const home = basics && isCompetition(basics.boards[0]) ? "/leaderboard" : "/overview";
+  const hasTasks = !basics || (!basics.subnet.external_weights && basics.boards.some(answersTasks));
   const sections = SECTIONS.filter(
-    ({ needsPayout, needsTasks }) => (basics?.board.payout || !needsPayout) && (hasTasks || !needsTasks),
+    ({ needsPayout, needsTasks }) => (basics?.boards[0].payout || !needsPayout) && (hasTasks || !needsTasks),
   ).sort((a, b) => Number(b.path === home) - Number(a.path === home));
   const current = path === "/" ? home : path;
   return (

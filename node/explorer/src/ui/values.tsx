@@ -4,13 +4,19 @@ import { nodeNow } from "../api/client.ts";
 import { useClock } from "../api/hooks.ts";
 import type { Rao } from "../api/types.ts";
 import { links } from "../app/router.ts";
-import { clean, formatAge, formatAmount, formatFraction, formatTime, shorten } from "./format.ts";
+import { clean, formatAge, formatAmount, formatFraction, formatTime, sentence, shorten } from "./format.ts";
 import { Icon } from "./icon.tsx";
 import { classes } from "./layout.tsx";
 
 /** Text from the network. It cannot reorder, cover or widen what is around it. */
 export function Text({ children }: { children: string }) {
   return <bdi class="untrusted">{clean(children)}</bdi>;
+}
+
+/** A message of the node as a sentence. What it puts in backticks is shown as code. */
+export function Sentence({ children }: { children: string }) {
+  const parts = sentence(children).split(/`([^`]+)`/);
+  return <bdi class="untrusted">{parts.map((part, at) => (at % 2 ? <code>{part}</code> : part))}</bdi>;
 }
 
 /** Preformatted text from the network, such as JSON. */

@@ -4,7 +4,7 @@ import { equal } from "./bytes.ts";
 import { followPath, type MerkleTrace } from "./merkle.ts";
 import { decodeRowFigures, decodeRowOwner } from "./messages.ts";
 import type { BackwardProof, Leaf } from "./proof-file.ts";
-import { orNull, Row } from "./protobuf.ts";
+import { orNull, rootBytes, Row } from "./protobuf.ts";
 import type { Proven } from "./proven.ts";
 import { Refusal, type LeafName } from "./refusal.ts";
 import { decodePayoutOutcome } from "./result-header.ts";
@@ -29,12 +29,9 @@ function readRow<T>(name: LeafName, { row }: Leaf, read: (row: Row) => T): T {
   throw new Refusal("row", `the ${name}'s row is malformed, or lacks a field that the proof needs`, name);
 }
 
-/** A `Root` is four words of 8 bytes, each after a tag. */
-const withoutTags = (root: Uint8Array): Uint8Array => root.filter((_, at) => at % 9 !== 0);
-
 const headerRoot = (header: Leaf, root: "erasRoot" | "epochsRoot") =>
   readRow("header", header, (row) =>
-    withoutTags(new Row(row.bytes(HEADER_FIELDS.extensions)).bytes(HEADER_FIELDS[root], 36)),
+    rootBytes(new Row(row.bytes(HEADER_FIELDS.extensions)).bytes(HEADER_FIELDS[root], 36)),
   );
 
 const readEra = (era: Leaf, root: keyof typeof ERA_FIELDS) =>

@@ -151,6 +151,9 @@ export function orNull<T>(read: () => T): T | null {
   }
 }
 
+/** A `Root` is four words of 8 bytes, each after a tag. */
+export const rootBytes = (root: Uint8Array): Uint8Array => root.filter((_, at) => at % 9 !== 0);
+
 /** The encoding of a numeric field below number 16. It is empty for zero. */
 export function uintField(number: number, value: bigint): number[] {
   if (value === 0n) return [];

@@ -1,6 +1,6 @@
 /** The result of a successful verification. */
 
-import type { PayoutOutcome } from "../api/types.ts";
+import type { Outcome } from "../api/types.ts";
 import type { MerkleTrace } from "./merkle.ts";
 import type { Cut, RowFigures, RowOwner } from "./messages.ts";
 import type { LeafName } from "./refusal.ts";
@@ -18,8 +18,8 @@ export interface ProvenPayout extends RowOwner {
   epoch: bigint;
   time: bigint;
   figures: RowFigures | null;
-  /** The burned pay and the standings of that epoch, if the proof has them. */
-  payout: PayoutOutcome | null;
+  /** The burned pay, standings and tracks of that epoch, if the proof has them. */
+  payout: Outcome | null;
 }
 
 export interface ProvenEraPay {

@@ -1,7 +1,9 @@
-/** Reads what `[payout]` adds to the header of a result (docs/spec/proto/state.proto). */
+/** Reads what `[payout]` and tracks add to the header of a result (docs/spec/proto/state.proto). */
 
-import type { Contender, PayoutOutcome, Standings } from "../api/types.ts";
-import { decode, orNull, type Message } from "./protobuf.ts";
+import type { Contender, Outcome, Standings, TrackOutcome } from "../api/types.ts";
+import { decode, ensure, orNull, rootBytes, type Message } from "./protobuf.ts";
+
+const TRACK_FIELDS = [5, 6, 7, 8, 9, 10, 11, 12];
 
 function readContender(contender: Message): Contender {
   const [uid, epochs, zigzag] = [contender.uint(1, 16n), contender.uint(2), contender.uint(3, 32n)];
@@ -18,15 +20,30 @@ function readStandings(standings: Message): Standings {
   };
 }
 
-function readExtensions(extensions: Message): PayoutOutcome | null {
+function readTrack(track: Message): TrackOutcome {
+  const name = String.fromCharCode(...rootBytes(track.bytes(1, 36))).replace(/\0+$/, "");
+  ensure(/^[a-z0-9_.-]+$/.test(name), "the name of a track is invalid");
+  return {
+    name,
+    share_ppm: Number(track.uint(2, 32n)),
+    paid_rao: String(track.uint(3)),
+    miners: Number(track.uint(4, 16n)),
+    standings: track.message(5, readStandings),
+  };
+}
+
+function readExtensions(extensions: Message): Outcome | null {
   const [burned, standings] = [extensions.uint(1), extensions.message(2, readStandings)];
   // Under rules 3, the roots of the history follow, also without `[payout]`.
   for (const number of [3, 4]) extensions.repeated(number, 1, 36);
-  return burned > 0n || standings ? { burned_pay_rao: String(burned), standings } : null;
+  const tracks = TRACK_FIELDS.flatMap((number) => extensions.message(number, readTrack) ?? []);
+  const outcome = { burned_pay_rao: String(burned), standings };
+  if (tracks.length > 0) return { ...outcome, tracks };
+  return burned > 0n || standings ? outcome : null;
 }
 
 /** Null for a header without these fields, or of an unknown layout, which can still be proven. */
-export function decodePayoutOutcome(bytes: Uint8Array): PayoutOutcome | null {
+export function decodePayoutOutcome(bytes: Uint8Array): Outcome | null {
   return orNull(() =>
     decode(bytes, (header) => {
       for (let number = 1; number <= 6; number++) header.uint(number);

@@ -4,7 +4,7 @@
 // CHROMIUM              the browser (default: chromium on PATH)
 // GANGLION_TEST_PROOFS  the proofs that the Rust tests write when this is set
 // EXPLORER_BUNDLE       a directory from `npm run build`, to test in place of the binary's bundle
-// EXPLORER_SCREENSHOTS  a directory in which history.test.mjs saves its pages
+// EXPLORER_SCREENSHOTS  a directory in which history.test.mjs and tracks.test.mjs save their pages
 // EXPLORER_SLOWDOWN     a factor for epoch lengths and time limits, on a slow or busy machine (default: 1)
 
 import "./views.test.mjs";
@@ -20,5 +20,6 @@ import "./history.test.mjs";
 import "./figures.test.mjs";
 import "./marking.test.mjs";
 import "./leaderboard.test.mjs";
+import "./tracks.test.mjs";
 import "./external.test.mjs";
 import "./lifecycle.test.mjs";

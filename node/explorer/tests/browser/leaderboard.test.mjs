@@ -130,6 +130,20 @@ describe("the leader rule", () => {
     });
   }
 
+  test("a track's commands name it, and a trial of rules 4 has only a limit", async (t) => {
+    const page = await openFront(t, 1360, {
+      rules: 4,
+      challengers: [challenger(2, 30, 100_000, { hold: 768, scores: scores(900_000) })],
+      track: { name: "small", share_ppm: 1_000_000, least_score_ppm: 0 },
+      tracks: ["small"],
+    });
+    await page.getByText("ganglion submit --track=small PATH").waitFor();
+    await page.getByText("download leader:small").waitFor();
+    const shown = await page.getByRole("main").innerText();
+    assert.match(shown, /30 of at most 768 epochs/);
+    assert.doesNotMatch(shown, /second trial/);
+  });
+
   test("only a node that hosts the leader offers to try it", async (t) => {
     for (const hosts_leader of [undefined, true]) {
       const page = await openFront(t, 1360, { hosts_leader });

@@ -48,12 +48,14 @@ describe("the life of a subnet", () => {
       notices: [
         { code: "halted", level: "problem", text: "Halted." },
         { code: "revision_pending", level: "warning", text: HOSTILE },
+        { code: "scored_zero", level: "info", text: `Run \`x ${MARKUP.version}\` now.` },
       ],
     });
     const page = await openWith(t, { "v1/status": status, ...named(uid) }, "/");
     await notices(page).getByText("The subnet has halted.").waitFor();
     assert.equal(await figure(page, "Stake online").textContent(), "60.0%");
     const conditions = page.getByRole("complementary", { name: "Current conditions" });
+    assert.equal(await conditions.locator("bdi code").textContent(), `x ${MARKUP.version}`);
     const listed = conditions.getByRole("listitem").filter({ hasText: SHOWN });
     assert.match(await listed.textContent(), new RegExp(`uid ${uid} ${hotkey.slice(0, 6)}.*40.00 units`));
     await conditions.getByText(`${SHOWN}.`, { exact: true }).waitFor();

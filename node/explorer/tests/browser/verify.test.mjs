@@ -88,6 +88,8 @@ describe("verifying proofs", () => {
   test("each good and tampered file gets the verdict of `ganglion verify`", { skip }, async (t) => {
     await assertVerdicts(t, PROOFS, 75);
     await assertVerdicts(t, join(PROOFS, "leader"), 10);
+    await assertVerdicts(t, join(PROOFS, "tracks"), 2);
+    await assertVerdicts(t, join(PROOFS, "eight-tracks"), 2);
     await assertVerdicts(t, join(PROOFS, "backward"), 10);
   });
 

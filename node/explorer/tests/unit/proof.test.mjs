@@ -65,6 +65,24 @@ test("a proof's header gives the burned pay and the standings", async () => {
   assert.equal((await verify(short.text)).payout, null);
 });
 
+test("a header gives each track's pay, unless a name is invalid", async () => {
+  function track(name) {
+    const words = name.padEnd(32, "\0").match(/.{8}/g);
+    const root = join(...words.flatMap((word, at) => [[9 + 8 * at], word]));
+    return message({ 1: root, 2: 500_000, 3: 2n ** 60n + 1n, 4: 3 });
+  }
+  const names = ["a", "b".repeat(32)];
+  const good = withHeader(message({ 5: track(names[0]), 6: track(names[1]) }));
+  const figures = { share_ppm: 500_000, paid_rao: String(2n ** 60n + 1n), miners: 3, standings: null };
+  assert.deepEqual(
+    (await verify(good.text, good.checkpoint)).payout.tracks,
+    names.map((name) => ({ name, ...figures })),
+  );
+
+  const bad = withHeader(message({ 5: track("<b>") }));
+  assert.equal((await verify(bad.text, bad.checkpoint)).payout, null);
+});
+
 test("the roots of the history in a header do not change what it shows", async () => {
   for (const [burned, payout] of [
     [5, { burned_pay_rao: "5", standings: null }],

@@ -27,3 +27,11 @@ test("only validators that score are said to", () => {
   assert.match(purpose({ task: "echo" }, ROWS, { scoring_uids: [1] }), /scored by 1 validator$/);
   assert.doesNotMatch(purpose({ task: "echo" }, ROWS, { scoring_uids: [] }), /scored/);
 });
+
+test("one track without a leader is not a subnet without one, and an unpaid track is not healthy", () => {
+  const boards = [board("live"), board("live", { leader: {} })];
+  const status = { epoch: 20, scoring: stake(100, 0) };
+  assert.equal(verdict("live", status, [], ROWS, ...boards).title, "Healthy");
+  const epochs = [{ tracks: [{ name: "small", miners: 1, paid_rao: 0 }] }];
+  assert.equal(verdict("live", status, epochs, ROWS, ...boards).title, "Track unpaid");
+});

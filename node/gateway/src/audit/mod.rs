@@ -92,6 +92,9 @@ pub struct Call {
     /// The request and answer, included only for a few of the miners in [`Query::verify`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub content: Option<Content>,
+    /// In a subnet with tracks, a digest of the name and the params of the call's track.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub track_version: Option<String>,
 }
 
 /// A user's request and its answer. They must not be logged or stored.

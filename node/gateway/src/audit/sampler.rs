@@ -157,6 +157,7 @@ impl Sampler {
             duty,
             is_small,
             input: Input(input),
+            track_version: None,
         })
     }
 
@@ -190,7 +191,7 @@ impl Sampler {
         let mut sent = Vec::new();
         for kept in state.kept.iter().filter(|kept| query.after.is_some_and(|at| kept.number > at))
         {
-            let Call { miner, user, kind, outcome, content } = &kept.call;
+            let Call { miner, user, kind, outcome, content, track_version } = &kept.call;
             let is_wanted = sent.len() < CONTENTS_PER_REPLY
                 && !sent.contains(&kept.uid)
                 && query.verify.contains(&kept.uid);
@@ -199,7 +200,15 @@ impl Sampler {
                 sent.push(kept.uid);
             }
             let miner = miner.clone();
-            calls.push(Call { miner, user: *user, kind: *kind, outcome: *outcome, content });
+            let track_version = track_version.clone();
+            calls.push(Call {
+                miner,
+                user: *user,
+                kind: *kind,
+                outcome: *outcome,
+                content,
+                track_version,
+            });
         }
         Sample { gateway: gateway.to_string(), last: state.last, calls }
     }
@@ -237,6 +246,7 @@ pub(crate) struct SampledCall {
     /// Whether the request is small enough to be exempt from the miner's memory budget.
     is_small: bool,
     input: Input,
+    pub(crate) track_version: Option<String>,
 }
 
 impl SampledCall {
@@ -246,7 +256,8 @@ impl SampledCall {
             .and_then(|output| one_line(output.to_result()));
         let content = output.map(|output| Content { input: self.input.0, output });
         let miner = self.miner.hotkey.to_string();
-        let call = Call { miner, user: self.user, kind: self.kind, outcome, content };
+        let Self { user, kind, track_version, .. } = self;
+        let call = Call { miner, user, kind, outcome, content, track_version };
         self.sampler.store(self.miner.uid, call);
     }
 

@@ -11,6 +11,7 @@ use super::Dispatcher;
 use crate::budget::{Budget, Held};
 use crate::receipt::{self, Signed};
 use crate::routing::Lease;
+use crate::track::TrackHead;
 use crate::wire::{End, Ending, Failure, Head, KEPT_ALIVE, Reply, SILENCE};
 use crate::{Link, Subnet};
 
@@ -38,7 +39,9 @@ impl Exchange {
         (limit, stall): (usize, Duration),
     ) -> Result<Self, Failure> {
         let now = Instant::now();
-        let link = dispatcher.node.call(miner, &head.encode()).await?;
+        let opening = TrackHead { head, track: dispatcher.track_name().map(Into::into) };
+        let opening = serde_json::to_vec(&opening).expect("a head is plain data");
+        let link = dispatcher.node.call(miner, &opening).await?;
         // Wait slightly past the miner's deadline, so that its own error message can arrive.
         let deadline = now + Duration::from_millis(u64::from(head.deadline_ms) + 250);
         // Allow one extra second per 64 KiB, for slow links.

@@ -3,13 +3,15 @@
 mod answer;
 mod search;
 
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher as _, Hasher as _, RandomState};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
 use ganglion_openai::Request;
 use ganglion_types::Hotkey;
+use ganglion_types::internal::TrackId;
 use tokio::time::Instant;
 
 pub use self::answer::Answer;
@@ -20,8 +22,9 @@ pub use self::search::Search;
 use crate::audit::{Outcome, Query, Sample, SampledCall, Sampler};
 use crate::budget::Budget;
 use crate::routing::{Criteria, Lease, Router};
+use crate::track::Track;
 use crate::wire::{Failure, Head};
-use crate::{Node, Subnet};
+use crate::{Node, Subnet, lock};
 
 /// Requests that share this many leading bytes prefer the same miner, to reuse its prompt cache.
 const PREFIX_BYTES: usize = 256;
@@ -64,7 +67,10 @@ pub enum CallError {
 #[derive(Clone)]
 pub struct Dispatcher {
     node: Arc<dyn Node>,
+    track: Option<Arc<Track>>,
     router: Arc<Router>,
+    /// Each track has its own router, so that its turns and its queue ignore the others' traffic.
+    routers: Arc<Mutex<BTreeMap<TrackId, Arc<Router>>>>,
     sampler: Arc<Sampler>,
     timeouts: Timeouts,
     pub(crate) budget: Budget,
@@ -87,12 +93,44 @@ impl Dispatcher {
     pub fn new(node: Arc<dyn Node>, timeouts: Timeouts) -> Self {
         Self {
             node,
+            track: None,
             router: Arc::default(),
+            routers: Arc::default(),
             sampler: Arc::default(),
             timeouts,
             budget: Budget::default(),
             hasher: RandomState::new(),
         }
+    }
+
+    /// Returns a dispatcher that calls only the miners of `track`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn in_track(&self, track: &Arc<Track>) -> Self {
+        let router = Arc::clone(lock(&self.routers).entry(track.id).or_default());
+        Self { track: Some(Arc::clone(track)), router, ..self.clone() }
+    }
+
+    /// Returns a dispatcher for each active track, the default one first.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn by_track(&self) -> Vec<Self> {
+        match &self.node.tracks()[..] {
+            [] => vec![self.clone()],
+            tracks => tracks.iter().map(|track| self.in_track(track)).collect(),
+        }
+    }
+
+    /// Returns the track to which calls are limited.
+    pub(crate) fn track(&self) -> Option<&Track> {
+        self.track.as_deref()
+    }
+
+    /// Returns the name of that track.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn track_name(&self) -> Option<&str> {
+        self.track()?.name.as_deref()
     }
 
     /// Returns how long a call waits while all suitable miners are busy.
@@ -103,7 +141,7 @@ impl Dispatcher {
     /// Returns the current state of the subnet.
     #[must_use]
     pub fn subnet(&self) -> Arc<Subnet> {
-        self.node.subnet()
+        self.track().map_or_else(|| self.node.subnet(), |track| Arc::clone(&track.subnet))
     }
 
     pub(crate) fn refusal(&self) -> Option<String> {
@@ -232,7 +270,9 @@ impl Dispatcher {
     ) -> Option<(Lease, Box<SampledCall>)> {
         let mut hasher = self.hasher.build_hasher();
         request.texts().for_each(|(text, _)| hasher.write(text.as_bytes()));
-        let sampled = self.sampler.assign(subnet, (request, body.len(), hasher.finish()), user)?;
+        let mut sampled =
+            self.sampler.assign(subnet, (request, body.len(), hasher.finish()), user)?;
+        sampled.track_version = self.track().and_then(|track| track.version.clone());
         self.node.miners_admit(request).then_some(())?;
         Some((search.assign(sampled.miner, !sampled.is_low_incentive)?, Box::new(sampled)))
     }

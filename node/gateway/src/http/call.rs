@@ -96,7 +96,9 @@ impl Gateway {
             ApiError::new(StatusCode::BAD_REQUEST, "invalid_request", "`model` is required")
                 .at("model")
         };
-        models::check(&subnet, request.model.as_deref().ok_or_else(missing)?, Some(route))?;
+        let model = request.model.as_deref().ok_or_else(missing)?;
+        let dispatcher = models::select(dispatcher, model, Some(route))?;
+        let subnet = dispatcher.subnet();
         if let Some(refusal) = dispatcher.refusal() {
             return Err(ApiError::new(StatusCode::FORBIDDEN, "gateway_not_authorised", refusal));
         }
@@ -106,6 +108,10 @@ impl Gateway {
                 "unknown_miner",
                 "that miner is not registered",
             ));
+        }
+        if subnet.miners.is_empty() && dispatcher.track_name().is_some() {
+            let message = format!("no miner serves the model {:?}", subnet.model);
+            return Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_miner", message));
         }
         let meta = Meta {
             id: id.to_owned(),
@@ -119,10 +125,9 @@ impl Gateway {
         let ignored = left_out.as_ref().unwrap_or(request.ignored()).header();
         let stream = request.stream;
         let status_wait = STATUS_WAIT_MIN.max(dispatcher.queue_time() + STATUS_MARGIN);
-        let gateway = self.clone();
         let mut pending = async move {
             let _held = held;
-            let answer = gateway.0.dispatcher.ask_as(user, (&request, &body), named).await;
+            let answer = dispatcher.ask_as(user, (&request, &body), named).await;
             let answer = answer.map_err(|error| ApiError::of_call(error, &request, &subnet))?;
             histogram!(FIRST_TOKEN).record(answer.first_output.unwrap_or(began) - began);
             Ok::<_, ApiError>(answer)

@@ -50,9 +50,9 @@ pub(super) fn translate(
 fn describe(value: &mut Value) {
     if let Some(models) = value.get_mut("data").and_then(Value::as_array_mut) {
         models.iter_mut().for_each(describe);
-        let id = value["data"][0]["id"].clone();
-        value["first_id"] = id.clone();
-        value["last_id"] = id;
+        let last = models.len().saturating_sub(1);
+        value["first_id"] = value["data"][0]["id"].clone();
+        value["last_id"] = value["data"][last]["id"].clone();
         value["has_more"] = false.into();
         return;
     }
@@ -130,7 +130,7 @@ impl Gateway {
             }
             (Ok(_), COUNT_PATH) => self.count_tokens(request).await,
             (Ok(_), _) => {
-                let found = models::get(&self.0.dispatcher.subnet(), model_name(&path).flatten());
+                let found = models::get(&self.0.dispatcher, model_name(&path).flatten());
                 found.map(|mut value| {
                     describe(&mut value);
                     value
@@ -151,7 +151,7 @@ impl Gateway {
         let body = body::read(&parts.headers, body, subnet.input_limit, &mut held).await?;
         let translation = Translation::parse(&body)?;
         let chat = ganglion_openai::Request::parse(Route::Chat, &translation.chat)?;
-        models::check(&subnet, chat.model.as_deref().unwrap_or_default(), Some(Route::Chat))?;
+        models::select(dispatcher, chat.model.as_deref().unwrap_or_default(), Some(Route::Chat))?;
         Ok(json!({"input_tokens": translation.estimated_tokens, "estimated": true}))
     }
 }

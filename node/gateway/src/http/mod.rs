@@ -192,8 +192,9 @@ impl Gateway {
                 .start((route, id), request, (named, guard.user()))
                 .await
                 .map(Outcome::StartedCall),
-            (Ok(_), None) => models::get(&self.0.dispatcher.subnet(), model_name(path).flatten())
-                .map(Outcome::Json),
+            (Ok(_), None) => {
+                models::get(&self.0.dispatcher, model_name(path).flatten()).map(Outcome::Json)
+            }
             (Err(error), _) => Err(error),
         };
         match outcome {

@@ -3,7 +3,7 @@
 use super::*;
 use crate::audit::{Outcome, Query, Sample};
 
-const AUDITOR: (&str, &str) = ("authorization", "Bearer audit");
+pub(super) const AUDITOR: (&str, &str) = ("authorization", "Bearer audit");
 
 impl Fixture {
     async fn pull(&self, query: &Value, token: (&str, &str)) -> Response {
@@ -16,7 +16,7 @@ impl Fixture {
 
     /// Fetches all sampled calls. The query is urgent, so that the following requests are all
     /// sampled.
-    async fn sample(&self) -> Sample {
+    pub(super) async fn sample(&self) -> Sample {
         let query = json!({"after": 0, "verify": [0, 1], "urgent": true});
         let body = self.pull(&query, AUDITOR).await.into_body();
         serde_json::from_slice(&axum::body::to_bytes(body, usize::MAX).await.unwrap()).unwrap()
@@ -37,11 +37,11 @@ impl Fixture {
     }
 }
 
-fn miner(uid: u16) -> String {
+pub(super) fn miner(uid: u16) -> String {
     sign::hotkey_of(&key(uid)).to_string()
 }
 
-fn numbered(number: u32, more: &Value) -> String {
+pub(super) fn numbered(number: u32, more: &Value) -> String {
     let messages = json!([{"role": "user", "content": format!("question {number}")}]);
     let mut body = json!({"model": "m", "messages": messages});
     body.as_object_mut().unwrap().extend(more.as_object().unwrap().clone());

@@ -1,26 +1,47 @@
 //! `GET /v1/competition`.
 
 use axum::Json;
-use axum::extract::State;
+use axum::extract::rejection::QueryRejection;
+use axum::extract::{Query, State};
 use ganglion_api::competition::Leaderboard;
+use ganglion_consensus::internal::TrackState;
+use serde::Deserialize;
+use utoipa::IntoParams;
 
 use super::metagraph::last_result;
 use super::submissions::reported;
 use crate::{ApiError, Shared};
 
+#[derive(Debug, Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+pub(crate) struct BoardQuery {
+    /// A track's name; by default the first that is not retired.
+    track: Option<String>,
+}
+
 /// The payout rule in force, the leader, its challengers, their scores and the queue of submissions.
 #[utoipa::path(
     get, path = "/competition", operation_id = "competition", tag = "subnet",
+    params(BoardQuery),
     responses((status = 200, description = "The leaderboard; every subnet has one.", body = Leaderboard))
 )]
-pub(crate) async fn get(State(app): Shared) -> Result<Json<Leaderboard>, ApiError> {
+pub(crate) async fn get(
+    State(app): Shared,
+    query: Result<Query<BoardQuery>, QueryRejection>,
+) -> Result<Json<Leaderboard>, ApiError> {
+    let Query(query) = query?;
     let reported = reported(&app).await;
     app.read(move |app| {
         let now = app.now();
+        let default = TrackState::default_of(&now.state);
+        let track = query.track.map_or(Some(default), |name| TrackState::named(&now.state, &name));
+        let track = track.ok_or_else(|| app.absent("the subnet has no such track"))?;
+
         let result = last_result(app, &now)?;
-        let mut board = Leaderboard::with_reports(&now.state, &result, &reported);
-        board.hosts_leader =
-            app.submission_store.as_ref().is_some_and(|store| store.hosts_leader());
+        let mut board = Leaderboard::with_reports(&now.state, track, &result, &reported);
+        board.hosts_leader = app.submission_store.as_ref().is_some_and(|store| {
+            store.hosts_leader() && store.hosted_track().or(default.name()) == track.name()
+        });
         Ok(Json(board))
     })
     .await

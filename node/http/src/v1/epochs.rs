@@ -7,6 +7,7 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use ganglion_api::competition::{EpochListEntry, EpochReport};
 use ganglion_api::history::{EpochCut, EpochGaps};
+use ganglion_api::internal::TrackOutcome;
 use ganglion_api::types::{
     Amount, EpochDetail, EpochSummary, Offence, OperationOutcome, ResultRow, WeightsRow,
 };
@@ -82,6 +83,7 @@ pub(crate) async fn list(
                 let (summary, gaps) = summary(app, &now, decided, result)?;
                 let mut entry = EpochListEntry::new(summary, result.header.extensions.into());
                 entry.gaps = gaps;
+                entry.tracks = TrackOutcome::all(&result.header.extensions);
                 summaries.push(entry);
             }
         }
@@ -110,6 +112,7 @@ pub(crate) async fn show(
         let payout = complete.result().header.extensions.into();
         let mut report = EpochReport::new(detail(&now, summary, &complete), payout);
         report.gaps = gaps;
+        report.tracks = TrackOutcome::all(&complete.result().header.extensions);
         Ok(Json(report))
     })
     .await

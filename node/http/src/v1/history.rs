@@ -9,6 +9,7 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use ganglion_api::history::{HistoryPoint, ParticipantHistory, RecentHistory, RecentRow};
 use ganglion_api::types::Amount;
+use ganglion_consensus::internal::{TrackState, scored_since};
 use ganglion_consensus::ledger::{Participant, ResultRow, State as Ledger};
 use ganglion_persist::StoredResult;
 use ganglion_storage::Reader;
@@ -104,9 +105,11 @@ fn sample(from: u64, to: u64, points: u64) -> (u64, Vec<u64>) {
     (step, multiples.take_while(|epoch| *epoch < to).chain([to]).collect())
 }
 
-/// A partial result row, for decoding only the incentive.
+/// A partial result row, for decoding only the pay and the incentive.
 #[derive(Message)]
 struct Incentive {
+    #[prost(uint64, tag = "4")]
+    paid: u64,
     #[prost(uint32, tag = "6")]
     incentive: u32,
 }
@@ -123,11 +126,13 @@ impl Series<'_> {
     fn points(&self, epochs: &[u64], step: u64) -> Result<Vec<HistoryPoint>, ApiError> {
         let rows = epochs.len() as u64 * u64::from(self.state.uid_count());
         let rank_step = step.saturating_mul(rows.div_ceil(RANK_ROWS_MAX));
+        let track = TrackState::of_miner(self.state, self.uid);
         let mut points = Vec::with_capacity(epochs.len());
         for &number in epochs {
             let epoch = Epoch::new(number);
             let Some(row) = result_row(self.reader, epoch, self.uid)? else { continue };
             let has_rank = self.holder.role == Role::Miner
+                && (track.name().is_none() || scored_since(self.state, self.uid) < epoch)
                 && (number.is_multiple_of(rank_step) || epochs.last() == Some(&number));
             points.push(HistoryPoint {
                 epoch: number,
@@ -147,14 +152,20 @@ impl Series<'_> {
     }
 
     /// Computes a miner's rank as the metagraph does. Results do not record roles, so current
-    /// validators are excluded.
+    /// validators are excluded, and with tracks all who have not been on its track since then.
     fn rank(&self, epoch: Epoch, own: &ResultRow) -> Result<u16, ApiError> {
         let is_validator = |uid| {
             self.state.participant(Uid::new(uid)).is_some_and(|member| member.role != Role::Miner)
         };
+        let track = TrackState::of_miner(self.state, self.uid);
         let is_better = |(uid, bytes): &&(u16, Vec<u8>)| {
-            !is_validator(*uid)
-                && Incentive::decode(&**bytes).is_ok_and(|row| row.incentive > own.incentive.into())
+            let Ok(row) = Incentive::decode(&**bytes) else { return false };
+            if track.name().is_none() {
+                return !is_validator(*uid) && row.incentive > own.incentive.into();
+            }
+            track.contains(Uid::new(*uid))
+                && scored_since(self.state, Uid::new(*uid)) < epoch
+                && (row.paid, row.incentive) > (own.paid.get(), own.incentive.into())
         };
         let better = StoredResult::read(self.reader, epoch)?.rows.iter().filter(is_better).count();
         Ok(u16::try_from(better + 1).unwrap_or(u16::MAX))

@@ -1,14 +1,18 @@
 //! `GET /v1/metagraph`.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use axum::Json;
 use axum::extract::State;
 use ganglion_api::competition::{DisplayName, MetagraphReport};
+use ganglion_api::internal::{MinerTrack, TrackOutcome};
 use ganglion_api::types::{Amount, Metagraph, MetagraphRow};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{EpochResult, Participant, State as Ledger};
+use ganglion_services::internal::merit;
 use ganglion_services::view::Snapshot;
-use ganglion_types::{Epoch, Role, Uid};
+use ganglion_types::{Epoch, Uid};
 
 use crate::{ApiError, App, Shared, epochs};
 
@@ -28,6 +32,8 @@ pub(crate) async fn get(State(app): Shared) -> Result<Json<MetagraphReport>, Api
         report.links = super::links::linked_uids(&now.state);
         let uids = now.state.participants().map(|(uid, _)| uid);
         report.names = uids.filter_map(|uid| DisplayName::of(&now.state, uid)).collect();
+        report.tracks = TrackOutcome::all(&result.header.extensions);
+        report.miner_tracks = miner_tracks(&now.state).collect();
         Ok(Json(report))
     })
     .await
@@ -58,16 +64,7 @@ pub(crate) fn rows(
     let figures = |uid: Uid, member: &Participant| {
         result.row(uid).filter(|row| row.hotkey == member.hotkey).copied()
     };
-    let mut incentives: Vec<u16> = state
-        .participants()
-        .filter(|(_, member)| member.role == Role::Miner)
-        .map(|(uid, member)| figures(uid, member).map_or(0, |row| row.incentive))
-        .collect();
-    incentives.sort_unstable_by(|a, b| b.cmp(a));
-    let rank = |incentive: u16| {
-        let better = incentives.partition_point(|other| *other > incentive);
-        u16::try_from(better + 1).unwrap_or(u16::MAX)
-    };
+    let ranks = ranks(state, result);
     let row = |(uid, member): (Uid, &Participant)| {
         let figures = figures(uid, member);
         let incentive = figures.map_or(0, |row| row.incentive);
@@ -87,7 +84,7 @@ pub(crate) fn rows(
             validator_trust: figures.map_or(0, |row| row.validator_trust),
             paid_rao: Amount(figures.map_or(0, |row| row.paid.get())),
             paid_delegators_rao: Amount(figures.map_or(0, |row| row.delegated.get())),
-            rank: (member.role == Role::Miner).then(|| rank(incentive)),
+            rank: ranks.get(&uid).copied(),
             last_update: member.last_update.get(),
             registered_at: member.registered_at.get(),
             immune_until: immune_until(state, member).get(),
@@ -96,6 +93,29 @@ pub(crate) fn rows(
         }
     };
     state.participants().filter(|(_, member)| wanted(member)).map(row).collect()
+}
+
+/// Ranks each miner within its track. Equal miners share a rank.
+fn ranks(state: &Ledger, result: &EpochResult) -> BTreeMap<Uid, u16> {
+    let mut ranks = BTreeMap::new();
+    for track in TrackState::active(state) {
+        let mut miners: Vec<_> =
+            track.miners().map(|uid| (merit(state, result, uid), uid)).collect();
+        miners.sort_unstable_by(|a, b| b.cmp(a));
+        for (own, uid) in &miners {
+            let better = miners.partition_point(|(other, _)| other > own);
+            ranks.insert(*uid, u16::try_from(better + 1).unwrap_or(u16::MAX));
+        }
+    }
+    ranks
+}
+
+fn miner_tracks(state: &Ledger) -> impl Iterator<Item = MinerTrack> {
+    state.participants().filter_map(|(uid, _)| {
+        let track = TrackState::of_miner(state, uid);
+        let name = track.name().filter(|_| track.contains(uid))?;
+        Some(MinerTrack { uid: uid.get(), track: name.into() })
+    })
 }
 
 /// Returns the first epoch after a participant's immunity period.

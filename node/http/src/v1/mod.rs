@@ -37,6 +37,7 @@ pub(super) mod stages;
 pub(crate) mod status;
 pub(super) mod submissions;
 pub(super) mod tasks;
+pub(super) mod tracks;
 pub(super) mod uploads;
 pub(super) mod weights;
 
@@ -74,6 +75,7 @@ fn read_routes() -> Routes {
         .routes(routes!(invitation::get))
         .routes(routes!(metagraph::get))
         .routes(routes!(competition::get))
+        .routes(routes!(tracks::get))
         .routes(routes!(epochs::list))
         .routes(routes!(epochs::show))
         .routes(routes!(epochs::cut))

@@ -8,11 +8,12 @@ use axum::response::IntoResponse;
 use ganglion_api::types::{EXCLUSIVE_NONCE, IDEMPOTENCY_KEY, OpCheck, SubmitOp, SubmittedOp};
 use ganglion_base::diagnostics::Code;
 use ganglion_config::address;
+use ganglion_consensus::internal::{tracks, violations};
 use ganglion_consensus::ledger::{
     self, Failure, Inadmissible, Outcome, Preflight, State as Ledger,
 };
 use ganglion_types::{
-    Body as ItemBody, Canonical as _, Epoch, Item, Operation, RegistryOp, limits,
+    Body as ItemBody, Canonical as _, Epoch, ExtensionOp, Item, Operation, RegistryOp, limits,
 };
 
 use crate::guard::read_json;
@@ -221,13 +222,21 @@ fn unspendable(operation: &Operation) -> Option<String> {
 
 /// Lists the manifest rules that a revision would violate in the current state.
 fn broken_rules(state: &Ledger, operation: &Operation) -> String {
-    let Operation::Revise { changes, .. } = operation.inner() else { return String::new() };
+    let (changes, table) = match operation.inner() {
+        Operation::Revise { changes, .. } => (&changes[..], tracks(state)),
+        Operation::Extension(ExtensionOp::ReviseTracks { tracks, .. }) => (&[][..], tracks),
+        _ => return String::new(),
+    };
+    if !table.follows(tracks(state)) {
+        return "tracks must list all earlier ones in order, and keep retired ones retired".into();
+    }
+
     let mut parameters = *state.parameters();
     for change in changes {
         // A change that cannot be applied has already been rejected as inadmissible.
         let _ = parameters.set(change);
     }
-    let violations = parameters.violations(state.manifest());
+    let violations = violations(state, &parameters, table);
     let mut broken: Vec<String> = violations
         .iter()
         .map(|violation| format!("{} {}", violation.field, violation.rule))

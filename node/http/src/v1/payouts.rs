@@ -5,6 +5,7 @@ use axum::extract::rejection::PathRejection;
 use axum::extract::{Path, State};
 use ganglion_api::competition::PayoutsReport;
 use ganglion_api::history::Payouts;
+use ganglion_api::internal::TrackOutcome;
 use ganglion_api::types::Amount;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
 use ganglion_types::Epoch;
@@ -27,7 +28,10 @@ pub(crate) async fn get(
     let epoch = epoch_of(&path?.0)?;
     app.read(move |app| {
         let result = decided(&app.reader()?, &app.context.view.state(), epoch)?.take_result()?;
-        Ok(Json(PayoutsReport::new(payouts(epoch, &result), result.header.extensions.into())))
+        let mut report =
+            PayoutsReport::new(payouts(epoch, &result), result.header.extensions.into());
+        report.tracks = TrackOutcome::all(&result.header.extensions);
+        Ok(Json(report))
     })
     .await
 }

@@ -5,11 +5,13 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::internal::{HotkeyVoter, RevisionsReport};
+use ganglion_api::internal::{HotkeyVoter, ProposedTracks, RevisionsReport, track_changes};
 use ganglion_api::params_json;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use ganglion_config::parameters;
-use ganglion_consensus::internal::{approves, hotkeys_vote, lapses_at, owner_delay};
+use ganglion_consensus::internal::{
+    approves, hotkeys_vote, lapses_at, owner_delay, proposed_tracks, tracks,
+};
 use ganglion_consensus::ledger::{Participant, Revision, State as Ledger};
 use ganglion_services::quorum::stake_to_certify;
 use ganglion_types::{Change, Coldkey, Parameter};
@@ -36,7 +38,19 @@ pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
         revisions: state.revisions().iter().map(row).collect(),
     };
     let hotkey_voters = if hotkeys_vote(&state) { hotkey_voters(&state) } else { Vec::new() };
-    Json(RevisionsReport { pending, follows_registry: state.follows(), hotkey_voters })
+    let proposed_tracks = state.revisions().keys().filter_map(|id| proposed(&state, *id)).collect();
+    Json(RevisionsReport {
+        pending,
+        follows_registry: state.follows(),
+        hotkey_voters,
+        proposed_tracks,
+    })
+}
+
+fn proposed(state: &Ledger, id: u64) -> Option<ProposedTracks> {
+    let table = proposed_tracks(state, id)?;
+    let changes = track_changes(tracks(state), table);
+    Some(ProposedTracks { id, tracks: table.0.iter().map(Into::into).collect(), changes })
 }
 
 fn members(state: &Ledger) -> impl Iterator<Item = &Participant> {

@@ -2,7 +2,9 @@
 
 use axum::Json;
 use axum::extract::State;
+use ganglion_api::internal::track_result;
 use ganglion_api::shares::{MinerShare, Shares, SharesRegistry};
+use ganglion_consensus::internal::{TrackState, scored_since, track_results};
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger, split};
 use ganglion_services::view::Snapshot;
 use ganglion_types::extensions::MILLION;
@@ -55,7 +57,14 @@ fn shares(state: &Ledger, result: &EpochResult) -> Shares {
     let paid = result.rows.iter().map(|row| payments.for_mining(row)).collect();
     let burned = result.header.extensions.burned_pay.get();
     (all.shares, all.burned_ppb) = divide(state, &result.rows, paid, burned);
-    (all.incentives, all.incentives_burned_ppb) = by_incentive(state, &result.rows);
+
+    let header = &result.header.extensions;
+    (all.incentives, all.incentives_burned_ppb) = match track_results(header).next() {
+        None => by_incentive(state, &result.rows),
+        Some(_) if result.rows.iter().all(|row| row.incentive == 0) => (Vec::new(), 0),
+        Some(_) if header.standings.is_none() => (all.shares.clone(), all.burned_ppb),
+        Some(_) => by_track(state, result),
+    };
     all
 }
 
@@ -70,6 +79,31 @@ fn by_incentive(state: &Ledger, rows: &[ResultRow]) -> (Vec<MinerShare>, u64) {
     let total: u64 = rows.iter().map(|row| u64::from(row.incentive) * u64::from(MILLION)).sum();
     let burned = total - amounts.iter().sum::<u64>();
     divide(state, rows, amounts, burned)
+}
+
+/// Divides each track's share by incentive. A miner that has just switched gets nothing, because
+/// its incentive is from another track.
+fn by_track(state: &Ledger, result: &EpochResult) -> (Vec<MinerShare>, u64) {
+    let burn = state.hyperparameters().extensions.payout.map_or(0, |rules| rules.burn);
+    let mut amounts = vec![0; result.rows.len()];
+    let mut total = 0;
+    for track in TrackState::all(state) {
+        let Some(share) = track_result(result, track).map(|own| u64::from(own.share)) else {
+            continue;
+        };
+        total += share * u64::from(MILLION);
+
+        let incentives = result.rows.iter().map(|row| {
+            let is_own = track.contains(row.uid) && scored_since(state, row.uid) < state.epoch();
+            if is_own { row.incentive.into() } else { 0 }
+        });
+        let parts =
+            split(share * u64::from(MILLION.saturating_sub(burn)), &incentives.collect::<Vec<_>>());
+        amounts.iter_mut().zip(parts).for_each(|(amount, part)| *amount += part);
+    }
+
+    let burned = total - amounts.iter().sum::<u64>();
+    divide(state, &result.rows, amounts, burned)
 }
 
 /// Scales one amount for each row, and the burned amount, to billionths.

@@ -6,7 +6,7 @@ use ganglion_api::condition::StatusReport;
 use ganglion_api::internal::private_epochs;
 use ganglion_api::types::{Amount, ForkSeen, JoinStatus, Status, SyncStatus};
 use ganglion_persist::snapshots::join::Joining;
-use ganglion_services::internal::connectivity;
+use ganglion_services::internal::{connectivity, own_track};
 use ganglion_services::quorum::{stake_to_certify, stake_to_halt};
 use ganglion_services::view::Snapshot;
 use ganglion_subnet::SyncProgress;
@@ -40,6 +40,7 @@ pub(super) fn status(app: &App, access: Access) -> StatusReport {
     report.scoring = condition.scoring;
     report.notices = if access.is_public() { notices.list_public() } else { notices.list() };
     report.network = Some(connectivity(&app.context.view, &*app.context.network));
+    report.track = own_track(&app.context.view);
     report
 }
 

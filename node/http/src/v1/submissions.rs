@@ -9,6 +9,7 @@ use axum::http::{HeaderMap, header};
 use axum::response::IntoResponse;
 use ganglion_api::internal::{Reported, entry_scores, former_winners};
 use ganglion_api::submissions::{Holding, SubmissionDetail, SubmissionReports, SubmissionTerms};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{
     ExtensionRefusal, Inadmissible, State as Ledger, Submission, SubmissionStatus,
 };
@@ -51,9 +52,15 @@ fn row_of(app: &App, id: &str) -> Result<(SubmissionDetail, Submission), ApiErro
             return Ok((SubmissionDetail::of(&state, uid, &row), row));
         }
     }
-    let uid = match id {
-        "leader" => state.leader_uid().ok_or_else(|| app.absent("there is no leader yet"))?,
-        _ => find(app, &state, id)?.0,
+    let led = match id.strip_prefix("leader:") {
+        Some(name) => Some(
+            TrackState::named(&state, name).ok_or_else(|| app.absent("there is no such track"))?,
+        ),
+        None => (id == "leader").then(|| TrackState::default_of(&state)),
+    };
+    let uid = match led {
+        Some(track) => track.leader_uid().ok_or_else(|| app.absent("there is no leader yet"))?,
+        None => find(app, &state, id)?.0,
     };
     let row = state.submissions().get(&uid);
     let row = row.ok_or_else(|| app.absent(&format!("uid {uid} has no submission")))?;
@@ -99,7 +106,7 @@ pub(crate) async fn terms(State(app): Shared) -> Result<Json<SubmissionTerms>, A
 /// A miner's latest submission, with its place in the queue or its verdict.
 #[utoipa::path(
     get, path = "/submissions/{participant}", operation_id = "submission", tag = "competition",
-    params(("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment.")),
+    params(("participant" = String, Path, description = "A uid, a hotkey, `leader[:TRACK]` or a winner's commitment.")),
     responses((status = 200, description = "The submission.", body = SubmissionDetail))
 )]
 pub(crate) async fn get(
@@ -114,7 +121,7 @@ pub(crate) async fn get(
 #[utoipa::path(
     get, path = "/submissions/{participant}/reports", operation_id = "submission_reports",
     tag = "competition",
-    params(("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment.")),
+    params(("participant" = String, Path, description = "A uid, a hotkey, `leader[:TRACK]` or a winner's commitment.")),
     responses((status = 200, description = "The reports.", body = SubmissionReports))
 )]
 pub(crate) async fn reports(
@@ -137,7 +144,7 @@ pub(crate) async fn reports(
 #[utoipa::path(
     post, path = "/submissions/{participant}/fetch", operation_id = "fetch_submission",
     tag = "competition", security(("token" = [])),
-    params(("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment.")),
+    params(("participant" = String, Path, description = "A uid, a hotkey, `leader[:TRACK]` or a winner's commitment.")),
     responses((status = 200, description = "How much the node holds.", body = Holding))
 )]
 pub(crate) async fn fetch(
@@ -155,7 +162,7 @@ pub(crate) async fn fetch(
 #[utoipa::path(
     get, path = "/submissions/{participant}/index", operation_id = "submission_index",
     tag = "competition",
-    params(("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment.")),
+    params(("participant" = String, Path, description = "A uid, a hotkey, `leader[:TRACK]` or a winner's commitment.")),
     responses((
         status = 200, description = "See docs/spec/submissions.md.",
         body = String, content_type = "application/octet-stream"
@@ -174,7 +181,7 @@ pub(crate) async fn index(
     get, path = "/submissions/{participant}/parts/{part}", operation_id = "submission_part",
     tag = "competition",
     params(
-        ("participant" = String, Path, description = "A uid, a hotkey, `leader` or a winner's commitment."),
+        ("participant" = String, Path, description = "A uid, a hotkey, `leader[:TRACK]` or a winner's commitment."),
         ("part" = u32, Path, description = "The part's number, from 0.")
     ),
     responses((

@@ -9,17 +9,18 @@ use axum::extract::{Query, State};
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Response};
 use ganglion_api::AskMiners;
-use ganglion_api::types::{TaskAnswers, TaskCall, TaskSample};
+use ganglion_api::types::{TaskAnswers, TaskSample};
 use ganglion_base::diagnostics::Code;
-use ganglion_consensus::ledger::{Participant, State as Ledger};
+use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::ledger::State as Ledger;
 use ganglion_gateway::internal::parse_failure;
 use ganglion_gateway::wire::Failure;
 use ganglion_services::metrics::{Task, task_ended};
 use ganglion_services::tasks::INPUT_BYTES;
-use ganglion_types::Role;
+use ganglion_worker::internal::track_input;
 use serde::Deserialize;
 use serde_json::value::RawValue;
-use utoipa::IntoParams;
+use utoipa::{IntoParams, ToSchema};
 
 use crate::guard::read_json;
 use crate::{ApiError, BODY_BYTES_MAX, Shared};
@@ -28,13 +29,30 @@ const MINERS: std::ops::RangeInclusive<u16> = 1..=16;
 const TIMEOUT_MS: std::ops::RangeInclusive<u64> = 100..=600_000;
 const TIMEOUT_MS_DEFAULT: u64 = 5_000;
 
-/// A [`TaskCall`] that preserves the input's exact bytes, which the receipt's request digest
-/// covers.
-#[derive(Deserialize)]
-struct ExactCall {
+/// `POST /v1/tasks`.
+// Unlike the client's type, it preserves the input's exact bytes, which the receipt covers.
+#[derive(Deserialize, ToSchema)]
+pub(crate) struct TaskCall {
+    /// Any JSON value that the task type accepts.
+    #[schema(value_type = Value)]
     input: Box<RawValue>,
+    /// How many of the best miners to ask, 1 to 16; 1 by default.
     miners: Option<u16>,
+    /// Milliseconds to wait, 100 to 600000; 5000 by default.
     timeout_ms: Option<u64>,
+    /// The track whose miners are asked; by default the first that is not retired.
+    track: Option<String>,
+}
+
+/// Returns the active track of this name, or the default one.
+fn find_track<'a>(state: &'a Ledger, name: Option<&str>) -> Result<TrackState<'a>, ApiError> {
+    let found = TrackState::active(state).find(|track| name.is_none() || track.name() == name);
+    found.ok_or_else(|| {
+        let names: Vec<_> = TrackState::active(state).filter_map(|track| track.name()).collect();
+        let names = if names.is_empty() { "none".into() } else { names.join(", ") };
+        ApiError::bad_request(format!("unknown or retired track; this subnet has {names}"))
+            .with_cause(&Code::RULE_NO_TRACK)
+    })
 }
 
 fn input_bytes(state: &Ledger) -> usize {
@@ -79,7 +97,7 @@ pub(crate) async fn call(
     body: Body,
 ) -> Result<Response, ApiError> {
     let state = app.context.view.state();
-    let call: ExactCall = read_json(&headers, body, body_bytes(&state)).await?;
+    let call: TaskCall = read_json(&headers, body, body_bytes(&state)).await?;
     let miners = call.miners.unwrap_or(1);
     let timeout_ms = call.timeout_ms.unwrap_or(TIMEOUT_MS_DEFAULT);
     if !MINERS.contains(&miners) {
@@ -88,8 +106,16 @@ pub(crate) async fn call(
     if !TIMEOUT_MS.contains(&timeout_ms) {
         return Err(ApiError::bad_request("`timeout_ms` must be 100 to 600000"));
     }
+    let track = find_track(&state, call.track.as_deref())?;
     let input = input(&call.input, input_bytes(&state))?;
     if state.hyperparameters().extensions.competition.is_some() {
+        let host = app.submission_store.as_ref().filter(|store| store.hosts_leader());
+        let hosted =
+            host.and_then(|host| host.hosted_track().or(TrackState::default_of(&state).name()));
+        if let Some(hosted) = hosted.filter(|hosted| Some(*hosted) != track.name()) {
+            let message = format!("this node hosts only the track {hosted}; see its host_track");
+            return Err(ApiError::busy(message).with_cause(&Code::LEADER_NOT_HOSTED));
+        }
         return ask_leader(&*app.context.tasks, input, timeout_ms).await;
     }
     if state.hyperparameters().extensions.external_weights {
@@ -101,15 +127,18 @@ pub(crate) async fn call(
         return Err(ApiError::forbidden(refusal).with_cause(&Code::GATEWAY_NOT_AUTHORISED));
     }
     // Report a subnet without miners separately, since a longer timeout would not help.
-    let is_miner = |member: &Participant| member.role == Role::Miner;
     let began = Instant::now();
-    if !state.participants().any(|(_, member)| is_miner(member)) {
+    if track.miners().next().is_none() {
         task_ended(Task::NoMiners, began.elapsed());
+        if let Some(name) = track.name() {
+            return Err(ApiError::busy(format!("the track {name} has no miner to query")));
+        }
         return Err(ApiError::busy(
             "the subnet has no miner to query; register one with `ganglion register`",
         ));
     }
-    let asked = app.context.tasks.ask(input, miners, Duration::from_millis(timeout_ms)).await;
+    let timeout = Duration::from_millis(timeout_ms);
+    let asked = app.context.tasks.ask_in_track(call.track, input, miners, timeout).await;
     let answered = asked.as_ref().is_ok_and(|answers| !answers.answers.is_empty());
     task_ended(if answered { Task::Answered } else { Task::Unanswered }, began.elapsed());
     let answers = asked.map_err(ApiError::timeout)?;
@@ -165,6 +194,8 @@ fn nobody_answered(answers: &TaskAnswers, timeout_ms: u64) -> ApiError {
 pub(crate) struct SampleQuery {
     /// Task number, modulo the task count; 0 by default.
     number: Option<u32>,
+    /// The task's track; by default the first that is not retired.
+    track: Option<String>,
 }
 
 /// A sample task from a validator's latest round.
@@ -177,9 +208,15 @@ pub(crate) async fn sample(
     State(app): Shared,
     query: Result<Query<SampleQuery>, QueryRejection>,
 ) -> Result<Json<TaskSample>, ApiError> {
-    let number = query?.number.unwrap_or(0);
+    let Query(query) = query?;
+    let number = query.number.unwrap_or(0);
+    let state = app.context.view.state();
+    let track = find_track(&state, query.track.as_deref())?;
+
     let none = |reason: &str| ApiError::busy(format!("no validator gave a sample: {reason}"));
     let sample = app.context.tasks.sample(number).await.map_err(|reason| none(&reason))?;
-    let input = serde_json::from_slice(&sample.input).map_err(|_| none("its task is not JSON"))?;
+    let input = track_input(sample.input, track.name());
+    let input = input.ok_or_else(|| none("its last round skipped this track"))?;
+    let input = serde_json::from_slice(&input).map_err(|_| none("its task is not JSON"))?;
     Ok(Json(TaskSample { number: number % sample.count.max(1), count: sample.count, input }))
 }

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use ganglion_base::files;
 use ganglion_openai::{CHAT, Description, Server};
+use ganglion_worker::internal::TrackHello;
 use ganglion_worker::protocol::Hello;
 use tokio::time::{Duration, timeout};
 
@@ -66,6 +67,25 @@ impl ServerOptions {
     pub fn user_capacity(&self, described: &Description) -> usize {
         let all = self.known_capacity(described).unwrap_or(DEFAULT_CAPACITY);
         (all - (all / 4).clamp(1, 16)).max(1) as usize
+    }
+
+    /// Returns the reference for the track of `hello`. This server stands in only for the first
+    /// track: its model would reject the honest miners of another.
+    pub(super) fn reference(
+        &self,
+        references: &[String],
+        hello: &TrackHello,
+    ) -> Result<Self, String> {
+        let Some(track) = &hello.track else { return Ok(self.clone()) };
+        let own =
+            references.iter().rev().find_map(|entry| entry.strip_prefix(track)?.strip_prefix('='));
+        match own {
+            Some(url) => Ok(Self { url: url.into(), model: None, ..self.clone() }),
+            None if hello.is_first => Ok(self.clone()),
+            None => Err(format!(
+                "the track {track} has no reference model: add \"{track}=URL\" to worker_references"
+            )),
+        }
     }
 
     /// Sends a test request at startup, if the server might refuse the subnet's sampling options or

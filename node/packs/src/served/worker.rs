@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use ganglion_openai::{Description, Server, ServerErrorKind};
 use ganglion_worker::concurrent::{self, AsyncWorker, Reply, parse_params};
+use ganglion_worker::internal::TrackHello;
 use ganglion_worker::protocol::{
     CANCEL, Hello, INTERNAL_ERROR, METHOD_NOT_FOUND, MakeProbe, MakeTask, MakeTaskReply,
     PAYLOAD_BYTES_MAX, PROBES, REAL_CALLS, RpcError, SAMPLING, TASK_RANGES, TASKS_PER_CALL_MAX,
@@ -39,13 +40,24 @@ enum Ready {
 #[derive(Debug)]
 struct ModelServerWorker {
     options: Option<ServerOptions>,
+    /// The references of further tracks, each `TRACK=URL`.
+    references: Vec<String>,
     scorer: String,
     ready: OnceLock<Ready>,
 }
 
 /// Answers calls on stdin and stdout until stdin closes.
-pub(crate) fn run(options: Option<ServerOptions>, scorer: &str) -> std::io::Result<()> {
-    let worker = ModelServerWorker { options, scorer: scorer.to_owned(), ready: OnceLock::new() };
+pub(crate) fn run(
+    options: Option<ServerOptions>,
+    references: Vec<String>,
+    scorer: &str,
+) -> std::io::Result<()> {
+    let worker = ModelServerWorker {
+        options,
+        references,
+        scorer: scorer.to_owned(),
+        ready: OnceLock::new(),
+    };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
     let served =
         runtime.block_on(concurrent::serve(worker, tokio::io::stdin(), tokio::io::stdout()));
@@ -88,7 +100,8 @@ async fn wait_for(options: &ServerOptions, hello: &Hello) -> Result<(Server, Des
 }
 
 impl ModelServerWorker {
-    async fn hello(&self, hello: &Hello) -> Result<Value, String> {
+    async fn hello(&self, call: &TrackHello) -> Result<Value, String> {
+        let hello = &call.hello;
         let output_limit = hello.max_output_bytes.unwrap_or(PAYLOAD_BYTES_MAX);
         let version = env!("CARGO_PKG_VERSION");
         let (ready, info) = if hello.role == Role::Miner {
@@ -118,6 +131,7 @@ impl ModelServerWorker {
             if scoring.needs_reference()
                 && let Some(options) = &self.options
             {
+                let options = &options.reference(&self.references, call)?;
                 // Fix the model name now, because the server may load other models later.
                 let (reference, described) = wait_for(options, hello).await?;
                 server = Some((reference, Some(described.model)));

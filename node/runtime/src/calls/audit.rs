@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use ganglion_gateway::audit::{self, Call, Content, Fault, Kind, Outcome, Query, Sample};
+use ganglion_gateway::internal::Track;
 use ganglion_gateway::metrics::call_audited;
 use ganglion_openai::{Route, Server};
 use ganglion_types::Hotkey;
@@ -35,6 +36,7 @@ const IDLE_FACTOR: u32 = 2;
 /// An answer that waits to be verified.
 struct Pending {
     miner: Hotkey,
+    track: Arc<Track>,
     source: usize,
     user: u16,
     kind: Kind,
@@ -62,10 +64,9 @@ impl Prober {
             self.dispatcher.expire_sample();
             let call_state = self.outbound.call_state();
             let is_due = self.samples_calls && call_state.is_validator && has_routes;
-            if !is_due {
+            if !is_due || self.workers.running().is_none() {
                 continue;
             }
-            let Some(worker) = self.workers.running() else { continue };
             for miner in verifying.try_join_next().and_then(Result::ok).unwrap_or_else(Vec::new) {
                 // The delay is exponentially distributed, so that a miner cannot predict which of
                 // its answers is verified next.
@@ -74,8 +75,10 @@ impl Prober {
             }
             cooldowns.retain(|_, until| Instant::now() < *until);
             let mut query = self.workers.service().query(&call_state.subnet.miners);
-            if verifying.is_empty() && worker.has_feature(REAL_CALLS) {
-                let miners = call_state.subnet.miners.iter();
+            if verifying.is_empty() {
+                let tracks = call_state.tracks.iter();
+                let tracks = tracks.filter(|track| self.scorer(track, REAL_CALLS).is_some());
+                let miners = tracks.flat_map(|track| &track.subnet.miners);
                 query.verify.extend(
                     miners
                         .filter(|miner| !cooldowns.contains_key(&miner.hotkey))
@@ -119,17 +122,22 @@ impl Prober {
         self.note_hotkey(source, sample.gateway.parse().ok());
         let mut pending = Vec::new();
         for call in sample.calls {
-            let is_miner =
-                |key: &Hotkey| call_state.subnet.miners.iter().any(|miner| miner.hotkey == *key);
-            let Some(miner) = call.miner.parse().ok().filter(is_miner) else { continue };
+            let Ok(miner) = call.miner.parse() else { continue };
+            let Some(track) = call_state.track_of(&miner).cloned() else { continue };
+            if call.track_version != track.version || !self.is_current(&miner, &track) {
+                continue;
+            }
+
+            let may_refuse =
+                may_refuse(call.kind, &track.params, call_state.admits_earlier_release);
             // Offset the user number by the source, since equal numbers at two gateways are
             // different users.
             let user = call.user.wrapping_add(u16::try_from(source).unwrap_or_default());
-            call_audited(label(source), self.count(source, miner, user, &call, call_state));
+            call_audited(label(source), self.count(source, miner, user, &call, may_refuse));
             if pending.len() < ANSWERS_PER_REPLY
                 && let Some(content) = call.content
             {
-                pending.push(Pending { miner, source, user, kind: call.kind, content });
+                pending.push(Pending { miner, track, source, user, kind: call.kind, content });
             }
         }
         pending
@@ -143,11 +151,9 @@ impl Prober {
         miner: Hotkey,
         user: u16,
         call: &Call,
-        call_state: &CallState,
+        may_refuse: bool,
     ) -> &'static str {
         let service = self.workers.service();
-        let may_refuse =
-            may_refuse(call.kind, &call_state.params, call_state.admits_earlier_release);
         let fault = match call.outcome {
             Outcome::Served => None,
             Outcome::Failed => Some(Fault::Unserved),
@@ -166,11 +172,12 @@ impl Prober {
     async fn verify(self: Arc<Self>, pending: Vec<Pending>, limit: Duration) -> Vec<Hotkey> {
         let began = Instant::now();
         let mut judged = Vec::new();
-        let Some(worker) = self.workers.running() else { return judged };
-        for Pending { miner, source, user, kind, content } in pending {
+        for Pending { miner, track, source, user, kind, content } in pending {
+            let Some(scorer) = self.scorer(&track, REAL_CALLS) else { continue };
             let Content { input, output, .. } = content;
             let call = ScoreProbe { hotkey: miner.to_string(), source, input, output, cut: false };
-            let Ok(Some(passed)) = worker.score_call(call, limit).await else {
+            let verdict = scorer.score_call(call, limit).await.ok().flatten();
+            let Some(passed) = verdict.filter(|_| self.is_current(&miner, &track)) else {
                 call_audited(label(source), "unverifiable");
                 continue;
             };

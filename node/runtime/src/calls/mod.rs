@@ -9,6 +9,7 @@ mod server;
 mod server_health;
 pub(crate) mod service;
 pub(crate) mod tasks;
+mod tracks;
 mod worker;
 
 use std::sync::Arc;

@@ -11,6 +11,7 @@ use ganglion_gateway::admission::Admission;
 use ganglion_gateway::wire::Failure;
 use ganglion_openai::{Description, Server, ServerError, ServerErrorKind};
 use ganglion_packs::ServerOptions;
+use tokio::sync::Notify;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::outbound::Outbound;
@@ -31,8 +32,10 @@ pub(crate) struct ModelServer {
     pub(crate) options: ServerOptions,
     pub(super) server: Server,
     pub(super) traffic: Traffic,
-    /// The server's most recent description of its model.
-    described: RwLock<Option<Arc<Description>>>,
+    /// The server's most recent description of its model, after the subnet's name for that model.
+    described: RwLock<Option<(String, Arc<Description>)>>,
+    /// Notified when the subnet asks for another model.
+    outdated: Notify,
     /// Number of batches being answered. `answers` counts all round tasks that have finished.
     batches: AtomicUsize,
     answers: AtomicU64,
@@ -46,13 +49,24 @@ impl ModelServer {
             options,
             traffic,
             described,
+            outdated: Notify::new(),
             batches,
             answers,
         }))
     }
 
     pub(super) fn described(&self) -> Option<Arc<Description>> {
-        self.described.read().unwrap_or_else(PoisonError::into_inner).clone()
+        let described = self.described.read().unwrap_or_else(PoisonError::into_inner);
+        described.as_ref().map(|(_, described)| Arc::clone(described))
+    }
+
+    /// Drops the description unless it is that of `model`: after a switch or a revision, a server
+    /// with several models must not answer with the former one.
+    pub(super) fn follow(&self, model: &str) {
+        let mut described = self.described.write().unwrap_or_else(PoisonError::into_inner);
+        if described.take_if(|(former, _)| former != model).is_some() {
+            self.outdated.notify_one();
+        }
     }
 
     /// Refreshes the server's description periodically. Outages are reported by `server_health`,
@@ -63,6 +77,7 @@ impl ModelServer {
             .any(|route| route.task() == outbound.call_state().subnet.task)
         {
             let call_state = outbound.call_state();
+            self.follow(&call_state.subnet.model);
             // Like the worker, keep using the current model when the server adds another.
             let known = self.described();
             let preferred = known.as_ref().map_or(&call_state.subnet.model, |known| &known.model);
@@ -72,8 +87,8 @@ impl ModelServer {
                 continue;
             };
             *self.described.write().unwrap_or_else(PoisonError::into_inner) =
-                Some(Arc::new(described));
-            sleep(REFRESH_INTERVAL).await;
+                Some((call_state.subnet.model.clone(), Arc::new(described)));
+            let _ = timeout(REFRESH_INTERVAL, self.outdated.notified()).await;
         }
     }
 

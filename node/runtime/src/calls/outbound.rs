@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use ganglion_api::params_json;
+use ganglion_consensus::internal::scored_since;
 use ganglion_gateway::budget::{Budget, FREE_BYTES, Held};
+use ganglion_gateway::internal::Track;
 use ganglion_gateway::wire::{Failure, SILENCE};
 use ganglion_gateway::{Link, Miner, Node, Subnet};
 use ganglion_p2p::{self as p2p, CallError};
@@ -15,13 +16,18 @@ use ganglion_types::{Epoch, Extensions, Hotkey, Role};
 use serde_json::Value;
 
 use super::callers::Callers;
+use super::tracks;
 
 /// The values that calls need from the certified state, computed once per epoch.
 #[derive(Debug)]
 pub(super) struct CallState {
     epoch: Epoch,
+    /// The subnet with all its miners, and with the model of this node's track.
     pub(super) subnet: Arc<Subnet>,
-    /// The task's parameters; null if it has none.
+    pub(super) tracks: Vec<Arc<Track>>,
+    /// The name of this node's track.
+    pub(super) own_track: Option<String>,
+    /// The task params of this node's track; null if it has none.
     pub(super) params: Value,
     pub(super) callers: Callers,
     /// The reason why miners do not serve this node's calls; `None` if they do.
@@ -38,10 +44,21 @@ impl CallState {
         self.callers.get(*hotkey).is_some()
     }
 
+    /// Returns a miner's track, unless that is retired.
+    pub(super) fn track_of(&self, miner: &Hotkey) -> Option<&Arc<Track>> {
+        self.tracks.iter().find(|track| track.subnet.miners.iter().any(|own| own.hotkey == *miner))
+    }
+
     fn of(now: &Snapshot) -> Self {
         let state = &now.state;
         let manifest = state.manifest();
-        let params = state.task_params().map(params_json).unwrap_or_default();
+        let own_track = tracks::of(state, &now.hotkey);
+        let params = tracks::params(own_track);
+        // Other tracks' miners can shift an incentive, but not the pay. Under the leader rule, the
+        // pay would leave no miner to fail over to.
+        let ranks_by_pay = own_track.name().is_some()
+            && state.hyperparameters().emission.get() > 0
+            && !state.hyperparameters().extensions.payout.is_some_and(|payout| payout.leader);
         let miners = state
             .participants()
             .filter(|(_, participant)| participant.role == Role::Miner)
@@ -49,8 +66,11 @@ impl CallState {
                 // After a restart there is no epoch result yet. A miner's emission is then used
                 // instead, since it is proportional to its incentive.
                 let incentive = match &now.result {
-                    // The result still describes the uid's previous holder.
-                    Some(result) if miner.registered_at >= result.header.epoch => 0,
+                    // The result still describes the uid's previous holder or track.
+                    Some(result) if scored_since(state, uid) >= result.header.epoch => 0,
+                    Some(result) if ranks_by_pay => {
+                        result.row(uid).map_or(0, |row| row.paid.get().min(u64::MAX / 100))
+                    }
                     Some(result) => result.row(uid).map_or(0, |row| row.incentive.into()),
                     None => miner.emission.get().min(u64::MAX / 100),
                 };
@@ -70,6 +90,8 @@ impl CallState {
         };
         Self {
             epoch: state.epoch(),
+            tracks: tracks::divide(state, &subnet),
+            own_track: own_track.name().map(Into::into),
             subnet: Arc::new(subnet),
             params,
             callers: Callers::of(state),
@@ -106,6 +128,10 @@ impl Outbound {
 impl Node for Outbound {
     fn subnet(&self) -> Arc<Subnet> {
         Arc::clone(&self.call_state().subnet)
+    }
+
+    fn tracks(&self) -> Vec<Arc<Track>> {
+        self.call_state().tracks.clone()
     }
 
     fn miners_admit(&self, request: &ganglion_openai::Request) -> bool {
@@ -181,5 +207,29 @@ impl Link for Wire {
         budget: &'a Budget,
     ) -> BoxFuture<'a, Result<Bytes, Failure>> {
         Box::pin(async move { Ok(receive(&self.0, limit, budget).await?.0) })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use ganglion_consensus::ledger::{EpochResult, ResultHeader, ResultRow, State};
+    use ganglion_services::fixture::{hotkey, result_row};
+    use ganglion_types::Rao;
+
+    use super::*;
+    use crate::calls::service::tests::on_track;
+
+    #[test]
+    fn a_track_lists_its_own_miners_by_their_pay() {
+        let mut now = View::new(hotkey(1), State::clone(&on_track(1))).now();
+        now.result = Some(Arc::new(EpochResult {
+            header: ResultHeader { epoch: Epoch::new(1), ..ResultHeader::default() },
+            rows: vec![ResultRow { incentive: 0, paid: Rao::new(7), ..result_row(2) }],
+        }));
+
+        let tracks = CallState::of(&now).tracks;
+        assert!(tracks[0].subnet.miners.is_empty());
+        assert_eq!(tracks[1].subnet.miners, [Miner { uid: 2, hotkey: hotkey(3), incentive: 7 }]);
+        assert_eq!(tracks[1].subnet.model, "b", "both tracks have the model's name");
     }
 }

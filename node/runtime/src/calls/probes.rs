@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use ganglion_gateway::admission::GUARANTEED_STAKE;
-use ganglion_gateway::internal::parse_failure;
+use ganglion_gateway::internal::{Track, parse_failure};
 use ganglion_gateway::metrics::probe_ended;
 use ganglion_gateway::wire::Failure;
 use ganglion_gateway::{CallError, Dispatcher, MINER_HEADER, blames_miner};
@@ -64,6 +64,14 @@ pub(super) const fn label(source: usize) -> &'static str {
     if source == 0 { "own" } else { "audit" }
 }
 
+/// A miner with the track for which it is called, and that track's scorer.
+#[derive(Clone)]
+struct Target {
+    miner: Hotkey,
+    track: Arc<Track>,
+    scorer: WorkerHandle,
+}
+
 /// One probe of one miner through one gateway; source 0 is this node.
 struct Probe {
     miner: Hotkey,
@@ -91,10 +99,6 @@ impl Prober {
         let mut running: BTreeMap<(Hotkey, usize), AbortHandle> = BTreeMap::new();
         loop {
             self.workers.service().round_began.notified().await;
-            let Some(worker) = self.workers.running().filter(|worker| worker.has_feature(PROBES))
-            else {
-                continue;
-            };
             while tasks.try_join_next().is_some() {}
             running.retain(|_, task| !task.is_finished());
             let call_state = self.outbound.call_state();
@@ -102,32 +106,49 @@ impl Prober {
                 self.workers.service().forget_probes();
                 continue;
             }
-            let count = ganglion_packs::probes_per_epoch(&call_state.params);
-            let miners = self
-                .workers
-                .service()
-                .due(call_state.subnet.miners.iter().map(|miner| miner.hotkey));
-            for (miner, source) in miners
-                .into_iter()
-                .flat_map(|miner| (0..=self.audits.len()).map(move |at| (miner, at)))
+            let targets = call_state.tracks.iter().flat_map(|track| self.due(track));
+            for (target, source) in targets
+                .flat_map(|target| (0..=self.audits.len()).map(move |at| (target.clone(), at)))
             {
+                let count = ganglion_packs::probes_per_epoch(&target.track.params);
                 let prober = Arc::clone(&self);
-                let worker = worker.clone();
                 let slots = Arc::clone(&slots);
                 let spacing = call_state.subnet.epoch * 3 / 4 / count.max(1);
                 // A miner gets no new probes through a gateway while its previous ones are still
                 // running.
-                running.entry((miner, source)).or_insert_with(|| {
+                running.entry((target.miner, source)).or_insert_with(|| {
                     tasks.spawn(async move {
                         for _ in 0..count {
                             sleep(spacing.mul_f64(fastrand::f64())).await;
                             let _slot = slots.acquire().await;
-                            prober.probe(&worker, miner, source).await;
+                            prober.probe(&target, source).await;
                         }
                     })
                 });
             }
         }
+    }
+
+    /// Returns the scorer of `track`, if it has `feature`.
+    pub(super) fn scorer(&self, track: &Track, feature: &str) -> Option<WorkerHandle> {
+        let scorer = self.workers.running()?.in_track(track.name.as_deref());
+        scorer.filter(|scorer| scorer.has_feature(feature))
+    }
+
+    /// Returns the miners of `track` that should be probed.
+    fn due(&self, track: &Arc<Track>) -> Vec<Target> {
+        let Some(scorer) = self.scorer(track, PROBES) else { return Vec::new() };
+        let miners = track.subnet.miners.iter().map(|miner| miner.hotkey);
+        let due = self.workers.service().due(miners).into_iter();
+        due.map(|miner| Target { miner, track: Arc::clone(track), scorer: scorer.clone() })
+            .collect()
+    }
+
+    /// Returns whether the miner is on this version of `track`, both in the ledger and in the
+    /// scorers' latest round. Otherwise it could be judged by another model than it was asked for.
+    pub(super) fn is_current(&self, miner: &Hotkey, track: &Track) -> bool {
+        self.outbound.call_state().track_of(miner).is_some_and(|now| now.version == track.version)
+            && self.workers.service().track_version(miner) == track.version
     }
 
     /// Returns the audit gateway numbered `source`, or `None` for 0, which is this node.
@@ -154,9 +175,13 @@ impl Prober {
             .is_some_and(|caller| caller.stake >= GUARANTEED_STAKE)
     }
 
-    async fn probe(&self, worker: &WorkerHandle, miner: Hotkey, source: usize) {
+    async fn probe(&self, target: &Target, source: usize) {
+        let miner = target.miner;
         let gateway = self.gateway(source).map_or("this node", Server::url);
-        let (result, failure) = match self.probe_and_score(worker, miner, source).await {
+        let (result, failure) = match self.probe_and_score(target, source).await {
+            _ if !self.is_current(&miner, &target.track) => {
+                return probe_ended(label(source), "skipped");
+            }
             Ok(Ok(())) => ("passed", None),
             Ok(Err(reason)) => ("rejected", Some((ProbeFailure::Rejected, reason))),
             Err(Unanswered::Loaded(failure, reason)) => ("unserved", Some((failure, reason))),
@@ -181,30 +206,33 @@ impl Prober {
 
     async fn make(
         &self,
-        worker: &WorkerHandle,
-        miner: Hotkey,
+        target: &Target,
         source: usize,
         time: Duration,
     ) -> Result<Probe, Unanswered> {
-        let subnet = self.dispatcher.subnet();
+        let Target { miner, track, scorer } = target;
+        if !self.is_current(miner, track) {
+            return Err(skipped(&"the miner's track has changed"));
+        }
+
+        let subnet = &track.subnet;
         let mut seed = [0; 32];
         getrandom::fill(&mut seed).map_err(|error| skipped(&error))?;
-        let made = worker.make_probe(seed, time).await.map_err(|error| skipped(&error.detail()))?;
+        let made = scorer.make_probe(seed, time).await.map_err(|error| skipped(&error.detail()))?;
         let mut body: Map<String, Value> =
             serde_json::from_str(made.input.get()).map_err(|error| skipped(&error))?;
         body.insert("model".into(), subnet.model.as_str().into());
         let body = Value::from(body).to_string().into_bytes();
         let request = Request::parse_input(&subnet.task, &body).map_err(|error| skipped(&error))?;
         let cut_after = made.cut_after.unwrap_or(usize::MAX);
-        Ok(Probe { miner, source, input: made.input, request, body, cut_after })
+        Ok(Probe { miner: *miner, source, input: made.input, request, body, cut_after })
     }
 
     /// Sends probes until one is answered or the attempts run out. Each attempt uses a new request,
     /// so that the miner cannot recognise a retry.
     async fn send_with_retries(
         &self,
-        worker: &WorkerHandle,
-        miner: Hotkey,
+        target: &Target,
         source: usize,
         time: Duration,
     ) -> Result<(Probe, Output), Unanswered> {
@@ -213,10 +241,13 @@ impl Prober {
             if attempt > 0 {
                 sleep(self.dispatcher.subnet().epoch / 8).await;
             }
-            let probe = self.make(worker, miner, source, time).await?;
+            let probe = self.make(target, source, time).await?;
             let late =
                 || Unanswered::Loaded(ProbeFailure::Unserved, "it did not answer in time".into());
-            match timeout(time, self.send(&probe)).await.unwrap_or_else(|_| Err(late())) {
+            match timeout(time, self.send(&probe, &target.track))
+                .await
+                .unwrap_or_else(|_| Err(late()))
+            {
                 Ok(output) => return Ok((probe, output)),
                 Err(error @ Unanswered::Skipped(_)) => return Err(error),
                 Err(Unanswered::Excused) => {}
@@ -236,35 +267,38 @@ impl Prober {
     /// rejection.
     async fn probe_and_score(
         &self,
-        worker: &WorkerHandle,
-        miner: Hotkey,
+        target: &Target,
         source: usize,
     ) -> Result<Result<(), String>, Unanswered> {
         let time = self.dispatcher.subnet().epoch.max(TIME_MIN);
-        let (probe, output) = self.send_with_retries(worker, miner, source, time).await?;
+        let (probe, output) = self.send_with_retries(target, source, time).await?;
         let cut = output.reasons().is_err();
         let output = serde_json::from_slice(&output.to_result());
         let call = ScoreProbe {
-            hotkey: miner.to_string(),
+            hotkey: target.miner.to_string(),
             source,
             input: probe.input,
             output: output.map_err(|error| skipped(&error))?,
             cut,
         };
-        let verdict = worker.score_probe(call, time * 2).await.map_err(|error| match error {
-            WorkerError::TooLarge { .. } => Unanswered::Failed("its answer is too large".into()),
-            error => skipped(&error.detail()),
-        })?;
+        let verdict =
+            target.scorer.score_probe(call, time * 2).await.map_err(|error| match error {
+                WorkerError::TooLarge { .. } => {
+                    Unanswered::Failed("its answer is too large".into())
+                }
+                error => skipped(&error.detail()),
+            })?;
         match verdict.passed {
             Some(passed) => Ok(passed.then_some(()).ok_or(verdict.reason)),
             None => Err(Unanswered::Skipped(verdict.reason)),
         }
     }
 
-    async fn send(&self, probe: &Probe) -> Result<Output, Unanswered> {
+    async fn send(&self, probe: &Probe, track: &Arc<Track>) -> Result<Output, Unanswered> {
         let Some(gateway) = self.gateway(probe.source) else {
+            let dispatcher = self.dispatcher.in_track(track);
             let mut answer =
-                match self.dispatcher.ask(&probe.request, &probe.body, Some(probe.miner)).await {
+                match dispatcher.ask(&probe.request, &probe.body, Some(probe.miner)).await {
                     Err(CallError::NoMiner) => {
                         return Err(Unanswered::Skipped("the miner has left".into()));
                     }

@@ -8,6 +8,7 @@ use ganglion_base::units::now_ms;
 use ganglion_config::settings::Conduct;
 use ganglion_gateway::admission::Permit;
 use ganglion_gateway::budget::Budget;
+use ganglion_gateway::internal::TrackHead;
 use ganglion_gateway::metrics::miner_call_ended;
 use ganglion_gateway::receipt;
 use ganglion_gateway::wire::{End, Ending, Failure, HEARTBEAT, Head, KEPT_ALIVE, Reply};
@@ -17,7 +18,7 @@ use ganglion_packs::Pack;
 use ganglion_types::task::request_digest;
 use ganglion_types::{Body, Canonical as _, Digest, Hotkey, Item, Role};
 use tokio::sync::mpsc;
-use tokio::time::{Instant, timeout};
+use tokio::time::{Instant, sleep, timeout};
 
 use super::model_server::ModelServer;
 use super::outbound::{self, CallState, Outbound};
@@ -113,14 +114,21 @@ impl CallServer {
         call_state: &CallState,
     ) -> Result<(Head, Permit), Failure> {
         let caller = call_state.callers.get(from).ok_or(Failure::Declined)?;
-        let head = Head::parse(head)
-            .filter(|head| head.route.is_none_or(|route| route.task() == call_state.subnet.task));
-        let head = head.ok_or(Failure::Invalid)?;
+        let TrackHead { head, track } = TrackHead::parse(head).ok_or(Failure::Invalid)?;
+        if head.route.is_some_and(|route| route.task() != call_state.subnet.task) {
+            return Err(Failure::Invalid);
+        }
         if call_state.is_validator {
             return Err(Failure::NoWorker);
         }
         let workers = &self.node.workers;
         let worker = workers.running().ok_or(Failure::NoWorker)?;
+        // The caller, this node and its worker learn of a switch at different times.
+        if track.is_some() && (track != call_state.own_track || track != worker.track()) {
+            return Err(Failure::NotReady);
+        }
+        workers.model_server().inspect(|model| model.follow(&call_state.subnet.model));
+
         let capacity =
             match workers.model_server().and_then(|model| Some((model, model.described()?))) {
                 Some((model, described)) => model.options.user_capacity(&described),
@@ -163,6 +171,7 @@ impl CallServer {
             result = timeout(limit, self.answer(&admitted)) => result.unwrap_or(Err(Failure::Timeout)),
             () = call.closed() => Err(Failure::Disconnected),
             () = admitted.permit.evicted() => Err(Failure::Busy),
+            () = self.switched(&admitted), if admitted.call_state.own_track.is_some() => Err(Failure::NotReady),
         };
         // Release the slot before the final reply, so that the caller's next call finds it free.
         drop(admitted);
@@ -170,6 +179,19 @@ impl CallServer {
         let last =
             result.map_or_else(|failure| Reply::Failure(failure).encode(), |end| end.encode());
         let _ = timeout(SEND_TIME, call.send(&last)).await;
+    }
+
+    /// Returns whether this miner has left the track on which it admitted `call`.
+    fn has_switched(&self, call: &Admitted<'_>) -> bool {
+        let track = &call.call_state.own_track;
+        track.is_some() && *track != self.outbound.call_state().own_track
+    }
+
+    /// Waits for such a switch. The call would then take a slot that the new track's probes expect.
+    async fn switched(&self, call: &Admitted<'_>) {
+        while !self.has_switched(call) {
+            sleep(HEARTBEAT / 4).await;
+        }
     }
 
     async fn answer(&self, call: &Admitted<'_>) -> Result<Ending, Failure> {
@@ -212,6 +234,10 @@ impl CallServer {
         let digest = request_digest(&call.from, call.head.nonce, &self.node.task, &input);
         let output =
             call.with_heartbeats(self.node.forward(call.from, input.into(), call.limit)).await??;
+        // A task may have waited for the worker while that restarted for another track.
+        if self.has_switched(call) {
+            return Err(Failure::NotReady);
+        }
         let receipt = self.sign(digest, &output);
         call.send(&Reply::Output(output.into())).await?;
         Ok(Ending::new(End { receipt, ..End::default() }, UsageDetails::default()))

@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::Relaxed};
 use std::time::Duration;
 
 use ganglion_openai::{EMBEDDINGS, Output, Request, Route, Server, ServerError, ServerErrorKind};
+use ganglion_types::internal::TrackId;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::model_server::ModelServer;
@@ -132,7 +133,10 @@ pub(super) async fn watch(
     loop {
         sleep(TICK).await;
         let call_state = outbound.call_state();
-        if call_state.is_validator && !needs_reference {
+        model.follow(&call_state.subnet.model);
+        // This server is the reference of the first track, which may be retired.
+        let is_used = call_state.tracks.iter().any(|track| track.id == TrackId::FIRST);
+        if call_state.is_validator && !(needs_reference && is_used) {
             worker.set_server_fault(None);
             continue;
         }

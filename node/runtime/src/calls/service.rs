@@ -2,19 +2,22 @@
 
 mod file;
 #[cfg(test)]
-mod tests;
+pub(super) mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_gateway::Miner;
 use ganglion_gateway::audit::{self, Evidence, Fault, Finding, Kind, Query};
 use ganglion_types::Hotkey;
+use ganglion_types::internal::TrackId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
 pub(super) use self::file::FactorFile;
+use super::tracks;
 
 /// Multiplier applied to the service factor for each failed probe.
 const AFTER_FAILURE: f64 = 0.25;
@@ -83,9 +86,19 @@ struct Record {
     /// Whether the miner answered in the last scored round; `None` before its first round.
     answered: Option<bool>,
     has_ever_answered: bool,
+    /// The miner's records on tracks that it has left, so that it cannot shed a penalty by leaving
+    /// and returning.
+    former: BTreeMap<TrackId, Self>,
 }
 
 impl Record {
+    fn switch(&mut self, from: TrackId, to: TrackId) {
+        let mut former = std::mem::take(&mut self.former);
+        former.insert(from, std::mem::take(self));
+        *self = former.remove(&to).unwrap_or_default();
+        self.former = former;
+    }
+
     fn worst_source(&self) -> Option<&Source> {
         self.sources.values().min_by(|source, other| source.factor.total_cmp(&other.factor))
     }
@@ -139,14 +152,25 @@ impl Service {
     }
 
     /// Re-keys the records by the hotkeys of `state`, so that a hotkey rotation does not reset a
-    /// factor. Drops the records of deregistered miners.
+    /// factor. Drops the records of deregistered miners, and follows switches between tracks.
     pub(crate) fn follow(&self, state: &Arc<State>) {
         let mut last = self.state();
         if let Some(before) = last.replace(Arc::clone(state)) {
             let mut records = self.records();
             HotkeyChanges::between(&before, state, &[]).apply(&mut records);
-            records.retain(|miner, _| state.uid_of(miner).is_some());
+            records.retain(|miner, record| {
+                let Some(uid) = state.uid_of(miner) else { return false };
+                let from = TrackState::of_miner(&before, before.uid_of(miner).unwrap_or(uid));
+                record.switch(from.id, TrackState::of_miner(state, uid).id);
+                record.former.retain(|id, _| TrackState::of(state, *id).is_active());
+                true
+            });
         }
+    }
+
+    /// Returns the version of the track to which a miner's record refers.
+    pub(super) fn track_version(&self, miner: &Hotkey) -> Option<String> {
+        tracks::version(tracks::of(self.state().as_ref()?, miner))
     }
 
     /// Returns the `registered` miners that should be probed. A miner that missed the last round is
@@ -272,28 +296,17 @@ impl Service {
         ))
     }
 
-    /// Records which miners answered in a round, and compares the miners by their users' calls. A
-    /// miner that has never answered may still be loading its model, so its record is reset.
+    /// Records which miners answered in a round, and compares those of each track with each other.
     pub(crate) fn round_scored(&self, answered: impl Fn(&Hotkey) -> bool) {
+        let state = self.state().clone();
         let mut records = self.records();
-        let sources = records.values().flat_map(|record| &record.sources);
-        let working: BTreeSet<usize> = sources
-            .filter(|(_, source)| source.factor > BROKEN_BELOW)
-            .map(|(source, _)| *source)
-            .collect();
-        let has_rivals = records.values().filter(|record| !record.sources.is_empty()).count() > 1;
+        let mut by_track = BTreeMap::<_, BTreeMap<_, _>>::new();
         for (miner, record) in &mut *records {
-            record.sources.retain(|source, _| working.contains(source) || !has_rivals);
-            record.answered = Some(answered(miner));
-            record.has_ever_answered |= answered(miner);
-            record.evidence.round_ended();
-            if !record.has_ever_answered {
-                (record.sources, record.evidence) = Default::default();
-            }
+            let track = state.as_ref().map(|state| tracks::of(state, miner).id);
+            by_track.entry(track).or_default().insert(miner, record);
         }
-        let findings =
-            audit::judge(&records.values().map(|record| &record.evidence).collect::<Vec<_>>());
-        records.values_mut().zip(findings).for_each(|(record, found)| record.finding = found);
+
+        by_track.into_values().for_each(|records| end_round(records, &answered));
         self.changed.notify_one();
     }
 
@@ -308,4 +321,27 @@ impl Service {
         });
         lowest.unwrap_or((1.0, String::new()))
     }
+}
+
+/// Ends a round for the miners of one track. A miner that has never answered may still be loading
+/// its model, so its record is reset.
+fn end_round(mut records: BTreeMap<&Hotkey, &mut Record>, answered: impl Fn(&Hotkey) -> bool) {
+    let sources = records.values().flat_map(|record| &record.sources);
+    let working: BTreeSet<usize> = sources
+        .filter(|(_, source)| source.factor > BROKEN_BELOW)
+        .map(|(source, _)| *source)
+        .collect();
+    let has_rivals = records.values().filter(|record| !record.sources.is_empty()).count() > 1;
+    for (miner, record) in &mut records {
+        record.sources.retain(|source, _| working.contains(source) || !has_rivals);
+        record.answered = Some(answered(miner));
+        record.has_ever_answered |= answered(miner);
+        record.evidence.round_ended();
+        if !record.has_ever_answered {
+            (record.sources, record.evidence) = Default::default();
+        }
+    }
+    let findings =
+        audit::judge(&records.values().map(|record| &record.evidence).collect::<Vec<_>>());
+    records.values_mut().zip(findings).for_each(|(record, found)| record.finding = found);
 }

@@ -39,8 +39,9 @@ impl JobContext {
         tasks: usize,
         deadline: tokio::time::Instant,
     ) -> Vec<Vec<Answer>> {
-        let miners = responses.len().max(1);
-        let permits = Semaphore::new(FETCHES);
+        // All tracks fetch at once, each with an equal part of the limits.
+        let miners = responses.len().max(1) * self.track_count();
+        let permits = Semaphore::new(FETCHES / self.track_count());
         let each = (FETCHES / miners).clamp(1, FETCHES_PER_MINER);
         let bytes = (ANSWER_BLOBS / miners) as u64;
         let fetching = FetchLimits { permits: &permits, each, bytes, deadline };

@@ -1,42 +1,42 @@
 //! A validator's job in a competition: runs each submission on the round's tasks and scores its
 //! answers. The evaluation of one submission is called a *turn*.
 //!
-//! A submission that causes a failure scores 0. A failure of this machine voids the round, and no
-//! submission may be able to keep voiding rounds (`docs/spec/competitions.md`, "A validator's
-//! round").
+//! A submission that causes a failure scores 0. A failure of this machine voids the round for
+//! the track that it hits, and no submission may be able to keep voiding rounds
+//! (`docs/spec/competitions.md`, "A validator's round").
 
 mod answers;
 mod custom_sandbox;
 mod episodes;
 mod history;
+mod turns;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ganglion_api::worker_params;
 use ganglion_base::diagnostics::Diagnose as _;
-use ganglion_base::units::show_bytes;
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{Submission, SubmissionStatus};
-use ganglion_sandbox::internal::is_custom;
-use ganglion_sandbox::{Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
+use ganglion_sandbox::{Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::rounds::Cause;
-use ganglion_subnet::internal::{Excuse, Incident, RoundEnd, Scheduler, Slot};
+use ganglion_subnet::internal::{Excuse, RoundEnd, Scheduler};
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_subnet::{JobId, Response};
-use ganglion_types::internal::Rules;
+use ganglion_types::internal::{Rules, TrackId};
 use ganglion_types::{Canonical as _, Competition, Uid};
 use ganglion_worker::WorkerHandle;
 use ganglion_worker::internal::{ERROR_CODES, Means};
 use ganglion_worker::reasons::Reasons;
-use tokio::time::{Instant, timeout_at};
+use tokio::time::Instant;
 
 pub(super) use self::history::History;
 use self::history::OpenRound;
 use super::JobContext;
 use super::scoring::Scores;
 use super::validating::RoundTasks;
-use crate::submissions::{self, Submissions, Unavailable, Unpacked, blocking};
-use crate::workers::conditions;
+use crate::submissions::{self, Submissions, blocking};
 
 /// Why a submission lost some or all of its score in a round.
 #[derive(Clone, Debug)]
@@ -149,15 +149,20 @@ impl Entry {
 }
 
 impl JobContext {
-    /// Runs and scores the contestants. Returns one row of scores for each, or no rows if the round
-    /// is void or continues in the next epoch.
+    /// Runs and scores the contestants. Returns one row of scores for each whose track counts, or
+    /// no rows if the round is void or continues in the next epoch.
     pub(super) async fn evaluate(
         &self,
         made: JobId,
         contestants: Vec<Response>,
         deadline: Instant,
     ) -> Scores {
-        let Some(made) = self.tasks_of(made) else { return Vec::new() };
+        let made: BTreeMap<_, _> = TrackState::active(&self.state)
+            .filter_map(|track| Some((track.id, self.tasks_of(made, track.id)?)))
+            .collect();
+        if made.is_empty() {
+            return Vec::new();
+        }
         let Some(path) = self.workers.submissions().map(Submissions::turns_file) else {
             return Vec::new();
         };
@@ -181,13 +186,13 @@ impl JobContext {
     /// Starts a round on the tasks `made`, or continues the open one.
     async fn play_round(
         &self,
-        made: Arc<RoundTasks>,
+        made: BTreeMap<TrackId, Arc<RoundTasks>>,
         contestants: &[Response],
         history: &mut History,
         deadline: Instant,
     ) -> Result<Scores, VoidRound> {
         if contestants.is_empty() {
-            self.blobs.bundles.set_samples(Arc::clone(&made.inputs));
+            self.publish_samples(&made);
             history.abandon();
             return Ok(Vec::new());
         }
@@ -199,20 +204,21 @@ impl JobContext {
             history.abandon();
         }
         let drawn = history.scheduler.begin(&self.state, self.conditions_digest());
+        self.note_scorers(&made, &mut history.scheduler);
         let new = OpenRound {
+            drawn,
             tasks: made,
             package,
             scoring_limit: deadline.saturating_duration_since(Instant::now())
                 / u32::try_from(contestants.len()).unwrap_or(1),
             finished: BTreeMap::new(),
         };
-        let continued = history.round.take().filter(|round| round.tasks.epoch == drawn);
+        let continued = history.round.take().filter(|round| round.drawn == drawn);
         let open = history.round.insert(continued.unwrap_or(new));
         // Unused tasks would take the space of the answers.
         self.made().retain(|made| made.epoch >= self.epoch().next() || made.epoch == drawn);
-        let round = Round::new(self, &open.tasks, sandbox, &mut history.scheduler, deadline);
-        let round = round.ok_or(VoidRound(None))?;
-        round.play(contestants, open.scoring_limit, &mut open.finished).await?;
+        self.play_tracks(open, contestants, &sandbox, &mut history.scheduler, deadline).await?;
+
         // Late scores are dropped, and a submission could choose the rounds in which they are. So at
         // least half of the spare time must be left.
         let is_late = self.scoring_deadline(Instant::now() + deadline.elapsed()) > deadline;
@@ -240,10 +246,93 @@ impl JobContext {
         Ok(Vec::new())
     }
 
-    /// Identifies the limits and the task params under which scores are comparable.
+    /// Tells the scheduler which scorers work. Only those have `made` tasks in this epoch.
+    fn note_scorers(&self, made: &BTreeMap<TrackId, Arc<RoundTasks>>, scheduler: &mut Scheduler) {
+        let waiting = scheduler.waiting(&[]);
+        for track in TrackState::all(&self.state) {
+            let has_turns = waiting.iter().any(|uid| track.contains(*uid));
+            if !made.contains_key(&track.id) {
+                scheduler.scorer_is_down(track.id);
+                if has_turns {
+                    scheduler.track_is_down(track.id);
+                }
+            } else if !has_turns {
+                scheduler.scorer_is_ready(track.id);
+            }
+        }
+    }
+
+    /// Offers a turn to each contestant that has had none, one track after the other.
+    async fn play_tracks(
+        &self,
+        open: &mut OpenRound,
+        contestants: &[Response],
+        sandbox: &Sandbox,
+        scheduler: &mut Scheduler,
+        deadline: Instant,
+    ) -> Result<(), VoidRound> {
+        for entry in open.finished.values() {
+            self.report(|round| round.miner_answered(&entry.response.hotkey, entry.scored()));
+            self.report_problem(entry);
+        }
+        let rules = self.state.hyperparameters().extensions.competition.ok_or(VoidRound(None))?;
+        self.plan_loading(sandbox, &rules).await;
+        let mut waiting = scheduler.waiting(&self.loaded.lock().await.uids());
+        waiting.retain(|uid| !scheduler.is_down(TrackState::of_miner(&self.state, *uid).id));
+
+        while let Some(first) = waiting.first() {
+            let track = TrackState::of_miner(&self.state, *first);
+            let uids: Vec<_> = waiting
+                .extract_if(.., |uid| TrackState::of_miner(&self.state, *uid).id == track.id)
+                .collect();
+            let made = open.tasks.get(&track.id);
+            let Some(mut round) =
+                made.and_then(|made| Round::new(self, made, sandbox.clone(), scheduler, deadline))
+            else {
+                scheduler.track_is_down(track.id);
+                continue;
+            };
+            let played =
+                round.play(&uids, contestants, open.scoring_limit, &mut open.finished).await;
+            // A scorer that restarts would take CPU time from the next track's submissions.
+            let is_out_of_time =
+                round.has_run && !waiting.is_empty() && !round.is_scorer_ready().await;
+            if let Err(void) = played {
+                self.void_track(track, void)?;
+                scheduler.track_is_down(track.id);
+            }
+            if is_out_of_time {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Reports why a track's round is void. Without tracks, that is the whole round's error.
+    fn void_track(&self, track: TrackState<'_>, void: VoidRound) -> Result<(), VoidRound> {
+        let Some(name) = track.name() else { return Err(void) };
+        if let Some((cause, reason)) = void.0 {
+            self.problem(cause, format!("the round of track {name} is void: {reason}"));
+        }
+        Ok(())
+    }
+
+    fn report_problem(&self, entry: &Entry) {
+        if let Some(Problem { text, .. }) = entry.problem.clone() {
+            self.report(|round| round.miner_problem(&entry.response.hotkey, text));
+        }
+    }
+
+    fn publish_samples(&self, tasks: &BTreeMap<TrackId, Arc<RoundTasks>>) {
+        if let Some(any) = tasks.values().next() {
+            self.blobs.bundles.set_samples(Arc::clone(&any.published));
+        }
+    }
+
+    /// Identifies the limits and the shared task params under which scores are comparable.
     fn conditions_digest(&self) -> String {
         let rules = self.state.hyperparameters().extensions.competition;
-        let params = conditions(&self.state).map(|(_, subnet)| subnet.params);
+        let params = self.state.task_params().map(worker_params);
         let mut bytes = rules.map(|rules| rules.to_bytes()).unwrap_or_default();
         bytes.extend(serde_json::to_vec(&params).unwrap_or_default());
         blake3::hash(&bytes).to_string()
@@ -251,6 +340,18 @@ impl JobContext {
 
     fn hold(&self) -> u32 {
         self.state.hyperparameters().extensions.payout.map_or(0, |payout| payout.hold.into())
+    }
+
+    /// Whether the scorer is blamed for scoring none of one track's `entries`. This uses an excuse.
+    fn is_unscored(&self, entries: &[&Entry], scheduler: &mut Scheduler) -> bool {
+        // Rules 3 pay through a few zeros, so there a leader alone cannot make them void.
+        let witnesses =
+            if self.state.hyperparameters().extensions.rules >= Rules::V3 { 2 } else { 1 };
+        let Some(leader) = entries.iter().find(|entry| entry.is_leader()) else { return false };
+        leader.is_unscored
+            && entries.iter().all(|entry| entry.scored() == 0)
+            && entries.iter().filter(|entry| entry.is_unscored).count() >= witnesses
+            && scheduler.excuse(leader.uid(), Excuse::Unscored, VOID_ROUNDS.max(self.hold()))
     }
 
     /// Adds each submission's result to the report for its author, and returns all scores. `means`
@@ -261,30 +362,25 @@ impl JobContext {
         means: &BTreeMap<Uid, u32>,
     ) -> Result<Scores, VoidRound> {
         let round = history.round.take().ok_or(VoidRound(None))?;
-        self.blobs.bundles.set_samples(Arc::clone(&round.tasks.inputs));
+        self.publish_samples(&round.tasks);
         let mut entries = round.finished;
         entries.retain(|uid, _| means.contains_key(uid));
         let scored = entries.values().map(Entry::scored).max().unwrap_or(0);
         self.report(|round| round.scored(scored));
-        // Rules 3 pay through a few zeros, so there a leader alone cannot make them void.
-        let witnesses =
-            if self.state.hyperparameters().extensions.rules >= Rules::V3 { 2 } else { 1 };
-        if scored == 0
-            && entries.values().filter(|entry| entry.is_unscored).count() >= witnesses
-            && let Some(leader) = entries.values().find(|entry| entry.is_leader())
-            && leader.is_unscored
-            && history.scheduler.excuse(
-                leader.uid(),
-                Excuse::Unscored,
-                VOID_ROUNDS.max(self.hold()),
-            )
-        {
-            let reason = "the scorer gave no score to any answer. See the node's log";
-            return Err(VoidRound::new(Cause::ScorerFailed, reason.into()));
+        for track in TrackState::active(&self.state) {
+            let own: Vec<_> =
+                entries.values().filter(|entry| track.contains(entry.uid())).collect();
+            if self.is_unscored(&own, &mut history.scheduler) {
+                let reason = "the scorer gave no score to any answer. See the node's log";
+                self.void_track(track, VoidRound::new(Cause::ScorerFailed, reason.into()))?;
+                entries.retain(|uid, _| !track.contains(*uid));
+            }
         }
+
         if let Some(submissions) = self.workers.submissions() {
-            let only_codes =
-                self.workers.running().is_none_or(|worker| worker.has_feature(ERROR_CODES));
+            let only_codes = round.tasks.keys().any(|track| {
+                self.scorer_of(*track).is_none_or(|worker| worker.has_feature(ERROR_CODES))
+            });
             let rounds =
                 entries.values().map(|entry| (&entry.submission, entry.report(self.epoch().get())));
             submissions.note_rounds(rounds.collect(), only_codes);
@@ -300,13 +396,13 @@ impl JobContext {
     }
 }
 
-/// One epoch's part of a round. Submissions run one at a time, so that none can take CPU time or
-/// memory from another.
+/// One track's turns in one epoch. Submissions run one at a time, so that none can take CPU time
+/// or memory from another.
 struct Round<'a> {
     context: &'a JobContext,
     made: &'a RoundTasks,
     scheduler: &'a mut Scheduler,
-    scorer: &'a WorkerHandle,
+    scorer: WorkerHandle,
     submissions: &'a Submissions,
     sandbox: Sandbox,
     rules: Competition,
@@ -321,214 +417,6 @@ struct Round<'a> {
     is_runner_tested: bool,
     /// Whether the episode environment must pass a health check before the next submission runs.
     needs_check: bool,
-}
-
-impl<'a> Round<'a> {
-    fn new(
-        context: &'a JobContext,
-        made: &'a RoundTasks,
-        sandbox: Sandbox,
-        scheduler: &'a mut Scheduler,
-        deadline: Instant,
-    ) -> Option<Self> {
-        let schedule = context.schedule();
-        let rules = context.state.hyperparameters().extensions.competition?;
-        let (limits, subnet) = conditions(&context.state)?;
-        let reserve = Duration::from_millis(schedule.weights - schedule.score);
-        let share = Duration::from_millis(schedule.weights) / (u32::from(rules.trials) + 1);
-        Some(Self {
-            context,
-            made,
-            scheduler,
-            scorer: context.workers.running()?,
-            submissions: context.workers.submissions()?,
-            sandbox,
-            rules,
-            limits,
-            subnet,
-            answers_due: deadline - reserve,
-            deadline,
-            scoring_time: match rules.environment_time_ms {
-                0 => share.max(reserve),
-                ms => Duration::from_millis(ms) + reserve,
-            },
-            is_runner_tested: false,
-            needs_check: rules.max_steps > 0,
-        })
-    }
-
-    /// Offers a turn to each contestant that has had none, and adds the results to `finished`.
-    async fn play(
-        mut self,
-        contestants: &[Response],
-        scoring_limit: Duration,
-        finished: &mut BTreeMap<Uid, Entry>,
-    ) -> Result<(), VoidRound> {
-        for entry in finished.values() {
-            self.context
-                .report(|round| round.miner_answered(&entry.response.hotkey, entry.scored()));
-            self.report_problem(entry);
-        }
-        self.context.plan_loading(&self.sandbox, &self.rules).await;
-        let loaded = self.context.loaded.lock().await.uids();
-        for uid in self.scheduler.waiting(&loaded) {
-            let response = contestants.iter().find(|response| response.uid == uid).cloned();
-            let submission = self.context.state.submissions().get(&uid).cloned();
-            let (submission, response) = submission.zip(response).ok_or(VoidRound(None))?;
-            let mut entry = Entry::new(submission, response, self.made.inputs.index.count());
-            match self.turn(&mut entry, scoring_limit.max(self.scoring_time)).await {
-                Ok(()) => {}
-                Err(Stop::Failed(problem)) => entry.problem = Some(problem),
-                Err(Stop::Void(void)) => return Err(void),
-                Err(Stop::Postponed) => continue,
-            }
-            self.scheduler.finish(uid, entry.mean(), entry.problem.is_some());
-            self.report_problem(&entry);
-            finished.insert(uid, entry);
-        }
-        Ok(())
-    }
-
-    fn report_problem(&self, entry: &Entry) {
-        if let Some(Problem { text, .. }) = entry.problem.clone() {
-            self.context.report(|round| round.miner_problem(&entry.response.hotkey, text));
-        }
-    }
-
-    /// Records an incident, and ends the turn if it is to be repeated.
-    fn incident(&mut self, entry: &Entry, incident: Incident) -> Result<(), Stop> {
-        if self.scheduler.repeats(entry.uid(), incident) { Err(Stop::Postponed) } else { Ok(()) }
-    }
-
-    fn left(&self) -> Duration {
-        self.deadline.saturating_duration_since(Instant::now())
-    }
-
-    /// Waits for the scorer, and returns whether it became ready in this round.
-    async fn is_scorer_ready(&self) -> bool {
-        let unblocked = timeout_at(self.deadline, self.context.scorer_lock.read()).await.is_ok();
-        unblocked && self.scorer.ready(self.left()).await.is_ok()
-    }
-
-    /// Clears abandoned calls from the scorer in the background. This may outlast the round, so the
-    /// exclusive scorer lock is held meanwhile to protect other submissions' calls.
-    async fn unblock_scorer(&self) {
-        // Waiting for a restart that is under way would make the round's scores late.
-        if self.context.scorer_lock.try_read().is_err() {
-            return;
-        }
-        let exclusive = Arc::clone(&self.context.scorer_lock).write_owned().await;
-        let unblocked = self.scorer.clone().unblock();
-        tokio::spawn(async move {
-            unblocked.await;
-            drop(exclusive);
-        });
-    }
-
-    async fn wait_for_scorer(&mut self) -> Result<(), Stop> {
-        if !self.is_scorer_ready().await {
-            return Err(Stop::Postponed);
-        }
-        if self.needs_check {
-            Box::pin(self.check_before_turn()).await?;
-        }
-        self.scheduler.scorer_is_ready();
-        Ok(())
-    }
-
-    /// Runs and scores one submission.
-    async fn turn(&mut self, entry: &mut Entry, scoring_limit: Duration) -> Result<(), Stop> {
-        if entry.submission.size > self.rules.max_bytes {
-            let size = show_bytes(entry.submission.size);
-            let max_bytes = show_bytes(self.rules.max_bytes);
-            let text = format!("it has {size}, and max_bytes was lowered to {max_bytes}");
-            return Err(Stop::failed("too_large", text));
-        }
-        if self.scheduler.is_suspended(entry.uid()) {
-            let text = "it is suspended, because its answers stopped the scorer for a whole round";
-            return Err(Stop::failed("scorer_failed", text));
-        }
-        let files = self.files(entry).await?;
-        // A scorer that is loading would take CPU time from the submission.
-        self.wait_for_scorer().await?;
-        if is_custom(&self.sandbox) {
-            self.test_before_turn(entry).await?;
-        }
-        if Instant::now() >= self.answers_due {
-            return Err(Stop::Postponed);
-        }
-        // The load time counts even for a loaded submission, because its process may have died. It
-        // is then reloaded without penalty.
-        let running = self.limits.time + self.subnet.load_time.unwrap_or_default();
-        let entitlement = running * 11 / 10 + self.scoring_time;
-        let slot = self.scheduler.start(entry.uid(), self.left(), entitlement);
-        let slot = slot.ok_or(Stop::Postponed)?;
-        let played = if self.rules.max_steps > 0 {
-            Box::pin(self.play_episodes(entry, &files, slot)).await
-        } else {
-            self.answer_and_score(entry, &files, slot, scoring_limit).await
-        };
-        if matches!(played, Err(Stop::Postponed | Stop::Void(_))) {
-            self.context.loaded.lock().await.unload(entry.uid()).await;
-        }
-        played
-    }
-
-    /// Returns the submission's unpacked files. If the leader's files are missing, the round is
-    /// void, because other validators have them. After `hold` such rounds the leader scores 0
-    /// instead, so that it can be replaced if all nodes have lost its files.
-    async fn files(&mut self, entry: &Entry) -> Result<Arc<Unpacked>, Stop> {
-        let unpacked = timeout_at(self.answers_due, self.submissions.unpacked(&entry.submission));
-        let unpacked = unpacked.await.map_err(|_| Stop::Postponed)?;
-        if matches!(unpacked, Err(Unavailable::Missing(_)))
-            && let Some(why) = self.submissions.excuse_for(&self.context.state, &entry.submission)
-        {
-            return Err(Stop::Void(VoidRound::new(Cause::InputUnavailable, why.into())));
-        }
-        let mut is_excused = |limit| self.scheduler.excuse(entry.uid(), Excuse::Files, limit);
-        unpacked.map_err(|unavailable| match unavailable {
-            Unavailable::Missing(why) if entry.is_leader() && is_excused(self.context.hold()) => {
-                let reason = format!("the leader's submission is not here yet: {why}");
-                Stop::Void(VoidRound::new(Cause::InputUnavailable, reason))
-            }
-            Unavailable::Machine(why) if entry.is_leader() || is_excused(VOID_ROUNDS) => {
-                Stop::Void(VoidRound::new(Cause::Storage, why))
-            }
-            Unavailable::Machine(why) => {
-                self.context.problem(Cause::Storage, why);
-                Stop::failed("not_stored", "this validator cannot store it")
-            }
-            Unavailable::Missing(why) => Stop::failed("not_arrived", why),
-            Unavailable::Invalid(why) => Stop::failed("bad_archive", why),
-        })
-    }
-
-    async fn run<B: Batch>(
-        &mut self,
-        entry: &Entry,
-        files: &Arc<Unpacked>,
-        slot: Slot,
-        batch: &mut B,
-        has_started: fn(&B) -> bool,
-    ) -> Result<Evaluation, Stop> {
-        let Self { sandbox, limits, subnet, .. } = &*self;
-        let uid = entry.response.uid;
-        let setup = (sandbox, limits, subnet);
-        let run = Box::pin(self.context.run_submission(uid, files, setup, batch));
-        let Ok(run) = timeout_at(self.answers_due, run).await else {
-            self.incident(entry, Incident::Interrupted { slot, saw_tasks: has_started(batch) })?;
-            return Err(Stop::failed("timeout", "it did not finish in the time that a round has"));
-        };
-        let (mut run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
-        if let Some(failure) = &mut run.failure
-            && is_custom(&self.sandbox)
-        {
-            self.test_after_failure(entry, failure).await?;
-        } else if !is_loaded && !self.is_runner_tested {
-            self.test_runner().await.unwrap_or(Ok(())).map_err(|fault| Stop::Void(fault.into()))?;
-        }
-        // Resuming an already loaded submission does not prove that the runner can start.
-        self.is_runner_tested |= !run.load_time.is_zero();
-        Ok(run)
-    }
+    /// Whether one of these turns has started.
+    has_run: bool,
 }

@@ -1,5 +1,9 @@
 //! Sends the results of an epoch to the worker as feedback.
 
+use std::collections::BTreeSet;
+
+use futures::future::join_all;
+use ganglion_consensus::internal::TrackState;
 use ganglion_subnet::Feedback;
 use ganglion_worker::protocol::{Feedback as WorkerFeedback, FieldRow};
 
@@ -10,15 +14,38 @@ const LOG: &str = "ganglion::jobs::feedback";
 
 impl JobContext {
     pub(super) async fn feedback(&self, feedback: &Feedback) {
-        let Some(worker) = self.workers.running() else { return };
+        join_all(TrackState::all(&self.state).map(|track| self.track_feedback(track, feedback)))
+            .await;
+    }
+
+    async fn track_feedback(&self, track: TrackState<'_>, feedback: &Feedback) {
+        let Some(worker) = self.workers.running().and_then(|all| all.in_track(track.name())) else {
+            return;
+        };
         let scores = self.view.rounds().latest_scores();
         let scores = scores.and_then(|scores| serde_json::to_value(scores).ok());
-        if let Some(message) = worker_feedback(feedback)
+        if let Some(message) = worker_feedback(&within(track, feedback.clone()))
             && let Err(error) = worker.feedback_with_scores(message, scores).await
         {
             tracing::debug!(target: LOG, %error, "failed to deliver feedback to the worker");
         }
     }
+}
+
+/// Keeps only this node and the track's miners, and ranks them among themselves.
+fn within(track: TrackState<'_>, mut feedback: Feedback) -> Feedback {
+    if track.name().is_some() {
+        let miners: BTreeSet<_> = track.miners().chain([feedback.uid]).collect();
+        feedback.field.retain(|row| miners.contains(&row.uid));
+
+        let mut ranks: Vec<u16> = feedback.field.iter().map(|row| row.rank).collect();
+        ranks.sort_unstable();
+        for row in &mut feedback.field {
+            let better = ranks.partition_point(|rank| *rank < row.rank);
+            row.rank = u16::try_from(better + 1).unwrap_or(u16::MAX);
+        }
+    }
+    feedback
 }
 
 /// Converts a fraction of 65535 to the float from 0 to 1 that the worker protocol uses.

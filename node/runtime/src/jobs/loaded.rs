@@ -5,12 +5,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_base::units::show_bytes;
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{State, SubmissionStatus};
 use ganglion_sandbox::internal::{Resident, can_pause, tcp_warning};
 use ganglion_sandbox::{Batch, Evaluation, Limits, MachineFault, Sandbox, Subnet};
 use ganglion_services::internal::Memory;
 use ganglion_services::notices::Level;
-use ganglion_types::{Competition, Epoch, TaskParams, Uid};
+use ganglion_subnet::internal::TrackTask;
+use ganglion_types::{Competition, Epoch, Uid};
 
 use super::JobContext;
 use crate::submissions::Unpacked;
@@ -66,21 +68,23 @@ struct Contestant {
     trial: Option<(Option<Epoch>, Option<Uid>)>,
 }
 
-fn contestants(state: &State) -> BTreeMap<Uid, Contestant> {
-    let leader = state.leader().and_then(|leader| leader.uid);
+fn contestants(state: &State, track: TrackState<'_>) -> BTreeMap<Uid, Contestant> {
+    let leader = track.leader().and_then(|leader| leader.uid);
     let contestant = |uid| {
         let submission = state.submissions().get(&uid)?;
         let trial =
             (submission.status == SubmissionStatus::OnTrial).then_some((submission.starts, leader));
         Some((uid, Contestant { submitted_at: submission.submitted_at, trial }))
     };
-    state.contestants().into_iter().filter_map(contestant).collect()
+    track.contestants().into_iter().filter_map(contestant).collect()
 }
 
 /// A submission that has run at least once and is kept for the next round.
 #[derive(Debug)]
 struct LoadedSubmission {
     contestant: Contestant,
+    /// Its params include the package's digest.
+    task: TrackTask,
     resident: Resident,
     /// Declared after `resident`, so that the files are deleted only after its process has ended.
     _files: Arc<Unpacked>,
@@ -89,9 +93,8 @@ struct LoadedSubmission {
 /// The submissions that a validator keeps paused.
 #[derive(Debug, Default)]
 pub(super) struct Loaded {
-    /// The rules and task params under which the submissions were loaded. The params include the
-    /// package's digest.
-    conditions: Option<(Competition, Option<TaskParams>)>,
+    /// The rules under which the submissions were loaded.
+    rules: Option<Competition>,
     /// The epoch of the last round. `is_keeping` is whether that round kept submissions loaded.
     epoch: u64,
     is_keeping: Option<bool>,
@@ -99,7 +102,7 @@ pub(super) struct Loaded {
 }
 
 /// Returns the uids in `have_run` whose processes can continue without a restart, given the current
-/// contestants `now`.
+/// contestants `now` of their track.
 fn continuing(have_run: &BTreeMap<Uid, Contestant>, now: &BTreeMap<Uid, Contestant>) -> Vec<Uid> {
     let is_unchanged = |uid: &Uid| have_run.get(uid) == now.get(uid);
     // A new trial restarts the leader too, so that neither side has seen any earlier task.
@@ -124,14 +127,20 @@ impl Loaded {
     /// Unloads the submissions whose processes cannot continue in the round after `state`.
     async fn follow(&mut self, state: &State) {
         let rules = state.hyperparameters().extensions.competition;
-        let conditions = rules.map(|rules| (rules, state.task_params().cloned()));
-        if self.conditions != conditions {
+        if self.rules != rules {
             self.unload_except(&[]).await;
-            self.conditions = conditions;
+            self.rules = rules;
             self.is_keeping = None;
         }
-        let have_run = self.kept.iter().map(|(uid, kept)| (*uid, kept.contestant)).collect();
-        self.unload_except(&continuing(&have_run, &contestants(state))).await;
+
+        let mut staying = Vec::new();
+        for track in TrackState::active(state) {
+            let task = TrackTask::of(track);
+            let current = self.kept.iter().filter(|(_, kept)| kept.task == task);
+            let have_run = current.map(|(uid, kept)| (*uid, kept.contestant)).collect();
+            staying.extend(continuing(&have_run, &contestants(state, track)));
+        }
+        self.unload_except(&staying).await;
     }
 
     /// Ends a submission's process, so that it forgets the tasks of a turn that is repeated.
@@ -188,10 +197,12 @@ impl JobContext {
     ) -> Result<(Evaluation, bool), MachineFault> {
         let mut loaded = self.loaded.lock().await;
         let mut once = Resident::default();
-        let resident = match contestants(&self.state).remove(&uid) {
+        let track = TrackState::of_miner(&self.state, uid);
+        let resident = match contestants(&self.state, track).remove(&uid) {
             Some(contestant) if loaded.is_keeping == Some(true) => {
                 let new = LoadedSubmission {
                     contestant,
+                    task: TrackTask::of(track),
                     resident: Resident::staying(),
                     _files: files.clone(),
                 };

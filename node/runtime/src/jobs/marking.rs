@@ -7,8 +7,8 @@ use ganglion_worker::protocol::SAMPLING;
 use tokio::time::Instant;
 
 use super::JobContext;
+use super::drawing::Draw;
 use super::scoring::Scores;
-use super::validating::{Draw, RoundTasks};
 
 impl JobContext {
     /// Regenerates another validator's tasks from its seed. Returns one bundle reference if
@@ -21,27 +21,27 @@ impl JobContext {
         as_bundle: bool,
         deadline: Instant,
     ) -> Option<Vec<Payload>> {
-        let worker = self.workers.scorer()?;
-        if worker.has_feature(SAMPLING) {
+        let mut scorers = self.scoring.keys().filter_map(|track| self.scorer_of(*track));
+        if scorers.any(|worker| worker.has_feature(SAMPLING)) {
             let message = "the scorer verifies a random sample, so its scores cannot be compared and this node gives no marks";
             self.problem(Cause::NotMarked, message.into());
             return None;
         }
-        let (inputs, secrets) = match self.draw(worker, draw, deadline).await {
-            Ok(drawn) => drawn,
-            Err(error) => {
-                let message =
-                    format!("another validator's tasks could not be drawn again: {error}");
-                self.problem(Cause::NotMarked, message);
-                return None;
-            }
-        };
+
+        // The author may have skipped the same tracks, so the others are still compared.
+        let drawn = self.draw(draw, deadline).await;
+        for (track, error) in &drawn.skipped {
+            let message = format!("another validator's tasks could not be drawn again: {error}");
+            self.track_problem(*track, Cause::NotMarked, message);
+        }
+
+        let inputs = self.join(&drawn).await.ok()??;
         let payloads = if as_bundle {
             vec![inputs.index.payload()]
         } else {
             self.digests(&inputs).await.ok()?
         };
-        self.store_tasks(RoundTasks::new(job, self.epoch(), false, inputs, secrets));
+        self.store_tasks(job, draw, drawn, &inputs);
         Some(payloads)
     }
 
@@ -54,10 +54,7 @@ impl JobContext {
         responses: &[Response],
         deadline: Instant,
     ) -> Scores {
-        let Some(made) = self.tasks_of(made) else { return Vec::new() };
-        let Some(tally) = self.tally(&made, tasks, responses, deadline).await else {
-            return Vec::new();
-        };
-        tally.into_scores(responses)
+        let tallies = self.tally_tracks(made, Some(&tasks), responses, deadline).await;
+        tallies.into_iter().flat_map(|track| track.tally.into_scores(&track.responses)).collect()
     }
 }

@@ -6,10 +6,11 @@ use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
 use ganglion_base::units::{show_bytes, show_seconds};
+use ganglion_consensus::internal::TrackState;
 use ganglion_services::rounds::{Cause, Outcome};
 use ganglion_subnet::Caller;
 use ganglion_types::{Epoch, Payload};
-use ganglion_worker::internal::INPUT_LABEL;
+use ganglion_worker::internal::{INPUT_LABEL, track_input};
 use ganglion_worker::protocol::Caller as WorkerCaller;
 use ganglion_worker::{WorkerError, WorkerHandle};
 use tokio::sync::OwnedRwLockReadGuard;
@@ -159,6 +160,15 @@ impl JobContext {
 
     /// Fetches the inputs and waits until the worker is ready.
     async fn prepare(&self, worker: &WorkerHandle, batch: &mut Batch<'_>) -> Result<(), Failure> {
+        let own = self.view.read(|now| now.uid()).map(|uid| TrackState::of_miner(&self.state, uid));
+        if own.is_some_and(|track| !track.is_active()) {
+            let message = "this miner's track is retired. Choose another with `ganglion set-track`";
+            return Err(Failure::Input(message.into()));
+        }
+        if own.is_some_and(|track| track.name() != worker.track().as_deref()) {
+            return Err(Failure::Input("this miner is still moving to its track".into()));
+        }
+
         let count = batch.count;
         if let Some((digest, size)) = Payload::bundle_of(batch.inputs) {
             let deadline = batch.deadline;
@@ -267,6 +277,10 @@ impl JobContext {
         if let Some(bundle) = &batch.bundle {
             input = bundle.read(task).await.map_err(|error| Failure::Storage(error.to_string()))?;
         }
+        let input = track_input(input, worker.track().as_deref()).ok_or_else(|| {
+            let uid = batch.caller.uid;
+            Failure::Input(format!("validator uid {uid} made no tasks for this miner's track"))
+        })?;
         let caller = batch.worker_caller.clone();
         worker.forward_until(input, Some(caller), deadline).await.map_err(|error| match error {
             WorkerError::NotJson { .. } | WorkerError::TooLarge { what: INPUT_LABEL, .. } => {

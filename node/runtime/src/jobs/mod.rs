@@ -4,6 +4,7 @@
 //! else. Every job ends by its scheduled deadline and records failures in the round report.
 
 mod blob_answers;
+mod drawing;
 mod evaluating;
 mod feedback;
 mod lateness;
@@ -17,20 +18,24 @@ mod shares;
 mod validating;
 mod weighing;
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use ganglion_consensus::internal::{TrackState, tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_p2p::Handle as Network;
 use ganglion_services::rounds::{Cause, Round};
 use ganglion_services::view::View;
-use ganglion_subnet::{Input, InputExtension, Job, Schedule};
+use ganglion_subnet::{Input, InputExtension, Job, JobId, Schedule};
+use ganglion_types::internal::TrackId;
 use ganglion_types::{Epoch, Payload, TaskSpec};
 use ganglion_worker::{Launch, WorkerError, WorkerHandle};
 use tokio::sync::{RwLock, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::Instant;
 
-use self::validating::{Draw, RoundTasks};
+use self::drawing::Draw;
+use self::validating::RoundTasks;
 pub use self::weighing::feature_conflict;
 use crate::blobs::Blobs;
 use crate::bundles::{Bundle, Fetcher};
@@ -61,7 +66,7 @@ struct JobContext {
     /// Write-locked while the worker is being unblocked, or scores one answer of a submission in
     /// isolation. Other calls of miners and competitions take the read lock.
     scorer_lock: Arc<RwLock<()>>,
-    scoring: scoring::ScoringQueue,
+    scoring: BTreeMap<TrackId, scoring::ScoringQueue>,
     call_bytes: Arc<Semaphore>,
     /// Read-locked by each batch that a miner is answering, unless that batch has crashed the
     /// worker.
@@ -89,7 +94,6 @@ pub async fn run(
     let made = Arc::default();
     let batches = Arc::default();
     let state = view.state();
-    let (scoring, scoring_task) = scoring::ScoringQueue::new(workers.records_file(), view.clone());
     let mut context = JobContext {
         workers,
         driver,
@@ -98,7 +102,7 @@ pub async fn run(
         fetcher,
         made,
         scorer_lock: Arc::default(),
-        scoring,
+        scoring: BTreeMap::new(),
         call_bytes,
         batches,
         shares: Arc::default(),
@@ -109,13 +113,13 @@ pub async fn run(
     };
     // These tasks are aborted when this function ends, so that they do not keep the worker alive.
     let mut background = tokio::task::JoinSet::new();
-    background.spawn(scoring_task);
     background.spawn(context.clone().check_features());
     background.spawn(context.clone().offer_kept_answers());
     background.spawn(context.clone().unload_unused());
     background.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
     while let Some(job) = jobs.recv().await {
         context.state = context.view.state();
+        context.update_queues(&mut background);
         context.workers.packages().inspect(|packages| packages.update_worker_program());
         context.blobs.bundles.expire(context.state.epoch());
         tokio::spawn(context.clone().run(job));
@@ -128,19 +132,7 @@ impl JobContext {
         let after = |ms| Instant::now() + Duration::from_millis(ms);
         let done = match job {
             Job::MakeTasks { job, seed, round, count } => {
-                if self.scoring.is_excused() {
-                    self.driver.input(Input::Extension(InputExtension::RoundExcused));
-                }
-                let deadline = after(self.schedule().commit);
-                let inputs = self.make_tasks(job, Draw { seed, round, count }, deadline).await;
-                let launch = self.workers.scorer().map(WorkerHandle::launch);
-                if inputs.is_empty()
-                    && launch.is_some_and(|launch| !matches!(launch, Launch::Run(_)))
-                {
-                    Input::Extension(InputExtension::Abstain)
-                } else {
-                    Input::TasksMade { job, inputs }
-                }
+                self.begin_round(job, Draw { seed, round, count, is_own: true }, since).await
             }
             Job::Forward { job, caller, inputs, deadline_ms } => {
                 let outputs = self.answer_batch(&caller, &inputs, after(deadline_ms)).await;
@@ -180,8 +172,8 @@ impl JobContext {
                 Input::Scored { job, scores }
             }
             Job::Redraw { job, seed, round, count, as_bundle, deadline_ms } => {
-                let drawn =
-                    self.redraw(job, Draw { seed, round, count }, as_bundle, after(deadline_ms));
+                let draw = Draw { seed, round, count, is_own: false };
+                let drawn = self.redraw(job, draw, as_bundle, after(deadline_ms));
                 Input::Redrawn { job, inputs: drawn.await.unwrap_or_default() }
             }
             Job::Mark { job, made, tasks, responses, deadline_ms } => {
@@ -194,8 +186,41 @@ impl JobContext {
         send_result(&self.driver, &self.view, since, done);
     }
 
+    /// Makes a validator's tasks, and tells the participant which tracks are excused or skipped.
+    async fn begin_round(&self, job: JobId, draw: Draw, since: u32) -> Input {
+        if let Some(excuse) = self.excuse() {
+            self.driver.input(Input::Extension(excuse));
+        }
+
+        let deadline = Instant::now() + Duration::from_millis(self.schedule().commit);
+        let inputs = self.make_tasks(job, draw, deadline).await;
+        if let Some(skipped) = self.skipped_tracks(job) {
+            send_result(&self.driver, &self.view, since, Input::Extension(skipped));
+        }
+
+        let launch = self.workers.scorer().map(WorkerHandle::launch);
+        if inputs.is_empty() && launch.is_some_and(|launch| !matches!(launch, Launch::Run(_))) {
+            return Input::Extension(InputExtension::Abstain);
+        }
+        Input::TasksMade { job, inputs }
+    }
+
     fn task(&self) -> &TaskSpec {
         &self.state.manifest().task
+    }
+
+    fn has_tracks(&self) -> bool {
+        !tracks(&self.state).is_empty()
+    }
+
+    /// Returns the number of active tracks, which is 1 without tracks.
+    fn track_count(&self) -> usize {
+        TrackState::active(&self.state).count()
+    }
+
+    /// Returns the process that makes and scores a track's tasks.
+    fn scorer_of(&self, track: TrackId) -> Option<WorkerHandle> {
+        self.workers.running()?.in_track(TrackState::of(&self.state, track).name())
     }
 
     fn is_marking(&self) -> bool {
@@ -208,9 +233,9 @@ impl JobContext {
 
     /// Returns the deadline for scoring. With cross-marking or in a competition it is slightly
     /// before the job's `deadline`, because scores that reach the participant after the weights are
-    /// due are discarded.
+    /// due are discarded. So it is with tracks, where the slowest would make all scores late.
     fn scoring_deadline(&self, deadline: Instant) -> Instant {
-        if !self.is_marking() && !self.is_competition() {
+        if !self.is_marking() && !self.is_competition() && !self.has_tracks() {
             return deadline;
         }
         let spare = Duration::from_millis((self.schedule().epoch / 100).max(20));
@@ -235,11 +260,24 @@ impl JobContext {
         self.report(|round| round.problem(cause, message));
     }
 
+    /// Records a problem that concerns one track.
+    fn track_problem(&self, track: TrackId, cause: Cause, message: String) {
+        match TrackState::of(&self.state, track).name() {
+            Some(name) => self.problem(cause, format!("track {name}: {message}")),
+            None => self.problem(cause, message),
+        }
+    }
+
     /// Records in the round report why the worker is not accepting calls.
     fn worker_problem(&self) {
-        let (cause, message) = ganglion_services::rounds::worker_problem(self.workers.running())
-            .unwrap_or_else(|| (Cause::Loading, "the worker was not ready in time".into()));
+        let (cause, message) = unready(self.workers.running());
         self.problem(cause, message);
+    }
+
+    /// Like [`Self::worker_problem`], for the scorer of one track.
+    fn scorer_problem(&self, track: TrackId) {
+        let (cause, message) = unready(self.scorer_of(track).as_ref());
+        self.track_problem(track, cause, message);
     }
 
     /// Converts a bundle to round format 1 payloads. Each gets an equal share of `inline` bytes,
@@ -263,6 +301,11 @@ impl JobContext {
     }
 }
 
+fn unready(worker: Option<&WorkerHandle>) -> (Cause, String) {
+    ganglion_services::rounds::worker_problem(worker)
+        .unwrap_or_else(|| (Cause::Loading, "the worker was not ready in time".into()))
+}
+
 /// Waits until the worker is ready, and returns the number of calls that a job should keep in
 /// flight: the worker's concurrency plus one, which waits in the worker's queue.
 async fn call_concurrency(worker: &WorkerHandle, deadline: Instant) -> Result<usize, WorkerError> {
@@ -282,7 +325,6 @@ fn send_result(driver: &Driver, view: &View, since: u32, done: Input) {
 #[cfg(test)]
 mod tests {
     use ganglion_services::fixture::{genesis, hotkey};
-    use ganglion_subnet::JobId;
 
     use super::*;
 

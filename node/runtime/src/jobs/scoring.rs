@@ -10,10 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use futures::future::join_all;
 use ganglion_base::units::show_seconds;
+use ganglion_consensus::internal::TrackState;
 use ganglion_services::rounds::{Cause, Round};
-use ganglion_subnet::internal::triage::{BatchResult, FRAME_BYTES};
+use ganglion_subnet::internal::triage::{BatchResult, FRAME_BYTES, Status};
 use ganglion_subnet::{JobId, Response};
+use ganglion_types::internal::TrackId;
 use ganglion_types::{Hotkey, Payload};
 use ganglion_worker::internal::{Assessed, Means};
 use ganglion_worker::protocol::{PROBES, SAMPLING};
@@ -43,6 +46,7 @@ pub(super) struct ScoredRound {
 struct Scoring {
     context: JobContext,
     worker: WorkerHandle,
+    track: TrackId,
     is_own: bool,
     inputs: Arc<Bundle>,
     secrets: Arc<Bundle>,
@@ -83,7 +87,23 @@ pub(super) struct Tally {
     time: Duration,
 }
 
+/// The results of one track's miners.
+pub(super) struct TrackTally {
+    made: Arc<RoundTasks>,
+    pub(super) responses: Vec<Response>,
+    pub(super) tally: Tally,
+}
+
 impl Tally {
+    /// Whether some miners answered, and all of them are barred or paused.
+    fn has_only_excluded(&self, responses: &[Response]) -> bool {
+        let miners = responses.iter().zip(&self.result.miners);
+        let mut answered =
+            miners.filter(|(miner, _)| !miner.outputs.iter().all(Payload::is_empty)).peekable();
+        answered.peek().is_some()
+            && answered.all(|(_, status)| matches!(status, Status::Barred(_) | Status::Waiting))
+    }
+
     pub(super) fn unfinished(&self) -> impl Iterator<Item = usize> {
         self.result.unfinished.iter().copied()
     }
@@ -123,40 +143,77 @@ impl JobContext {
         responses: &[Response],
         deadline: Instant,
     ) -> ScoredRound {
-        let Some(made) = self.tasks_of(made) else { return Default::default() };
+        let tallies = self.tally_tracks(made, None, responses, deadline).await;
+        let mut round = ScoredRound::default();
+        if tallies.is_empty() {
+            return round;
+        }
+
+        let factors: BTreeMap<_, _> = self.service_factors(responses).into_iter().collect();
+        let scored = tallies.into_iter().map(|track| self.add_track(track, &mut round)).max();
+        self.report(|round| round.scored(scored.unwrap_or(0)));
+
+        for (miner, row) in &mut round.scores {
+            let Some(&factor) = factors.get(miner) else { continue };
+            if self.is_marking() {
+                round.factors.push((*miner, scaled(1_000_000, factor)));
+            } else {
+                row.iter_mut().flatten().for_each(|score| *score = scaled(*score, factor));
+            }
+        }
+        round
+    }
+
+    /// Adds a track's scores to `round` and reports its problems. Returns its number of scored tasks.
+    fn add_track(&self, track: TrackTally, round: &mut ScoredRound) -> usize {
+        let TrackTally { made, responses, mut tally } = track;
         let tasks = made.inputs.index.count();
-        let Some(mut tally) = self.tally(&made, (0..tasks).collect(), responses, deadline).await
-        else {
-            return Default::default();
-        };
         let finished = tasks - tally.unfinished().count();
         let Tally { time, has_crashed, has_handled, .. } = tally;
-        let has_failed = !has_handled && (finished < tasks || !tally.failing.is_empty());
-        let factors = self.service_factors(responses);
-        self.report_reasons(&mut tally, responses);
-        let mut scores = tally.into_scores(responses);
-        let scored =
-            (0..tasks).filter(|task| scores.iter().any(|(_, row)| row[*task].is_some())).count();
-        // A worker that sets its own weights may leave answers unscored until the ground truth is
-        // known.
-        let has_pending = self.weigher().is_some() && !responses.is_empty();
-        self.report(|round| round.scored(if has_pending { finished } else { scored }));
+        round.has_failed |= !has_handled && (finished < tasks || !tally.failing.is_empty());
+
+        if !has_handled && tally.has_only_excluded(&responses) {
+            let message = "no answer was scored: only miners that are barred or paused answered";
+            self.track_problem(made.track, Cause::NoAnswers, message.into());
+        }
         if finished < tasks && !has_crashed {
             let time = show_seconds(u64::try_from(time.as_millis()).unwrap_or(u64::MAX));
             let message = format!(
                 "the scorer was too slow: it finished {finished} of {tasks} tasks in {time}. Use a faster scorer, or let it handle more calls concurrently"
             );
-            self.problem(Cause::ScorerSlow, message);
+            self.track_problem(made.track, Cause::ScorerSlow, message);
         }
-        if self.is_marking() {
-            let factors =
-                factors.into_iter().map(|(miner, factor)| (miner, scaled(1_000_000, factor)));
-            return ScoredRound { scores, factors: factors.collect(), has_failed };
-        }
-        for ((_, factor), (_, row)) in factors.into_iter().zip(&mut scores) {
-            row.iter_mut().flatten().for_each(|score| *score = scaled(*score, factor));
-        }
-        ScoredRound { scores, factors: Vec::new(), has_failed }
+        self.report_reasons(&mut tally, &responses);
+
+        let scores = tally.into_scores(&responses);
+        let scored =
+            (0..tasks).filter(|task| scores.iter().any(|(_, row)| row[*task].is_some())).count();
+        round.scores.extend(scores);
+        // A worker that sets its own weights may leave answers unscored until the ground truth is
+        // known.
+        let has_pending = self.weigher().is_some() && !responses.is_empty();
+        if has_pending { finished } else { scored }
+    }
+
+    /// Scores all tracks at once, on the `selected` tasks or else on all. Void tracks are left out.
+    pub(super) async fn tally_tracks(
+        &self,
+        made: JobId,
+        selected: Option<&[usize]>,
+        responses: &[Response],
+        deadline: Instant,
+    ) -> Vec<TrackTally> {
+        let tallies = TrackState::active(&self.state).map(|track| async move {
+            let made = self.tasks_of(made, track.id)?;
+            let mut responses = responses.to_vec();
+            responses.retain(|miner| TrackState::of_miner(&self.state, miner.uid).id == track.id);
+
+            let all = 0..made.inputs.index.count();
+            let tasks = selected.map_or_else(|| all.collect(), <[usize]>::to_vec);
+            let tally = self.tally(&made, tasks, &responses, deadline).await?;
+            Some(TrackTally { made, responses, tally })
+        });
+        join_all(tallies).await.into_iter().flatten().collect()
     }
 
     /// Has the worker score the answers to `tasks`. Returns `None` if the worker is down or
@@ -168,7 +225,7 @@ impl JobContext {
         responses: &[Response],
         deadline: Instant,
     ) -> Option<Tally> {
-        let worker = self.workers.running()?.in_epoch(made.epoch.get());
+        let worker = self.scorer_of(made.track)?.in_epoch(made.epoch.get());
         let count = made.inputs.index.count();
         let started = Instant::now();
         // Fetch the blobs of all tasks. Otherwise a miner could see which tasks are being marked.
@@ -190,6 +247,7 @@ impl JobContext {
         let scoring = Scoring {
             context: self.clone(),
             worker,
+            track: made.track,
             is_own: made.is_own,
             inputs: Arc::clone(&made.inputs),
             secrets: Arc::clone(&made.secrets),
@@ -202,12 +260,12 @@ impl JobContext {
         };
         scoring.report_answers();
         let Ok(concurrency) = call_concurrency(&scoring.worker, deadline).await else {
-            self.worker_problem();
+            self.scorer_problem(made.track);
             return None;
         };
         let tally = match self.is_competition() {
             true => scoring.score_submission(concurrency).await,
-            false => self.scoring.score(scoring).await?,
+            false => self.scoring.get(&made.track)?.score(scoring).await?,
         };
         if let Some(reason) = &tally.void {
             let (cause, what) = match made.is_own {
@@ -217,7 +275,7 @@ impl JobContext {
                 true => (Cause::ScorerFailed, "the round is void"),
                 false => (Cause::NotMarked, "another validator's tasks could not be scored"),
             };
-            self.problem(cause, format!("{what}: {reason}"));
+            self.track_problem(made.track, cause, format!("{what}: {reason}"));
             return None;
         }
         Some(tally)
@@ -227,7 +285,8 @@ impl JobContext {
     /// has no probes and no users' calls are recorded.
     fn service_factors(&self, responses: &[Response]) -> Vec<(Hotkey, f64)> {
         let service = self.workers.service();
-        let has_probes = self.workers.running().is_some_and(|worker| worker.has_feature(PROBES));
+        let mut scorers = self.scoring.keys().filter_map(|track| self.scorer_of(*track));
+        let has_probes = scorers.any(|worker| worker.has_feature(PROBES));
         if !has_probes && !service.has_calls() {
             return Vec::new();
         }

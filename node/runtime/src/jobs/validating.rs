@@ -3,64 +3,45 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use ganglion_api::worker_params;
 use ganglion_base::units::show_seconds;
-use ganglion_services::rounds::Cause;
-use ganglion_subnet::JobId;
+use ganglion_consensus::internal::{TrackState, tracks};
+use ganglion_services::internal::assign_worker;
+use ganglion_services::rounds::{Cause, worker_problem};
+use ganglion_subnet::{InputExtension, JobId};
+use ganglion_types::internal::TrackId;
 use ganglion_types::marking::AUTHORS;
-use ganglion_types::{Digest, Epoch, Hotkey, Payload, Role, limits};
-use ganglion_worker::{WorkerError, WorkerHandle};
+use ganglion_types::{Digest, Epoch, Hotkey, Payload, limits};
+use ganglion_worker::WorkerError;
 use tokio::time::Instant;
 
-use super::{CALL_BYTES, JobContext, SHARED_BYTES, call_concurrency, feature_conflict};
-use crate::bundles::{Audience, Bundle, BundleWriter, FetchError, SpoolError, Wanted};
+use super::drawing::{Draw, Drawn, DrawnTrack, MakeError};
+use super::{JobContext, SHARED_BYTES};
+use crate::bundles::{Audience, Bundle, FetchError, SpoolError, Wanted};
 
-/// The values from which a worker generates a round's tasks.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Draw {
-    pub(super) seed: Digest,
-    pub(super) round: u32,
-    /// The number of tasks.
-    pub(super) count: u32,
-}
-
-/// A round's tasks, and the answers that were fetched for them.
+/// One track's tasks in a round, and the answers that were fetched for them.
 #[derive(Debug)]
 pub(super) struct RoundTasks {
     job: JobId,
+    pub(super) track: TrackId,
     /// The epoch in which the tasks were made. The scorer is told this one.
     pub(super) epoch: Epoch,
     /// `false` for another validator's tasks, which the round report does not cover.
     pub(super) is_own: bool,
     pub(super) inputs: Arc<Bundle>,
     pub(super) secrets: Arc<Bundle>,
+    /// The tasks as miners get them, with the inputs of all tracks.
+    pub(super) published: Arc<Bundle>,
     answers: Mutex<BTreeMap<Hotkey, Bundle>>,
 }
 
 impl RoundTasks {
-    pub(super) fn new(
-        job: JobId,
-        epoch: Epoch,
-        is_own: bool,
-        inputs: Arc<Bundle>,
-        secrets: Bundle,
-    ) -> Self {
-        Self { job, epoch, is_own, inputs, secrets: Arc::new(secrets), answers: Mutex::default() }
-    }
-
     pub(super) fn answers(&self) -> MutexGuard<'_, BTreeMap<Hotkey, Bundle>> {
         self.answers.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-#[derive(Debug, thiserror::Error)]
-pub(super) enum MakeError {
-    #[error(transparent)]
-    Worker(#[from] WorkerError),
-    #[error(transparent)]
-    Spool(#[from] SpoolError),
-    #[error("{0}")]
-    Conflict(&'static str),
+fn full_spool_text(error: &SpoolError) -> String {
+    format!("the tasks cannot be stored: {error}. Free some disk space")
 }
 
 impl JobContext {
@@ -79,66 +60,47 @@ impl JobContext {
             return Vec::new();
         };
         self.view.set_worker(worker);
-        worker.configure(self.state.task_params().map(worker_params));
-        let made = async {
-            self.scoring.await_recovery(worker, deadline).await?;
-            let (inputs, secrets) = self.draw(worker, draw, deadline).await?;
-            let payloads = self.publishable_tasks(&inputs).await.map_err(SpoolError::from)?;
-            // A competition's tasks stay secret until their round ends, since new entries can join it.
-            if !self.is_competition() {
-                self.blobs.bundles.set_samples(Arc::clone(&inputs));
-            }
-            self.store_tasks(RoundTasks::new(job, self.epoch(), true, inputs, secrets));
-            self.report(|round| round.made(draw.count));
-            self.workers.service().follow(&self.state);
-            self.workers.service().round_began.notify_one();
-            Ok(payloads)
-        };
-        made.await.unwrap_or_else(|error| {
-            self.report_no_tasks(&error);
-            // A competition's unfinished round may hold the space that these tasks need.
-            if matches!(error, MakeError::Spool(_))
-                && let Ok(Some(history)) = self.history.try_lock().as_deref_mut()
-            {
-                history.abandon();
-            }
+        assign_worker(worker, &self.state, self.view.read(|now| now.uid()));
+
+        let drawn = self.draw(draw, deadline).await;
+        drawn.skipped.iter().for_each(|(track, error)| self.report_no_tasks(*track, error));
+        let is_full = drawn.skipped.values().any(|error| matches!(error, MakeError::Spool(_)));
+        if is_full && drawn.tracks.is_empty() {
+            self.free_spool();
+        }
+
+        self.publish(job, draw, drawn).await.unwrap_or_else(|error| {
+            self.problem(Cause::Storage, full_spool_text(&error));
+            self.free_spool();
             Vec::new()
         })
     }
 
-    /// Has the worker generate tasks from a seed, and returns the bundles of inputs and of secrets.
-    /// A worker that supports task ranges is asked for chunks that fit the memory budget.
-    pub(super) async fn draw(
+    async fn publish(
         &self,
-        worker: &WorkerHandle,
+        job: JobId,
         draw: Draw,
-        deadline: Instant,
-    ) -> Result<(Arc<Bundle>, Bundle), MakeError> {
-        let Draw { seed, round, count } = draw;
-        call_concurrency(worker, deadline).await?;
-        if let Some(conflict) = feature_conflict(worker, self.state.hyperparameters()) {
-            return Err(MakeError::Conflict(conflict));
+        drawn: Drawn,
+    ) -> Result<Vec<Payload>, SpoolError> {
+        let Some(published) = self.join(&drawn).await? else { return Ok(Vec::new()) };
+        let payloads = self.publishable_tasks(&published).await?;
+        self.store_tasks(job, draw, drawn, &published);
+        // A competition's tasks stay secret until their round ends, since new entries can join it.
+        if !self.is_competition() {
+            self.blobs.bundles.set_samples(published);
         }
-        // Tasks are regenerated within their own epoch, so a marking validator passes the same
-        // epoch as their author did.
-        let worker = worker.in_epoch(self.epoch().get());
-        let each = worker.payloads().input + worker.payloads().secret();
-        let step = if worker.makes_task_ranges() { CALL_BYTES as usize / each } else { usize::MAX };
-        let step = u32::try_from(step).unwrap_or(count).max(1);
-        let spool = &self.blobs.bundles.spool;
-        let writer =
-            || BundleWriter::new(spool, count as usize, spool.share(4 * self.batches_scored()));
-        let mut inputs = writer();
-        let mut secrets = writer();
-        for start in (0..count).step_by(step as usize) {
-            let range = start..count.min(start.saturating_add(step));
-            let tasks = worker.make_tasks_until(*seed.as_bytes(), round.into(), range, deadline);
-            for (number, task) in (start as usize..).zip(tasks.await?) {
-                inputs.put(number, task.input).await?;
-                secrets.put(number, task.secret).await?;
-            }
-        }
-        Ok((Arc::new(inputs.finish()), secrets.finish()))
+
+        self.report(|round| round.made(draw.count));
+        self.workers.service().follow(&self.state);
+        self.workers.service().round_began.notify_one();
+        Ok(payloads)
+    }
+
+    /// Names the tracks for which `job` made no tasks, if there are any.
+    pub(super) fn skipped_tracks(&self, job: JobId) -> Option<InputExtension> {
+        let active = tracks(&self.state).active().map(|(track, _)| track);
+        let tracks: Vec<_> = active.filter(|track| self.tasks_of(job, *track).is_none()).collect();
+        (!tracks.is_empty()).then_some(InputExtension::TracksSkipped { tracks })
     }
 
     async fn publishable_tasks(&self, inputs: &Arc<Bundle>) -> std::io::Result<Vec<Payload>> {
@@ -150,9 +112,12 @@ impl JobContext {
         }))
     }
 
-    fn report_no_tasks(&self, error: &MakeError) {
+    fn report_no_tasks(&self, track: TrackId, error: &MakeError) {
         let (cause, message) = match error {
-            MakeError::Worker(WorkerError::NotReady { .. }) => return self.worker_problem(),
+            MakeError::Worker(WorkerError::NotReady { .. }) => return self.scorer_problem(track),
+            MakeError::Behind(_) => worker_problem(self.scorer_of(track).as_ref())
+                .unwrap_or_else(|| (Cause::NoTasks, error.to_string())),
+            MakeError::TooLarge(_) => (Cause::NoTasks, error.to_string()),
             MakeError::Worker(WorkerError::Timeout { .. }) => {
                 let time = show_seconds(self.schedule().commit);
                 let message = format!(
@@ -167,16 +132,20 @@ impl JobContext {
             MakeError::Conflict(conflict) => {
                 (Cause::ScorerFailed, format!("this validator makes no tasks: {conflict}"))
             }
-            MakeError::Spool(error) => (
-                Cause::Storage,
-                format!("the tasks cannot be stored: {error}. Free some disk space"),
-            ),
+            MakeError::Spool(error) => (Cause::Storage, full_spool_text(error)),
         };
-        self.problem(cause, message);
+        self.track_problem(track, cause, message);
+    }
+
+    /// Abandons a competition's unfinished round, which may hold the space that new tasks need.
+    fn free_spool(&self) {
+        if let Ok(Some(history)) = self.history.try_lock().as_deref_mut() {
+            history.abandon();
+        }
     }
 
     /// Returns the number of task batches that share the spool in one round.
-    fn batches_scored(&self) -> usize {
+    pub(super) fn batches_scored(&self) -> usize {
         if self.is_marking() { 1 + AUTHORS } else { 1 }
     }
 
@@ -185,13 +154,30 @@ impl JobContext {
     }
 
     /// Stores generated tasks until the next round starts.
-    pub(super) fn store_tasks(&self, made: RoundTasks) {
-        self.made().push(Arc::new(made));
+    pub(super) fn store_tasks(
+        &self,
+        job: JobId,
+        draw: Draw,
+        drawn: Drawn,
+        published: &Arc<Bundle>,
+    ) {
+        for (track, DrawnTrack { inputs, secrets }) in drawn.tracks {
+            self.made().push(Arc::new(RoundTasks {
+                job,
+                track,
+                epoch: self.epoch(),
+                is_own: draw.is_own,
+                inputs,
+                secrets,
+                published: Arc::clone(published),
+                answers: Mutex::default(),
+            }));
+        }
     }
 
-    /// Returns the tasks that `job` generated, if they belong to the current round.
-    pub(super) fn tasks_of(&self, job: JobId) -> Option<Arc<RoundTasks>> {
-        self.made().iter().rfind(|made| made.job == job).cloned()
+    /// Returns the tasks that `job` generated for a track, if they belong to the current round.
+    pub(super) fn tasks_of(&self, job: JobId, track: TrackId) -> Option<Arc<RoundTasks>> {
+        self.made().iter().rfind(|made| made.job == job && made.track == track).cloned()
     }
 
     /// Fetches a miner's bundle of answers for scoring. Returns each answer's digest and size, or
@@ -204,9 +190,10 @@ impl JobContext {
         size: u64,
         deadline: Instant,
     ) -> Vec<Payload> {
-        let Some(made) = self.tasks_of(made) else { return Vec::new() };
-        let miners =
-            self.state.participants().filter(|(_, member)| member.role == Role::Miner).count();
+        let Some(uid) = self.state.uid_of(&miner) else { return Vec::new() };
+        let track = TrackState::of_miner(&self.state, uid);
+        let Some(made) = self.tasks_of(made, track.id) else { return Vec::new() };
+        let bundles = track.miners().count() * self.track_count() * self.batches_scored();
         let wanted = Wanted {
             peer: miner,
             digest,
@@ -214,7 +201,7 @@ impl JobContext {
             count: made.inputs.index.count(),
             limit: self.task().output_limit() as usize,
             // Answers get half of the spool. The other half is for tasks and secrets.
-            allowance: self.blobs.bundles.spool.share(2 * miners * self.batches_scored()),
+            allowance: self.blobs.bundles.spool.share(2 * bundles),
             deadline,
         };
         let fetched = async {

@@ -37,6 +37,11 @@ pub fn feature_conflict(worker: &WorkerHandle, rules: &Hyperparameters) -> Optio
             "the worker's feature `episodes` needs a competition with episodes. Set max_steps and \
              environment_time in [competition]",
         )
+    } else if worker.has_feature(WEIGH) && worker.track().is_some() {
+        Some(
+            "the worker's feature `weigh` cannot be used with tracks, whose weights follow from \
+             their scores and shares. Remove `weigh` from the worker",
+        )
     } else if worker.has_feature(WEIGH) && is_marking {
         Some(
             "the worker's feature `weigh` cannot be used with cross-marking, in which the ledger \
@@ -86,7 +91,7 @@ impl JobContext {
 
     /// Returns the worker if it sets its own weights and the subnet's rules allow that.
     pub(super) fn weigher(&self) -> Option<&WorkerHandle> {
-        let is_possible = !self.is_marking() && !self.is_competition();
+        let is_possible = !self.is_marking() && !self.is_competition() && !self.has_tracks();
         self.workers.running().filter(|worker| is_possible && worker.has_feature(WEIGH))
     }
 

@@ -4,8 +4,11 @@ use std::sync::Arc;
 
 use ganglion_config::keys::KeyPair;
 use ganglion_config::settings::{Config, Worker};
+use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::internal::tracks;
 use ganglion_http as http;
 use ganglion_p2p as p2p;
+use ganglion_packs::internal::with_references;
 use ganglion_persist::restart::Who;
 use ganglion_services::metrics::DriverMetrics;
 use ganglion_services::shared_reader::SharedReader;
@@ -140,14 +143,20 @@ pub(super) fn workers(
     let packages = Packages::open(config, view, network);
     let hotkey = Some(now.hotkey);
     let role = role.or(config.package_worker());
-    let setup = Setup { role, hotkey, params, startup_timeout, packages: packages.as_ref() };
+    let tracks = tracks(&now.state);
+    let track = now.uid().map(|uid| TrackState::of_miner(&now.state, uid).id);
+    let track = track
+        .or_else(|| tracks.id_of(&ganglion_config::internal::intended_track(&config.data_dir)?));
+    let setup =
+        Setup { role, hotkey, params, tracks, track, startup_timeout, packages: packages.as_ref() };
     let model = server_options(&config.serving)
         .map(ModelServer::new)
         .transpose()
         .map_err(unusable("worker_url"))?;
     let command = model
         .as_ref()
-        .map(|model| Worker::Command(model.options.command(&program, &manifest.task.scorer)));
+        .map(|model| model.options.command(&program, &manifest.task.scorer))
+        .map(|command| Worker::Command(with_references(command, config.worker_references())));
     let worker = command.as_ref().unwrap_or(&config.worker);
     let workers = Workers::start(worker, manifest, setup, &program, &dir)?.with_model_server(model);
     if let Some(worker) = workers.running() {
@@ -155,7 +164,7 @@ pub(super) fn workers(
     }
     let sandbox = manifest.hyperparameters.extensions.competition.map(|_| sandbox_of(config));
     if let Some(sandbox) = sandbox.clone()
-        && let Some((limits, subnet)) = conditions(&now.state)
+        && let Some((limits, subnet)) = conditions(&now.state, tracks.default_id())
         && (role == Some(Role::Validator) || config.competition().host_leader)
         && !(crate::package::of(&now.state).is_some()
             && packages.is_some_and(|packages| packages.provides_runner()))
@@ -182,6 +191,7 @@ fn submissions(config: &Config, view: &View, network: &p2p::Handle) -> Option<Su
     let options = submissions::Options {
         quota: settings.submission_quota,
         host_leader: settings.host_leader,
+        host_track: settings.host_track.clone(),
     };
     Some(Submissions::open(&config.data_dir, options, view.clone(), network.clone()))
 }

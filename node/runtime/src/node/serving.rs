@@ -54,9 +54,22 @@ impl http::AskMiners for Tasks {
         miners: u16,
         timeout: Duration,
     ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
+        self.ask_in_track(None, input, miners, timeout)
+    }
+
+    fn ask_in_track(
+        &self,
+        track: Option<String>,
+        input: Vec<u8>,
+        miners: u16,
+        timeout: Duration,
+    ) -> BoxFuture<'_, Result<TaskAnswers, String>> {
         Box::pin(async move {
+            let mut all = self.dispatcher.by_track().into_iter();
+            let found = all.find(|found| track.is_none() || found.track_name() == track.as_deref());
+            let dispatcher = found.ok_or("the track was retired")?;
             let asked =
-                crate::calls::tasks::ask(&self.client, &self.dispatcher, &input, miners, timeout);
+                crate::calls::tasks::ask(&self.client, &dispatcher, &input, miners, timeout);
             asked.await.map_err(|error| error.to_string())
         })
     }

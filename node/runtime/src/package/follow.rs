@@ -11,6 +11,7 @@ use ganglion_base::files::{self, Access};
 use ganglion_base::text;
 use ganglion_base::units::now_ms;
 use ganglion_config::package::{Consents, Project};
+use ganglion_consensus::internal::tracks;
 use ganglion_services::notices::Level;
 use ganglion_services::view::Snapshot;
 use ganglion_types::package::PackageId;
@@ -208,7 +209,7 @@ impl Packages {
         // Check only the current package: an upgrade's runner may depend on params that are not in
         // force yet.
         if let Some(sandbox) = installed.sandbox.clone()
-            && let Some((limits, subnet)) = conditions(&state)
+            && let Some((limits, subnet)) = conditions(&state, tracks(&state).default_id())
             && runs_submissions
             && super::of(&state) == Some(id)
         {

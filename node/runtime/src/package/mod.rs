@@ -32,6 +32,7 @@ use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_services::view::View;
 pub use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Role};
+use ganglion_worker::internal::TrackSetup;
 use ganglion_worker::{Launch, WorkerHandle, WorkerSpec};
 pub use pack::Packed;
 use tokio::sync::Notify;
@@ -147,11 +148,11 @@ impl Packages {
 
     /// Starts the node's worker. Its program then follows the current package and the operator's
     /// consent.
-    pub(crate) fn spawn_worker(&self, spec: WorkerSpec) -> WorkerHandle {
+    pub(crate) fn spawn_worker(&self, spec: WorkerSpec, tracks: &[TrackSetup]) -> WorkerHandle {
         let state = self.0.view.state();
         let command = spec.command.clone();
         let launch = self.policy(&state, &lock(&self.0.local), Some(&command)).launch();
-        let worker = WorkerHandle::spawn_as(spec, launch);
+        let worker = WorkerHandle::spawn_tracks(spec, Some(launch), tracks);
         self.0.worker.get_or_init(|| (worker.clone(), command));
         worker
     }

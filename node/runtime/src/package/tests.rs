@@ -78,7 +78,7 @@ impl Subnet {
         let packages = Packages::open(&config.unwrap(), &view, &network).unwrap();
         let spec = WorkerSpec::new(Vec::new(), ganglion_worker::Role::Validator, "", "");
         let (worker, this, mut tasks) =
-            (packages.spawn_worker(spec), packages.clone(), JoinSet::new());
+            (packages.spawn_worker(spec, &[]), packages.clone(), JoinSet::new());
         tasks.spawn(packages.clone().follow_ledger());
         tasks.spawn(async move {
             while let Some(event) = events.recv().await {

@@ -78,6 +78,10 @@ impl SubmissionStore for Submissions {
         self.0.host_leader
     }
 
+    fn hosted_track(&self) -> Option<&str> {
+        self.0.host_track.as_deref()
+    }
+
     fn reported(&self) -> BoxFuture<'_, Arc<Reported>> {
         Box::pin(self.medians())
     }

@@ -34,7 +34,6 @@ use tokio::sync::{Notify, Semaphore};
 use tokio::time::Instant;
 
 pub(crate) use self::parts::TransferLimits;
-pub(crate) use self::private::hosted;
 use self::reports::Reports;
 pub(crate) use self::reports::Round;
 pub(crate) use self::store::Store;
@@ -73,11 +72,12 @@ impl MachineProblem {
 }
 
 /// The node's settings for submissions.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Options {
     /// The setting `submission_quota` in bytes; `None` means `auto`.
     pub(crate) quota: Option<u64>,
     pub(crate) host_leader: bool,
+    pub(crate) host_track: Option<String>,
 }
 
 /// A node's submissions. Clones share the same state.
@@ -91,6 +91,7 @@ struct Shared {
     network: Network,
     quota: Option<u64>,
     host_leader: bool,
+    host_track: Option<String>,
     store: Store,
     reports: Reports,
     survey: Mutex<survey::Survey>,
@@ -118,6 +119,7 @@ impl Submissions {
             network,
             quota: options.quota,
             host_leader: options.host_leader,
+            host_track: options.host_track,
             reports: Reports::open(store.dir().join("reports.json")),
             store,
             survey: Mutex::default(),

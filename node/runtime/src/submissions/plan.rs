@@ -5,13 +5,14 @@ use std::time::Duration;
 
 use ganglion_api::internal::{Privacy, former_winners, reads_all};
 use ganglion_base::units::show_bytes;
-use ganglion_consensus::ledger::{State, Submission};
+use ganglion_consensus::internal::{TrackState, winning_submission};
+use ganglion_consensus::ledger::{Reign, State, Submission};
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::timeout;
 
 use super::entry::{Entry, RESERVE_BYTES};
-use super::{LOG, MachineProblem, Submissions, blocking, hosted, lock, reports};
+use super::{LOG, MachineProblem, Submissions, blocking, lock, reports};
 
 /// Maximum interval between two passes of the planning loop.
 const REPLAN: Duration = Duration::from_secs(5);
@@ -24,7 +25,7 @@ const UPLOADS_KEPT: usize = 2;
 const UPLOAD_KEPT_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How long a submission is kept after a download last asked for it.
 const DEMAND_KEPT: Duration = Duration::from_secs(10 * 60);
-/// Number of replaced leaders whose archives are kept while there is space.
+/// Number of replaced leaders per track whose archives are kept while there is space.
 const FORMER_LEADERS_KEPT: usize = 3;
 const NO_SPACE: &str = "the node has no room for it";
 
@@ -46,6 +47,23 @@ struct Steps {
 impl Steps {
     /// Only verifies the stored archive.
     const KEEP: Self = Self { fetch_from: None, is_urgent: false, unpack: false };
+}
+
+/// Returns the first `count` of each track's queue, by place, so that a long queue takes no space
+/// from the head of another.
+fn queued(tracks: &[TrackState<'_>], count: usize) -> impl Iterator<Item = Uid> {
+    let heads = tracks.iter().flat_map(|track| track.queue().into_iter().take(count).enumerate());
+    let mut all: Vec<_> = heads.collect();
+    all.sort_by_key(|(place, _)| *place);
+    all.into_iter().map(|(_, uid)| uid)
+}
+
+/// Returns the former leaders of all tracks by their age within the track, which starts at 0.
+fn former_reigns(state: &State) -> impl Iterator<Item = (usize, &Reign)> {
+    let reigns = TrackState::all(state).flat_map(|track| track.former_leaders().iter().enumerate());
+    let mut all: Vec<_> = reigns.collect();
+    all.sort_by_key(|(age, _)| *age);
+    all.into_iter()
 }
 
 impl Submissions {
@@ -87,8 +105,10 @@ impl Submissions {
     }
 
     fn warn_of_small_quota(&self) {
-        let rules = self.0.view.state().hyperparameters().extensions.competition;
+        let state = self.0.view.state();
+        let rules = state.hyperparameters().extensions.competition;
         let needed = rules.map_or(0, |rules| rules.max_bytes * 2 * (u64::from(rules.trials) + 1));
+        let needed = needed * TrackState::active(&state).count() as u64;
         if self.0.quota.is_some_and(|quota| quota < needed) {
             let needed = show_bytes(needed);
             tracing::warn!(target: LOG, "submission_quota is too small: the leader and the trials can need {needed}");
@@ -136,7 +156,7 @@ impl Submissions {
         let kept = self.admit(&mut jobs, &state, &rules, used);
         // A former leader needs a job too, which verifies its archive after a restart.
         let former =
-            state.former_leaders().iter().filter_map(|reign| state.submissions().get(&reign.uid?));
+            former_reigns(&state).filter_map(|(_, reign)| state.submissions().get(&reign.uid?));
         let former = former_winners(&state).map(|(_, row)| row).chain(former.cloned());
         for row in former.filter(|row| kept.contains(&row.commitment)) {
             if !jobs.iter().any(|job| reports::key(&job.row) == reports::key(&row)) {
@@ -165,19 +185,19 @@ impl Submissions {
     fn wanted(&self, state: &State, rules: &Competition) -> Vec<Job> {
         let own = state.uid_of(&self.0.me);
         let role = own.and_then(|uid| state.participant(uid)).map(|me| me.role);
-        let queue = state.queue();
         let trials = usize::from(rules.trials);
         // A validator unpacks the submissions that the ledger has scheduled. A node that hosts the
         // leader unpacks only those on trial.
-        let (prepared, fetched) = match (role, self.0.host_leader) {
-            (Some(Role::Validator), _) => (2 * trials, queue.len()),
-            (_, true) => (trials, trials),
-            _ => (0, 0),
+        let (tracks, prepared, fetched) = match (role, self.0.host_leader) {
+            (Some(Role::Validator), _) => {
+                (TrackState::active(state).collect(), 2 * trials, usize::MAX)
+            }
+            (_, true) => (Vec::from_iter(self.track_to_host(state)), trials, trials),
+            _ => (Vec::new(), 0, 0),
         };
-        let leader = if prepared > 0 { state.leader_uid() } else { None };
-        let served = if self.0.host_leader { hosted(state).ok().map(|(uid, _)| uid) } else { None };
-        let prepared: Vec<Uid> =
-            leader.into_iter().chain(queue.iter().copied().take(prepared)).chain(served).collect();
+        let leaders = tracks.iter().filter_map(|track| track.leader_uid());
+        let served = self.hosted(state).ok().filter(|_| self.0.host_leader).map(|(uid, _)| uid);
+        let prepared: Vec<Uid> = leaders.chain(queued(&tracks, prepared)).chain(served).collect();
         // Submissions above a lowered `max_bytes` never run, so they must not take others' space.
         let fits =
             |uid: &Uid| state.submissions().get(uid).is_some_and(|row| row.size <= rules.max_bytes);
@@ -187,7 +207,7 @@ impl Submissions {
         let demanded =
             state.submissions().iter().filter(|(_, row)| demands.contains_key(&reports::key(row)));
         let all = own.into_iter().chain(prepared.iter().copied());
-        let all = all.chain(queue.into_iter().take(fetched).filter(fits)).chain(oversized);
+        let all = all.chain(queued(&tracks, fetched).filter(fits)).chain(oversized);
         let all = all.chain(demanded.map(|(uid, _)| *uid));
         let mut seen = BTreeSet::new();
         let is_seated = reads_all(state, &self.0.me);
@@ -213,7 +233,8 @@ impl Submissions {
         // Recent winners get their space before the rest of the queue, which their miners could
         // otherwise fill to prevent a release.
         let mut place = jobs.iter().rposition(|job| job.steps.unpack).map_or(0, |last| last + 1);
-        for (age, (_, row)) in former_winners(state).enumerate() {
+        for (age, reign) in former_reigns(state) {
+            let Some((_, row)) = winning_submission(reign) else { continue };
             let key = reports::key(&row);
             let is_urgent = demands.contains_key(&key);
             let is_kept = age < FORMER_LEADERS_KEPT && self.0.store.of(&row).is_some();
@@ -238,7 +259,8 @@ impl Submissions {
         rules: &Competition,
         used: u64,
     ) -> BTreeSet<Digest> {
-        let least = rules.max_bytes * 2 * (2 * u64::from(rules.trials) + 1);
+        let tracks = TrackState::active(state).count() as u64;
+        let least = tracks * rules.max_bytes * 2 * (2 * u64::from(rules.trials) + 1);
         let quota = self.0.quota.unwrap_or_else(|| AUTO_QUOTA.max(least));
         // If the free space is unknown, assume that it is unlimited. Every write checks it again.
         let free = fs4::available_space(self.0.store.dir()).unwrap_or(u64::MAX);
@@ -278,8 +300,8 @@ impl Submissions {
         }
         // Only validators had a private winner, so they keep it for as long as it is listed.
         let count = if rules.private_epochs > 0 { usize::MAX } else { FORMER_LEADERS_KEPT };
-        let former = state.former_leaders().iter().take(count);
-        for entry in former.filter_map(|reign| self.0.store.get(&reign.submission?)) {
+        let former = former_reigns(state).filter(|(age, _)| *age < count);
+        for entry in former.filter_map(|(_, reign)| self.0.store.get(&reign.submission?)) {
             if !kept.contains(&entry.commitment) {
                 needed += entry.index.size();
             }

@@ -1,27 +1,13 @@
 //! Applies the rules for private submissions to hosting, evaluation and reports.
 
-use ganglion_api::internal::Privacy;
+use ganglion_api::internal::{Privacy, reigns};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{State, Submission};
 use ganglion_subnet::scores::VOID_ROUNDS;
 use ganglion_types::{Uid, proto};
 
 use super::Submissions;
 use super::details::Details;
-
-/// Returns the submission that `host_leader` runs: the leader's or, while that is private, the most
-/// recent former leader's that is public. This applies even to nodes that have the private archive,
-/// since a model's answers can reveal it.
-pub(crate) fn hosted(state: &State) -> Result<(Uid, &Submission), String> {
-    let leader = state.leader_uid().and_then(|uid| state.submissions().get(&uid));
-    let leader = leader.ok_or("no submission leads yet; see `ganglion leaderboard`")?;
-    let released = state.leader().into_iter().chain(state.former_leaders()).find_map(|reign| {
-        let (uid, row) = state.submissions().get_key_value(&reign.uid?)?;
-        (!Privacy::of(state, row).is_private).then_some((*uid, row))
-    });
-    released.ok_or_else(|| {
-        format!("the leader's submission is {}", Privacy::of(state, leader).describe())
-    })
-}
 
 /// Removes the texts that can quote a submission's output, source or file names.
 pub(super) fn redact(report: &mut proto::SubmissionReport) {
@@ -33,6 +19,30 @@ pub(super) fn redact(report: &mut proto::SubmissionReport) {
 }
 
 impl Submissions {
+    /// Returns the track that `host_leader` serves, unless that is unknown or retired.
+    pub(crate) fn track_to_host<'a>(&self, state: &'a State) -> Option<TrackState<'a>> {
+        let name = self.0.host_track.as_deref();
+        TrackState::active(state).find(|track| name.is_none() || track.name() == name)
+    }
+
+    /// Returns the submission that `host_leader` runs: the leader's or, while that is private, the
+    /// most recent former leader's that is public. This applies even to nodes that have the private
+    /// archive, since a model's answers can reveal it.
+    pub(crate) fn hosted<'a>(&self, state: &'a State) -> Result<(Uid, &'a Submission), String> {
+        let track = self.track_to_host(state).ok_or("host_track names no active track")?;
+        let leader = track.leader_uid().and_then(|uid| state.submissions().get(&uid));
+        let leader = leader.ok_or("no submission leads yet; see `ganglion leaderboard`")?;
+        let released = reigns(track).find_map(|reign| {
+            let (uid, row) = state.submissions().get_key_value(&reign.uid?)?;
+            // A former leader may have won on another track since.
+            let has_led = reign.submission == Some(row.commitment);
+            (has_led && !Privacy::of(state, row).is_private).then_some((*uid, row))
+        });
+        released.ok_or_else(|| {
+            format!("the leader's submission is {}", Privacy::of(state, leader).describe())
+        })
+    }
+
     /// Returns the reason why a missing archive is not its author's fault: this validator may not
     /// fetch private submissions, or gained that right only recently.
     pub(crate) fn excuse_for(&self, state: &State, row: &Submission) -> Option<&'static str> {

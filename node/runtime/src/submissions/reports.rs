@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Mutex;
 
-use ganglion_api::internal::{private_epochs, reads_all};
+use ganglion_api::internal::{private_epochs, reads_all, reigns};
 use ganglion_base::files::{self, Access};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{State, Submission, SubmissionStatus};
 use ganglion_types::{Epoch, Hotkey, Role, proto};
 use ganglion_worker::internal::{Means, Measure};
@@ -188,8 +189,7 @@ impl Table {
     /// no longer refers to.
     fn follow(&mut self, state: &State, me: &Hotkey) {
         let rows: BTreeMap<_, _> =
-            state.submissions().values().map(|row| (key(row), row)).collect();
-        let reigns = || state.leader().into_iter().chain(state.former_leaders());
+            state.submissions().iter().map(|(uid, row)| (key(row), (*uid, row))).collect();
         let own = state.uid_of(me);
         // The weights of epoch `e` are revealed in the cut of `e + 1` at the earliest.
         let is_revealed = |epoch: u64| {
@@ -199,29 +199,38 @@ impl Table {
         let mut due = Vec::new();
         let mut winners = BTreeMap::new();
         for (key, report) in &mut self.reports {
-            if let Some(row) = rows.get(key).filter(|row| row.status != SubmissionStatus::Lost) {
+            if let Some((_, row)) =
+                rows.get(key).filter(|(_, row)| row.status != SubmissionStatus::Lost)
+            {
                 let won_at = row.decided_at.map(Epoch::get);
                 self.is_changed |= std::mem::replace(&mut report.won_at, won_at) != won_at;
             }
             for round in report.unrevealed.extract_if(.., |round| is_revealed(round.epoch)) {
-                winners.extend(report.won_at.map(|won_at| ((won_at, round.epoch), round.score)));
+                // Leaders of several tracks can win in one epoch.
+                let commitment = commitment_in(key).to_owned();
+                winners.insert((report.won_at, commitment, round.epoch), round.score);
                 due.push((key.clone(), round));
             }
         }
         self.is_changed |= !due.is_empty();
         for (key, round) in due {
+            let Some((uid, row)) = rows.get(&key) else { continue };
             let epoch = Epoch::new(round.epoch);
-            let reign = reigns().find(|reign| reign.since <= epoch);
+            let reign =
+                reigns(TrackState::of_miner(state, *uid)).find(|reign| reign.since <= epoch);
             let reign = reign.filter(|reign| reign.until.is_none_or(|until| epoch < until));
             let leader = reign.map(|reign| reign.since.get());
-            let score = leader.and_then(|won_at| winners.get(&(won_at, round.epoch)).copied());
-            if let Some((row, report)) = rows.get(&key).zip(self.reports.get_mut(&key)) {
+            let commitment = reign.and_then(|reign| reign.submission).map(|digest| digest.to_hex());
+            let score =
+                commitment.and_then(|hex| winners.get(&(leader, hex, round.epoch)).copied());
+            if let Some(report) = self.reports.get_mut(&key) {
                 report.publish(row, round, (leader, score));
             }
         }
         let before = self.reports.len();
         self.reports.retain(|key, report| {
-            rows.contains_key(key) || reigns().any(|reign| Some(reign.since.get()) == report.won_at)
+            let mut listed = TrackState::all(state).flat_map(reigns);
+            rows.contains_key(key) || listed.any(|reign| Some(reign.since.get()) == report.won_at)
         });
         self.is_changed |= self.reports.len() < before;
     }
@@ -239,6 +248,10 @@ pub(super) fn key(row: &Submission) -> String {
     let author = hex::encode(row.author.as_bytes());
     let commitment = row.commitment.to_hex();
     format!("{author}/{commitment}/{}", row.submitted_at)
+}
+
+fn commitment_in(key: &str) -> &str {
+    key.split('/').nth(1).unwrap_or_default()
 }
 
 /// Converts `text` to a single printable line of at most `TEXT_BYTES` bytes.
@@ -308,7 +321,7 @@ impl Reports {
         let table = lock(&self.table);
         let commitment = hex::encode(commitment);
         let mut winners = table.reports.iter().filter(|(_, report)| report.won_at == Some(won_at));
-        let (_, report) = winners.find(|(key, _)| key.split('/').nth(1) == Some(&commitment))?;
+        let (_, report) = winners.find(|(key, _)| commitment_in(key) == commitment)?;
         Some(report.to_proto(false))
     }
 

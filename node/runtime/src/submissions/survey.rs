@@ -9,7 +9,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
-use ganglion_api::internal::{EntryId, Reported};
+use ganglion_api::internal::{EntryId, Reported, reigns};
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::{State, SubmissionStatus};
 use ganglion_services::rounds::VALIDATORS_MAX;
 use ganglion_types::proto::{self, submission_request::Wanted, submission_response::Content};
@@ -21,7 +22,7 @@ use super::peers::{REPORT_TIME, REPORTS_TIME, request};
 use super::{Submissions, blocking, lock};
 
 /// Maximum number of submissions whose reports are cached. One survey requests at most
-/// `ENTRIES_PER_SURVEY` reports from each validator.
+/// `ENTRIES_PER_SURVEY` reports from each validator, or 8 more than there are contestants.
 const ENTRIES_MAX: usize = 256;
 const ENTRIES_PER_SURVEY: usize = 48;
 /// Number of validators that are queried concurrently, each with up to `REQUESTS_AT_ONCE` requests
@@ -79,7 +80,7 @@ impl Subject {
 /// those that lost most recently.
 fn subjects(state: &State) -> Vec<Subject> {
     let rows = || state.submissions().iter().map(|(uid, row)| (EntryId::of(*uid, row), row));
-    let winners = state.leader().into_iter().chain(state.former_leaders()).filter_map(|reign| {
+    let winners = TrackState::all(state).flat_map(reigns).filter_map(|reign| {
         let id = EntryId::Won(reign.since, reign.submission?);
         // Set `author` only while the winning submission is still in the ledger. Nodes on 0.2.0
         // ignore `won_at`, and could otherwise report on a later submission of the same archive.
@@ -132,8 +133,8 @@ impl Survey {
     }
 
     /// Moves the cached responses for a submission that has become the leader to its new `EntryId`.
-    fn promote_leader(&mut self, state: &State) {
-        if let Some(uid) = state.leader_uid()
+    fn promote_leader(&mut self, state: &State, track: TrackState<'_>) {
+        if let Some(uid) = track.leader_uid()
             && let Some(row) = state.submissions().get(&uid)
             && let Some(responses) =
                 self.responses.remove(&EntryId::Submitted(uid, row.submitted_at))
@@ -181,7 +182,7 @@ impl Submissions {
         let epoch = state.epoch().get();
         let mut survey = lock(&self.0.survey);
         let age = survey.last.map_or(u64::MAX, |(last, _)| epoch.saturating_sub(last));
-        survey.promote_leader(&state);
+        TrackState::active(&state).for_each(|track| survey.promote_leader(&state, track));
         let pause = Duration::from_millis(state.timing().epoch_ms / 4).clamp(PAUSE_MIN, PAUSE_MAX);
         if (age > 0 || survey.ended.is_none_or(|ended| ended + pause <= now))
             && let Ok(running) = Arc::clone(&survey.running).try_lock_owned()
@@ -216,11 +217,12 @@ impl Submissions {
 
     /// Requests one validator's reports, until a request fails.
     async fn survey_validator(&self, validator: Hotkey, subjects: &[Subject], epoch: u64) {
+        let contestants = subjects.iter().filter(|subject| subject.ended.is_none()).count();
         let due = subjects
             .iter()
             .filter(|subject| lock(&self.0.survey).is_due(subject, &validator, epoch));
         let due: Vec<_> = due
-            .take(ENTRIES_PER_SURVEY)
+            .take(ENTRIES_PER_SURVEY.max(contestants + 8))
             .map(|subject| (subject.id, subject.request.clone()))
             .collect();
         let ask =

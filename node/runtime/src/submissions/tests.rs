@@ -23,6 +23,7 @@ use super::*;
 
 mod privacy;
 mod reporting;
+mod tracks;
 
 const PART: usize = PART_BYTES as usize;
 /// Timeout for test conditions, with ample margin for a busy machine.
@@ -316,7 +317,7 @@ async fn the_quota_goes_to_the_head_of_the_queue_even_if_its_bytes_come_last() {
     let (mut subnet, [a, b, c]) = (Subnet::new(), dirs());
     let (early, late) = (subnet.honest(3, &a).await, subnet.honest(4, &b).await);
     let bytes = archive(1);
-    let options = Options { quota: Some(3 * bytes.len() as u64), host_leader: false };
+    let options = Options { quota: Some(3 * bytes.len() as u64), ..Options::default() };
     let validator = subnet.node(1, &c, options, PeerKind::Honest).await;
     let first = subnet.record(3, commitment(&hotkey(3), &index_of(&bytes).digest()), bytes.len());
     let second = subnet.submit(4, &late, &archive(2)).await;
@@ -347,7 +348,7 @@ async fn a_replaced_submission_is_deleted_but_its_files_stay_while_in_use() {
 async fn other_nodes_fetch_only_to_host_or_on_demand() {
     let (mut subnet, [a, b, c]) = (Subnet::new(), dirs());
     let (miner, observer) = (subnet.honest(3, &a).await, subnet.honest(20, &b).await);
-    let options = Options { quota: None, host_leader: true };
+    let options = Options { host_leader: true, ..Options::default() };
     let host = subnet.node(21, &c, options, PeerKind::Honest).await;
     let row = subnet.submit(3, &miner, &archive(1)).await;
     host.until_held(&row).await;

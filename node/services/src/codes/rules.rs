@@ -122,6 +122,8 @@ const fn extension(rule: &ExtensionRefusal) -> Code {
         ExtensionRefusal::RevisionFinal => Code::RULE_REVISION_FINAL,
         ExtensionRefusal::ColdkeyOnly => Code::RULE_COLDKEY_ONLY,
         ExtensionRefusal::NoHotkeyVotes => Code::RULE_NO_HOTKEY_VOTES,
+        ExtensionRefusal::NoTrack => Code::RULE_NO_TRACK,
+        ExtensionRefusal::TracksNeedRules => Code::RULE_TRACKS_NEED_RULES,
         _ => Code::RULE_RULES,
     }
 }

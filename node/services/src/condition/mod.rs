@@ -27,6 +27,7 @@ use ganglion_types::{Hotkey, Item};
 pub use self::mismatches::{describe as describe_mismatch, report as report_mismatches};
 use self::presence::PresenceTracker;
 use self::scoring::ScoringTracker;
+use self::scoring::by_track::TrackScorers;
 use crate::clock::is_clamped;
 use crate::notices::Level;
 use crate::quorum::{stake_to_certify, stake_to_halt};
@@ -66,6 +67,7 @@ pub struct Monitor {
     state: Arc<State>,
     tracker: PresenceTracker,
     scorers: ScoringTracker,
+    track_scorers: TrackScorers,
     /// When a peer last responded to a request, in monotonic milliseconds.
     answered_at: Option<u64>,
     /// When the node was last syncing or isolated, in monotonic milliseconds.
@@ -89,6 +91,7 @@ impl Monitor {
             view,
             me,
             scorers: ScoringTracker::new(&state),
+            track_scorers: TrackScorers::default(),
             state,
             tracker,
             answered_at: None,
@@ -123,6 +126,7 @@ impl Monitor {
     #[doc(hidden)]
     pub fn executed(&mut self, state: &State, items: &[Item]) {
         self.scorers.record(state, items);
+        self.track_scorers.record(state, items);
     }
 
     /// Records that the open epoch was certified, through agreement or by syncing.
@@ -188,7 +192,7 @@ impl Monitor {
         }
         let current = can_observe && (decides_alone || self.answered_at.is_some());
         let scoring = self.scorers.scoring(&self.state).filter(|_| current);
-        let notice = |scoring| scoring::notice(&self.state, &self.me, scoring, presence.as_ref());
+        let notice = |scoring| self.scoring_notice(scoring, presence.as_ref());
         self.view.notices().update("not_scoring", scoring.as_ref().and_then(notice));
         self.view.set_condition(Condition { current, presence, scoring });
         self.view.notices().update("halted", halt);
@@ -198,6 +202,17 @@ impl Monitor {
         }
         crate::serving::report(self.view.notices(), &self.state, &self.me, current);
         self.announce(now, syncing);
+    }
+
+    fn scoring_notice(
+        &self,
+        scoring: &Scoring,
+        presence: Option<&Presence>,
+    ) -> Option<(Level, String)> {
+        let overall = scoring::notice(&self.state, &self.me, scoring, presence);
+        let parts =
+            overall.into_iter().chain(self.track_scorers.notice(&self.state, &self.me, scoring));
+        parts.reduce(|(level, text), (other, more)| (level.max(other), format!("{text} {more}")))
     }
 
     /// Announces revisions and open votes. Each new revision is logged once.

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_api::internal::track_changes;
 use ganglion_api::params_json;
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_config::parameters;
+use ganglion_consensus::internal::{proposed_tracks, tracks};
 use ganglion_consensus::ledger::{Revision, State};
 use ganglion_types::{Change, Epoch, Parameter, TaskParams};
 
@@ -25,11 +27,16 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     let mut ids = Vec::new();
     let mut parts = Vec::new();
     let mut params = state.task_params();
+    let mut table = tracks(state);
     for (id, revision) in approved {
         let mut changes: Vec<String> =
             revision.changes.iter().map(|change| parameter_change(state, change)).collect();
         if let Some(new) = &revision.task_params {
             changes.extend(task_changes(params.replace(new), new));
+        }
+        if let Some(new) = proposed_tracks(state, *id) {
+            changes.extend(track_changes(table, new));
+            table = new;
         }
         if !changes.is_empty() {
             let epoch = revision.effective;
@@ -48,7 +55,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
 }
 
 /// Summarises a proposal's changes, including any change of package.
-pub(super) fn summary(state: &State, revision: &Revision) -> String {
+pub(super) fn summary(state: &State, id: u64, revision: &Revision) -> String {
     let mut changes: Vec<String> =
         revision.changes.iter().map(|change| parameter_change(state, change)).collect();
     if let Some(new) = &revision.task_params {
@@ -64,6 +71,9 @@ pub(super) fn summary(state: &State, revision: &Revision) -> String {
             changes.push(format!("not the package of approved revision {id}"));
         }
         changes.extend(task_changes(old, new));
+    }
+    if let Some(new) = proposed_tracks(state, id) {
+        changes.extend(track_changes(tracks(state), new));
     }
     if changes.is_empty() {
         "no change".into()

@@ -2,15 +2,17 @@
 //!
 //! Only certified cuts and task batches are read, so a lean miner knows as much as a validator.
 
+pub(super) mod by_track;
+
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_api::condition::{Presence, Scoring};
 use ganglion_api::types::Amount;
-use ganglion_consensus::internal::has_weights;
+use ganglion_consensus::internal::{TrackState, has_weights, scored_since, tracks};
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::internal::Freshness;
-use ganglion_types::{Body, Epoch, Hotkey, Item, Role, Uid};
+use ganglion_types::{Body, Epoch, Hotkey, Item, Uid};
 
 use super::LISTED_MAX;
 use crate::notices::Level;
@@ -50,7 +52,11 @@ impl ScoringTracker {
         if work_since(state).is_none() {
             return self.0.clear();
         }
-        let scorers: BTreeSet<_> = items.iter().filter_map(|item| scorer(item, state)).collect();
+        self.record_scorers(state, &items.iter().filter_map(|item| scorer(item, state)).collect());
+    }
+
+    /// Records whose new scores were in the cut that produced `state`.
+    fn record_scorers(&mut self, state: &State, scorers: &BTreeSet<Uid>) {
         let members = state.participants().filter(|(_, participant)| participant.is_member());
         let last = members.map(|(uid, _)| {
             let now = LastScores { epoch: state.epoch(), is_seen: scorers.contains(&uid) };
@@ -94,8 +100,8 @@ fn work_since(state: &State) -> Option<Epoch> {
         let entries = entries.filter_map(|uid| state.submissions().get(&uid));
         return entries.map(|entry| entry.starts.unwrap_or(entry.submitted_at)).min();
     }
-    let miners = state.participants().filter(|(_, participant)| participant.role == Role::Miner);
-    miners.map(|(_, miner)| miner.registered_at).min()
+    let miners = TrackState::active(state).flat_map(TrackState::miners);
+    miners.map(|uid| scored_since(state, uid)).min()
 }
 
 fn idle_epochs(state: &State) -> u64 {
@@ -116,8 +122,8 @@ fn scorer(item: &Item, state: &State) -> Option<Uid> {
     let (signer, _, freshness) = Freshness::of(item, state)?;
     let uid = state.uid_behind(&signer)?;
     let counts = match item.body() {
-        // Release 0.4.0 does not flag a withdrawal.
-        Body::Weights(_) => has_weights(state, uid),
+        // Release 0.4.0 does not flag a withdrawal. With tracks, low scores leave no weights.
+        Body::Weights(_) => has_weights(state, uid) || !tracks(state).is_empty(),
         Body::WeightReveal(_) => true,
         _ => false,
     };

@@ -60,7 +60,7 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
     };
     let open = open_proposals(state, voter);
     let described = open.map(|(id, revision)| {
-        let changes = summary(state, revision);
+        let changes = summary(state, *id, revision);
         let support = percent(state, state.support(revision));
         let lapses = estimate_start(state, state.revision_gone_from(revision), wall);
         (*id, format!("proposal {id} ({changes}) has {support} % of the stake and lapses {lapses}"))

@@ -112,6 +112,7 @@ pub fn scrape(
     let mut text = Text::new(render(handle, libp2p_metrics));
     let result = now.result.as_deref().filter(|result| result.header.epoch == now.state.epoch());
     payout::write(&mut text, &now.state, result, &now.hotkey);
+    payout::write_tracks(&mut text, &now.state, result);
     text.into_string()
 }
 

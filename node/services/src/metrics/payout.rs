@@ -1,8 +1,10 @@
-//! Metrics for burned pay and the leader rule.
+//! Metrics for burned pay, the leader rule and tracks.
 //!
 //! The gauges must be absent while there is no leader or challenger, so they bypass the recorder,
 //! which cannot remove a series.
 
+use ganglion_api::internal::track_result;
+use ganglion_consensus::internal::{TrackState, track_results};
 use ganglion_consensus::ledger::{EpochResult, State, SubmissionStatus};
 use ganglion_types::Hotkey;
 use metrics::counter;
@@ -19,7 +21,9 @@ pub(super) fn count(result: &EpochResult, state: &State) {
         counter!("ganglion_payout_burned_rao_total").increment(outcome.burned_pay.get());
     }
     if let Some(standings) = outcome.standings {
-        counter!("ganglion_payout_uncounted_epochs_total").increment((!standings.counted).into());
+        let mut tracks = track_results(&outcome).filter_map(|track| track.standings);
+        let counted = standings.counted || tracks.any(|track| track.counted);
+        counter!("ganglion_payout_uncounted_epochs_total").increment((!counted).into());
     }
 }
 
@@ -44,7 +48,7 @@ pub(super) fn write(text: &mut Text, state: &State, result: Option<&EpochResult>
             .filter(|submission| submission.status == SubmissionStatus::OnTrial);
         trial
             .map(|submission| submission.epochs)
-            .or_else(|| Some(state.streaks().get(&uid)?.epochs))
+            .or_else(|| Some(TrackState::of_miner(state, uid).streaks().get(&uid)?.epochs))
     });
     for (name, value) in [
         ("ganglion_payout_leader_uid", state.leader_uid().map(|uid| uid.get().into())),
@@ -64,13 +68,40 @@ pub(super) fn write(text: &mut Text, state: &State, result: Option<&EpochResult>
             "ganglion_payout_queue_length",
             extensions.competition.map(|_| float(state.queue().len())),
         ),
-        ("ganglion_payout_own_leading", own.map(|uid| (state.leader_uid() == Some(uid)).into())),
+        (
+            "ganglion_payout_own_leading",
+            own.map(|uid| (TrackState::of_miner(state, uid).leader_uid() == Some(uid)).into()),
+        ),
         ("ganglion_payout_own_challenge_epochs", own_epochs.map(f64::from)),
     ] {
         if let Some(value) = value {
             text.sample(name, "", value);
         }
     }
+}
+
+/// Writes the gauges of the tracks that are not retired.
+pub(super) fn write_tracks(text: &mut Text, state: &State, result: Option<&EpochResult>) {
+    let mut family = |metric, value: &dyn Fn(TrackState<'_>) -> Option<f64>| {
+        for track in TrackState::active(state) {
+            if let Some(name) = track.name()
+                && let Some(value) = value(track)
+            {
+                text.sample(metric, &format!("track=\"{name}\""), value);
+            }
+        }
+    };
+    family("ganglion_track_share", &|track| Some(f64::from(track.share()) / 1e6));
+    family("ganglion_track_paid_ratio", &|track| paid_ratio(result?, track));
+    family("ganglion_track_miners", &|track| Some(float(track.miners().count())));
+    family("ganglion_track_leader_uid", &|track| Some(track.leader_uid()?.get().into()));
+}
+
+fn paid_ratio(result: &EpochResult, track: TrackState<'_>) -> Option<f64> {
+    let header = &result.header.extensions;
+    let paid = track_results(header).map(|track| track.paid.get());
+    let total = paid.fold(header.burned_pay.get(), u64::saturating_add);
+    Some(float64(track_result(result, track)?.paid.get()) / float64(total.max(1)))
 }
 
 #[cfg(test)]

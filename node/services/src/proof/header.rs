@@ -1,6 +1,6 @@
 //! The optional part of a proof file that proves the result's header.
 
-use ganglion_consensus::internal::has_payout;
+use ganglion_consensus::internal::{has_payout, track_results};
 use ganglion_consensus::ledger::{ResultExtensions, ResultHeader};
 use ganglion_consensus::proof::ProofError;
 use ganglion_persist::StoredResult;
@@ -17,14 +17,14 @@ pub struct HeaderProof {
 }
 
 impl HeaderProof {
-    /// Proves an epoch's result header if it has burned pay or leader standings. Otherwise returns
+    /// Proves an epoch's result header if it has burned pay, standings or tracks. Otherwise returns
     /// `None`, so that older verifiers still accept the proof file.
     ///
     /// # Errors
     /// If the store fails.
     pub fn build(reader: &Reader, epoch: Epoch) -> Result<Option<Self>, BuildError> {
         let header = StoredResult::read_header(reader, epoch)?;
-        let Some(row) = header.filter(|row| has_payout(&extensions(row))) else {
+        let Some(row) = header.filter(|row| explains_pay(&extensions(row))) else {
             return Ok(None);
         };
         let rows = StoredResult::read(reader, epoch)?.rows;
@@ -42,6 +42,12 @@ impl HeaderProof {
         }
         Ok(extensions(&self.row))
     }
+}
+
+/// Returns whether an epoch's pay depended on more than the figures in its rows.
+#[must_use]
+pub fn explains_pay(header: &ResultExtensions) -> bool {
+    has_payout(header) || track_results(header).next().is_some()
 }
 
 /// Decodes a header's extensions. A header from a later release that cannot be decoded yields none.

@@ -19,7 +19,7 @@
 pub(crate) mod backward;
 pub(crate) mod build;
 mod fork;
-mod header;
+pub(crate) mod header;
 
 use ganglion_consensus::ledger::ResultExtensions;
 use ganglion_consensus::proof::{self, Checkpoint, ProofError, Proven};

@@ -2,16 +2,18 @@
 
 use std::time::Duration;
 
-use ganglion_api::worker_params;
+use ganglion_consensus::internal::TrackState;
 use ganglion_subnet::{Absence, MarkOutcome, MinerScore, RoundEvent, Schedule, VoidReason};
-use ganglion_types::{Epoch, Role};
+use ganglion_types::{Epoch, Role, Uid};
 use ganglion_worker as worker;
 use ganglion_worker::NextRound;
 use tokio::time::Instant;
 
+use super::assignment::assign_worker;
 use super::cause::is_competition;
 use super::{Cause, Round, current_problem, update_notice, zero_problem};
 use crate::clock::Clock;
+use crate::own_track::Unpaid;
 use crate::view::View;
 
 /// Log target, which operators name in `log_level`.
@@ -80,14 +82,14 @@ fn open(view: &View, epoch: Epoch, at: Instant) {
         view.rounds().open(Round::new(&state, role));
     }
     let Some(worker) = view.worker() else { return };
-    // Configure the worker before the round's jobs start, so that they use the current task
-    // parameters.
-    worker.configure(state.task_params().map(worker_params));
     match role {
         Some(Role::Validator) => worker.set_role(worker::Role::Validator),
         Some(Role::Miner) => worker.set_role(worker::Role::Miner),
         None => {}
     }
+    // Configure the worker before the round's jobs start, so that they use the current task
+    // parameters.
+    assign_worker(worker, &state, view.read(|now| now.uid()));
     if role.is_some() {
         reserve(view, epoch, at);
     }
@@ -178,12 +180,36 @@ fn marked(round: &mut Round, outcome: MarkOutcome) {
 
 /// Records the mean score that this validator gave each miner.
 pub fn on_scores(view: &View, miners: &[MinerScore]) {
+    let state = view.state();
     update(view, |round| {
         // These means count pending scores as 0, so ignore them if the worker sets the weights.
         if !round.is_weighed {
             miners.iter().for_each(|miner| round.miner_scored(&miner.hotkey, miner.score));
         }
+        if !miners.is_empty() {
+            TrackState::active(&state).for_each(|track| note_if_void(round, track));
+        }
     });
+}
+
+/// Records a track whose miners were asked, but got no scores.
+fn note_if_void(round: &mut Round, track: TrackState<'_>) {
+    let Some(name) = track.name() else { return };
+    let own: Vec<_> =
+        round.miners.values().filter(|miner| track.contains(Uid::new(miner.uid))).collect();
+    if own.is_empty() || own.iter().any(|miner| miner.score.is_some()) {
+        return;
+    }
+
+    let (cause, why) = match own.iter().any(|miner| miner.answered > 0) {
+        true => (Cause::ScorerFailed, "the scorer returned no scores"),
+        false => (Cause::NoAnswers, "none of its miners answered"),
+    };
+    round.void_tracks.push(name.into());
+    // A job that failed has recorded the true cause.
+    if !round.has_problems() {
+        round.problem(cause, format!("the round is void for track {name}: {why}"));
+    }
 }
 
 /// Records that the network rejected this miner's answers as too large.
@@ -200,6 +226,7 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     }
     let current = current_problem(view, peers());
     let unpaid = view.read(|now| Some(now.result.as_ref()?.row(now.uid()?)?.incentive == 0));
+    let reason = Unpaid::of(view);
     let mut rounds = view.rounds().rounds();
     let faultless = |round: &&Round| round.mined.answered > 0 && round.has_only(Cause::NoIncentive);
     let streak = rounds.iter().rev().take_while(faultless).count();
@@ -211,7 +238,13 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
         round.problem(cause, message);
     }
     if round.role == Some(Role::Miner) {
-        finish_mining(round, unpaid == Some(true) && streak >= ROUNDS_TO_INCENTIVE);
+        let unpaid = unpaid == Some(true) && streak >= ROUNDS_TO_INCENTIVE;
+        match reason {
+            Some((Unpaid::Retired, _)) => {}
+            Some((Unpaid::NotLeader, _)) | None => finish_mining(round, unpaid),
+            // `status` gives the track's reason for an incentive of 0.
+            Some(_) => finish_mining(round, false),
+        }
     }
     let summary = round.summary();
     let mut problems = round.problems();

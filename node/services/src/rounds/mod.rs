@@ -4,6 +4,7 @@
 //! metrics and the log all show the same [`Round`]s. A miner also requests its scores from
 //! validators, and adds them to its own rounds.
 
+pub(crate) mod assignment;
 mod cause;
 pub(crate) mod dropped;
 pub mod events;

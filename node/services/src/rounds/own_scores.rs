@@ -14,6 +14,7 @@ use ganglion_worker::reasons::{REASONS_MAX, shortened};
 use super::Round;
 use super::rows::{ROUNDS_WITH_REASONS, ROWS_MAX, is_past_reveal};
 use crate::notices::Level;
+use crate::own_track::Unpaid;
 use crate::view::{RECENT, View};
 
 /// Used both as the notice code and as the cause in the round report.
@@ -143,8 +144,19 @@ pub fn zero_problem(view: &View) -> Option<RoundProblem> {
 
 /// Sets or clears the notice `scored_zero`, from the validators' reports or else from the ledger.
 pub fn update_notice(view: &View) {
-    let notice = diagnose(view)
-        .map(|(level, text)| (level, format!("{}. {REMEDY}.", text.replacen("this", "This", 1))));
+    let zero = diagnose(view).map(|(level, text)| (level, format!("{text}. {REMEDY}")));
+    let has_reasons =
+        reported_rounds(&view.rounds().rounds()).next().and_then(round_problem).is_some();
+    let notice = match Unpaid::of(view) {
+        Some((Unpaid::Retired, text)) => Some((Level::Problem, text)),
+        _ if has_reasons => zero,
+        Some((Unpaid::LowScore, text)) => Some((Level::Warning, text)),
+        // These explain a weight of 0 without a score of 0.
+        Some((Unpaid::New | Unpaid::NoMajority | Unpaid::LowAverage, _)) => None,
+        Some((Unpaid::NotLeader, _)) | None => zero,
+    };
+
+    let notice = notice.map(|(level, text)| (level, text.replacen("this", "This", 1) + "."));
     view.notices().update(SCORED_ZERO, notice);
 }
 

@@ -7,6 +7,7 @@ use ganglion_api::rounds::{
     MinerOutcome, MinerReasons, MinerRound, RoundProblem, RoundReport, RoundWithScores,
     ScoreReason, ValidatorRound, ValidatorScore,
 };
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_types::{Epoch, Hotkey, Role};
 use ganglion_worker::reasons::Reasons;
@@ -49,6 +50,8 @@ pub struct Round {
     pub(super) sent: bool,
     /// The validator's totals. Its per-miner outcomes are kept separately in `miners`.
     pub(super) validated: ValidatorRound,
+    /// The tracks that had no scores in a round that counted for others.
+    pub(super) void_tracks: Vec<String>,
     /// Whether the validator's worker sets the weights, so that no moving average is involved.
     pub(super) is_weighed: bool,
     pub(super) miners: BTreeMap<Hotkey, MinerOutcome>,
@@ -72,7 +75,10 @@ impl Round {
     pub fn new(state: &State, role: Option<Role>) -> Self {
         let contestants =
             state.hyperparameters().extensions.competition.map(|_| state.contestants());
-        let is_asked = |uid| contestants.as_ref().is_none_or(|uids| uids.contains(&uid));
+        let is_asked = |uid| {
+            TrackState::of_miner(state, uid).is_active()
+                && contestants.as_ref().is_none_or(|uids| uids.contains(&uid))
+        };
         let miners = state
             .participants()
             .filter(|(uid, participant)| participant.role == Role::Miner && is_asked(*uid));
@@ -89,6 +95,7 @@ impl Round {
             mined: MinerRound::default(),
             sent: false,
             validated: ValidatorRound::default(),
+            void_tracks: Vec::new(),
             is_weighed: false,
             miners: if role == Some(Role::Validator) { miners.collect() } else { BTreeMap::new() },
             reasons: BTreeMap::new(),
@@ -245,7 +252,11 @@ impl Round {
                 let ValidatorRound { tasks, scored_tasks, marks, void, .. } = self.validated;
                 let answered = self.miners.values().filter(|miner| miner.answered > 0).count();
                 let miners = self.miners.len();
-                let void = if void { "; void" } else { "" };
+                let void = match self.void_tracks.join(", ") {
+                    _ if void => "; void".into(),
+                    names if names.is_empty() => names,
+                    names => format!("; void for track {names}"),
+                };
                 let marks = if marks > 0 { format!(", {marks} marked") } else { String::new() };
                 format!(
                     "{answered} of {miners} miners answered, {scored_tasks} of {tasks} tasks scored{marks}{void}"

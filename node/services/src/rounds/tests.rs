@@ -1,12 +1,13 @@
 //! Tests how a validator's scores reach a miner's round report and notices.
 
+use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Absence, MinerScore, RoundEvent};
-use ganglion_types::{Body, Digest, Item, Role, TaskSpec, WeightCommit, proto};
+use ganglion_types::{Body, Digest, Item, Manifest, Role, TaskSpec, WeightCommit, proto};
 use ganglion_worker::reasons::{REASON_BYTES, REASONS_MAX, Reasons};
 
 use super::*;
 use crate::clock::Clock;
-use crate::fixture::{close, genesis, hotkey, key};
+use crate::fixture::{add_tracks, close, genesis, hotkey, key};
 use crate::notices::Level;
 use crate::view::View;
 
@@ -185,4 +186,44 @@ fn a_dropped_answer_is_not_exported_as_answered() {
         let line = format!("ganglion_round_tasks_total{{result=\"{result}\"}} 1\n");
         assert!(text.contains(&line), "{text}");
     }
+}
+
+fn node_with_tracks(number: u8) -> View {
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    add_tracks(&mut manifest);
+    let view = View::new(hotkey(number), State::genesis(Arc::new(manifest)).unwrap());
+    open(&view);
+    view
+}
+
+#[test]
+fn a_round_is_void_for_one_track_and_omits_a_retired_one() {
+    let validator = node_with_tracks(1);
+    score(&validator, 500_000, "fine");
+    (0..2).for_each(|_| certify(&validator, Vec::new()));
+
+    let report = validator.rounds().reports(3).pop().unwrap();
+    assert!(report.summary.ends_with("; void for track b"), "{report:?}");
+    assert_eq!(report.problems[0].cause, "no_answers");
+    assert_eq!(report.validator.unwrap().miners.len(), 2);
+    assert_eq!(rows(&validator)[0].mean, 500_000);
+    assert_eq!(rows_for(&validator, &hotkey(4), 0).unwrap()[0].tasks, 0);
+}
+
+#[test]
+fn a_miner_is_warned_of_a_score_below_the_least_and_of_a_retired_track() {
+    let miner = node_with_tracks(MINER);
+    (0..4).for_each(|_| certify(&miner, Vec::new()));
+    let result = close(&miner.state(), Vec::new()).result;
+    miner.update(|now| now.result = Some(Arc::new(result)));
+    certify(&miner, Vec::new());
+
+    let text = |mean| notice(&miner, 1, row(4, mean, &["wrong"])).map(|(_, text)| text);
+    assert!(text(0).unwrap().contains("says: \"wrong\""));
+    assert!(text(199_999).unwrap().contains("below the least_score of 0.2"));
+    assert_eq!(text(200_000), None);
+
+    let retired = node_with_tracks(5);
+    update_notice(&retired);
+    assert!(zero_problem(&retired).unwrap().message.contains("track c: the track is retired"));
 }

@@ -9,6 +9,7 @@ use ganglion_api::submissions::{Holding, SubmissionDetail};
 use ganglion_base::exit::Failure;
 use ganglion_base::internal::pause;
 use ganglion_base::text::line;
+use ganglion_types::extensions::is_record_name;
 use ganglion_types::submission::{INDEX_BYTES_MAX, PART_BYTES, SubmissionIndex};
 use serde_json::json;
 
@@ -18,6 +19,7 @@ use crate::cli::common::address::participant;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{Parts, exists, save};
 use crate::cli::common::progress::ProgressLine;
+use crate::cli::subnet::tracks::in_force;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
@@ -39,7 +41,7 @@ Examples:
   ganglion submission download --output leader
   ganglion submission download 7 --output model.onnx")]
 pub(crate) struct DownloadArgs {
-    /// The miner: a uid, a hotkey or `leader`; or a winner's commitment
+    /// The miner: a uid, a hotkey, `leader` or `leader:TRACK`; or a winner's commitment
     #[arg(value_name = "UID|HOTKEY", default_value = "leader")]
     miner: String,
     /// Where to put it; must not exist
@@ -60,7 +62,7 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     terms(&client)?;
     let miner = match (args.miner.as_str(), winner(&client, &args.miner)) {
-        ("leader", _) => "leader".into(),
+        (miner, _) if names_leader(miner) => miner.into(),
         (_, Some(commitment)) => commitment,
         (miner, None) => readable_entry(&client, participant(global, miner)?),
     };
@@ -82,13 +84,26 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     ))
 }
 
+pub(super) fn names_leader(miner: &str) -> bool {
+    miner == "leader" || miner.strip_prefix("leader:").is_some_and(is_record_name)
+}
+
+/// Returns the leaderboard of every track, including the retired ones.
+fn boards(client: &Client) -> impl Iterator<Item = Leaderboard> {
+    let tracks = in_force(client).unwrap_or_default();
+    let named = tracks.iter().filter(|(id, _)| *id != tracks.default_id());
+    let mut routes = vec!["/v1/competition".to_owned()];
+    routes.extend(named.map(|(_, track)| format!("/v1/competition?track={}", track.name)));
+    routes.into_iter().filter_map(|route| unless_busy(|| client.get(&route)).ok())
+}
+
 /// Returns the commitment of the newest winner that starts with `prefix`, as `leaderboard` shows it.
 pub(super) fn winner(client: &Client, prefix: &str) -> Option<String> {
     if prefix.len() < 12 || !prefix.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return None;
     }
-    let board: Leaderboard = unless_busy(|| client.get("/v1/competition")).ok()?;
-    let reigns = board.leader.into_iter().chain(board.former_leaders);
+    let reigns =
+        boards(client).flat_map(|board| board.leader.into_iter().chain(board.former_leaders));
     reigns.filter_map(|reign| reign.commitment).find(|commitment| commitment.starts_with(prefix))
 }
 
@@ -109,8 +124,9 @@ fn readable_entry(client: &Client, miner: String) -> String {
     if is_readable {
         return miner;
     }
-    let board = unless_busy(|| client.get::<Leaderboard>("/v1/competition"));
-    for reign in board.map(|board| board.former_leaders).unwrap_or_default() {
+    let mut reigns: Vec<_> = boards(client).flat_map(|board| board.former_leaders).collect();
+    reigns.sort_by_key(|reign| std::cmp::Reverse(reign.since));
+    for reign in reigns {
         if let Some(Ok(row)) = reign.commitment.as_deref().map(detail)
             && !row.private
             && [row.uid.to_string(), row.author, reign.hotkey].contains(&miner)
@@ -135,7 +151,7 @@ pub(crate) fn download(
     let row: SubmissionDetail = unless_busy(|| client.get(&format!("/v1/submissions/{miner}")))
         .map_err(submission_error)?;
     // The leader can change during the download.
-    let id = if miner == "leader" { row.uid.to_string() } else { miner.into() };
+    let id = if names_leader(miner) { row.uid.to_string() } else { miner.into() };
     let route = format!("/v1/submissions/{id}");
     let last = row.size.saturating_sub(1) / PART_BYTES;
     // A node that holds a public submission needs no token.

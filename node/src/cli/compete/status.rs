@@ -33,7 +33,7 @@ Examples:
   ganglion submission status leader
   ganglion submission status 7 --json")]
 pub(crate) struct StatusArgs {
-    /// The miner: a uid, a hotkey or `leader` [default: the node's own hotkey]
+    /// The miner: a uid, a hotkey, `leader` or `leader:TRACK` [default: the node's own hotkey]
     #[arg(value_name = "UID|HOTKEY")]
     miner: Option<String>,
     #[command(flatten)]
@@ -46,7 +46,7 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     terms(&client)?;
     let status: Status = unless_busy(|| client.get("/v1/status"))?;
     let miner = match args.miner.as_deref().unwrap_or(&status.hotkey) {
-        "leader" => "leader".into(),
+        miner if super::download::names_leader(miner) => miner.into(),
         miner => super::download::winner(&client, miner)
             .map_or_else(|| participant(global, miner), Ok)?,
     };
@@ -86,11 +86,20 @@ pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let is_ahead = is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm);
     let also = if row.second_trial {
         " These are the figures of its second trial, because it passed the first by less than 25 %."
+    } else if let Some(earlier @ 1..) = row.unproven_score_ppm {
+        &format!(
+            " The margin counts from {:.4}, the score of an earlier entry that lost only for lack of evidence.",
+            f64::from(earlier) / 1e6
+        )
+    } else if row.unproven_score_ppm.is_some() {
+        " A trial ends as soon as the validators are sure, and a lead that could be luck does not win."
     } else if is_ahead && !row.lead_in_score {
         " A winner's mean score must also lead by half of the margin in score."
     } else {
         ""
     };
+    // The margin is also 0 against a perfect leader.
+    let has_rival = row.unproven_score_ppm.is_some() && is_compared;
     let unit = if row.lead_in_score { "score" } else { "weight" };
     match row.status.as_str() {
         "queued" => {
@@ -108,7 +117,7 @@ pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
         "on_trial" if epochs == 0 => format!(
             "It is on trial, number {place} to be decided: none of {hold} epochs has counted yet.{also}"
         ),
-        "on_trial" if row.margin_ppm == 0 && row.lead_in_score => format!(
+        "on_trial" if row.margin_ppm == 0 && row.lead_in_score && !has_rival => format!(
             "It is on trial, number {place} to be decided, after {epochs} of {hold} epochs. There is \
              no leader, so it needs a mean score above 0."
         ),
@@ -139,6 +148,10 @@ pub(super) fn access(row: &SubmissionDetail, clock: EpochClock) -> Option<String
         (true, None) if row.status == "lost" => "private, and will not be released".into(),
         (true, None) => "private: validators can read it, and others only if it wins".into(),
     })
+}
+
+pub(super) fn on_track(row: &SubmissionDetail) -> String {
+    row.track.as_ref().map(|name| format!(" on track {}", line(name))).unwrap_or_default()
 }
 
 /// Summarises replication, as in `3 of 4 validators hold it, with 75 % of the stake`.
@@ -178,10 +191,11 @@ pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
     };
     let access = access(row, clock).map(|text| format!("access      {text}\n")).unwrap_or_default();
     let mut text = format!(
-        "miner       uid {}, {}\ncommitment  {}\nsize        {}; {held}\nrecorded    epoch {}\n\
+        "miner       uid {}, {}{}\ncommitment  {}\nsize        {}; {held}\nrecorded    epoch {}\n\
          status      {}\n{access}{}\n",
         row.uid,
         line(&row.hotkey),
+        on_track(row),
         line(&row.commitment),
         show_bytes(row.size),
         row.submitted_at,

@@ -28,9 +28,11 @@ use crate::cli::common::clock::EpochClock;
 use crate::cli::common::key_cache;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::keys::PasswordArgs;
+use crate::cli::subnet::tracks;
 use crate::cli::wallet::operation::{SendArgs, Sender, unless_busy};
 use crate::cli::wallet::receiver::ConfirmArgs;
 use crate::cli::wallet::register::NewMiner;
+use crate::cli::wallet::track;
 use crate::cli::wallet::tracker::PAUSE;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
@@ -63,6 +65,9 @@ pub(crate) struct SubmitArgs {
     /// File or directory to submit
     #[arg(value_name = "PATH")]
     path: PathBuf,
+    /// Move the miner to this track first, which ends its lead or its place in the queue
+    #[arg(long, value_name = "NAME")]
+    track: Option<String>,
     /// Key file of the node's hotkey: a name or a path [default: the local key with its address]
     #[arg(long, value_name = "NAME")]
     hotkey: Option<String>,
@@ -104,13 +109,18 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
         no_wait: false,
         nonce: None,
     };
-    let sender = Sender::new(global, &send)?;
+    let mut sender = Sender::new(global, &send)?;
+    // A switch of tracks must not print a second result.
+    sender.is_silent = true;
     let client = &sender.client;
     let terms = terms(client)?;
     if sender.status.role == "validator" {
         let message = "cannot submit through this node: its hotkey is a validator's";
         return Err(Failure::check(Code::RULE_NOT_MINER, message)
             .with_hint("Select a miner's node with --node, or create one with `ganglion join`."));
+    }
+    if let Some(name) = &args.track {
+        tracks::require_active(&tracks::in_force(client)?, name)?;
     }
     let index = upload::index_of(&args.path, terms.max_bytes)?;
     let current = current(&sender, &index, args)?;
@@ -123,6 +133,9 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     if args.dry_run {
         if current.is_none() {
             note_replacement(&sender, &index)?;
+            if let Some(name) = &args.track {
+                output::note(&format!("The miner would move to track {name}, unless it is there."));
+            }
         }
         return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty, &listed);
     }
@@ -179,7 +192,8 @@ fn current(
     args: &SubmitArgs,
 ) -> Result<Option<SubmissionDetail>, Failure> {
     let Some(row) = recorded(sender)? else { return Ok(None) };
-    match (row.status.as_str(), is_recorded(index, &row)) {
+    let stays = args.track.is_none() || args.track == row.track;
+    match (row.status.as_str(), stays && is_recorded(index, &row)) {
         ("queued" | "on_trial" | "leading", true) => Ok(Some(row)),
         ("leading", false) if may_give_up_lead(&sender.client)? => match args.give_up_lead {
             true => Ok(None),
@@ -246,6 +260,11 @@ fn enter(
     if let Some(newcomer) = newcomer {
         newcomer.register(sender, pair.clone(), threads)?;
     }
+    if let Some(wanted) = &args.track {
+        key_cache::keep(pair.clone());
+        track::ensure(sender, &sender.hotkey(name)?.0, wanted)?;
+    }
+
     let commitment = commitment(&hotkey, &index.digest());
     let size = index.size();
     for _ in 0..ATTEMPTS_MAX {
@@ -415,10 +434,11 @@ fn report(
         false => "Keep the node online until over 2/3 of the stake holds it.",
     };
     output::print(&format!(
-        "Submitted {} ({}) as uid {}: {}. {advice}\n{}\n{access}Follow it with `ganglion submission status{}`.\n",
+        "Submitted {} ({}) as uid {}{}: {}. {advice}\n{}\n{access}Follow it with `ganglion submission status{}`.\n",
         line(&args.path.display().to_string()),
         show_bytes(row.size),
         row.uid,
+        status::on_track(row),
         status::holders(reports),
         line(&status::status_text(row, clock)),
         args.api.flags(global),

@@ -10,9 +10,10 @@ use ganglion_base::text;
 use serde_json::{Value, json};
 
 use crate::api::Client;
-use crate::api::types::{Status, TaskAnswers, TaskCall, TaskSample};
+use crate::api::types::{Status, TaskAnswers, TaskSample};
 use crate::cli::common::api::{ApiArgs, Rows, short, with_hint};
 use crate::cli::exit::{Failure, no_randomness};
+use crate::cli::subnet::tracks;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files;
@@ -57,6 +58,9 @@ pub(crate) struct SubmitArgs {
     /// random one unless its number is given
     #[arg(long, value_name = "NUMBER", num_args = 0..=1)]
     sample: Option<Option<usize>>,
+    /// The track whose miners are asked [default: the subnet's first]
+    #[arg(long, value_name = "NAME")]
+    track: Option<String>,
     /// Number of top-ranked miners to ask, 1 to 16
     #[arg(long, value_name = "COUNT", default_value_t = 1,
         value_parser = clap::value_parser!(u16).range(1..=16))]
@@ -71,6 +75,9 @@ pub(crate) fn run(global: &Global, command: TaskCommand) -> Result<(), Failure> 
     let client = args.api.client(global)?;
     if !(100..=600_000).contains(&args.timeout) {
         return Err(Failure::input(Code::TASK_TIMEOUT, "--timeout must be 100ms to 10m"));
+    }
+    if let Some(name) = &args.track {
+        tracks::require_active(&tracks::in_force(&client)?, name)?;
     }
     match args.sample {
         Some(number) => submit_sample(global, &client, &args, number),
@@ -109,11 +116,12 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
             format!("the task has {bytes} bytes; the limit for an external task is {INPUT_BYTES}");
         return Err(Failure::input(Code::TASK_FORM, message).with_hint("Send a smaller task."));
     }
-    let call = TaskCall {
-        input: input.clone(),
-        miners: Some(args.miners),
-        timeout_ms: Some(args.timeout),
-    };
+    let call = json!({
+        "input": input,
+        "miners": args.miners,
+        "timeout_ms": args.timeout,
+        "track": args.track,
+    });
     let timeout = Duration::from_millis(args.timeout) + TIMEOUT_MARGIN;
     let answers = client.post_value("/v1/tasks", &call, Some(timeout)).map_err(|error| {
         if error.status() == Some(400) {
@@ -164,13 +172,12 @@ fn submit_validator_sample(
         Some(number) => u32::try_from(number).unwrap_or(u32::MAX),
         None => getrandom::u32().map_err(no_randomness)?,
     };
-    let sample: TaskSample =
-        client.get(&format!("/v1/tasks/sample?number={requested}")).map_err(|error| match error
-            .status()
-        {
-            Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),
-            _ => error.into(),
-        })?;
+    let track = args.track.as_ref().map(|name| format!("&track={name}")).unwrap_or_default();
+    let path = format!("/v1/tasks/sample?number={requested}{track}");
+    let sample: TaskSample = client.get(&path).map_err(|error| match error.status() {
+        Some(404 | 503) => Failure::check(Code::TASK_OTHER, error.to_string()),
+        _ => error.into(),
+    })?;
     if let Some(number) = number
         && requested >= sample.count
     {

@@ -32,6 +32,9 @@ Examples:
 pub(crate) struct ChatArgs {
     /// Ask this, print the answer and exit
     prompt: Option<String>,
+    /// The model or track to ask [default: the subnet's first]
+    #[arg(long, value_name = "NAME")]
+    model: Option<String>,
     /// Instructions for the model
     #[arg(long, value_name = "TEXT")]
     system: Option<String>,
@@ -107,7 +110,8 @@ pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
         .block_on(server.json(&server.at_base("/models"), None))
         .map_err(|error| failed(&server, &error))?;
     let none = || Failure::check(Code::CHAT_FAILED, "this subnet has no chat model");
-    let model = models["data"][0]["id"].as_str().ok_or_else(none)?.to_owned();
+    let model =
+        args.model.as_deref().or(models["data"][0]["id"].as_str()).ok_or_else(none)?.to_owned();
     let mut chat = Chat { args, server, model, messages: Vec::new(), json: global.json };
     if let Some(prompt) = &args.prompt {
         return runtime.block_on(chat.ask(prompt));

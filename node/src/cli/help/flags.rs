@@ -11,14 +11,17 @@ const SETTINGS: [Row; 6] = [
     (
         "Worker",
         "worker worker-command worker-startup-timeout worker-url worker-api-key-file worker-model \
-         worker-concurrency package-worker confine-packages package-path",
+         worker-concurrency worker-reference package-worker confine-packages package-path",
     ),
     (
         "Gateway",
         "gateway gateway-host gateway-queue-time gateway-stall-timeout call-time-limit cors-origin \
          audit-gateway audit-token-file audit-calls",
     ),
-    ("Competitions", "runner-command runner-path sandbox-command host-leader submission-quota"),
+    (
+        "Competitions",
+        "runner-command runner-path sandbox-command host-leader host-track submission-quota",
+    ),
     (
         "History",
         "checkpoint require-checkpoint wait-if-empty archive history-epochs prune-log snapshot-every",

@@ -20,6 +20,7 @@ const GROUPS: [(&str, &[&str]); 6] = [
             "submit",
             "submission",
             "record",
+            "set-track",
             "set-weights",
             "subtensor",
             "rounds",

@@ -8,9 +8,9 @@ use comfy_table::{Cell, Color};
 use super::{audit, marking, payout};
 use crate::api::Explanation;
 use crate::api::about::NodeInfo;
-use crate::api::competition::{EpochListEntry, EpochReport, PayoutOutcome, Standings};
+use crate::api::competition::{EpochListEntry, EpochReport, PayoutOutcome};
 use crate::api::history::EpochCut;
-use crate::api::types::{Amount, EpochSummary, ResultRow, Status};
+use crate::api::types::{Amount, EpochSummary, Status};
 use crate::audit::ASK_AN_ARCHIVE;
 use crate::cli::common::api::{
     ApiArgs, Rows, share, short, short_hash, short_units, units, with_hint,
@@ -270,11 +270,11 @@ fn detail_text(report: &EpochReport) -> String {
     };
     line("items", format!("{kinds}; named by {} lists", head.lists));
     line("paid out", format!("{} units", units(paid_out(head, &report.payout))));
-    for (name, value) in payout::lines(&report.payout) {
+    for (name, value) in payout::lines(&report.payout, &report.tracks) {
         line(name, value);
     }
     if !detail.rows.is_empty() {
-        let _ = write!(text, "\n{}", rewards_text(&detail.rows, report.payout.standings));
+        let _ = write!(text, "\n{}", rewards_text(report));
     }
     if !detail.operations.is_empty() {
         let mut rows = Rows::new(&["OPERATION", "BY", "OUTCOME"]);
@@ -287,7 +287,9 @@ fn detail_text(report: &EpochReport) -> String {
     text
 }
 
-fn rewards_text(results: &[ResultRow], standings: Option<Standings>) -> String {
+fn rewards_text(report: &EpochReport) -> String {
+    let results = &report.detail.rows;
+    let standings = report.payout.standings;
     let marked: Vec<_> =
         results.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
     let has_factors = !marked.is_empty();
@@ -302,7 +304,7 @@ fn rewards_text(results: &[ResultRow], standings: Option<Standings>) -> String {
         cells.extend(shares.map(share).map(Cell::new));
         cells.extend(has_factors.then(|| marking::factor_cell(row.marking.as_ref())));
         cells.push(Cell::new(short_units(row.paid_rao)));
-        cells.extend(standings.map(|all| payout::standing_cell(&all, row.uid)));
+        cells.extend(standings.map(|all| payout::standing_cell(all, &report.tracks, row.uid)));
         rows.add(cells);
     }
     [rows.render(), marking::measures(&marked), marking::notes(&marked)].concat()

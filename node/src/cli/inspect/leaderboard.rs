@@ -4,8 +4,9 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_api::internal::show_capped_lead;
+use ganglion_api::internal::{TracksReport, show_capped_lead};
 use ganglion_api::package::SubnetPackages;
+use ganglion_base::units::show_millionths;
 
 use super::epoch::wrapped;
 use super::payout::NOT_COUNTED;
@@ -13,10 +14,11 @@ use super::scoreboard;
 use crate::api::competition::{
     ChallengerRow, LeaderRow, Leaderboard, QueueRow, VerdictRow, show_percent,
 };
-use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, units, with_hint};
+use crate::cli::common::api::{ApiArgs, Rows, short, short_hash, short_units, units, with_hint};
 use crate::cli::common::freshness::Freshness;
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
+use crate::diagnostics::Code;
 use crate::units::show_bytes;
 
 /// Maximum rows per table without `--long`.
@@ -39,13 +41,24 @@ pub(crate) struct LeaderboardArgs {
     /// Show all rows, full hotkeys and commitments, and each validator's comparison
     #[arg(long)]
     long: bool,
+    /// Show only this track [default: all, or with --json the default track]
+    #[arg(long, value_name = "NAME")]
+    track: Option<String>,
 }
 
 pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
     let hint = "That node runs an earlier release. Upgrade it, or ask another node.";
-    let value = client.get_value("/v1/competition").map_err(|error| with_hint(error, 404, hint))?;
+    let mut value =
+        client.get_value("/v1/competition").map_err(|error| with_hint(error, 404, hint))?;
+    let tracks: TracksReport = match value.get("track") {
+        Some(_) => client.typed(output::escaped(client.get_value("/v1/tracks")?))?,
+        None => TracksReport::default(),
+    };
+    if let Some(name) = &args.track {
+        value = client.get_value(&track_path(&tracks, name)?)?;
+    }
     if global.json {
         return freshness.print_json(value);
     }
@@ -53,7 +66,48 @@ pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure
     let packages =
         board.task.as_ref().and_then(|_| client.get::<SubnetPackages>("/v1/package").ok());
     let description = packages.and_then(|all| all.current?.description);
-    freshness.at(board.epoch).print(&Page { board: &board, description, long: args.long }.text())
+
+    let page = Page { board: &board, description, long: args.long };
+    let mut text = page.rules(&tracks) + &page.standings();
+    for name in board.tracks.iter().skip(1).filter(|_| args.track.is_none()) {
+        let board =
+            client.typed(output::escaped(client.get_value(&track_path(&tracks, name)?)?))?;
+        text += &Page { board: &board, description: None, long: args.long }.standings();
+    }
+    freshness.at(board.epoch).print(&text)
+}
+
+/// Returns the path of a track's leaderboard.
+fn track_path(all: &TracksReport, name: &str) -> Result<String, Failure> {
+    let names: Vec<_> = all.tracks.iter().map(|track| track.rule.name.as_str()).collect();
+    if names.contains(&name) {
+        return Ok(format!("/v1/competition?track={name}"));
+    }
+    let known = if names.is_empty() { "none".into() } else { names.join(", ") };
+    Err(Failure::input(
+        Code::RULE_NO_TRACK,
+        format!("unknown track {name:?}; the subnet has {known}"),
+    ))
+}
+
+fn tracks_table(all: &TracksReport) -> String {
+    let mut rows = Rows::new(&["TRACK", ">SHARE", ">LEAST SCORE", ">MINERS", ">PAID", ""]);
+    for track in &all.tracks {
+        let rule = &track.rule;
+        rows.add([
+            Cell::new(&rule.name),
+            Cell::new(if rule.share_ppm > 0 {
+                show_percent(rule.share_ppm)
+            } else {
+                "retired".into()
+            }),
+            Cell::new(show_millionths(rule.least_score_ppm.into())),
+            Cell::new(track.uids.len()),
+            Cell::new(or_dash(track.paid_rao.map(short_units))),
+            Cell::new(if track.lacks_majority { "burned: no majority weighs it" } else { "" }),
+        ]);
+    }
+    rows.render() + "\n"
 }
 
 /// A miner's uid, hotkey and name, and its submission's commitment and size.
@@ -67,15 +121,34 @@ struct Page<'a> {
 }
 
 impl Page<'_> {
-    fn text(&self) -> String {
+    /// Renders what all tracks have in common.
+    fn rules(&self, tracks: &TracksReport) -> String {
         let board = self.board;
         let mut text = format!("After epoch {}, cut {}\n\n", board.epoch, short_hash(&board.cut));
-        text += &scoreboard::heading(board, self.description.as_deref());
+        text += &match board.track {
+            Some(_) => tracks_table(tracks),
+            None => scoreboard::heading(board, self.description.as_deref()),
+        };
         text.push_str(&wrapped(&board.rule.join(" ")));
         if board.burned_pay_rao.0 > 0 {
             let burned = units(board.burned_pay_rao);
             let _ = writeln!(text, "This epoch burned {burned} units of the miners' pay.");
         }
+        text
+    }
+
+    fn standings(&self) -> String {
+        let board = self.board;
+        let mut text = String::new();
+        if let Some(track) = board.track.as_ref().filter(|_| board.mode != "proportional") {
+            let heading = scoreboard::heading(board, self.description.as_deref());
+            text = format!(
+                "\n== Track {} ==\n{}",
+                track.name,
+                heading.strip_suffix('\n').unwrap_or_default()
+            );
+        }
+
         if board.counted == Some(false) {
             let _ = writeln!(text, "This epoch did not count: {NOT_COUNTED}.");
         }

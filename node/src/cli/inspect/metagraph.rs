@@ -23,6 +23,7 @@ A * after the permit marks a validator that set no weights within the activity c
 total stake, DELEGATED the part from delegators, and TAKE the owner's commission on their rewards.
 With cross-marking, FACTOR multiplies the dividends; one in parentheses is only published.
 Under the leader rule, pay follows STANDING rather than incentive; see `ganglion leaderboard`.
+With tracks, RANK is within the miner's TRACK, and each track is paid its share.
 A name is the record `name`: anyone can choose any, so only the hotkey identifies a participant.
 LINKED is the Bittensor hotkey that the key in HOTKEY acts for; see `ganglion link`.
 
@@ -68,12 +69,14 @@ fn text(report: &MetagraphReport, long: bool) -> String {
     if long {
         headers.extend([">DELEGATED", ">TAKE", ">IMMUNE UNTIL"]);
     }
+    let has_tracks = !report.miner_tracks.is_empty();
+    headers.extend(has_tracks.then_some("TRACK"));
     headers.extend(standings.map(|_| "STANDING"));
     let has_links = !report.links.is_empty();
     headers.extend(has_links.then_some("LINKED"));
     let mut rows = Rows::new(&headers);
     for row in &graph.rows {
-        let standing = standings.map(|all| payout::standing_cell(&all, row.uid));
+        let standing = standings.map(|all| payout::standing_cell(all, &report.tracks, row.uid));
         let linked =
             has_links.then(|| match report.links.iter().find(|link| link.uid == row.uid) {
                 Some(link) if long => Cell::new(&link.hotkey),
@@ -85,11 +88,15 @@ fn text(report: &MetagraphReport, long: bool) -> String {
             let name = report.names.iter().find(|name| name.uid == row.uid);
             cells.insert(NAME_COLUMN, Cell::new(name.map_or("", |shown| &shown.name)));
         }
+        if has_tracks {
+            let miner = report.miner_tracks.iter().find(|miner| miner.uid == row.uid);
+            cells.push(Cell::new(miner.map_or("", |miner| &miner.track)));
+        }
         rows.add(cells.into_iter().chain(standing).chain(linked));
     }
     let cut = short_hash(&graph.cut);
     let notes = marking::notes(&marked);
-    let lines = payout::lines(&report.payout).into_iter();
+    let lines = payout::lines(&report.payout, &report.tracks).into_iter();
     let lines =
         lines.map(|(name, value)| format!("{name:12} {value}\n")).collect::<Vec<_>>().concat();
     format!("After epoch {}, cut {cut}\n{lines}\n{}{notes}", graph.epoch, rows.render())

@@ -72,10 +72,11 @@ pub(super) fn heading(board: &Leaderboard, description: Option<&str>) -> String 
         let [needed, leader] = [target.score_ppm, target.leader_score_ppm]
             .map(|score| show_score(score) + mark(target.certified));
         let note = if target.score_ppm < 1_000_000 { "" } else { "; no score exceeds 1" };
-        let _ = writeln!(
-            text,
-            "Score to beat: {needed}, the leader's recent {leader} plus the margin{note}"
-        );
+        let source = match &board.track {
+            Some(track) if track.least_score_ppm == target.score_ppm => "the least_score".into(),
+            _ => format!("the leader's recent {leader} plus the margin"),
+        };
+        let _ = writeln!(text, "Score to beat: {needed}, {source}{note}");
         let _ = writeln!(text, "Margin: {}", margin(board));
     } else if board.leader.is_some() {
         text += "Score to beat: unknown, because too few validators have reported to this node\n";

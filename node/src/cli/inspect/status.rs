@@ -3,7 +3,9 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_api::competition::show_percent;
 use ganglion_api::condition::{NoticeLevel, Scoring, StatusReport};
+use ganglion_api::internal::OwnTrack;
 use ganglion_base::text;
 use ganglion_services::condition::missing_text;
 use ganglion_services::internal::{reached_text, unreachable_text};
@@ -105,6 +107,14 @@ fn worker(status: &Status) -> String {
     }
 }
 
+fn track(own: &OwnTrack) -> String {
+    if own.share_ppm == 0 {
+        return format!("{}, retired", own.name);
+    }
+    let rank = own.rank.map(|rank| format!("; rank {rank} of {}", own.miners)).unwrap_or_default();
+    format!("{}, with {} of the miners' pay{rank}", own.name, show_percent(own.share_ppm))
+}
+
 fn epoch(report: &StatusReport) -> String {
     let status = &report.status;
     if status.phase == "joining" {
@@ -181,9 +191,10 @@ fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)>
     });
     let reasons = ready.reasons.iter().map(|reason| ("NOT READY", reason.clone()));
     let warnings = ready.warnings.iter().map(|warning| ("warning", warning.clone()));
+    let unpaid = report.track.iter().filter_map(|own| Some(("unpaid", own.unpaid.clone()?)));
     let is_new =
         |(_, text): &(&str, String)| report.notices.iter().all(|notice| notice.text != *text);
-    notices.chain(reasons.chain(warnings).filter(is_new)).collect()
+    notices.chain(reasons.chain(warnings).chain(unpaid).filter(is_new)).collect()
 }
 
 fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> String {
@@ -202,6 +213,7 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
         format!("{} ({}), task {}", status.name, short_hash(&status.subnet), status.task),
     );
     line("node", format!("{role}, {}", status.hotkey));
+    report.track.iter().for_each(|own| line("track", track(own)));
     line("version", status.version.clone());
     line("epoch", epoch(report));
     line("phase", phase(status, now_ms()));

@@ -30,6 +30,7 @@ Examples:
   ganglion join LINE --mine --name 'Team Axon'
   ganglion join LINE --worker-command 'python3 my_miner.py' --coldkey 5FA9nQDVg267DEd8m1Zy... --yes
   ganglion join LINE --worker-url http://127.0.0.1:8080
+  ganglion join LINE --mine --track small
   ganglion join LINE --validate --stake 100
   ganglion join LINE --submit model.onnx")]
 pub(crate) struct JoinArgs {
@@ -48,6 +49,10 @@ pub(crate) struct JoinArgs {
     /// Enter this file or directory into the subnet's competition
     #[arg(long, value_name = "PATH", conflicts_with = "validate")]
     pub(super) submit: Option<PathBuf>,
+    /// Track to mine on; a registered miner moves there, as with `set-track` [default: the first]
+    #[arg(long, value_name = "NAME", conflicts_with = "validate")]
+    #[arg(value_parser = crate::cli::wallet::record::checked_name)]
+    pub(super) track: Option<String>,
     /// Display name to publish, at most 64 bytes
     #[arg(long, value_name = "TEXT", value_parser = checked_name)]
     pub(super) name: Option<String>,
@@ -77,7 +82,8 @@ pub(crate) struct JoinArgs {
     /// Register even if the model server fails `ganglion worker self-test --quick`
     #[arg(long)]
     pub(super) skip_self_test: bool,
-    /// Apply --stake and --submit only when they have changed, for a command that runs at every start
+    /// Apply --stake, --track and --submit only when they have changed, for a command that runs at
+    /// every start
     #[arg(long)]
     pub(super) once: bool,
     /// Create the keys and the node, and do not start it

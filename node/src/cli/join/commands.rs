@@ -1,4 +1,4 @@
-//! Runs `register`, `record`, `stake` and `submit` against the node that `ganglion join` started.
+//! Runs `register`, `stake`, `submit` and others against the node that `ganglion join` started.
 
 use std::ffi::OsString;
 use std::path::Path;
@@ -12,7 +12,7 @@ use crate::api::Client;
 use crate::cli::compete::submit;
 use crate::cli::exit::Failure;
 use crate::cli::wallet::record::{self, RecordCommand};
-use crate::cli::wallet::{funds, register};
+use crate::cli::wallet::{funds, register, track};
 use crate::diagnostics::Code;
 use crate::http::ApiToken;
 use crate::keys::{KeyFile, PasswordSource};
@@ -90,6 +90,12 @@ impl Enrollment {
             command.no_binary_name(true).try_get_matches_from(words).map_err(usage_error)?;
         let command = RecordCommand::from_arg_matches(&found).map_err(usage_error)?;
         record::run(&self.global, &command)
+    }
+
+    pub(super) fn send_track(&self, client: &Client, name: &str) -> Result<(), Failure> {
+        let mut words = self.common_flags(client);
+        words.extend(["--".into(), name.into()]);
+        track::run(&self.global, &arguments(words)?)
     }
 
     pub(super) fn send_stake(

@@ -18,6 +18,7 @@ use crate::cli::common::{key_cache, syncing};
 use crate::cli::compete::submit;
 use crate::cli::develop::worker::self_test;
 use crate::cli::exit::Failure;
+use crate::cli::subnet::tracks;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::wallet::receiver::account;
 use crate::cli::wallet::tracker::PAUSE;
@@ -141,6 +142,7 @@ impl Enrollment {
     }
 
     fn enroll(&self, client: &Client) -> Result<(), Failure> {
+        self.check_track(client)?;
         let package = package::fetched(self, client)?;
         let registration: Registration = unless_busy(|| client.get("/v1/registration"))?;
         let mut rows = package.as_ref().map(package::description).unwrap_or_default();
@@ -161,11 +163,13 @@ impl Enrollment {
                 output::note(
                     "This node observes. To take part, repeat the command with --mine, a worker, --validate or --submit.",
                 );
-                crate::cli::model::Model::of(&self.manifest)
+                crate::cli::model::Model::all_of(&self.manifest)
+                    .first()
                     .inspect(|model| output::note(model.next_step()));
                 return Ok(());
             }
         }
+        self.enter_track(client)?;
         if let Some(name) = &self.args.name {
             self.publish_name(client, name).unwrap_or_else(|failure| self.warn(&failure));
         }
@@ -198,6 +202,37 @@ impl Enrollment {
             ));
         }
         Ok(())
+    }
+
+    /// Lists the tracks, and checks a newcomer's choice. Revisions may have changed them, so this
+    /// needs the synced ledger.
+    fn check_track(&self, client: &Client) -> Result<(), Failure> {
+        let tracks = tracks::in_force(client)?;
+        if !tracks.is_empty() {
+            output::note(&ganglion_config::internal::list_shares(&tracks));
+        }
+
+        if self.member(client)?.is_some() {
+            return Ok(());
+        }
+        if let Some(name) = &self.args.track {
+            tracks::require_active(&tracks, name)?;
+        } else if self.role == Some(Role::Miner) && tracks.active().count() > 1 {
+            output::note("This miner joins the first of them. --track NAME chooses another.");
+        }
+        Ok(())
+    }
+
+    fn enter_track(&self, client: &Client) -> Result<(), Failure> {
+        let Some(name) = &self.args.track else { return Ok(()) };
+        if !self.args.once {
+            return self.send_track(client, name);
+        }
+
+        // A miner that registers again starts on the default track again.
+        let since = self.member(client)?.map_or(0, |row| row.registered_at);
+        let choice = ("track", format!("{name} {since}"));
+        once::if_changed(&self.config.data_dir, choice, || self.send_track(client, name))
     }
 
     fn submit(&self, client: &Client, path: &std::path::Path) -> Result<(), Failure> {
@@ -260,7 +295,7 @@ impl Enrollment {
             self.confirm(role, &coldkey, (registration, max_price))?;
             self.wait_for_worker(client)?;
             if role == Role::Miner && !self.args.skip_self_test {
-                self_test::before_registration(client, &self.config)?;
+                self_test::before_registration(client, &self.config, self.args.track.as_deref())?;
             }
             // Wait for funds before registering, because a validator without stake can be pruned.
             let stake = self.args.stake.map_or(0, Rao::get);

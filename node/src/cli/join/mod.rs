@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! manifest ► keys ► data directory ► run the node
-//!                                      └► sync ► consent ► register ► name ► stake or submit
+//!                                      └► sync ► consent ► register ► track ► name ► stake or submit
 //! ```
 //! Each step looks at the disk or the ledger first, so the command can be repeated at any point.
 
@@ -252,6 +252,7 @@ fn prepare(
         files::write_atomic(&dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     }
     role.map(|role| intended_role::write(&dir, role)).transpose()?;
+    ganglion_config::internal::intend_track(&dir, args.track.as_deref())?;
     ganglion_worker::internal::remember_interpreter(&dir)?;
     crate::cli::service::directory::remember(&config)?;
     // After a relaunch, the parent subnet's peers and checkpoint do not apply to the successor.

@@ -104,7 +104,7 @@ pub(super) fn obtain_consent(
     package: Option<&PackageStatus>,
 ) -> Result<(), Failure> {
     let Some(role) = join.config.package_worker() else { return Ok(()) };
-    let no_program = |role| match Model::of(&join.manifest) {
+    let no_program = |role| match Model::all_of(&join.manifest).first() {
         Some(model) => no_program(role).with_hint(model.next_step()),
         None => no_program(role),
     };

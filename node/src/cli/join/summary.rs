@@ -38,7 +38,7 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
         ("task", manifest.task.task_type.clone()),
         ("genesis", show_time(manifest.genesis_time)),
     ];
-    rows.extend(Model::of(manifest).iter().flat_map(Model::rows));
+    rows.extend(Model::all_of(manifest).iter().flat_map(Model::rows));
     if let Some(parent) = manifest.succession() {
         rows.push(("relaunch of", format!("{} at epoch {}", parent.subnet, parent.epoch)));
     }
@@ -97,13 +97,14 @@ pub(super) fn ledger_rows(
     let price = units(registration.burn_price_rao);
     let cost = format!("proof of work of about {hashes} hashes, or {price} units with --burn");
     rows.push(("registration", if registration.allowed { cost } else { "closed".into() }));
-    let model = Model::new(&report.info.task, report.info.task_params).map(|model| model.rows());
-    if model != Model::of(manifest).map(|model| model.rows()) {
+    let tracks = crate::cli::subnet::tracks::in_force(client)?;
+    let models = Model::all(&report.info.task, report.info.task_params.as_ref(), &tracks);
+    if models.iter().map(Model::rows).ne(Model::all_of(manifest).iter().map(Model::rows)) {
         rows.push((
             "revised",
             "`ganglion model download` without the invitation gets the model in force:".into(),
         ));
-        rows.extend(model.into_iter().flatten());
+        rows.extend(models.iter().flat_map(Model::rows));
     }
     Ok(rows)
 }

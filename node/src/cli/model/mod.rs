@@ -13,10 +13,11 @@ use ganglion_base::text::line;
 use serde_json::json;
 
 use self::servers::SLOTS;
-pub(crate) use self::source::Model;
+pub(crate) use self::source::{Model, chosen_track, track_params};
 use crate::api::about::SubnetInfo;
 use crate::cli::common::api::ApiArgs;
 use crate::cli::exit::Failure;
+use crate::cli::subnet::tracks;
 use crate::cli::{Global, join, output, paths};
 use crate::diagnostics::Code;
 use crate::files::{self, Access, FileError, shell_word};
@@ -41,6 +42,9 @@ pub(crate) struct DownloadArgs {
     /// An invitation, or the file of a manifest [default: the subnet of the running node]
     #[arg(value_name = "LINE|FILE")]
     subnet: Option<PathBuf>,
+    /// The track whose model to download [default: the node's, or else the first]
+    #[arg(long, value_name = "NAME")]
+    track: Option<String>,
     /// Directory for the file [default: HOME/models/DIGEST]
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
@@ -56,13 +60,16 @@ pub(crate) struct DownloadArgs {
 
 fn find(global: &Global, args: &DownloadArgs) -> Result<Model, Failure> {
     let model = if let Some(subnet) = &args.subnet {
-        Model::of(&join::manifest_in(subnet)?)
+        Model::of(&join::manifest_in(subnet)?, args.track.as_deref())?
     } else {
         let response =
             args.api.client(global).and_then(|client| Ok(client.get::<SubnetInfo>("/v1/subnet")?));
         let info = response
             .map_err(|failure| failure.with_hint("Give the invitation, or start the node."))?;
-        Model::new(&info.task, info.task_params)
+        let client = args.api.client(global)?;
+        let track = chosen_track(&client, args.track.as_deref())?;
+        let params = track_params(info.task_params, &tracks::in_force(&client)?, track.as_deref())?;
+        Model::new(&info.task, params, track)
     };
     model.ok_or_else(|| {
         Failure::input(
@@ -140,11 +147,12 @@ fn serving_steps(
     command: &[String],
     modelfile_path: &Path,
 ) -> String {
-    let invitation = args
+    let mut invitation = args
         .subnet
         .as_deref()
         .and_then(join::as_invitation)
         .map_or_else(|| "LINE".into(), shell_word);
+    invitation.extend(model.track.iter().map(|track| format!(" --track {}", shell_word(track))));
     let name = model.safe_name();
     let modelfile_path = shell_word(&modelfile_path.to_string_lossy());
     let modelfile = if args.ollama { servers::modelfile(model) } else { None };

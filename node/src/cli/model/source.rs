@@ -4,12 +4,37 @@ use ganglion_api::params_json;
 use ganglion_base::text::line;
 use ganglion_openai::{CHAT, EMBEDDINGS};
 use ganglion_types::Manifest;
+use ganglion_types::internal::Tracks;
 use serde_json::Value;
 
+use crate::api::Client;
 use crate::cli::exit::Failure;
+use crate::cli::subnet::tracks;
 use crate::diagnostics::Code;
 
 const NAME_CHARS_MAX: usize = 64;
+
+/// Returns the `shared` task params as they apply to the named track, or to the default one.
+pub(crate) fn track_params(
+    shared: Option<Value>,
+    tracks: &Tracks,
+    name: Option<&str>,
+) -> Result<Value, Failure> {
+    let id = name.map_or(Ok(tracks.default_id()), |name| tracks::require_active(tracks, name))?;
+    let Some(track) = tracks.get(id) else { return Ok(shared.unwrap_or_default()) };
+
+    let tables = [shared.unwrap_or_default(), params_json(&track.params)];
+    Ok(tables.iter().filter_map(Value::as_object).flat_map(Clone::clone).collect())
+}
+
+/// Returns the `given` track, or else the one on which the node mines.
+pub(crate) fn chosen_track(
+    client: &Client,
+    given: Option<&str>,
+) -> Result<Option<String>, Failure> {
+    let status: Value = client.get("/v1/status")?;
+    Ok(given.or(status["track"]["name"].as_str()).map(Into::into))
+}
 
 /// The model of a `chat` or `embeddings` subnet.
 #[derive(Debug)]
@@ -17,19 +42,41 @@ pub(crate) struct Model {
     pub(super) is_chat: bool,
     pub(super) name: String,
     pub(super) params: Value,
+    pub(super) track: Option<String>,
 }
 
 impl Model {
     /// Returns `None` unless the task is `chat` or `embeddings`.
-    pub(crate) fn new(task: &str, params: Option<Value>) -> Option<Self> {
-        let params = params.unwrap_or_default();
+    pub(crate) fn new(task: &str, params: Value, track: Option<String>) -> Option<Self> {
         let name = ganglion_packs::model_name(task, &params).into();
-        [CHAT, EMBEDDINGS].contains(&task).then_some(Self { is_chat: task == CHAT, name, params })
+        [CHAT, EMBEDDINGS].contains(&task).then_some(Self {
+            is_chat: task == CHAT,
+            name,
+            params,
+            track,
+        })
     }
 
-    /// Returns the model at genesis.
-    pub(crate) fn of(manifest: &Manifest) -> Option<Self> {
-        Self::new(&manifest.task.task_type, manifest.task.params.as_ref().map(params_json))
+    /// Returns a track's model at genesis.
+    pub(crate) fn of(manifest: &Manifest, track: Option<&str>) -> Result<Option<Self>, Failure> {
+        let shared = manifest.task.params.as_ref().map(params_json);
+        let params = track_params(shared, &manifest.extensions.tracks.tracks, track)?;
+        Ok(Self::new(&manifest.task.task_type, params, track.map(Into::into)))
+    }
+
+    /// Returns the model of each active track, or the subnet's only one.
+    pub(crate) fn all(task: &str, shared: Option<&Value>, tracks: &Tracks) -> Vec<Self> {
+        let names = tracks.active().map(|(_, track)| Some(track.name.clone()));
+        let models = names.chain(tracks.is_empty().then_some(None)).filter_map(|name| {
+            Self::new(task, track_params(shared.cloned(), tracks, name.as_deref()).ok()?, name)
+        });
+        models.collect()
+    }
+
+    /// Returns all models at genesis.
+    pub(crate) fn all_of(manifest: &Manifest) -> Vec<Self> {
+        let shared = manifest.task.params.as_ref().map(params_json);
+        Self::all(&manifest.task.task_type, shared.as_ref(), &manifest.extensions.tracks.tracks)
     }
 
     /// Returns labelled rows for the model's name and, if set, its URL and digest.
@@ -40,6 +87,7 @@ impl Model {
             .filter_map(|(heading, key)| Some((heading, self.params[key].as_str()?)));
         [("model", self.name.as_str())]
             .into_iter()
+            .chain(self.track.as_deref().map(|track| ("of track", track)))
             .chain(given)
             .map(|(heading, text)| (heading, line(text).into()))
             .collect()
@@ -48,6 +96,9 @@ impl Model {
     /// Returns advice for a user who has no model server yet.
     pub(crate) fn next_step(&self) -> &'static str {
         match self.source(None) {
+            Ok(_) if self.track.is_some() => {
+                "Run `ganglion model download LINE --track NAME`, which prints how to serve that track's model and join."
+            }
             Ok(_) => {
                 "Run `ganglion model download LINE`, which prints how to serve the model and join with --worker-url."
             }

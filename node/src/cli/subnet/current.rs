@@ -13,7 +13,7 @@ use crate::cli::{Global, output};
 pub(crate) struct Current {
     /// The epoch that these values apply to; `None` at genesis.
     pub(super) epoch: Option<u64>,
-    /// The manifest, updated with that epoch's hyperparameters, timing and task params.
+    /// The manifest, updated with that epoch's hyperparameters, timing, task params and tracks.
     pub(crate) manifest: Manifest,
     pub(super) members: Members,
 }
@@ -57,13 +57,14 @@ impl Current {
         };
         let mut task = manifest.task.clone();
         task.params = now.task_params.as_ref().map(super::task_params::from_json).transpose()?;
-        let manifest = Manifest {
+        let mut manifest = Manifest {
             task,
             hyperparameters: values.hyperparameters,
             epoch_ms: values.timing.epoch_ms,
             phases: values.timing.phases,
             ..manifest.clone()
         };
+        manifest.extensions.tracks.tracks = super::tracks::in_force(client)?;
         Ok(Some(Self { epoch: Some(now.epoch), manifest, members }))
     }
 

@@ -1,5 +1,6 @@
 //! A manifest as `subnet show --json` prints it.
 
+use ganglion_api::internal::TrackRule;
 use ganglion_types::{ConsensusMode, GenesisParticipant, Hyperparameters, Manifest, Phases};
 use serde_json::{Value, json};
 
@@ -24,7 +25,7 @@ pub(super) fn manifest_json(
     let accounts = manifest.accounts.iter().map(|(coldkey, balance)| {
         json!({"coldkey": coldkey.to_string(), "balance_rao": output::rao_json(*balance)})
     });
-    json!({
+    let mut value = json!({
         "schema": "ganglion/manifest/1",
         "subnet": manifest.subnet_id().to_hex(),
         "name": manifest.name,
@@ -50,7 +51,7 @@ pub(super) fn manifest_json(
         "rewards": rewards,
         "serving": super::serving::json(current),
         "participants": participants
-            .map(|(uid, participant)| participant_json(Some(uid.index()), participant))
+            .map(|(uid, participant)| participant_json(Some(uid.index()), participant, show::track_of(manifest, participant)))
             .collect::<Vec<_>>(),
         "accounts": accounts.collect::<Vec<_>>(),
         "owner": manifest.owner.map(|owner| owner.to_string()),
@@ -70,7 +71,13 @@ pub(super) fn manifest_json(
             "fewest_to_halt": committee.fewest_holding(committee.to_halt()),
         },
         "warnings": all_warnings(manifest, committee, current),
-    })
+    });
+
+    let tracks = &current.manifest.extensions.tracks.tracks;
+    if !tracks.is_empty() {
+        value["tracks"] = json!(Vec::from_iter(tracks.0.iter().map(TrackRule::from)));
+    }
+    value
 }
 
 fn all_warnings(manifest: &Manifest, committee: &Committee, current: &Current) -> Vec<String> {
@@ -135,13 +142,21 @@ fn hyperparameters_json(h: &Hyperparameters) -> Value {
     })
 }
 
-pub(super) fn participant_json(uid: Option<usize>, participant: &GenesisParticipant) -> Value {
-    json!({
+pub(super) fn participant_json(
+    uid: Option<usize>,
+    participant: &GenesisParticipant,
+    track: Option<&str>,
+) -> Value {
+    let mut value = json!({
         "uid": uid,
         "role": participant.role.name(),
         "hotkey": participant.hotkey.to_string(),
         "coldkey": participant.coldkey.to_string(),
         "stake_rao": output::rao_json(participant.stake),
         "seed_tail": participant.seed_tail.map(|tail| tail.to_hex()),
-    })
+    });
+    if let Some(track) = track {
+        value["track"] = track.into();
+    }
+    value
 }

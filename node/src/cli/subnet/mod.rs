@@ -20,6 +20,7 @@ mod show;
 pub(crate) mod task;
 mod task_params;
 mod tested;
+pub(crate) mod tracks;
 mod upgrade;
 mod voter;
 mod win_time;
@@ -35,6 +36,7 @@ use super::common::address;
 use super::common::api::ApiArgs;
 use super::exit::Failure;
 use super::keys::PasswordArgs;
+use super::wallet::record::checked_name;
 use super::{Global, output};
 use crate::diagnostics::Code;
 use crate::keys::{KeyFile, KeyKind};
@@ -59,6 +61,7 @@ Examples:
   ganglion subnet new --name demo --public --testnet testnet.toml
   ganglion subnet new --name demo --public --unbonding 7d
   ganglion subnet new --name demo --marking
+  ganglion subnet new --name demo --task sums --track add=0.7 --track mul=0.3
   ganglion subnet new --name demo --leader --burn 0.25
   ganglion subnet new --name demo --external-weights --links --burn-uid 0
   ganglion subnet new --name demo --task routes --competition --time-limit 30s
@@ -113,6 +116,9 @@ revision_delay epochs later at the earliest, and each node then passes the param
 --package upgrades the subnet's code, by the same rules and together with any --param. The node gets
 the package before anything is signed, and must stay online until the validators have fetched it.
 
+--track and its companions add, change and retire tracks, under rules = 4. Other tracks stay as they
+are, and all shares must add up to 1. The committee decides.
+
 marking.marks above 0 switches cross-marking on. In a subnet without [marking], upgrade every node
 before you propose any marking parameter.
 
@@ -126,10 +132,11 @@ Examples:
   ganglion subnet revise marking.marks=16 marking.tolerance=0.01 --coldkey treasury
   ganglion subnet revise payout.leader=true payout.shares=0.8,0.2 --coldkey treasury
   ganglion subnet revise --param model=org/name --unset-param prompt --coldkey owner
+  ganglion subnet revise --track big=0.7 --track small=0.3 --track-param small:size=8
   ganglion subnet revise --package demo --param noise=20 --coldkey owner
   ganglion subnet revise --params params.toml --effective 5000 --coldkey owner
   ganglion subnet revise max_validators=32 --coldkey treasury --dry-run")]
-    Revise(revise::ReviseArgs),
+    Revise(Box<revise::ReviseArgs>),
     /// Show pending revisions and the stake that has approved them
     #[command(after_help = "\
 Examples:
@@ -193,6 +200,9 @@ pub(crate) struct EntryArgs {
     /// Stake of a validator, in units
     #[arg(long, value_name = "UNITS", required_if_eq("role", "validator"))]
     stake: Option<Rao>,
+    /// Track of a miner [default: the first]
+    #[arg(long, value_name = "NAME", conflicts_with = "stake", value_parser = checked_name)]
+    track: Option<String>,
     /// Index of the hotkey's task-seed chain
     #[arg(long, default_value_t = 0, value_parser = clap::value_parser!(u32).range(0..8))]
     index: u32,
@@ -270,9 +280,11 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/participant/1",
-            "participant": participant_json(None, &participant),
+            "participant": participant_json(None, &participant, args.track.as_deref()),
         }));
     }
     let genesis = Genesis { participants: vec![participant], accounts: Vec::new() };
-    output::print(manifest::render_genesis(&genesis).trim_start())
+    let mut text = manifest::render_genesis(&genesis);
+    text.extend(args.track.iter().map(|name| format!("track = \"{name}\"\n")));
+    output::print(text.trim_start())
 }

@@ -3,6 +3,8 @@
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_config::internal::{TrackChanges, parse_participants};
+use ganglion_types::internal::{GenesisTracks, Rules, Tracks};
 use ganglion_types::{ConsensusMode, Extensions, Hyperparameters, Manifest, Phases, TaskSpec};
 use serde_json::json;
 
@@ -14,7 +16,7 @@ use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files::Access;
 use crate::manifest::round::RoundTimes;
-use crate::manifest::{self, Genesis};
+use crate::manifest::{self, Genesis, ManifestError};
 use crate::{models, units};
 
 #[derive(Debug, Args)]
@@ -27,8 +29,8 @@ pub(crate) struct NewArgs {
     /// Output file; - for standard output [default: NAME.toml]
     #[arg(long, value_name = "FILE")]
     out: Option<PathBuf>,
-    /// Take the rules, task, timing, package, payout and competition from this testnet file; other
-    /// flags override it
+    /// Take the rules, task, tracks, timing, package, payout and competition from this testnet
+    /// file; other flags override it
     #[arg(long, visible_alias = "from-testnet", value_name = "FILE", conflicts_with_all = ["task", "scorer"])]
     testnet: Option<PathBuf>,
     /// Replace an existing file
@@ -80,6 +82,8 @@ pub(crate) struct NewArgs {
     #[command(flatten)]
     flags: task::TaskFlags,
     #[command(flatten)]
+    tracks: TrackChanges,
+    #[command(flatten)]
     payout: payout::PayoutFlags,
     #[command(flatten)]
     lifecycle: lifecycle::LifecycleFlags,
@@ -113,14 +117,21 @@ fn new_task(
 fn new_schedule(
     args: &NewArgs,
     task: &TaskSpec,
+    tracks: &Tracks,
     extensions: &Extensions,
     base: Option<&Manifest>,
 ) -> Result<(u64, Phases), Failure> {
     let times = base.map(|base| RoundTimes::of(base.epoch_ms, &base.phases, task));
-    let needed = payout::answer_time(extensions);
+    let needed = payout::answer_time(extensions, tracks);
     let kept = match (args.epoch_length, base) {
         (Some(ms), _) => (ms, base.map(|base| base.phases).unwrap_or_default()),
-        (None, Some(base)) if needed <= payout::answer_time(&base.hyperparameters.extensions) => {
+        (None, Some(base))
+            if needed
+                <= payout::answer_time(
+                    &base.hyperparameters.extensions,
+                    &base.extensions.tracks.tracks,
+                ) =>
+        {
             (base.epoch_ms, base.phases)
         }
         (None, _) => return args.flags.schedule_with(task, needed, times),
@@ -128,25 +139,40 @@ fn new_schedule(
     Ok(args.flags.schedule(task, times)?.unwrap_or(kept))
 }
 
-pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
+fn new_genesis(
+    args: &NewArgs,
+    base: Option<&Manifest>,
+) -> Result<(Genesis, GenesisTracks), Failure> {
+    let tested = base.map(|base| base.extensions.tracks.tracks.clone()).unwrap_or_default();
+    let tracks = super::tracks::changed(tested, &args.tracks)?;
+    let mut tracks = GenesisTracks { tracks, ..GenesisTracks::default() };
+
     let mut genesis = Genesis::default();
     for path in &args.participants {
-        let more = read_participants(path)?;
+        let more = read_participants(path, &mut tracks)?;
         genesis.participants.extend(more.participants);
         genesis.accounts.extend(more.accounts);
     }
     genesis.accounts.sort_by_key(|account| account.0);
+    Ok((genesis, tracks))
+}
+
+pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
     let mut salt = [0; 16];
     getrandom::fill(&mut salt).map_err(no_randomness)?;
     let tested = args.testnet.as_deref().map(Tested::load).transpose()?;
     let base = tested.as_ref().map(|tested| &tested.manifest);
+    let (genesis, tracks) = new_genesis(&args, base)?;
+    if !tracks.tracks.is_empty() {
+        args.periods.default_to(Rules::V4);
+    }
     if let Some(Tested { manifest, package }) = &tested {
         args.periods.default_to(manifest.hyperparameters.extensions.rules);
         args.package = args.package.or_else(|| package.clone());
     }
     let extensions = args.payout.extensions(base.map(|base| &base.hyperparameters.extensions))?;
     let task = new_task(global, &args, &extensions, base)?;
-    let (epoch_ms, phases) = new_schedule(&args, &task, &extensions, base)?;
+    let (epoch_ms, phases) = new_schedule(&args, &task, &tracks.tracks, &extensions, base)?;
     let mut manifest = Manifest {
         name: args.name.clone(),
         salt,
@@ -170,6 +196,7 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
         extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: args.registry.source(),
     };
+    manifest.extensions.tracks = tracks;
     args.lifecycle.apply(&mut manifest, args.periods.is_guarded());
     if args.periods.public && !args.periods.is_guarded() {
         output::note(lifecycle::UNGUARDED);
@@ -251,8 +278,9 @@ fn report_written(
 
 /// Reads a participants file. An empty one is rejected, because it usually means that
 /// `subnet entry > FILE` failed.
-fn read_participants(path: &Path) -> Result<Genesis, Failure> {
-    let genesis = manifest::load_genesis(path)?;
+fn read_participants(path: &Path, tracks: &mut GenesisTracks) -> Result<Genesis, Failure> {
+    let text = crate::files::read_text(path, manifest::BYTES_MAX).map_err(ManifestError::from)?;
+    let genesis = parse_participants(&path.display().to_string(), &text, tracks)?;
     if genesis == Genesis::default() {
         let message = format!("{} contains no participants or accounts", path.display());
         return Err(Failure::input(Code::FILE_RULES, message)

@@ -6,6 +6,7 @@ use clap::Args;
 use ganglion_api::competition::{CompetitionRule, PayoutRule, describe_payout, show_percent};
 use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::Rules;
+use ganglion_types::internal::Tracks;
 use ganglion_types::{
     Change, Competition, Extensions, Hyperparameters, Parameter, PayoutRules, Uid,
 };
@@ -173,8 +174,9 @@ impl PayoutFlags {
 }
 
 /// Returns the answer time in which a validator can run the leader and all trials.
-pub(super) fn answer_time(extensions: &Extensions) -> u64 {
-    let limits = extensions.competition.map_or(0, |table| table.round_ms());
+pub(super) fn answer_time(extensions: &Extensions, tracks: &Tracks) -> u64 {
+    let tracks = tracks.active().count().max(1) as u64;
+    let limits = extensions.competition.map_or(0, |table| table.round_ms().saturating_mul(tracks));
     limits.saturating_add(limits / 10).saturating_add(ROUND_SPARE_MS)
 }
 
@@ -225,6 +227,8 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     let fetch = extensions.competition.and_then(|table| short_fetch(current, &table));
     let samples = match extensions.external_weights {
         true => long_hold(&rules),
+        // These trials last until they have enough samples.
+        false if extensions.competition.is_some() && extensions.rules.number() >= 4 => None,
         false => few_samples(current, &rules),
     };
     [samples, remainder(&rules), fetch].into_iter().flatten().collect()

@@ -79,7 +79,8 @@ pub(super) struct PeriodFlags {
     /// also --approval and a stake threshold of 1 %
     #[arg(long)]
     pub(super) public: bool,
-    /// Version of the ledger's rules. Release 0.3.0 knows 1 and 2 [default: 1, with --public 2]
+    /// Version of the ledger's rules. Release 0.3.0 knows 1 and 2 [default: 1, with --public 2,
+    /// with --track 4]
     #[arg(long, value_name = "VERSION", value_parser = parse_rules)]
     rules: Option<Rules>,
     /// Time from a revision's approval to its effect [with --public: 2d]

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use clap::Args;
 use ganglion_api::internal::{ParametersReport, RevisionsReport};
 use ganglion_base::text::line;
+use ganglion_config::internal::TrackChanges;
 use ganglion_consensus::internal::closes_registration;
 use ganglion_consensus::ledger::OWNER_DELAY;
 use ganglion_types::{Change, Epoch, ExtensionOp, Operation, Parameter, ParameterClass};
@@ -12,7 +13,7 @@ use serde_json::json;
 
 use super::task_params::TaskParamsArgs;
 use super::voter::{NEEDS_NEW_LAUNCH, Voter, VoterArgs, may_be_stuck};
-use super::{consequences, marking, payout};
+use super::{consequences, marking, payout, tracks};
 use crate::api::types::RevisionRow;
 use crate::cli::common::api::units;
 use crate::cli::common::clock::EpochClock;
@@ -27,13 +28,15 @@ use crate::parameters;
 pub(crate) struct ReviseArgs {
     /// Parameters to change, with the names and units of the manifest, such as kappa=40000
     #[arg(
-        required_unless_present = "task_params",
-        conflicts_with = "task_params",
+        required_unless_present_any = ["task_params", "tracks"],
+        conflicts_with_all = ["task_params", "tracks"],
         value_name = "NAME=VALUE"
     )]
     changes: Vec<String>,
     #[command(flatten)]
     task_params: TaskParamsArgs,
+    #[command(flatten)]
+    tracks: TrackChanges,
     /// Epoch in which the changes take effect [default: the earliest allowed]
     #[arg(long, value_name = "EPOCH")]
     effective: Option<u64>,
@@ -72,6 +75,8 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     } else {
         None
     };
+    let tracks =
+        args.tracks.is_given().then(|| tracks::proposal(&voter, &args.tracks)).transpose()?;
     let has_leader_rule = payout::has_leader_rule(now);
     let owner_decides = !has_leader_rule
         && (params.is_some() || class(&changes) == ParameterClass::Owner)
@@ -86,11 +91,18 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     if args.effective.is_some_and(|epoch| epoch < earliest) {
         output::note(&format!("Note: epoch {earliest} is the earliest allowed; using it instead."));
     }
-    output::note(&approval_note(&changes, &voter, owner_decides, has_leader_rule));
+    let committee = changes.iter().filter_map(|change| Parameter::of(change.parameter));
+    let names: Vec<&str> = committee
+        .filter(|parameter| parameter.class == ParameterClass::Committee)
+        .map(|parameter| parameter.name)
+        .chain(tracks.is_some().then_some("A change of tracks"))
+        .collect();
+    output::note(&approval_note(&names, &voter, owner_decides, has_leader_rule));
     let effective = Epoch::new(effective);
-    let operation = match params {
-        Some(params) => Operation::ReviseTaskParams { effective, params },
-        None => Operation::Revise { effective, changes },
+    let operation = match (params, tracks) {
+        (Some(params), _) => Operation::ReviseTaskParams { effective, params },
+        (_, Some(tracks)) => Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }),
+        (None, None) => Operation::Revise { effective, changes },
     };
     voter.send(operation, |sender| {
         let after: RevisionsReport = sender.client.get("/v1/revisions")?;
@@ -108,6 +120,9 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
 pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure> {
     let voter = Voter::new(global, &args.sign)?;
     super::upgrade::show_to_voter(&voter, args.id)?;
+    if let Some(changes) = tracks::pending(&voter.sender.client, &voter.report, args.id)? {
+        output::note(&format!("Tracks:\n{}", changes.trim_end()));
+    }
     let operation = Operation::Approve { revision: args.id };
     voter.send(operation, |sender| {
         let after: RevisionsReport = sender.client.get("/v1/revisions")?;
@@ -137,8 +152,9 @@ fn class(changes: &[Change]) -> ParameterClass {
     classes.map(|parameter| parameter.class).max().unwrap_or(ParameterClass::Committee)
 }
 
+/// `names` are the changes that only the committee can make.
 fn approval_note(
-    changes: &[Change],
+    names: &[&str],
     voter: &Voter<'_>,
     owner_decides: bool,
     has_leader_rule: bool,
@@ -147,11 +163,6 @@ fn approval_note(
         return "The owner alone decides this.".into();
     }
     let state = &voter.report.pending;
-    let committee = changes.iter().filter_map(|change| Parameter::of(change.parameter));
-    let names: Vec<&str> = committee
-        .filter(|parameter| parameter.class == ParameterClass::Committee)
-        .map(|parameter| parameter.name)
-        .collect();
     let mut text = match names.is_empty() {
         true if has_leader_rule => {
             "Under the leader rule the committee decides everything: this revision".to_owned()

@@ -4,14 +4,14 @@ use std::fmt::Write as _;
 
 use clap::Args;
 use comfy_table::Cell;
-use ganglion_api::internal::{ParametersReport, RevisionsReport};
-use serde_json::Value;
+use ganglion_api::internal::{ParametersReport, RevisionsReport, TrackRule};
+use serde_json::{Value, json};
 
 use super::fields::with_duration;
 use super::voter::{NEEDS_NEW_LAUNCH, may_be_stuck};
-use super::{consequences, task_params};
+use super::{consequences, task_params, tracks};
 use crate::api::Client;
-use crate::api::types::{InForce, RevisionRow, Revisions};
+use crate::api::types::{InForce, RevisionRow};
 use crate::cli::common::api::{ApiArgs, Rows, short, units};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
@@ -38,8 +38,13 @@ pub(crate) struct RevisionsArgs {
 pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     Freshness::of(&client).warn();
+    let tracks = tracks::in_force(&client)?;
     if global.json {
-        return print(&client, "/v1/parameters", "ganglion/parameters/1");
+        let mut value = client.get_value("/v1/parameters")?;
+        if !tracks.is_empty() && value.is_object() {
+            value["tracks"] = json!(Vec::from_iter(tracks.0.iter().map(TrackRule::from)));
+        }
+        return print(value, "ganglion/parameters/1");
     }
     let report: ParametersReport = client.get("/v1/parameters")?;
     let all = &report.in_force;
@@ -55,7 +60,7 @@ pub(crate) fn parameters(global: &Global, args: &ParametersArgs) -> Result<(), F
                 .chain([Cell::new(genesis)]),
         );
     }
-    let task = task_params::section(all, args.changed)?;
+    let task = task_params::section(all, args.changed)? + &tracks::section(&tracks, "in force");
     output::print(&format!("In force in epoch {}\n\n{}{task}", all.epoch, rows.render()))
 }
 
@@ -63,17 +68,21 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     let client = args.api.client(global)?;
     Freshness::of(&client).warn();
     if global.json {
-        return print(&client, "/v1/revisions", "ganglion/revisions/1");
+        return print(client.get_value("/v1/revisions")?, "ganglion/revisions/1");
     }
     let value = client.get_value("/v1/revisions")?;
     // Keep an unescaped copy for comparing task params, which are escaped when rendered.
-    let exact: Revisions = client.typed(value.clone())?;
+    let exact: RevisionsReport = client.typed(value.clone())?;
     let report: RevisionsReport = client.typed(output::escaped(value))?;
     let all = &report.pending;
     let clock = EpochClock::now(&client)?;
     let mut text = String::new();
-    for (revision, exact) in all.revisions.iter().zip(&exact.revisions) {
-        let _ = write!(text, "revision {}  {}", revision.id, changes(&client, exact)?);
+    for (revision, row) in all.revisions.iter().zip(&exact.pending.revisions) {
+        let changes = match tracks::pending(&client, &exact, row.id)? {
+            Some(changes) => format!("tracks\n{changes}"),
+            None => changes(&client, row)?,
+        };
+        let _ = write!(text, "revision {}  {changes}", revision.id);
         describe(&mut text, revision, &report, clock);
     }
     if all.revisions.is_empty() {
@@ -111,8 +120,7 @@ fn voters(report: &RevisionsReport) -> String {
     rows.render()
 }
 
-fn print(client: &Client, path: &str, schema: &str) -> Result<(), Failure> {
-    let mut value = client.get_value(path)?;
+fn print(mut value: Value, schema: &str) -> Result<(), Failure> {
     if let Value::Object(fields) = &mut value {
         fields.insert("schema".into(), schema.into());
     }

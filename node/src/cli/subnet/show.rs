@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use ganglion_config::internal::table_values;
-use ganglion_types::{Manifest, Parameters, Rao};
+use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao, Role};
 
 use super::current::Current;
 use super::json::manifest_json;
@@ -34,6 +34,7 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     show_head(&mut text, &manifest);
     show_times(&mut text, &manifest);
     task::show(&mut text, &manifest);
+    text += &super::tracks::section(&current.manifest.extensions.tracks.tracks, &current.when());
     show_committee(&mut text, &manifest, &committee);
     show_rules(&mut text, &manifest);
     marking::show(&mut text, &current);
@@ -59,7 +60,7 @@ fn show_head(text: &mut String, manifest: &Manifest) {
         let _ = writeln!(text, "task       {}, scored by {}", task.task_type, task.scorer);
         let _ = writeln!(text, "           {} tasks per validator and round", task.batch_size);
     }
-    for (heading, value) in Model::of(manifest).iter().flat_map(Model::rows) {
+    for (heading, value) in Model::all_of(manifest).iter().flat_map(Model::rows) {
         let _ = writeln!(text, "{heading:10} {value}");
     }
     let owner = manifest.owner.map_or("none".into(), |owner| owner.to_string());
@@ -82,6 +83,12 @@ fn show_times(text: &mut String, manifest: &Manifest) {
     }
 }
 
+pub(super) fn track_of<'a>(manifest: &'a Manifest, miner: &GenesisParticipant) -> Option<&'a str> {
+    let all = &manifest.extensions.tracks;
+    let track = all.tracks.get(all.miners.get(&miner.hotkey).copied().unwrap_or_default())?;
+    (miner.role == Role::Miner).then_some(&track.name)
+}
+
 fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee) {
     let mut table = comfy_table::Table::new();
     table.load_style(comfy_table::presets::NOTHING);
@@ -93,7 +100,8 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
             if participant.stake.is_zero() { String::new() } else { participant.stake.to_string() };
         table.add_row([
             uid.to_string(),
-            participant.role.name().into(),
+            track_of(manifest, participant)
+                .map_or(participant.role.name().into(), |track| format!("miner on {track}")),
             participant.hotkey.to_string(),
             stake,
             share,
@@ -136,7 +144,7 @@ pub(super) fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String
         };
         format!("uid {uid} holds {} of the stake and {power}.", committee.share(*stake))
     };
-    let model = Model::of(manifest).and_then(|model| model.warning());
+    let model = Model::all_of(manifest).iter().find_map(Model::warning);
     holders.map(warning).chain(genesis_keys::warnings(manifest)).chain(model).collect()
 }
 

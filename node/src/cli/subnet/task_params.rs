@@ -21,7 +21,7 @@ const FILE_BYTES_MAX: u64 = 256 * 1024;
 
 /// The flags that change task params.
 #[derive(Debug, Args)]
-#[group(id = "task_params", multiple = true)]
+#[group(id = "task_params", multiple = true, conflicts_with = "tracks")]
 pub(crate) struct TaskParamsArgs {
     /// Replace all task params with the contents of this TOML file
     #[arg(long = "params", value_name = "FILE")]

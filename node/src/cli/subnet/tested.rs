@@ -30,6 +30,11 @@ pub(super) fn report(manifest: &Manifest) {
         "Took the testnet's rules, task, timing, package, marking, payout and competition. The \
          emission, periods and other hyperparameters come from this command's flags and defaults.",
     );
+    let tracks = &manifest.extensions.tracks.tracks;
+    if !tracks.is_empty() {
+        output::note(&ganglion_config::internal::list_shares(tracks));
+    }
+
     let extensions = manifest.hyperparameters.extensions;
     let Some((table, payout)) = extensions.competition.zip(extensions.payout) else { return };
     let usual = Competition::DEFAULT;

@@ -1,6 +1,6 @@
 //! How long a better submission takes to win, for `subnet show`.
 
-use ganglion_consensus::internal::fetch_epochs;
+use ganglion_consensus::internal::{fetch_epochs, longest_sequential_trial};
 use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
 use serde_json::{Value, json};
@@ -16,8 +16,12 @@ fn epochs(manifest: &Manifest) -> Option<[u64; 2]> {
     let extensions = &manifest.hyperparameters.extensions;
     let table = extensions.competition?;
     let hold = extensions.leader_rule()?.hold;
-    let clear = if extensions.rules >= Rules::V2 { hold.min(EARLY_EPOCHS) } else { hold };
-    let close = if extensions.rules >= Rules::V3 { 2 * hold } else { hold };
+    let (close, clear) = match extensions.rules.number() {
+        1 => (hold, hold),
+        2 => (hold, hold.min(EARLY_EPOCHS)),
+        3 => (2 * hold, hold.min(EARLY_EPOCHS)),
+        _ => (longest_sequential_trial(hold), EARLY_EPOCHS),
+    };
     // The trial starts after the epoch of the record, and its last scores are revealed one later.
     let total = |(size, trial)| fetch_epochs(extensions.rules, &table, size) + u64::from(trial) + 2;
     Some([(table.max_bytes, close), (1, clear)].map(total))
@@ -37,7 +41,8 @@ pub(super) fn text(manifest: &Manifest) -> String {
     } else {
         format!(", or {clear} if it is clear{is_small}")
     };
-    format!("  With an empty queue, a win takes {close} from submitting{early}.\n")
+    let bound = if manifest.hyperparameters.extensions.rules >= Rules::V4 { "up to " } else { "" };
+    format!("  With an empty queue, a win takes {bound}{close} from submitting{early}.\n")
 }
 
 pub(super) fn json(manifest: &Manifest) -> Value {

@@ -63,6 +63,10 @@ pub(crate) fn operation_text(operation: &Operation) -> String {
         Operation::Extension(ExtensionOp::Restake { hotkey, on }) => {
             format!("{} restaking the pay of {hotkey}", if *on { "start" } else { "stop" })
         }
+        Operation::Extension(ExtensionOp::SetTrack { track }) => format!("mine on track {track}"),
+        Operation::Extension(ExtensionOp::ReviseTracks { effective, .. }) => {
+            format!("propose a change of tracks from epoch {effective} on")
+        }
         Operation::Extension(other) => other.name().replace('_', " "),
         Operation::Approve { revision } => format!("approve revision {revision}"),
         Operation::ObserveRegistry { point } => {

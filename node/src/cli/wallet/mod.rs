@@ -23,4 +23,5 @@ pub(crate) mod rotate;
 pub(crate) mod seats;
 pub(crate) mod show;
 pub(crate) mod signed;
+pub(crate) mod track;
 pub(crate) mod tracker;

@@ -68,6 +68,10 @@ fn is_same_request(earlier: &Operation, draft: &Operation) -> bool {
             Operation::ReviseTaskParams { params: first, .. },
             Operation::ReviseTaskParams { params: other, .. },
         ) => first == other,
+        (
+            Operation::Extension(ExtensionOp::ReviseTracks { tracks: first, .. }),
+            Operation::Extension(ExtensionOp::ReviseTracks { tracks: other, .. }),
+        ) => first == other,
         // The draft has no proof of work yet.
         (
             Operation::Extension(ExtensionOp::Submit { commitment: first, .. }),

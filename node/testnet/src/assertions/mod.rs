@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 
 use ganglion_base::document::{Field, Found, Notes, Section, nearest, take};
+use ganglion_config::internal::TRACK;
 use toml_edit::Value;
 
 pub(crate) use self::work::{WorkAssertion, WorkMetric};
@@ -340,6 +341,8 @@ fn read_one(
     };
 
     let Rule { quantity, code, subject, comparison, against } = rule;
+    let needs_track = quantity == Quantity::Work(WorkMetric::TrackPay);
+    let track = needs_track.then(|| table.require(notes, &TRACK, take::text)).flatten();
     let metric = match quantity {
         Quantity::Released(metric) => metric,
         Quantity::Burned => Metric::Emitted,
@@ -349,7 +352,10 @@ fn read_one(
     let mut assertion =
         Assertion { name: name?, metric, subject, comparison, against, epochs, line };
     if let Quantity::Work(metric) = quantity {
-        work.insert(assertion.name.clone(), WorkAssertion::split(&mut assertion, metric, code));
+        work.insert(
+            assertion.name.clone(),
+            WorkAssertion::split(&mut assertion, metric, code, track),
+        );
     }
     Some(assertion)
 }

@@ -30,6 +30,7 @@ pub(crate) enum WorkMetric {
     Anchored,
     AnchoredTwice,
     Payers,
+    TrackPay,
     /// The number of halts that ended, or that lasted to the end of the run.
     Halts {
         ended: bool,
@@ -38,7 +39,7 @@ pub(crate) enum WorkMetric {
 
 impl WorkMetric {
     /// The metrics that the field `metric` can name.
-    pub(super) const NAMED: [Self; 9] = [
+    pub(super) const NAMED: [Self; 10] = [
         Self::Score,
         Self::Answered,
         Self::Scored,
@@ -48,6 +49,7 @@ impl WorkMetric {
         Self::Anchored,
         Self::AnchoredTwice,
         Self::Payers,
+        Self::TrackPay,
     ];
 
     pub(crate) const fn name(self) -> &'static str {
@@ -61,6 +63,7 @@ impl WorkMetric {
             Self::Anchored => "anchored",
             Self::AnchoredTwice => "anchored_twice",
             Self::Payers => "payers",
+            Self::TrackPay => "track_pay",
             Self::Halts { ended: true } => "halt_ends",
             Self::Halts { ended: false } => "halt_lasts",
         }
@@ -71,9 +74,11 @@ impl WorkMetric {
             Self::Score | Self::Answered => Scope::Miners,
             Self::Scored => Scope::Validators,
             Self::Problems | Self::Notices | Self::RoundTrip => Scope::Nodes,
-            Self::Anchored | Self::AnchoredTwice | Self::Payers | Self::Halts { .. } => {
-                Scope::Subnet
-            }
+            Self::Anchored
+            | Self::AnchoredTwice
+            | Self::Payers
+            | Self::TrackPay
+            | Self::Halts { .. } => Scope::Subnet,
         }
     }
 
@@ -99,6 +104,7 @@ impl WorkMetric {
 pub(crate) struct WorkAssertion {
     pub(crate) metric: WorkMetric,
     pub(crate) code: Option<&'static str>,
+    pub(crate) track: Option<String>,
     pub(crate) against: Against,
 }
 
@@ -109,9 +115,10 @@ impl WorkAssertion {
         assertion: &mut Assertion,
         metric: WorkMetric,
         code: Option<&'static str>,
+        track: Option<String>,
     ) -> Self {
         let against = std::mem::replace(&mut assertion.against, Against::Number(f64::NAN));
-        Self { metric, code, against }
+        Self { metric, code, track, against }
     }
 }
 

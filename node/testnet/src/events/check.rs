@@ -4,13 +4,16 @@
 use std::collections::BTreeMap;
 
 use ganglion_base::document::{Problem, Problems};
+use ganglion_config::internal::list_shares;
 use ganglion_config::manifest::params::Assignment;
 use ganglion_config::parameters;
 use ganglion_subnet::Schedule;
+use ganglion_types::internal::Tracks;
 use ganglion_types::{Manifest, Parameters};
 
 use super::{Action, Event, Revision, Until, has_quorum, joins_late, upgrade};
 use crate::behaviour::Behaviour;
+use crate::spec::tracks::TrackPlan;
 use crate::spec::{Entrants, NodeSpec, Role, Spec};
 
 /// A broken rule, and a hint.
@@ -48,6 +51,10 @@ struct Rehearsal<'a> {
     manifest: &'a Manifest,
     last: u64,
     parameters: Parameters,
+    plan: &'a TrackPlan,
+    /// The tracks before and after the latest revision.
+    tracks_before: Tracks,
+    tracks: Tracks,
     chain: u64,
     wall: u64,
     /// The next step of each event, by its index.
@@ -78,7 +85,7 @@ pub(crate) fn check(
             .map_err(|refusal| (index, refusal))
     });
 
-    let played = checked.and_then(|()| Rehearsal::new(spec, events, manifest, last).play());
+    let played = checked.and_then(|()| Rehearsal::new(spec, parts, manifest, last).play());
     played.map_err(|(index, (rule, cure))| {
         let field = format!("event[{index}]");
         let problem = Problem { line: events[index].line, field, found: None, rule, cure };
@@ -97,7 +104,8 @@ fn fits(verb: &str, epoch: u64, last: u64) -> Result<(), Refusal> {
 }
 
 impl<'a> Rehearsal<'a> {
-    fn new(spec: &'a Spec, events: &'a [Event], manifest: &'a Manifest, last: u64) -> Self {
+    fn new(spec: &'a Spec, parts: &'a Entrants, manifest: &'a Manifest, last: u64) -> Self {
+        let events = &parts.events;
         let schedule = Schedule::new(manifest.epoch_ms, &manifest.phases);
         let pending = events.iter().enumerate().filter_map(|(index, event)| {
             let epoch = event.epoch.or((index == 0).then_some(1))?;
@@ -115,6 +123,9 @@ impl<'a> Rehearsal<'a> {
             manifest,
             last,
             parameters: Parameters::of(manifest),
+            plan: &parts.tracks,
+            tracks_before: Tracks::default(),
+            tracks: parts.tracks.genesis.clone(),
             chain: 0,
             wall: 0,
             pending: pending.collect(),
@@ -224,6 +235,11 @@ impl<'a> Rehearsal<'a> {
             Action::Command(_) => self.change(event, "restart", State::Running, State::Running)?,
             Action::Join => until = Some(Until::Certified(self.join(event)? - 1)),
             Action::Revise(revision) => until = Some(Until::Certified(self.revise(revision)? - 1)),
+            Action::Track(name) => {
+                self.change(event, "move", State::Running, State::Running)?;
+                self.require_track(name)?;
+                until = Some(Until::Certified(self.epoch()));
+            }
             Action::Isolate => self.isolate(index)?,
             Action::Latency(_) | Action::Bandwidth(_) => {}
         }
@@ -291,6 +307,15 @@ impl<'a> Rehearsal<'a> {
         Ok(())
     }
 
+    fn require_track(&self, name: &str) -> Result<(), Refusal> {
+        let epoch = self.epoch();
+        let tracks = if epoch < self.revised_from { &self.tracks_before } else { &self.tracks };
+        if tracks.active().any(|(_, track)| track.name == name) {
+            return Ok(());
+        }
+        Err((format!("there is no track {name:?} in epoch {epoch}"), list_shares(tracks)))
+    }
+
     fn isolate(&mut self, index: usize) -> Result<(), Refusal> {
         let nodes = &self.events[index].nodes;
         if nodes.len() == self.spec.nodes.len() {
@@ -314,14 +339,17 @@ impl<'a> Rehearsal<'a> {
             return Err(("the subnet has no validator at genesis".into(), hint.into()));
         }
         self.change(event, "add", State::Unborn, State::Joining)?;
+        for track in event.nodes.iter().filter_map(|node| self.plan.name_of(node)) {
+            self.require_track(track)?;
+        }
 
-        // A registration needs one cut, and so do a validator's admission and its stake.
+        // A registration needs one cut, and so do a track, a validator's admission and its stake.
         let nodes = self.spec.nodes.iter().filter(|node| event.nodes.contains(&node.name));
         let cuts = nodes.map(|node| match node.role {
             Role::Validator => {
                 2 + u64::from(self.parameters.hyperparameters.extensions.committee.approval)
             }
-            Role::Miner => 1,
+            Role::Miner => 1 + u64::from(self.plan.name_of(&node.name).is_some()),
             Role::Bootnode | Role::Observer => 0,
         });
         let first = self.epoch() + cuts.max().unwrap_or(0);
@@ -345,7 +373,15 @@ impl<'a> Rehearsal<'a> {
                 return Err(invalid(format!("this subnet cannot be revised to {text}")));
             }
         }
-        if let Some(broken) = self.parameters.violations(self.manifest).first() {
+
+        self.tracks_before = self.tracks.clone();
+        revision
+            .tracks
+            .apply(&mut self.tracks)
+            .map_err(|error| (error.to_string(), list_shares(&self.tracks)))?;
+        let mut manifest = self.manifest.clone();
+        manifest.extensions.tracks.tracks = self.tracks.clone();
+        if let Some(broken) = self.parameters.violations(&manifest).first() {
             return Err(invalid(format!("{} {}", broken.field, broken.rule)));
         }
 

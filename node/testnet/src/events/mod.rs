@@ -13,6 +13,7 @@ use std::path::PathBuf;
 
 use ganglion_base::text::redact_command;
 use ganglion_base::units;
+use ganglion_config::internal::TrackChanges;
 use ganglion_config::manifest::params::{self, Assignment};
 use ganglion_subnet::Schedule;
 use ganglion_types::Manifest;
@@ -45,6 +46,7 @@ pub(crate) enum Action {
     Pause,
     Join,
     Command(Vec<String>),
+    Track(String),
     Revise(Revision),
     Isolate,
     /// In milliseconds.
@@ -60,8 +62,19 @@ pub(crate) struct Revision {
     pub(crate) changes: Vec<String>,
     /// Task params, as `KEY=VALUE`.
     pub(crate) params: Vec<String>,
+    pub(crate) tracks: TrackChanges,
     /// The project of an upgrade.
     pub(crate) package: Option<PathBuf>,
+}
+
+impl Revision {
+    pub(crate) fn track_flags(&self) -> Vec<String> {
+        let TrackChanges { track_shares, track_least_score, track_param, .. } = &self.tracks;
+        let shares = track_shares.iter().map(|text| format!("--track={text}"));
+        let scores = track_least_score.iter().map(|text| format!("--track-least-score={text}"));
+        let params = track_param.iter().map(|text| format!("--track-param={text}"));
+        shares.chain(scores).chain(params).collect()
+    }
 }
 
 /// The moment at which an event is undone.
@@ -121,7 +134,11 @@ impl Event {
             Action::Bandwidth(bytes) => {
                 format!("{word} of {}/s for {nodes}", units::show_size(*bytes))
             }
-            Action::Revise(Revision { changes, params, package }) => {
+            Action::Track(track) => format!("{word} {track} for {nodes}"),
+            Action::Revise(revision) if revision.tracks.is_given() => {
+                format!("{word} {}", revision.track_flags().join(" "))
+            }
+            Action::Revise(Revision { changes, params, package, .. }) => {
                 let package = package.iter().map(|dir| format!("to {}", dir.display()));
                 let all: Vec<_> = package.chain(changes.iter().chain(params).cloned()).collect();
                 format!("{word} {}", all.join(", "))

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::units;
+use ganglion_config::internal::{TRACK, TrackChanges};
 use ganglion_config::manifest::params::Assignment;
 use ganglion_config::{parameters, paths};
 use toml_edit::{Key, TableLike};
@@ -18,8 +19,8 @@ use crate::spec::{EPOCH_MAX, NodeSpec, Role, Spec, did_you_mean, field};
 
 const EVENTS_MAX: usize = 1_000;
 const DURATION_MS_MAX: u64 = 86_400_000;
-const ACTIONS: &str = "stop, kill, start, restart, pause, join, command, revise, upgrade, isolate, \
-                       latency or bandwidth";
+const ACTIONS: &str = "stop, kill, start, restart, pause, join, command, track, revise, upgrade, \
+                       isolate, latency or bandwidth";
 
 const EPOCH: Field = field!("epoch", "an epoch", "1 to 1000000", "", "When the event begins.");
 const EPOCHS: Field =
@@ -167,6 +168,7 @@ impl Reader<'_, '_> {
         let node = self.read(&NODE, take_names);
         for (key, action) in [
             (COMMAND.key, self.read(&COMMAND, take_command).map(Action::Command)),
+            (TRACK.key, self.read(&TRACK, take::text).map(Action::Track)),
             (LATENCY.key, self.read(&LATENCY, take_latency).map(Action::Latency)),
             (BANDWIDTH.key, self.read(&BANDWIDTH, take_bandwidth).map(Action::Bandwidth)),
         ] {
@@ -203,7 +205,12 @@ impl Reader<'_, '_> {
             revision.get_or_insert_default().package = Some(file.with_file_name("").join(dir));
         }
 
-        let Revision { changes, params, package } = revision.as_ref()?;
+        let Revision { changes, params, tracks, package } = revision.as_ref()?;
+        self.require(
+            !tracks.is_given() || (changes.is_empty() && params.is_empty() && package.is_none()),
+            "a revision of tracks cannot change anything else",
+            "Write one event for each.",
+        );
         self.require(
             changes.is_empty() || (params.is_empty() && package.is_none()),
             "one revision cannot change both parameters and the task",
@@ -283,7 +290,11 @@ fn take_revision(found: &Found<'_>) -> Result<Revision, String> {
     }
 
     let mut revision = Revision::default();
-    for text in all {
+    if let Some(tracks) = found.get("tracks") {
+        revision.tracks =
+            take_tracks(tracks).ok_or("tracks.NAME takes share, least_score and params")?;
+    }
+    for text in all.iter().filter(|text| !text.starts_with("tracks.")) {
         if let Some(param) = text.strip_prefix("params.") {
             param.parse::<Assignment>().map_err(|error| error.to_string())?;
             revision.params.push(param.into());
@@ -299,6 +310,21 @@ fn take_revision(found: &Found<'_>) -> Result<Revision, String> {
         _ => error.to_string(),
     })?;
     Ok(revision)
+}
+
+fn take_tracks(tracks: &toml_edit::Item) -> Option<TrackChanges> {
+    let mut changes = TrackChanges::default();
+    for (name, track) in tracks.as_table_like()?.iter() {
+        for text in assignments(track.as_table_like()?) {
+            match text.split_once(['=', '.'])? {
+                ("share", value) => changes.track_shares.push(format!("{name}={value}")),
+                ("least_score", value) => changes.track_least_score.push(format!("{name}={value}")),
+                ("params", param) => changes.track_param.push(format!("{name}:{param}")),
+                _ => return None,
+            }
+        }
+    }
+    Some(changes)
 }
 
 /// Flattens a table to `DOTTED.KEY=VALUE`. The TOML parser bounds the depth.
@@ -380,6 +406,7 @@ fn unsuitable(
         Action::Command(_) if !has_worker => {
             Some(("has no worker", "Name a validator or a miner that has one."))
         }
+        Action::Track(_) if node.role != Role::Miner => Some(("is not a miner", "Name a miner.")),
         Action::Join if node.role == Role::Bootnode => {
             Some(("is a bootnode, which the others need at the start", "Make it an observer."))
         }

@@ -122,6 +122,9 @@ impl Export {
         let nodes = Nodes::with_new_keys(self, &out)?;
         manifest.participants =
             setup::arrange_by_uid(&self.spec, &self.parts, nodes.participants())?;
+        for (node, keys) in self.spec.participants().zip(nodes.participants()) {
+            self.parts.tracks.place(&mut manifest, &node.name, keys.hotkey);
+        }
         manifest.genesis_time = self.genesis_ms;
         out.config("subnet", "subnet.toml", &manifest::render(&manifest))?;
         let subnet = manifest.subnet_id().to_hex();

@@ -174,6 +174,10 @@ impl<'a> Nodes<'a> {
                     key,
                     &files::read_bytes(text.as_ref(), SECRET_BYTES_MAX)?,
                 )?;
+            } else if *key == "worker_references" {
+                // `text` has the services' local URLs, so start again from the file's value.
+                let given = self.export.spec.settings.iter().find(|(name, _)| name == key);
+                *text = project.expand(given.map_or("", |(_, text)| text), key)?;
             } else if *key == "anchor_rpc" {
                 *text = project.expand(text, key)?;
             }

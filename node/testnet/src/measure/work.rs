@@ -218,7 +218,8 @@ impl<'a> Work<'a> {
             values.map_err(|error| gap = Some(error)).ok()
         });
         let name = work.metric.name();
-        outcome.metric = work.code.map_or_else(|| name.into(), |code| format!("{name} {code}"));
+        let code = work.track.as_deref().or(work.code);
+        outcome.metric = code.map_or_else(|| name.into(), |code| format!("{name} {code}"));
 
         let failure = outcome.failure().map(|failure| match (work.metric, gap) {
             (WorkMetric::Halts { ended }, _) => format!(
@@ -230,7 +231,8 @@ impl<'a> Work<'a> {
             (_, None) if assertion.subject.of == Of::Each => {
                 let worst =
                     outcome.figures.iter().find(|(_, value)| Some(**value) == outcome.measured);
-                let node = worst.map(|(node, _)| format!(": the worst node is {node}"));
+                let kind = if work.track.is_some() { "" } else { " node" };
+                let node = worst.map(|(node, _)| format!(": the worst{kind} is {node}"));
                 failure + &node.unwrap_or_default()
             }
             (_, None) => failure,
@@ -251,6 +253,13 @@ impl<'a> Work<'a> {
         let is_known = |epoch: &u64| self.seen.epochs.contains_key(epoch) || halted == Some(*epoch);
         if let Some(epoch) = epochs.clone().find(|epoch| !is_known(epoch)) {
             return Err(Gap::NotCertified(epoch));
+        }
+        if let Some(track) = &work.track {
+            let shares = epochs.map(|epoch| {
+                let pay = self.history.track_pay.get(&epoch);
+                (format!("epoch {epoch}"), pay.map_or(0.0, |pay| pay.share_of(track)))
+            });
+            return Ok(shares.collect());
         }
         if work.metric.counts_anchors() {
             let number = self.count_anchors(work.metric, epochs)?;

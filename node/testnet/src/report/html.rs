@@ -60,6 +60,7 @@ pub(super) fn render(title: &str, summary: &Summary) -> String {
     let columns =
         ["uid", "name", "model", "moving average", "incentive", "dividends", "paid, units"];
     let rows: Vec<_> = report.metagraph.iter().map(|row| row_cells(row, false)).collect();
+    body += &table("Tracks", &crate::tracks::COLUMNS, &summary.track_rows);
     body += &table("Participants", &columns, &rows);
     let problems = report.problems.iter();
     let problems: Vec<_> =

@@ -69,6 +69,7 @@ pub struct Entrants {
     pub(crate) chain: Option<super::chain::ChainSpec>,
     pub(crate) neurons: NeuronPlan,
     pub(crate) uids: Uids,
+    pub(crate) tracks: super::tracks::TrackPlan,
 }
 
 /// A miner's submission.

@@ -12,6 +12,7 @@ pub(crate) mod processes;
 pub(crate) mod service;
 mod settings;
 mod timing;
+pub(crate) mod tracks;
 mod uids;
 
 use std::path::Path;
@@ -23,6 +24,7 @@ use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::{files, units};
 use ganglion_config::manifest::{fields, params};
 use ganglion_packs as models;
+use ganglion_types::internal::Tracks;
 use ganglion_types::{Phases, TaskParams, TaskSpec};
 pub use node::NodeSpec;
 pub use service::ServiceSpec;
@@ -261,7 +263,7 @@ impl Spec {
         general.finish(&mut notes);
         let (services, images) = service::read_all(&mut notes, &mut root);
         let weights = Weights::of(&document);
-        let (mut overrides, task) = read_manifest(&mut notes, &mut root, weights);
+        let (mut overrides, task, tracks) = read_manifest(&mut notes, &mut root, weights);
         let marking_line = marking::read(&mut notes, &mut root, &mut overrides);
         let contest = competition::read_tables(&mut notes, &mut root, &mut overrides);
         let tables = (marking_line.is_some(), contest.is_some(), weights);
@@ -279,7 +281,9 @@ impl Spec {
         entrants.uids.read_reserved(&mut notes, &mut root);
         neuron::reject_unused(&mut notes, &document);
         entrants.locate(Path::new(file));
-        timing.fit(contest, &overrides);
+        entrants.tracks.list(tracks, &entrants.events);
+        let turns = entrants.tracks.all.0.len().max(1) as u64;
+        timing.fit(contest.map(|rules| rules.round_ms().saturating_mul(turns)), &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
         let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
         let assertions = assertions::read(&mut notes, &mut root, &mut entrants.work_assertions);
@@ -323,6 +327,7 @@ impl Spec {
     fn resolve_names(&mut self, notes: &mut Notes, file: &Table, parts: &mut Entrants) {
         events::check_nodes(notes, &parts.events, self, parts.chain.is_some());
         chain::check(notes, self, parts);
+        tracks::check(notes, self, parts);
         parts.uids.assign(notes, self);
         if !parts.neurons.nodes.is_empty() && neuron::given(file, "payout", "burn_uid").is_none() {
             parts.uids.imply_burn(self);
@@ -387,6 +392,7 @@ impl Spec {
         };
         let resolve = |(key, text): &(&'static str, String)| match *key {
             "worker_api_key_file" => (*key, absolute(text)),
+            "worker_references" => (*key, service::expand(text, &self.services)),
             competition::RUNNER_SETTING => {
                 let words = ganglion_config::settings::split_words(text).unwrap_or_default();
                 (*key, self.resolve(&Model::Command(words)).name())
@@ -440,13 +446,13 @@ pub(super) fn startup_setting(ms: Option<u64>) -> Option<(&'static str, String)>
     ms.map(|ms| (timing::WORKER_STARTUP_TIMEOUT.key, units::show_ms(ms)))
 }
 
-/// Parses `[manifest]`. Returns its scalar overrides, and the task's defaults merged with the given
-/// task parameters.
+/// Parses `[manifest]`. Returns its overrides, the task's defaults merged with the given task
+/// parameters, and the tracks.
 fn read_manifest(
     notes: &mut Notes,
     root: &mut Section<'_>,
     weights: Weights,
-) -> (Vec<Override>, TaskSpec) {
+) -> (Vec<Override>, TaskSpec, Tracks) {
     let mut overrides = Vec::new();
     let mut given: Option<TaskParams> = None;
     let mut parent = root.table(notes, "manifest");
@@ -462,6 +468,7 @@ fn read_manifest(
         }
         section.finish(notes);
     }
+    let tracks = tracks::read(notes, &mut parent, &mut overrides);
     parent.finish(notes);
     let named = |key| {
         overrides.iter().find(|entry| (entry.table, entry.key) == ("task", key))?.value.as_str()
@@ -475,7 +482,7 @@ fn read_manifest(
         }
         task.params.get_or_insert_default().0.extend(given.0);
     }
-    (overrides, task)
+    (overrides, task, tracks)
 }
 
 /// Reads a section's overrides for one manifest table. `prefix` precedes the table's name in the

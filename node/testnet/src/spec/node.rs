@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use ganglion_base::document::{Field, Found, Notes, Section, take};
+use ganglion_config::internal::TRACK;
 use ganglion_packs as models;
 use ganglion_packs::Pack;
 use ganglion_subnet::Twice;
@@ -13,6 +14,7 @@ use super::competition::{CompetitionFields, Entrants};
 use super::neuron::{self, Weights};
 use super::processes::NodePlan;
 use super::service::{ServiceSpec, take_command, take_url};
+use super::tracks::Choice;
 use super::{EPOCH_MAX, MINERS_MAX, Model, Role, field};
 use crate::behaviour::Behaviour;
 
@@ -133,17 +135,25 @@ pub(super) fn read_all(
     for (index, (_, mut table)) in tables {
         let fields = CompetitionFields::read(notes, &mut table);
         let plan = Arc::new(NodePlan::read(notes, &mut table, format!("node[{index}]")));
+        let track = table.read(notes, &TRACK, take::text);
+        let track_path = format!("node[{index}].track");
+        let track = track.map(|track| Choice { track, line: notes.line_of(&track_path) });
         let uid = super::uids::read_uid(notes, &mut table);
         let group =
             read(notes, table, (index, plan.main_words()), services, (is_competition, weights));
         for (offset, node) in group.iter().enumerate() {
             let fixed = uid.map(|uid| (uid + offset, format!("node[{index}].uid")));
             entrants.uids.fixed.extend(fixed.map(|fixed| (node.name.clone(), fixed)));
+            entrants.tracks.nodes.extend(track.clone().map(|track| (node.name.clone(), track)));
             if !plan.processes.is_empty() {
                 entrants.neurons.nodes.insert(node.name.clone(), Arc::clone(&plan));
             }
         }
         if let Some(node) = group.first() {
+            if track.is_some() && node.role != Role::Miner {
+                let hint = "Remove it; validators score every track.".into();
+                notes.broken(&track_path, "is for miners".into(), hint);
+            }
             fields.check(notes, &|key| format!("node[{index}].{key}"), node.role, is_competition);
         }
         group.iter().for_each(|node| entrants.add(&node.name, &fields));

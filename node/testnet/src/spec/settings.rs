@@ -6,7 +6,8 @@ use ganglion_config::settings::all_settings;
 
 use super::Settings;
 
-const ALL_NODE_SETTINGS: [&str; 14] = [
+const ALL_NODE_SETTINGS: [&str; 15] = [
+    "worker_references",
     "worker_api_key_file",
     "worker_model",
     "worker_concurrency",

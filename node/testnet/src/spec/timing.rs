@@ -5,7 +5,7 @@ use ganglion_base::document::{Field, Found, Notes, Section, take};
 use ganglion_base::units::show_ms;
 use ganglion_config::manifest::round;
 use ganglion_config::manifest::round::DEFAULT_EPOCH_MS;
-use ganglion_types::{Competition, Phases, TaskSpec};
+use ganglion_types::{Phases, TaskSpec};
 
 use super::{Override, field};
 
@@ -107,10 +107,10 @@ impl Timing {
 
     /// Defaults the answer time to the length of a competition's trials, unless the file sets the
     /// schedule.
-    pub(super) fn fit(&mut self, competition: Option<Competition>, overrides: &[Override]) {
+    pub(super) fn fit(&mut self, trials_ms: Option<u64>, overrides: &[Override]) {
         let is_derived = |entry: &Override| entry.table == "phases" && DERIVED.contains(&entry.key);
         if self.epoch.is_none() && !overrides.iter().any(is_derived) {
-            self.answer = self.answer.or(competition.map(|rules| rules.round_ms()));
+            self.answer = self.answer.or(trials_ms);
         }
     }
 

@@ -25,6 +25,30 @@ use crate::table::{self, name_of};
 const SUBMIT_EPOCHS: u32 = 10;
 const SUBMIT_TIME: Duration = Duration::from_secs(600);
 
+/// The leaderboard of one track, or of a subnet without tracks.
+struct Board {
+    /// ` of track NAME`, or empty.
+    of: String,
+    is_active: bool,
+    board: Leaderboard,
+}
+
+fn fetch_boards(api: &str) -> Option<Vec<Board>> {
+    let client = Client::new(api).ok()?;
+    let tracks = crate::tracks::ask(api)?;
+    if tracks.is_empty() {
+        let board = client.get("/v1/competition").ok()?;
+        return Some(vec![Board { of: String::new(), is_active: true, board }]);
+    }
+
+    let boards = tracks.iter().map(|track| {
+        let name = &track.rule.name;
+        let board = client.get(&format!("/v1/competition?track={name}")).ok()?;
+        Some(Board { of: format!(" of track {name}"), is_active: track.rule.share_ppm > 0, board })
+    });
+    boards.collect()
+}
+
 pub(super) struct Contest {
     entries: Vec<Entry>,
     /// Number of entries whose submission has started.
@@ -32,8 +56,8 @@ pub(super) struct Contest {
     /// The running `submit` command, which yields a line to print. Only one runs at a time, so that
     /// submissions queue in file order.
     submitting: JoinSet<String>,
-    polling: JoinSet<Option<Leaderboard>>,
-    board: Option<Leaderboard>,
+    polling: JoinSet<Option<Vec<Board>>>,
+    boards: Vec<Board>,
     /// Hotkey and epoch of each lost trial and change of leader that was already printed.
     printed: BTreeSet<(String, u64)>,
 }
@@ -45,7 +69,7 @@ impl Contest {
             started: 0,
             submitting: JoinSet::new(),
             polling: JoinSet::new(),
-            board: None,
+            boards: Vec::new(),
             printed: BTreeSet::new(),
         }
     }
@@ -55,9 +79,9 @@ impl Contest {
             screen.note(&line);
         }
         let seen = fleet.seen();
-        if let Some(Ok(Some(board))) = self.polling.try_join_next() {
-            self.print_changes(&board, &seen, screen);
-            self.board = Some(board);
+        if let Some(Ok(Some(boards))) = self.polling.try_join_next() {
+            boards.iter().for_each(|board| self.print_changes(board, &seen, screen));
+            self.boards = boards;
         }
         let is_due = |entry: &&Entry| {
             let node = seen.node(&entry.node);
@@ -69,7 +93,7 @@ impl Contest {
         let has_joined = |entry: &Entry| {
             seen.node(&entry.node).is_none_or(|node| {
                 node.record.from_genesis || node.status.iter().any(|status| status.uid.is_some())
-            })
+            }) && !fleet.history().unplaced.contains(&entry.node)
         };
         // A miner that joins late does not hold back those below it.
         self.entries[self.started..].sort_by_key(|entry| !has_joined(entry));
@@ -88,17 +112,21 @@ impl Contest {
         let mut running = seen.nodes.iter().filter(|node| node.life == Life::Running);
         if let Some(node) = running.find(|node| node.held.contains_key(&newest)) {
             let api = node.record.api();
-            self.polling
-                .spawn_blocking(move || Client::new(&api).ok()?.get("/v1/competition").ok());
+            self.polling.spawn_blocking(move || fetch_boards(&api));
         }
     }
 
     /// Returns whether the leaderboard was fetched at or after `epoch`.
     pub(super) fn has_seen(&self, epoch: u64) -> bool {
-        self.board.as_ref().is_some_and(|board| board.epoch >= epoch)
+        self.boards.first().is_some_and(|first| first.board.epoch >= epoch)
     }
 
-    fn print_changes(&mut self, board: &Leaderboard, seen: &Observation, screen: &mut Screen) {
+    fn print_changes(
+        &mut self,
+        Board { of, board, .. }: &Board,
+        seen: &Observation,
+        screen: &mut Screen,
+    ) {
         if let Some(leader) = &board.leader
             && self.printed.insert((leader.hotkey.clone(), leader.since))
         {
@@ -106,7 +134,7 @@ impl Contest {
             let by = format!(", ahead by {lead}");
             let by = if leader.lead_ppm > 0 { by.as_str() } else { "" };
             let name = name_of(seen, &leader.hotkey);
-            screen.note(&format!("{name} took the lead in epoch {}{by}", leader.since));
+            screen.note(&format!("{name} took the lead{of} in epoch {}{by}", leader.since));
         }
         for lost in board.decided.iter().filter(|submission| submission.status == "lost") {
             if self.printed.insert((lost.hotkey.clone(), lost.decided_at)) {
@@ -122,15 +150,19 @@ impl Contest {
 
     /// Renders the leader and challengers, for display below the live table.
     pub(super) fn standings(&self, seen: &Observation) -> String {
-        let Some(board) = &self.board else { return String::new() };
+        let active = self.boards.iter().filter(|board| board.is_active);
+        active.map(|board| Self::standings_of(board, seen)).collect()
+    }
+
+    fn standings_of(Board { of, board, .. }: &Board, seen: &Observation) -> String {
         let mut text = match &board.leader {
             Some(leader) => format!(
-                "leader: {} since epoch {}; margin {}\n",
+                "leader{of}: {} since epoch {}; margin {}\n",
                 name_of(seen, &leader.hotkey),
                 leader.since,
                 show_percent(board.margin_ppm)
             ),
-            None => "leader: none yet, so the miners' pay is burned\n".to_owned(),
+            None => format!("leader{of}: none yet, so the miners' pay is burned\n"),
         };
         for challenger in board.challengers.iter().take(3) {
             let lead =
@@ -154,7 +186,7 @@ impl Contest {
             let name = &entry.node;
             let expected = entry.expect.as_ref()?;
             let hotkey = &seen.node(name)?.record.hotkey;
-            let mut decided = self.board.iter().flat_map(|board| &board.decided);
+            let mut decided = self.boards.iter().flat_map(|own| &own.board.decided);
             let verdict = decided.find(|submission| submission.hotkey == *hotkey);
             let status = verdict.map_or("undecided", |submission| &submission.status);
             let paid = seen.paid(hotkey, u64::MAX);

@@ -44,7 +44,9 @@ impl Run {
             && (*end == End::Halted || timeline.is_empty());
         let mut checks = Vec::from_iter(end_failure(end, seen, is_expected));
         let is_complete = checks.is_empty();
-        let mut evidence = Evidence::of(seen, wanted, self.batch_size, self.fleet.digits);
+        // Pay follows accuracy only within a track.
+        let is_rated = self.fleet.digits && history.track_pay.is_empty();
+        let mut evidence = Evidence::of(seen, wanted, self.batch_size, is_rated);
         checks.extend(evidence.excuse(&work, &asserted.halts, self.batch_size));
         checks.extend(evidence.failures_with(&self.budgets));
         for exit in self.neurons.iter().flat_map(Neurons::failures) {
@@ -52,7 +54,7 @@ impl Run {
                 checks.push(exit);
             }
         }
-        if !self.fleet.digits && self.first_weights.is_none() && is_complete {
+        if !is_rated && self.first_weights.is_none() && is_complete {
             checks.extend(problems::nobody_scored(seen, wanted));
         }
         checks.extend(self.contest.iter().flat_map(|contest| contest.failures(seen)));

@@ -270,7 +270,14 @@ impl Run {
 
         let faults = self.scenario.as_ref().map(Scenario::live).unwrap_or_default();
         let chain = self.anchors.as_ref().map(Anchors::live_line).unwrap_or_default();
-        self.progress.print(&self.fleet.seen(), self.contest.as_ref(), &faults, &chain, screen);
+        self.progress.print(
+            &self.fleet.seen(),
+            &self.fleet.history(),
+            self.contest.as_ref(),
+            &faults,
+            &chain,
+            screen,
+        );
     }
 
     async fn stop_chain(&self, screen: &mut Screen) {
@@ -314,7 +321,7 @@ impl Run {
         self.commands.spawn(async move {
             let Ok((mut client, order)) = Orderer::meet(stream).await else { return };
             match (order, joins) {
-                (Order::AddMiner { command, name }, Some(joins)) => {
+                (Order::AddMiner { command, name }, Some(joins)) if client.track.is_none() => {
                     let done = joins.add(&fleet, &mut client, command, name).await;
                     respond(client, done).await;
                 }
@@ -373,6 +380,11 @@ impl Run {
             }
 
             self.budgets.extend(&reply.budgets);
+            self.fleet.history().track_pay.append(&mut reply.track_pay);
+            if let Some(tracks) = reply.tracks.take() {
+                self.fleet.history().tracks = tracks;
+            }
+
             let mut seen = self.fleet.seen();
             if self.epochs.is_some() {
                 self.fleet.history().record(&seen, &reply, units::now_ms());

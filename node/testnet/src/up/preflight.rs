@@ -15,6 +15,7 @@ use tokio::time::{Instant, interval_at, timeout};
 use super::UpError;
 use crate::screen::Screen;
 use crate::spec::competition::RUNNER_SETTING;
+use crate::spec::tracks::TrackPlan;
 use crate::spec::{Entrants, Model, NodeSpec, Role, Spec};
 use crate::trial;
 use crate::trial::{Launcher, Trial};
@@ -46,6 +47,7 @@ impl Preflight {
     pub(super) async fn run(
         launcher: &Launcher,
         spec: &Spec,
+        tracks: &TrackPlan,
         quick: bool,
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
@@ -53,7 +55,7 @@ impl Preflight {
             return Ok(Self { has_no_workers: true, ..Self::default() });
         }
         let mut found = Self::default();
-        found.measure_miners(launcher, spec, screen).await?;
+        found.measure_miners(launcher, spec, tracks, screen).await?;
         let is_untried = |node: &&NodeSpec| {
             let is_measured = node.role == Role::Miner && launcher.pack().is_some();
             matches!(node.model, Some(Model::Command(_) | Model::Url { .. }))
@@ -62,20 +64,22 @@ impl Preflight {
         };
         let all: Vec<&NodeSpec> = spec.nodes.iter().filter(is_untried).collect();
         let mut distinct = all.clone();
-        distinct.sort_by_key(|node| (node.role, &node.model));
-        distinct.dedup_by_key(|node| (node.role, node.model.clone()));
+        distinct.sort_by_key(|node| (node.role, &node.model, tracks.name_of(&node.name)));
+        distinct.dedup_by_key(|node| (node.role, node.model.clone(), tracks.name_of(&node.name)));
         if distinct.is_empty() {
             return Ok(found);
         }
         screen.note("starting each worker once, to check it");
         let limit = if quick { QUICK_CHECK_TIMEOUT } else { Duration::MAX };
-        let Some(mut start) = start_all(launcher, spec, &distinct, limit, screen).await? else {
+        let Some(mut start) = start_all(launcher, spec, tracks, &distinct, limit, screen).await?
+        else {
             return Ok(found);
         };
         screen.note(&format!("all workers were ready after {:.1} s", start.wall.as_secs_f64()));
         if start.wall > SLOW_START {
             screen.note("starting them again, to see whether they load faster from their caches");
-            let again = start_all(launcher, spec, &distinct, start.wall / 3, screen).await?;
+            let again =
+                start_all(launcher, spec, tracks, &distinct, start.wall / 3, screen).await?;
             start = again.unwrap_or(start);
         }
         found.slowest = start.wall;
@@ -88,12 +92,14 @@ impl Preflight {
         &mut self,
         launcher: &Launcher,
         spec: &Spec,
+        tracks: &TrackPlan,
         screen: &mut Screen,
     ) -> Result<(), UpError> {
         let Some(pack) = launcher.pack() else { return Ok(()) };
         let mut ready = BTreeMap::new();
         let miners = spec.nodes.iter().filter(|node| node.role == Role::Miner);
-        for model in miners.filter_map(|node| node.model.as_ref()) {
+        for (node, model) in miners.filter_map(|node| Some((node, node.model.as_ref()?))) {
+            let launcher = launcher.for_node(tracks, &node.name);
             if !ready.contains_key(model) {
                 let failed = |reason| UpError::Model { name: model.name(), reason };
                 let trial = launcher.start(worker::Role::Miner, &spec.resolve(model), None);
@@ -146,6 +152,11 @@ pub(super) async fn check_competition(
     let command = runner.map(|(_, command)| command).unwrap_or_default();
     settings.runner = split_words(&command).unwrap_or_default();
     let mut subnet = subnet_of(&"0".repeat(64), &manifest.task, &rules);
+    if let Some(track) = entrants.tracks.genesis.0.first() {
+        let params = track.merged_params(manifest.task.params.as_ref());
+        subnet.params = Some(ganglion_api::worker_params(&params));
+        subnet.track = Some(track.name.clone());
+    }
     // Allow extra time, because the first start loads the interpreter with a cold disk cache.
     let limits = Limits { time: SLOW_START, ..limits_of(&rules) };
     subnet.load_time = subnet.load_time.max(Some(SLOW_START));
@@ -166,6 +177,7 @@ struct StartTime {
 async fn start_all(
     launcher: &Launcher,
     spec: &Spec,
+    tracks: &TrackPlan,
     nodes: &[&NodeSpec],
     limit: Duration,
     screen: &mut Screen,
@@ -182,7 +194,7 @@ async fn start_all(
             Role::Validator => worker::Role::Validator,
             _ => worker::Role::Miner,
         };
-        let trial = launcher.start(role, &spec.resolve(model), None);
+        let trial = launcher.for_node(tracks, &node.name).start(role, &spec.resolve(model), None);
         trials.push((model.name(), trial.map_err(|error| failed(node, error))?));
     }
     let rules = &crate::setup::base_manifest(spec)?.hyperparameters;

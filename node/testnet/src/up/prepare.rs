@@ -32,6 +32,7 @@ use crate::serving::Audit;
 use crate::setup;
 use crate::setup::{Made, NodeRecord, explorer_url};
 use crate::spec::placeholder::Scope;
+use crate::spec::tracks::{Choice, TrackPlan};
 use crate::spec::{DEFAULT_TEMPO, Entrants, Model, NodeSpec, Role, Spec};
 use crate::trial::Launcher;
 
@@ -52,8 +53,9 @@ impl Run {
         let is_external = spec.has_external_weights();
         let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
         Box::pin(preflight::check_competition(&spec, &entrants, &base)).await?;
-        let tried = with_later_workers(&spec, &entrants);
-        let preflight = Preflight::run(&launcher, &tried, genesis_in.is_some(), screen).await?;
+        let (tried, tracks) = with_later_workers(&spec, &entrants);
+        let preflight =
+            Preflight::run(&launcher, &tried, &tracks, genesis_in.is_some(), screen).await?;
         announce(&spec, &layout, epochs.is_some(), screen);
         let mut ports = Ports::default();
         let made = make_nodes(&layout, (&spec, &entrants), &mut ports, &mut base)?;
@@ -155,17 +157,25 @@ fn plan_genesis(
 }
 
 /// Adds a node for each worker that an event starts, so that those are tried too.
-fn with_later_workers(spec: &Spec, parts: &Entrants) -> Spec {
+fn with_later_workers(spec: &Spec, parts: &Entrants) -> (Spec, TrackPlan) {
+    let mut tracks = parts.tracks.clone();
+    let mut latest = tracks.nodes.clone();
     let mut all = spec.clone();
     for event in &parts.events {
+        if let Action::Track(track) = &event.action {
+            let choice = Choice { track: track.clone(), line: event.line };
+            latest.extend(event.nodes.iter().map(|node| (node.clone(), choice.clone())));
+        }
         let Action::Command(words) = &event.action else { continue };
         for node in spec.nodes.iter().filter(|node| event.nodes.contains(&node.name)) {
             let name = format!("{} in the event on line {}", node.name, event.line);
             let model = Some(Model::Command(words.clone()));
+            tracks.nodes.extend(latest.get(&node.name).map(|own| (name.clone(), own.clone())));
             all.nodes.push(NodeSpec { name, model, ..node.clone() });
         }
     }
-    all
+    tracks.add_scorers(&mut all.nodes);
+    (all, tracks)
 }
 
 /// Creates all keys, and enters the nodes in the manifest. Of one that joins late, that has only the
@@ -188,6 +198,11 @@ fn make_nodes(
         }
     }
     base.accounts.sort();
+    for node in &made {
+        if let Some(keys) = &node.participant {
+            parts.tracks.place(base, &node.record.name, keys.hotkey);
+        }
+    }
 
     let of_nodes = made.iter().filter_map(|node| node.participant.clone());
     base.participants = setup::arrange_by_uid(spec, parts, of_nodes)?;
@@ -296,10 +311,11 @@ fn base_url(manifest: &ganglion_types::Manifest, made: &[Made]) -> Option<String
     ganglion_openai::Route::ALL.iter().find(|route| route.task() == task)?;
     let observer = made.iter().find(|node| node.record.role == Role::Observer)?;
     let params = manifest.task.params.as_ref().map(ganglion_api::params_json).unwrap_or_default();
+    let track = manifest.extensions.tracks.tracks.active().next();
     Some(format!(
         "OpenAI base URL: {}/v1, model {:?}",
         observer.record.api(),
-        ganglion_packs::model_name(task, &params)
+        track.map_or(ganglion_packs::model_name(task, &params), |(_, track)| &track.name)
     ))
 }
 
@@ -339,6 +355,8 @@ fn write(
         }
         let bootnodes = if record.from_genesis { &bootnodes } else { &founders };
         setup::write_node(layout, &record, bootnodes, text, &settings)?;
+        let track = entrants.tracks.name_of(&record.name).filter(|_| !record.from_genesis);
+        ganglion_config::internal::intend_track(&layout.node(&record.name), track)?;
     }
     Ok(())
 }

@@ -31,6 +31,7 @@ impl ProgressReporter {
     pub(super) fn print(
         &mut self,
         seen: &Observation,
+        history: &crate::history::History,
         contest: Option<&Contest>,
         faults: &LiveFaults,
         chain: &str,
@@ -39,6 +40,9 @@ impl ProgressReporter {
         let now = units::now_ms();
         for (epoch, detail) in seen.epochs.range(self.epoch + 1..) {
             screen.sentence(&match contest {
+                _ if history.track_pay.contains_key(epoch) => {
+                    table::sentence_with(seen, detail, &history.track_pay[epoch].clause())
+                }
                 Some(_) => table::sentence_with(seen, detail, &contest::describe_pay(seen, detail)),
                 None if self.has_external_weights => {
                     table::sentence_with(seen, detail, &external::describe_pay(seen, detail))
@@ -83,6 +87,7 @@ impl ProgressReporter {
             let standings = contest.map(|contest| contest.standings(seen)).unwrap_or_default();
             screen.table(
                 &(table::render_short(seen, now, screen::width(), faults)
+                    + &crate::tracks::render(crate::tracks::rows(seen, &history.tracks))
                     + &standings
                     + chain
                     + &explorer.unwrap_or_default()),

@@ -142,6 +142,31 @@ fn both_verifiers_take_good_files_with_standings_and_refuse_tampered_ones() {
 }
 
 #[test]
+fn both_verifiers_take_good_files_with_tracks_and_refuse_tampered_ones() {
+    let worlds = [
+        ("tracks", crate::track_display::with_leaders()),
+        ("eight-tracks", crate::track_display::largest()),
+    ];
+    for (directory, world) in worlds {
+        let file = |epoch: u64, query: &str| {
+            let path = format!("/v1/epochs/{epoch}/proof/{}?{query}", hotkey(5));
+            world.client().get_value(&path).unwrap()
+        };
+        let mut tampered = file(5, "from=4");
+        tampered["header"]["row"] = file(4, "from=4")["header"]["row"].clone();
+
+        let files = [
+            ("a leader on each track", file(5, "from=4"), None),
+            ("backwards", file(3, "at=4"), None),
+            ("other tracks", tampered, Some("merkle")),
+        ];
+        let files = files
+            .map(|(name, value, code)| (name.to_owned(), (value.to_string().into_bytes(), code)));
+        assert_verdicts(&files.into(), checkpoint(&world, 4), directory);
+    }
+}
+
+#[test]
 fn both_verifiers_take_good_files_that_run_backwards_and_refuse_tampered_ones() {
     backward::check_both_verifiers();
 }

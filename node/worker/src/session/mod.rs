@@ -17,7 +17,7 @@ use crate::child::{Child, PipeEvent};
 use crate::error::WorkerError;
 use crate::handle::WorkerState;
 use crate::health::HealthChecks;
-use crate::internal::NO_ANSWER;
+use crate::internal::{NO_ANSWER, TrackHello};
 use crate::launch::{Launch, Program, Standby};
 use crate::lines::{LineError, Overflow, printable};
 use crate::process::{Assignment, Link, stopped};
@@ -29,6 +29,7 @@ use crate::queue::{Call, CallResult, Class};
 
 /// Maximum number of characters of worker output quoted in an error or the log.
 const QUOTE_CHARS_MAX: usize = 300;
+const TRACK_CHANGED: &str = "its track changed";
 
 /// The reason why a worker process ended, and the responsible party.
 pub(crate) struct Down {
@@ -63,6 +64,7 @@ pub(crate) struct Session {
     child: Child,
     assignment: watch::Receiver<Assignment>,
     role: Role,
+    track: Option<String>,
     task: String,
     in_flight: BTreeMap<u64, InFlight>,
     next_id: u64,
@@ -88,6 +90,7 @@ impl Session {
             child: child.map_or_else(|| Child::spawn(link, program), Ok)?,
             assignment,
             role: link.spec.role,
+            track: None,
             task: link.spec.task.clone(),
             in_flight: BTreeMap::new(),
             next_id: 1,
@@ -119,9 +122,11 @@ impl Session {
             }
             Ok(()) = launch.changed() => {
                 self.reconfiguring = true;
-                is_blocked = program.is_some_and(|program| launch.borrow().is(&program));
+                let has_switched = self.track != self.assignment.borrow().track.name;
+                is_blocked = !has_switched && program.is_some_and(|program| launch.borrow().is(&program));
                 match is_blocked {
                     true => "a call blocked it, or left it unusable".to_owned(),
+                    false if has_switched => TRACK_CHANGED.to_owned(),
                     false => "its program is replaced or withdrawn".to_owned(),
                 }
             }
@@ -204,8 +209,19 @@ impl Session {
         let link = Arc::clone(&self.link);
         let started = Instant::now();
         let spec = &link.spec;
-        let Assignment { role, params } = self.assignment.borrow_and_update().clone();
+        let Assignment { role, track } = self.assignment.borrow_and_update().clone();
         self.role = role;
+        self.track.clone_from(&track.name);
+
+        let mut dir = spec.dir_for_hello();
+        if track.has_own_dir
+            && let Some((dir, name)) = dir.as_mut().zip(track.name.as_ref())
+        {
+            dir.push(format!("track-{name}"));
+            std::fs::create_dir_all(dir)
+                .map_err(|error| format!("its directory cannot be created: {error}"))?;
+        }
+
         let hello = Hello {
             protocol: PROTOCOL,
             role,
@@ -215,13 +231,15 @@ impl Session {
             } else {
                 spec.task.clone()
             },
-            dir: spec.dir_for_hello(),
+            dir,
             hotkey: spec.hotkey.clone(),
-            params,
+            params: track.params,
             max_input_bytes: Some(spec.payloads.input),
             max_output_bytes: Some(spec.payloads.output),
             max_line_bytes: Some(spec.payloads.line()),
         };
+        let is_first = role == Role::Validator && track.name.is_some() && !track.has_own_dir;
+        let hello = TrackHello { hello, track: track.name, is_first };
         let result = self.exchange(Request::Hello(hello)).await?;
         let info = self.on_hello(&result)?;
         link.isolation().startup = started.elapsed();
@@ -229,7 +247,8 @@ impl Session {
         self.concurrency = info.max_concurrency as usize;
         tracing::info!(
             target: "ganglion::worker::process",
-            worker = spec.label(), model = %info.name, version = %info.version, "worker is ready"
+            worker = spec.label(), track = self.track, model = %info.name, version = %info.version,
+            "worker is ready"
         );
         Ok(info)
     }
@@ -259,10 +278,13 @@ impl Session {
 
     /// Sends the worker its new parameters. On an error, the worker is restarted with them instead.
     async fn configure(&mut self) -> Result<(), String> {
-        let Assignment { role, params } = self.assignment.borrow_and_update().clone();
+        let Assignment { role, track } = self.assignment.borrow_and_update().clone();
         self.reconfiguring = true;
         if role != self.role {
             return Err("the node's role changed".into());
+        }
+        if track.name != self.track {
+            return Err(TRACK_CHANGED.into());
         }
         if !self.link.status().features.has(CONFIGURE) {
             return Err("the task's parameters changed, and it does not offer configure".into());
@@ -273,7 +295,7 @@ impl Session {
         // The worker may load another model, so discard any pending health check.
         self.pending_check = None;
         self.checks = HealthChecks::new(Instant::now());
-        self.exchange(Request::Configure { params }).await?;
+        self.exchange(Request::Configure { params: track.params }).await?;
         self.reconfiguring = false;
         Ok(())
     }

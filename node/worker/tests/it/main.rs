@@ -1,6 +1,7 @@
 //! Tests of real worker processes under the load of a round, and under hostile calls.
 
 mod health;
+mod tracks;
 
 use std::sync::Arc;
 use std::time::Duration;

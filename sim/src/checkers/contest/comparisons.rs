@@ -17,7 +17,8 @@ fn lead(tally: &Tally) -> i64 {
 }
 
 fn excess(step: &Step, own: u64, leader: u64) -> i128 {
-    (own.cast_signed() - leader.cast_signed() * (MILLION + step.margin()) / MILLION).into()
+    let margin = if step.before.has_rules_4() { 0 } else { step.margin() };
+    (own.cast_signed() - leader.cast_signed() * (MILLION + margin) / MILLION).into()
 }
 
 /// Returns the totals of `uid`'s trial after this epoch, and its verdict.
@@ -62,7 +63,7 @@ pub(super) fn judge(
     }
 }
 
-fn count(step: &Step, evaluations: &BTreeMap<u32, Evaluation>, uid: u32) -> Count {
+pub(super) fn count(step: &Step, evaluations: &BTreeMap<u32, Evaluation>, uid: u32) -> Count {
     let row = &step.before.submissions[&uid];
     let mut count = Count::of(row);
     for (&validator, evaluation) in evaluations {
@@ -122,5 +123,8 @@ pub(super) fn leader_works(step: &Step, leader: u32) -> bool {
     let Some(evaluations) = &step.evaluations else { return step.results[&leader].paid > 0 };
     let limit = step.before.payout().hold.max(12);
     let failed = recent(step, evaluations).into_iter().filter(|(_, (_, zeros))| *zeros >= limit);
-    step.winner().is_some() || !step.before.is_majority(failed.map(|(uid, _)| uid))
+    let averages = recent(step, evaluations).into_iter().map(|(uid, (average, _))| (uid, average));
+    let score = median(step, averages.collect()).or(step.before.lead.score);
+    let is_too_low = score.is_some_and(|score| score < step.least_score());
+    step.winner().is_some() || !(is_too_low || step.before.is_majority(failed.map(|(uid, _)| uid)))
 }

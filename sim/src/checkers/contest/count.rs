@@ -19,6 +19,7 @@ pub(super) struct Count {
     pub(super) epochs: u32,
     pub(super) leader_failures: u32,
     pub(super) is_second: bool,
+    pub(super) unproven_score: u32,
     pub(super) scores: Option<proto::TrialScores>,
     /// Tallies by validator uid.
     pub(super) tallies: BTreeMap<u32, Tally>,
@@ -31,6 +32,7 @@ impl Count {
             epochs: row.epochs,
             leader_failures: row.leader_failures,
             is_second: row.second_trial,
+            unproven_score: row.unproven_score,
             scores: row.scores,
             tallies,
         }

@@ -1,19 +1,25 @@
 //! Counts what the checkers of the optional rules have seen, so that a report shows what a run covered.
 
-use ganglion_types::proto::{self, extension_op::Op, registry_op};
+use ganglion_types::proto::{self, registry_op};
 
 use super::count::EXCUSED;
 use super::step::{LEADING, LOST, ON_TRIAL, Step};
-use super::{revisions, staking};
+use super::{revisions, staking, tracks};
 use crate::report::Contests;
 
 pub(super) fn count(step: &Step, events: &mut Contests) {
-    count_leads(step, events);
-    count_submissions(step, events);
-    count_rules_2(step, events);
+    let by_track = step.by_track();
+    for step in &by_track {
+        count_leads(step, events);
+        count_submissions(step, events);
+        count_rules_2(step, events);
+    }
+    tracks::count(step, &by_track, events);
     count_links(step, events);
     count_stake(step, events);
     count_callers(step, events);
+    events.count("epochs with burned pay", (step.burned_pay() > 0).into());
+    events.count("epochs with evidence", step.evaluations.is_none().into());
     let before = &step.before;
     let after = &step.after;
     let set = after.records.values().filter(|record| record.epoch == step.epoch);
@@ -56,13 +62,11 @@ fn count_leads(step: &Step, events: &mut Contests) {
         burn_uid.and_then(|uid| step.results.get(&uid)).is_some_and(|row| row.incentive > 0);
     let counted = step.standings().map(|standings| standings.counted);
     for (event, occurred) in [
-        ("epochs with burned pay", step.burned_pay() > 0),
         ("epochs that burn a uid's pay", burns),
         ("leaders made the burn uid", burn_uid.is_some() && burn_uid == before.leader()),
         ("evaluations carried over", !after.lead.evaluated.is_empty()),
         ("epochs counted", counted == Some(true)),
         ("epochs not counted", counted == Some(false)),
-        ("epochs with evidence", step.evaluations.is_none()),
         ("former leaders paid", pays_former),
         ("leader rule switched on", is_on && !was_on),
         ("leader rule switched off", was_on && !is_on),
@@ -80,7 +84,7 @@ fn count_submissions(step: &Step, events: &mut Contests) {
     for (uid, after) in &step.after.submissions {
         let before = step.before.submissions.get(uid).map(|before| before.status);
         let is_new = after.submitted_at == step.epoch;
-        let submits = step.extension_ops(*uid).any(|op| matches!(op, Op::Submit(_)));
+        let submits = step.submits(*uid);
         let is_frozen = matches!(before, Some(ON_TRIAL | LEADING)) && !is_new;
         let is_lost = before == Some(ON_TRIAL) && after.status == LOST;
         for (event, occurred) in [
@@ -101,6 +105,10 @@ fn count_submissions(step: &Step, events: &mut Contests) {
 fn count_rules_2(step: &Step, events: &mut Contests) {
     let is_upgrade = step.after.has_rules_2() && !step.before.has_rules_2();
     events.count("revisions to rules 2", is_upgrade.into());
+    events.count(
+        "revisions to rules 4",
+        (step.after.has_rules_4() && !step.before.has_rules_4()).into(),
+    );
     events.count("leaders that submitted again", step.leader_resubmits().into());
     for (uid, before) in step.before.submissions.iter().filter(|(_, row)| row.status == ON_TRIAL) {
         let Some(after) = step.after.submissions.get(uid) else { continue };

@@ -3,13 +3,11 @@
 //! * An epoch counts only if a majority of the stake brought new evaluations.
 //! * A live miner takes the lead exactly when it has been ahead by the margin for `hold`
 //!   consecutive counted epochs.
-//! * Otherwise a lead ends only if the leader leaves, changes role, becomes the burn uid or (under
-//!   rules 2) submits again, or if the leader rule is switched off.
+//! * Otherwise a lead ends only if the leader leaves, changes role or track, becomes the burn uid or
+//!   (under rules 2) submits again, or if the leader rule is switched off or the track retired.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-
-use ganglion_types::proto::extension_op::Op;
 
 use super::step::{MILLION, Step, View};
 use super::{Check, require};
@@ -37,13 +35,14 @@ pub(super) fn check(step: &Step) -> Check {
 fn counting(step: &Step, counted: bool) -> Check {
     let Some(evaluations) = &step.evaluations else { return Ok(()) };
     let earlier = step.before.lead.evaluated.iter();
-    let mut evaluated: BTreeSet<u32> = earlier.chain(evaluations.keys()).copied().collect();
+    let scoring = evaluations.keys().filter(|uid| !evaluations[uid].unscored.contains(&step.track));
+    let mut evaluated: BTreeSet<u32> = earlier.chain(scoring).copied().collect();
     require(counted == step.before.is_majority(evaluated.iter().copied()), || {
         format!("counted is {counted}, which contradicts the evaluations")
     })?;
     let adds_up = step.before.extensions().external_weights
         || (step.before.has_rules_2() && !step.before.is_competition());
-    evaluated.retain(|uid| adds_up && !counted && step.stays(*uid));
+    evaluated.retain(|uid| adds_up && !counted && !step.retires() && step.stays(*uid));
     let stored = &step.after.lead.evaluated;
     require(stored.iter().eq(&evaluated), || {
         format!("{stored:?} have evaluated, not {evaluated:?}")
@@ -73,7 +72,9 @@ fn streaks(step: &Step, counted: bool) -> Check {
     require(step.winner() == winner, || {
         format!("{:?} takes the lead, but the streaks are {streaks:?}", step.winner())
     })?;
-    streaks.retain(|uid, _| step.stays_miner(*uid) && winner.is_none() && !step.restarts());
+    streaks.retain(|uid, _| {
+        step.stays_miner(*uid) && winner.is_none() && !step.restarts() && !step.retires()
+    });
     let stored = streaks_of(&step.after);
     require(stored == streaks, || format!("the streaks are {stored:?}, not {streaks:?}"))
 }
@@ -83,11 +84,13 @@ fn history(step: &Step) -> Check {
     let staying = |uid: Option<u32>| uid.filter(|uid| step.stays_miner(*uid));
     let paid = step.paid_leader();
     let stored = step.after.leader();
-    let next_leader = if step.leader_resubmits() { None } else { staying(paid) };
+    let remaining = if step.leader_resubmits() { None } else { staying(paid) };
+    let next_leader = remaining.filter(|_| !step.retires());
     require(stored == next_leader, || format!("{paid:?} is paid, but {stored:?} then leads"))?;
-    // A leader that submits again is an ordinary entry in the queue from then on.
+    // A leader that submits again or switches is an ordinary miner from then on.
     let resigns = |uid| {
-        step.before.has_rules_2() && step.extension_ops(uid).any(|op| matches!(op, Op::Submit(_)))
+        (step.before.has_rules_2() && step.submits(uid))
+            || step.asked_tracks(uid).iter().any(|track| *track != step.track)
     };
     require(paid.is_none_or(|uid| !step.is_pruned(uid) || resigns(uid)), || {
         "the leader is pruned".into()
@@ -97,7 +100,7 @@ fn history(step: &Step) -> Check {
     require(stored.is_none() || since(&step.after) == expected, || {
         "the leader's start epoch is wrong".into()
     })?;
-    let left = (paid != stored).then_some(None);
+    let left = (paid != stored).then_some(remaining);
     let mut expected: Vec<_> = left.into_iter().chain(step.former()).map(staying).collect();
     let mut former: Vec<_> = step.after.lead.former.iter().map(|reign| reign.uid).collect();
     if expected.len() > FORMER_MAX && step.before.has_rules_2() {

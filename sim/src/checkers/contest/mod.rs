@@ -13,11 +13,13 @@ mod pruning;
 mod queue;
 mod records;
 mod revisions;
+mod sequential;
 mod serving;
 mod staking;
 mod step;
 #[cfg(test)]
 mod tests;
+mod tracks;
 mod trials;
 
 use self::step::{Step, View};
@@ -30,11 +32,14 @@ use crate::report::Contests;
 type Check = Result<(), String>;
 type Checker = fn(&Step) -> Check;
 
-const CHECKERS: [(&str, Checker); 11] = [
+/// The checkers that see one track at a time.
+const OF_TRACKS: [(&str, Checker); 3] =
+    [("leader", leader::check), ("trials", trials::check), ("queue", queue::check)];
+
+const CHECKERS: [(&str, Checker); 10] = [
+    ("tracks", tracks::check),
     ("pay", pay::check),
-    ("leader", leader::check),
-    ("trials", trials::check),
-    ("queue", queue::check),
+    ("pruning", pruning::check_ranks),
     ("pruning", pruning::check),
     ("records", records::check),
     ("links", links::check),
@@ -86,6 +91,18 @@ impl Contest {
 }
 
 fn violations(step: &Step) -> Vec<(&'static str, String)> {
-    let violations = CHECKERS.iter().filter_map(|(name, check)| Some((*name, check(step).err()?)));
-    violations.map(|(name, facts)| (name, format!("epoch {}: {facts}", step.epoch))).collect()
+    let mut found = Vec::new();
+    for (name, check) in CHECKERS {
+        found.extend(
+            check(step).err().map(|facts| (name, format!("epoch {}: {facts}", step.epoch))),
+        );
+    }
+
+    for step in step.by_track() {
+        let place = format!("epoch {}, track {}", step.epoch, step.track);
+        for (name, check) in OF_TRACKS {
+            found.extend(check(&step).err().map(|facts| (name, format!("{place}: {facts}"))));
+        }
+    }
+    found
 }

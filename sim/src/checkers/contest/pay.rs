@@ -1,5 +1,5 @@
 //! Checker: the emission is paid or burned in full, and mining pays only the leader, former leaders
-//! and the proportional remainder, each in the right amount.
+//! and the proportional remainder, each in the right amount. No track gets more than its share.
 
 use std::collections::BTreeMap;
 
@@ -30,6 +30,19 @@ pub(super) fn check(step: &Step) -> Check {
 
 /// Returns each uid's share of the miners' emission. The remainder up to 1 is burned.
 fn shares(step: &Step) -> BTreeMap<u32, f64> {
+    let layout = &step.before.layout;
+    let total: u32 = layout.active().into_iter().map(|track| layout.share(track)).sum();
+
+    let mut shares = BTreeMap::new();
+    for step in step.by_track() {
+        let part = f64::from(layout.share(step.track)) / f64::from(total);
+        shares.extend(shares_in_track(&step).into_iter().map(|(uid, share)| (uid, part * share)));
+    }
+    shares
+}
+
+/// Returns each uid's share of its track's part.
+fn shares_in_track(step: &Step) -> BTreeMap<u32, f64> {
     let fraction = |millionths: u32| f64::from(millionths) / MILLION as f64;
     let rules = step.before.payout();
     let is_paid = |uid: u32| Some(uid) != rules.burn_uid;

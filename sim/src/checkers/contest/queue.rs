@@ -14,16 +14,21 @@ pub(super) fn is_same(row: &proto::SubmissionRow, other: &proto::SubmissionRow) 
 
 pub(super) fn check(step: &Step) -> Check {
     for uid in step.before.submissions.keys().filter(|uid| step.stays_miner(**uid)) {
-        require(step.after.submissions.contains_key(uid), || {
-            format!("the submission of uid {uid} vanishes")
-        })?;
+        let is_pending = step.before.submissions[uid].status <= ON_TRIAL || step.submits(*uid);
+        require(
+            step.after.submissions.contains_key(uid) || (is_pending && step.retires()),
+            || format!("the submission of uid {uid} vanishes"),
+        )?;
     }
     step.after.submissions.iter().try_for_each(|(uid, row)| origin(step, *uid, row))?;
     schedule(step)
 }
 
 fn origin(step: &Step, uid: u32, row: &proto::SubmissionRow) -> Check {
-    require(step.stays_miner(uid), || format!("the submission of uid {uid} outlives its miner"))?;
+    let is_new = step.switches(uid) && row.submitted_at == step.epoch;
+    require(step.stays_miner(uid) || is_new, || {
+        format!("the submission of uid {uid} outlives its miner")
+    })?;
     require((row.status == LEADING) == (step.after.leader() == Some(uid)), || {
         format!("the status of uid {uid} contradicts the leader's row")
     })?;

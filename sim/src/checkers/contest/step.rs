@@ -6,7 +6,8 @@ use ganglion_types::proto::{self, extension_op, registry_op::Op};
 use prost::Message;
 
 use crate::checkers::ledger::{Rows, table};
-use crate::checkers::marking::is_evaluation;
+use crate::checkers::marking::{contestant_scores, is_evaluation};
+use crate::checkers::tracks::Layout;
 use crate::checkers::{Key, wire};
 use crate::host::Committed;
 
@@ -21,6 +22,8 @@ pub(super) const LOST: u32 = 5;
 const CHAIN: u8 = 1;
 const ACCOUNTS: u8 = 2;
 const PARTICIPANTS: u8 = 3;
+const VECTORS: u8 = 4;
+const BONDS: u8 = 5;
 const COMMITS: u8 = 6;
 /// The tables of delegations, entering stake and leaving stake.
 const AMOUNTS: [u8; 3] = [7, 8, 9];
@@ -48,7 +51,10 @@ fn number(bytes: &[u8]) -> u64 {
 #[derive(Clone, Debug, Default)]
 pub(super) struct View {
     pub(super) rules: proto::Hyperparameters,
-    task_params: Option<Vec<u8>>,
+    task_params: Option<proto::TaskParams>,
+    pub(super) layout: Layout,
+    /// The uids that any weight or bond names.
+    pub(super) weighed: BTreeSet<u32>,
     pub(super) burned: u64,
     pub(super) participants: BTreeMap<u32, proto::ParticipantRow>,
     pub(super) lead: proto::LeadRow,
@@ -62,13 +68,13 @@ pub(super) struct View {
     pub(super) amounts: BTreeMap<(u8, Vec<u8>), u64>,
     /// Account nonces by coldkey.
     pub(super) nonces: BTreeMap<Vec<u8>, u64>,
-    /// The uid and epoch of each unrevealed weight commit.
-    commits: BTreeSet<(u32, u64)>,
+    /// The unrevealed weight commits, by uid and epoch.
+    commits: BTreeMap<(u32, u64), proto::CommitRow>,
 }
 
 impl View {
     pub(super) fn of(rows: &Rows) -> Self {
-        let mut view = Self::default();
+        let mut view = Self { layout: Layout::of(rows), ..Self::default() };
         let uid = |bytes: &[u8]| number(&bytes[..2]) as u32;
         for (key, row) in table(rows, CHAIN) {
             match key.as_slice() {
@@ -93,8 +99,12 @@ impl View {
         view.nonces = table(rows, ACCOUNTS).map(|(key, row)| (key.clone(), nonce(row))).collect();
         view.participants =
             table(rows, PARTICIPANTS).map(|(key, row)| (uid(key), decode(row))).collect();
-        view.commits = table(rows, COMMITS).map(|(key, _)| (uid(key), number(&key[4..]))).collect();
-        view.task_params = rows.get(&(PARAMETERS, vec![1])).cloned();
+        view.commits = table(rows, COMMITS)
+            .map(|(key, row)| ((uid(key), number(&key[4..])), decode(row)))
+            .collect();
+        view.task_params = rows.get(&(PARAMETERS, vec![1])).map(|row| decode(row));
+        let vectors = table(rows, VECTORS).chain(table(rows, BONDS));
+        view.weighed = vectors.flat_map(|(_, row)| decode::<proto::SparseRow>(row).uids).collect();
         let parameters = rows.get(&(PARAMETERS, Vec::new())).map(|row| decode(row));
         view.rules = parameters
             .and_then(|row: proto::ParametersRow| row.hyperparameters)
@@ -166,6 +176,13 @@ impl View {
         queue
     }
 
+    /// Returns the task params of a track.
+    fn params(&self, track: u32) -> BTreeMap<&String, &proto::TaskParam> {
+        let own = self.layout.get(track).and_then(|track| track.params.as_ref());
+        let entries = self.task_params.iter().chain(own).flat_map(|params| &params.entries);
+        entries.map(|entry| (&entry.key, entry)).collect()
+    }
+
     fn uid_of(&self, hotkey: &[u8]) -> Option<u32> {
         self.participants.iter().find(|(_, row)| row.hotkey == hotkey).map(|(uid, _)| *uid)
     }
@@ -179,18 +196,21 @@ pub(super) struct Evaluation {
     pub(super) weights: BTreeMap<u32, u64>,
     /// The revealed scores by uid. Empty except in a competition under rules 2.
     pub(super) scores: BTreeMap<u32, u64>,
+    /// The tracks whose round was void.
+    pub(super) unscored: Vec<u32>,
 }
 
 impl Evaluation {
-    fn of(before: &View, reveal: proto::WeightReveal) -> Option<Self> {
+    /// `seq` is the sequence number of the commit.
+    fn of(before: &View, reveal: proto::WeightReveal, seq: u64) -> Option<Self> {
         let scores = if before.is_competition() && before.has_rules_2() {
-            let rows = reveal.sheet.get(32..)?.as_chunks::<6>().0.iter();
-            rows.map(|row| (number(&row[..2]) as u32, number(&row[2..]))).collect()
+            contestant_scores(&reveal)?
         } else {
             is_evaluation(&reveal).then(BTreeMap::new)?
         };
         let weights = reveal.uids.into_iter().zip(reveal.values.into_iter().map(u64::from));
-        Some(Self { made_in: reveal.epoch, weights: weights.collect(), scores })
+        let unscored = before.layout.unscored(reveal.epoch, seq);
+        Some(Self { made_in: reveal.epoch, weights: weights.collect(), scores, unscored })
     }
 
     pub(super) fn score(&self, uid: u32) -> u64 {
@@ -202,6 +222,8 @@ impl Evaluation {
 pub(super) struct Step {
     pub(super) epoch: u64,
     pub(super) score_power: u32,
+    /// The track whose lead and standings these are; see [`Self::by_track`].
+    pub(super) track: u32,
     pub(super) before: View,
     pub(super) after: View,
     pub(super) header: proto::ResultHeader,
@@ -239,6 +261,7 @@ impl Step {
         let has_evidence = items.iter().any(|item| item.kind == EVIDENCE);
         Self {
             epoch: committed.epoch,
+            track: 0,
             header: decode(&committed.header),
             results: results.map(|row| (row.uid, row)).collect(),
             callers: committed.callers.clone(),
@@ -286,7 +309,13 @@ impl Step {
     /// Returns whether the leader gave up its lead after the payout by submitting again.
     pub(super) fn leader_resubmits(&self) -> bool {
         let row = self.paid_leader().and_then(|uid| self.after.submissions.get(&uid));
-        self.before.has_rules_2() && row.is_some_and(|row| row.submitted_at == self.epoch)
+        // The retirement of its track removes the new submission at once.
+        let is_removed = self.retires() && self.paid_leader().is_some_and(|uid| self.submits(uid));
+        self.before.has_rules_2() && row.map_or(is_removed, |row| row.submitted_at == self.epoch)
+    }
+
+    pub(super) fn submits(&self, uid: u32) -> bool {
+        self.extension_ops(uid).any(|op| matches!(op, extension_op::Op::Submit(_)))
     }
 
     /// Returns whether a revision changes what is measured, which restarts streaks and trials under
@@ -298,7 +327,7 @@ impl Step {
             limits.fetch_epochs = 0;
             limits.work = 0;
             limits.private_epochs = 0;
-            (view.extensions().rules, &view.task_params, limits)
+            (view.extensions().rules, view.params(self.track), limits)
         });
         self.after.has_rules_2() && before != after
     }
@@ -325,8 +354,9 @@ impl Step {
         since(&self.before).is_some() && since(&self.before) == since(&self.after)
     }
 
+    /// Returns whether a uid still mines, and on the same track.
     pub(super) fn stays_miner(&self, uid: u32) -> bool {
-        self.stays(uid) && self.after.is_miner(uid)
+        self.stays(uid) && self.after.is_miner(uid) && !self.switches(uid)
     }
 
     /// Returns whether a uid was pruned: it was vacated although this cut has no evidence, and its
@@ -371,16 +401,19 @@ fn evaluations(before: &View, items: &[proto::Item], epoch: u64) -> BTreeMap<u32
     reveals.sort_by_key(|reveal| reveal.epoch);
     for reveal in reveals {
         let Some(uid) = before.uid_of(&reveal.signer) else { continue };
-        open.remove(&(uid, reveal.epoch));
+        let seq = open.remove(&(uid, reveal.epoch)).map_or(0, |commit| commit.seq);
         if reveal.epoch < before.participants[&uid].last_update {
             continue;
         }
         found.remove(&uid);
-        found.extend(Evaluation::of(before, reveal).map(|evaluation| (uid, evaluation)));
+        found.extend(Evaluation::of(before, reveal, seq).map(|evaluation| (uid, evaluation)));
     }
-    let plain: Vec<proto::Weights> = bodies(items, WEIGHTS).collect();
-    for uid in plain.iter().filter_map(|body| before.uid_of(&body.signer)) {
-        found.insert(uid, Evaluation { made_in: epoch, ..Evaluation::default() });
+    let mut plain: Vec<proto::Weights> = bodies(items, WEIGHTS).collect();
+    plain.sort_by_key(|body| body.seq);
+    for body in &plain {
+        let Some(uid) = before.uid_of(&body.signer) else { continue };
+        let unscored = before.layout.unscored(epoch, body.seq);
+        found.insert(uid, Evaluation { made_in: epoch, unscored, ..Evaluation::default() });
     }
     let commits = bodies::<proto::WeightCommit>(items, COMMIT).map(|body| (body.signer, body.seq));
     let statements = plain.into_iter().map(|body| (body.signer, body.seq)).chain(commits);
@@ -388,7 +421,7 @@ fn evaluations(before: &View, items: &[proto::Item], epoch: u64) -> BTreeMap<u32
     let repeated = statements.filter(|statement| !seen.insert(statement.clone()));
     let repeated = repeated.filter_map(|(signer, _)| before.uid_of(&signer));
     let grace = u64::from(before.rules.reveal_grace);
-    let expired = open.iter().filter(|(_, made)| made + grace < epoch).map(|(uid, _)| *uid);
+    let expired = open.keys().filter(|(_, made)| made + grace < epoch).map(|(uid, _)| *uid);
     for uid in repeated.chain(expired) {
         found.remove(&uid);
     }

@@ -7,7 +7,7 @@ use ganglion_types::proto;
 
 use super::count::{Count, SURE_EPOCHS, median};
 use super::step::{Evaluation, LEADING, LOST, ON_TRIAL, REPLACED, Step};
-use super::{Check, comparisons, require};
+use super::{Check, comparisons, require, sequential};
 
 pub(super) fn check(step: &Step) -> Check {
     if !step.before.is_competition() {
@@ -26,11 +26,14 @@ pub(super) fn check(step: &Step) -> Check {
 fn verdicts(step: &Step, evaluations: &BTreeMap<u32, Evaluation>) -> Check {
     let mut winner = None;
     let mut is_first = true;
+    let mut unproven = 0;
     let mut undecided = Vec::new();
     for (uid, _) in
         step.before.queue().into_iter().filter(|(_, submission)| submission.status == ON_TRIAL)
     {
-        let (count, verdict) = if step.before.compares_means() {
+        let (count, verdict) = if step.before.has_rules_4() {
+            sequential::judge(step, evaluations, uid, is_first, &mut unproven)
+        } else if step.before.compares_means() {
             comparisons::judge(step, evaluations, uid, is_first)
         } else {
             let count = Count::next(step, evaluations, uid);
@@ -103,7 +106,9 @@ fn verdicts_with_evidence(step: &Step) -> Check {
         row.tallies.iter().map(|tally| tally.epochs).fold(row.epochs, u32::max) + 1 >= least
     });
     let lead = step.standings().and_then(|all| all.leader).map_or(0, |leader| leader.lead);
-    require(is_due && (step.incumbent().is_none() || i64::from(lead) > step.margin()), || {
+    // Under rules 4, each validator has its own margin.
+    let margin = if step.before.has_rules_4() { 0 } else { step.margin() };
+    require(is_due && (step.incumbent().is_none() || i64::from(lead) > margin), || {
         format!("uid {winner} takes the lead without having won a trial")
     })?;
     becomes(step, winner, LEADING)
@@ -113,6 +118,7 @@ fn verdicts_with_evidence(step: &Step) -> Check {
 /// and did.
 fn becomes(step: &Step, uid: u32, status: u32) -> Check {
     let Some(after) = step.after.submissions.get(&uid) else { return Ok(()) };
+    let status = if status == LEADING && step.retires() { REPLACED } else { status };
     if (status != LEADING || step.before.has_rules_2()) && after.submitted_at == step.epoch {
         return Ok(());
     }
@@ -124,6 +130,7 @@ fn becomes(step: &Step, uid: u32, status: u32) -> Check {
 
 fn continues(step: &Step, uid: u32, mut count: Count) -> Check {
     require(!step.is_pruned(uid), || format!("uid {uid} is pruned during its trial"))?;
+    require(!step.switches(uid), || format!("uid {uid} switches tracks during its trial"))?;
     let Some(after) = step.after.submissions.get(&uid) else { return Ok(()) };
     frozen(step, uid, after)?;
     require(after.status <= ON_TRIAL, || format!("the trial of uid {uid} ends early"))?;

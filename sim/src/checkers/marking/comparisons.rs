@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use super::marks::{Assignments, sample, task_seed};
 use super::owed::whole_tasks;
-use super::sheets::{Line, Lines, Revealed};
+use super::sheets::{Line, Lines, Revealed, is_void};
 use super::view::{ByUid, Sums};
 use super::{Step, WHOLE};
 
@@ -13,7 +13,7 @@ const NEW_PAIR: Sums = Sums { due: 8 * WHOLE, done: 8 * WHOLE, miss: 0, chance: 
 
 pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
     if step.now.marking().is_none() {
-        if step.now.commits.values().all(|marks| *marks == 0) {
+        if step.now.commits.values().all(|commit| commit.marks == 0) {
             step.now.records.clear();
         }
         return;
@@ -50,7 +50,7 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
         }
     }
     let previous = *assignments.previous(step.epoch - 1);
-    let payments = step.before.payments();
+    let payments = payments(step, &sheets);
     let candidates = step.before.active(step.epoch);
     for (marker, sheet) in &sheets {
         let drawn = assignments.drawn(step, *marker, sheet);
@@ -81,6 +81,25 @@ pub(super) fn execute(step: &mut Step<'_>, assignments: &mut Assignments) {
             record(step, (author, *marker), &pair.compare(&tasks));
         }
     }
+}
+
+/// Returns what each miner counts for coverage. A track is left out unless over half of the scoring
+/// stake has scored it.
+fn payments(step: &Step<'_>, sheets: &BTreeMap<u32, Revealed>) -> ByUid {
+    let mut scoring = step.now.active(step.epoch);
+    scoring.retain(|uid, _| sheets.get(uid).is_some_and(|sheet| sheet.own.is_some()));
+
+    let mut payments = step.before.payments();
+    for track in step.before.layout.active() {
+        let void = scoring.iter().filter(|(uid, _)| is_void(step.before, &sheets[uid], track));
+        if 2 * void.map(|(_, stake)| stake).sum::<u64>() >= scoring.values().sum() {
+            payments.retain(|miner, _| !step.before.is_on(track, *miner));
+        }
+    }
+    if payments.values().all(|payment| *payment == 0) {
+        payments.values_mut().for_each(|payment| *payment = 1);
+    }
+    payments
 }
 
 /// Adds the comparisons of the sampled tasks to an author-marker pair's sums.

@@ -62,8 +62,8 @@ pub(super) fn check(step: &mut Step<'_>) -> Check {
     step.events.count("epochs with pay withheld", rows.is_some().into());
     let rows = rows.unwrap_or_else(|| step.results.values().cloned().collect());
     count_honest_pay(step, &rows);
-    // Under `[payout]`, the `pay` checker verifies the amounts instead.
-    if step.before.has_payout() {
+    // Under `[payout]` or with tracks, the `pay` checker verifies the amounts instead.
+    if step.before.has_payout() || step.before.layout.has_tracks() {
         return Ok(());
     }
     let claim = |row: &ResultRow| {

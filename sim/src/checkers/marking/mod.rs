@@ -1,7 +1,8 @@
 //! Checkers of cross-marking (`docs/spec/marking.md`).
 //!
 //! From the state before an epoch and the items of its cut, they compute the weights, the marking
-//! table, the assessments and the pay, and compare them with what was stored.
+//! table, the assessments and the pay, and compare them with what was stored. With tracks they
+//! also run without marking, because each track's pay follows from the weights.
 //!
 //! | checker | invariant |
 //! |---|---|
@@ -15,6 +16,7 @@ mod comparisons;
 mod dividends;
 mod factors;
 mod marks;
+mod medians;
 mod outages;
 mod owed;
 mod sheets;
@@ -29,7 +31,7 @@ use prost::Message as _;
 
 use self::marks::{Assignments, Seeds};
 use self::sheets::Revealed;
-pub(super) use self::sheets::{is_evaluation, weights};
+pub(super) use self::sheets::{contestant_scores, is_evaluation, weights};
 use self::view::{Record, View, decode};
 use super::Key;
 use super::ledger::Rows;
@@ -76,8 +78,8 @@ pub(crate) struct Marking {
     view: View,
     assignments: Assignments,
     pub(crate) seeds: Seeds,
-    /// A copy of the last epoch with the factors applied to its dividends, if they changed any.
-    with_factors: Option<Committed>,
+    /// The last epoch as [`Self::adjusted`] returns it, if that differs.
+    adjusted: Option<Committed>,
     pub(crate) events: Contests,
 }
 
@@ -89,7 +91,7 @@ impl Marking {
             view: View::of(genesis),
             assignments: Assignments::default(),
             seeds: Seeds::default(),
-            with_factors: None,
+            adjusted: None,
             events: Contests::default(),
         }
     }
@@ -106,7 +108,7 @@ impl Marking {
             return None;
         }
         self.epoch = committed.epoch;
-        self.with_factors = None;
+        self.adjusted = None;
         let before = std::mem::replace(&mut self.view, View::of(rows));
         let was = before.marking().is_some();
         let is = self.view.marking().is_some();
@@ -115,7 +117,9 @@ impl Marking {
         } else if is && before.rules.marking != self.view.rules.marking {
             self.events.count("marking revised", 1);
         }
-        before.rules.marking?;
+        if before.rules.marking.is_none() && !before.layout.has_tracks() {
+            return None;
+        }
         self.assignments.note(committed, &before);
         let results = committed.results.iter().map(|bytes| decode::<proto::ResultRow>(bytes));
         let is_honest = |uid: &u32| honest.contains(before.participants[uid].hotkey.as_slice());
@@ -136,17 +140,23 @@ impl Marking {
         if let Err((checker, facts)) = step.check(&mut self.assignments) {
             return Some((checker, format!("epoch {}: {facts}", self.epoch)));
         }
-        self.with_factors = dividends::with_factors(&step).map(|rows| {
+
+        let mut adjusted = dividends::with_factors(&step);
+        if before.layout.has_tracks() {
+            let rows = adjusted.get_or_insert_with(|| step.results.values().cloned().collect());
+            medians::within_tracks(&mut step, rows);
+        }
+        self.adjusted = adjusted.map(|rows| {
             let results = rows.iter().map(|row| row.encode_to_vec()).collect();
             Committed { results, ..committed.clone() }
         });
         None
     }
 
-    /// Returns the epoch that was just checked with the factors applied to its dividends, as the
-    /// `pay` checker needs it.
-    pub(super) fn with_factors<'a>(&'a self, committed: &'a Committed) -> &'a Committed {
-        self.with_factors
+    /// Returns the epoch that was just checked as `pay` and `leader` need it: with the factors
+    /// applied to its dividends, and with consensus and incentives taken within tracks.
+    pub(super) fn adjusted<'a>(&'a self, committed: &'a Committed) -> &'a Committed {
+        self.adjusted
             .as_ref()
             .filter(|adjusted| adjusted.epoch == committed.epoch)
             .unwrap_or(committed)
@@ -168,11 +178,14 @@ impl Step<'_> {
         dividends::check(self).map_err(by("dividends"))
     }
 
-    /// Returns whether the same participant holds a uid before and after the epoch.
+    /// Returns whether the same participant holds a uid before and after the epoch, and has not
+    /// switched tracks.
     fn stays(&self, uid: u32) -> bool {
         let since =
             |view: &View| view.participants.get(&uid).map(|participant| participant.registered_at);
-        since(self.before).is_some() && since(self.before) == since(self.after)
+        since(self.before).is_some()
+            && since(self.before) == since(self.after)
+            && self.after.layout.placed_at(uid) < self.epoch
     }
 
     /// Compares the stored marking table with the computed one, ignoring uids vacated later in the

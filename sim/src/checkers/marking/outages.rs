@@ -5,12 +5,19 @@ use super::{Check, Step, require};
 
 /// Updates the leader's outage record for a score in a validator's sheet. Returns the moving
 /// average into which that score must be folded.
-pub(super) fn note(step: &mut Step<'_>, validator: u32, reset: bool, old: u64, score: u64) -> u64 {
+pub(super) fn note(
+    step: &mut Step<'_>,
+    track: u32,
+    validator: u32,
+    reset: bool,
+    old: u64,
+    score: u64,
+) -> u64 {
     let rules = step.now.extensions();
     let Some(payout) = rules.payout.filter(|payout| payout.leader && rules.rules >= 2) else {
         return old;
     };
-    let outage = step.now.outages.entry(validator).or_default();
+    let outage = step.now.outages.entry((track, validator)).or_default();
     outage.validator = validator;
     let missed = if reset { 0 } else { outage.missed };
     let before = if missed == 0 { old } else { outage.average };
@@ -32,7 +39,7 @@ pub(super) fn note(step: &mut Step<'_>, validator: u32, reset: bool, old: u64, s
     step.events.count("outages not excused", (missed > 0).into());
     outage.owed = outage.owed.saturating_sub(1);
     if outage.owed == 0 {
-        step.now.outages.remove(&validator);
+        step.now.outages.remove(&(track, validator));
     }
     old
 }
@@ -42,7 +49,10 @@ pub(super) fn note(step: &mut Step<'_>, validator: u32, reset: bool, old: u64, s
 pub(super) fn check(step: &Step<'_>) -> Check {
     let mut expected = step.now.outages.clone();
     let after = step.after;
-    expected.retain(|uid, _| after.leader == step.before.leader && after.records.contains_key(uid));
+    expected.retain(|(track, uid), _| {
+        after.layout.leader(*track) == step.before.layout.leader(*track)
+            && after.records.contains_key(uid)
+    });
     require(expected == after.outages, || {
         format!("the outages are {:?}, not {expected:?}", after.outages)
     })

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use ganglion_types::proto;
 use prost::Message;
 
-use super::view::{ByUid, MINER, decode};
+use super::view::{ByUid, View, by_uid, decode, number};
 use super::{Check, Step, WHOLE, outages, require};
 use crate::checkers::{Key, wire};
 
@@ -58,6 +58,8 @@ pub(super) struct Revealed {
     pub(super) marks: BTreeMap<u32, (Key, Lines)>,
     service: BTreeMap<u32, u8>,
     reset: bool,
+    /// The tracks that the commit flagged as expired.
+    expired: Vec<u32>,
 }
 
 impl Revealed {
@@ -76,6 +78,7 @@ impl Revealed {
             marks: marks.collect(),
             service: sheet.miners.iter().copied().zip(sheet.service.iter().copied()).collect(),
             reset: sheet.reset,
+            expired: Vec::new(),
         };
         let marked: usize = revealed.marks.values().map(|(_, marks)| marks.lines.len()).sum();
         let fits = revealed.own.as_ref().is_none_or(|own| own.lines.len() == batch_size as usize)
@@ -100,19 +103,25 @@ pub(in crate::checkers) fn is_evaluation(reveal: &proto::WeightReveal) -> bool {
     }
 }
 
+/// Decodes the scores in a reveal of a competition, by uid.
+pub(in crate::checkers) fn contestant_scores(reveal: &proto::WeightReveal) -> Option<ByUid> {
+    let rows = reveal.sheet.get(32..)?.as_chunks::<6>().0.iter();
+    Some(rows.map(|row| (number(&row[..2]) as u32, number(&row[2..]))).collect())
+}
+
 impl Step<'_> {
     fn bodies<T: Message + Default>(&self, kind: u32) -> Vec<T> {
         self.items.iter().filter(|item| item.kind == kind).map(|item| decode(&item.body)).collect()
     }
 }
 
-/// Replays steps 1 to 3 of the ledger's execution, which precede the comparisons. Plain weights are
-/// not applied, since marking requires commit-reveal.
+/// Replays steps 1 to 3 of the ledger's execution, which precede the comparisons.
 pub(super) fn execute(step: &mut Step<'_>) -> Check {
     punish(step);
     let mut reveals: Vec<proto::WeightReveal> = step.bodies(REVEAL);
     reveals.sort_by_key(|reveal| (reveal.epoch, step.now.resolve_uid(&reveal.signer)));
     reveals.iter().try_for_each(|reveal| open(step, reveal))?;
+    set_plain_weights(step);
     let plain =
         step.bodies::<proto::Weights>(WEIGHTS).into_iter().map(|body| (body.signer, body.seq));
     let commits = step.bodies::<proto::WeightCommit>(COMMIT).into_iter();
@@ -139,6 +148,21 @@ pub(super) fn execute(step: &mut Step<'_>) -> Check {
     Ok(())
 }
 
+fn set_plain_weights(step: &mut Step<'_>) {
+    let mut vectors: Vec<proto::Weights> = step.bodies(WEIGHTS);
+    vectors.sort_by_key(|vector| vector.seq);
+    for vector in &vectors {
+        let Some(uid) = step.now.resolve_uid(&vector.signer) else { continue };
+        let own: Vec<_> = vectors.iter().filter(|other| other.signer == vector.signer).collect();
+        if own.windows(2).any(|pair| pair[0].seq == pair[1].seq) {
+            continue;
+        }
+
+        step.now.weights.insert(uid, by_uid(vector.uids.clone(), vector.values.clone()));
+        step.now.participants.entry(uid).and_modify(|signer| signer.last_update = step.epoch);
+    }
+}
+
 fn punish(step: &mut Step<'_>) {
     for evidence in step.bodies::<proto::Evidence>(EVIDENCE) {
         if evidence.kind > COMMIT {
@@ -159,26 +183,33 @@ fn punish(step: &mut Step<'_>) {
 
 fn open(step: &mut Step<'_>, reveal: &proto::WeightReveal) -> Check {
     let Some(uid) = step.now.resolve_uid(&reveal.signer) else { return Ok(()) };
-    let Some(count) = step.now.commits.remove(&(uid, reveal.epoch)) else { return Ok(()) };
+    let Some(commit) = step.now.commits.remove(&(uid, reveal.epoch)) else { return Ok(()) };
     if reveal.epoch < step.now.participants[&uid].last_update {
         return Ok(());
     }
-    let mut weights = if count > 0 {
-        let sheet = Revealed::of(reveal, count, step.task.batch_size)?;
+    let mut weights = if commit.marks > 0 {
+        let mut sheet = Revealed::of(reveal, commit.marks, step.task.batch_size)?;
+        sheet.expired = step.now.layout.expired(reveal.epoch, commit.seq);
         let is_late = reveal.epoch + 1 < step.epoch;
         step.events.count(if is_late { "sheets revealed late" } else { "sheets revealed" }, 1);
         let weights = apply(step, uid, &sheet);
         step.revealed.push((uid, sheet));
         weights
+    } else if step.now.extensions().competition.is_some()
+        && let Some(mut scores) = contestant_scores(reveal)
+    {
+        scores.retain(|uid, _| step.now.is_miner(*uid) && step.now.is_known_in(reveal.epoch, *uid));
+        scores.values_mut().for_each(|score| *score *= 1_000);
+        step.now.layout.weights(&scores, step.task.score_power)
     } else {
         require(reveal.sheet.is_empty(), || format!("uid {uid} reveals a sheet without marking"))?;
         reveal.uids.iter().copied().zip(reveal.values.iter().copied().map(u64::from)).collect()
     };
-    let all = &mut step.now.participants;
-    weights.retain(|miner, _| {
-        all.get(miner).is_some_and(|participant| participant.registered_at < reveal.epoch)
-    });
-    all.entry(uid).and_modify(|participant| participant.last_update = reveal.epoch);
+    weights.retain(|miner, _| step.now.is_known_in(reveal.epoch, *miner));
+    step.now
+        .participants
+        .entry(uid)
+        .and_modify(|participant| participant.last_update = reveal.epoch);
     step.now.weights.insert(uid, weights);
     Ok(())
 }
@@ -188,18 +219,25 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
     let now = &step.now;
     let task = step.task;
     if sheet.own.is_none() && !sheet.reset {
-        return now.weights.get(&uid).cloned().unwrap_or_default();
+        let mut weights = now.weights.get(&uid).cloned().unwrap_or_default();
+        weights.retain(|miner, _| !sheet.expired.contains(&now.layout.track_of(*miner)));
+        return weights;
     }
     let has_service = now.rules.marking.is_some_and(|table| table.service_factors);
     let record = if sheet.reset { None } else { now.records.get(&uid) };
     let old = record.map(|record| record.averages.clone()).unwrap_or_default();
-    let miners: Vec<u32> = (now.participants.iter())
-        .filter(|(_, participant)| {
-            participant.role == MINER && participant.registered_at < sheet.epoch
-        })
-        .map(|(miner, _)| *miner)
-        .collect();
+    let mut miners: Vec<u32> = now.participants.keys().copied().collect();
+    miners.retain(|miner| {
+        let track = now.layout.track_of(*miner);
+        let is_valid = now.layout.share(track) > 0 && !sheet.expired.contains(&track);
+        is_valid && now.is_miner(*miner) && now.is_known_in(sheet.epoch, *miner)
+    });
+
     let average = |miner: &u32| {
+        let track = step.now.layout.track_of(*miner);
+        if is_void(&step.now, sheet, track) {
+            return (*miner, old.get(miner).copied().unwrap_or(0));
+        }
         let lines = sheet.own.iter().flat_map(|own| &own.lines);
         let sum = lines.filter_map(|line| line.get(miner)).sum::<i64>() as u64;
         let service = match sheet.service.get(miner) {
@@ -214,8 +252,8 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
                 first.map(|score| *score as u64 * 16 * u64::from(service)).collect();
             score = score.max(super::owed::score(step, uid, *miner, &first, old));
         }
-        if step.now.leader == Some(*miner) {
-            old = outages::note(step, uid, sheet.reset, old, score);
+        if step.now.layout.leader(track) == Some(*miner) {
+            old = outages::note(step, track, uid, sheet.reset, old, score);
         }
         (*miner, fold(old, score, task.alpha))
     };
@@ -223,9 +261,20 @@ fn apply(step: &mut Step<'_>, uid: u32, sheet: &Revealed) -> ByUid {
     let largest = averages.values().copied().max().filter(|_| step.now.extensions().rules >= 4);
     let unit = largest.unwrap_or(BILLION);
     let scaled = averages.iter().map(|(miner, value)| (*miner, value * BILLION / unit)).collect();
-    let weights = weights(&scaled, task.score_power, step.now.rules.max_weights_limit.into());
+    let weights = if step.now.layout.has_tracks() {
+        step.now.layout.weights(&averages, task.score_power)
+    } else {
+        weights(&scaled, task.score_power, step.now.rules.max_weights_limit.into())
+    };
     step.now.records.entry(uid).or_default().averages = averages;
     weights
+}
+
+/// Returns whether a sheet's round has no score for any miner that is still on a track.
+pub(super) fn is_void(view: &View, sheet: &Revealed, track: u32) -> bool {
+    let Some(own) = sheet.own.as_ref().filter(|_| view.layout.has_tracks()) else { return false };
+    let mut scored = own.lines.iter().flat_map(Line::keys);
+    !scored.any(|miner| view.is_on(track, *miner) && view.is_known_in(sheet.epoch, *miner))
 }
 
 /// Folds a score in millionths into a moving average in billionths.
@@ -256,13 +305,17 @@ pub(in crate::checkers) fn weights(averages: &ByUid, power: u32, limit: u64) -> 
     values
 }
 
-/// Compares the weights derived from each sheet with the stored ones, except for uids that a later
-/// step changed.
+/// Compares the weights derived from each sheet, or with tracks all weights, with the stored ones.
+/// Skips the uids that a later step changed.
 pub(super) fn check_weights(step: &Step<'_>) -> Check {
     // Plain weights and a change of role set `seed_epoch` to this epoch.
     let is_settled =
         |uid: &u32| step.stays(*uid) && step.after.participants[uid].seed_epoch < step.epoch;
-    step.revealed.iter().map(|(uid, _)| uid).filter(|uid| is_settled(uid)).try_for_each(|uid| {
+    let mut validators: Vec<u32> = step.revealed.iter().map(|(uid, _)| *uid).collect();
+    if step.now.layout.has_tracks() {
+        validators.extend(step.now.weights.keys());
+    }
+    validators.iter().filter(|uid| is_settled(uid)).try_for_each(|uid| {
         let [expected, stored] = [&step.now, step.after].map(|view| {
             let mut weights = view.weights.get(uid).cloned().unwrap_or_default();
             weights.retain(|miner, _| is_settled(miner));

@@ -7,19 +7,18 @@ use prost::Message;
 
 use super::WHOLE;
 use crate::checkers::ledger::{Rows, table};
+use crate::checkers::tracks::Layout;
 
-/// Ledger table numbers, followed by the key of the `LeadRow`.
-const CHAIN: u8 = 1;
+/// Ledger table numbers.
 const PARTICIPANTS: u8 = 3;
 const WEIGHTS: u8 = 4;
 const COMMITS: u8 = 6;
 const FORMER: u8 = 11;
 const PARAMETERS: u8 = 12;
 const MARKING: u8 = 15;
-const LEAD: u8 = 3;
 /// Participant roles.
-const VALIDATOR: u32 = 1;
-pub(super) const MINER: u32 = 2;
+pub(super) const VALIDATOR: u32 = 1;
+const MINER: u32 = 2;
 
 pub(super) type ByUid = BTreeMap<u32, u64>;
 
@@ -27,11 +26,11 @@ pub(super) fn decode<T: Message + Default>(bytes: &[u8]) -> T {
     T::decode(bytes).unwrap_or_default()
 }
 
-fn number(bytes: &[u8]) -> u64 {
+pub(super) fn number(bytes: &[u8]) -> u64 {
     bytes.iter().fold(0, |number, byte| number << 8 | u64::from(*byte))
 }
 
-fn by_uid(uids: Vec<u32>, values: Vec<u32>) -> ByUid {
+pub(super) fn by_uid(uids: Vec<u32>, values: Vec<u32>) -> ByUid {
     uids.into_iter().zip(values.into_iter().map(u64::from)).collect()
 }
 
@@ -79,12 +78,12 @@ pub(super) struct View {
     pub(super) rules: proto::Hyperparameters,
     pub(super) participants: BTreeMap<u32, proto::ParticipantRow>,
     pub(super) weights: BTreeMap<u32, ByUid>,
-    /// The `marks` parameter in force for each unrevealed commit, by uid and epoch.
-    pub(super) commits: BTreeMap<(u32, u64), u32>,
+    /// The unrevealed commits, by uid and epoch.
+    pub(super) commits: BTreeMap<(u32, u64), proto::CommitRow>,
     pub(super) records: BTreeMap<u32, Record>,
-    pub(super) leader: Option<u32>,
-    /// The leader's outages, by the validator that saw them.
-    pub(super) outages: BTreeMap<u32, proto::Outage>,
+    pub(super) layout: Layout,
+    /// The leaders' outages, by track and the validator that saw them.
+    pub(super) outages: BTreeMap<(u32, u32), proto::Outage>,
     /// The new key of each rotated hotkey.
     former: BTreeMap<Vec<u8>, Vec<u8>>,
     /// The last epoch's incentives, which are stored only under `[payout]`.
@@ -92,33 +91,35 @@ pub(super) struct View {
 }
 
 impl View {
-    /// Decodes a state. Without a `[marking]` table, only the rules are decoded.
+    /// Decodes a state. Without a `[marking]` table or tracks, only the rules are decoded.
     pub(super) fn of(rows: &Rows) -> Self {
         let row = |key| rows.get(&key).map(Vec::as_slice).unwrap_or_default();
         let parameters: proto::ParametersRow = decode(row((PARAMETERS, Vec::new())));
         let rules = parameters.hyperparameters.unwrap_or_default();
-        if rules.marking.is_none() {
+        let layout = Layout::of(rows);
+        if rules.marking.is_none() && !layout.has_tracks() {
             return Self { rules, ..Self::default() };
         }
         let of_uids = |of| table(rows, of).map(|(key, row)| (number(&key[..2]) as u32, key, row));
         let vector = |row: proto::SparseRow| by_uid(row.uids, row.values);
-        let lead: proto::LeadRow = decode(row((CHAIN, vec![LEAD])));
+        let incentives = layout.leads.get(&0).and_then(|lead| lead.incentives.clone());
+        let outages = layout.leads.iter().flat_map(|(track, lead)| {
+            lead.outages.iter().map(|outage| ((*track, outage.validator), *outage))
+        });
         Self {
             rules,
             participants: of_uids(PARTICIPANTS).map(|(uid, _, row)| (uid, decode(row))).collect(),
             weights: of_uids(WEIGHTS).map(|(uid, _, row)| (uid, vector(decode(row)))).collect(),
             commits: of_uids(COMMITS)
-                .map(|(uid, key, row)| {
-                    ((uid, number(&key[4..])), decode::<proto::CommitRow>(row).marks)
-                })
+                .map(|(uid, key, row)| ((uid, number(&key[4..])), decode(row)))
                 .collect(),
             records: of_uids(MARKING).map(|(uid, _, row)| (uid, Record::of(decode(row)))).collect(),
             former: table(rows, FORMER)
                 .map(|(key, row)| (key.clone(), decode::<proto::FormerRow>(row).successor))
                 .collect(),
-            leader: lead.leader.and_then(|reign| reign.uid),
-            outages: lead.outages.into_iter().map(|outage| (outage.validator, outage)).collect(),
-            incentives: vector(lead.incentives.unwrap_or_default()),
+            outages: outages.collect(),
+            incentives: vector(incentives.unwrap_or_default()),
+            layout,
         }
     }
 
@@ -135,6 +136,21 @@ impl View {
     pub(super) fn has_payout(&self) -> bool {
         let payout = self.extensions().payout.unwrap_or_default();
         payout.leader || payout.burn > 0 || payout.burn_uid.is_some()
+    }
+
+    /// Returns whether a uid is a miner on a track.
+    pub(super) fn is_on(&self, track: u32, uid: u32) -> bool {
+        self.is_miner(uid) && self.layout.track_of(uid) == track
+    }
+
+    pub(super) fn is_miner(&self, uid: u32) -> bool {
+        self.participants.get(&uid).is_some_and(|participant| participant.role == MINER)
+    }
+
+    /// Returns whether a uid has neither changed hands nor switched tracks since `epoch` began.
+    pub(super) fn is_known_in(&self, epoch: u64, uid: u32) -> bool {
+        self.participants.get(&uid).is_some_and(|participant| participant.registered_at < epoch)
+            && self.layout.placed_at(uid) < epoch
     }
 
     /// Returns the uid of a hotkey, following key rotations.

@@ -8,22 +8,23 @@ mod validator;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ganglion_consensus::internal::{longest_trial, winning_submission};
+use ganglion_consensus::internal::{TrackState, longest_trial, track_results, winning_submission};
 use ganglion_consensus::ledger::{State, SubmissionStatus};
-use ganglion_types::internal::Rules;
-use ganglion_types::{Competition, Extensions, Operation, PayoutRules, Uid};
+use ganglion_types::internal::{Rules, Track};
+use ganglion_types::{Competition, ExtensionOp, Extensions, Operation, PayoutRules, Uid};
 
 use self::entries::{Entry, Tasks};
 use self::validator::Validator;
 use super::subnet::Subnet;
 use crate::random::Random;
 
-/// Hotkeys with a strategy. Two more are honest.
-const TRICKSTERS: u16 = 4;
+/// Hotkeys with a strategy on each track. Two more are honest.
+const TRICKSTERS: usize = 4;
 
 /// One seeded competition.
 struct Run {
     subnet: Subnet,
+    tracks: usize,
     validators: Vec<Validator>,
     tasks: Tasks,
     entries: BTreeMap<Uid, Entry>,
@@ -39,39 +40,44 @@ struct Run {
 /// # Errors
 /// Describes the first invariant that is broken.
 pub fn check(seed: u64) -> Result<(), String> {
-    let mut run = Run::new(seed)?;
-    let uids: Vec<Uid> = run.entries.keys().copied().collect();
-    let [leader, ref tricksters @ .., better] = uids[..] else { unreachable!() };
-    run.submit(leader);
-    run.until_lead(leader, &[])?;
-    if run.random.permille(500) {
-        run.entries.insert(leader, Entry::trickster(&mut run.random));
-    }
-    tricksters.iter().for_each(|uid| run.submit(*uid));
-    run.epoch()?;
-    run.submit(better);
-    run.until_lead(better, &uids[..uids.len() - 1])
+    Run::new(seed, if seed % 4 == 3 { Rules::V2 } else { Rules::V3 }, 1)?.check()
+}
+
+/// Like [`check`], under rules 4. Odd seeds have two tracks, which share the validators' time.
+///
+/// # Errors
+/// Describes the first invariant that is broken.
+pub fn check_rules_4(seed: u64) -> Result<(), String> {
+    Run::new(seed, Rules::V4, 1 + (seed % 2) as usize)?.check()
 }
 
 impl Run {
-    fn new(seed: u64) -> Result<Self, String> {
+    fn new(seed: u64, rules: Rules, tracks: usize) -> Result<Self, String> {
         let mut random = Random::new(seed);
         let mut payout = PayoutRules::LEADER;
         payout.hold = [4, 8, 16, 48][random.index(4)];
         let mut competition = Competition::DEFAULT;
         competition.work = 1;
+        competition.time_limit_ms /= tracks as u64;
         competition.fetch_epochs = 1;
         competition.trials = random.between(1, 3) as u16;
         let mut extensions = Extensions::default();
-        extensions.rules = if seed % 4 == 3 { Rules::V2 } else { Rules::V3 };
+        extensions.rules = rules;
         extensions.payout = Some(payout);
         extensions.competition = Some(competition);
         let count = [1, 2, 4][random.index(3)];
-        let mut entries = vec![Entry::honest(500_000)];
-        entries.extend((0..TRICKSTERS).map(|_| Entry::trickster(&mut random)));
-        entries.push(Entry::honest([550_000, 900_000][random.index(2)]));
+        let mut entries = vec![Entry::honest(500_000); tracks];
+        entries.extend((0..TRICKSTERS * tracks).map(|_| Entry::trickster(&mut random)));
+        entries.extend((0..tracks).map(|_| Entry::honest([550_000, 900_000][random.index(2)])));
+        let table = [("large", 700_000), ("small", 300_000)].map(|(name, share)| Track {
+            name: name.into(),
+            share,
+            ..Track::default()
+        });
+        let table = if tracks > 1 { table.into() } else { Vec::new() };
         Ok(Self {
-            subnet: Subnet::with_stakes(&vec![100; count], entries.len(), extensions)?,
+            subnet: Subnet::with_tracks(&vec![100; count], entries.len(), extensions, table)?,
+            tracks,
             validators: (0..count).map(|_| Validator::new(&mut random)).collect(),
             // The older ledger gives no first leader a tie at zero, and misjudges sparse scores.
             tasks: Tasks { has_zeros: extensions.rules >= Rules::V3 && random.permille(500) },
@@ -82,18 +88,42 @@ impl Run {
         })
     }
 
+    fn check(mut self) -> Result<(), String> {
+        let uids: Vec<Uid> = self.entries.keys().copied().collect();
+        let (others, better) = uids.split_at(uids.len() - self.tracks);
+        let (leaders, tricksters) = others.split_at(self.tracks);
+        leaders.iter().for_each(|uid| self.submit(*uid));
+        leaders.iter().try_for_each(|uid| self.until_lead(*uid, &[]))?;
+        for leader in leaders {
+            if self.random.permille(500) {
+                self.entries.insert(*leader, Entry::trickster(&mut self.random));
+            }
+        }
+
+        tricksters.iter().for_each(|uid| self.submit(*uid));
+        self.epoch()?;
+        better.iter().for_each(|uid| self.submit(*uid));
+        better.iter().try_for_each(|uid| self.until_lead(*uid, others))
+    }
+
     fn submit(&mut self, uid: Uid) {
         self.content = self.content.wrapping_add(1);
         self.subnet.submit(uid, self.content);
     }
 
-    /// Runs epochs until the honest entry `uid` leads. Meanwhile `others` may submit again or leave.
+    /// Runs epochs until the honest entry `uid` leads. Meanwhile `others` may submit again,
+    /// switch tracks or leave.
     fn until_lead(&mut self, uid: Uid, others: &[Uid]) -> Result<(), String> {
         // Each entry ahead needs at most one longest trial, and each change of leader as much again.
         let rounds =
             2 * (others.len() as u64 + 1) * u64::from(longest_trial(&self.subnet.state) + 3);
-        for _ in
-            0..rounds * self.validators.iter().map(|one| one.longest_round(4)).max().unwrap_or(1)
+        for _ in 0..rounds
+            * self
+                .validators
+                .iter()
+                .map(|one| one.longest_round(4 * self.tracks as u64))
+                .max()
+                .unwrap_or(1)
         {
             self.epoch()?;
             match self.subnet.state.submissions()[&uid].status {
@@ -109,6 +139,10 @@ impl Run {
                 }
                 if self.random.permille(200) {
                     self.subnet.operate(*other, Operation::Deregister);
+                } else if self.tracks > 1 && self.random.permille(300) {
+                    let track = ["large", "small"][self.random.index(2)].into();
+                    self.subnet
+                        .operate(*other, Operation::Extension(ExtensionOp::SetTrack { track }));
                 } else {
                     self.submit(*other);
                 }
@@ -124,20 +158,25 @@ impl Run {
             sheets.push(validator.epoch(&before, self.tasks, &self.entries, &mut self.random)?);
         }
         let result = self.subnet.reveal(sheets)?;
-        let paid = result.header.extensions.standings.and_then(|standings| standings.leader);
-        if let Some(paid) = paid {
-            self.winners.insert(before.submissions()[&paid.uid].commitment.as_bytes()[0]);
-            self.check_winner(&before, paid.uid)?;
-            let is_burned = !result.header.extensions.burned_pay.is_zero();
-            if is_burned && self.entries[&paid.uid].is_honest() {
-                return Err(format!("the pay of the honest leader {} is burned", paid.uid));
+        let outcome = result.header.extensions;
+        let standings = track_results(&outcome).map(|track| track.standings);
+        let standings = standings.chain([outcome.standings]).flatten();
+        let leaders: BTreeSet<Uid> = standings.filter_map(|all| Some(all.leader?.uid)).collect();
+        for leader in &leaders {
+            self.winners.insert(before.submissions()[leader].commitment.as_bytes()[0]);
+            self.check_winner(&before, *leader)?;
+            let is_unpaid = result.row(*leader).is_none_or(|row| row.paid.is_zero());
+            let is_burned = self.tracks == 1 && !outcome.burned_pay.is_zero();
+            if (is_unpaid || is_burned) && self.entries[leader].is_honest() {
+                return Err(format!("the pay of the honest leader {leader} is burned"));
             }
         }
         self.check_releases()
     }
 
     fn check_winner(&self, before: &State, winner: Uid) -> Result<(), String> {
-        let Some(loser) = before.leader_uid().filter(|leader| *leader != winner) else {
+        let leader = TrackState::of_miner(before, winner).leader_uid();
+        let Some(loser) = leader.filter(|leader| *leader != winner) else {
             return Ok(());
         };
         if self.entries[&loser].is_honest()
@@ -151,7 +190,8 @@ impl Run {
     /// Under rules 3, the ledger names for release exactly the entries that have led.
     fn check_releases(&self) -> Result<(), String> {
         let state = &self.subnet.state;
-        let reigns = state.leader().into_iter().chain(state.former_leaders());
+        let reigns = TrackState::all(state)
+            .flat_map(|track| track.leader().into_iter().chain(track.former_leaders()));
         let listed: BTreeSet<u8> = reigns
             .filter_map(winning_submission)
             .map(|(_, row)| row.commitment.as_bytes()[0])

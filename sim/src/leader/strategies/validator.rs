@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::internal::{Incident, RoundEnd, Scheduler};
 use ganglion_types::{Epoch, Uid};
@@ -128,6 +129,11 @@ impl Validator {
             let best = tasks.score(&entries[&uid], draw.difficulty);
             let least = if entries[&uid].is_honest() { best } else { 0 };
             let score = scores.get(&uid);
+            // A whole track may be void, unless an honest entry on it scores.
+            let track = TrackState::of_miner(state, uid);
+            if least == 0 && !scores.keys().any(|other| track.contains(*other)) {
+                continue;
+            }
             if !score.is_some_and(|score| (least..=best.max(TIE)).contains(score)) {
                 return Err(format!(
                     "uid {uid} has {score:?} on tasks where its model scores {best}"
@@ -146,7 +152,7 @@ impl Validator {
         if !self.waits_for_environment(left) {
             return false;
         }
-        self.scheduler.scorer_is_ready();
+        self.scheduler.scorer_is_ready(ganglion_types::internal::TrackId::FIRST);
         let [time, entitlement] = [*left, LOAD + ANSWER].map(Duration::from_secs);
         let Some(slot) = self.scheduler.start(uid, time, entitlement) else { return false };
         let loading = if self.loaded.contains(&uid) { 0 } else { LOAD };

@@ -11,6 +11,7 @@ mod target;
 
 use std::collections::BTreeMap;
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_types::internal::inject;
 use ganglion_types::marking::{Marks, Sample, TOP_SCORE, quantize};
 use ganglion_types::{
@@ -23,6 +24,7 @@ use self::target::{Stage, Target};
 use super::RoundEnv;
 use super::event::RoundEvent;
 use super::tasks::ROUND;
+use super::tracks::responses_of;
 use crate::context::Context;
 use crate::effect::{Effect, Timer};
 use crate::input::{Channel, Job, JobId, Response};
@@ -274,5 +276,11 @@ fn scored(
     let scores = voted.as_deref().unwrap_or(scores);
     let is_shared = !env.ctx.manifest().task.equal_answers_expected;
     let root = |miner: &Hotkey| env.round.opened_root(miner);
-    ScoredBatch::new(seed, tasks, ScoredAnswers { responses, scores }, is_shared, root)
+
+    let mut columns = BTreeMap::new();
+    for track in TrackState::active(env.ctx.state()) {
+        let answers = ScoredAnswers { responses: &responses_of(track, responses), scores };
+        columns.extend(ScoredBatch::new(seed, tasks.clone(), answers, is_shared, root).columns);
+    }
+    ScoredBatch { seed, tasks, columns }
 }

@@ -1,10 +1,11 @@
 //! The stored form of [`Scores`], and how its averages follow miners across hotkey changes.
 //!
 //! ```text
-//! bytes   = (row ‖ outage?)* ‖ scored? ‖ trailer?  big-endian
+//! bytes   = (row ‖ outage?)* ‖ scored? ‖ track* ‖ trailer?  big-endian
 //! row     = hotkey 32 ‖ average u64             the top bit of the average marks it as suspended
 //! outage  = average u64 ‖ missed u32 ‖ owed u32 ‖ excused u32 ‖ 0x00 × 12 ‖ 0xff × 8
 //! scored  = epoch u64 ‖ 0x00 × 24 ‖ 0xff × 7 ‖ 0xf0
+//! track   = id u64 ‖ scored epoch u64 ‖ first and last silent epoch u64 × 2 ‖ 0xff × 7 ‖ 0xe0
 //! trailer = epoch u64 ‖ first silent epoch u64 ‖ last silent epoch u64 ‖ void rounds u32
 //! ```
 //! A trailer of zeros is omitted. Earlier releases wrote none. An empty outage is omitted too.
@@ -14,8 +15,10 @@
 use ganglion_consensus::internal::Outage;
 use ganglion_consensus::ledger::{HotkeyChanges, State};
 use ganglion_types::average::ONE;
+use ganglion_types::internal::TrackId;
 use ganglion_types::{Epoch, Hotkey, Item};
 
+use super::tracks::TrackRounds;
 use super::{Average, Scores};
 
 const ROW_BYTES: usize = 40;
@@ -25,6 +28,8 @@ const SUSPENDED: u64 = 1 << 63;
 const OUTAGE: u64 = u64::MAX;
 /// Takes the place of the average in the row that dates the averages.
 const SCORED: u64 = u64::MAX << 4;
+/// Takes the place of the average in a track's row.
+const TRACK: u64 = u64::MAX << 5;
 
 impl Scores {
     /// Applies the hotkey changes and deregistrations of the cut that leads from `before` to
@@ -39,6 +44,7 @@ impl Scores {
             is_new && HotkeyChanges::between(before, after, items).apply(&mut self.averages);
         let count = self.averages.len();
         self.retain(|hotkey| after.uid_of(hotkey).is_some());
+        self.forget_switched(after);
         self.epoch = after.epoch();
         moved || self.averages.len() != count
     }
@@ -63,6 +69,7 @@ impl Scores {
         };
         self.averages =
             std::mem::take(&mut self.averages).into_iter().filter_map(current).collect();
+        self.forget_switched(state);
         self.epoch = state.epoch();
     }
 
@@ -83,6 +90,12 @@ impl Scores {
         if let Some(scored) = self.scored {
             bytes.extend([scored.get(), 0, 0, 0, SCORED].into_iter().flat_map(u64::to_be_bytes));
         }
+        for (track, TrackRounds { scored, silence }) in &self.tracks {
+            let (first, last) = silence.unwrap_or_default();
+            let words = [track.0.into(), scored.get(), first.get(), last.get(), TRACK];
+            bytes.extend(words.into_iter().flat_map(u64::to_be_bytes));
+        }
+
         let (first, last) = self.silence.unwrap_or((Epoch::GENESIS, Epoch::GENESIS));
         let mut trailer = [self.epoch, first, last].map(|epoch| epoch.get().to_be_bytes()).concat();
         trailer.extend(self.void.to_be_bytes());
@@ -97,12 +110,16 @@ impl Scores {
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let (rows, trailer) = bytes.as_chunks::<ROW_BYTES>();
         let mut averages: Vec<(Hotkey, Average)> = Vec::new();
-        let mut scored = None;
+        let mut scores = Self::default();
         for row in rows {
             let (head, word) = row.split_last_chunk()?;
             let word = u64::from_be_bytes(*word);
             if word == SCORED {
-                scored = Some(Epoch::new(u64::from_be_bytes(*head.first_chunk()?)));
+                scores.scored = Some(Epoch::new(u64::from_be_bytes(*head.first_chunk()?)));
+                continue;
+            }
+            if word == TRACK {
+                scores.tracks.extend([read_track(head)?]);
                 continue;
             }
             if word == OUTAGE {
@@ -114,7 +131,8 @@ impl Scores {
             let average = Average { value, suspended, outage: Outage::default() };
             averages.push((Hotkey::from_slice(head)?, average));
         }
-        let scores = Self { averages: averages.into_iter().collect(), scored, ..Self::default() };
+        scores.averages = averages.into_iter().collect();
+
         if trailer.is_empty() {
             return Some(scores);
         }
@@ -125,6 +143,13 @@ impl Scores {
         let silence = (first != Epoch::GENESIS).then_some((first, last));
         Some(Self { epoch, silence, void, ..scores })
     }
+}
+
+fn read_track(bytes: &[u8]) -> Option<(TrackId, TrackRounds)> {
+    let [id, epochs @ ..] = bytes.as_chunks::<8>().0.first_chunk::<4>()?.map(u64::from_be_bytes);
+    let [scored, first, last] = epochs.map(Epoch::new);
+    let silence = (first != Epoch::GENESIS).then_some((first, last));
+    Some((TrackId(id.try_into().ok()?), TrackRounds { scored, silence }))
 }
 
 fn read_outage(bytes: &[u8]) -> Option<Outage> {

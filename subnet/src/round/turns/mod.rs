@@ -2,7 +2,8 @@
 //!
 //! A *turn* runs one submission and scores its answers. A *round* gives every contestant one turn on
 //! the same tasks. If the time runs out, the round continues in the next epoch with those tasks. So
-//! using up time only delays a round: it changes no score, and avoids no task.
+//! using up time only delays a round: it changes no score, and avoids no task. All tracks share
+//! the round, and one that cannot be evaluated leaves it.
 //!
 //! ```text
 //! each epoch:  begin ──► for each of waiting: start ──► finish, or an incident that repeats ──► close
@@ -14,9 +15,11 @@ mod record;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
-use ganglion_types::internal::{Rules, inject};
-use ganglion_types::{Epoch, Uid};
+use ganglion_types::internal::{Rules, TrackId, inject};
+use ganglion_types::sign::tagged_hash;
+use ganglion_types::{Canonical as _, Epoch, TaskParams, Uid};
 use serde::{Deserialize, Serialize};
 
 use self::older_rules::{Alignment, tie_at_zero};
@@ -28,6 +31,8 @@ use super::scores::VOID_ROUNDS;
 const VOID_TURNS_MAX: u32 = 2;
 /// A round is abandoned after this many epochs without a finished turn.
 const IDLE_EPOCHS_MAX: u64 = 64;
+/// Number of epochs that rounds wait for a track which is down, until it is next published.
+const OUTAGE_EPOCHS_MAX: u32 = 8;
 
 /// Something that went wrong in a turn, for which the submission may not be to blame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -50,7 +55,7 @@ pub enum Incident {
 /// The state of the round when an epoch's turns are over.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum RoundEnd {
-    /// Every contestant's score in millionths, to be published now.
+    /// The score of every contestant whose track counts, in millionths, to be published now.
     Scores(BTreeMap<Uid, u32>),
     /// These contestants get their turns in the next epoch.
     Waiting(Vec<Uid>),
@@ -68,6 +73,25 @@ struct OpenRound {
     advanced: Epoch,
     has_started: bool,
     scores: BTreeMap<String, u32>,
+    /// The tracks that are still in the round, as they were when its tasks were made.
+    tracks: BTreeMap<TrackId, TrackTask>,
+    /// The tracks of which a submission may have seen the tasks.
+    started: BTreeSet<TrackId>,
+}
+
+/// What a track's workers are told. Tasks and processes are outdated once it changes.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TrackTask {
+    name: Option<String>,
+    params: Option<TaskParams>,
+}
+
+impl TrackTask {
+    /// The current task of `track`.
+    #[must_use]
+    pub fn of(track: TrackState<'_>) -> Self {
+        Self { name: track.name().map(String::from), params: track.params() }
+    }
 }
 
 /// What holds for the current epoch only.
@@ -75,12 +99,15 @@ struct OpenRound {
 struct Current {
     /// The contestants, the leader first, each with the key of its record.
     keys: Vec<(Uid, String)>,
+    tracks: BTreeMap<Uid, TrackId>,
     /// Positive scores after which a submission's incidents are forgotten.
     probation: u32,
     /// Whether a restart of the scorer may have delayed the first turn.
     is_delayed: bool,
     has_started: bool,
     voided: BTreeSet<Uid>,
+    /// The tracks that get no more turns.
+    down: BTreeSet<TrackId>,
 }
 
 /// A validator's schedule. The records are persisted, so that a restart renews no excuse.
@@ -92,10 +119,13 @@ pub struct Scheduler {
     /// The last epoch in which this validator had tasks.
     epoch: u64,
     records: BTreeMap<String, Record>,
-    /// The submission that stopped the scorer, until that is ready again. Not persisted, because
+    /// The submission that stopped each scorer, until that is ready again. Not persisted, because
     /// epochs lost to a restart of the node must not count against a submission.
     #[serde(skip)]
-    suspect: Option<String>,
+    suspects: BTreeMap<TrackId, String>,
+    /// The epochs waited for each track since it was last published.
+    #[serde(skip)]
+    outages: BTreeMap<TrackId, u32>,
     #[serde(skip)]
     round: Option<OpenRound>,
     #[serde(skip)]
@@ -111,30 +141,37 @@ impl Scheduler {
         if self.conditions != conditions {
             *self = Self { conditions, ..Self::default() };
         }
-        // The commitment would not be unique, because another miner can copy it.
-        let keys = state.contestants().into_iter().filter_map(|uid| {
-            Some((uid, format!("{uid}/{}", state.submissions().get(&uid)?.submitted_at)))
-        });
+        let uids = state.contestants();
         let hold = state.hyperparameters().extensions.payout.map_or(0, |payout| payout.hold);
         self.current = Current {
-            keys: keys.collect(),
+            keys: uids.iter().filter_map(|uid| Some((*uid, record_key(state, *uid)?))).collect(),
+            tracks: uids.iter().map(|uid| (*uid, TrackState::of_miner(state, *uid).id)).collect(),
             probation: VOID_ROUNDS.max(hold.into()),
-            is_delayed: self.suspect.is_some(),
+            is_delayed: !self.suspects.is_empty(),
             ..Current::default()
         };
         self.records.retain(|key, _| self.current.keys.iter().any(|(_, other)| other == key));
         if epoch.get() > self.epoch.saturating_add(1) {
-            self.scorer_is_down();
+            TrackState::all(state).for_each(|track| self.scorer_is_down(track.id));
         }
         self.epoch = epoch.get();
+
+        let tracks: BTreeMap<_, _> =
+            TrackState::active(state).map(|track| (track.id, TrackTask::of(track))).collect();
+        if let Some(round) = &mut self.round {
+            round.tracks.retain(|id, task| tracks.get(id) == Some(task));
+        }
         let continued = self.round.take().filter(|round| {
-            round.has_started && epoch.get().saturating_sub(round.advanced.get()) <= IDLE_EPOCHS_MAX
+            let idle = epoch.get().saturating_sub(round.advanced.get());
+            round.has_started && idle <= IDLE_EPOCHS_MAX && !round.tracks.is_empty()
         });
         let new = OpenRound {
             drawn: epoch,
             advanced: epoch,
             has_started: false,
             scores: BTreeMap::new(),
+            tracks,
+            started: BTreeSet::new(),
         };
         let round = self.round.insert(continued.unwrap_or(new));
         round.scores.retain(|key, _| self.records.contains_key(key));
@@ -142,11 +179,41 @@ impl Scheduler {
         round.drawn
     }
 
+    /// Records that a track cannot be evaluated in this epoch. If its turns have started, the round
+    /// waits for it, because a submission could cause the failure to avoid these tasks.
+    pub fn track_is_down(&mut self, track: TrackId) {
+        // The failure may have used up time, for which the next contestant must not be blamed.
+        self.current.has_started = true;
+        self.current.down.insert(track);
+
+        let has_started = self.round.as_ref().is_some_and(|round| round.started.contains(&track));
+        let waited = self.outages.entry(track).or_default();
+        if has_started && *waited < OUTAGE_EPOCHS_MAX {
+            *waited = waited.saturating_add(1);
+        } else {
+            self.skip(track);
+        }
+    }
+
+    /// Whether a track gets no more turns in this epoch.
+    #[must_use]
+    pub fn is_down(&self, track: TrackId) -> bool {
+        self.current.down.contains(&track)
+    }
+
+    /// Takes a track out of the round, which then counts for the others alone.
+    fn skip(&mut self, track: TrackId) {
+        if let Some(round) = &mut self.round {
+            round.tracks.remove(&track);
+            round.has_started = true;
+        }
+    }
+
     /// The contestants that still need a turn, in the order in which they run.
     #[must_use]
     pub fn waiting(&self, loaded: &[Uid]) -> Vec<Uid> {
         let mut waiting: Vec<_> =
-            self.current.keys.iter().filter(|(_, key)| self.score(key).is_none()).collect();
+            self.playing().filter(|(_, key)| self.score(key).is_none()).collect();
         waiting.sort_by_key(|(uid, key)| {
             let last_turn =
                 self.records.get(key).map(|record| record.last_turn).unwrap_or_default();
@@ -187,7 +254,10 @@ impl Scheduler {
             return None;
         }
         self.current.has_started = true;
-        self.round.as_mut()?.has_started = true;
+        let track = self.track(uid);
+        let round = self.round.as_mut()?;
+        round.has_started = true;
+        round.started.insert(track);
         Some(slot)
     }
 
@@ -214,7 +284,7 @@ impl Scheduler {
         match incident {
             Incident::Void if repeats => drop(self.current.voided.insert(uid)),
             Incident::EnvironmentDown | Incident::ScorerStopped if !repeats => {
-                self.suspect = Some(self.key(uid));
+                self.suspects.insert(self.track(uid), self.key(uid));
             }
             _ => {}
         }
@@ -232,7 +302,7 @@ impl Scheduler {
         let record = self.records.entry(key.clone()).or_default();
         record.finish(score, self.current.probation);
         record.suspended = record.suspended.saturating_sub(1);
-        record.last_turn = if self.suspect.as_ref() == Some(&key) {
+        record.last_turn = if self.suspects.values().any(|suspect| *suspect == key) {
             LastTurn::StoppedScorer
         } else if has_problem {
             LastTurn::Problem
@@ -245,15 +315,17 @@ impl Scheduler {
         }
     }
 
-    /// Records that the scorer works, so that nobody is blamed for a later outage.
-    pub fn scorer_is_ready(&mut self) {
-        self.suspect = None;
+    /// Records that a track's scorer works, so that nobody is blamed for a later outage.
+    pub fn scorer_is_ready(&mut self, track: TrackId) {
+        self.suspects.remove(&track);
     }
 
-    /// Records that the scorer's outage has cost an epoch. This may suspend the submission that
+    /// Records that a scorer's outage has cost an epoch. This may suspend the submission that
     /// stopped it.
-    pub fn scorer_is_down(&mut self) {
-        if let Some(record) = self.suspect.take().and_then(|key| self.records.get_mut(&key)) {
+    pub fn scorer_is_down(&mut self, track: TrackId) {
+        if let Some(record) =
+            self.suspects.remove(&track).and_then(|key| self.records.get_mut(&key))
+        {
             record.suspend();
         }
     }
@@ -267,17 +339,19 @@ impl Scheduler {
     pub fn close(&mut self, state: &State) -> RoundEnd {
         let Some(round) = &self.round else { return RoundEnd::Void };
         let length = round.advanced.next().get().saturating_sub(round.drawn.get());
-        let keys = self.current.keys.iter();
-        let mut scores: BTreeMap<Uid, u32> =
-            keys.filter_map(|(uid, key)| Some((*uid, self.score(key)?))).collect();
-        let zeros = scores.values().filter(|score| **score == 0).count();
+        for uid in self.current.voided.clone() {
+            if self.are_tasks_void(self.track(uid)) {
+                self.skip(self.track(uid));
+            }
+        }
         let waiting = self.waiting(&[]);
         if !waiting.is_empty() {
-            // If anybody has a score, or may still get one, the tasks are not at fault.
-            if zeros < scores.len() || waiting.iter().any(|uid| !self.current.voided.contains(uid))
-            {
-                return RoundEnd::Waiting(waiting);
-            }
+            return RoundEnd::Waiting(waiting);
+        }
+
+        let mut scores: BTreeMap<Uid, u32> =
+            self.playing().filter_map(|(uid, key)| Some((*uid, self.score(key)?))).collect();
+        if scores.is_empty() && !self.current.keys.is_empty() {
             self.round = None;
             return RoundEnd::Void;
         }
@@ -289,8 +363,18 @@ impl Scheduler {
                 tie_at_zero(&mut scores, state.manifest().task.score_power);
             }
         }
+        for uid in scores.keys() {
+            self.outages.remove(&self.track(*uid));
+        }
         self.round = None;
         RoundEnd::Scores(scores)
+    }
+
+    /// If anybody on a track has a score, or may still get one, its tasks are not at fault.
+    fn are_tasks_void(&self, track: TrackId) -> bool {
+        self.playing().filter(|(uid, _)| self.track(*uid) == track).all(|(uid, key)| {
+            self.score(key).map_or(self.current.voided.contains(uid), |score| score == 0)
+        })
     }
 
     /// Whether the leader and a challenger scored 0 because of the tasks. A tie pays the leader, so
@@ -308,6 +392,17 @@ impl Scheduler {
         zeros.len() > 1 && zeros.contains(&leader) && zeros.iter().any(works)
     }
 
+    /// The contestants whose tracks are in the round.
+    fn playing(&self) -> impl Iterator<Item = &(Uid, String)> {
+        self.current.keys.iter().filter(|(uid, _)| {
+            self.round.as_ref().is_none_or(|round| round.tracks.contains_key(&self.track(*uid)))
+        })
+    }
+
+    fn track(&self, uid: Uid) -> TrackId {
+        self.current.tracks.get(&uid).copied().unwrap_or_default()
+    }
+
     fn score(&self, key: &str) -> Option<u32> {
         self.round.as_ref()?.scores.get(key).copied()
     }
@@ -320,4 +415,13 @@ impl Scheduler {
     fn record(&mut self, uid: Uid) -> &mut Record {
         self.records.entry(self.key(uid)).or_default()
     }
+}
+
+/// Identifies a submission under its track's own params, so that revising them resets only that
+/// track's records. The commitment would not be unique, because another miner can copy it.
+fn record_key(state: &State, uid: Uid) -> Option<String> {
+    let key = format!("{uid}/{}", state.submissions().get(&uid)?.submitted_at);
+    let track = TrackState::of_miner(state, uid).track().filter(|track| !track.params.0.is_empty());
+    let Some(track) = track else { return Some(key) };
+    Some(format!("{key}/{}", tagged_hash("ganglion/track-params", &[&track.params.to_bytes()])))
 }

@@ -28,6 +28,8 @@ pub(crate) struct Workers {
     pub(crate) without_tasks: BTreeSet<usize>,
     /// Validators whose worker gives no scores.
     pub(crate) without_scores: BTreeSet<usize>,
+    /// By miner and validator: answers to its own tasks that the validator cannot score.
+    pub(crate) unscored: BTreeSet<(usize, usize)>,
     /// Validators whose worker ignores their own seed.
     pub(crate) forging: BTreeSet<usize>,
     /// The input that every scorer sends before its scores, if the scorers implement `weigh`.
@@ -133,13 +135,8 @@ impl Cluster {
             }
             Job::Redraw { job, seed, count, as_bundle, .. } => {
                 self.nodes[at].made.insert(job, draw(&seed, count));
-                (
-                    30,
-                    Input::Redrawn {
-                        job,
-                        inputs: self.workers.pack(draw(&seed, count), as_bundle),
-                    },
-                )
+                let inputs = self.workers.pack(draw(&seed, count), as_bundle);
+                (30, Input::Redrawn { job, inputs })
             }
             Job::Mark { job, made, tasks, responses, .. } => {
                 self.workers.scored.1 += tasks.len() * responses.len();
@@ -148,7 +145,8 @@ impl Cluster {
                     responses.iter().map(|response| (response.hotkey, score(response, rights)));
                 (50, Input::Scored { job, scores: scores.collect() })
             }
-            Job::Score { job, made, responses, .. } => {
+            Job::Score { job, made, mut responses, .. } => {
+                responses.retain(|miner| !self.workers.unscored.contains(&(miner.uid.index(), at)));
                 self.workers.scored.0 +=
                     responses.iter().fold(0, |sum, response| sum + response.outputs.len());
                 let rights = self.nodes[at].made.get(&made).cloned().unwrap_or_default();

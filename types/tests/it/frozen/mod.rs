@@ -32,6 +32,7 @@ mod rpc;
 mod seats;
 mod serving;
 mod submissions;
+mod tracks;
 mod workloads;
 
 fn key(byte: u8) -> SigningKey {

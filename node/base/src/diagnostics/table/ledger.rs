@@ -172,9 +172,9 @@ area! { RULES "Ledger rules"
         "Run a worker to mine, or create a subnet with `ganglion subnet new --competition`.";
     RULE_SUBMISSION_SIZE "rule-submission-size" "The submission is larger than the competition allows."
         "Make it smaller; `ganglion subnet parameters` shows competition.max_bytes.";
-    RULE_NOT_MINER "rule-not-miner" "Only miners can submit."
-        "Submit with a hotkey that is registered as a miner.";
-    RULE_FROZEN "rule-frozen" "The miner's submission leads or is on trial, so it cannot be replaced."
+    RULE_NOT_MINER "rule-not-miner" "Only miners can submit, or choose a track."
+        "Sign with a hotkey that is registered as a miner.";
+    RULE_FROZEN "rule-frozen" "The miner's submission leads or is on trial, so it cannot be replaced; a trial also rules out a change of track."
         "Wait for the verdict, which `ganglion submission status` shows, or submit with a second hotkey.";
     RULE_NO_LINKS "rule-no-links" "The subnet does not have links."
         "Ask the committee to enable them with `ganglion subnet revise links.enabled=true`.";
@@ -210,6 +210,10 @@ area! { RULES "Ledger rules"
         "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
         "Run `ganglion subnet revise` to propose the earlier values again.";
+    RULE_NO_TRACK "rule-no-track" "The track does not exist, or is retired."
+        "List the subnet's tracks with `ganglion subnet parameters`.";
+    RULE_TRACKS_NEED_RULES "rule-tracks-need-rules" "Tracks need rules = 4."
+        "Upgrade every node, propose `ganglion subnet revise rules=4`, and wait until it is in force.";
     RULE_LEDGER_FULL "rule-ledger-full" "The ledger has the maximum number of accounts and delegations."
         "Use a coldkey that already has an account, or a validator that it already delegates to.";
     RULE_COLDKEY_ONLY "rule-coldkey-only" "Hotkeys vote on revisions only in a subnet that follows a chain."

@@ -129,6 +129,7 @@ function totals(payouts: Payouts): [label: string, rao: Rao | bigint][] {
 }
 
 function minersRule(payouts: Payouts): string {
+  if (payouts.tracks) return "Each track divides its share of the miners’ part.";
   if (!payouts.standings)
     return `Miners are paid by incentive${burnedPay(payouts) > 0n ? ", after the burn" : ""}.`;
   return payouts.standings.leader

@@ -19,11 +19,12 @@ import {
   useSort,
   type Column,
 } from "../../ui/index.ts";
-import { CHALLENGER, INCENTIVE_IS_NOT_PAY, LEADER } from "../leaderboard/contest.ts";
+import { CHALLENGER, LEADER } from "../leaderboard/contest.ts";
 import { LabelBadge } from "../leaderboard/parts.tsx";
 import { factorColumn } from "../marking/factor.tsx";
 import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { operationName, Outcome, Signer } from "../operation/parts.tsx";
+import { allStandings, incentiveNote } from "../tracks/tracks.ts";
 import { shareDecimals, validates } from "./matrix.ts";
 
 type Share = "incentive" | "consensus" | "dividends" | "validator_trust";
@@ -45,9 +46,13 @@ function shareColumn(
 
 const role = (row: ResultRow) => (validates(row) ? "validator" : "miner");
 
-function payoutColumns({ epoch, rows, standings }: EpochDetail): Column<ResultRow>[] {
-  const place = ({ uid }: ResultRow) =>
-    uid === standings?.leader?.uid ? LEADER : uid === standings?.challenger?.uid ? CHALLENGER : undefined;
+function payoutColumns(detail: EpochDetail): Column<ResultRow>[] {
+  const { epoch, rows } = detail;
+  const standings = allStandings(detail);
+  const place = ({ uid }: ResultRow) => {
+    if (standings.some(({ leader }) => leader?.uid === uid)) return LEADER;
+    return standings.some(({ challenger }) => challenger?.uid === uid) ? CHALLENGER : undefined;
+  };
   return [
     { key: "uid", label: "Uid", sortBy: ({ uid }) => uid, render: ({ uid }) => <UidLink uid={uid} bare /> },
     {
@@ -112,7 +117,7 @@ export function PayoutsCard({ detail }: { detail: EpochDetail }) {
       onInput={(event) => setQuery({ q: event.currentTarget.value, page: null })}
     />
   );
-  const hint = `A validator’s amount includes its delegators’ part.${detail.standings ? ` ${INCENTIVE_IS_NOT_PAY}` : ""}`;
+  const hint = `A validator’s amount includes its delegators’ part. ${incentiveNote(detail) ?? ""}`.trimEnd();
   return (
     <Card title="Payouts" hint={hasMarking(detail.rows) ? `${hint} ${BEFORE_FACTOR}` : hint} actions={search}>
       <Table

@@ -13,6 +13,7 @@ import {
   Text,
 } from "../../ui/index.ts";
 import { formatEpochs, prizePerDay } from "../leaderboard/contest.ts";
+import { trackFlag } from "../tracks/tracks.ts";
 import { CommandLine, JoinCommand } from "./commands.tsx";
 
 export function Prize() {
@@ -71,14 +72,15 @@ export function FormatCard({ current }: { current: PackageStatus | null | undefi
 
 export function EnterCard() {
   const { data } = useOptional<InvitationReport>("v1/invitation");
+  const track = trackFlag(useBoard());
   return (
     <Card title="Submit an entry" hint="PATH is your file or directory.">
       <p>Join, register and submit with one command:</p>
-      <JoinCommand line="INVITATION" {...data} flags=" --submit PATH" />
+      <JoinCommand line="INVITATION" {...data} flags={`${track} --submit PATH`} />
       {data === null && <p class="muted">Ask the subnet’s founders for the invitation.</p>}
       <p>Once you have joined, test an entry as validators will run it, and submit it:</p>
-      <CommandLine text="ganglion worker check --submission PATH" />
-      <CommandLine text="ganglion submit PATH" />
+      <CommandLine text={`ganglion worker check${track} --submission PATH`} />
+      <CommandLine text={`ganglion submit${track} PATH`} />
     </Card>
   );
 }

@@ -14,11 +14,15 @@ import {
   UidLink,
 } from "../../ui/index.ts";
 import { isCompetition } from "../leaderboard/contest.ts";
-import { JoinCommand } from "./commands.tsx";
+import { TrackSelector } from "../tracks/selector.tsx";
+import { trackFlag } from "../tracks/tracks.ts";
+import { CommandLine, JoinCommand } from "./commands.tsx";
 import { EnterCard, FormatCard } from "./entering.tsx";
 import { AboutCard, usePackages } from "./package.tsx";
+import { shellWord } from "./text.ts";
 
 function Invitation(invitation: InvitationReport) {
+  const board = useBoard();
   return (
     <>
       <JoinCommand {...invitation} />
@@ -27,6 +31,12 @@ function Invitation(invitation: InvitationReport) {
         runs the subnet’s code only with your consent. <code>ganglion join --help</code> shows how to mine or
         validate.
       </p>
+      {board.track && !isCompetition(board) && (
+        <>
+          <p>To mine on this track:</p>
+          <CommandLine text={`ganglion join ${shellWord(invitation.line)} --mine${trackFlag(board)}`} />
+        </>
+      )}
     </>
   );
 }
@@ -77,6 +87,7 @@ export function Join() {
   return (
     <>
       <PageHeader title="How to join">Install Ganglion, and run one command.</PageHeader>
+      <TrackSelector />
       {takesEntries && (
         <div class="grid-2">
           <EnterCard />

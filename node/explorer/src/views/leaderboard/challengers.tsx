@@ -11,8 +11,8 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { comparesScores, formatScore, isCompetition, outlook, scaleLimit, SECOND_TRIAL } from "./contest.ts";
-import { formatProgress, HoldGauge, LeadGauge, LeadLegend } from "./gauges.tsx";
+import { comparesScores, formatScore, isCompetition, outlook, scaleLimit, luckNote } from "./contest.ts";
+import { CountedEpochs, HoldGauge, LeadGauge, LeadLegend } from "./gauges.tsx";
 import { LabelBadge, Lead, sourceOf, Submission, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 8;
@@ -63,7 +63,10 @@ function Challenger({ row, board, limit }: ChallengerProps) {
       </div>
       <div>
         <p class="challenger-figure">
-          <span class="muted">Counted</span> <strong>{formatProgress(row.epochs, row.hold)}</strong>
+          <span class="muted">Counted</span>{" "}
+          <strong>
+            <CountedEpochs epochs={row.epochs} hold={row.hold} />
+          </strong>
         </p>
         <HoldGauge epochs={row.epochs} hold={row.hold} />
         {waits && <p class="hint">Waits for the verdict on an earlier trial.</p>}
@@ -109,7 +112,7 @@ export function ChallengersCard({ board }: { board: Leaderboard }) {
     ? "Trials are decided in this order. A trial’s lead is the highest mean that over half of the stake reaches."
     : "A streak grows while a miner’s weight exceeds the leader’s by more than the margin, and otherwise returns to 0.";
   return (
-    <Card title="Challengers" hint={comparesScores(board) ? `${hint} ${SECOND_TRIAL}` : hint}>
+    <Card title="Challengers" hint={comparesScores(board) ? `${hint} ${luckNote(board)}` : hint}>
       {shown.length === 0 ? (
         <NoChallenger board={board} />
       ) : (

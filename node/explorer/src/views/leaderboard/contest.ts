@@ -18,13 +18,29 @@ export const isCompetition = ({ mode }: Leaderboard): boolean => mode === "submi
 /** Whether the ledger's leads and margins are in score and uncapped, rather than in weight. */
 export const comparesScores = (board: Leaderboard): boolean => isCompetition(board) && board.rules >= 3;
 
+/** Whether trials run until the validators are sure. A challenger's `hold` is then only their limit. */
+export const hasOpenTrials = (board: Leaderboard): boolean =>
+  isCompetition(board) && board.rules >= 4 && board.leader !== null;
+
 /** A competition has no live miners, so only a node that runs the leader answers tasks. */
 export const answersTasks = (board: Leaderboard): boolean => !isCompetition(board) || board.hosts_leader;
 
-export const SECOND_TRIAL = "A lead under 25% must be confirmed by a second trial.";
+/** How a trial excludes luck. */
+export const luckNote = ({ rules }: Leaderboard): string =>
+  rules > 3
+    ? "A trial ends once validators are sure."
+    : "A lead under 25% must be confirmed by a second trial.";
+
 export const WITHHELD =
   "Metrics are withheld if an entry left tasks unanswered or unmeasured, because they would flatter it.";
 export const INCENTIVE_IS_NOT_PAY = "Incentive is Yuma’s value; the leader rule decides who is paid.";
+
+/** The pay that a board's leaders share. */
+export const poolOf = ({ track }: Leaderboard): string => (track ? "the track’s pay" : "the miners’ pay");
+
+/** Completes "a first leader must score …". */
+export const qualifyingScore = ({ track }: Leaderboard): string =>
+  track?.least_score_ppm ? `at least ${track.least_score_ppm / 1e6}` : "above 0";
 
 /** The uid whose incentive is burned, if there is one. */
 export const burnUid = (board?: Leaderboard): number | null => board?.payout?.burn_uid ?? null;
@@ -122,13 +138,14 @@ const DAY_MS = 86_400_000;
 
 /** The leader's pay in 24 hours. Miners get half of what the owner leaves (docs/spec/ledger.md). */
 export function prizePerDay(
-  { payout, leader }: Leaderboard,
+  { payout, leader, track }: Leaderboard,
   { owner, epoch_ms }: Subnet,
   budget: Rao,
 ): bigint {
   const share = leader?.share_ppm ?? payout?.shares_ppm[0] ?? 0;
   const miners = (Number(budget) * (owner ? 1 - OWNER_SHARE : 1)) / 2;
-  const pay = miners * (1 - (payout?.burn_ppm ?? 0) / 1e6) * (share / 1e6);
+  const pay =
+    miners * (1 - (payout?.burn_ppm ?? 0) / 1e6) * (share / 1e6) * ((track?.share_ppm ?? 1e6) / 1e6);
   return BigInt(Math.round((pay * DAY_MS) / epoch_ms));
 }
 
@@ -180,6 +197,8 @@ function lacksScore({ scores }: Compared, { task, margin_ppm }: Leaderboard): bo
 /** Where a challenger stands if nothing changes. */
 export function outlook(row: Pick<ChallengerRow, "epochs"> & Compared, board: Leaderboard): Label {
   if (row.epochs === 0 && isCompetition(board)) return NO_RESULT;
+  if (row.scores && row.scores.score_ppm < (board.track?.least_score_ppm ?? 0))
+    return { text: "below the least score", tone: "bad" };
   if (!board.leader && row.scores?.score_ppm) return { text: "qualifying", tone: "ok" };
   // A live miner with a streak is ahead, although its lead is 0 without a leader.
   const isAhead = isCompetition(board) ? row.lead_ppm > board.margin_ppm : row.epochs > 0;

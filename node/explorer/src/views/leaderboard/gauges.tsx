@@ -2,7 +2,7 @@
 import { useBoard } from "../../api/hooks.ts";
 import type { ValidatorLead } from "../../api/types.ts";
 import { Bar, classes, formatCount, plural } from "../../ui/index.ts";
-import { formatCappedLead, formatPpm, leadCap } from "./contest.ts";
+import { formatCappedLead, formatPpm, hasOpenTrials, leadCap } from "./contest.ts";
 
 interface LeadGaugeProps {
   /** Null before the first comparison. */
@@ -67,8 +67,10 @@ export function LeadLegend({ margin, withValidators }: { margin: number; withVal
 /** Longer holds are drawn as one bar. */
 const MAX_STEPS = 24;
 
-export const formatProgress = (epochs: number, hold: number): string =>
-  `${formatCount(epochs)} of ${plural(hold, "epoch")}`;
+export function CountedEpochs({ epochs, hold }: { epochs: number; hold: number }) {
+  const bound = hasOpenTrials(useBoard()) ? "at most " : "";
+  return <>{`${formatCount(epochs)} of ${bound}${plural(hold, "epoch")}`}</>;
+}
 
 /** Decorative, because its figures are beside it. */
 export function HoldGauge({ epochs, hold }: { epochs: number; hold: number }) {

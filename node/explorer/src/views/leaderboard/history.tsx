@@ -13,7 +13,7 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
-import { formatPpm, isCompetition, periods, type Period } from "./contest.ts";
+import { formatPpm, isCompetition, periods, poolOf, type Period } from "./contest.ts";
 import { Lead, Submission, Who } from "./parts.tsx";
 
 const PAGE_SIZE = 10;
@@ -73,7 +73,7 @@ const DOWNLOAD: Column<LeaderRow> = {
     ),
 };
 
-const FIGURES: Column<LeaderRow>[] = [
+const figures = (board: Leaderboard): Column<LeaderRow>[] => [
   {
     key: "since",
     label: "From",
@@ -92,7 +92,7 @@ const FIGURES: Column<LeaderRow>[] = [
   {
     key: "share",
     label: "Share now",
-    help: "Of the miners’ pay, after the burn",
+    help: `Of ${poolOf(board)}, after the burn`,
     numeric: true,
     hide: "phone",
     render: ({ share_ppm }) => (share_ppm === 0 ? <None /> : formatPpm(share_ppm)),
@@ -115,7 +115,7 @@ export function HistoryCard({ board }: { board: Leaderboard }) {
       <Timeline board={board} />
       <Table
         label="Leaders"
-        columns={[miner, ...(isCompetition(board) ? [SUBMISSION, DOWNLOAD] : []), ...FIGURES]}
+        columns={[miner, ...(isCompetition(board) ? [SUBMISSION, DOWNLOAD] : []), ...figures(board)]}
         rows={shown}
         rowKey={(_, index) => index}
         highlight={(row) => row === board.leader}

@@ -1,15 +1,28 @@
 // The leader, or why there is none.
 import { useNode, useSubnet } from "../../api/hooks.ts";
 import type { Leaderboard, LeaderRow } from "../../api/types.ts";
+import { href } from "../../app/router.ts";
 import { Amount, EpochLink, Hash, plural, Stat, Text, UidLink } from "../../ui/index.ts";
-import { answersTasks, formatEpochs, formatPpm, formatScore, isCompetition } from "./contest.ts";
+import { shellWord } from "../join/text.ts";
+import {
+  answersTasks,
+  formatEpochs,
+  formatPpm,
+  formatScore,
+  isCompetition,
+  poolOf,
+  qualifyingScore,
+} from "./contest.ts";
 import { Command, Lead, sourceOf, Submission } from "./parts.tsx";
 
-const DOWNLOAD = "ganglion submission download --output leader";
+function downloadCommand({ track }: Leaderboard): string {
+  const which = track ? ` leader:${shellWord(track.name)}` : "";
+  return `ganglion submission download${which} --output leader`;
+}
 
 function Burned({ board }: { board: Leaderboard }) {
   return (
-    <Stat label="Burned pay" hint={`In epoch ${board.epoch}`}>
+    <Stat label="Burned pay" hint={`In epoch ${board.epoch}${board.track ? ", of all tracks" : ""}`}>
       <Amount rao={board.burned_pay_rao} decimals={2} unit />
     </Stat>
   );
@@ -29,7 +42,7 @@ function Figures({ board, leader }: { board: Leaderboard; leader: LeaderRow }) {
       <Stat label="Won by" hint={leader.lead_ppm === 0 ? "It had no leader to beat" : over}>
         {leader.lead_ppm === 0 ? "Unopposed" : <Lead {...leader} />}
       </Stat>
-      <Stat label="Share" hint={`Of the miners’ pay${burns ? ", after the burn" : ""}`}>
+      <Stat label="Share" hint={`Of ${poolOf(board)}${burns ? ", after the burn" : ""}`}>
         {formatPpm(leader.share_ppm)}
       </Stat>
       {target ? (
@@ -58,9 +71,9 @@ function Vacant({ board }: { board: Leaderboard }) {
         <h2>{board.former_leaders.length > 0 ? "The lead is vacant" : "No leader yet"}</h2>
         <p class="muted">
           {isCompetition(board)
-            ? `The first submission that scores above 0 in a trial of ${hold} takes the lead.`
+            ? `The first submission that scores ${qualifyingScore(board)} in a trial of ${hold} takes the lead.`
             : `The first miner that has weight for ${hold} in a row takes the lead.`}{" "}
-          Until then, the miners’ pay is burned.
+          Until then, {poolOf(board)} is burned.
         </p>
       </div>
       <dl class="leader-figures">
@@ -94,10 +107,10 @@ export function LeaderCard({ board }: { board: Leaderboard }) {
           {leader.private ? (
             <span>Private until epoch {leader.released_at}</span>
           ) : (
-            <Command text={DOWNLOAD} />
+            <Command text={downloadCommand(board)} />
           )}
           {playground && answersTasks(board) && !leader.private && (
-            <a href="#/playground">Try it in the playground</a>
+            <a href={href("/playground", { track: board.track?.name })}>Try it in the playground</a>
           )}
         </div>
       )}

@@ -17,6 +17,7 @@ import {
 import { RecordNotice } from "../account/record-notice.tsx";
 import { EnterCard, FormatCard, Prize } from "../join/entering.tsx";
 import { AboutCard, usePackages } from "../join/package.tsx";
+import { TrackSelector } from "../tracks/selector.tsx";
 import { ChallengersCard } from "./challengers.tsx";
 import { formatPpm, formatScore, hasLeaderRule, isCompetition } from "./contest.ts";
 import { HistoryCard } from "./history.tsx";
@@ -65,7 +66,7 @@ function ForEntrants({ board }: { board: Board }) {
       <PageHeader
         title="Leaderboard"
         actions={
-          <a class="button primary" href="#/join">
+          <a class="button primary" href={href("/join", { track: board.track?.name })}>
             Submit an entry
           </a>
         }
@@ -84,6 +85,7 @@ function ForEntrants({ board }: { board: Board }) {
           !board.leader && "The lead is vacant."
         )}
       </PageHeader>
+      <TrackSelector />
       <ScoresCard board={board} />
       <AboutCard packages={packages} withReadme />
       <div class="grid-2">
@@ -98,6 +100,7 @@ function ForEntrants({ board }: { board: Board }) {
 function Contest({ board }: { board: Board }) {
   return (
     <>
+      {!isCompetition(board) && <TrackSelector />}
       <LeaderCard board={board} />
       {board.counted === false && (
         <Notice tone="warn" title={`Epoch ${board.epoch} did not count.`}>

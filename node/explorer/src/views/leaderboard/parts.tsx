@@ -1,5 +1,5 @@
 // Small pieces that the leaderboard shares with other views.
-import { useBoard } from "../../api/hooks.ts";
+import { useBoard, useBoards } from "../../api/hooks.ts";
 import { Badge, CopyButton, formatBytes, Hash, Named, None, UidLink } from "../../ui/index.ts";
 import { formatTrueLead, leadCap, placeOf, type Compared, type Label } from "./contest.ts";
 import "./leaderboard.css";
@@ -25,7 +25,8 @@ export function LabelBadge({ label }: { label: Label | undefined }) {
 
 /** Marks the leader, challengers, queued miners and the burn uid. */
 export function PlaceBadge({ uid }: { uid: number }) {
-  return <LabelBadge label={placeOf(useBoard(), uid)} />;
+  const places = useBoards().map((board) => placeOf(board, uid));
+  return <LabelBadge label={places.find(Boolean)} />;
 }
 
 export function Lead({ lead_ppm, scores }: Compared) {

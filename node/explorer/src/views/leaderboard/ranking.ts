@@ -45,10 +45,10 @@ export function rankedEntries(board: Leaderboard): Entry[] {
   ];
 }
 
-/** The node ranks miners by incentive, which under the leader rule is not their pay. */
+/** Without tracks, the node ranks miners by incentive, which under the leader rule is not their pay. */
 export function leaderFirst(metagraph: Metagraph): Metagraph {
   const leader = metagraph.rows.find(({ uid }) => uid === metagraph.standings?.leader?.uid);
-  if (!leader) return metagraph;
+  if (!leader || metagraph.miner_tracks) return metagraph;
   const rows = metagraph.rows.map((row) => {
     if (row === leader) return { ...row, rank: 1 };
     return row.rank !== null && row.rank <= (leader.rank ?? Infinity) ? { ...row, rank: row.rank + 1 } : row;

@@ -23,7 +23,7 @@ import {
   formatMetric,
   formatPpm,
   formatScore,
-  SECOND_TRIAL,
+  luckNote,
   WITHHELD,
 } from "./contest.ts";
 import { sourceOf, Who } from "./parts.tsx";
@@ -168,7 +168,7 @@ function TaskCard({ board }: { board: Leaderboard }) {
               label="Margin"
               hint={
                 comparesScores(board)
-                  ? SECOND_TRIAL
+                  ? luckNote(board)
                   : `${formatPpm(margin_ppm)} in weight, the score to the power ${task.score_power}.`
               }
             >

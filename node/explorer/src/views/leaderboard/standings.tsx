@@ -1,10 +1,11 @@
 // The standings in the header of an epoch's result.
 import type { ComponentChildren } from "preact";
 import { useBoard } from "../../api/hooks.ts";
-import type { Contender, PayoutOutcome, Standings } from "../../api/types.ts";
+import type { Contender, Outcome, Standings } from "../../api/types.ts";
 import { Amount, Card, Named, Stat, UidLink } from "../../ui/index.ts";
+import { TrackPayTable } from "../tracks/tables.tsx";
 import { burnedPay, standingsHints } from "./contest.ts";
-import { formatProgress, HoldGauge } from "./gauges.tsx";
+import { CountedEpochs, HoldGauge } from "./gauges.tsx";
 import "./leaderboard.css";
 
 export const NOT_COUNTED =
@@ -39,7 +40,7 @@ function Contenders({ standings, epoch, ...naming }: Naming & { standings: Stand
       </Stat>
       {challenger && (
         <Stat label="Counted" hint={<HoldGauge epochs={challenger.epochs} hold={hold} />}>
-          {formatProgress(challenger.epochs, hold)}
+          <CountedEpochs epochs={challenger.epochs} hold={hold} />
         </Stat>
       )}
     </>
@@ -47,17 +48,29 @@ function Contenders({ standings, epoch, ...naming }: Naming & { standings: Stand
 }
 
 interface StandingsCardProps extends Naming {
-  outcome: PayoutOutcome;
+  outcome: Outcome;
   /** The epoch of this subnet, to add the true leads that the leaderboard has for it. */
   epoch?: number;
   hint?: string;
   actions?: ComponentChildren;
 }
 
-/** Renders nothing for an epoch in which `[payout]` had no effect. */
+/** Renders nothing for an epoch in which neither `[payout]` nor tracks had an effect. */
 export function StandingsCard({ outcome, epoch, hint, actions, ...naming }: StandingsCardProps) {
-  const { standings } = outcome;
+  const { standings, tracks } = outcome;
   const burned = burnedPay(outcome);
+  if (tracks) {
+    return (
+      <Card title="Tracks" hint={hint} actions={actions}>
+        <TrackPayTable tracks={tracks} linked={naming.linked} />
+        {burned > 0n && (
+          <p class="hint">
+            <Amount rao={burned} unit /> of the miners’ pay were burned.
+          </p>
+        )}
+      </Card>
+    );
+  }
   if (!standings && burned === 0n) return null;
   return (
     <Card title={standings ? "Standings" : "Burn"} hint={hint} actions={actions}>

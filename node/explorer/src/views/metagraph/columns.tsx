@@ -10,16 +10,17 @@ import {
   None,
   Percent,
   RoleBadge,
+  Text,
   Trend,
   TREND_EPOCHS,
   UidLink,
   type Column,
 } from "../../ui/index.ts";
-import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { PlaceBadge } from "../leaderboard/parts.tsx";
 import { factorColumn } from "../marking/factor.tsx";
 import { formatDecimal, hasMarking, isPenalised } from "../marking/status.ts";
 import { SeatBadge } from "../network/seats.tsx";
+import { incentiveNote, tracksByUid } from "../tracks/tracks.ts";
 
 type Row = MetagraphRow;
 type Fraction = "incentive" | "consensus" | "dividends" | "validator_trust";
@@ -117,11 +118,24 @@ function identityColumns(snapshot: Metagraph, ownUid: number | null, seats?: Sea
   ];
 }
 
-const figureColumns = (isMarked: boolean, hasStandings: boolean): Column<Row>[] => [
+function trackColumn(snapshot: Metagraph): Column<Row> {
+  const tracks = tracksByUid(snapshot);
+  return {
+    key: "track",
+    label: "Track",
+    hide: "phone",
+    render: ({ uid }) => (tracks.has(uid) ? <Text>{tracks.get(uid) ?? ""}</Text> : <None />),
+    sortBy: ({ uid }) => tracks.get(uid) ?? null,
+  };
+}
+
+const figureColumns = (isMarked: boolean, snapshot: Metagraph): Column<Row>[] => [
   {
     key: "rank",
     label: "Rank",
-    help: `Position among miners, by incentive${hasStandings ? " after the leader" : ""}`,
+    help: snapshot.miner_tracks
+      ? "Position on its track"
+      : `Position among miners, by incentive${snapshot.standings ? " after the leader" : ""}`,
     numeric: true,
     ascending: true,
     hide: "phone",
@@ -132,7 +146,7 @@ const figureColumns = (isMarked: boolean, hasStandings: boolean): Column<Row>[] 
     "incentive",
     "miner",
     "Incentive",
-    hasStandings ? INCENTIVE_IS_NOT_PAY : "Share of the miners' rewards",
+    incentiveNote(snapshot) ?? "Share of the miners' rewards",
     "phone",
   ),
   fraction("consensus", "miner", "Consensus", "The weight that a majority of stake supports", "tablet"),
@@ -178,7 +192,8 @@ const MANY_UIDS = 256;
 /** The columns that can be sorted by. */
 export const sortableColumns = (snapshot: Metagraph, ownUid: number | null, seats?: Seats) => [
   ...identityColumns(snapshot, ownUid, seats),
-  ...figureColumns(hasMarking(snapshot.rows), Boolean(snapshot.standings)),
+  ...(snapshot.miner_tracks ? [trackColumn(snapshot)] : []),
+  ...figureColumns(hasMarking(snapshot.rows), snapshot),
   paidColumn(snapshot.rows.length > MANY_UIDS ? 6 : 4),
 ];
 

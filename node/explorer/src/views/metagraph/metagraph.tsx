@@ -28,11 +28,12 @@ import {
   type Sort,
 } from "../../ui/index.ts";
 import { RecordNotice } from "../account/record-notice.tsx";
-import { burnNote, INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
+import { burnNote } from "../leaderboard/contest.ts";
 import { CurrentStandings } from "../leaderboard/current.tsx";
 import { leaderFirst } from "../leaderboard/ranking.ts";
 import { BEFORE_FACTOR, hasMarking } from "../marking/status.ts";
 import { useSeats } from "../network/seats.tsx";
+import { incentiveNote, tracksByUid } from "../tracks/tracks.ts";
 import { sortableColumns, trendColumn } from "./columns.tsx";
 import "./metagraph.css";
 
@@ -40,11 +41,14 @@ const PAGE_SIZE = 50;
 const ROLES = ["all", "miner", "validator"] as const;
 const ROLE_LABELS = { all: "All", miner: "Miners", validator: "Validators" };
 
-/** A number finds that uid; other text finds a part of any of its keys, or of its name. */
+/** A number finds that uid, and a track its miners; other text finds a part of a key or a name. */
 function search(snapshot: Snapshot, text: string): MetagraphRow[] {
   const { rows } = snapshot;
   const uid = parseIndex(text.replace(/^uid\s*/i, ""));
   if (uid !== null) return rows.filter((row) => row.uid === uid);
+  const tracks = tracksByUid(snapshot);
+  const onTrack = rows.filter((row) => tracks.get(row.uid) === text);
+  if (onTrack.length > 0) return onTrack;
   const part = (parseAddress(text) ?? text).toLowerCase();
   const matches = (key: string) => key.toLowerCase().includes(part);
   const byHotkey = new Set(withHotkey(snapshot, matches));
@@ -138,12 +142,13 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
   );
   const [shown, paging] = usePage(sorted, PAGE_SIZE);
   const history = useTrends(shown);
+  const note = incentiveNote(snapshot);
   const turnPage = (page: number) => {
     paging.onPage(page);
     scrollTo(0, 0);
   };
   return (
-    <Card class={classes("metagraph", hasMarking(rows) && "metagraph-marked")}>
+    <Card class={classes("metagraph", (hasMarking(rows) || snapshot.miner_tracks) && "metagraph-wide")}>
       <div class="metagraph-tools">
         <Filters found={found} />
         <SortMenu columns={columns} sort={sort} onSort={onSort} />
@@ -165,8 +170,8 @@ function Participants({ snapshot }: { snapshot: Snapshot }) {
       )}
       <Pager {...paging} onPage={turnPage} />
       <p class="hint">
-        {snapshot.standings
-          ? `${INCENTIVE_IS_NOT_PAY} Dividends are a validator's share of the validators' rewards.`
+        {note
+          ? `${note} Dividends are a validator's share of the validators' rewards.`
           : "Incentive is a miner's share of the miners' rewards, and dividends are a validator's share of the validators'."}{" "}
         The trend shows incentive or dividends over the last {TREND_EPOCHS} epochs, each row on its own scale
         from zero. Stake and payouts are in units.{hasMarking(rows) && ` ${BEFORE_FACTOR}`}

@@ -8,6 +8,7 @@ const NAMES = new Map([
   ["burn_register", "Register by burn"],
   ["serve", "Publish addresses"],
   ["revise", "Propose a revision"],
+  ["revise_tracks", "Propose tracks"],
   ["approve", "Approve a revision"],
   ["set_record", "Set a record"],
   ["submit", "Submit to the competition"],
@@ -16,7 +17,7 @@ const NAMES = new Map([
 ]);
 
 /** Operations that a hotkey signs although it may have no row in their epoch. */
-const BY_HOTKEY = ["register", "set_record", "submit", "link", "heartbeat"];
+const BY_HOTKEY = ["register", "set_record", "set_track", "submit", "link", "heartbeat"];
 
 export const operationName = (name: string): string =>
   NAMES.get(name) ?? sentence(name.replaceAll("_", " ")).slice(0, -1);

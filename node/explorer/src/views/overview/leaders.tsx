@@ -18,8 +18,9 @@ import {
   useTrends,
   type Column,
 } from "../../ui/index.ts";
-import { burnUid, INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
+import { burnUid } from "../leaderboard/contest.ts";
 import { isPenalised } from "../marking/status.ts";
+import { incentiveNote } from "../tracks/tracks.ts";
 
 const SHOWN = 5;
 
@@ -83,8 +84,9 @@ export function Leaders({ metagraph }: { metagraph: Resource<Metagraph> }) {
   const groups = KINDS.map((kind) => ({ ...kind, rows: best(metagraph.data?.rows ?? [], kind.role) }));
   const names = namesOf(metagraph.data);
   const burning = burnUid(useBoard());
+  const note = incentiveNote(metagraph.data);
   const hintFor = (role: string, hint: string, rows: MetagraphRow[]) => {
-    if (role === "miner" && metagraph.data?.standings) return INCENTIVE_IS_NOT_PAY;
+    if (role === "miner" && note) return note;
     if (role === "miner" && burning !== null) return `${hint}; uid ${burning}’s is burned`;
     return rows.some(({ marking }) => isPenalised(marking)) ? `${hint}, before their factors` : hint;
   };

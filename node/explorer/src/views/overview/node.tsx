@@ -13,7 +13,7 @@ import {
   Notice,
   plural,
   RoleBadge,
-  sentence,
+  Sentence,
   Text,
   UidLink,
   type Tone,
@@ -26,7 +26,7 @@ function Messages({ tone, texts }: { tone: Tone; texts: (string | null | false)[
         (text) =>
           text && (
             <Notice tone={tone}>
-              <Text>{sentence(text)}</Text>
+              <Sentence>{text}</Sentence>
             </Notice>
           ),
       )}

@@ -1,6 +1,15 @@
 import { useCondition } from "../../api/condition.ts";
-import { useApi, useBoard, useNode, useRecentEpochs, useStatus, useSubnet } from "../../api/hooks.ts";
+import {
+  useApi,
+  useBoard,
+  useBoards,
+  useNode,
+  useRecentEpochs,
+  useStatus,
+  useSubnet,
+} from "../../api/hooks.ts";
 import type { Metagraph, MetagraphRow } from "../../api/types.ts";
+import { href } from "../../app/router.ts";
 import { Badge, useTitle } from "../../ui/index.ts";
 import { RecordNotice } from "../account/record-notice.tsx";
 import { AboutCard, usePackages } from "../join/package.tsx";
@@ -17,18 +26,20 @@ import { mechanism, purpose, verdict } from "./summary.ts";
 function Summary({ rows }: { rows: MetagraphRow[] | undefined }) {
   const subnet = useSubnet();
   const board = useBoard();
+  const boards = useBoards();
+  const served = boards.find(answersTasks);
   const status = useStatus();
-  const { tone, title, reason } = verdict(useCondition(), status, useRecentEpochs(), rows, board);
+  const { tone, title, reason } = verdict(useCondition(), status, useRecentEpochs(), rows, ...boards);
   return (
     <div class="hero-text">
       <p class="verdict">
         <Badge tone={tone}>{title}</Badge> {reason}
       </p>
-      <h1>{purpose(subnet, rows, status.scoring)}.</h1>
+      <h1>{purpose(subnet, rows, status.scoring, board.tracks?.length)}.</h1>
       <p class="muted">{mechanism(subnet, board)}</p>
       <div class="row">
-        {useNode().playground && !subnet.external_weights && answersTasks(board) && (
-          <a class="button primary" href="#/playground">
+        {useNode().playground && !subnet.external_weights && served && (
+          <a class="button primary" href={href("/playground", { track: served.track?.name })}>
             {isCompetition(board) ? "Try the leader" : "Try the miners"}
           </a>
         )}

@@ -11,10 +11,12 @@ const NAME_ENDS = 24;
 const quote = (text: string) => clean(shorten(text, NAME_ENDS));
 
 /** Completes "5 miners compete to …". */
-function work({ task, task_params, external_weights }: Subnet): string {
+function work({ task, task_params, external_weights }: Subnet, tracks: number): string {
   if (external_weights) return "serve this subnet’s own protocol";
   const model = (task_params as { model?: unknown } | null)?.model;
-  const using = typeof model === "string" ? ` with ${quote(model)}` : "";
+  const withModel = typeof model === "string" ? ` with ${quote(model)}` : "";
+  // A track may have a model of its own.
+  const using = tracks > 0 ? ` on ${plural(tracks, "track")}` : withModel;
   if (task === "digits") return "recognise handwritten digits";
   if (task === "chat") return `answer chat requests${using}`;
   if (task === "embeddings") return `compute text embeddings${using}`;
@@ -25,13 +27,14 @@ export function purpose(
   subnet: Subnet,
   rows: readonly MetagraphRow[] | undefined,
   scoring: Status["scoring"],
+  tracks = 0,
 ): string {
-  if (!rows) return `Miners compete to ${work(subnet)}`;
+  if (!rows) return `Miners compete to ${work(subnet, tracks)}`;
   const miners = rows.filter(({ role }) => role === "miner").length;
   const scorers = scoring?.scoring_uids.length;
   const scored = scorers ? `, scored by ${plural(scorers, "validator")}` : "";
-  if (miners === 0) return `This subnet pays miners to ${work(subnet)}, but none has registered yet`;
-  return `${plural(miners, "miner")} ${miners === 1 ? "works" : "compete"} to ${work(subnet)}${scored}`;
+  if (miners === 0) return `This subnet pays miners to ${work(subnet, tracks)}, but none has registered yet`;
+  return `${plural(miners, "miner")} ${miners === 1 ? "works" : "compete"} to ${work(subnet, tracks)}${scored}`;
 }
 
 export function mechanism({ epoch_ms, external_weights }: Subnet, board: Leaderboard): string {
@@ -41,7 +44,7 @@ export function mechanism({ epoch_ms, external_weights }: Subnet, board: Leaderb
       ? "agree on a ranking from the weights that their own programs set"
       : "test the miners and agree on a ranking";
   const pay = hasLeaderRule(board)
-    ? "The leader is paid until a challenger clearly beats it"
+    ? `${board.track ? "Each track’s" : "The"} leader is paid until a challenger clearly beats it`
     : "Better answers earn a larger share of the rewards";
   return `Every ${formatDuration(epoch_ms)}, validators ${test}. ${pay}, and anyone can check each payout.`;
 }
@@ -76,7 +79,7 @@ export function verdict(
   status: Status,
   epochs: readonly EpochSummary[],
   rows: readonly MetagraphRow[] | undefined,
-  board: Leaderboard,
+  ...boards: Leaderboard[]
 ): Verdict {
   if (condition !== "live") return TROUBLE[condition];
   if (status.epoch === 0)
@@ -89,7 +92,7 @@ export function verdict(
     const stopped = formatPercent(ratio(scoring.stopped_rao, scoring.total_rao), 0);
     return { tone: "bad", title: "Not scoring", reason: `${online}, but ${stopped} has stopped scoring.` };
   }
-  if (hasLeaderRule(board) && !board.leader)
+  if (boards.every((board) => hasLeaderRule(board) && !board.leader))
     return {
       tone: "accent",
       title: "No leader",
@@ -107,6 +110,13 @@ export function verdict(
       tone: "neutral",
       title: "Unknown",
       reason: `${online}; waiting for most of it to publish scores.`,
+    };
+  const unpaid = epochs[0]?.tracks?.find(({ miners, paid_rao }) => miners > 0 && BigInt(paid_rao) === 0n);
+  if (unpaid)
+    return {
+      tone: "warn",
+      title: "Track unpaid",
+      reason: `${online}, but track ${quote(unpaid.name)} paid none of its miners.`,
     };
   if (epochs[0]?.missed)
     return { tone: "warn", title: "Delayed", reason: `${online}, but the last epoch was late.` };

@@ -1,6 +1,6 @@
 // The subnet's rules: parameters in force, the task's settings and pending revisions.
 import { useApi, useBoard, useSubnet } from "../../api/hooks.ts";
-import type { InForce, ParameterRow, ParametersReport, Revisions } from "../../api/types.ts";
+import type { InForce, ParameterRow, ParametersReport, Revisions, TracksReport } from "../../api/types.ts";
 import { useChoice } from "../../app/router.ts";
 import {
   Async,
@@ -21,6 +21,7 @@ import {
   type Column,
 } from "../../ui/index.ts";
 import { isCompetition } from "../leaderboard/contest.ts";
+import { TrackRulesTable } from "../tracks/tables.tsx";
 import { byTopic, unitOf, type Described } from "./catalogue.ts";
 import "./parameters.css";
 import { RevisionsCard } from "./revisions.tsx";
@@ -128,6 +129,17 @@ function TaskCard({ task_params, task_params_genesis }: InForce) {
   );
 }
 
+function TracksCard() {
+  const report = useApi<TracksReport>("v1/tracks");
+  return (
+    <Card title="Tracks" hint="A track’s own params replace the task params of the same name.">
+      <Async of={report} what="the tracks">
+        {({ tracks }) => <TrackRulesTable label="Tracks in force" tracks={tracks} />}
+      </Async>
+    </Card>
+  );
+}
+
 function Topics({ parameters, descriptions }: Pick<ParametersReport, "parameters" | "descriptions">) {
   const owned = useSubnet().owner !== null;
   if (parameters.length === 0)
@@ -174,6 +186,7 @@ export function Parameters() {
       <Async of={revisions} what="the revisions">
         {(all) => <RevisionsCard all={all} />}
       </Async>
+      {useBoard().track && <TracksCard />}
       <Async of={inForce} what="the parameters">
         {(data) => (
           <>

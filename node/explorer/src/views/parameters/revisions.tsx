@@ -17,11 +17,13 @@ import {
   Hash,
   plural,
   ratio,
+  Sentence,
   Table,
   Text,
   type Column,
 } from "../../ui/index.ts";
 import { hasLeaderRule } from "../leaderboard/contest.ts";
+import { TrackRulesTable } from "../tracks/tables.tsx";
 
 const CHANGES: Column<ChangeRow>[] = [
   {
@@ -99,7 +101,8 @@ function Progress({
 
 function Revision({ revision, all }: RevisionProps) {
   const { id, proposer, proposed_at, decided_at, effective, lapses_at, changes, task_params } = revision;
-  const byOwner = revision.class === "owner" && proposer === all.owner;
+  const proposed = all.proposed_tracks?.find((one) => one.id === id);
+  const byOwner = !proposed && revision.class === "owner" && proposer === all.owner;
   const { epoch_ms } = useSubnet();
   const until = (epoch: number) => formatDuration(Math.max(0, epoch - all.epoch) * epoch_ms);
   const earliest = Math.max(effective, all.epoch + all.revision_delay);
@@ -115,7 +118,16 @@ function Revision({ revision, all }: RevisionProps) {
       </div>
       <div class="grid-2">
         <div>
-          {changes.length > 0 ? (
+          {proposed ? (
+            <>
+              {proposed.changes.map((change) => (
+                <p class="hint">
+                  <Sentence>{change}</Sentence>
+                </p>
+              ))}
+              <TrackRulesTable label={`Tracks of revision ${id}`} tracks={proposed.tracks} />
+            </>
+          ) : changes.length > 0 ? (
             <Table
               label={`Changes of revision ${id}`}
               columns={CHANGES}

@@ -1,5 +1,5 @@
 // Why a miner earned what it did, and what would raise it (docs/spec/yuma.md and tasks.md).
-import type { Leaderboard, Subnet } from "../../api/types.ts";
+import type { Leaderboard, ResultRow, Subnet } from "../../api/types.ts";
 import { formatFraction, formatPercent, plural, sumRao } from "../../ui/format.ts";
 import {
   clippedPart,
@@ -15,6 +15,7 @@ import { burnedPay, burnUid, hasLeaderRule, isCompetition } from "../leaderboard
 import { nameUids, present, units, type Assessment, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
 import { entryOf, paidByLeaderRule, streakAdvice, zeroScore } from "./payout-rules.ts";
+import { paidOnTrack, RETIRED } from "./track-rules.ts";
 
 type Rules = Pick<Subnet, "kappa" | "score_power" | "alpha" | "commit_reveal" | "external_weights">;
 
@@ -70,6 +71,7 @@ function paid(standing: Standing, board?: Leaderboard): Finding {
       title: "It earned nothing",
       text: `It is the burn uid, so its incentive of ${formatShare(result.incentive)} was burned.`,
     };
+  if (board?.track) return paidOnTrack(standing, board.track);
   if (detail.standings) return paidByLeaderRule(standing, detail.standings);
   const burned =
     burnedPay(detail) > 0n ? ` The subnet burned ${units(burnedPay(detail))} of the miners’ pay.` : "";
@@ -91,14 +93,14 @@ function paid(standing: Standing, board?: Leaderboard): Finding {
   };
 }
 
-function missingValidators(standing: Standing, { external_weights }: Rules): Finding | undefined {
+function missingValidators(standing: Standing, { external_weights }: Rules, least = 0): Finding | undefined {
   const silent = counted(standing).filter(
     (one) => one.shares.size > 0 && shareOf(one, standing.result) === 0,
   );
   if (silent.length === 0) return undefined;
   const check = external_weights
     ? "Check that their programs reach the miner, and how they score it."
-    : "Either its answers do not arrive there in time, or they score 0. On the miner’s node, “ganglion doctor” and the round report show which.";
+    : `Either its answers do not arrive there in time, or they score ${least > 0 ? `below ${least / 1e6} on average` : 0}. On the miner’s node, “ganglion doctor” and the round report show which.`;
   return {
     title: "Get a score from every validator",
     text: `It has no weight from ${named(silent)}, with ${stakeOf(silent)}. ${check}`,
@@ -107,35 +109,38 @@ function missingValidators(standing: Standing, { external_weights }: Rules): Fin
 }
 
 function nextRank(
-  { result, detail }: Standing,
+  { result, detail, trackUids }: Standing,
   { score_power, external_weights }: Rules,
   board?: Leaderboard,
 ): Finding | undefined {
-  if (result.incentive === 0) return undefined;
+  const merit = (row: ResultRow) => (trackUids ? Number(row.paid_rao) : row.incentive);
+  const onTrack = trackUids ? " on its track" : "";
+  if (merit(result) === 0) return undefined;
   const others = detail.rows
     .filter((row) => !validates(row) && row.uid !== result.uid && row.uid !== burnUid(board))
-    .sort((a, b) => b.incentive - a.incentive);
-  const next = others.findLast(({ incentive }) => incentive > result.incentive);
+    .filter(({ uid }) => trackUids?.has(uid) ?? true)
+    .sort((a, b) => merit(b) - merit(a));
+  const next = others.findLast((row) => merit(row) > merit(result));
   const power = score_power === 1 ? "in proportion to scores" : `scores raised to the power ${score_power}`;
   if (!next) {
     const [second] = others;
     if (!second)
       return {
-        title: "It is the only miner",
-        text: "It already receives everything that is paid to miners.",
+        title: `It is the only miner${onTrack}`,
+        text: `It already receives everything that is paid to miners${onTrack}.`,
       };
     const lead =
-      second.incentive === result.incentive
+      merit(second) === merit(result)
         ? `It is level with uid ${second.uid}`
         : `The next miner, uid ${second.uid}, has an incentive of ${formatShare(second.incentive)}`;
     return {
-      title: "No miner earns more",
+      title: `No miner${onTrack} earns more`,
       text: `${lead}. Weights are relative${external_weights ? "" : ` and are ${power}`}, so only a larger lead in score raises its pay.`,
     };
   }
   const rival = `That miner is one rank up, with an incentive of ${formatShare(next.incentive)} and ${units(next.paid_rao)} paid.`;
   if (external_weights) return { title: `Catch uid ${next.uid}`, text: `${rival} ${OWN_PROGRAMS}` };
-  const factor = next.incentive / result.incentive;
+  const factor = merit(next) / merit(result);
   const gain = (times: number) =>
     times >= 3
       ? `${times.toFixed(1)} times as high`
@@ -175,7 +180,7 @@ function assessEntrant(standing: Standing, rules: Rules, board: Leaderboard): As
   const { status, advice } = entryOf(board, standing.result.uid);
   const isWeighed = standing.result.consensus > 0 && hasAllWeights(standing.detail);
   return {
-    reasons: present([status, isWeighed && agreed(standing, rules), paid(standing)]),
+    reasons: present([status, isWeighed && agreed(standing, rules), paid(standing, board)]),
     advice: present([zeroScore(standing, board), advice]),
   };
 }
@@ -188,6 +193,7 @@ export function assessMiner(standing: Standing, rules: Rules, board?: Leaderboar
     };
     return { reasons: [paid(standing, board)], advice: [advice] };
   }
+  if (board?.track?.share_ppm === 0) return RETIRED;
   if (board && isCompetition(board)) return assessEntrant(standing, rules, board);
   const goal =
     board && hasLeaderRule(board)
@@ -212,6 +218,13 @@ export function assessMiner(standing: Standing, rules: Rules, board?: Leaderboar
             : "Miners are paid as soon as validators have scored them and their weights count.",
         },
       ],
+    };
+  }
+  // The result has the consensus and clipping of the whole matrix, which do not decide a track's pay.
+  if (board?.track) {
+    return {
+      reasons: [weighed(standing), paid(standing, board)],
+      advice: present([missingValidators(standing, rules, board.track.least_score_ppm), goal, delay(rules)]),
     };
   }
   const weighted = counted(standing).some((one) => shareOf(one, standing.result) > 0);

@@ -1,5 +1,14 @@
 // One participant, by uid or hotkey: what it earns, and why.
-import { useApi, useBoard, useLoad, useNode, useStatus, useSubnet } from "../../api/hooks.ts";
+import {
+  BoardContext,
+  useApi,
+  useBoard,
+  useBoards,
+  useLoad,
+  useNode,
+  useStatus,
+  useSubnet,
+} from "../../api/hooks.ts";
 import type { MetagraphRow, Rounds, Seat } from "../../api/types.ts";
 import { href, parseIndex, type ViewProps } from "../../app/router.ts";
 import {
@@ -56,7 +65,7 @@ function Registered({ profile, own, seat }: { profile: Profile; own: boolean; se
   const { external_weights } = useSubnet();
   const hasRounds = own && !isEntrant && !external_weights;
   const rounds = useApi<Rounds>(hasRounds && full ? ROUNDS : null);
-  const risk = replacementRisk(profile, board);
+  const risk = replacementRisk(profile, ...useBoards());
   return (
     <>
       {risk?.urgent && (
@@ -110,6 +119,7 @@ export function Participant({ param }: ViewProps) {
   const linked = profile.data?.linked;
   const uid = row?.uid ?? asked;
   const own = row?.hotkey === hotkey;
+  const defaultBoard = useBoard();
   const name = profile.data?.name;
   const seat = useSeats()?.seats.find((one) => one.hotkey === row?.hotkey);
   return (
@@ -136,7 +146,13 @@ export function Participant({ param }: ViewProps) {
       </PageHeader>
       <Async of={profile} what="the participant">
         {(data) =>
-          data ? <Registered profile={data} own={own} seat={seat} /> : <Unregistered uid={asked} />
+          data ? (
+            <BoardContext.Provider value={data.board ?? defaultBoard}>
+              <Registered profile={data} own={own} seat={seat} />
+            </BoardContext.Provider>
+          ) : (
+            <Unregistered uid={asked} />
+          )
         }
       </Async>
     </>

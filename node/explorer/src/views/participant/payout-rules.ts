@@ -7,24 +7,28 @@ import {
   formatMargin,
   formatPpm,
   formatTrueLead,
+  hasOpenTrials,
   isCompetition,
   leadCap,
-  SECOND_TRIAL,
+  luckNote,
+  qualifyingScore,
 } from "../leaderboard/contest.ts";
 import { units, type Finding } from "./finding.ts";
 import type { Standing } from "./load.ts";
 
 /** Uses only the epoch's result, because the rule may have been revised since. */
-export function paidByLeaderRule({ result }: Standing, { leader }: Standings): Finding {
+export function paidByLeaderRule({ result, trackUids }: Standing, { leader }: Standings): Finding {
+  const whose = trackUids ? "track’s" : "miners’";
   const isPaid = BigInt(result.paid_rao) > 0n;
   const title = isPaid ? `It earned ${units(result.paid_rao)}` : "It earned nothing";
-  if (!leader) return { title, text: "There was no leader, so the miners’ part of the emission was burned." };
+  if (!leader)
+    return { title, text: `There was no leader, so the ${whose} part of the emission was burned.` };
   if (leader.uid !== result.uid) {
     const unpaid =
       result.incentive > 0 ? `, so its incentive of ${formatShare(result.incentive)} is not paid` : "";
     const text = isPaid
       ? `The leader is uid ${leader.uid}. This miner is paid as a former leader, or by incentive from what the leaders’ shares leave.`
-      : `The miners’ pay goes to the leader, uid ${leader.uid}${unpaid}.`;
+      : `The ${whose} pay goes to the leader, uid ${leader.uid}${unpaid}.`;
     return { title, text };
   }
   if (result.consensus === 0 && !isPaid)
@@ -35,7 +39,7 @@ export function paidByLeaderRule({ result }: Standing, { leader }: Standings): F
     };
   const pay = isPaid
     ? "The leader’s share does not depend on its incentive."
-    : "Nothing was left after the burn, or nothing was emitted.";
+    : `Nothing was left after the burn, ${trackUids ? "its track’s share was burned, " : ""}or nothing was emitted.`;
   return { title, text: `It has led for ${plural(leader.epochs, "epoch")}. ${pay}` };
 }
 
@@ -43,12 +47,13 @@ const holdOf = (board: Leaderboard) => plural(board.payout?.hold ?? 0, "counted 
 
 function defend(board: Leaderboard, advice: string): Finding {
   const rival = board.challengers.find(({ epochs }) => epochs > 0);
+  const duration = hasOpenTrials(board) ? "until validators are sure of it" : `for ${holdOf(board)}`;
   const threat = rival
     ? ` Uid ${rival.uid} has a lead of ${formatTrueLead(rival, leadCap(board))} after ${plural(rival.epochs, "epoch")}.`
     : "";
   return {
     title: "Keep the lead",
-    text: `A challenger needs over ${formatMargin(board)} more ${isCompetition(board) ? "score" : "weight"} for ${holdOf(board)}.${threat} ${advice}`,
+    text: `A challenger needs over ${formatMargin(board)} more ${isCompetition(board) ? "score" : "weight"} ${duration}.${threat} ${advice}`,
     urgent: rival !== undefined && rival.lead_ppm > board.margin_ppm,
   };
 }
@@ -117,12 +122,15 @@ function pendingEntry(board: Leaderboard, uid: number): Entry | undefined {
   if (!trial) return undefined;
   const lead =
     board.leader && trial.epochs > 0 ? `, with a lead of ${formatTrueLead(trial, leadCap(board))}` : "";
-  const goal = board.leader ? `its lead in score exceeds ${formatMargin(board)}` : "it scores above 0";
-  const confirmation = board.leader && comparesScores(board) && !trial.second_trial ? ` ${SECOND_TRIAL}` : "";
+  const goal = board.leader
+    ? `its lead in score exceeds ${formatMargin(board)}`
+    : `it scores ${qualifyingScore(board)}`;
+  const confirmation =
+    board.leader && comparesScores(board) && !trial.second_trial ? ` ${luckNote(board)}` : "";
   return {
     status: {
       title: `Its submission is on ${trial.second_trial ? "its second " : ""}trial`,
-      text: `It has ${trial.epochs} of ${holdOf(board)}${lead}.`,
+      text: `It has ${trial.epochs} of ${hasOpenTrials(board) ? "at most " : ""}${plural(trial.hold, "counted epoch")}${lead}.`,
     },
     advice: {
       title: "Wait for the verdict",
@@ -159,6 +167,8 @@ export function entryOf(board: Leaderboard, uid: number): Entry {
           text: `Its lead was ${formatTrueLead(verdict, leadCap(board))} after ${plural(verdict.epochs, "counted epoch")}.`,
         }
       : { title: "Its submission was replaced", text: `${won}, and no longer leads.` };
-  const goal = board.leader ? `beat the leader by more than ${formatMargin(board)}` : "score above 0";
+  const goal = board.leader
+    ? `beat the leader by more than ${formatMargin(board)}`
+    : `score ${qualifyingScore(board)}`;
   return { status, advice: { title: "Submit a better one", text: `It must ${goal}. ${RESUBMIT}` } };
 }

@@ -7,29 +7,31 @@ import type { Profile } from "./load.ts";
 
 const onCommittee = (row: MetagraphRow) => row.permit && BigInt(row.stake_rao) > 0n;
 
-/** The order in which candidates are replaced. With `[payout]`, incentive stands for pay. */
-function compare(a: MetagraphRow, b: MetagraphRow, byIncentive: boolean): number {
-  const merit = byIncentive ? a.incentive - b.incentive : Number(BigInt(a.paid_rao) - BigInt(b.paid_rao));
-  return merit || a.registered_at - b.registered_at || a.uid - b.uid;
+/** With `[payout]`, incentive stands for pay. With tracks, a paid miner's rank on its track does. */
+function merit({ incentive, paid_rao, rank }: MetagraphRow, board?: Leaderboard): bigint {
+  const pay = BigInt(board?.payout ? incentive : paid_rao);
+  return board?.track && rank && pay > 0n ? 2n ** 64n - BigInt(rank) : pay;
+}
+
+/** The order in which candidates are replaced. */
+function compare(a: MetagraphRow, b: MetagraphRow, board?: Leaderboard): number {
+  return Number(merit(a, board) - merit(b, board)) || a.registered_at - b.registered_at || a.uid - b.uid;
 }
 
 /** The uids that the leader rule spares, and how far. */
-function spared(board?: Leaderboard): Map<number | null, Finding> {
-  if (!board) return new Map();
+function spared(board: Leaderboard): (readonly [number | null, Finding])[] {
   const never = { title: "None", text: "The leader and submissions on trial are never replaced." };
   const last = { title: "Low", text: "Paid former leaders and then queued submissions are replaced last." };
   const late = [...board.queue, ...board.former_leaders.filter(({ share_ppm }) => share_ppm > 0)];
   const safe = [...(board.leader ? [board.leader] : []), ...(board.competition ? board.challengers : [])];
-  return new Map([
-    ...late.map(({ uid }) => [uid, last] as const),
-    ...safe.map(({ uid }) => [uid, never] as const),
-  ]);
+  return [...late.map(({ uid }) => [uid, last] as const), ...safe.map(({ uid }) => [uid, never] as const)];
 }
 
 export function replacementRisk(
   { row, rows, epoch, registration }: Profile,
-  board?: Leaderboard,
+  ...boards: Leaderboard[]
 ): Finding | undefined {
+  const [board] = boards;
   if (!registration) return undefined;
   if (onCommittee(row)) return { title: "None", text: "Members of the committee are never replaced." };
   if (row.uid === burnUid(board)) return { title: "None", text: "The burn uid is never replaced." };
@@ -46,7 +48,7 @@ export function replacementRisk(
       urgent: true,
     };
   }
-  const exceptions = spared(board);
+  const exceptions = new Map(boards.flatMap(spared));
   if (exceptions.has(row.uid)) return exceptions.get(row.uid);
   const immune = (one: MetagraphRow) => one.immune_until > epoch + 1;
   if (immune(row)) {
@@ -59,7 +61,7 @@ export function replacementRisk(
     .filter(
       (one) => !onCommittee(one) && !immune(one) && !exceptions.has(one.uid) && one.uid !== burnUid(board),
     )
-    .filter((one) => compare(one, row, board?.payout != null) < 0).length;
+    .filter((one) => compare(one, row, board) < 0).length;
   return {
     title: before < registration.per_epoch ? "At risk" : "Low",
     text: `The subnet is full, so each registration replaces a low-ranked participant. Of those without immunity, ${before} would go before this one.`,

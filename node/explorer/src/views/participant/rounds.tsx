@@ -10,7 +10,7 @@ import {
   formatCount,
   None,
   Notice,
-  sentence,
+  Sentence,
   Table,
   Text,
   type Column,
@@ -24,10 +24,10 @@ function State({ finished, problems }: RoundReport) {
 function Report({ summary, problems }: RoundReport) {
   return (
     <div class="wrap">
-      <Text>{sentence(summary)}</Text>
+      <Sentence>{summary}</Sentence>
       {problems.map(({ cause, message }) => (
         <p key={cause} class="hint">
-          <Text>{sentence(message)}</Text>
+          <Sentence>{message}</Sentence>
         </p>
       ))}
     </div>
@@ -67,7 +67,7 @@ function Reports({ problem, rounds }: Rounds) {
           tone="bad"
           title={problem.cause === "scored_zero" ? "This miner does not earn." : "This node cannot work."}
         >
-          <Text>{sentence(problem.message)}</Text>
+          <Sentence>{problem.message}</Sentence>
         </Notice>
       )}
       {rounds.length > 0 ? (

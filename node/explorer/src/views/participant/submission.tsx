@@ -1,6 +1,7 @@
 // A miner's submission, and what each validator reports about it.
 import { useApi, useBoard, useNode } from "../../api/hooks.ts";
 import type { SubmissionDetail, SubmissionReports, ValidatorReport } from "../../api/types.ts";
+import { href } from "../../app/router.ts";
 import {
   Async,
   Badge,
@@ -14,7 +15,7 @@ import {
   Pager,
   plural,
   ratio,
-  sentence,
+  Sentence,
   Table,
   Text,
   UidLink,
@@ -22,7 +23,7 @@ import {
   type Column,
 } from "../../ui/index.ts";
 import { formatLead, formatMargin, formatMetric, formatScore, WITHHELD } from "../leaderboard/contest.ts";
-import { formatProgress } from "../leaderboard/gauges.tsx";
+import { CountedEpochs } from "../leaderboard/gauges.tsx";
 import { Command, Lead, sourceOf, Submission } from "../leaderboard/parts.tsx";
 import { StatusBadge } from "../leaderboard/submissions.tsx";
 
@@ -49,7 +50,7 @@ function Problems({
     <div class="wrap">
       {texts.map((text) => (
         <p>
-          <Text>{sentence(text)}</Text>
+          <Sentence>{text}</Sentence>
         </p>
       ))}
     </div>
@@ -130,7 +131,9 @@ function Details(submission: SubmissionDetail) {
             : `From epoch ${Math.max(starts, submission.epoch + 1)} at the earliest`}
         </Fact>
       ) : (
-        <Fact label="Trial">{formatProgress(epochs, hold)} counted</Fact>
+        <Fact label="Trial">
+          <CountedEpochs epochs={epochs} hold={hold} /> counted
+        </Fact>
       )}
       {scores && (
         <Fact label="Score" hint={`Its mean in its trial; ${sourceOf(scores)}.`}>
@@ -165,7 +168,7 @@ function Details(submission: SubmissionDetail) {
 
 /** Renders nothing for a miner without a submission. */
 export function SubmissionCards({ uid }: { uid: number }) {
-  const { queue, challengers, decided } = useBoard();
+  const { queue, challengers, decided, track } = useBoard();
   const isPrivate = useNode().access === "full";
   const exists = [...queue, ...challengers, ...decided].some((row) => row.uid === uid);
   const detail = useApi<SubmissionDetail>(exists ? `v1/submissions/${uid}` : null);
@@ -173,7 +176,10 @@ export function SubmissionCards({ uid }: { uid: number }) {
   if (!exists) return null;
   return (
     <>
-      <Card title="Submission" actions={<a href="#/leaderboard">Leaderboard</a>}>
+      <Card
+        title="Submission"
+        actions={<a href={href("/leaderboard", { track: track?.name })}>Leaderboard</a>}
+      >
         <Async of={detail} what="the submission">
           {(data) => <Details {...data} />}
         </Async>

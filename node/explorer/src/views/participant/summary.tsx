@@ -1,17 +1,19 @@
 // A participant's headline figures, keys and membership.
-import { useBoard } from "../../api/hooks.ts";
+import { useBoard, useBoards } from "../../api/hooks.ts";
 import type { Seat } from "../../api/types.ts";
 import { links } from "../../app/router.ts";
 import {
   Amount,
   Badge,
   Card,
+  clean,
   EpochLink,
   Fact,
   Facts,
   formatAmount,
   formatCount,
   Hash,
+  None,
   Percent,
   plural,
   Stat,
@@ -25,9 +27,9 @@ import { Heartbeat, SeatState } from "../network/seats.tsx";
 import type { Profile } from "./load.ts";
 import { replacementRisk } from "./replacement.ts";
 
-export function Headline({ row, rows, epoch }: Profile) {
-  const miners = rows.filter(({ role }) => role === "miner").length;
+export function Headline({ row, ranked, epoch }: Profile) {
   const board = useBoard();
+  const onTrack = board.track ? ` on track ${clean(board.track.name)}` : "";
   const share = (value: number) => <Percent value={value} decimals={shareDecimals(value)} />;
   return (
     <Stats>
@@ -57,15 +59,15 @@ export function Headline({ row, rows, epoch }: Profile) {
           <Stat
             label="Incentive"
             hint={
-              hasLeaderRule(board) || burnUid(board) === row.uid
+              board.track || hasLeaderRule(board) || burnUid(board) === row.uid
                 ? "Yuma’s value, not its pay"
                 : "Of miner rewards"
             }
           >
             {share(row.incentive)}
           </Stat>
-          <Stat label="Rank" hint={`Of ${plural(miners, "miner")}`}>
-            {formatCount(row.rank ?? miners)}
+          <Stat label="Rank" hint={`Of ${plural(ranked, "miner")}${onTrack}`}>
+            {board.track?.share_ppm === 0 ? <None /> : formatCount(row.rank ?? ranked)}
           </Stat>
           <Stat label="Consensus" hint="Median weight, by stake">
             {share(row.consensus)}
@@ -78,7 +80,7 @@ export function Headline({ row, rows, epoch }: Profile) {
 
 export function MembershipCard({ profile, seat }: { profile: Profile; seat?: Seat }) {
   const { row, linked, epoch } = profile;
-  const risk = replacementRisk(profile, useBoard());
+  const risk = replacementRisk(profile, ...useBoards());
   return (
     <Card title="Keys and membership">
       <Facts>

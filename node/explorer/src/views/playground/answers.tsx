@@ -10,8 +10,7 @@ import {
   Loading,
   Notice,
   plural,
-  sentence,
-  Text,
+  Sentence,
   UidLink,
 } from "../../ui/index.ts";
 import { Results } from "../verify/report.tsx";
@@ -94,7 +93,7 @@ export function Answers({ prompt, output }: AnswersProps) {
             </ol>
             {call.failures.map(({ uid, reason }) => (
               <Notice key={uid} tone="warn">
-                No answer from <UidLink uid={uid} />. <Text>{sentence(reason)}</Text>
+                No answer from <UidLink uid={uid} />. <Sentence>{reason}</Sentence>
               </Notice>
             ))}
           </div>

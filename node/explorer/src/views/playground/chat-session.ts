@@ -1,7 +1,7 @@
 // The conversation. It is kept outside the view, so that it survives a visit to another page.
 import { ApiError, toApiError } from "../../api/client.ts";
 import { Store } from "../../api/store.ts";
-import type { Subnet } from "../../api/types.ts";
+import type { Leaderboard, Subnet } from "../../api/types.ts";
 import { EventReader } from "../../verify/event-stream.ts";
 import { addChunk, type Choice } from "../../verify/gateway-output.ts";
 import { member, parseJson } from "../../verify/json-value.ts";
@@ -23,8 +23,9 @@ export interface Turn {
 export const turns = new Store<Turn[]>([]);
 let running: AbortController | undefined;
 
-export function modelOf({ task_params, task }: Subnet): string {
-  const model = member(task_params, "model");
+/** With tracks, the gateway knows each model by the name of its track. */
+export function modelOf({ task_params, task }: Subnet, { track }: Leaderboard): string {
+  const model = track?.name ?? member(task_params, "model");
   return typeof model === "string" ? model : task;
 }
 
@@ -37,7 +38,7 @@ export function clearConversation(): void {
   turns.set([]);
 }
 
-function requestBody(prompt: string, subnet: Subnet): string {
+function requestBody(prompt: string, model: string): string {
   const messages = turns.value
     .filter((turn) => turn.state === "done")
     .flatMap((turn) => [
@@ -47,7 +48,7 @@ function requestBody(prompt: string, subnet: Subnet): string {
   // The gateway refuses half of a surrogate pair, which pasted text can contain.
   messages.push({ role: "user", content: prompt.replace(/\p{Surrogate}/gu, "\ufffd") });
   return JSON.stringify({
-    model: modelOf(subnet),
+    model,
     messages,
     stream: true,
     stream_options: { include_usage: true },
@@ -91,9 +92,9 @@ function withChunk(turn: Turn, choices: Choice[], chunk: unknown, elapsedMs: num
 }
 
 /** Sends a message after the completed turns, and streams the answer into a new turn. */
-export async function send(prompt: string, subnet: Subnet): Promise<void> {
+export async function send(prompt: string, model: string, subnet: Subnet): Promise<void> {
   const controller = (running = new AbortController());
-  const body = requestBody(prompt, subnet);
+  const body = requestBody(prompt, model);
   const began = performance.now();
   const elapsed = () => performance.now() - began;
   const choices: Choice[] = [];
@@ -121,9 +122,9 @@ export async function send(prompt: string, subnet: Subnet): Promise<void> {
 }
 
 /** Replaces the last turn with a new attempt. */
-export function retry(subnet: Subnet): void {
+export function retry(model: string, subnet: Subnet): void {
   const last = turns.value.at(-1);
   if (!last || last.state === "streaming") return;
   turns.set(turns.value.slice(0, -1));
-  void send(last.prompt, subnet);
+  void send(last.prompt, model, subnet);
 }

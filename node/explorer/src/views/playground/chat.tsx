@@ -1,5 +1,5 @@
 import { useLayoutEffect, useRef } from "preact/hooks";
-import { useSubnet } from "../../api/hooks.ts";
+import { useBoard, useSubnet } from "../../api/hooks.ts";
 import { Store, useStore } from "../../api/store.ts";
 import { Card, Empty, Field, Text } from "../../ui/index.ts";
 import { clearConversation, modelOf, retry, send, stop, turns, type Turn } from "./chat-session.ts";
@@ -48,13 +48,14 @@ function Log({ all }: { all: Turn[] }) {
 
 function Composer({ last }: { last: Turn | undefined }) {
   const subnet = useSubnet();
+  const model = modelOf(subnet, useBoard());
   const text = useStore(draft);
   const isStreaming = last?.state === "streaming";
   const submit = (event: Event) => {
     event.preventDefault();
     if (isStreaming || text.trim() === "") return;
     draft.set("");
-    void send(text.trim(), subnet);
+    void send(text.trim(), model, subnet);
   };
   return (
     <div class="chat-composer">
@@ -77,13 +78,14 @@ function Composer({ last }: { last: Turn | undefined }) {
 
 export function Chat() {
   const subnet = useSubnet();
+  const model = modelOf(subnet, useBoard());
   const all = useStore(turns);
   const last = all.at(-1);
   const canRetry = last?.state === "failed" || last?.state === "stopped";
   const actions = last && (
     <>
       {canRetry && (
-        <button type="button" class="button" onClick={() => retry(subnet)}>
+        <button type="button" class="button" onClick={() => retry(model, subnet)}>
           Try again
         </button>
       )}
@@ -97,7 +99,7 @@ export function Chat() {
       title="Chat"
       hint={
         <>
-          Model: <Text>{modelOf(subnet)}</Text>
+          Model: <Text>{model}</Text>
         </>
       }
       actions={actions}
@@ -105,7 +107,7 @@ export function Chat() {
     >
       <div class="stack">
         <Log all={all} />
-        <KeyField onEnter={() => canRetry && retry(subnet)} />
+        <KeyField onEnter={() => canRetry && retry(model, subnet)} />
         <Composer last={last} />
       </div>
     </Card>

@@ -2,6 +2,7 @@ import { useBoard, useNode, useSubnet } from "../../api/hooks.ts";
 import { href } from "../../app/router.ts";
 import { Card, Empty, PageHeader, Text } from "../../ui/index.ts";
 import { answersTasks, isCompetition } from "../leaderboard/contest.ts";
+import { TrackSelector } from "../tracks/selector.tsx";
 import { Chat } from "./chat.tsx";
 import { Digits } from "./digits.tsx";
 import { JsonTask } from "./json-task.tsx";
@@ -34,10 +35,12 @@ function WithoutRounds() {
 }
 
 function NotHosted() {
+  const track = useBoard().track?.name;
   return (
     <Card>
       <Empty title="This node does not run the leader">
-        The <a href="#/leaderboard">leaderboard</a> shows how to download a public submission.
+        The <a href={href("/leaderboard", { track })}>leaderboard</a> shows how to download a public
+        submission.
       </Empty>
     </Card>
   );
@@ -67,6 +70,7 @@ export function Playground() {
           </>
         )}
       </PageHeader>
+      <TrackSelector />
       {!answersTasks(board) ? <NotHosted /> : playground ? <Form /> : <Unpublished />}
     </>
   );

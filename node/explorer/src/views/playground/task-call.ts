@@ -9,6 +9,7 @@ import { checkReceipt, type CheckedReceipt } from "./receipt-status.tsx";
 export interface CallOptions {
   miners: number;
   timeoutMs: number;
+  track?: string;
 }
 
 export type CheckedAnswer = TaskAnswer & {
@@ -34,12 +35,13 @@ export function resetTask(): void {
 /** `input` is JSON text. It is sent unchanged, because the receipts cover its exact bytes. */
 export async function sendTask(
   input: string,
-  { miners, timeoutMs }: CallOptions,
+  { miners, timeoutMs, track }: CallOptions,
   subnet: Subnet,
 ): Promise<void> {
   resetTask();
   const { signal } = (running = new AbortController());
-  const body = `{"input":${input},"miners":${miners},"timeout_ms":${timeoutMs}}`;
+  const options = JSON.stringify({ miners, timeout_ms: timeoutMs, track });
+  const body = `{"input":${input},${options.slice(1)}`;
   const check = (answer: TaskAnswer) =>
     checkReceipt({ request: body, response: JSON.stringify(answer, null, 2) }, subnet);
   taskCall.set({ state: "waiting" });
@@ -54,8 +56,9 @@ export async function sendTask(
 }
 
 /** The JSON text of a random input from a validator's latest round. */
-export async function fetchSample(): Promise<string> {
-  const response = await request(`v1/tasks/sample?number=${Math.floor(Math.random() * 65_536)}`);
+export async function fetchSample(track?: string): Promise<string> {
+  const ofTrack = track ? `&track=${encodeURIComponent(track)}` : "";
+  const response = await request(`v1/tasks/sample?number=${Math.floor(Math.random() * 65_536)}${ofTrack}`);
   const input = rawMember(await response.text(), "input");
   if (input === undefined) throw new ApiError(-1, "malformed", "The sample has no input.");
   return input;

@@ -4,7 +4,7 @@ import { toApiError, type ApiError } from "../../api/client.ts";
 import { useBoard, useSubnet } from "../../api/hooks.ts";
 import { useStore } from "../../api/store.ts";
 import { useChoice } from "../../app/router.ts";
-import { Field, formatDuration, Notice, sentence, Text } from "../../ui/index.ts";
+import { Field, formatDuration, Notice, Sentence, sentence } from "../../ui/index.ts";
 import { isCompetition } from "../leaderboard/contest.ts";
 import { KeyField } from "./key-field.tsx";
 import { fetchSample, resetTask, sendTask, taskCall } from "./task-call.ts";
@@ -16,7 +16,7 @@ export function ErrorNotice({ title, error }: { title: string; error: ApiError }
   return (
     <div role="alert">
       <Notice tone="bad" title={title}>
-        <Text>{[error.message, error.hint ?? ""].filter(Boolean).map(sentence).join(" ")}</Text>
+        <Sentence>{[error.message, error.hint ?? ""].filter(Boolean).map(sentence).join(" ")}</Sentence>
       </Notice>
     </div>
   );
@@ -50,13 +50,14 @@ function NumberChoice<T extends string>({ label, choices, value, format, onChang
 export function AskControls({ prepare }: { prepare: () => string | null }) {
   const subnet = useSubnet();
   const isHosted = isCompetition(useBoard());
+  const track = useBoard().track?.name;
   const isWaiting = useStore(taskCall).state === "waiting";
   const [miners, setMiners] = useChoice("miners", MINERS);
   const [seconds, setSeconds] = useChoice("timeout", TIMEOUT_SECONDS);
   const ask = () => {
     const input = prepare();
     if (input === null) resetTask();
-    else void sendTask(input, { miners: Number(miners), timeoutMs: Number(seconds) * 1_000 }, subnet);
+    else void sendTask(input, { miners: Number(miners), timeoutMs: Number(seconds) * 1_000, track }, subnet);
   };
   return (
     <>
@@ -83,11 +84,12 @@ export function AskControls({ prepare }: { prepare: () => string | null }) {
 /** A button that loads a sample, and the notice to show if that fails. */
 export function useSample(onSample: (input: string) => void) {
   const [state, setState] = useState<"idle" | "loading" | ApiError>("idle");
+  const track = useBoard().track?.name;
   const load = async () => {
     if (state === "loading") return;
     setState("loading");
     try {
-      onSample(await fetchSample());
+      onSample(await fetchSample(track));
       setState("idle");
     } catch (error) {
       setState(toApiError(error));

@@ -20,10 +20,10 @@ import { encodeAddress } from "../../verify/address.ts";
 import { toHex } from "../../verify/bytes.ts";
 import type { Proven, ProvenEraPay, ProvenPayout } from "../../verify/proven.ts";
 import { Refusal } from "../../verify/refusal.ts";
-import { INCENTIVE_IS_NOT_PAY } from "../leaderboard/contest.ts";
 import { StandingsCard } from "../leaderboard/standings.tsx";
 import { FactorWithStatus } from "../marking/factor.tsx";
 import { statusOf } from "../marking/status.ts";
+import { incentiveNote } from "../tracks/tracks.ts";
 import { download } from "./files.tsx";
 import type { Origin, Outcome } from "./proof-job.ts";
 import { ProofSteps } from "./proof-steps.tsx";
@@ -107,7 +107,7 @@ function PayoutFacts({ proven, isLocal }: FactsProps<ProvenPayout>) {
       {figures && <ColdkeyFact coldkey={figures.coldkey} isLocal={isLocal} />}
       {figures && (
         <>
-          <Fact label="Incentive" hint={proven.payout?.standings && INCENTIVE_IS_NOT_PAY}>
+          <Fact label="Incentive" hint={incentiveNote(proven.payout)}>
             <Percent value={figures.incentive} />
           </Fact>
           <Fact label="Dividends" hint={figures.marking && "Yuma’s value, before the factor."}>

@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from "node:url";
 
+import { MARKUP } from "./markup.mjs";
 import { MODEL } from "./model-server.mjs";
 import { Testnet } from "./testnet.mjs";
 import { SLOWDOWN } from "./wait.mjs";
@@ -82,6 +83,21 @@ export function startLeaderRule() {
     ["[payout]", { leader: true, hold: 2, burn: 0.25 }],
   ];
   return Testnet.start(tables, (net) => net.nodes.bootnode.untilEpoch(1));
+}
+
+/** The same task under the leader rule, with `miner` and `rival` on a track each, and an empty track. */
+export function startTracks() {
+  const tables = [
+    ["", { rules: 4 }],
+    ...echoTables.filter(([, { behaviour }]) => behaviour !== "offline"),
+    node("rival", "miner", { command: ECHO, track: "small" }),
+    ["[manifest.tracks.large]", { share: 0.6 }],
+    ["[manifest.tracks.small]", { share: 0.3, least_score: 0.05, "params.note": MARKUP.name }],
+    ["[manifest.tracks.empty]", { share: 0.1 }],
+    ["[payout]", { leader: true, hold: 2 }],
+  ];
+  const arePaid = ({ tracks }) => tracks.every(({ uids, paid_rao }) => uids.length === 0 || paid_rao > 0);
+  return Testnet.start(tables, (net) => net.nodes.bootnode.until("paid tracks", "v1/tracks", arePaid));
 }
 
 async function answersChat(gateway) {

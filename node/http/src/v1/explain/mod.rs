@@ -7,6 +7,7 @@
 
 mod marking;
 mod payout;
+mod tracks;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,6 +16,7 @@ use axum::extract::rejection::{PathRejection, QueryRejection};
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, header};
 use axum::response::{IntoResponse, Response};
+use ganglion_api::internal::TrackOutcome;
 use ganglion_api::types::Amount;
 use ganglion_api::{ExplainedRow, Explanation};
 use ganglion_consensus::ledger::{EpochResult, ResultRow, State as Ledger};
@@ -136,6 +138,7 @@ fn role_of(state: &Ledger, row: &ResultRow) -> Option<Role> {
 
 /// The data from which an epoch's explanation is generated.
 struct Explainer<'a> {
+    state: &'a Ledger,
     rules: &'a Hyperparameters,
     result: &'a EpochResult,
     weights: &'a BTreeMap<Uid, EffectiveWeights>,
@@ -146,6 +149,7 @@ struct Explainer<'a> {
     stakes: BTreeMap<Uid, u64>,
     factors: Option<Factors<'a>>,
     contest: Option<Contest<'a>>,
+    tracks: Vec<TrackOutcome>,
 }
 
 impl<'a> Explainer<'a> {
@@ -164,7 +168,8 @@ impl<'a> Explainer<'a> {
         let factors = Factors::of(result);
         let rules = state.hyperparameters();
         let contest = Contest::of(result, rules.extensions);
-        Self { rules, result, weights, roles, permits, stakes, factors, contest }
+        let tracks = TrackOutcome::all(&result.header.extensions);
+        Self { state, rules, result, weights, roles, permits, stakes, factors, contest, tracks }
     }
 
     fn all_stake(&self) -> u64 {
@@ -183,7 +188,11 @@ impl<'a> Explainer<'a> {
 
     fn summary(&self) -> Vec<String> {
         let mut text = vec![self.paid_out()];
-        text.extend(self.contest.as_ref().and_then(Contest::summary));
+        if self.tracks.is_empty() {
+            text.extend(self.contest.as_ref().and_then(Contest::summary));
+        } else {
+            text.extend(self.tracks_summary());
+        }
         if self.by_merit() {
             text.extend(self.yuma());
         }
@@ -301,8 +310,12 @@ impl<'a> Explainer<'a> {
         }
         if role != Some(Role::Validator) || row.incentive > 0 {
             text.push(' ');
-            text.push_str(&self.mining(row));
-            text.extend(self.contest.as_ref().map(|contest| contest.explain(row)));
+            if self.tracks.is_empty() {
+                text.push_str(&self.mining(row));
+                text.extend(self.contest.as_ref().map(|contest| contest.explain(row)));
+            } else {
+                text.push_str(&self.mining_on_track(row));
+            }
         }
         if role == Some(Role::Validator) || row.dividends > 0 {
             text.push(' ');

@@ -5,13 +5,15 @@
 
 use ganglion_api::competition::{PayoutOutcome, Standings, show_percent};
 use ganglion_api::internal::show_capped_lead;
+use ganglion_consensus::internal::track_results;
 use ganglion_consensus::ledger::{EpochResult, ResultRow};
+use ganglion_services::internal::explains_pay;
 use ganglion_types::internal::Rules;
 use ganglion_types::{Extensions, Rao};
 
 use crate::payments::Payments;
 
-/// The data for explaining an epoch in which `[payout]` had an effect.
+/// The data for explaining an epoch in which `[payout]` or tracks had an effect.
 pub(super) struct Contest<'a> {
     result: &'a EpochResult,
     payments: Payments,
@@ -25,7 +27,17 @@ impl<'a> Contest<'a> {
         let outcome = PayoutOutcome::from(result.header.extensions);
         let payments = Payments::of_result(result);
         let standings = outcome.standings;
-        (outcome != PayoutOutcome::default()).then_some(Self { result, payments, standings, rules })
+        explains_pay(&result.header.extensions).then_some(Self {
+            result,
+            payments,
+            standings,
+            rules,
+        })
+    }
+
+    /// Narrows the epoch to one track's standings.
+    pub(super) const fn with(&self, standings: Standings) -> Self {
+        Self { standings: Some(standings), ..*self }
     }
 
     pub(super) const fn has_leader_rule(&self) -> bool {
@@ -85,7 +97,13 @@ impl<'a> Contest<'a> {
             return if row.incentive > 0 && !is_by_uid { burned.into() } else { String::new() };
         };
         let uid = row.uid.get();
+        let has_tracks = track_results(&self.result.header.extensions).next().is_some();
         let mut text = match standings.leader {
+            None if has_tracks => " The track has no leader, so its share was burned.".into(),
+            Some(leader) if leader.uid == uid && has_tracks && mining == 0 => {
+                return " It leads, but a leader is unpaid while it scores 0 or below least_score, \
+                        or too little stake weighs it.".into();
+            }
             None => " There is no leader, so the miners' part was burned.".into(),
             Some(leader) if leader.uid == uid => {
                 return leading(row, mining, leader.epochs, &self.rules);
@@ -101,10 +119,14 @@ impl<'a> Contest<'a> {
             }
         };
         if let Some(challenger) = standings.challenger.filter(|rival| rival.uid == uid) {
-            text += &format!(
-                " As challenger it has {} of the {} counted epochs that it needs",
-                challenger.epochs, standings.hold
-            );
+            let hold = standings.hold;
+            let limit = match self.rules.competition {
+                Some(_) if self.rules.rules >= Rules::V4 => {
+                    format!("at most {hold} counted epochs")
+                }
+                _ => format!("the {hold} counted epochs that it needs"),
+            };
+            text += &format!(" As challenger it has {} of {limit}", challenger.epochs);
             if standings.leader.is_some() {
                 let lead = show_capped_lead(challenger.lead_ppm, standings.margin_ppm);
                 let margin = show_percent(standings.margin_ppm);

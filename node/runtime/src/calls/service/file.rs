@@ -1,6 +1,7 @@
 //! Persists the service factors in the data directory, so that a restart does not clear penalties.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::num::NonZeroU8;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -8,9 +9,10 @@ use ganglion_base::files::{self, Access};
 use ganglion_consensus::ledger::State;
 use ganglion_gateway::audit::Evidence;
 use ganglion_types::Uid;
+use ganglion_types::internal::TrackId;
 use serde::{Deserialize, Serialize};
 
-use super::{FACTOR_MIN, ProbeFailure, Record, Service, Source};
+use super::{FACTOR_MIN, ProbeFailure, Record, Service, Source, tracks};
 
 const LOG: &str = "ganglion::probes";
 const FILE: &str = "service-factors.json";
@@ -35,6 +37,9 @@ struct StoredMiner {
     /// Together with `registered_at`, identifies the miner after a hotkey rotation.
     uid: u16,
     registered_at: u64,
+    /// The id of the record's track, unless it is the first. A miner has one entry per track.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    track: Option<NonZeroU8>,
     /// The factor and the grace of each gateway.
     sources: BTreeMap<usize, (f64, f64)>,
     failures: BTreeSet<ProbeFailure>,
@@ -100,14 +105,22 @@ impl FactorFile {
                 has_ever_answered: true,
                 ..Record::default()
             };
-            records.insert(hotkey, record);
+            let track = TrackId(miner.track.map_or(0, NonZeroU8::get));
+            let own = records.entry(hotkey).or_default();
+            if track == tracks::of(state, &hotkey).id {
+                *own = Record { former: std::mem::take(&mut own.former), ..record };
+            } else {
+                own.former.insert(track, record);
+            }
         }
     }
 
     /// Replaces the file atomically with the current records. Blocks on disk I/O.
     pub(in crate::calls) fn save(&self, service: &Service) {
-        let Some(state) = service.state().clone() else { return };
-        let miner = |(hotkey, record): (_, &Record)| {
+        // The lock keeps a switch from coming between the state and the records.
+        let followed = service.state();
+        let Some(state) = followed.clone() else { return };
+        let miner = |hotkey: &_, track: TrackId, record: &Record| {
             if !record.has_ever_answered {
                 return None;
             }
@@ -118,12 +131,19 @@ impl FactorFile {
                 hotkey: ToString::to_string(hotkey),
                 uid: uid.get(),
                 registered_at: state.participant(uid)?.registered_at.get(),
+                track: NonZeroU8::new(track.0),
                 sources: sources.collect(),
                 failures: record.failures.clone(),
                 evidence: record.evidence.clone(),
             })
         };
-        let miners = service.records().iter().filter_map(miner).collect();
+        let mut miners = Vec::new();
+        for (hotkey, record) in &*service.records() {
+            miners.extend(miner(hotkey, tracks::of(&state, hotkey).id, record));
+            miners.extend(record.former.iter().filter_map(|(id, old)| miner(hotkey, *id, old)));
+        }
+        drop(followed);
+
         let subnet = state.subnet().to_hex();
         let stored = Stored { version: VERSION, subnet, gateways: self.gateways.clone(), miners };
         let bytes = serde_json::to_vec(&stored).expect("the factors are plain data");

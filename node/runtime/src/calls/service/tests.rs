@@ -1,4 +1,5 @@
 use ganglion_services::fixture::{close, genesis, hotkey, key};
+use ganglion_types::internal::{Rules, Track, Tracks};
 use ganglion_types::{Body, Coldkey, Epoch, Item, Manifest, Operation, Rao, RegistryOp, op, sign};
 
 use super::*;
@@ -140,4 +141,53 @@ fn the_worst_gateway_counts_and_absence_does_not_clear_it() {
     assert_eq!(service.factor(&MINER), (0.0625, "it failed probes: cheap".into()));
     (0..40).for_each(|_| service.record(MINER, 1, Ok(())));
     assert!(service.factor(&MINER).0 > 0.99);
+}
+
+/// Returns a state with two tracks, in which the miner with hotkey 3 is on `track`.
+pub(in crate::calls) fn on_track(track: u8) -> Arc<State> {
+    let mut manifest = Manifest::clone(genesis(true).manifest());
+    let all =
+        ["a", "b"].map(|name| Track { name: name.into(), share: 500_000, ..Track::default() });
+    manifest.hyperparameters.extensions.rules = Rules::V4;
+    manifest.extensions.tracks.tracks = Tracks(all.into());
+    manifest.extensions.tracks.miners.extend((track > 0).then_some((hotkey(3), TrackId(track))));
+    Arc::new(State::genesis(manifest.into()).unwrap())
+}
+
+#[test]
+fn a_penalty_stays_with_its_track_through_switches_and_a_restart() {
+    let dir = tempfile::tempdir().unwrap();
+    let file = FactorFile::new(dir.path(), &[]);
+    let service = Service::default();
+    service.follow(&on_track(1));
+    let version = service.track_version(&hotkey(3));
+    fail(&service, hotkey(3), 0, "cheap");
+    service.round_scored(|_| true);
+
+    service.follow(&on_track(0));
+    assert_eq!(service.factor(&hotkey(3)), (1.0, String::new()));
+    assert_ne!(service.track_version(&hotkey(3)), version);
+    service.round_scored(|_| true);
+    file.save(&service);
+
+    let service = Service::default();
+    file.restore(&service, &on_track(0));
+    let elsewhere = service.factor(&hotkey(3)).0;
+    service.follow(&on_track(1));
+    assert_eq!([elsewhere, service.factor(&hotkey(3)).0], [1.0, AFTER_FAILURE]);
+}
+
+#[test]
+fn users_calls_compare_a_miner_only_with_those_of_its_track() {
+    let factors = [0, 1].map(|track| {
+        let service = Service::default();
+        service.follow(&on_track(track));
+        for _ in 0..16 {
+            service.record_answer(MINER, Kind::Long, 0, true);
+            service.record_answer(hotkey(3), Kind::Long, 0, false);
+        }
+        service.round_scored(|_| true);
+        service.factor(&hotkey(3)).0
+    });
+    assert_eq!(factors, [FACTOR_MIN, 1.0]);
 }

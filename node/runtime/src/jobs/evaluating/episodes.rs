@@ -85,11 +85,17 @@ impl Round<'_> {
     pub(super) async fn check_before_turn(&mut self) -> Result<(), Stop> {
         match self.check(0).await {
             Ok(()) => self.needs_check = false,
-            Err(stop) if !self.scheduler.has_started() => {
-                self.scheduler.scorer_is_down();
+            Err(_) if self.has_run => return Err(Stop::Postponed),
+            Err(Stop::Postponed) if self.scheduler.has_started() => return Err(Stop::Postponed),
+            Err(stop) => {
+                self.scheduler.scorer_is_down(self.made.track);
+                // A check that hangs in every epoch would keep the other tracks from running.
+                if matches!(stop, Stop::Postponed) && self.subnet.track.is_some() {
+                    let reason = "the check of the environment did not end in time".into();
+                    return Err(Stop::Void(VoidRound::new(Cause::ScorerSlow, reason)));
+                }
                 return Err(stop);
             }
-            Err(_) => return Err(Stop::Postponed),
         }
         Ok(())
     }

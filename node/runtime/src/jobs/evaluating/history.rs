@@ -7,8 +7,9 @@ use std::time::Duration;
 
 use ganglion_base::files::{self, Access};
 use ganglion_subnet::internal::Scheduler;
-use ganglion_types::Uid;
+use ganglion_types::internal::TrackId;
 use ganglion_types::package::PackageId;
+use ganglion_types::{Epoch, Uid};
 
 use super::Entry;
 use crate::jobs::validating::RoundTasks;
@@ -20,7 +21,9 @@ const FILE_BYTES: u64 = 1 << 20;
 /// The tasks and results of a round that is not published yet.
 #[derive(Debug)]
 pub(super) struct OpenRound {
-    pub(super) tasks: Arc<RoundTasks>,
+    pub(super) drawn: Epoch,
+    /// A track whose `make_task` failed has no tasks.
+    pub(super) tasks: BTreeMap<TrackId, Arc<RoundTasks>>,
     pub(super) package: Option<PackageId>,
     /// The time limit for scoring one submission. All get the same, or a copy of the leader that
     /// runs last could have more tasks scored than the leader.

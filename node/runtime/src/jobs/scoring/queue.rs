@@ -1,4 +1,4 @@
-//! The task that makes all `score` calls for miners' answers, as [`Triage`] directs.
+//! The task that makes all `score` calls for the answers of one track's miners, as [`Triage`] directs.
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -8,21 +8,23 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use ganglion_base::files::{self, Access};
+use ganglion_consensus::internal::TrackState;
 use ganglion_services::rounds::Cause;
 use ganglion_services::view::View;
 use ganglion_subnet::internal::triage::{
     Action, Bar, Batch, BatchResult, Call, Clock, Entrant, Fault, Outcome, Records, Triage,
 };
-use ganglion_subnet::{Response, Schedule};
+use ganglion_subnet::{InputExtension, Response, Schedule};
 use ganglion_types::marking::AUTHORS;
 use ganglion_worker::internal::Assessed;
 use ganglion_worker::{WorkerError, WorkerHandle};
-use tokio::sync::{mpsc, oneshot, watch};
-use tokio::task::{JoinSet, spawn_blocking};
+use tokio::sync::{Semaphore, mpsc, oneshot, watch};
+use tokio::task::{AbortHandle, JoinSet, spawn_blocking};
 use tokio::time::{Instant, sleep_until};
 
 use super::{ScoreError, Scoring, Tally, slots};
 use crate::jobs::reasons::bar_text;
+use crate::jobs::{CALL_BYTES, JobContext};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::jobs::scoring";
@@ -38,28 +40,60 @@ pub(in crate::jobs) struct ScoringQueue {
     /// Whether a call has taken the scorer down since it last began to make tasks.
     went_down: Arc<AtomicBool>,
     excused_until: watch::Receiver<Option<Instant>>,
+    /// The track's own budget, so that its stalled calls hold up no other track.
+    call_bytes: Arc<Semaphore>,
+    task: AbortHandle,
+}
+
+impl JobContext {
+    /// Starts a queue for each new track, and ends those of retired ones.
+    pub(in crate::jobs) fn update_queues(&mut self, tasks: &mut JoinSet<()>) {
+        for track in TrackState::all(&self.state) {
+            if track.is_active() {
+                self.scoring.entry(track.id).or_insert_with(|| {
+                    ScoringQueue::spawn(
+                        self.workers.records_file(track.id),
+                        self.view.clone(),
+                        tasks,
+                    )
+                });
+            } else if let Some(queue) = self.scoring.remove(&track.id) {
+                queue.task.abort();
+            }
+        }
+    }
+
+    /// Returns the excuse for the round that begins now, if a miner may be to blame for its loss.
+    pub(in crate::jobs) fn excuse(&self) -> Option<InputExtension> {
+        let excused = self.scoring.iter().filter(|(_, queue)| queue.is_excused());
+        let tracks: Vec<_> = excused.map(|(track, _)| *track).collect();
+        if tracks.len() == self.scoring.len() {
+            return Some(InputExtension::RoundExcused);
+        }
+        (!tracks.is_empty()).then_some(InputExtension::TracksExcused { tracks })
+    }
 }
 
 impl ScoringQueue {
-    /// Returns the handle, and the task for the caller to spawn. It keeps its records in `file`.
-    pub(in crate::jobs) fn new(
-        file: Option<PathBuf>,
-        view: View,
-    ) -> (Self, impl Future<Output = ()>) {
+    /// Adds the task to `tasks`. It keeps its records in `file`.
+    fn spawn(file: Option<PathBuf>, view: View, tasks: &mut JoinSet<()>) -> Self {
         let (requests, receiver) = mpsc::channel(1 + AUTHORS);
         let went_down = Arc::default();
         let (excuses, excused_until) = watch::channel(None);
-        let task = serve(receiver, file, view, Arc::clone(&went_down), excuses);
-        (Self { requests, went_down, excused_until }, task)
+        let task = tasks.spawn(serve(receiver, file, view, Arc::clone(&went_down), excuses));
+        let call_bytes = Arc::new(Semaphore::new(CALL_BYTES as usize));
+        Self { requests, went_down, excused_until, call_bytes, task }
     }
 
-    /// Whether a miner may be to blame if the round that begins now is lost.
-    pub(in crate::jobs) fn is_excused(&self) -> bool {
+    fn is_excused(&self) -> bool {
         self.excused_until.borrow().is_some_and(|until| Instant::now() < until)
     }
 
     /// Scores a batch by its deadline. Returns `None` if the node is stopping.
-    pub(super) async fn score(&self, scoring: Scoring) -> Option<Tally> {
+    pub(super) async fn score(&self, mut scoring: Scoring) -> Option<Tally> {
+        if scoring.context.has_tracks() {
+            scoring.context.call_bytes = Arc::clone(&self.call_bytes);
+        }
         let (reply, tally) = oneshot::channel();
         self.requests.send((scoring, reply)).await.ok()?;
         tally.await.ok()
@@ -139,7 +173,12 @@ async fn serve(
 
         let wake_at = host.triage.wake_at().map(|ms| host.started + Duration::from_millis(ms));
         tokio::select! {
-            Some(request) = requests.recv() => host.open(request),
+            Some(request) = requests.recv() => {
+                // A track moves to another handle when it becomes the default.
+                host.worker = request.0.worker.clone();
+                state = host.worker.state();
+                host.open(request);
+            }
             Some(Ok(finished)) = host.calls.join_next() => host.finish(finished),
             Some(_) = host.restarts.join_next() => {}
             Ok(()) = state.changed() => {}
@@ -159,7 +198,10 @@ async fn store(file: PathBuf, mut records: watch::Receiver<Records>) {
     while records.changed().await.is_ok() {
         let bytes = serde_json::to_vec(&*records.borrow_and_update()).unwrap_or_default();
         let file = file.clone();
-        let write = move || files::write_atomic(&file, &bytes, Access::Private, true);
+        let write = move || {
+            file.parent().filter(|dir| !dir.exists()).map(files::create_private_dir).transpose()?;
+            files::write_atomic(&file, &bytes, Access::Private, true)
+        };
         if let Ok(Err(error)) = spawn_blocking(write).await {
             tracing::warn!(target: LOG, %error, "cannot store the records of scorer failures");
         }
@@ -267,7 +309,7 @@ impl Host {
         let crash = self.crash.as_ref().filter(|_| result.has_failed);
         if let Some(error) = crash {
             let message = format!("the scorer failed: {error}. See the node's log");
-            scoring.context.problem(Cause::ScorerFailed, message);
+            scoring.context.track_problem(scoring.track, Cause::ScorerFailed, message);
         }
         let tally = std::mem::take(&mut *scoring.tally());
         if let Some(reply) = self.replies.remove(&batch) {

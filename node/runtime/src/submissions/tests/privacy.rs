@@ -43,14 +43,14 @@ fn coldkey(number: u8) -> Coldkey {
 }
 
 impl Subnet {
-    fn operate(&mut self, number: u8, nonce: u64, operation: Operation) {
+    pub(super) fn operate(&mut self, number: u8, nonce: u64, operation: Operation) {
         let (signer, valid_until) = (*hotkey(number).as_bytes(), self.state.next_epoch());
         let op = Body::RegistryOp(RegistryOp { signer, nonce, valid_until, operation });
         self.close(vec![Item::sign(*self.state.subnet(), op, &key(number))]);
     }
 
     /// Closes empty epochs until the condition is met.
-    fn close_until(&mut self, condition: impl Fn(&State) -> bool) {
+    pub(super) fn close_until(&mut self, condition: impl Fn(&State) -> bool) {
         while !condition(&self.state) {
             assert!(self.state.epoch().get() < 100);
             self.close(Vec::new());
@@ -71,30 +71,33 @@ impl Subnet {
     fn decide(&mut self, best: u8) {
         self.close_until(|state| state.contestants().contains(&state.queue()[0]));
         while !self.state.queue().is_empty() {
-            let (subnet, signer, epoch) =
-                (*self.state.subnet(), hotkey(1), self.state.next_epoch());
-            assert!(epoch.get() < 100);
             let best = self.state.uid_of(&hotkey(best));
-            let scored = |uid: Uid| (uid, if Some(uid) == best { 900_000 } else { 500_000 });
-            let means = self.state.contestants().into_iter().map(scored).collect();
-            let scores = RoundScores { leaves: Digest::new([1; 32]), means };
-            let reveal = WeightReveal {
-                signer,
-                mechid: 0,
-                epoch,
-                seq: epoch.get(),
-                committer: signer,
-                entries: scores.weights(self.state.manifest().task.score_power),
-                score_root: Sheet::root(&scores.to_bytes()),
-                salt: Digest::new([2; 32]),
-                task_preimage: fixture::element(1, epoch.get()),
-                sheet: scores.to_bytes(),
-            };
-            let commitment = reveal.commitment(&subnet);
-            let commit = WeightCommit { signer, mechid: 0, epoch, seq: epoch.get(), commitment };
-            for body in [Body::WeightCommit(commit), Body::WeightReveal(reveal)] {
-                self.close(vec![Item::sign(subnet, body, &key(1))]);
-            }
+            self.play(|uid| if Some(uid) == best { 900_000 } else { 500_000 });
+        }
+    }
+
+    /// Commits to one round's scores, and reveals them.
+    pub(super) fn play(&mut self, score: impl Fn(Uid) -> u32) {
+        let (subnet, signer, epoch) = (*self.state.subnet(), hotkey(1), self.state.next_epoch());
+        assert!(epoch.get() < 100);
+        let means = self.state.contestants().into_iter().map(|uid| (uid, score(uid))).collect();
+        let scores = RoundScores { leaves: Digest::new([1; 32]), means };
+        let reveal = WeightReveal {
+            signer,
+            mechid: 0,
+            epoch,
+            seq: epoch.get(),
+            committer: signer,
+            entries: scores.weights(self.state.manifest().task.score_power),
+            score_root: Sheet::root(&scores.to_bytes()),
+            salt: Digest::new([2; 32]),
+            task_preimage: fixture::element(1, epoch.get()),
+            sheet: scores.to_bytes(),
+        };
+        let commitment = reveal.commitment(&subnet);
+        let commit = WeightCommit { signer, mechid: 0, epoch, seq: epoch.get(), commitment };
+        for body in [Body::WeightCommit(commit), Body::WeightReveal(reveal)] {
+            self.close(vec![Item::sign(subnet, body, &key(1))]);
         }
     }
 }
@@ -154,13 +157,18 @@ async fn winners_become_public_after_the_private_period_or_replacement_but_loser
     let (mut subnet, [a, b, c, d]) = (private_subnet(), dirs());
     let miners =
         [subnet.honest(3, &a).await, subnet.honest(4, &b).await, subnet.honest(5, &c).await];
-    let options = Options { quota: None, host_leader: true };
+    let options = Options { host_leader: true, ..Options::default() };
     let host = subnet.node(9, &d, options, PeerKind::Honest).await;
     let first = subnet.submit(3, &miners[0], &archive(1)).await;
     subnet.decide(3);
     let release = |state: &State| state.leader().unwrap().since.get() + u64::from(PRIVATE_EPOCHS);
     let epoch = release(&subnet.state);
-    assert!(hosted(&subnet.state).unwrap_err().contains(&format!("until epoch {epoch} ")));
+    assert!(
+        host.submissions
+            .hosted(&subnet.state)
+            .unwrap_err()
+            .contains(&format!("until epoch {epoch} "))
+    );
     host.submissions.demand(&first);
     assert!(host.submissions.plan().is_empty(), "a private submission must not be requested");
     for wanted in [Wanted::Index(true), Wanted::Part(0)] {
@@ -175,9 +183,9 @@ async fn winners_become_public_after_the_private_period_or_replacement_but_loser
     host.until_held(&first).await;
     subnet.close_until(|state| state.next_epoch().get() + 1 == release(state));
     assert_eq!(miners[1].readers(&second).await, [1, 2, 4]);
-    assert_eq!(hosted(&subnet.state).unwrap().1.commitment, first.commitment);
+    assert_eq!(host.submissions.hosted(&subnet.state).unwrap().1.commitment, first.commitment);
     subnet.close(Vec::new());
-    assert_eq!(hosted(&subnet.state).unwrap().1.commitment, second.commitment);
+    assert_eq!(host.submissions.hosted(&subnet.state).unwrap().1.commitment, second.commitment);
     host.until_held(&second).await;
 
     let lost = subnet.submit(5, &miners[2], &archive(3)).await;

@@ -1,13 +1,15 @@
 use std::sync::Arc;
 
 use ganglion_api::condition::MissingValidator;
+use ganglion_types::internal::{TrackFlags, TrackId};
 use ganglion_types::weights::score_root;
 use ganglion_types::{
     Competition, Digest, ExtensionOp, Manifest, Operation, PayoutRules, RegistryOp, WeightReveal,
 };
 
+use super::by_track::TrackScorers;
 use super::*;
-use crate::fixture::{close, genesis, hotkey, key};
+use crate::fixture::{add_tracks, close, genesis, hotkey, key};
 
 const MINER: u8 = 3;
 
@@ -171,4 +173,42 @@ fn a_competition_allows_two_epochs_for_each_contestant_and_needs_none_without_en
         subnet.run(1, &[]);
         assert_eq!(subnet.notice(MINER, None).unwrap().0, Level::Warning);
     }
+}
+
+/// Runs epochs in which both validators score, but `skipper` leaves out track b.
+fn skip_track(subnet: &mut Subnet, scorers: &mut TrackScorers, epochs: u64, skipper: Option<u8>) {
+    let flags = TrackFlags { unscored: [TrackId(1)].into(), ..TrackFlags::default() };
+    for _ in 0..epochs {
+        subnet.run(1, &[1, 2]);
+        let items = [1, 2].map(|number| {
+            let mut body = subnet.reveal(number, true).body().clone();
+            if let Body::WeightReveal(reveal) = &mut body
+                && skipper == Some(number)
+            {
+                reveal.seq |= flags.to_bits(tracks(&subnet.state));
+            }
+            Item::sign(*subnet.state.subnet(), body, &key(number))
+        });
+        scorers.record(&subnet.state, &items);
+    }
+}
+
+#[test]
+fn a_skipped_track_warns_the_skipper_and_from_half_of_the_stake_everyone() {
+    let mut subnet = Subnet::new(add_tracks);
+    let mut scorers = TrackScorers::default();
+    let mut notices = |epochs, skipper| {
+        skip_track(&mut subnet, &mut scorers, epochs, skipper);
+        let overall = subnet.tracker.scoring(&subnet.state).unwrap();
+        [2, MINER].map(|me| scorers.notice(&subnet.state, &hotkey(me), &overall))
+    };
+    assert_eq!(notices(6, Some(2)), [None, None]);
+
+    let [own, other] = notices(1, Some(2)).map(Option::unwrap);
+    assert_eq!((own.0, other.0), (Level::Warning, Level::Info));
+    assert!(own.1.starts_with("Track b ") && own.1.contains("loses dividends"), "{own:?}");
+    assert!(other.1.contains("uid 1") && !other.1.contains("Track a"), "{other:?}");
+
+    assert_eq!(notices(6, Some(1)).map(|notice| notice.unwrap().0), [Level::Warning; 2]);
+    assert_eq!(notices(1, None), [None, None]);
 }

@@ -21,7 +21,7 @@ const METHOD: Label = words(
     ],
 );
 const ROUTE: Label =
-    at_most("route", 64, "the paths of [API.md](API.md), and `none` for unknown ones");
+    at_most("route", 80, "the paths of [API.md](API.md), and `none` for unknown ones");
 /// Availability of the metrics that are read from `/proc`.
 const LINUX: Since = Since::Where("Linux");
 

@@ -1,12 +1,16 @@
-//! Metrics for burned pay and the leader rule.
+//! Metrics for burned pay, the leader rule and tracks.
 
-use super::{Metric, Section, Since, Unit, counter, gauge};
+use ganglion_types::internal::TRACKS_MAX;
+
+use super::{Label, Metric, Section, Since, Unit, at_most, counter, gauge};
 
 const UID: Unit = Unit::Of("uid");
 const EPOCHS: Unit = Unit::Of("epochs");
 const RULE: Since = Since::Where("with the leader rule");
 const LEADER: Since = Since::Where("while there is a leader");
 const CHALLENGER: Since = Since::Where("while there is a challenger");
+const TRACKS: Since = Since::Where("with tracks");
+const TRACK: &[Label] = &[at_most("track", TRACKS_MAX, "the tracks that are not retired")];
 
 const METRICS: &[Metric] = &[
     counter("ganglion_payout_burned_rao_total", Unit::Rao, "Miners' pay that was burned")
@@ -47,10 +51,19 @@ const METRICS: &[Metric] = &[
         "Counted epochs of this miner's streak or trial",
     )
     .since(Since::Where("while it has one")),
+    gauge("ganglion_track_share", Unit::Ratio, "A track's share of the miners' pay")
+        .by(TRACK)
+        .since(TRACKS),
+    gauge("ganglion_track_paid_ratio", Unit::Ratio, "Part of that pay that it last received")
+        .by(TRACK)
+        .since(TRACKS)
+        .note("The rest of its share was burned."),
+    gauge("ganglion_track_miners", Unit::Of("miners"), "Miners on a track").by(TRACK).since(TRACKS),
+    gauge("ganglion_track_leader_uid", UID, "Uid of a track's leader").by(TRACK).since(LEADER),
 ];
 
 pub(super) const PAYOUT: Section = Section {
     title: "Leader rule",
-    text: "These describe a subnet with [`[payout]`](spec/competitions.md); other subnets have none of them. A gauge is absent while it has no value.",
+    text: "These describe a subnet with [`[payout]`](spec/competitions.md) or [tracks](spec/tracks.md); other subnets have none of them. A gauge is absent while it has no value. With tracks, the `payout` gauges of the leader and the challenger describe the default track, and `own` ones the miner's track; an epoch is uncounted if it counted for no track.",
     metrics: METRICS,
 };

@@ -184,6 +184,9 @@ pub(crate) struct AddArgs {
     /// Name of the miner [default: added-1, added-2, ...]
     #[arg(long)]
     name: Option<String>,
+    /// Track of the miner [default: the first]
+    #[arg(long, value_name = "NAME")]
+    track: Option<String>,
     #[command(flatten)]
     dir: DirArgs,
 }
@@ -308,6 +311,7 @@ async fn status(global: &Global, args: &DirArgs) -> Result<(), Failure> {
     let mut text = table::render(&observation, units::now_ms(), screen::width());
     let first = observation.nodes.iter().find(|node| node.status.is_some());
     if let Some(node) = first {
+        text.push_str(&internal::tracks_table(&observation, &node.record.api()));
         text.push_str(&format!("\nAPI of {}: {}\n", node.record.name, node.record.api()));
     }
     for (name, url) in endpoints {
@@ -360,7 +364,9 @@ async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
         let words = paths::command::expand_home(&words)?;
         paths::command::portable(&words, std::path::Path::new("."))?
     };
-    let value = send_control(&args.dir, &Order::AddMiner { command, name: args.name }).await?;
+    let order = Order::AddMiner { command, name: args.name };
+    let request = internal::Request { order, track: args.track };
+    let value = request.send(&args.dir.layout()?, output::note).await?;
     if global.json {
         return output::print_json(&value);
     }

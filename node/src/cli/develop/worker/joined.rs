@@ -58,6 +58,12 @@ impl JoinedCompetition {
         Some(Self { config, subnet, manifest: manifest.unwrap_or(genesis), client, lock: None })
     }
 
+    /// Returns the track of the node's miner, if the node is running.
+    pub(super) fn track(&self) -> Option<String> {
+        let status: serde_json::Value = self.client.as_ref()?.get("/v1/status").ok()?;
+        Some(status["track"]["name"].as_str()?.into())
+    }
+
     /// Fills in options that no flag set, first from the node's settings and then from the package.
     /// Returns the package's sandbox if its runner is needed.
     pub(super) async fn complete(

@@ -71,6 +71,9 @@ pub(crate) struct WorkerArgs {
     /// Requests that this server works on at once
     #[arg(long, value_name = "COUNT", requires = "url")]
     concurrency: Option<u32>,
+    /// The reference model of one track, as in the setting `worker_references`; may be repeated
+    #[arg(long, value_name = "TRACK=URL", requires = "url")]
+    reference: Vec<String>,
     /// The scorer that model-server runs if its node is a validator
     #[arg(long, hide = true)]
     scorer: Option<String>,
@@ -141,7 +144,12 @@ pub(crate) fn run(global: &Global, args: WorkerArgs) -> Result<(), Failure> {
             let WorkerArgs { api_key_file: key_file, model, concurrency, .. } = args;
             let server =
                 args.url.map(|url| models::ServerOptions { url, key_file, model, concurrency });
-            Ok(models::run_with(&name, server, args.scorer.as_deref())?)
+            Ok(ganglion_packs::internal::run(
+                &name,
+                server,
+                args.scorer.as_deref(),
+                args.reference,
+            )?)
         }
         (None, None) => Err(Failure::input(Code::WORKER_UNNAMED, "no worker name was given")),
     }
@@ -185,7 +193,9 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
         return Box::pin(submission::check(global, path, args)).await;
     }
     if args.rounds.validator.is_some() {
-        return check_rounds(global, &Plan::new(&args.rounds)?, &args.command).await;
+        let plan = Plan::new(&args.rounds)?;
+        plan.note_track(&args.rounds);
+        return check_rounds(global, &plan, &args.command).await;
     }
     if args.rounds != RoundArgs::default() {
         return Err(Failure::input(Code::USAGE, "the flags about rounds need --validator")

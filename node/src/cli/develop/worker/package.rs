@@ -6,10 +6,12 @@ use clap::Args;
 use ganglion_runtime::internal::{Rehearsal, rehearse};
 use ganglion_runtime::package::Packed;
 use ganglion_runtime::sandbox::limits_of;
+use ganglion_sandbox::Sandbox;
 use ganglion_worker::internal::{kernel_limit, provide_sdk};
 use serde_json::json;
 
 use super::plan::{Plan, RoundArgs};
+use super::report::Outcome;
 use super::{play, until_stopped, weighing};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
@@ -42,6 +44,9 @@ pub(crate) struct CheckArgs {
     /// Like --manifest, but for a testnet file [default: DIR/testnet.toml, if it exists]
     #[arg(long, value_name = "FILE")]
     testnet: Option<PathBuf>,
+    /// The track to play, in a subnet with tracks [default: each in turn]
+    #[arg(long, value_name = "NAME")]
+    track: Option<String>,
     /// Rounds to play
     #[arg(long, value_name = "N", default_value_t = 1)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=1_000))]
@@ -51,9 +56,19 @@ pub(crate) struct CheckArgs {
 pub(crate) fn run(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     let packed = pack::shown(&args.dir)?;
     let usual = Some(args.dir.join("testnet.toml")).filter(|file| file.exists());
-    let rounds =
+    let mut rounds =
         RoundArgs::of_file(args.manifest.clone(), args.testnet.clone().or(usual), args.rounds);
-    let checked = until_stopped(Box::pin(check(global, &packed, Plan::new(&rounds)?)));
+    rounds.track.clone_from(&args.track);
+
+    let mut plans = vec![Plan::new(&rounds)?];
+    if args.track.is_none() {
+        for (_, track) in plans[0].tracks.clone().active().skip(1) {
+            rounds.track = Some(track.name.clone());
+            plans.push(Plan::new(&rounds)?);
+        }
+    }
+
+    let checked = until_stopped(Box::pin(check(global, &packed, plans)));
     checked.map_err(|failure| {
         let may_lack_files = [Code::WORKER_SILENT, Code::WORKER_FAILED]
             .into_iter()
@@ -62,7 +77,7 @@ pub(crate) fn run(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     })
 }
 
-async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), Failure> {
+async fn check(global: &Global, packed: &Packed, plans: Vec<Plan>) -> Result<(), Failure> {
     let scratch = tempfile::tempdir().map_err(|error| {
         Failure::environment(
             Code::FILE_UNUSABLE,
@@ -88,36 +103,65 @@ async fn check(global: &Global, packed: &Packed, mut plan: Plan) -> Result<(), F
         output::note(&format!("Warning: {warning}"));
     }
     output::note(&format!("It runs {enforcement}."));
-    plan.validator = validator;
-    plan.dir = Some(scratch.path().join("worker"));
-    if let Some(sandbox) = sandbox {
-        let subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
-        sandbox.check(&limits_of(&plan.competition), &subnet).await?;
-        output::note("The runner starts in the sandbox.");
-    }
-    let outcome = match (plan.validator.is_empty(), miner.is_empty()) {
-        (false, false) => Some(play::play(&plan, &miner).await?),
-        (false, true) => {
-            check_single_worker(&plan, Role::Validator, &plan.validator).await.map(|()| None)?
+
+    let mut text = String::new();
+    let mut reports = Vec::new();
+    let mut problem = None;
+    for (number, mut plan) in plans.into_iter().enumerate() {
+        plan.validator.clone_from(&validator);
+        plan.dir = Some(scratch.path().join(format!("worker/{number}")));
+        let Some(outcome) = check_track(&plan, &miner, sandbox.as_ref()).await? else { continue };
+        text += &outcome.text(&plan);
+        reports.push(outcome.json(&plan));
+        problem = outcome.problems(&plan).into_iter().next();
+        if problem.is_some() {
+            break;
         }
-        (true, false) => check_single_worker(&plan, Role::Miner, &miner).await.map(|()| None)?,
-        (true, true) => None,
-    };
-    let problem = outcome.as_ref().and_then(|outcome| outcome.problems(&plan).into_iter().next());
+    }
+
     if global.json {
-        output::print_json(&json!({
+        let mut report = json!({
             "schema": "ganglion/package-check/1",
             "digest": packed.id().digest.to_hex(),
             "confinement": enforcement.name(),
             "warnings": warning.as_slice(),
-            "rounds": outcome.map(|outcome| outcome.json(&plan)),
-        }))?;
+            "rounds": reports.last(),
+        });
+        if report["rounds"].get("track").is_some() {
+            report["tracks"] = reports.into();
+        }
+        output::print_json(&report)?;
     } else {
         let verdict =
             if problem.is_none() { "The package works in a clean installation.\n" } else { "" };
-        output::print(&(outcome.map(|outcome| outcome.text(&plan)).unwrap_or_default() + verdict))?;
+        output::print(&(text + verdict))?;
     }
     problem.map_or(Ok(()), |problem| Err(Failure::check(problem.code, problem.message)))
+}
+
+/// Tries the package's programs on one track. Rounds need both a validator and a miner.
+async fn check_track(
+    plan: &Plan,
+    miner: &[String],
+    sandbox: Option<&Sandbox>,
+) -> Result<Option<Outcome>, Failure> {
+    if let Some(name) = &plan.track {
+        output::note(&format!("Checking track {name}."));
+    }
+    if let Some(sandbox) = sandbox {
+        let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
+        subnet.track.clone_from(&plan.track);
+        sandbox.check(&limits_of(&plan.competition), &subnet).await?;
+        output::note("The runner starts in the sandbox.");
+    }
+
+    match (plan.validator.is_empty(), miner.is_empty()) {
+        (false, false) => return play::play(plan, miner).await.map(Some),
+        (false, true) => check_single_worker(plan, Role::Validator, &plan.validator).await?,
+        (true, false) => check_single_worker(plan, Role::Miner, miner).await?,
+        (true, true) => {}
+    }
+    Ok(None)
 }
 
 /// Starts the only worker of a package that has just a miner or just a validator. A validator must

@@ -3,10 +3,12 @@
 use std::path::PathBuf;
 
 use clap::Args;
+use ganglion_types::internal::Tracks;
 use ganglion_types::{Competition, Hyperparameters, Manifest, Phases, Role, TaskSpec};
 
 use crate::cli::exit::Failure;
 use crate::cli::subnet::task::TaskFlags;
+use crate::cli::subnet::tracks::require_active;
 use crate::diagnostics::Code;
 use crate::manifest::round::{DEFAULT_EPOCH_MS, RoundTimes};
 use crate::testnet::{setup, spec};
@@ -33,6 +35,9 @@ pub(super) struct RoundArgs {
     /// The task type [default: the one that the workers name]
     #[arg(long, value_name = "NAME")]
     task: Option<String>,
+    /// The track to play, in a subnet with tracks [default: the first]
+    #[arg(long, value_name = "NAME")]
+    pub(super) track: Option<String>,
     /// Validators that each send a batch in every round [default: 4]
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=256))]
     validators: Option<u32>,
@@ -68,6 +73,9 @@ pub(super) struct Plan {
     pub(super) subnet: String,
     /// The task. An empty `task_type` means that the workers' `hello` replies determine it.
     pub(super) task: TaskSpec,
+    /// The track that is played. Its params are merged into those of `task`.
+    pub(super) track: Option<String>,
+    pub(super) tracks: Tracks,
     pub(super) validators: u32,
     /// Number of miners whose answers the scorer would have to score.
     pub(super) miners: u32,
@@ -88,13 +96,15 @@ pub(super) struct Plan {
 
 impl Plan {
     pub(super) fn new(args: &RoundArgs) -> Result<Self, Failure> {
-        Self::with_default(args, None)
+        Self::with_default(args, None, None)
     }
 
-    /// Builds a plan from the flags. Uses the manifest `joined` unless they name a file.
+    /// Builds a plan from the flags. Uses the manifest `joined` unless they name a file, and
+    /// `own_track` unless they name a track.
     pub(super) fn with_default(
         args: &RoundArgs,
         joined: Option<Manifest>,
+        own_track: Option<String>,
     ) -> Result<Self, Failure> {
         let words = args.validator.as_deref().map(|line| command_words("validator", line));
         let task_type = args.task.as_deref().unwrap_or_default();
@@ -103,6 +113,8 @@ impl Plan {
             validator: words.transpose()?.unwrap_or_default(),
             subnet: "00".repeat(32),
             task: task.clone(),
+            track: args.track.clone().or(own_track),
+            tracks: Tracks::default(),
             validators: DEFAULT_VALIDATORS,
             miners: 1,
             rounds: args.rounds,
@@ -120,6 +132,8 @@ impl Plan {
                 manifest.hyperparameters.extensions.competition.unwrap_or(plan.competition);
             plan.rules = manifest.hyperparameters;
             task = manifest.task;
+            plan.tracks = manifest.extensions.tracks.tracks;
+            plan.enter_track(&mut task)?;
             schedule = (manifest.epoch_ms, manifest.phases);
             plan.enforced = true;
         }
@@ -131,6 +145,30 @@ impl Plan {
         plan.validators = args.validators.unwrap_or(plan.validators);
         plan.task = task;
         Ok(plan)
+    }
+
+    /// Settles on the named or the default track, and merges its params into `task`.
+    fn enter_track(&mut self, task: &mut TaskSpec) -> Result<(), Failure> {
+        let named = self.track.as_deref().map(|name| require_active(&self.tracks, name));
+        if let Some(track) = self.tracks.get(named.transpose()?.unwrap_or(self.tracks.default_id()))
+        {
+            task.params = Some(track.merged_params(task.params.as_ref()));
+            self.track = Some(track.name.clone());
+        }
+        Ok(())
+    }
+
+    /// Adds the track to a JSON report, if there is one.
+    pub(super) fn with_track(&self, mut report: serde_json::Value) -> serde_json::Value {
+        self.track.iter().for_each(|name| report["track"] = name.as_str().into());
+        report
+    }
+
+    /// Says which track is checked, if no flag chose it.
+    pub(super) fn note_track(&self, args: &RoundArgs) {
+        if let Some(name) = self.track.as_ref().filter(|_| args.track.is_none()) {
+            crate::cli::output::note(&format!("Checking track {name}; --track selects another."));
+        }
     }
 
     /// Reads the manifest or testnet file, and takes the numbers of nodes from it.

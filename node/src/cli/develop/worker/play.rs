@@ -79,7 +79,7 @@ pub(super) fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerH
     if let Some(ms) = plan.startup_ms {
         spec.limits.hello = Duration::from_millis(ms);
     }
-    Ok(WorkerHandle::spawn(spec))
+    Ok(WorkerHandle::spawn_in_track(spec, plan.track.clone()))
 }
 
 /// Waits until all workers have started, or one fails.

@@ -249,6 +249,21 @@ impl Outcome {
         problems
     }
 
+    const fn kind_of_tasks(&self) -> &'static str {
+        match (self.live_data, self.first_difference) {
+            (true, _) => "live data",
+            (false, None) => "deterministic",
+            (false, Some(_)) => "NOT deterministic",
+        }
+    }
+
+    fn below_least_score(&self, plan: &Plan) -> Option<String> {
+        let track = plan.tracks.get(plan.tracks.id_of(plan.track.as_ref()?)?)?;
+        let least = f64::from(track.least_score) / 1e6;
+        let warning = format!("below the track's least_score of {least}, a miner earns nothing");
+        (self.mean_score(plan)? < least).then_some(warning)
+    }
+
     pub(super) fn text(&self, plan: &Plan) -> String {
         let mut text = String::new();
         let mut line = |name: &str, value: String| {
@@ -256,6 +271,9 @@ impl Outcome {
         };
         if let Some(task) = &self.task {
             line("task", task.escape_debug().to_string());
+        }
+        if let Some(track) = &plan.track {
+            line("track", track.escape_debug().to_string());
         }
         for (role, Started { info, after }) in
             [("validator", &self.validator), ("miner", &self.miner)]
@@ -276,6 +294,9 @@ impl Outcome {
         let left =
             if pending > 0 { format!("; {pending} answers left to weigh") } else { String::new() };
         line("mean score", mean + &left);
+        if let Some(warning) = self.below_least_score(plan) {
+            line("warning", warning);
+        }
         reasons::lines(&self.reasons).for_each(|(name, reason)| line(name, reason));
         if let Some([median, high, slowest]) = self.latency().map(|times| times.map(time)) {
             line("latency", format!("{median} median, {high} p95, {slowest} max"));
@@ -289,12 +310,7 @@ impl Outcome {
         let input = size(self.largest_input, plan.task.input_limit());
         let output = size(self.largest_output, plan.task.output_limit());
         line("largest", format!("input {input}, answer {output}"));
-        let kind = match (self.live_data, self.first_difference) {
-            (true, _) => "live data",
-            (false, None) => "deterministic",
-            (false, Some(_)) => "NOT deterministic",
-        };
-        line("make_task", format!("{kind}, {} per batch", time(self.making)));
+        line("make_task", format!("{}, {} per batch", self.kind_of_tasks(), time(self.making)));
         self.weighing.iter().for_each(|weighing| line("weigh", weighing.text()));
         line("schedule", self.miner_schedule(plan));
         if !self.scores.is_empty() || pending > 0 {
@@ -326,7 +342,7 @@ impl Outcome {
         let problem =
             |problem: &Problem| json!({"code": problem.code.name(), "message": problem.message});
         let latency = self.latency().map(|times| times.map(ms));
-        json!({
+        plan.with_track(json!({
             "schema": "ganglion/round-check/1",
             "ok": problems.is_empty(),
             "problems": problems.iter().map(problem).collect::<Vec<_>>(),
@@ -358,6 +374,6 @@ impl Outcome {
                 "scoring_needed_ms": ms(self.scoring + self.weighing_time()),
                 "scorer_fits": self.scorer_fits(plan),
             },
-        })
+        }))
     }
 }

@@ -7,6 +7,7 @@ use std::time::Duration;
 use clap::Args;
 use ganglion_api::about::SubnetInfo;
 use ganglion_base::text;
+use ganglion_config::internal::intended_track;
 use ganglion_openai::internal::SET_MODEL_ADVICE;
 use ganglion_types::{Manifest, Role};
 use serde_json::{Value, json};
@@ -16,6 +17,8 @@ use crate::api::{Client, params_json};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
+use crate::cli::model::{chosen_track, track_params};
+use crate::cli::subnet::tracks;
 use crate::cli::{Global, join, output};
 use crate::config::Config;
 use crate::diagnostics::Code;
@@ -56,6 +59,9 @@ pub(super) struct SelfTestArgs {
     /// Take the subnet's rules from a manifest
     #[arg(long, value_name = "FILE")]
     manifest: Option<PathBuf>,
+    /// The track whose model it must serve [default: the node's, or else the first]
+    #[arg(long, value_name = "NAME")]
+    track: Option<String>,
     /// A server with the subnet's pinned model, as a validator runs it
     #[arg(long, value_name = "URL")]
     reference: Option<String>,
@@ -92,48 +98,54 @@ fn round(batch_size: u32, validators: usize, answer_ms: u64) -> (u32, Duration) 
 }
 
 impl Rules {
-    fn of_manifest(manifest: Manifest) -> Self {
-        let Manifest { task, participants, epoch_ms, phases, .. } = manifest;
+    fn of_manifest(manifest: Manifest, track: Option<&str>) -> Result<Self, Failure> {
+        let Manifest { task, participants, epoch_ms, phases, extensions, .. } = manifest;
         let validators =
             participants.iter().filter(|participant| participant.role == Role::Validator).count();
         let answer_ms = RoundTimes::of(epoch_ms, &phases, &task).answer_ms;
-        Self {
-            params: task.params.as_ref().map(params_json).unwrap_or_default(),
+        let shared = task.params.as_ref().map(params_json);
+        Ok(Self {
+            params: track_params(shared, &extensions.tracks.tracks, track)?,
             round: round(task.batch_size, validators, answer_ms),
             task: task.task_type,
             scorer: task.scorer,
-        }
+        })
     }
 
-    fn of_node(client: &Client) -> Result<Self, Failure> {
+    fn of_node(client: &Client, track: Option<&str>) -> Result<Self, Failure> {
         let info: SubnetInfo = client.get("/v1/subnet")?;
+        let track = chosen_track(client, track)?;
         let Metagraph { rows, .. } = client.get("/v1/metagraph")?;
         let validators = rows.iter().filter(|row| row.role == "validator" && row.permit).count();
         Ok(Self {
             round: round(info.batch_size, validators, info.commit_deadline_ms),
-            params: info.task_params.unwrap_or_default(),
+            params: track_params(info.task_params, &tracks::in_force(client)?, track.as_deref())?,
             task: info.task,
             scorer: info.scorer,
         })
     }
 
     fn find(global: &Global, args: &SelfTestArgs, local: Option<&Config>) -> Result<Self, Failure> {
+        let track = args.track.as_deref();
         if let Some(line) = &args.invitation {
-            return Ok(Self::of_manifest(join::manifest_of(line)?));
+            return Self::of_manifest(join::manifest_of(line)?, track);
         }
         if let Some(path) = &args.manifest {
-            return Ok(Self::of_manifest(manifest::load(path)?));
+            return Self::of_manifest(manifest::load(path)?, track);
         }
-        args.api.client(global).and_then(|client| Self::of_node(&client)).or_else(|failure| {
-            let Some(stored) = local.and_then(|config| manifest::load(&config.manifest).ok())
-            else {
-                return Err(
-                    failure.with_hint("Give --invitation or --manifest, or start the node.")
-                );
-            };
-            output::note("The node does not answer, so the rules are those of its manifest.");
-            Ok(Self::of_manifest(stored))
-        })
+
+        let node = args.api.client(global).and_then(|client| Self::of_node(&client, track));
+        let failure = match node {
+            Err(failure) if !failure.has_code(Code::RULE_NO_TRACK) => failure,
+            answered => return answered,
+        };
+
+        let Some(stored) = local.and_then(|config| manifest::load(&config.manifest).ok()) else {
+            return Err(failure.with_hint("Give --invitation or --manifest, or start the node."));
+        };
+        output::note("The node does not answer, so the rules are those of its manifest.");
+        let joined = local.and_then(|config| intended_track(&config.data_dir));
+        Self::of_manifest(stored, track.or(joined.as_deref()))
     }
 
     fn plan(self, server: ServerOptions) -> Option<Plan> {
@@ -190,9 +202,14 @@ pub(super) fn run(global: &Global, args: &SelfTestArgs) -> Result<(), Failure> {
 }
 
 /// Runs the quick checks for a miner that is about to register, if its subnet has any.
-pub(crate) fn before_registration(client: &Client, config: &Config) -> Result<(), Failure> {
+pub(crate) fn before_registration(
+    client: &Client,
+    config: &Config,
+    track: Option<&str>,
+) -> Result<(), Failure> {
     let Some(server) = server_options(&config.serving) else { return Ok(()) };
-    let Some(mut plan) = Rules::of_node(client)?.plan(server) else { return Ok(()) };
+    let rules = Rules::of_node(client, track)?;
+    let Some(mut plan) = rules.plan(server) else { return Ok(()) };
     plan.is_quick = true;
     let checks = examine(&plan)?;
     output::note(render(&checks).trim_end());

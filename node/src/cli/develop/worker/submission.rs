@@ -89,8 +89,10 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
         args.rounds.validator.is_some() && (runner.is_some() || !args.command.is_empty());
     let uses_node = !args.rounds.names_subnet() && (!has_programs || *leader);
     let mut joined = uses_node.then(|| JoinedCompetition::find(global, api)).flatten();
-    let mut plan =
-        Plan::with_default(&args.rounds, joined.as_ref().map(|node| node.manifest.clone()))?;
+    let manifest = joined.as_ref().map(|node| node.manifest.clone());
+    let own_track = joined.as_ref().and_then(JoinedCompetition::track);
+    let mut plan = Plan::with_default(&args.rounds, manifest, own_track)?;
+    plan.note_track(&args.rounds);
     let sandbox = sandbox(global, args, &mut plan, joined.as_mut()).await?;
     let mut progress = ProgressLine::new();
     let mut outcome = Outcome::default();
@@ -103,8 +105,10 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
         Ok(bytes) => {
             outcome.bytes = Some(bytes);
             let mut all = vec![(&mut outcome, dir.as_path())];
-            if *leader && has_leader(&api.client(global)?)? {
-                download(&api.client(global)?, "leader", &leader_dir, DOWNLOAD_STALL_TIMEOUT)
+            if *leader && has_leader(&api.client(global)?, &plan)? {
+                let name =
+                    plan.track.as_ref().map_or("leader".into(), |name| format!("leader:{name}"));
+                download(&api.client(global)?, &name, &leader_dir, DOWNLOAD_STALL_TIMEOUT)
                     .map_err(|failure| {
                         failure.with_hint("Omit --leader to check your submission alone.")
                     })?;
@@ -119,7 +123,7 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     }
     progress.clear();
     if global.json {
-        let mut report = outcome.json(&plan);
+        let mut report = plan.with_track(outcome.json(&plan));
         report["leader"] = rival.map(|leader| leader.json(&plan)).into();
         output::print_json(&report)?;
     } else {
@@ -135,8 +139,9 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     outcome.problem().map_or(Ok(()), |why| Err(Failure::check(Code::SUBMISSION_FAILED, why)))
 }
 
-fn has_leader(client: &Client) -> Result<bool, Failure> {
-    let board: Leaderboard = client.get("/v1/competition")?;
+fn has_leader(client: &Client, plan: &Plan) -> Result<bool, Failure> {
+    let query = plan.track.as_ref().map_or_else(String::new, |name| format!("?track={name}"));
+    let board: Leaderboard = client.get(&format!("/v1/competition{query}"))?;
     if board.leader.is_none() {
         output::note("There is no leader, so your submission is checked alone.");
     }
@@ -275,6 +280,7 @@ async fn play_rounds(
     rules.extensions.competition = Some(plan.competition);
     weighing::check_features(validator, &rules)?;
     let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
+    subnet.track.clone_from(&plan.track);
     if subnet.task.is_empty() {
         let mut named = started.iter().flat_map(|validator| &validator.info.tasks);
         let named = named.find(|task| *task != worker::protocol::ANY_TASK);

@@ -1,12 +1,12 @@
 //! The report on a backward proof.
 
+use ganglion_consensus::ledger::ResultExtensions;
 use ganglion_consensus::proof::Checkpoint;
 use ganglion_services::internal::{BackwardProof, Claim};
 use ganglion_types::Rao;
 use serde_json::json;
 
 use super::{NOT_CHECKED, Verified, row_json};
-use crate::api::competition::PayoutOutcome;
 use crate::cli::output;
 use crate::proof::Refusal;
 
@@ -48,5 +48,5 @@ pub(super) fn verify(bytes: &[u8], trusted: Option<Checkpoint>) -> Result<Verifi
             }
         }
     }
-    Ok(Verified { report, header: PayoutOutcome::default(), subnet: proof.subnet, cut })
+    Ok(Verified { report, header: ResultExtensions::default(), subnet: proof.subnet, cut })
 }

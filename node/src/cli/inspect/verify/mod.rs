@@ -8,10 +8,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
+use ganglion_api::internal::TrackOutcome;
 use ganglion_base::footprint;
 use ganglion_base::internal::quoting_bytes;
 use ganglion_base::text;
-use ganglion_consensus::ledger::{ResultRow, State};
+use ganglion_consensus::ledger::{ResultExtensions, ResultRow, State};
 use ganglion_consensus::proof::{Checkpoint, ProofError, Proven};
 use ganglion_services::internal::BackwardProof;
 use ganglion_types::{CutId, Epoch, EpochProof, SubnetId};
@@ -67,7 +68,7 @@ pub(crate) struct VerifyArgs {
 /// The outcome of a valid proof.
 struct Verified {
     report: Value,
-    header: PayoutOutcome,
+    header: ResultExtensions,
     subnet: SubnetId,
     /// The cut that an anchor must name.
     cut: Checkpoint,
@@ -124,9 +125,12 @@ fn forward(bytes: &[u8], trusted: Option<Checkpoint>) -> Result<Verified, Refusa
     };
     let (proof, proven, header) = check_with_header(bytes, checkpoint)?;
     let mut report = report(&proof, &proven, checkpoint);
-    let header = header.map(PayoutOutcome::from);
     if let Some(header) = header {
-        report["header"] = json!(header);
+        report["header"] = json!(PayoutOutcome::from(header));
+        let tracks = TrackOutcome::all(&header);
+        if !tracks.is_empty() {
+            report["header"]["tracks"] = json!(tracks);
+        }
     }
     let cut = Checkpoint { epoch: proven.epoch, cut: proven.cut };
     Ok(Verified { report, header: header.unwrap_or_default(), subnet: proof.subnet, cut })
@@ -238,7 +242,7 @@ fn checked(proven: &Proven) -> Vec<String> {
     ]
 }
 
-fn text(report: &Value, header: &PayoutOutcome) -> String {
+fn text(report: &Value, header: &ResultExtensions) -> String {
     let mut text = String::new();
     let string = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     let mut line = |name: &str, value: String| {
@@ -261,7 +265,7 @@ fn text(report: &Value, header: &PayoutOutcome) -> String {
             line("marking", reason.into());
         }
     }
-    for (name, value) in super::payout::lines(header) {
+    for (name, value) in super::payout::lines(&(*header).into(), &TrackOutcome::all(header)) {
         line(name, value);
     }
     line("subnet", string(&report["subnet"]));

@@ -12,10 +12,10 @@ use crate::files::FileError;
 
 /// The history, besides the certificate log and the proofs of forks.
 const HISTORY: [&str; 5] = ["snapshots", "results", "eras", "milestones", "backfill"];
-const OTHERS: &str = "node.toml last-run.json role python working-directory coldkey joined.json \
-    relaunched.json relaunched-as package-consent.json api-keys.json api-key-usage.json \
+const OTHERS: &str = "node.toml last-run.json role track python working-directory coldkey \
+    joined.json relaunched.json relaunched-as package-consent.json api-keys.json api-key-usage.json \
     service-factors.json local-retention local-scores local-weights submissions worker \
-    packages/archives packages/memory.json audit.token scorer-records.json";
+    packages/archives packages/memory.json audit.token scorer-records.json scorer-records";
 
 /// The sets of files that are copied together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

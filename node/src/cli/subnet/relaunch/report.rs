@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
+use ganglion_consensus::internal::TrackState;
 use ganglion_consensus::ledger::State;
 use ganglion_types::manifest::Succession;
 use ganglion_types::{Hotkey, Manifest, Rao};
@@ -95,8 +96,13 @@ impl Report<'_> {
         let _ =
             writeln!(text, "unchanged  the supply, and the total of each of {accounts} accounts");
         let _ = writeln!(text, "           {uids} registrations, and the parameters in force");
-        if let Some(uid) = parent.leader_uid() {
-            let _ = writeln!(text, "           the leader, uid {uid}");
+        for track in TrackState::active(parent) {
+            if let Some(name) = track.name() {
+                let _ = writeln!(text, "           the track {name}, with its miners");
+            }
+            if let Some(uid) = track.leader_uid() {
+                let _ = writeln!(text, "           the leader, uid {uid}");
+            }
         }
         text.push_str("\nChanged on purpose:\n");
         for change in self.changes() {

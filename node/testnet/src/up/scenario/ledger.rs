@@ -4,8 +4,10 @@
 use std::process::Stdio;
 
 use futures::future::try_join_all;
+use ganglion_api::internal::{RevisionsReport, TracksReport};
 use ganglion_api::types::{InForce, MetagraphRow, RevisionRow, Revisions};
 use ganglion_base::diagnostics::Code;
+use ganglion_config::internal::intended_track;
 use ganglion_config::parameters;
 use ganglion_subnet::Schedule;
 use ganglion_types::Rao;
@@ -23,7 +25,7 @@ use crate::timeline::Moment;
 const SENDERS: [Role; 3] = [Role::Bootnode, Role::Validator, Role::Observer];
 
 impl Stage {
-    /// Sends an operation signed by the coldkey of `signer`, and waits for its cut.
+    /// Sends an operation signed by the node `signer`, and waits for its cut.
     async fn operate(&self, signer: &str, words: &[&str]) -> Done<Value> {
         let node = self.best_node(&SENDERS)?;
         loop {
@@ -37,8 +39,9 @@ impl Stage {
 
     /// Runs an operation's command once. Returns `None` if it stops waiting during a long halt.
     async fn attempt(&self, node: &str, signer: &str, words: &[&str]) -> Done<Option<Value>> {
+        let key = if words[0] == "set-track" { "--hotkey" } else { "--coldkey" };
         let mut command = process::command(&self.fleet.ganglion, &self.fleet.layout);
-        command.args(words).args(["--json", "--coldkey", signer, "--node", node]);
+        command.args(words).args(["--json", key, signer, "--node", node]);
         command.stdin(Stdio::null()).kill_on_drop(true);
 
         let output = command.output().await.map_err(fail)?;
@@ -53,6 +56,10 @@ impl Stage {
             return Ok(None);
         }
         Err(fail(sanitise(error["message"].as_str().unwrap_or(&text))))
+    }
+
+    pub(super) async fn set_track(&self, miner: &str, track: &str) -> Done {
+        self.operate(miner, &["set-track", track]).await.map(drop)
     }
 
     async fn await_row(&self, is_wanted: impl Fn(&MetagraphRow) -> bool) {
@@ -82,6 +89,8 @@ impl Stage {
 
     /// Starts a node, and waits until it has a uid and, as a validator, a seat.
     pub(super) async fn join(&self, name: &String) -> Done {
+        let track = intended_track(&self.fleet.layout.node(name));
+        self.fleet.history().unplaced.extend(track.is_some().then(|| name.clone()));
         self.start(std::slice::from_ref(name)).await?;
         let record = self.fleet.seen().node(name).map(|node| node.record.clone());
         let Some(record) = record.filter(|record| record.role != Role::Observer) else {
@@ -96,6 +105,10 @@ impl Stage {
             self.await_row(|row| row.hotkey == record.hotkey).await;
         }
 
+        if let Some(track) = track {
+            self.set_track(name, &track).await?;
+            self.fleet.history().unplaced.remove(name);
+        }
         if record.role == Role::Validator {
             if lock(&self.parameters).hyperparameters.extensions.committee.approval {
                 let words = ["admit", &record.hotkey];
@@ -143,6 +156,7 @@ impl Stage {
         arguments.extend(revision.changes.iter().cloned());
         arguments.extend(revision.params.iter().map(|param| format!("--param={param}")));
         arguments.extend(revision.package.iter().map(|dir| format!("--package={}", dir.display())));
+        arguments.extend(revision.track_flags());
         let mut words = vec!["subnet", "revise"];
         words.extend(arguments.iter().map(String::as_str));
 
@@ -163,13 +177,17 @@ impl Stage {
     /// Waits for the first epoch of an approved revision, and checks that its values apply.
     async fn in_force(&self, revision: &RevisionRow) -> Done<Moment> {
         let epoch = revision.effective;
-        let now = loop {
+        let pending: RevisionsReport =
+            self.get(&self.best_node(&SENDERS)?, "/v1/revisions").await?;
+        let tracks = pending.proposed_tracks.into_iter().find(|own| own.id == revision.id);
+
+        let (node, now) = loop {
             if self.clock().opened.epoch >= epoch
                 && let Ok(name) = self.best_node(&SENDERS)
                 && let Ok(now) = self.get::<InForce>(&name, "/v1/parameters").await
                 && now.epoch >= epoch
             {
-                break now;
+                break (name, now);
             }
             sleep(POLL_INTERVAL).await;
         };
@@ -178,7 +196,14 @@ impl Stage {
             now.parameters.iter().any(|row| row.number == change.number && row.text == change.to)
         });
         let has_params = revision.task_params.is_none() || revision.task_params == now.task_params;
-        if !(has_changes && has_params) {
+        let has_tracks = match tracks {
+            Some(proposed) => {
+                let now: TracksReport = self.get(&node, "/v1/tracks").await?;
+                now.tracks.into_iter().map(|row| row.rule).eq(proposed.tracks)
+            }
+            None => revision.task_params.is_some() || !revision.changes.is_empty(),
+        };
+        if !(has_changes && has_params && has_tracks) {
             return Err(fail(format!("it was approved, but is not in force in epoch {epoch}")));
         }
         Ok(Moment { epoch, ..self.clock().opened })

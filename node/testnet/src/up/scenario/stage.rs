@@ -67,6 +67,9 @@ impl Stage {
                 return self.set_fault(index, true).await.map(|()| None);
             }
             Action::Revise(revision) => return self.revise(revision).await.map(Some),
+            Action::Track(track) => {
+                try_join_all(nodes.iter().map(|name| self.set_track(name, track))).await?;
+            }
             Action::Start => self.start(nodes).await?,
             Action::Command(words) => self.replace_command(nodes, words).await?,
             Action::Join => drop(try_join_all(nodes.iter().map(|name| self.join(name))).await?),

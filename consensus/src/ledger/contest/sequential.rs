@@ -1,0 +1,167 @@
+//! Trials under `rules = 4` (`docs/spec/competitions.md`, "Trials").
+//!
+//! A trial goes on until enough validators' [`Evidence`] decides it.
+
+use ganglion_types::Uid;
+use ganglion_types::internal::{Rules, TrackId, inject};
+
+use super::super::state::State;
+use super::super::tracks::TrackState;
+use super::comparisons::{compare, has_quorum};
+use super::evidence::{self, DEFEAT, EARLY_DEFEAT, EARLY_WIN, Evidence, Terms, USUAL_HOLD};
+use super::trials::decide;
+use super::{Evaluations, Submission, Tally, recent};
+
+impl State {
+    pub(super) fn has_sequential_trials(&self) -> bool {
+        self.rules() >= Rules::V4 && self.compares_mean_scores()
+    }
+}
+
+impl TrackState<'_> {
+    /// The counted epochs after which a streak or a trial is decided at the latest.
+    #[must_use]
+    pub fn deciding_epochs(self) -> u16 {
+        let hold = self.state.hyperparameters().extensions.payout.map_or(0, |rules| rules.hold);
+        if self.state.has_sequential_trials() && self.leader().is_some() {
+            return evidence::longest(hold);
+        }
+        hold
+    }
+}
+
+/// Adds the new evaluations to a track's trials, and decides those that are due.
+pub(super) fn advance(state: &mut State, track: TrackId, hold: u16, evaluations: &Evaluations) {
+    recent::update(state, track, evaluations);
+
+    let mut is_first = true;
+    for uid in state.track(track).on_trial() {
+        let Some(mut row) = state.submissions.get(&uid).cloned() else { continue };
+        compare(state, uid, &mut row, evaluations, 0);
+
+        let trial = Trial::new(state.track(track), &row, hold);
+        match trial.verdict() {
+            Some(false) => {
+                let score = trial.unproven_score();
+                inject!(RuleBug::UnprovenLeadForgotten, score = 0);
+                bind_later_entries(state, uid, score);
+                decide(state, uid, row, false);
+            }
+            // A copy is later in the queue, and must not overtake its original.
+            Some(true) if is_first => {
+                let averages = recent::of_winner(&row);
+                decide(state, uid, row, true);
+                state.lead_mut(track).recent = averages;
+                // The other trials have restarted against the new leader.
+                return;
+            }
+            Some(true) | None => {
+                state.submissions.insert(uid, row);
+                inject!(RuleBug::CopyOvertakes, continue);
+                is_first = false;
+            }
+        }
+    }
+}
+
+/// Makes the entries behind `loser` beat its `score` as if it had won, because they may be its
+/// luckier copies. A lead would not do: the leader could inflate one by scoring badly for a while.
+fn bind_later_entries(state: &mut State, loser: Uid, score: u32) {
+    let track = TrackState::of_miner(state, loser);
+    let margin = u64::from(score).saturating_mul(track.full_margin().into()) / 1_000_000;
+    for later in track.queue().into_iter().skip_while(|uid| *uid != loser).skip(1) {
+        let Some(later) = state.submissions.get_mut(&later) else { continue };
+        // A copy must not in turn block the next attempt of a miner that had its score first.
+        if u64::from(score.saturating_sub(later.previous_score)) > margin {
+            later.unproven_score = later.unproven_score.max(score);
+        }
+    }
+}
+
+/// A submission on trial, after this epoch's comparisons.
+struct Trial<'a> {
+    track: TrackState<'a>,
+    row: &'a Submission,
+    terms: Terms,
+}
+
+impl<'a> Trial<'a> {
+    fn new(track: TrackState<'a>, row: &'a Submission, hold: u16) -> Self {
+        let least_score = track.least_score();
+        inject!(RuleBug::LowScoreWins, least_score = 0);
+        let unproven_score = if track.leader().is_some() { row.unproven_score } else { 0 };
+        let terms = Terms { hold, margin: track.full_margin(), unproven_score, least_score };
+        Self { track, row, terms }
+    }
+
+    /// Whether the challenger has passed; `None` while the trial goes on.
+    fn verdict(&self) -> Option<bool> {
+        let Some(leader) = self.track.leader() else { return self.verdict_without_leader() };
+        let hold = self.terms.hold;
+        let is_held = self.row.epochs >= hold;
+        inject!(RuleBug::ThirdVetoesTrial, is_held = false);
+
+        // A leader that is impaired for a while must not lose early to an entry that is worse than it
+        // was in its own trial.
+        let is_record = self.score() > leader.scores.map_or(0, |scores| scores.own);
+        let wins_early = is_record
+            && self.row.epochs <= hold.max(USUAL_HOLD)
+            && self.has_quorum(|sums| sums.is_ahead(EARLY_WIN) && sums.has_reserve());
+        let ratio = evidence::win_ratio(hold);
+        let wins = is_held && self.has_majority(|sums| sums.is_ahead(ratio) && sums.has_reserve());
+        if wins_early || wins {
+            return Some(true);
+        }
+
+        // An unproven score comes from other tasks, so a few hard rounds must not decide against it.
+        let is_young = self.row.epochs < evidence::longest(hold) / 4;
+        let judged = if is_young { &self.unbound() } else { self };
+        let is_lost = self.is_out_of_time()
+            || judged.has_quorum(|sums| sums.is_behind(EARLY_DEFEAT))
+            || (is_held && judged.has_majority(|sums| sums.is_behind(DEFEAT)));
+        is_lost.then_some(false)
+    }
+
+    /// Pay is burned meanwhile and nobody is displaced, so any working entry passes.
+    fn verdict_without_leader(&self) -> Option<bool> {
+        if self.row.epochs >= self.terms.hold {
+            return Some(self.score() >= self.terms.least_score.max(1));
+        }
+        if self.has_quorum(|sums| sums.is_ahead(EARLY_WIN)) {
+            return Some(true);
+        }
+        let is_broken = |tally: &Tally| tally.epochs >= EARLY_WIN && tally.own == 0;
+        has_quorum(self.track.state, self.row, is_broken).then_some(false)
+    }
+
+    /// The score of an entry that lost only for lack of evidence or to an earlier entry, or else 0.
+    fn unproven_score(&self) -> u32 {
+        let is_unproven = self.unbound().has_majority(Evidence::exceeds_margin)
+            || (self.is_out_of_time() && self.row.lead > 0);
+        if is_unproven { self.score() } else { 0 }
+    }
+
+    /// This trial against the leader alone.
+    const fn unbound(&self) -> Self {
+        Self { terms: Terms { unproven_score: 0, ..self.terms }, ..*self }
+    }
+
+    fn is_out_of_time(&self) -> bool {
+        inject!(RuleBug::TrialNeverEnds, return false);
+        self.row.epochs >= evidence::longest(self.terms.hold)
+    }
+
+    fn score(&self) -> u32 {
+        self.row.scores.map_or(0, |scores| scores.own)
+    }
+
+    fn has_quorum(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
+        has_quorum(self.track.state, self.row, |tally| holds(&Evidence::new(tally, self.terms)))
+    }
+
+    fn has_majority(&self, holds: impl Fn(&Evidence) -> bool) -> bool {
+        let tallies = self.row.tallies.iter();
+        let members = tallies.filter(|(_, tally)| holds(&Evidence::new(tally, self.terms)));
+        self.track.state.is_majority(members.map(|(uid, _)| *uid))
+    }
+}

@@ -1,0 +1,130 @@
+//! Tracks in the commands of `ganglion subnet`.
+
+use ganglion_api::internal::{RevisionsReport, TrackRule, TracksReport, track_changes};
+use ganglion_base::text::line;
+use ganglion_config::internal::{TrackChanges, list_shares, render_tracks};
+use ganglion_types::internal::{Track, TrackId, Tracks};
+
+use super::task_params::{difference, from_json};
+use super::voter::Voter;
+use crate::api::Client;
+use crate::cli::exit::Failure;
+use crate::cli::output;
+use crate::diagnostics::Code;
+
+/// Fetches the tracks in force. A node of an older release has none, and its public address
+/// answers an unknown route with 403.
+pub(crate) fn in_force(client: &Client) -> Result<Tracks, Failure> {
+    match client.get::<TracksReport>("/v1/tracks") {
+        Err(error) if matches!(error.status(), Some(403 | 404)) => Ok(Tracks::default()),
+        report => from_rules(report?.tracks.iter().map(|row| &row.rule)),
+    }
+}
+
+/// The tracks after all revisions that are already decided.
+pub(crate) fn decided(client: &Client, report: &RevisionsReport) -> Result<Tracks, Failure> {
+    let mut rows: Vec<_> = report.pending.revisions.iter().collect();
+    rows.sort_by_key(|row| (row.effective, row.id));
+
+    let mut tracks = in_force(client)?;
+    for row in rows.into_iter().filter(|row| row.decided_at.is_some()) {
+        let Some(own) = report.proposed_tracks.iter().find(|own| own.id == row.id) else {
+            continue;
+        };
+        let next = from_rules(own.tracks.iter())?;
+        if next.follows(&tracks) {
+            tracks = next;
+        }
+    }
+    Ok(tracks)
+}
+
+fn from_rules<'a>(rules: impl Iterator<Item = &'a TrackRule>) -> Result<Tracks, Failure> {
+    let mut tracks = Tracks::default();
+    for rule in rules {
+        tracks.0.push(Track {
+            name: line(&rule.name).to_string(),
+            share: rule.share_ppm,
+            least_score: rule.least_score_ppm,
+            params: from_json(&rule.params)?,
+        });
+    }
+    Ok(tracks)
+}
+
+pub(crate) fn require_active(tracks: &Tracks, name: &str) -> Result<TrackId, Failure> {
+    let message = match tracks.iter().find(|(_, track)| track.name == name) {
+        Some((id, track)) if track.share > 0 => return Ok(id),
+        Some(_) => format!("the track {name} is retired"),
+        None => format!("the subnet has no track {name:?}"),
+    };
+    Err(Failure::input(Code::RULE_NO_TRACK, message).with_hint(list_shares(tracks)))
+}
+
+pub(super) fn changed(mut tracks: Tracks, changes: &TrackChanges) -> Result<Tracks, Failure> {
+    changes.apply(&mut tracks).map_err(|error| {
+        let hint = format!("Check the --track flags. Their result: {}", list_shares(&tracks));
+        Failure::input(Code::CHANGE_VALUE, error.to_string()).with_hint(hint)
+    })?;
+    Ok(tracks)
+}
+
+/// Builds the table to propose on top of the decided ones, and prints what it changes.
+pub(super) fn proposal(voter: &Voter<'_>, changes: &TrackChanges) -> Result<Tracks, Failure> {
+    let current = decided(&voter.sender.client, &voter.report)?;
+    let proposed = changed(current.clone(), changes)?;
+
+    output::note(&format!("Tracks:\n{}", describe(&current, &proposed).trim_end()));
+    for pending in &voter.report.proposed_tracks {
+        output::note(&format!(
+            "Warning: revision {} also replaces the tracks. The later of the two undoes the \
+             other, or is dropped if the other added or retired a track. If it is decided, this \
+             one includes its changes.",
+            pending.id
+        ));
+    }
+    Ok(proposed)
+}
+
+/// Describes a pending revision, if it replaces the tracks.
+pub(super) fn pending(
+    client: &Client,
+    report: &RevisionsReport,
+    id: u64,
+) -> Result<Option<String>, Failure> {
+    let Some(own) = report.proposed_tracks.iter().find(|own| own.id == id) else { return Ok(None) };
+    Ok(Some(describe(&in_force(client)?, &from_rules(own.tracks.iter())?)))
+}
+
+fn describe(from: &Tracks, to: &Tracks) -> String {
+    if !to.follows(from) {
+        return "    (no effect: a track was added or retired since it was proposed)\n".into();
+    }
+
+    let mut lines = track_changes(from, to);
+    for (id, new) in to.iter() {
+        let old = from.get(id).cloned().unwrap_or_default();
+        let name = &new.name;
+        if old.params != new.params {
+            let params = difference(&old.params, &new.params, &format!("params of {name}: "));
+            lines.extend(params.lines().map(String::from));
+        }
+        if old.share > 0 && new.share == 0 {
+            lines
+                .push(format!("{name} cannot return, and its miners are unpaid until they switch"));
+        } else if from.is_empty() && id == TrackId::FIRST {
+            lines.push(format!("{name} takes over all miners, and any leader and trials"));
+        }
+    }
+    lines.extend((from == to).then(|| "(no change)".into()));
+    lines.iter().map(|line| format!("    {line}\n")).collect()
+}
+
+/// Returns a section with the tracks; empty if there are none.
+pub(super) fn section(tracks: &Tracks, when: &str) -> String {
+    let Some(default) = tracks.get(tracks.default_id()) else { return String::new() };
+    format!("\nTracks {when}; newcomers start on {}:{}", default.name, render_tracks(tracks))
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,121 @@
+//! Runs a worker once for each track (`docs/spec/worker.md`, "Tracks").
+//!
+//! The node's handle serves the first of its tracks, and owns the handles of the others. They share
+//! only their program, so that no track can crash or block another.
+
+use std::collections::BTreeMap;
+use std::sync::{MutexGuard, PoisonError};
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use serde_json::value::RawValue;
+
+use super::WorkerHandle;
+use crate::protocol::{Hello, Role};
+use crate::spec::WorkerSpec;
+
+/// What one process is told about its track.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct TrackSetup {
+    /// `None` in a subnet without tracks.
+    pub name: Option<String>,
+    /// The subnet's task params, merged with the track's.
+    pub params: Option<Value>,
+    /// Whether it keeps its state in `track-NAME` below the worker's directory.
+    pub has_own_dir: bool,
+}
+
+/// The parameters of `hello`, with the field that the released [`Hello`] lacks.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct TrackHello {
+    /// The other fields.
+    #[serde(flatten)]
+    pub hello: Hello,
+    /// The track that the process serves.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub track: Option<String>,
+    /// For a validator: whether that is the subnet's oldest track, which continues its former task.
+    #[serde(default, rename = "first_track", skip_serializing_if = "std::ops::Not::not")]
+    pub is_first: bool,
+}
+
+/// Takes one track's input out of a published task. Without a track, the task is the input.
+#[must_use]
+pub fn track_input(task: Vec<u8>, track: Option<&str>) -> Option<Vec<u8>> {
+    let Some(track) = track else { return Some(task) };
+    let inputs: BTreeMap<&str, &RawValue> = serde_json::from_slice(&task).ok()?;
+    Some(inputs.get(track)?.get().into())
+}
+
+#[doc(hidden)]
+impl WorkerHandle {
+    /// Like [`Self::spawn`], for one track, whose params `spec` must have.
+    pub fn spawn_in_track(spec: WorkerSpec, name: Option<String>) -> Self {
+        let track = TrackSetup { name, params: spec.params.clone(), has_own_dir: false };
+        Self::spawn_tracks(spec, None, &[track])
+    }
+
+    /// Returns the role in which the worker runs.
+    pub fn role(&self) -> Role {
+        self.shared.assignment.borrow().role
+    }
+
+    /// Returns the directory for the worker's state.
+    pub fn dir(&self) -> Option<&std::path::Path> {
+        self.spec().dir.as_deref()
+    }
+
+    /// Returns the track of this handle's process.
+    pub fn track(&self) -> Option<String> {
+        self.shared.assignment.borrow().track.name.clone()
+    }
+
+    /// Returns the handle of a track's process, if the track has one.
+    pub fn in_track(&self, name: Option<&str>) -> Option<Self> {
+        let others = self.other_tracks();
+        let mut all = std::iter::once(self).chain(others.iter());
+        let found = all.find(|worker| worker.track().as_deref() == name)?;
+        Some(Self { epoch: self.epoch, ..found.clone() })
+    }
+
+    /// Starts, configures and stops processes, so that there is one for each of `tracks`.
+    pub fn set_tracks(&self, tracks: &[TrackSetup]) {
+        let mut others = self.other_tracks();
+        let Some((first, later)) = tracks.split_first() else { return };
+        self.assign(first);
+
+        let is_unwanted = |other: &mut Self| later.iter().all(|track| track.name != other.track());
+        for unwanted in others.extract_if(.., is_unwanted) {
+            unwanted.shared.stop.send_replace(true);
+        }
+
+        let _runtime = self.shared.runtime.enter();
+        for track in later {
+            if let Some(other) = others.iter().find(|other| other.track() == track.name) {
+                other.assign(track);
+            } else if !*self.shared.stop.borrow() {
+                let spec = WorkerSpec { role: self.role(), ..self.spec().clone() };
+                let other =
+                    Self::spawn_tracks(spec, Some(self.launch()), std::slice::from_ref(track));
+                other.link().health().every = self.link().health().every;
+                others.push(other);
+            }
+        }
+    }
+
+    fn assign(&self, track: &TrackSetup) {
+        let has_switched = self.track() != track.name;
+        self.shared.assignment.send_if_modified(|current| {
+            std::mem::replace(&mut current.track, track.clone()) != *track
+        });
+
+        // Do not wait for the old track's model to load, or for the end of its backoff.
+        if has_switched {
+            self.shared.launch.send_modify(|_| {});
+        }
+    }
+
+    pub(crate) fn other_tracks(&self) -> MutexGuard<'_, Vec<Self>> {
+        self.shared.other_tracks.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

@@ -1,0 +1,175 @@
+//! Scripted trials, one for each promise of rules 4 (`docs/spec/competitions.md`, "Trials").
+//!
+//! The fault simulator's runs are shorter than a close trial, so these find its injected bugs.
+
+use ganglion_consensus::internal::longest_trial;
+use ganglion_consensus::ledger::SubmissionStatus::{self, Leading, Lost};
+use ganglion_types::internal::{Rules, Track};
+use ganglion_types::{Competition, Extensions, PayoutRules, Uid};
+
+use super::scores::Means;
+use super::subnet::Subnet;
+
+/// Three validators of equal stake come first.
+const LEADER: Uid = Uid::new(3);
+const FIRST: Uid = Uid::new(4);
+const SECOND: Uid = Uid::new(5);
+
+type Checked = Result<(), String>;
+type Promise = fn(Contest) -> Checked;
+
+const PROMISES: [Promise; 9] = [
+    a_leader_survives_failed_rounds,
+    a_run_without_crashes_does_not_win,
+    one_of_three_has_no_veto,
+    a_perfect_entry_wins,
+    a_copy_waits_for_its_original,
+    a_copy_must_beat_an_unproven_original,
+    a_low_score_does_not_win,
+    a_lead_within_the_margin_does_not_win,
+    a_later_entry_does_not_shorten_a_trial,
+];
+
+/// Checks the promise and the `hold` that `seed` selects. Seeds below 27 cover all.
+///
+/// # Errors
+/// Describes the wrong verdict.
+pub fn check(seed: u64) -> Checked {
+    let seed = seed as usize;
+    let hold = [48, 8, 100][seed / PROMISES.len() % 3];
+    PROMISES[seed % PROMISES.len()](Contest::new(hold)?)
+}
+
+fn a_leader_survives_failed_rounds(mut contest: Contest) -> Checked {
+    let failures = (contest.hold / 5).max(17);
+    contest.run(&[FIRST], |round| [if round < failures { 0 } else { 500 }, 500, 0])?;
+    contest.expect(FIRST, Lost)?;
+
+    // With a record score, the challenger could win early.
+    contest.run(&[FIRST], |round| [if round < 11 { 0 } else { 600 }, 600, 0])?;
+    contest.expect(FIRST, Lost)
+}
+
+fn a_run_without_crashes_does_not_win(mut contest: Contest) -> Checked {
+    contest.run(&[FIRST], |round| [500, if round % 50 == 49 { 0 } else { 510 }, 0])?;
+    contest.expect(FIRST, Lost)?;
+
+    contest.run(&[FIRST], |round| [if round % 30 == 29 { 1_000 } else { 100 }, 130, 0])?;
+    contest.expect(FIRST, Lost)
+}
+
+fn one_of_three_has_no_veto(mut contest: Contest) -> Checked {
+    contest.favourite = Some(LEADER);
+    contest.run(&[FIRST], |_| [500, 900, 0])?;
+    contest.expect(FIRST, Leading)
+}
+
+fn a_perfect_entry_wins(mut contest: Contest) -> Checked {
+    contest.run(&[FIRST], |_| [992, 1_000, 0])?;
+    contest.expect(FIRST, Leading)
+}
+
+fn a_copy_waits_for_its_original(mut contest: Contest) -> Checked {
+    contest.run(&[FIRST, SECOND], |round| [500, [900, 300][round % 2], 600])?;
+    contest.expect(FIRST, Leading)?;
+    contest.expect(SECOND, Lost)
+}
+
+/// A mean of 0.55, with too much noise to be proven or refuted against 0.5.
+const fn unproven(round: usize) -> u64 {
+    [950, 150][round % 2]
+}
+
+fn a_copy_must_beat_an_unproven_original(mut contest: Contest) -> Checked {
+    contest.run(&[FIRST, SECOND], |round| [500, unproven(round), 550])?;
+    contest.expect(SECOND, Lost)?;
+
+    contest.run(&[FIRST], |_| [500, 550, 0])?;
+    contest.expect(FIRST, Leading)
+}
+
+fn a_low_score_does_not_win(mut contest: Contest) -> Checked {
+    contest.run(&[FIRST], |_| [10, 99, 0])?;
+    contest.expect(FIRST, Lost)?;
+
+    // By submitting again, the leader vacates the lead.
+    contest.run(&[LEADER], |_| [99, 0, 0])?;
+    contest.expect(LEADER, Lost)?;
+    contest.run(&[FIRST], |_| [0, 100, 0])?;
+    contest.expect(FIRST, Leading)
+}
+
+/// The lead is exactly the margin after every second round, and above it after the others.
+fn a_lead_within_the_margin_does_not_win(mut contest: Contest) -> Checked {
+    contest.run(&[FIRST], |round| [500, [510, 500][round % 2], 0])?;
+    contest.expect(FIRST, Lost)
+}
+
+fn a_later_entry_does_not_shorten_a_trial(mut contest: Contest) -> Checked {
+    contest.run(&[FIRST], |round| [500, unproven(round), 0])?;
+    let alone = contest.subnet.state.submissions()[&FIRST].epochs;
+
+    contest.run(&[FIRST, SECOND], |round| [500, unproven(round), 900])?;
+    let followed = contest.subnet.state.submissions()[&FIRST].epochs;
+    if alone != followed {
+        return Err(format!("a later entry changed a trial from {alone} to {followed} epochs"));
+    }
+    contest.expect(SECOND, Leading)
+}
+
+/// A competition with a `least_score` of 0.1, whose leader has won with 0.5.
+struct Contest {
+    subnet: Subnet,
+    hold: usize,
+    /// The only entry that the first validator scores, if it is hostile.
+    favourite: Option<Uid>,
+}
+
+impl Contest {
+    fn new(hold: u16) -> Result<Self, String> {
+        let mut extensions = Extensions::default();
+        extensions.rules = Rules::V4;
+        extensions.payout.insert(PayoutRules::LEADER).hold = hold;
+        extensions.competition.insert(Competition::DEFAULT).work = 1;
+        let name = "only".into();
+        let track = Track { name, share: 1_000_000, least_score: 100_000, ..Track::default() };
+
+        let subnet = Subnet::with_tracks(&[100; 3], 3, extensions, vec![track])?;
+        let mut contest = Self { subnet, hold: hold.into(), favourite: None };
+        contest.run(&[LEADER], |_| [500, 0, 0])?;
+        contest.expect(LEADER, Leading)?;
+        Ok(contest)
+    }
+
+    /// Submits entries and waits for their verdicts. `scores` has the three miners' scores by round,
+    /// in thousandths.
+    fn run(&mut self, entries: &[Uid], scores: impl Fn(usize) -> [u64; 3]) -> Checked {
+        entries.iter().for_each(|uid| self.subnet.submit(*uid, 0));
+        self.subnet.evaluate(&[])?;
+        while !self.subnet.state.contestants().contains(&entries[0]) {
+            self.subnet.evaluate(&[])?;
+        }
+
+        for round in 0..entries.len() * usize::from(longest_trial(&self.subnet.state) + 1) {
+            let scores = scores(round).map(|score| 1_000 * score);
+            let honest: Means = [LEADER, FIRST, SECOND].into_iter().zip(scores).collect();
+            let mut means = vec![honest; 3];
+            if let Some(favourite) = self.favourite {
+                means[0].retain(|uid, _| *uid == favourite);
+            }
+            self.subnet.evaluate(&means)?;
+            if self.subnet.state.queue().is_empty() {
+                return Ok(());
+            }
+        }
+        Err("a trial outlasts the longest trial".into())
+    }
+
+    fn expect(&self, uid: Uid, expected: SubmissionStatus) -> Checked {
+        let row = &self.subnet.state.submissions()[&uid];
+        if row.status == expected {
+            return Ok(());
+        }
+        Err(format!("uid {uid} is {:?} after {} epochs, not {expected:?}", row.status, row.epochs))
+    }
+}
