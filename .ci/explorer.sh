@@ -35,7 +35,7 @@ browser_tests() {
     [[ -n ${CHROMIUM:-} ]] || need chromium chromium
     export_proofs
     [[ -e $GANGLION_TEST_PROOFS/index.json && -e $GANGLION_TEST_PROOFS/leader/index.json &&
-        -e $GANGLION_TEST_PROOFS/backward/index.json ]] ||
+        -e $GANGLION_TEST_PROOFS/backward/index.json && -e $GANGLION_TEST_PROOFS/tracks/index.json ]] ||
         run cargo test --workspace "${CLIPPY[@]}" --test it proof::both_verifiers_take_good_files
     limited 1200 env GANGLION="$binary" npm --prefix "$EXPLORER" run "$1"
 }

@@ -86,7 +86,11 @@ step_sim() {
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode equivocators
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode amnesia
     run cargo run "${SIM[@]}" -- --seeds 200..240 --long-absences
+    run cargo run "${SIM[@]}" -- --seeds 0..60 --tracks --repeat-every 10
     run cargo run "${SIM[@]}" -- marking --warm-up 32 --epochs 16
+    local duels=(leader --rules 4 --validators 4 --setting "default,cartel" --attempts 100)
+    run cargo run "${SIM[@]}" -- "${duels[@]}" --duels --tasks 32
+    run cargo run "${SIM[@]}" -- "${duels[@]}" --scenario level --tasks 2
     run cargo run "${SIM[@]}" -- seats
     run cargo run "${SIM[@]}" -- strangers
     run cargo test "${SIM_TEST[@]}" --test slow
@@ -159,7 +163,7 @@ step_operator() {
 # Each file with events passes, and fails an assertion without them.
 step_scenarios() {
     need_binary
-    limited 3600 env GANGLION_BINARY="$binary" python3 tests/scenarios/run.py --jobs 2
+    limited 4800 env GANGLION_BINARY="$binary" python3 tests/scenarios/run.py --jobs 2
 }
 
 # Checks deploy/ and runs it in containers.
@@ -340,6 +344,12 @@ step_advisories() {
 step_marking() {
     need_binary
     testnet marking examples/marking.toml --epochs 12
+}
+
+# Each track earns its share, and a miner below `least_score` nothing.
+step_tracks() {
+    need_binary
+    PYTHONPATH=$PWD/sdk/python testnet tracks examples/tracks/testnet.toml --epochs 10
 }
 
 # Runs the text example in a new environment, which shows that its requirements are complete.

@@ -69,7 +69,7 @@ step_gateway() {
     GANGLION_NODE_CLIENT=$client gateway_tests 1200
 }
 
-# Time limits, health, relays, the audit of users' calls, and large client libraries.
+# Time limits, health, relays, the audit of users' calls, tracks, and large client libraries.
 step_gateway_slow() {
     local PATH=$PATH clients="$OUT/node-clients"
     need_node
@@ -79,14 +79,14 @@ step_gateway_slow() {
     venv "$GATEWAY_PYTHON"
     run "$GATEWAY_PYTHON/bin/pip" install --quiet -r tests/gateway/requirements.txt \
         -r tests/gateway/clients/requirements.txt
-    GANGLION_CLIENTS=$clients gateway_tests 1800 -m slow
+    GANGLION_CLIENTS=$clients gateway_tests 2400 -m slow
 }
 
 # The gateway and the fidelity scorers with llama-server and the smallest models.
 step_llm() {
     local PATH=$PATH
-    need_models 135m minilm
-    GANGLION_MODELS=$MODELS gateway_tests 1200 -m llm
+    need_models 135m 360m minilm
+    GANGLION_MODELS=$MODELS gateway_tests 1800 -m llm
 }
 
 # A miner with Ollama, set up as the guide says.

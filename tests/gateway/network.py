@@ -78,6 +78,12 @@ class Network(testnet.Testnet):
 
         self.wait_for("an answer from every miner", all_answered)
 
+    def pay(self):
+        """Returns each miner's part of what all miners were paid in the last epoch."""
+        rows = {row["hotkey"]: row for row in self.gateway.get("/v1/metagraph")["rows"]}
+        paid = {miner.name: int(rows[miner.hotkey]["paid_rao"]) for miner in self.miners}
+        return {name: rao / (sum(paid.values()) or 1) for name, rao in paid.items()}
+
     def wait_until_idle(self):
         def is_idle():
             metrics = self.gateway.metrics()
@@ -148,6 +154,19 @@ def fidelity_network(directory, task, params, url, **options):
         route=CHAT if task == "chat" else EMBEDDINGS,
         **options,
     )
+
+
+def track_tables(task, params, *, least_score=0, **tracks):
+    """Returns the tables of a subnet whose tracks are each given as (share, own params)."""
+    tables = [
+        ("", {"rules": 4}),
+        ("[manifest.task]", {"batch_size": 2, **task}),
+        ("[manifest.task.params]", params),
+    ]
+    for name, (share, own) in tracks.items():
+        tables += [(f"[manifest.tracks.{name}]", {"share": share, "least_score": least_score})]
+        tables += [(f"[manifest.tracks.{name}.params]", own)]
+    return tables
 
 
 @contextlib.contextmanager

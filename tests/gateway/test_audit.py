@@ -58,11 +58,11 @@ def quiz(call):
     say(call, solve(prompt_of(call)))
 
 
-def reference(call):
+def reference(call, start=START):
     body = call.body
     if call.path == "/apply-template":
         turns = (f"{one['role']}: {text_of(one)}{END}\n" for one in body["messages"])
-        call.reply(200, {"prompt": "".join(turns) + START})
+        call.reply(200, {"prompt": "".join(turns) + start})
     elif call.path == "/tokenize":
         data = body["content"].encode()
         spelled = [{"id": byte, "piece": [byte]} for byte in data]

@@ -3,6 +3,7 @@
 import json
 import math
 import os
+import time
 from pathlib import Path
 from typing import Literal
 
@@ -141,3 +142,49 @@ class TestEmbeddings:
 
     def test_an_honest_miner_scores(self, net):
         assert_miner_scores(net)
+
+
+def test_two_models_share_a_gateway_and_a_substitute_loses_its_pay(tmp_path, report_figure):
+    tables = network.track_tables(
+        {"type": "chat", "scorer": "chat-fidelity"},
+        {"context_length": CONTEXT_LENGTH, "max_tokens": 24, "probes": 0},
+        # Short answers may pass by chance. One such round does not lift an average to this.
+        least_score=0.6,
+        small=(0.3, {"model": "SmolLM2-135M"}),
+        big=(0.7, {"model": "SmolLM2-360M"}),
+    )
+    options = ["-c", str(SLOTS * CONTEXT_LENGTH), "-np", str(SLOTS)]
+    tables += [
+        ("[testnet]", {"answer_time": "40s", "scoring_time": "40s"}),
+        ("[manifest.hyperparameters]", {"commit_reveal_weights_enabled": False}),
+        ("[settings]", {"worker_references": ["big={big}"]}),
+        ("[[service]]", {**llama_server("135m-q8_0.gguf", *options), "name": "small"}),
+        ("[[service]]", {**llama_server("360m-q8_0.gguf", *options), "name": "big"}),
+    ]
+    nodes = [
+        {"name": "validator", "role": "validator", "url": "{small}"},
+        {"name": "135m", "role": "miner", "track": "small", "url": "{small}"},
+        {"name": "360m", "role": "miner", "track": "big", "url": "{big}"},
+        {"name": "substitute", "role": "miner", "track": "big", "url": "{small}"},
+    ]
+    with network.from_tables(tmp_path, tables, nodes) as net:
+        validator = net.nodes["validator"]
+
+        def rejected():
+            rows = validator.round_results()
+            return {row["uid"] for row in rows if "pinned model" in (row["problem"] or "")}
+
+        def is_settled():
+            time.sleep(1)
+            pay = pytest.approx({"135m": 0.3, "360m": 0.7, "substitute": 0}, abs=1e-6)
+            return rejected() and net.pay() == pay
+
+        net.wait_for("pay for the honest miners only", is_settled, 900)
+        assert rejected() == {net.nodes["substitute"].status()["uid"]}
+        report_figure(f"pay after {validator.status()['epoch']} epochs: {net.pay()}")
+
+        models = net.gateway.client().models.list().data
+        for model, miner in zip(models, ["135m", "360m"], strict=True):
+            reply = net.gateway.ask(CHAT, QUESTION, model=model.id, temperature=0, max_tokens=12)
+            assert "Paris" in reply.text
+            assert reply.receipt["hotkey"] == net.nodes[miner].hotkey

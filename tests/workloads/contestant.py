@@ -2,7 +2,8 @@
 
 A submission is a file with one word: a score, or the way in which it misbehaves. The argument is
 the number of seconds that this program takes to load. With the task param `server` the scorer is an
-environment, whose model server is down until the time in that file.
+environment, whose model server is down until the time in that file. The param `fault` names a file
+with the way in which the scorer itself fails. A task of another track or `level` is refused.
 """
 
 import json
@@ -43,14 +44,29 @@ class Environment:
         return {"scores": [float(action)]}
 
 
-def handle(method: str, params: dict[str, Any], word: str) -> dict[str, Any]:
+def handle(method: str, params: dict[str, Any], word: str, hello: dict[str, Any]) -> dict[str, Any]:
+    settings = hello.get("params") or {}
+    task = [hello["track"], settings.get("level")] if "track" in hello else 0
+    file = Path(settings.get("fault", ""))
+    fault = file.read_text() if file.is_file() else ""
+    misbehave(fault, f"{method} crashes", f"{method} hangs")
+    if fault == f"{method} raises":
+        raise ValueError(fault)
+    if (
+        method in ("forward", "score")
+        and task
+        and "server" not in settings
+        and params["input"] != task
+    ):
+        raise ValueError("the task is another track's")
+
     match method:
         case "hello":
             misbehave(word, "fails-to-load", "loads-slowly")
             features = ["episodes"] if "server" in params.get("params", {}) else []
             return {"name": "contestant", "tasks": [params["task"]], "features": features}
         case "make_task":
-            return {"tasks": [{"input": 0, "secret": 0}] * params["n"]}
+            return {"tasks": [{"input": task, "secret": 0}] * params["n"]}
         case "forward":
             misbehave(word, "crashes", "times-out")
             if word == "quotes-itself":
@@ -75,12 +91,13 @@ def main() -> None:
     for call in filter(lambda line: "id" in line, map(json.loads, sys.stdin)):
         method, params = call["method"], call.get("params")
         if method == "hello":
+            hello = params
             environment = Environment(Path(params.get("params", {}).get("server", "")))
         try:
             if method in ("start_episode", "step", "check_environment"):
                 reply = {"result": environment.handle(method, params.get("action", ""))}
             else:
-                reply = {"result": handle(method, params, word)}
+                reply = {"result": handle(method, params, word, hello)}
         except ValueError as error:
             reply = {"error": {"code": -32603, "message": str(error)}}
         print(json.dumps({"jsonrpc": "2.0", "id": call["id"], **reply}), flush=True)

@@ -39,11 +39,11 @@ class CrowdSpec(Spec):
         return f"rules = {self.rules}\nrunner = {runner}\n{self.head}\n{super().toml()}"
 
 
-def submit(net: Workload, name: str, word: str) -> Json:
+def submit(net: Workload, name: str, word: str, *flags: str) -> Json:
     """Submits an entry, and returns its row in the ledger."""
     file, node = net.file.with_name(f"{name}.txt"), net.nodes[name]
     file.write_text(word)
-    node.cli("submit", str(file))
+    node.cli("submit", str(file), *flags)
     row: Json = node.get(f"/v1/submissions/{node.hotkey}")
     return row
 
@@ -101,6 +101,9 @@ def crowded(
         # The wait for a trial, and then the trial itself. No epoch is skipped for the leader.
         turns = len(crowd) // TRIALS + 1
         bound = FETCH_EPOCHS + 1 + turns * (max(HOLD, FETCH_EPOCHS) + 1) + void_rounds
+        if rules >= 4:
+            # Whatever `hold` is, a broken entry takes 4 comparisons and a clear winner 12.
+            bound += (turns - 1) * (4 - HOLD) + 12 - HOLD
         seconds = (bound + 3) * net.epoch_seconds
         until = wait_for_lead(net, better, seconds)
         waited = until - better["submitted_at"]

@@ -30,9 +30,10 @@ print(hub.snapshot_download(sys.argv[1], allow_patterns=["*.json", "*.txt", "mod
 @dataclass(frozen=True)
 class LoadedSpec(Spec):
     runner: list[str] = field(default_factory=list)
+    rules: int = 2
 
     def toml(self) -> str:
-        return f"rules = 2\nrunner = {json.dumps(self.runner)}\n{super().toml()}"
+        return f"rules = {self.rules}\nrunner = {json.dumps(self.runner)}\n{super().toml()}"
 
 
 class Runners:
