@@ -1,12 +1,11 @@
 //! Short trials under `rules = 4`; `sim/src/leader/promises.rs` has long ones. Scores are thousandths.
 
 use ganglion_consensus::ledger::SubmissionStatus::{Leading, Lost, OnTrial};
+use ganglion_types::Uid;
 use ganglion_types::internal::Rules;
-use ganglion_types::{Body, Uid};
 
 use super::rules_2::led_by_a;
 use super::{A, B, C, Contest, D, competition};
-use crate::fixture::hot;
 
 fn contest() -> Contest {
     led_by_a(Rules::V4, 4, |manifest| competition(manifest).trials = 1)
@@ -22,20 +21,17 @@ fn finish(contest: &mut Contest, miner: u16, leader: u64, scores: [u64; 2]) {
 }
 
 #[test]
-fn a_late_copy_neither_overtakes_a_bound_original_nor_blocks_its_next_attempt() {
+fn a_bound_entry_binds_its_late_copy_but_not_the_miner_that_had_the_score_first() {
     let mut contest = contest();
     contest.enter(&[], &[B, C]);
     finish(&mut contest, B, 500, [920, 120]);
-    for (next, loser) in [(D, C), (C, D)] {
-        let Body::RegistryOp(mut submit) = contest.submit(next, 9).body().clone() else { panic!() };
-        submit.valid_until = contest.state.next_epoch();
-        let submit = contest.subnet.item(Body::RegistryOp(submit), &hot(next));
-        contest.run_with(&[(A, 500), (loser, 520)], &[submit]);
-        finish(&mut contest, loser, 500, [520; 2]);
-        assert_eq!(contest.status(loser), Lost);
-    }
+
+    contest.run_with(&[(A, 500), (C, 520)], &[contest.submit(B, 8), contest.submit(D, 9)]);
     finish(&mut contest, C, 500, [520; 2]);
-    assert_eq!(contest.leader(), Some(C));
+    assert_eq!(contest.status(C), Lost);
+
+    let row = |uid| &contest.state.submissions()[&Uid::new(uid)];
+    assert_eq!([B, D].map(|uid| row(uid).unproven_score), [0, row(C).scores.unwrap().own]);
 }
 
 #[test]

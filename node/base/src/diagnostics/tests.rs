@@ -11,7 +11,7 @@ const VERBS: &str = "Activate Add Answer Ask Build Check Choose Commit Compare C
     Discard Do Download Enable Export Find Fix Follow Forward Free Fund Get Give Import Inspect Install Keep \
     Leave List Listen Lower Make Mount Omit Pass Put Query Raise Read Register Remount Remove \
     Repeat Restart Restore Restrict Reveal Run Run: Scale Score Select Send Set Sign Sort Spread \
-    Start Stop Submit Test Try Use Wait Write";
+    Start Stop Submit Test Try Upgrade Use Wait Write";
 
 /// Returns whether `hint` starts with an imperative verb, or with a condition (`If ...`).
 fn is_imperative(hint: &str) -> bool {
