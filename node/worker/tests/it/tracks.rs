@@ -34,7 +34,7 @@ async fn each_track_keeps_its_own_params_and_directory_through_revisions() {
     assert_eq!(ask(&worker, "pid").await, process);
     assert_eq!(ask(&worker, "last_config").await["params"]["dir"], json!(dir.path()));
 
-    // `configure` cannot name a track, so the process starts anew.
+    // `configure` cannot name a track, so the process restarts.
     worker.set_tracks(&[track("b", 2)]);
     assert_eq!(ask(&worker, "last_config").await["params"], hello);
     stopped(&b).await;
