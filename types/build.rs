@@ -9,6 +9,7 @@ const OPEN_MESSAGES: &str = "
     Streak SubmissionRow Tally RecordRow ResultExtensions Standings Contender
     Outage TrialScores Root
     SetTrack ReviseTracks Tracks Track TrackMiner TracksRow PlacementRow TrackResult
+    Revoke UpgradeRow RevocationRow
     ExtensionRequest ExtensionResponse SubmissionRequest SubmissionResponse SubmissionReport
     ScoresRequest ScoresResponse ScoreRow ScoreReason DecidedRequest
     ManifestRequest ManifestResponse PackageRequest PackageResponse

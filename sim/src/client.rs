@@ -1,6 +1,7 @@
 //! Simulated coldkey owners: they move stake, add and remove validators, and vote on the subnet's
 //! rules.
 
+use ganglion_consensus::internal::{is_revocable, last_upgrade};
 use ganglion_consensus::ledger::State;
 use ganglion_subnet::{Channel, Input, Ticket};
 use ganglion_types::internal::Rules;
@@ -179,11 +180,27 @@ impl Simulation {
         Some(owners.into_iter().map(|at| (at, Operation::Approve { revision: *number })).collect())
     }
 
-    /// Approves a pending revision or proposes new task params, a third of them close to the size
-    /// limit.
+    /// Returns some voters' votes to cancel a revision or to return from it, if there is one.
+    fn draw_revocation(&mut self, state: &State) -> Option<Vec<(usize, Operation)>> {
+        let upgrade = last_upgrade(state).map(|upgrade| upgrade.revision);
+        let mut numbers = upgrade.into_iter().chain(state.revisions().keys().copied());
+        let revision = numbers.find(|number| is_revocable(state, *number))?;
+        if !self.plan.revokes() || !self.random.permille(if upgrade.is_some() { 900 } else { 300 })
+        {
+            return None;
+        }
+
+        let mut voters = self.voters(state);
+        voters.retain(|_| self.random.permille(750));
+        let vote = |at| (at, Operation::Extension(ExtensionOp::Revoke { revision }));
+        Some(voters.into_iter().map(vote).collect())
+    }
+
+    /// Approves or revokes a revision, or proposes new task params, a third of them close to the
+    /// size limit.
     fn draw_params_revision(&mut self, state: &State) -> Vec<(usize, Operation)> {
-        if let Some(approvals) = self.approvals(state) {
-            return approvals;
+        if let Some(votes) = self.approvals(state).or_else(|| self.draw_revocation(state)) {
+            return votes;
         }
         let length = if self.random.permille(333) { limits::TASK_PARAMS_BYTES - 64 } else { 8 };
         let params = TaskParams(

@@ -49,6 +49,7 @@ mod records;
 mod relaunch;
 mod result;
 pub(crate) mod revision;
+pub(crate) mod revocation;
 mod rows;
 mod scarcity;
 mod seats;

@@ -334,6 +334,12 @@ pub enum ExtensionRefusal {
     /// The subnet's rules are too old for tracks.
     #[error("tracks need rules = 4, which the subnet does not have")]
     TracksNeedRules,
+    /// The revision can be neither cancelled nor returned from.
+    #[error("the revision is not decided, or it is too late to revoke it")]
+    NotRevocable,
+    /// The subnet's rules are too old for `revoke`.
+    #[error("revoking a revision needs rules = 4, which the subnet does not have")]
+    RevokeNeedsRules,
 }
 
 impl ExtensionRefusal {
@@ -365,6 +371,8 @@ impl ExtensionRefusal {
             Self::OldRules => "old_rules",
             Self::NoTrack => "no_track",
             Self::TracksNeedRules => "tracks_need_rules",
+            Self::NotRevocable => "not_revocable",
+            Self::RevokeNeedsRules => "revoke_needs_rules",
             Self::NotProposer => "not_proposer",
             Self::RevisionFinal => "revision_final",
             Self::LedgerFull => "ledger_full",

@@ -110,7 +110,10 @@ pub(super) const fn as_voter(hotkey: &Hotkey) -> Coldkey {
     Coldkey::new(*hotkey.as_bytes())
 }
 
-fn voting_keys(state: &State, member: &Participant) -> impl Iterator<Item = Coldkey> + use<> {
+pub(super) fn voting_keys(
+    state: &State,
+    member: &Participant,
+) -> impl Iterator<Item = Coldkey> + use<> {
     std::iter::once(member.coldkey).chain(hotkeys_vote(state).then_some(as_voter(&member.hotkey)))
 }
 
@@ -193,13 +196,16 @@ impl State {
         members.flat_map(|(_, member)| voting_keys(self, member)).collect()
     }
 
-    /// Removes the approvals of a node key whose link ends, because it may have been stolen.
+    /// Removes the votes of a node key whose link ends, because it may have been stolen.
     pub(super) fn drop_approvals(&mut self, key: &Hotkey) {
         if hotkeys_vote(self) {
             for open in
                 self.revisions.values_mut().filter(|revision| revision.approved_at.is_none())
             {
                 open.approvals.remove(&as_voter(key));
+            }
+            for votes in self.revocations.votes.values_mut() {
+                votes.remove(&as_voter(key));
             }
         }
     }

@@ -21,6 +21,7 @@ use super::marking::MarkingRecord;
 use super::records::Record;
 use super::result::EpochResult;
 use super::revision::Revision;
+use super::revocation::Revocations;
 use super::rows::CachedDigests;
 use super::seats::Seat;
 use super::tracks::TrackRows;
@@ -203,6 +204,7 @@ pub struct State {
     /// The task params in force; present if and only if the manifest has task params.
     pub(super) task_params: Option<TaskParams>,
     pub(super) revisions: BTreeMap<u64, Revision>,
+    pub(super) revocations: Revocations,
     pub(super) external: Option<External>,
     pub(super) marking: BTreeMap<Uid, MarkingRecord>,
     /// The lead of the first track, or of a subnet without tracks.
@@ -277,6 +279,7 @@ impl State {
             parameters: Parameters::of(&manifest),
             task_params: manifest.task.params.clone(),
             revisions: BTreeMap::new(),
+            revocations: Revocations::default(),
             external: None,
             marking: BTreeMap::new(),
             lead: Lead::default(),

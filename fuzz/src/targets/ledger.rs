@@ -135,7 +135,7 @@ fn role(u: &mut Unstructured<'_>) -> Result<(Role, Option<Digest>)> {
 fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<Operation> {
     let other = key_number(u)?;
     let hot_key = hotkey(other);
-    Ok(match u.int_in_range(0..=18)? {
+    Ok(match u.int_in_range(0..=20)? {
         0 => {
             let (role, seed_tail) = role(u)?;
             let prev = CutId::new([u.int_in_range(0..=4)?; 32]);
@@ -176,6 +176,7 @@ fn operation(u: &mut Unstructured<'_>, subnet: &Subnet, signer: u16) -> Result<O
         16 => Operation::Extension(ExtensionOp::Admit { hotkey: hot_key }),
         17 => Operation::Extension(ExtensionOp::Restake { hotkey: hot_key, on: u.arbitrary()? }),
         18 => Operation::Extension(ExtensionOp::Withdraw { revision: u.int_in_range(0..=4)? }),
+        19 => Operation::Extension(ExtensionOp::Revoke { revision: u.int_in_range(0..=4)? }),
         _ => Operation::Approve { revision: u.int_in_range(0..=4)? },
     })
 }

@@ -1,9 +1,10 @@
 //! Checker: task params change only to those of an operation in a cut, not before the epoch that it
-//! names, and at least `revision_delay` epochs after that cut.
+//! names, and at least `revision_delay` epochs after that cut. The exception is one return to the
+//! params before the last change.
 
 use std::collections::BTreeMap;
 
-use ganglion_types::proto::{self, registry_op::Op};
+use ganglion_types::proto::{self, extension_op::Op as Extension, registry_op::Op};
 use prost::Message as _;
 
 use crate::host::Committed;
@@ -13,6 +14,8 @@ const PARAMETERS: u8 = 12;
 const TASK_PARAMS: [u8; 1] = [1];
 /// The item kind of operations.
 const OPERATION: u32 = 4;
+/// The epochs from the decision to return until it takes effect (`docs/spec/operations.md`).
+const RETURN_DELAY: u64 = 3;
 
 /// Tracks the certified proposals to revise the task params.
 #[derive(Debug)]
@@ -22,6 +25,10 @@ pub(crate) struct Params {
     epoch: u64,
     /// The first epoch in which each proposed value may apply, keyed by its encoding.
     earliest: BTreeMap<Vec<u8>, u64>,
+    current: Vec<u8>,
+    /// The params that a return would restore, and the last epoch in which it can take effect.
+    former: Option<(Vec<u8>, u64)>,
+    has_votes: bool,
     /// The number of revisions that took effect.
     pub(crate) revised: u64,
 }
@@ -31,7 +38,9 @@ impl Params {
         let row = genesis.get(&(PARAMETERS, Vec::new())).map(Vec::as_slice).unwrap_or_default();
         let rules = proto::ParametersRow::decode(row).unwrap_or_default().hyperparameters;
         let delay = rules.unwrap_or_default().revision_delay;
-        Self { delay, epoch: 0, earliest: BTreeMap::new(), revised: 0 }
+        let current = genesis.get(&(PARAMETERS, TASK_PARAMS.to_vec())).cloned().unwrap_or_default();
+        let earliest = BTreeMap::new();
+        Self { delay, epoch: 0, earliest, current, former: None, has_votes: false, revised: 0 }
     }
 
     pub(crate) fn committed(&mut self, committed: &Committed) -> Option<String> {
@@ -39,27 +48,45 @@ impl Params {
             return None;
         }
         self.epoch = committed.epoch;
-        for revision in committed.items.iter().filter_map(|bytes| revision(bytes)) {
-            let params = revision.params.unwrap_or_default().encode_to_vec();
-            self.earliest.entry(params).or_insert(revision.effective.max(self.epoch + self.delay));
+        for op in committed.items.iter().filter_map(|bytes| operation(bytes)) {
+            match op {
+                Op::ReviseTaskParams(revision) => {
+                    let params = revision.params.unwrap_or_default().encode_to_vec();
+                    let earliest = revision.effective.max(self.epoch + self.delay);
+                    self.earliest.entry(params).or_insert(earliest);
+                }
+                Op::Extension(op) => self.has_votes |= matches!(op.op, Some(Extension::Revoke(_))),
+                _ => {}
+            }
         }
+
         let mut rows = committed.rows.iter();
         let (.., params) =
             rows.find(|(table, key, _)| *table == PARAMETERS && *key == TASK_PARAMS)?;
         self.revised += 1;
+        self.changed(params.clone().unwrap_or_default())
+    }
+
+    fn changed(&mut self, params: Vec<u8>) -> Option<String> {
         let first = self.epoch + 1;
-        match params.as_ref().and_then(|params| self.earliest.get(params)) {
+        let replaced = std::mem::replace(&mut self.current, params.clone());
+        let former = self.former.take();
+        if self.has_votes && former.is_some_and(|(former, last)| former == params && first <= last)
+        {
+            return None;
+        }
+
+        self.former = Some((replaced, first + self.delay + RETURN_DELAY));
+        // Simulated proposals are all different, so each takes effect once.
+        match self.earliest.remove(&params) {
             None => Some(format!("nobody proposed the task params of epoch {first}")),
-            Some(earliest) => (first < *earliest)
+            Some(earliest) => (first < earliest)
                 .then(|| format!("task params apply in epoch {first}, before epoch {earliest}")),
         }
     }
 }
 
-fn revision(bytes: &[u8]) -> Option<proto::ReviseTaskParams> {
+fn operation(bytes: &[u8]) -> Option<Op> {
     let item = proto::Item::decode(bytes).ok().filter(|item| item.kind == OPERATION)?;
-    match proto::RegistryOp::decode(item.body.as_slice()).ok()?.op? {
-        Op::ReviseTaskParams(revision) => Some(revision),
-        _ => None,
-    }
+    proto::RegistryOp::decode(item.body.as_slice()).ok()?.op
 }

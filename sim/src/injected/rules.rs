@@ -134,6 +134,8 @@ const ENTRIES: &[(RuleBug, &str, Needs)] = &[
     (RuleBug::TrackLowLeaderPaid, "consensus/src/ledger/contest/recent.rs", competing_tracks),
     (RuleBug::TrackRevived, "consensus/src/ledger/tracks/changes.rs", Plan::has_tracks),
     (RuleBug::TrackLostInRelaunch, "consensus/src/ledger/relaunch/manifest.rs", live_tracks),
+    (RuleBug::RevokedByThird, "consensus/src/ledger/revocation.rs", revokes),
+    (RuleBug::ReturnToGenesis, "consensus/src/ledger/revocation.rs", revokes),
     (RuleBug::TrialIgnoresNoise, "consensus/src/ledger/contest/evidence.rs", any),
     (RuleBug::RareRoundsIgnored, "consensus/src/ledger/contest/evidence.rs", any),
     (RuleBug::ThirdVetoesTrial, "consensus/src/ledger/contest/sequential.rs", any),
@@ -278,6 +280,10 @@ fn external(plan: &Plan) -> bool {
 
 fn owner(plan: &Plan) -> bool {
     plan.extras().has_owner
+}
+
+fn revokes(plan: &Plan) -> bool {
+    plan.rules >= Rules::V4 && bundles(plan) && plan.revokes()
 }
 
 const fn bundles(plan: &Plan) -> bool {

@@ -33,6 +33,12 @@ impl Plan {
         Self::draw_with_rules(seed, Mode::Bounded, EPOCHS, None, RulesChoice::Pinned)
     }
 
+    /// Returns whether voters revoke revisions, if the rules allow it. Most runs with tracks keep
+    /// their revisions, which they exist to test.
+    pub(crate) fn revokes(&self) -> bool {
+        !self.has_tracks() || self.seed % 10 == 9
+    }
+
     /// Sets the rules. The optional rules depend on them, so the plan is fitted to those afterwards.
     pub(super) fn under(self, choice: RulesChoice) -> Self {
         if self.has_tracks() {

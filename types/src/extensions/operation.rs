@@ -55,9 +55,9 @@ pub enum ExtensionOp {
         /// The revision's number.
         revision: u64,
     },
-    /// `revise`, `revise_task_params`, `approve` or `withdraw`, signed by a committee member's hotkey
-    /// instead of its coldkey. It needs `rules = 2` and an external registry. With any other
-    /// operation inside, it is inadmissible and its encoding is invalid.
+    /// An operation on revisions, signed by a committee member's hotkey instead of its coldkey. It
+    /// needs `rules = 2` and an external registry. With any other operation inside, it is
+    /// inadmissible and its encoding is invalid.
     ByHotkey(Box<Operation>),
     /// Moves a miner to another track, where it starts without scores.
     SetTrack {
@@ -71,6 +71,12 @@ pub enum ExtensionOp {
         effective: Epoch,
         /// The whole table.
         tracks: Tracks,
+    },
+    /// Votes to cancel a decided revision, or to return from the last change of the task params.
+    /// It needs `rules = 4`, and is signed like `approve`.
+    Revoke {
+        /// The revision's number.
+        revision: u64,
     },
 }
 
@@ -97,6 +103,7 @@ impl ExtensionOp {
             Self::ByHotkey(operation) => operation.name(),
             Self::SetTrack { .. } => "set_track",
             Self::ReviseTracks { .. } => "revise_tracks",
+            Self::Revoke { .. } => "revoke",
         }
     }
 }
@@ -112,6 +119,9 @@ fn encode_by_hotkey(operation: &Operation) -> Option<by_hotkey::Op> {
         registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::ReviseTracks(op)) }) => {
             Some(by_hotkey::Op::ReviseTracks(op))
         }
+        registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::Revoke(op)) }) => {
+            Some(by_hotkey::Op::Revoke(op))
+        }
         _ => None,
     }
 }
@@ -123,6 +133,9 @@ fn decode_by_hotkey(op: Option<by_hotkey::Op>) -> Result<Operation, DecodeError>
         by_hotkey::Op::Approve(op) => registry_op::Op::Approve(op),
         by_hotkey::Op::ReviseTracks(op) => {
             registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::ReviseTracks(op)) })
+        }
+        by_hotkey::Op::Revoke(op) => {
+            registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::Revoke(op)) })
         }
         by_hotkey::Op::Withdraw(op) => {
             registry_op::Op::Extension(proto::ExtensionOp { op: Some(Op::Withdraw(op)) })
@@ -144,6 +157,7 @@ impl Canonical for ExtensionOp {
                 pow_nonce: *pow_nonce,
             }),
             Self::Withdraw { revision } => Op::Withdraw(proto::Withdraw { revision: *revision }),
+            Self::Revoke { revision } => Op::Revoke(proto::Revoke { revision: *revision }),
             Self::ByHotkey(op) => Op::ByHotkey(proto::ByHotkey { op: encode_by_hotkey(op) }),
             Self::SetTrack { track } => Op::SetTrack(proto::SetTrack { track: track.clone() }),
             Self::ReviseTracks { effective, tracks } => Op::ReviseTracks(proto::ReviseTracks {
@@ -178,6 +192,7 @@ impl Canonical for ExtensionOp {
                 pow_nonce: op.pow_nonce,
             }),
             Op::Withdraw(op) => Ok(Self::Withdraw { revision: op.revision }),
+            Op::Revoke(op) => Ok(Self::Revoke { revision: op.revision }),
             Op::ByHotkey(by) => decode_by_hotkey(by.op).map(Box::new).map(Self::ByHotkey),
             Op::SetTrack(op) if !is_record_name(&op.track) => {
                 Err(DecodeError::field("track", "must be 1 to 32 of a-z, 0-9, _, . and -"))
@@ -234,6 +249,7 @@ mod tests {
         assert!(decodes(revise(vec![crate::Change { parameter: 2, value: 1 }])));
         assert!(decodes(Operation::ReviseTaskParams { effective, params }));
         assert!(decodes(Operation::Extension(ExtensionOp::Withdraw { revision: 1 })));
+        assert!(decodes(Operation::Extension(ExtensionOp::Revoke { revision: 1 })));
         assert!(decodes(approve.clone()) && !decodes(Operation::Extension(wrap(approve))));
         assert!(!decodes(revise(Vec::new())) && !decodes(Operation::Deregister));
     }

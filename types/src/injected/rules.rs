@@ -260,4 +260,8 @@ bugs! {
     TrackRevived = "track-revived",
     /// A relaunch puts all miners on the first track.
     TrackLostInRelaunch = "track-lost-in-relaunch",
+    /// Over a third of the stake revokes a revision.
+    RevokedByThird = "revoked-by-third",
+    /// A return restores the manifest's task params instead of the former ones.
+    ReturnToGenesis = "return-to-genesis",
 }

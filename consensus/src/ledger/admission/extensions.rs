@@ -47,6 +47,10 @@ pub(super) fn admit_tracks(state: &State, effective: Epoch) -> Result<(), Inadmi
     super::operations::admit_effective(state, effective)
 }
 
+pub(super) fn admit_revoke(state: &State) -> Result<(), Inadmissible> {
+    require(state.rules() >= Rules::V4, ExtensionRefusal::RevokeNeedsRules)
+}
+
 pub(super) fn admit_extension(
     state: &State,
     op: &RegistryOp,
@@ -57,7 +61,9 @@ pub(super) fn admit_extension(
     let coldkey = Coldkey::new(op.signer);
     let ExtensionOp::Submit { commitment, size, pow_nonce } = *extension else {
         return match extension {
-            ExtensionOp::Admit { .. } if !state.may_approve(&coldkey) => {
+            ExtensionOp::Admit { .. } | ExtensionOp::Revoke { .. }
+                if !state.may_approve(&coldkey) =>
+            {
                 Err(Inadmissible::NoVoice { coldkey })
             }
             ExtensionOp::Admit { .. } => {
@@ -72,6 +78,7 @@ pub(super) fn admit_extension(
             ExtensionOp::Withdraw { .. } => {
                 require(state.rules() >= Rules::V2, ExtensionRefusal::OldRules)
             }
+            ExtensionOp::Revoke { .. } => admit_revoke(state),
             ExtensionOp::SetTrack { .. } => require(state.has_tracks(), ExtensionRefusal::NoTrack),
             ExtensionOp::ReviseTracks { .. } if !state.may_propose(&coldkey) => {
                 Err(Inadmissible::NoVoice { coldkey })

@@ -10,7 +10,7 @@ use ganglion_types::{
 use super::super::receipt::ExtensionRefusal;
 use super::super::revision::{as_voter, hotkeys_vote};
 use super::super::state::{Newcomer, Participant, State, TAKE_MAX};
-use super::extensions::{admit_extension, admit_heartbeat, admit_link, admit_tracks};
+use super::extensions::{admit_extension, admit_heartbeat, admit_link, admit_revoke, admit_tracks};
 use super::{Inadmissible, NONCE_WINDOW, VALID_AHEAD_MAX};
 
 pub(in crate::ledger) fn admit_operation(
@@ -170,6 +170,7 @@ fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<
         Operation::Extension(ExtensionOp::ReviseTracks { effective, .. }) => {
             admit_tracks(state, *effective)
         }
+        Operation::Extension(ExtensionOp::Revoke { .. }) => admit_revoke(state),
         Operation::Approve { .. } => Ok(()),
         _ => refuse(ExtensionRefusal::ColdkeyOnly),
     }

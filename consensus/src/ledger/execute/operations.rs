@@ -94,6 +94,9 @@ impl Execution {
             Operation::Extension(ExtensionOp::Withdraw { revision }) => {
                 self.withdraw(by, *revision)
             }
+            Operation::Extension(ExtensionOp::Revoke { revision }) => {
+                self.state.revoke(by, *revision).map_err(Failure::Extension)
+            }
             // Hotkeys sign these operations, so they never reach an account's queue.
             Operation::Register { .. }
             | Operation::Deregister

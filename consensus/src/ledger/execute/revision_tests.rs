@@ -9,6 +9,7 @@ use super::super::{Preflight, admissible, preflight};
 use super::tests::{failure, genesis, outcome, run};
 use super::*;
 
+mod revocations;
 mod task_params;
 
 const KAPPA: u32 = 2;

@@ -9,7 +9,6 @@ use ganglion_types::{Change, Coldkey, Epoch, TaskParams};
 
 use super::super::receipt::{ExtensionRefusal, Failure};
 use super::super::revision::{REVISIONS_MAX, Revision, lapses_at};
-use super::super::state::State;
 use super::Execution;
 
 impl Execution {
@@ -102,31 +101,46 @@ impl Execution {
         Ok(())
     }
 
-    /// Runs at the end of an epoch: approves revisions with enough support, removes lapsed ones,
-    /// and applies those that take effect in the next epoch.
+    /// Runs at the end of an epoch: counts the votes for and against revisions, removes lapsed
+    /// ones, and applies those that take effect in the next epoch.
     pub(super) fn revise(&mut self) {
-        let absence = |state: &State| state.hyperparameters().extensions.committee.absence_epochs;
-        let period = absence(&self.state);
-        let epoch = self.epoch;
+        let absence = self.state.hyperparameters().extensions.committee.absence_epochs;
         let voters = self.state.eligible_voters();
+
+        // This comes first, so that an upgrade can be cancelled in its last pending epoch.
+        self.state.count_revocations();
+        self.resolve_revisions(&voters);
+        if let Some(former) = self.state.take_due_return() {
+            self.adopt_task_params(Some(former));
+        }
+
+        self.state.prune_revocations(&voters);
+        self.state.tracks.proposed.retain(|number, _| self.state.revisions.contains_key(number));
+        if self.state.hyperparameters().extensions.committee.absence_epochs != absence {
+            self.state.restart_absence();
+        }
+    }
+
+    /// Approves, applies or drops each pending revision, in order of number.
+    fn resolve_revisions(&mut self, voters: &BTreeSet<Coldkey>) {
+        let epoch = self.epoch;
         // A voting period that is adopted below applies only from the next epoch.
         let pending = self.state.revisions.iter();
         let pending: Vec<_> =
             pending.map(|(id, revision)| (*id, lapses_at(&self.state, revision))).collect();
 
         let mut due_tracks = Vec::new();
+        let mut former = None;
+        let mut upgrade = None;
         for (number, lapses) in pending {
             let Some(mut revision) = self.state.revisions.remove(&number) else { continue };
-            if revision.approved_at.is_none() {
-                revision.approvals.retain(|coldkey| voters.contains(coldkey));
-                if let Some(earliest) = self.state.earliest_effective(&revision, epoch) {
-                    revision.effective = revision.effective.max(earliest);
-                    revision.approved_at = Some(epoch);
-                }
-            }
+            self.decide(&mut revision, voters);
+
             let due = revision.effective <= epoch.next();
             match (revision.approved_at, self.state.revised(&revision.changes)) {
                 (Some(_), _) if due && revision.task_params.is_some() => {
+                    former = former.or_else(|| self.state.task_params.clone());
+                    upgrade = Some(number);
                     self.adopt_task_params(revision.task_params);
                 }
                 (Some(_), _) if due && self.state.tracks.proposed.contains_key(&number) => {
@@ -144,9 +158,27 @@ impl Execution {
         for tracks in due_tracks {
             self.state.adopt_tracks(tracks);
         }
-        self.state.tracks.proposed.retain(|number, _| self.state.revisions.contains_key(number));
-        if absence(&self.state) != period {
-            self.state.restart_absence();
+        if let Some((number, former)) = upgrade.zip(former) {
+            self.state.record_upgrade(number, former);
+        }
+    }
+
+    /// Approves a revision that has enough support, and settles its first epoch.
+    fn decide(&self, revision: &mut Revision, voters: &BTreeSet<Coldkey>) {
+        if revision.approved_at.is_none() {
+            revision.approvals.retain(|coldkey| voters.contains(coldkey));
+            let Some(earliest) = self.state.earliest_effective(revision, self.epoch) else {
+                return;
+            };
+            revision.effective = revision.effective.max(earliest);
+            revision.approved_at = Some(self.epoch);
+        }
+
+        // Other task params wait for a decided return. Otherwise an owner could overrule it.
+        if revision.task_params.is_some()
+            && let Some(returns_at) = self.state.returns_at()
+        {
+            revision.effective = revision.effective.max(returns_at.next());
         }
     }
 

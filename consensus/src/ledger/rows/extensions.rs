@@ -16,6 +16,7 @@ use super::super::eras::Eras;
 use super::super::links::Link;
 use super::super::message;
 use super::super::records::Record;
+use super::super::revocation::Revocations;
 use super::super::seats::Seat;
 use super::super::state::State;
 use super::super::tracks::{TrackRows, TrackState};
@@ -34,6 +35,8 @@ const TRACKS: u8 = 10;
 const PROPOSED_TRACKS: u8 = 11;
 const PLACEMENT: u8 = 12;
 const LATER_LEAD: u8 = 13;
+const UPGRADE: u8 = 14;
+const REVOCATION: u8 = 15;
 
 /// The key of an optional row in the chain table.
 pub(super) enum ExtensionKey {
@@ -51,6 +54,9 @@ pub(super) enum ExtensionKey {
     Placement(Uid),
     /// The lead of a track after the first, by its id.
     LaterLead(u8),
+    Upgrade,
+    /// The votes to revoke a revision, by its number.
+    Revocation(u64),
 }
 
 impl ExtensionKey {
@@ -71,6 +77,8 @@ impl ExtensionKey {
             (&PROPOSED_TRACKS, number) => u64::from_key(number).map(Self::ProposedTracks),
             (&PLACEMENT, uid) => Uid::from_key(uid).map(Self::Placement),
             (&LATER_LEAD, [track]) => Some(Self::LaterLead(*track)),
+            (&UPGRADE, []) => Some(Self::Upgrade),
+            (&REVOCATION, number) => u64::from_key(number).map(Self::Revocation),
             _ => None,
         }
     }
@@ -88,6 +96,8 @@ impl ExtensionKey {
             Self::ProposedTracks(number) => [&[PROPOSED_TRACKS][..], &number.to_key()].concat(),
             Self::Placement(uid) => [&[PLACEMENT][..], &uid.to_key()].concat(),
             Self::LaterLead(track) => vec![LATER_LEAD, *track],
+            Self::Upgrade => vec![UPGRADE],
+            Self::Revocation(number) => [&[REVOCATION][..], &number.to_key()].concat(),
         }
     }
 
@@ -104,6 +114,8 @@ impl ExtensionKey {
             Self::ProposedTracks(number) => format!("the tracks of revision {number}"),
             Self::Placement(uid) => format!("the track of uid {uid}"),
             Self::LaterLead(track) => format!("the leader of track {track}"),
+            Self::Upgrade => "the last upgrade".into(),
+            Self::Revocation(number) => format!("the votes to revoke revision {number}"),
         }
     }
 
@@ -122,6 +134,7 @@ pub(super) struct ExtensionRows {
     pub(super) seats: BTreeMap<Uid, Seat>,
     pub(super) eras: Eras,
     pub(super) tracks: TrackRows,
+    pub(super) revocations: Revocations,
 }
 
 impl ExtensionRows {
@@ -130,6 +143,7 @@ impl ExtensionRows {
             ExtensionKey::Lead
             | ExtensionKey::LaterLead(_)
             | ExtensionKey::Placement(_)
+            | ExtensionKey::Revocation(_)
             | ExtensionKey::Seat(_)
                 if bytes.is_empty() =>
             {
@@ -169,6 +183,10 @@ impl ExtensionRows {
                 let lead = at.and_then(|at| self.tracks.later_leads.get_mut(at));
                 *lead.ok_or("belongs to no track")? = Value::from_bytes(bytes)?;
             }
+            ExtensionKey::Upgrade => self.revocations.upgrade = Some(Value::from_bytes(bytes)?),
+            ExtensionKey::Revocation(number) => {
+                self.revocations.votes.insert(number, Value::from_bytes(bytes)?);
+            }
         }
         Ok(())
     }
@@ -193,7 +211,8 @@ impl State {
         let open = self.eras.open.iter().map(|era| (ExtensionKey::OpenEra, Cell::OpenEra(era)));
         let closed =
             self.eras.closed.iter().map(|era| (ExtensionKey::Era(era.first), Cell::Era(era)));
-        let rows = rows.chain(open).chain(closed).chain(self.track_rows());
+        let rows =
+            rows.chain(open).chain(closed).chain(self.track_rows()).chain(self.revocation_rows());
         Box::new(rows.map(|(key, value)| (key.to_bytes(), value)))
     }
 

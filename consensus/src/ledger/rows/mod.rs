@@ -7,7 +7,7 @@
 //! ```
 
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use ganglion_types::internal::Tracks;
@@ -23,6 +23,7 @@ use super::links::Link;
 use super::marking::MarkingRecord;
 use super::records::Record;
 use super::revision::Revision;
+use super::revocation::Upgrade;
 use super::seats::Seat;
 use super::state::{Account, Chain, Participant, State};
 use super::tracks::{Placement, TrackTable};
@@ -34,6 +35,7 @@ mod extensions;
 mod keys;
 mod marking;
 mod read;
+mod revocations;
 mod tracks;
 mod values;
 
@@ -262,6 +264,8 @@ enum Cell<'a> {
     Tracks(&'a TrackTable),
     ProposedTracks(&'a Tracks),
     Placement(&'a Placement),
+    Upgrade(&'a Upgrade),
+    Revocation(&'a BTreeSet<Coldkey>),
 }
 
 /// Evaluates `$call` with `$value` bound to the content of any cell.
@@ -291,6 +295,8 @@ macro_rules! with_value {
             Cell::Tracks($value) => $call,
             Cell::ProposedTracks($value) => $call,
             Cell::Placement($value) => $call,
+            Cell::Upgrade($value) => $call,
+            Cell::Revocation($value) => $call,
         }
     };
 }

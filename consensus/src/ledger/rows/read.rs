@@ -107,6 +107,7 @@ impl Reader {
                 .ok_or(StateError::Missing(Table::Parameters))?,
             task_params: self.task_params,
             revisions: self.revisions,
+            revocations: self.extensions.revocations,
             external: self.external.remove(&()),
             marking: self.marking,
             lead: self.extensions.lead,
@@ -158,6 +159,7 @@ impl State {
         self.check_consensus()?;
         self.check_marking()?;
         self.check_tracks()?;
+        self.check_revocations()?;
         self.check_extensions()?;
         if self.external.is_some() && !self.follows() {
             return Err(row_error(

@@ -124,6 +124,8 @@ const fn extension(rule: &ExtensionRefusal) -> Code {
         ExtensionRefusal::NoHotkeyVotes => Code::RULE_NO_HOTKEY_VOTES,
         ExtensionRefusal::NoTrack => Code::RULE_NO_TRACK,
         ExtensionRefusal::TracksNeedRules => Code::RULE_TRACKS_NEED_RULES,
+        ExtensionRefusal::NotRevocable => Code::RULE_NOT_REVOCABLE,
+        ExtensionRefusal::RevokeNeedsRules => Code::RULE_REVOKE_NEEDS_RULES,
         _ => Code::RULE_RULES,
     }
 }

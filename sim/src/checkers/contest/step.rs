@@ -64,6 +64,9 @@ pub(super) struct View {
     pub(super) links: BTreeMap<Vec<u8>, proto::LinkRow>,
     pub(super) seats: BTreeMap<u32, proto::SeatRow>,
     pub(super) revisions: Vec<proto::RevisionRow>,
+    pub(super) upgrade: Option<proto::UpgradeRow>,
+    /// The votes to revoke, by revision.
+    pub(super) revocations: BTreeMap<u64, proto::RevocationRow>,
     /// The amounts in the [`AMOUNTS`] tables, by table number and key.
     pub(super) amounts: BTreeMap<(u8, Vec<u8>), u64>,
     /// Account nonces by coldkey.
@@ -86,6 +89,8 @@ impl View {
                 }
                 [6, hotkey @ ..] => drop(view.links.insert(hotkey.into(), decode(row))),
                 [7, key @ ..] => drop(view.seats.insert(uid(key), decode(row))),
+                [14] => view.upgrade = Some(decode(row)),
+                [15, key @ ..] => drop(view.revocations.insert(number(key), decode(row))),
                 _ => {}
             }
         }

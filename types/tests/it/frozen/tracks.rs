@@ -1,4 +1,4 @@
-//! The encodings of tracks, written out from the schema.
+//! The encodings of rules 4, written out from the schema.
 
 use ganglion_types::internal::{Track, TrackFlags, TrackId, Tracks};
 use ganglion_types::{Canonical as _, Epoch, ExtensionOp};
@@ -20,6 +20,13 @@ fn operations_on_tracks_keep_their_bytes() {
         assert_eq!(op.to_bytes(), bytes);
         assert_eq!(ExtensionOp::from_bytes(bytes, 99), Ok(op));
     }
+}
+
+#[test]
+fn a_vote_to_revoke_keeps_its_bytes() {
+    let op = ExtensionOp::Revoke { revision: 3 };
+    assert_eq!(op.to_bytes(), b"\x5a\x02\x08\x03");
+    assert_eq!(ExtensionOp::from_bytes(&op.to_bytes(), 99), Ok(op));
 }
 
 #[test]

@@ -1,0 +1,211 @@
+//! Cancelling a decided revision, and returning from an upgrade.
+
+use std::collections::BTreeSet;
+
+use ganglion_types::internal::Rules;
+use ganglion_types::{Canonical as _, ExtensionOp, Operation, TaskParams};
+use proptest::prelude::*;
+use proptest::test_runner::{Config, RngSeed};
+
+use super::*;
+use crate::ledger::fixture::model;
+use crate::ledger::receipt::ExtensionRefusal;
+use crate::ledger::revocation::{RETURN_DELAY, last_upgrade};
+
+const OWNER: u16 = 3;
+const TOO_LATE: Outcome = Outcome::Failed(Failure::Extension(ExtensionRefusal::NotRevocable));
+
+/// A subnet whose members have 40, 30 and 30 at stake, with a notice of 10 epochs. Its state is
+/// read from its rows after every epoch, as after a restart.
+struct Net {
+    subnet: Subnet,
+    state: State,
+}
+
+impl Net {
+    fn new(rules: Rules) -> Self {
+        let subnet = Subnet::with(&[40, 30, 30], 2, |manifest| {
+            owned(manifest);
+            manifest.task.params = Some(model("first"));
+            manifest.hyperparameters.extensions.rules = rules;
+        });
+        Self { state: genesis(&subnet), subnet }
+    }
+
+    /// The owner's upgrade to `second`, which is revision 1 and takes effect in epoch 11.
+    fn upgrading() -> Self {
+        let mut net = Self::new(Rules::V4);
+        net.propose("second");
+        net
+    }
+
+    fn item(&self, signer: u16, operation: Operation) -> Item {
+        self.subnet.operation(signer, self.state.account(&coldkey(signer)).nonce, operation)
+    }
+
+    fn vote(&self, signer: u16, revision: u64) -> Item {
+        self.item(signer, Operation::Extension(ExtensionOp::Revoke { revision }))
+    }
+
+    fn close(&mut self, items: &[Item]) -> Vec<Outcome> {
+        let executed = run(&self.state, items);
+        let outcomes = items.iter().map(|item| outcome(&executed, item)).collect();
+        let state = executed.into_state(CutId::new([9; 32]));
+        self.state =
+            State::from_rows(state.manifest().clone(), state.head(), &state.rows()).unwrap();
+        assert_eq!(self.state, state);
+        outcomes
+    }
+
+    fn propose(&mut self, name: &str) {
+        let operation =
+            Operation::ReviseTaskParams { effective: Epoch::GENESIS, params: model(name) };
+        self.close(&[self.item(OWNER, operation)]);
+    }
+
+    fn revoke(&mut self, signers: &[u16], revision: u64) -> Outcome {
+        let items: Vec<Item> = signers.iter().map(|signer| self.vote(*signer, revision)).collect();
+        self.close(&items)[0]
+    }
+
+    /// Closes epochs until `epoch` is open, and returns its task params.
+    fn open(&mut self, epoch: u64) -> TaskParams {
+        assert!(self.state.next_epoch().get() <= epoch);
+        while self.state.next_epoch().get() < epoch {
+            self.close(&[]);
+        }
+        self.state.task_params().unwrap().clone()
+    }
+}
+
+#[test]
+fn over_two_thirds_cancel_an_upgrade_until_its_last_pending_epoch() {
+    let mut net = Net::upgrading();
+    net.revoke(&[1, 2], 1);
+    net.open(10);
+    assert_eq!(net.state.revisions().len(), 1, "60 % are not enough");
+
+    assert_eq!(net.revoke(&[0], 1), Outcome::Applied);
+    assert_eq!(net.open(12), model("first"));
+    assert!(net.state.revisions().is_empty());
+    assert_eq!(net.state.revocations, Default::default());
+}
+
+#[test]
+fn parameters_cannot_be_cancelled_once_validators_rely_on_them() {
+    for (epoch, expected, kappa) in [(9, Outcome::Applied, 32_767), (10, TOO_LATE, 40_000)] {
+        let mut net = Net::new(Rules::V4);
+        net.close(&[net.subnet.revise(OWNER, 0, 0, &[(KAPPA, 40_000)])]);
+        net.open(epoch);
+        assert_eq!(net.revoke(&[0, 1], 1), expected);
+        net.open(12);
+        assert_eq!(net.state.hyperparameters().kappa, kappa);
+    }
+}
+
+#[test]
+fn a_return_happens_once_and_cannot_be_returned_from() {
+    let mut net = Net::upgrading();
+    // A vote from before the upgrade still counts after it.
+    net.revoke(&[0], 1);
+    assert_eq!(net.open(15), model("second"));
+    assert_eq!(net.revoke(&[1], 1), Outcome::Applied);
+
+    assert_eq!(net.revoke(&[2], 1), TOO_LATE);
+    assert_eq!(net.open(14 + RETURN_DELAY), model("second"));
+    assert_eq!(net.open(15 + RETURN_DELAY), model("first"));
+    assert_eq!(net.state.revocations, Default::default());
+
+    assert_eq!(net.revoke(&[0, 1, 2], 1), TOO_LATE);
+    assert_eq!(net.revoke(&[0, 1, 2], 2), TOO_LATE);
+    assert_eq!(net.open(40), model("first"));
+}
+
+#[test]
+fn a_return_must_be_decided_within_the_notice_period_of_the_upgrade() {
+    for (epoch, expected, params) in [(21, Outcome::Applied, "first"), (22, TOO_LATE, "second")] {
+        let mut net = Net::upgrading();
+        net.open(epoch);
+        assert_eq!(net.revoke(&[0, 1], 1), expected);
+        assert_eq!(net.open(30), model(params));
+        assert_eq!(last_upgrade(&net.state), None);
+    }
+}
+
+#[test]
+fn an_owner_cannot_overrule_a_return_or_use_it_up_without_a_change() {
+    let mut net = Net::upgrading();
+    net.propose("second");
+    net.open(5);
+    net.propose("third");
+
+    // Revision 2 changed nothing in epoch 12, and revision 3 is due in epoch 15.
+    net.open(14);
+    assert_eq!(net.revoke(&[0, 1], 1), Outcome::Applied);
+    assert_eq!(net.open(16), model("second"));
+    assert_eq!(net.open(17), model("first"));
+    assert!(net.state.revisions()[&3].effective == Epoch::new(18));
+
+    assert_eq!(net.open(18), model("third"));
+    assert_eq!(last_upgrade(&net.state).unwrap().former, model("first"));
+}
+
+#[test]
+fn only_members_revoke_only_decided_revisions_and_only_under_rules_4() {
+    let mut old = Net::new(Rules::V3);
+    old.propose("second");
+    assert_eq!(refusal(&old.state, &old.vote(0, 1)), "revoke_needs_rules");
+    assert_eq!(old.open(12), model("second"));
+    assert_eq!(last_upgrade(&old.state), None, "the roots of older subnets stay");
+
+    let mut net = Net::upgrading();
+    assert_eq!(refusal(&net.state, &net.vote(OWNER, 1)), "no_voice");
+    net.close(&[net.subnet.revise_model(0, 0, 0, "third")]);
+    assert_eq!(net.revoke(&[1], 2), TOO_LATE);
+}
+
+proptest! {
+    #![proptest_config(Config { cases: 48, rng_seed: RngSeed::Fixed(4), ..Config::default() })]
+
+    /// Whatever the owner proposes and members vote, params change without notice only by a return
+    /// that over 2/3 voted for, and then to those that the returned revision replaced.
+    #[test]
+    fn params_change_only_with_notice_or_by_one_return(
+        steps in prop::collection::vec((0..6_u16, 0..3_u64), 60),
+    ) {
+        let mut net = Net::new(Rules::V4);
+        let mut history = vec![model("first")];
+        let mut numbers = BTreeMap::new();
+        let mut votes = BTreeSet::new();
+        let mut has_returned = false;
+        for (action, age) in steps {
+            let epoch = net.state.next_epoch().get();
+            let next = net.state.chain().next_revision;
+            if action == 5 {
+                net.propose(&epoch.to_string());
+                numbers.insert(model(&epoch.to_string()).to_bytes(), (next, epoch));
+            } else if action < 3 && age < next {
+                net.revoke(&[action], next - 1 - age);
+                votes.insert((next - 1 - age, action));
+            } else {
+                net.close(&[]);
+            }
+
+            let now = net.state.task_params().unwrap().clone();
+            let last = history.last().unwrap();
+            if now == *last {
+                continue;
+            }
+            if history.contains(&now) {
+                let number = numbers[&last.to_bytes()].0;
+                let voted = |member| votes.contains(&(number, member));
+                prop_assert!(voted(0) && (voted(1) || voted(2)) && !has_returned);
+                prop_assert_eq!(&now, &history[history.len() - 2]);
+            } else {
+                prop_assert!(epoch + 1 >= numbers[&now.to_bytes()].1 + 10);
+            }
+            has_returned = history.contains(&now);
+            history.push(now);
+        }
+    }
+}

@@ -1,0 +1,144 @@
+//! Cancelling a decided revision, and returning from an upgrade (`docs/spec/operations.md`,
+//! "Revoking a revision").
+//!
+//! One vote serves both, so votes that are cast just before an upgrade still count after it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ganglion_types::internal::{Rules, inject};
+use ganglion_types::{Coldkey, Epoch, TaskParams};
+
+use super::receipt::ExtensionRefusal;
+use super::revision::voting_keys;
+use super::stake::sum;
+use super::state::{Participant, State};
+
+/// The epochs from the cut that decides a return to its first epoch, in which nodes load the former
+/// programs.
+pub const RETURN_DELAY: u64 = 3;
+
+/// The last change of the task params, for as long as it can be undone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Upgrade {
+    /// The number of its revision.
+    pub revision: u64,
+    /// The first epoch of the params in force.
+    pub since: Epoch,
+    /// The last epoch whose cut can decide a return.
+    pub until: Epoch,
+    /// The params of the epoch before `since`.
+    pub former: TaskParams,
+    /// The epoch from which `former` applies again, once a return is decided.
+    pub returns_at: Option<Epoch>,
+}
+
+/// The state that revoking needs. It is empty before `rules = 4`.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(super) struct Revocations {
+    pub(super) upgrade: Option<Upgrade>,
+    /// The keys that vote to revoke a revision, by its number.
+    pub(super) votes: BTreeMap<u64, BTreeSet<Coldkey>>,
+}
+
+/// The upgrade from which the subnet can still return, or is about to.
+#[must_use]
+pub const fn last_upgrade(state: &State) -> Option<&Upgrade> {
+    state.revocations.upgrade.as_ref()
+}
+
+/// Whether the next cut can revoke a revision.
+#[must_use]
+pub fn is_revocable(state: &State, number: u64) -> bool {
+    let epoch = state.next_epoch();
+    let Some(revision) = state.revisions.get(&number) else {
+        return last_upgrade(state).is_some_and(|upgrade| {
+            upgrade.revision == number && upgrade.returns_at.is_none() && epoch <= upgrade.until
+        });
+    };
+
+    // Validators already write weights for the next epoch's parameters, so those must stay.
+    let is_relied_on = revision.task_params.is_none() && revision.effective <= epoch.next();
+    state.rules() >= Rules::V4 && revision.approved_at.is_some() && !is_relied_on
+}
+
+/// The committee's members that vote to revoke a revision.
+pub fn revoking_members(state: &State, number: u64) -> impl Iterator<Item = &Participant> {
+    let votes = state.revocations.votes.get(&number);
+    let members = state.participants().map(|(_, member)| member);
+    members.filter(move |member| {
+        member.is_member()
+            && voting_keys(state, member).any(|key| votes.is_some_and(|all| all.contains(&key)))
+    })
+}
+
+impl State {
+    /// Executes `revoke`. A repeated vote changes nothing.
+    pub(super) fn revoke(&mut self, by: &Coldkey, number: u64) -> Result<(), ExtensionRefusal> {
+        if !is_revocable(self, number) {
+            return Err(ExtensionRefusal::NotRevocable);
+        }
+        self.revocations.votes.entry(number).or_default().insert(*by);
+        Ok(())
+    }
+
+    /// Cancels the revisions that over 2/3 of the stake revokes, or decides to return from them.
+    pub(super) fn count_revocations(&mut self) {
+        let total = u128::from(self.committee_stake().get());
+        for number in Vec::from_iter(self.revocations.votes.keys().copied()) {
+            let support = sum(revoking_members(self, number).map(|member| member.stake));
+            let support = u128::from(support.get());
+            let is_revoked = support.saturating_mul(3) > total.saturating_mul(2);
+            inject!(RuleBug::RevokedByThird, is_revoked = support.saturating_mul(3) > total);
+            if !is_revoked || !is_revocable(self, number) {
+                continue;
+            }
+
+            let returns_at = Epoch::new(self.next_epoch().get().saturating_add(RETURN_DELAY));
+            if self.revisions.remove(&number).is_none()
+                && let Some(upgrade) = &mut self.revocations.upgrade
+            {
+                upgrade.returns_at = Some(returns_at);
+            }
+        }
+    }
+
+    /// The epoch from which the former task params apply again, if a return is decided.
+    pub(super) fn returns_at(&self) -> Option<Epoch> {
+        last_upgrade(self)?.returns_at
+    }
+
+    /// Returns the task params to restore, if a return takes effect after the epoch being closed.
+    /// Nothing is recorded in the upgrade's place, so a return cannot be returned from.
+    pub(super) fn take_due_return(&mut self) -> Option<TaskParams> {
+        let first = self.next_epoch().next();
+        let due = self.revocations.upgrade.take_if(|upgrade| upgrade.returns_at == Some(first))?;
+        inject!(RuleBug::ReturnToGenesis, return self.manifest.task.params.clone());
+        Some(due.former)
+    }
+
+    /// Records that a revision replaces the task params `former` after the epoch being closed.
+    pub(super) fn record_upgrade(&mut self, revision: u64, former: TaskParams) {
+        // A revision that changes nothing must not use up the return from the one before it.
+        if self.rules() < Rules::V4 || self.task_params.as_ref() == Some(&former) {
+            return;
+        }
+        let since = self.next_epoch().next();
+        let until = Epoch::new(since.get().saturating_add(self.hyperparameters().revision_delay));
+        self.revocations.upgrade =
+            Some(Upgrade { revision, since, until, former, returns_at: None });
+    }
+
+    /// Removes an upgrade whose time is up, and the votes that can no longer count.
+    pub(super) fn prune_revocations(&mut self, voters: &BTreeSet<Coldkey>) {
+        let epoch = self.next_epoch();
+        let Revocations { upgrade, votes } = &mut self.revocations;
+        upgrade.take_if(|upgrade| upgrade.returns_at.is_none() && upgrade.until <= epoch);
+
+        let open = upgrade.as_ref().filter(|upgrade| upgrade.returns_at.is_none());
+        votes.retain(|number, keys| {
+            keys.retain(|key| voters.contains(key));
+            let is_open = open.is_some_and(|upgrade| upgrade.revision == *number);
+            !keys.is_empty() && (is_open || self.revisions.contains_key(number))
+        });
+    }
+}
