@@ -10,7 +10,7 @@ pub use crate::parameter_descriptions::{ParameterDescription, ParametersReport};
 #[cfg(feature = "consensus")]
 pub use crate::privacy::{Privacy, former_winners, private_epochs, reads_all, reigns};
 pub use crate::proof_cut::ProofCut;
-pub use crate::revisions::{HotkeyVoter, RevisionsReport};
+pub use crate::revisions::{HotkeyVoter, LastUpgrade, RevisionsReport, Revocable};
 pub use crate::score_text::{show_capped_lead, show_metric, show_score, show_true_lead};
 pub use crate::statement::{StatementPage, StatementPeriod, StatementRow, StatementTotals};
 pub use crate::track_text::track_changes;

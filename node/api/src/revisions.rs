@@ -77,6 +77,38 @@ pub struct RevisionsReport {
     /// The tables of the revisions that change tracks; omitted if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub proposed_tracks: Vec<ProposedTracks>,
+    /// The revisions that the next cut can cancel or return from; omitted if there are none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub revocable: Vec<Revocable>,
+    /// The last change of the task params, while a return from it is possible or decided.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_upgrade: Option<LastUpgrade>,
+}
+
+/// A revision that over two thirds of the stake can still undo.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct Revocable {
+    /// The revision's number.
+    pub id: u64,
+    /// The hotkeys and coldkeys of the members that have voted to undo it, SS58.
+    pub voters: Vec<String>,
+    /// Total stake of those members.
+    pub support_rao: Amount,
+}
+
+/// A change of the task params that is in force.
+#[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
+pub struct LastUpgrade {
+    /// The number of its revision.
+    pub id: u64,
+    /// Its first epoch.
+    pub since: u64,
+    /// The last epoch in which a return can be decided.
+    pub until: u64,
+    /// The task params that a return restores.
+    pub former_task_params: serde_json::Value,
+    /// The epoch from which they apply again; `null` unless a return is decided.
+    pub returns_at: Option<u64>,
 }
 
 /// A committee member whose node key may vote.

@@ -37,9 +37,9 @@ use crate::home::Home;
 #[command(name = "ganglion", version, max_term_width = 100)]
 #[command(after_help = "\
 First steps:
-  ganglion testnet up                      Run the demonstration subnet on this machine
-  ganglion new --rules 4 demo              Create your own subnet, with Python workers
-  ganglion testnet up demo/testnet.toml    Run it
+  ganglion create demo && cd demo     Create your own subnet, with Python workers
+  ganglion dev                        See what each miner would earn, after every edit
+  ganglion testnet up testnet.toml    Run it on real nodes, on this machine
 
 Add -h to a command for its common options, or --help for all options and details.
 
@@ -79,7 +79,19 @@ impl Global {
 
 #[derive(Debug, Subcommand)]
 enum Command {
-    /// Create a subnet project: a validator, a miner and a testnet file
+    /// Create a subnet project, with the newest rules and recommended values
+    Create(develop::new::CreateArgs),
+    /// Play a project's rounds without a network, and again after each edit
+    Dev(develop::worker::dev::DevArgs),
+    /// Become one of a new subnet's founding validators
+    Founder(Box<join::founding::FounderArgs>),
+    /// Launch a tested project as a public subnet
+    Launch(Box<join::founding::launch::LaunchArgs>),
+    /// Try an upgrade of the subnet's code and params, and propose it
+    Propose(Box<subnet::propose::ProposeArgs>),
+    /// Read and vote on upgrades and new validators, or undo an upgrade
+    Review(Box<subnet::review::ReviewArgs>),
+    /// Create a subnet project with the defaults of earlier releases
     New(develop::new::NewArgs),
     /// Create, import and list hotkeys and coldkeys
     #[command(subcommand)]
@@ -310,6 +322,8 @@ impl Command {
             self,
             Self::Init(_)
                 | Self::Join(_)
+                | Self::Founder(_)
+                | Self::Launch(_)
                 | Self::Run(_)
                 | Self::Config(_)
                 | Self::Doctor(_)
@@ -318,6 +332,7 @@ impl Command {
     }
 }
 
+#[allow(clippy::too_many_lines, reason = "one line for each command")]
 fn run(cli: Cli) -> Result<(), Failure> {
     let Some(command) = cli.command else {
         // clap's `arg_required_else_help` would count a set `GANGLION_HOME` as an argument.
@@ -327,6 +342,12 @@ fn run(cli: Cli) -> Result<(), Failure> {
         paths::check_environment()?;
     }
     match command {
+        Command::Create(args) => develop::new::create(&cli.global, &args),
+        Command::Dev(args) => develop::worker::dev::run(&cli.global, &args),
+        Command::Founder(args) => join::founding::run(&cli.global, *args),
+        Command::Launch(args) => join::founding::launch::run(&cli.global, *args),
+        Command::Propose(args) => subnet::propose::run(&cli.global, &args),
+        Command::Review(args) => subnet::review::run(&cli.global, &args),
         Command::New(args) => develop::new::run(&cli.global, &args),
         Command::Keys(command) => keys::run(&cli.global, command),
         Command::Package(command) => package::run(&cli.global, &command),

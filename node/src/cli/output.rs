@@ -88,6 +88,12 @@ pub fn note(line: &str) {
     let _ = writeln!(io::stderr().lock(), "{}", text::lines(line));
 }
 
+/// Like [`note`], for text with a table, which may have styles.
+pub(crate) fn note_table(table: &str) {
+    let shown = keeping_styles(table, is_table_style, text::lines);
+    let _ = writeln!(io::stderr().lock(), "{shown}");
+}
+
 /// Writes an error of the argument parser, which has colours and may quote a URL, to standard error.
 pub(crate) fn note_usage(message: &str) {
     let clean = |part: &str| text::lines(&text::redact_urls(part)).into_owned();

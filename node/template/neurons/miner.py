@@ -15,6 +15,8 @@ def plan(cities: list[tuple[float, float]], method: str) -> list[int]:
     def distance(one: int, other: int) -> float:
         return math.dist(cities[one], cities[other])
 
+    if method == "none":
+        return list(range(len(cities)))
     order: list[int] = []
     left = set(range(len(cities)))
     while left:
@@ -33,7 +35,7 @@ def plan(cities: list[tuple[float, float]], method: str) -> list[int]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--method", choices=["nearest", "2-opt"], default="2-opt")
+    parser.add_argument("--method", choices=["none", "nearest", "2-opt"], default="2-opt")
     config = configure(parser)
     wallet = bt.Wallet(config=config)
     subtensor = bt.Subtensor(config=config)

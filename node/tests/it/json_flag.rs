@@ -19,6 +19,10 @@ use crate::world::World;
 
 const OFFLINE: &str = "
     new project
+    create created
+    ! dev --once
+    ! launch --project absent
+    ! propose absent
     keys new --name k --no-password
     keys import --name alice --uri //Alice --dev --no-password
     keys show k
@@ -60,6 +64,7 @@ const OFFLINE: &str = "
     explain usage
     completions bash
     reference settings
+    founder --coldkey c
     ! transfer --no-such-flag";
 
 /// Commands that need a chain. The slow tests cover their success cases.
@@ -126,6 +131,7 @@ const RUNNING_NODE: &str = "
     leaderboard
     peers
     seats
+    review
     earnings --from genesis --pool 100
     gateway list
     weights

@@ -473,6 +473,7 @@ const LAYERS: &[Layer] = &[
             "serde_path_to_error",
             "sha2",
             "signal-hook",
+            "similar",
             "tar",
             "tempfile",
             "terminal_size",

@@ -7,6 +7,7 @@ mod advisories;
 mod anchors;
 mod api_commands;
 mod audit;
+mod authoring;
 mod backup;
 mod backup_checks;
 mod bundles;

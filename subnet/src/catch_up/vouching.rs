@@ -23,7 +23,7 @@ pub enum Doubt {
     Empty,
     /// It did not see its last epoch close, and no peer has vouched for that epoch.
     Copied,
-    /// Its data comes from a backup, and the operator chose to sign without a peer.
+    /// It may sign without a peer: the operator chose so for a backup, or a founder's key is new.
     Accepted,
 }
 

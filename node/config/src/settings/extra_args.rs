@@ -49,7 +49,8 @@ pub struct ExtraConfigArgs {
     /// Whether a validator that starts late without data waits for a peer [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
-    wait_if_empty: Option<String>,
+    #[doc(hidden)]
+    pub wait_if_empty: Option<String>,
     /// Whether old cuts and certificates are deleted: auto, true or false [default: auto]
     #[arg(long, value_name = "WHEN", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]

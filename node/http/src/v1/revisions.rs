@@ -5,12 +5,15 @@ use std::collections::BTreeMap;
 
 use axum::Json;
 use axum::extract::State;
-use ganglion_api::internal::{HotkeyVoter, ProposedTracks, RevisionsReport, track_changes};
+use ganglion_api::internal::{
+    HotkeyVoter, LastUpgrade, ProposedTracks, RevisionsReport, Revocable, track_changes,
+};
 use ganglion_api::params_json;
 use ganglion_api::types::{Amount, Approver, ChangeRow, RevisionRow, Revisions};
 use ganglion_config::parameters;
 use ganglion_consensus::internal::{
-    approves, hotkeys_vote, lapses_at, owner_delay, proposed_tracks, tracks,
+    approves, hotkeys_vote, is_revocable, lapses_at, last_upgrade, owner_delay, proposed_tracks,
+    revoking_members, tracks,
 };
 use ganglion_consensus::ledger::{Participant, Revision, State as Ledger};
 use ganglion_services::quorum::stake_to_certify;
@@ -44,7 +47,30 @@ pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
         follows_registry: state.follows(),
         hotkey_voters,
         proposed_tracks,
+        revocable: revocable(&state),
+        last_upgrade: last_upgrade(&state).map(|upgrade| LastUpgrade {
+            id: upgrade.revision,
+            since: upgrade.since.get(),
+            until: upgrade.until.get(),
+            former_task_params: params_json(&upgrade.former),
+            returns_at: upgrade.returns_at.map(|epoch| epoch.get()),
+        }),
     })
+}
+
+fn revocable(state: &Ledger) -> Vec<Revocable> {
+    let upgrade = last_upgrade(state).map(|upgrade| upgrade.revision);
+    let numbers = upgrade.into_iter().chain(state.revisions().keys().copied());
+    let mut all = Vec::new();
+    for id in numbers.filter(|id| is_revocable(state, *id)) {
+        let mut row = Revocable { id, voters: Vec::new(), support_rao: Amount(0) };
+        for member in revoking_members(state, id) {
+            row.voters.extend([member.hotkey.to_string(), member.coldkey.to_string()]);
+            row.support_rao.0 += member.stake.get();
+        }
+        all.push(row);
+    }
+    all
 }
 
 fn proposed(state: &Ledger, id: u64) -> Option<ProposedTracks> {

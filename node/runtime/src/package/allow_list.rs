@@ -133,6 +133,12 @@ impl AllowList {
         Self { data_dir: dir.into(), ..self }
     }
 
+    /// Returns this list with `confine_packages` set.
+    pub(super) const fn confining_all(mut self) -> Self {
+        self.settings.confines_all = true;
+        self
+    }
+
     /// Returns whether the operator requires every package to be confined (`confine_packages`).
     #[must_use]
     pub const fn confines_all(&self) -> bool {

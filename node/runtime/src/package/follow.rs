@@ -49,6 +49,8 @@ pub(super) struct Persisted {
     last_run: Option<String>,
     /// Whether the most recent active package with the operator's consent declared `confined`.
     pub(super) was_confined: bool,
+    /// Hex digests of the current and the former package, if they had consent while in force.
+    pub(super) consented: Vec<String>,
     /// Hex digests of uploaded packages, oldest first.
     uploads: Vec<String>,
 }
@@ -73,6 +75,8 @@ enum Step {
     Acquire,
     /// Installs the package's requirements.
     Prepare,
+    /// Plays a trial round with the params of this revision.
+    Try(u64),
 }
 
 impl Packages {
@@ -136,8 +140,11 @@ impl Packages {
         let old = old.map(|entry| PackageId::of_index(&entry.index));
         let wanted: BTreeMap<PackageId, bool> =
             policy.schedule.all().chain(old).map(|id| (id, policy.prepares(&id.digest))).collect();
+        let trial = policy.due_trial().map(|(revision, id)| (Step::Try(revision), id));
         local.progress.retain(|digest, _| wanted.keys().any(|id| id.digest == *digest));
-        let mut due = BTreeSet::new();
+        local.trials.retain(|revision, _| state.revisions().contains_key(revision));
+
+        let mut due = BTreeSet::from_iter(trial);
         for (id, prepares) in wanted {
             let is_held = self.entry(&id.digest).is_some_and(|entry| entry.is_complete());
             let progress = local.progress.entry(id.digest).or_default();
@@ -159,6 +166,7 @@ impl Packages {
             let done = match step {
                 Step::Acquire => self.acquire(id).await,
                 Step::Prepare => self.prepare(id).await,
+                Step::Try(revision) => return Box::pin(self.try_revision(revision, id)).await,
             };
             let Err(failure) = done else { return };
             tracing::warn!(target: LOG, digest = %id.digest, problem = %text::line(&failure), "cannot use a package");
@@ -311,6 +319,9 @@ impl Packages {
         });
         let allowed = current.filter(|id| policy.allows(&id.digest));
         let is_confined = allowed.and_then(|id| policy.declares_confined(&id.digest));
+        // Until a package is unpacked, nothing shows whether it drops confinement.
+        let known = allowed.filter(|id| policy.declares_confined(&id.digest).is_some());
+        let former = policy.schedule.former().map(|id| id.digest.to_hex());
         let named = policy.schedule.all().map(|id| id.digest).chain(policy.fallback());
         let wanted: BTreeSet<String> =
             named.chain(local.progress.keys().copied()).map(|digest| digest.to_hex()).collect();
@@ -318,6 +329,10 @@ impl Packages {
         self.update_persisted(|persisted| {
             persisted.last_run = mined.map(|id| id.digest.to_hex()).or(persisted.last_run.take());
             persisted.was_confined = is_confined.unwrap_or(persisted.was_confined);
+            if let Some(current) = known.map(|id| id.digest.to_hex()) {
+                persisted.consented.retain(|old| Some(old) == former.as_ref() && *old != current);
+                persisted.consented.push(current);
+            }
             persisted
                 .uploads
                 .retain(|upload| current.is_none_or(|id| id.digest.to_hex() != *upload));

@@ -38,6 +38,9 @@ pub(super) struct Installed {
     pub(super) sandbox: Option<Sandbox>,
     /// The reason why the installation may fail on other machines.
     pub(super) warning: Option<String>,
+    /// The environment variables and the confinement of the programs.
+    pub(super) variables: Vec<(String, String)>,
+    pub(super) confinement: Option<Confinement>,
 }
 
 impl Installed {
@@ -97,6 +100,8 @@ impl Installed {
             miner: program(Role::Miner)?,
             sandbox: (!sandbox.runner.is_empty()).then(|| Sandbox::new(sandbox)),
             warning: None,
+            variables,
+            confinement,
         })
     }
 

@@ -3,7 +3,8 @@
 //! This module bypasses the driver and follows the certified state. `schedule` reads the packages
 //! from the ledger, and `follow` runs a task for each: `transfer` fetches its archive, and
 //! `install` unpacks it and, with consent, installs its requirements. `policy` decides which
-//! program the worker runs and which notices the operator sees.
+//! program the worker runs and which notices the operator sees. On a validator, `trial` plays a round
+//! of each approved upgrade.
 
 pub(crate) mod allow_list;
 mod api;
@@ -18,6 +19,7 @@ mod schedule;
 #[cfg(all(test, unix))]
 mod tests;
 mod transfer;
+mod trial;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -100,6 +102,8 @@ struct LocalState {
     /// Why the consent file cannot be read. No package is allowed while this is set.
     consent_problem: Option<String>,
     progress: BTreeMap<Digest, Progress>,
+    /// The outcomes of trial rounds, by revision.
+    trials: BTreeMap<u64, Result<(), String>>,
     persisted: Persisted,
 }
 
@@ -208,6 +212,8 @@ impl Packages {
             progress: &local.progress,
             last_run: local.persisted.last_run(),
             was_confined: local.persisted.was_confined,
+            consented: &local.persisted.consented,
+            trials: &local.trials,
             confines_all: self.0.allowed.confines_all(),
             node_flag: &self.0.node_flag,
         }

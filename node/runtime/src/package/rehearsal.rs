@@ -1,4 +1,4 @@
-//! Installs a package outside a node, for `ganglion package check` and `worker check`.
+//! Installs a package outside a node, for the commands that try its programs.
 
 use std::path::{Path, PathBuf};
 
@@ -6,7 +6,7 @@ use ganglion_config::package::Project;
 use ganglion_config::settings::Config;
 use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::{Digest, Role};
-use ganglion_worker::internal::Enforcement;
+use ganglion_worker::internal::{Confinement, Enforcement};
 
 use super::allow_list::AllowList;
 use super::{ARCHIVES, Packed, install};
@@ -26,10 +26,29 @@ pub struct Rehearsal {
     pub enforcement: Enforcement,
     /// The reason why the installation may fail on other machines.
     pub warning: Option<String>,
+    variables: Vec<(String, String)>,
+    confinement: Option<Confinement>,
+    allowed: AllowList,
 }
 
-/// Installs `packed` in the empty directory `scratch`. `home` is the Ganglion home directory, whose
-/// keys are hidden from a confined package.
+impl Rehearsal {
+    /// Returns a command that runs `words` in `dir`, with the package's libraries.
+    #[must_use]
+    pub fn command_in(&self, dir: &Path, words: &[String]) -> Vec<String> {
+        enter(dir, &self.variables, words)
+    }
+
+    /// Like [`Self::command_in`], but confined as the package is. It may also read `dir`.
+    #[must_use]
+    pub fn confined_command_in(&self, dir: &Path, words: &[String]) -> Vec<String> {
+        let Some(mut rules) = self.confinement.clone() else { return self.command_in(dir, words) };
+        rules.read.extend(self.allowed.without_secrets(vec![dir.into()]));
+        [rules.launcher(), self.command_in(dir, words)].concat()
+    }
+}
+
+/// Installs `packed` in `scratch`, and keeps a complete environment that it finds there. `home` is
+/// the Ganglion home directory, whose keys are hidden from a confined package.
 ///
 /// # Errors
 /// Returns the reason why a node could not use the package.
@@ -40,7 +59,7 @@ pub async fn rehearse(packed: &Packed, home: &Path, scratch: &Path) -> Result<Re
     let mut settings = Settings::default();
     settings.private = vec![home.into()];
     let installed = install::prepare(&project, &dir, (&allowed, &settings), true).await?;
-    Ok(programs(installed, allowed.enforcement(project.confined)))
+    Ok(programs(installed, allowed.enforcement(project.confined), allowed))
 }
 
 /// A copy of a package that a node of this machine has fetched.
@@ -71,6 +90,14 @@ impl StoredPackage {
         Ok(Self { project, enforcement, allowed: allowed.moved_to(scratch), dir })
     }
 
+    /// Confines the package even if it does not declare that. Installing it then fails on a machine
+    /// that cannot confine.
+    #[must_use]
+    pub fn confined(self) -> Self {
+        let allowed = self.allowed.confining_all();
+        Self { enforcement: allowed.enforcement(true), allowed, ..self }
+    }
+
     /// Installs the package under the node's confinement rules. The caller must have the user's
     /// consent.
     ///
@@ -78,18 +105,26 @@ impl StoredPackage {
     /// Returns the reason why the installation failed.
     pub async fn install(self, sandbox: &Settings) -> Result<Rehearsal, String> {
         let installed = install::prepare(&self.project, &self.dir, (&self.allowed, sandbox), false);
-        Ok(programs(installed.await?, self.enforcement))
+        Ok(programs(installed.await?, self.enforcement, self.allowed))
     }
 }
 
-fn programs(installed: install::Installed, enforcement: Enforcement) -> Rehearsal {
+/// Wraps a command so that it starts in `dir`, with these environment variables.
+fn enter(dir: &Path, variables: &[(String, String)], command: &[String]) -> Vec<String> {
+    let shell = ["/bin/sh", "-c", r#"cd "$0" && exec env "$@""#, &dir.to_string_lossy()];
+    let variables = variables.iter().map(|(name, value)| format!("{name}={value}"));
+    shell.map(String::from).into_iter().chain(variables).chain(command.to_vec()).collect()
+}
+
+fn programs(
+    installed: install::Installed,
+    enforcement: Enforcement,
+    allowed: AllowList,
+) -> Rehearsal {
     let command = |role| {
         let Some(program) = installed.worker(role) else { return Vec::new() };
         let Some(dir) = &program.dir else { return program.command.clone() };
-        let enter = ["/bin/sh", "-c", r#"cd "$0" && exec env "$@""#, &dir.to_string_lossy()]
-            .map(String::from);
-        let variables = program.env.iter().map(|(name, value)| format!("{name}={value}"));
-        enter.into_iter().chain(variables).chain(program.command.clone()).collect()
+        enter(dir, &program.env, &program.command)
     };
     Rehearsal {
         validator: command(Role::Validator),
@@ -97,5 +132,8 @@ fn programs(installed: install::Installed, enforcement: Enforcement) -> Rehearsa
         enforcement,
         sandbox: installed.sandbox,
         warning: installed.warning,
+        variables: installed.variables,
+        confinement: installed.confinement,
+        allowed,
     }
 }

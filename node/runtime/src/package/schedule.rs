@@ -1,5 +1,6 @@
 //! Reads from the ledger which package is in force, and which ones are to follow.
 
+use ganglion_consensus::internal::last_upgrade;
 use ganglion_consensus::ledger::{Revision, State};
 use ganglion_types::package::PackageId;
 
@@ -19,6 +20,10 @@ pub(super) struct Schedule {
     pub(super) epoch_ms: u64,
     pub(super) genesis: Option<PackageId>,
     pub(super) current: Option<PackageId>,
+    /// The package to which the subnet can still return, with the revision that replaced it.
+    pub(super) former: Option<(u64, PackageId)>,
+    /// The approved revisions of the task params, by number, with the package that each names.
+    pub(super) approved: Vec<(u64, PackageId)>,
     /// The approved upgrades in order of taking effect, followed by the proposed ones.
     pub(super) upgrades: Vec<Upgrade>,
 }
@@ -34,13 +39,34 @@ impl Schedule {
             revision: *number,
             package: revision.task_params.as_ref().and_then(PackageId::of),
         };
+        let mut pending: Vec<Pending> = revisions.map(pending).collect();
+        let approved = pending.iter().filter(|entry| !entry.is_proposal);
+        let approved =
+            approved.filter_map(|entry| Some((entry.revision, entry.package?))).collect();
+
+        // A decided return is an upgrade to the former package.
+        let last = last_upgrade(state);
+        pending.extend(last.and_then(|last| {
+            Some(Pending {
+                is_proposal: false,
+                from_epoch: last.returns_at?.get(),
+                revision: last.revision,
+                package: PackageId::of(&last.former),
+            })
+        }));
         Self {
             epoch: state.next_epoch().get(),
             epoch_ms: state.timing().epoch_ms,
             genesis: state.manifest().task.params.as_ref().and_then(PackageId::of),
             current,
-            upgrades: upgrades(current, revisions.map(pending).collect()),
+            former: last.and_then(|last| Some((last.revision, PackageId::of(&last.former)?))),
+            approved,
+            upgrades: upgrades(current, pending),
         }
+    }
+
+    pub(super) fn former(&self) -> Option<PackageId> {
+        self.former.map(|(_, package)| package)
     }
 
     /// Returns the next approved upgrade.
@@ -54,9 +80,10 @@ impl Schedule {
         self.current.into_iter().chain(decided.map(|upgrade| upgrade.package))
     }
 
-    /// Returns the current package and the packages of all approved or proposed upgrades.
+    /// Returns the current and the former package, and those of all approved or proposed upgrades.
     pub(super) fn all(&self) -> impl Iterator<Item = PackageId> {
-        self.current.into_iter().chain(self.upgrades.iter().map(|upgrade| upgrade.package))
+        let pending = self.upgrades.iter().map(|upgrade| upgrade.package);
+        self.current.into_iter().chain(self.former()).chain(pending)
     }
 }
 

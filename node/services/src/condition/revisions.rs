@@ -6,7 +6,7 @@ use ganglion_api::internal::track_changes;
 use ganglion_api::params_json;
 use ganglion_base::units::{show_ms, show_time};
 use ganglion_config::parameters;
-use ganglion_consensus::internal::{proposed_tracks, tracks};
+use ganglion_consensus::internal::{last_upgrade, proposed_tracks, tracks};
 use ganglion_consensus::ledger::{Revision, State};
 use ganglion_types::{Change, Epoch, Parameter, TaskParams};
 
@@ -28,6 +28,15 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     let mut parts = Vec::new();
     let mut params = state.task_params();
     let mut table = tracks(state);
+    if let Some(upgrade) = last_upgrade(state)
+        && let Some(epoch) = upgrade.returns_at
+    {
+        let id = upgrade.revision;
+        let when = estimate_start(state, epoch, wall);
+        parts.push(format!("return from revision {id} takes effect in epoch {epoch}, {when}"));
+        ids.push(id);
+        params = Some(&upgrade.former);
+    }
     for (id, revision) in approved {
         let mut changes: Vec<String> =
             revision.changes.iter().map(|change| parameter_change(state, change)).collect();
@@ -52,6 +61,18 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
         join_truncated(&parts, LISTED_MAX.0, "; ")
     );
     (!ids.is_empty()).then_some((ids, text))
+}
+
+/// Says how to undo a recent upgrade, for a subnet that has stopped scoring.
+pub(super) fn way_back(state: &State) -> Option<String> {
+    let upgrade = last_upgrade(state).filter(|upgrade| upgrade.returns_at.is_none())?;
+    Some(format!(
+        "Revision {id} changed the code or params in epoch {}. Until epoch {}, validators with over \
+         2/3 of the stake can undo it with `ganglion review --undo {id}`.",
+        upgrade.since,
+        upgrade.until,
+        id = upgrade.revision
+    ))
 }
 
 /// Summarises a proposal's changes, including any change of package.

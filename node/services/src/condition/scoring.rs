@@ -173,6 +173,9 @@ pub(super) fn notice(
         false => "run `ganglion rounds`, which shows whether the scorer or the miners fail",
     };
     sentences.push(format!("{who} {remedy}."));
+    if is_half {
+        sentences.extend(super::revisions::way_back(state));
+    }
     Some((if is_half || is_own { Level::Warning } else { Level::Info }, sentences.join(" ")))
 }
 

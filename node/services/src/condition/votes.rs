@@ -1,6 +1,8 @@
 //! The notices about decisions that await this validator's vote.
 
-use ganglion_consensus::internal::{approves, hotkeys_vote};
+use ganglion_consensus::internal::{
+    approves, hotkeys_vote, is_revocable, last_upgrade, revoking_members,
+};
 use ganglion_consensus::ledger::{Participant, Revision, State};
 use ganglion_types::{Coldkey, Hotkey, Rao, Role, Uid};
 
@@ -65,14 +67,36 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
         let lapses = estimate_start(state, state.revision_gone_from(revision), wall);
         (*id, format!("proposal {id} ({changes}) has {support} % of the stake and lapses {lapses}"))
     });
-    let (ids, parts): (Vec<u64>, Vec<String>) = described.unzip();
-    let text = format!(
-        "This validator's vote is wanted: {}. Read `ganglion subnet revisions`, and if you agree, run \
-         `ganglion subnet approve {} {key}`.",
-        join_truncated(&parts, LISTED_MAX, "; "),
-        ids.first()?
-    );
-    Some((ids, text))
+    let (mut ids, parts): (Vec<u64>, Vec<String>) = described.unzip();
+
+    let mut sentences = Vec::from_iter(ids.first().map(|id| {
+        format!(
+            "This validator's vote is wanted: {}. Run `ganglion review`, or if you agree, \
+             `ganglion subnet approve {id} {key}`.",
+            join_truncated(&parts, LISTED_MAX, "; "),
+        )
+    }));
+    if let Some((id, support)) = open_revocation(state, me) {
+        ids.push(id);
+        sentences.push(format!(
+            "Validators with {} % of the stake vote to undo revision {id}. If you agree, run \
+             `ganglion review --undo {id}`.",
+            percent(state, support)
+        ));
+    }
+    (!ids.is_empty()).then(|| (ids, sentences.join(" ")))
+}
+
+/// Returns the revision that most stake votes to undo without this validator, and that stake.
+fn open_revocation(state: &State, me: &Hotkey) -> Option<(u64, Rao)> {
+    let upgrade = last_upgrade(state).map(|upgrade| upgrade.revision);
+    let numbers = upgrade.into_iter().chain(state.revisions().keys().copied());
+    let open = numbers.filter(|id| {
+        is_revocable(state, *id) && revoking_members(state, *id).all(|member| member.hotkey != *me)
+    });
+    let support = |id| revoking_members(state, id).map(|member| member.stake.get()).sum::<u64>();
+    let (support, id) = open.map(|id| (support(id), id)).max()?;
+    (support > 0).then_some((id, Rao::new(support)))
 }
 
 /// Returns the notice text about validators whose admission this node has not approved yet.
@@ -84,8 +108,8 @@ pub(super) fn admissions(state: &State, me: &Hotkey) -> Option<String> {
         count => format!(", and so do {count} more"),
     };
     Some(format!(
-        "The validator with uid {uid} waits for this validator's vote on its admission{more}. Read \
-         `ganglion seats`, and if you agree, run `ganglion admit {} --coldkey {coldkey}`.",
+        "The validator with uid {uid} waits for this validator's vote on its admission{more}. Run \
+         `ganglion review`, or if you agree, `ganglion admit {} --coldkey {coldkey}`.",
         candidate.hotkey
     ))
 }

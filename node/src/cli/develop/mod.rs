@@ -2,6 +2,7 @@
 
 pub(crate) mod new;
 pub(crate) mod task;
+mod templates;
 #[cfg(unix)]
 pub(crate) mod testnet;
 pub(crate) mod worker;

@@ -1,4 +1,4 @@
-//! `ganglion new`: creates a subnet project from the template.
+//! `ganglion create` and `new`: write a subnet project from a template.
 
 use std::path::{Path, PathBuf};
 
@@ -6,93 +6,54 @@ use clap::Args;
 use ganglion_types::internal::Rules;
 use serde_json::json;
 
+use super::templates::{Kind, Template};
 use crate::cli::exit::Failure;
+use crate::cli::subnet::safety;
 use crate::cli::{Global, output};
 use crate::diagnostics::Code;
 use crate::files::{self, Access, FileError};
 use crate::models;
-
-/// The files of a new project; `__NAME__` stands for its task type.
-const TEMPLATE: [(&str, &str); 5] = [
-    ("validator.py", include_str!("../../../template/validator.py")),
-    ("miner.py", include_str!("../../../template/miner.py")),
-    ("ganglion.toml", include_str!("../../../template/ganglion.toml")),
-    ("testnet.toml", include_str!("../../../template/testnet.toml")),
-    ("README.md", include_str!("../../../template/README.md")),
-];
-
-const SUMMARY: &str = "  \
-    validator.py   makes tasks and scores answers\n  \
-    miner.py       answers tasks: put your model here\n  \
-    ganglion.toml  what other nodes fetch and run\n  \
-    testnet.toml   the nodes and rules of a local subnet\n  \
-    README.md      from here to a deployment on several hosts\n";
-
-/// Template for a competition on the default template's task.
-const COMPETITION: [(&str, &str); 7] = [
-    TEMPLATE[0],
-    ("runner.py", include_str!("../../../template/competition/runner.py")),
-    ("baseline.py", include_str!("../../../template/competition/baseline.py")),
-    ("better.py", include_str!("../../../template/competition/better.py")),
-    ("ganglion.toml", include_str!("../../../template/competition/ganglion.toml")),
-    ("testnet.toml", include_str!("../../../template/competition/testnet.toml")),
-    ("README.md", include_str!("../../../template/competition/README.md")),
-];
-
-const COMPETITION_SUMMARY: &str = "  \
-    validator.py   makes tasks and scores answers\n  \
-    runner.py      loads a submission, in a sandbox\n  \
-    baseline.py    the first submission\n  \
-    better.py      a submission that beats it: put your model here\n  \
-    ganglion.toml  what other nodes fetch and run\n  \
-    testnet.toml   the nodes and rules of a local competition\n  \
-    README.md      from here to a deployment on several hosts\n";
-
-/// Template for a competition whose tasks are episodes.
-const EPISODES: [(&str, &str); 7] = [
-    ("validator.py", include_str!("../../../template/episodes/validator.py")),
-    ("runner.py", include_str!("../../../template/episodes/runner.py")),
-    ("baseline.py", include_str!("../../../template/episodes/baseline.py")),
-    ("better.py", include_str!("../../../template/episodes/better.py")),
-    ("ganglion.toml", include_str!("../../../template/episodes/ganglion.toml")),
-    ("testnet.toml", include_str!("../../../template/episodes/testnet.toml")),
-    ("README.md", include_str!("../../../template/episodes/README.md")),
-];
-
-const EPISODES_SUMMARY: &str = "  \
-    validator.py   the environment: yields observations and scores each episode\n  \
-    runner.py      loads a submission, in a sandbox\n  \
-    baseline.py    the first submission\n  \
-    better.py      a submission that beats it: put your agent here\n  \
-    ganglion.toml  what other nodes fetch and run\n  \
-    testnet.toml   the nodes and rules of a local competition\n  \
-    README.md      from here to a deployment on several hosts\n";
-
-/// Template for a subnet written against Bittensor's SDK.
-const BITTENSOR: [(&str, &str); 6] = [
-    ("protocol.py", include_str!("../../../template/neurons/protocol.py")),
-    ("validator.py", include_str!("../../../template/neurons/validator.py")),
-    ("miner.py", include_str!("../../../template/neurons/miner.py")),
-    ("testnet.toml", include_str!("../../../template/neurons/testnet.toml")),
-    ("requirements.txt", include_str!("../../../template/neurons/requirements.txt")),
-    ("README.md", include_str!("../../../template/neurons/README.md")),
-];
-
-const BITTENSOR_SUMMARY: &str = "  \
-    protocol.py       the Synapse that validators send to miners\n  \
-    validator.py      asks the miners' axons and sets weights\n  \
-    miner.py          serves an axon: put your model here\n  \
-    testnet.toml      the neurons of a local subnet\n  \
-    requirements.txt  Bittensor's SDK, all that the scripts import\n  \
-    README.md         how to run, inspect and test it\n";
 
 /// Maximum length of a task name: the limit of 64 characters, minus the scorer's suffix `-scorer`.
 const NAME_CHARS_MAX: usize = 57;
 
 #[derive(Debug, Args)]
 #[command(after_help = "\
+Always writes the newest rules and the recommended values, so another release may write other
+files. The other commands read them from the project. It never overwrites a file.
+
+The project works as it is. Its testnet.toml has a scenario and a useless miner, and launch.toml
+the values of a public launch. README.md becomes the subnet's public page; NOTES.md is for you.
+The workers need only Python 3.10 or later. Competitions also need bubblewrap.
+
+Examples:
+  ganglion create wine
+  ganglion create --competition routes
+  ganglion create --chat llm")]
+#[command(group(clap::ArgGroup::new("template").args(["competition", "episodes", "chat", "bittensor"])))]
+pub(crate) struct CreateArgs {
+    /// Directory of the project; created if it is missing
+    #[arg(value_name = "DIR")]
+    dir: PathBuf,
+    /// Miners submit a program or model, and the best one is paid
+    #[arg(long)]
+    competition: bool,
+    /// A competition whose submissions act step by step, in a simulator or with tools
+    #[arg(long)]
+    episodes: bool,
+    /// Miners serve a pinned language model to OpenAI and Anthropic clients
+    #[arg(long)]
+    chat: bool,
+    /// Bittensor neurons, which run on a testnet without a chain
+    #[arg(long)]
+    bittensor: bool,
+}
+
+#[derive(Debug, Args)]
+#[command(after_help = "\
 Writes validator.py, miner.py, ganglion.toml, testnet.toml and README.md, and never overwrites a
-file. The task type is named after the directory. The workers need Python 3.10 and ganglion-sdk.
+file. The task type is named after the directory. The workers need only Python 3.10 or later.
+`ganglion create` writes a fuller project, with the newest rules.
 
 With --competition, runner.py and two submissions replace miner.py. Running them needs Linux with
 bubblewrap. --episodes writes the same files, with an environment as the validator.
@@ -125,36 +86,80 @@ pub(crate) struct NewArgs {
     rules: u32,
 }
 
-pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
-    let dir = &args.dir;
-    let (template, summary) = if args.episodes {
-        (EPISODES.as_slice(), EPISODES_SUMMARY)
-    } else if args.competition {
-        (COMPETITION.as_slice(), COMPETITION_SUMMARY)
-    } else if args.bittensor {
-        (BITTENSOR.as_slice(), BITTENSOR_SUMMARY)
+pub(crate) fn create(global: &Global, args: &CreateArgs) -> Result<(), Failure> {
+    let kind = if args.chat {
+        Kind::Chat
     } else {
-        (TEMPLATE.as_slice(), SUMMARY)
+        Kind::of(args.episodes, args.competition, args.bittensor)
     };
-    let paths: Vec<_> = template.iter().map(|(name, _)| dir.join(name)).collect();
+    let dir = files::shell_word(&args.dir.display().to_string());
+    let next = match kind {
+        Kind::Bittensor => format!(
+            "Next, with the Python package ganglion-bittensor installed:\n  cd {dir}\n  \
+             pip install -r requirements.txt\n  ganglion testnet up testnet.toml\n"
+        ),
+        Kind::Chat => format!(
+            "Next, start your model's server as NOTES.md says, and:\n  cd {dir}\n  ganglion dev\n"
+        ),
+        _ => format!("Next:\n  cd {dir}\n  ganglion dev\n"),
+    };
+    write(global, &args.dir, &Template::recommended(kind), Rules::LATEST, &next)?;
+    safety::note_rules(Rules::LATEST);
+    Ok(())
+}
+
+pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
+    let kind = Kind::of(args.episodes, args.competition, args.bittensor);
+    let word = |name: &str| files::shell_word(&args.dir.join(name).display().to_string());
+    let mut next = match kind {
+        Kind::Bittensor => format!(
+            "Next, with the Python package ganglion-bittensor installed:\n  pip install -r {}\n",
+            word("requirements.txt")
+        ),
+        _ => "Next:\n".into(),
+    };
+    next += &format!("  ganglion testnet up {}\n", word("testnet.toml"));
+    if matches!(kind, Kind::Competition | Kind::Episodes) {
+        next += "Then enter the competition from another terminal:\n";
+        next += &format!("  ganglion submit {} --home testnet --node you\n", word("better.py"));
+    }
+
+    let rules = Rules::from_number(args.rules.into()).unwrap_or(Rules::LATEST);
+    write(global, &args.dir, &Template::released(kind), rules, &next)?;
+    safety::note_rules(rules);
+    Ok(())
+}
+
+/// Writes a project, unless one of its files exists, and reports it with the `next` steps.
+fn write(
+    global: &Global,
+    dir: &Path,
+    template: &Template,
+    rules: Rules,
+    next: &str,
+) -> Result<(), Failure> {
+    let paths: Vec<_> = template.0.iter().map(|file| dir.join(file.name)).collect();
     if let Some(path) = paths.iter().find(|path| path.symlink_metadata().is_ok()) {
         let message = format!("{} already exists; nothing was written", path.display());
         return Err(
             Failure::input(Code::FILE_EXISTS, message).with_hint("Choose another directory.")
         );
     }
-    let io = |source| FileError::Io { verb: "create", path: dir.clone(), source };
+    let io = |source| FileError::Io { verb: "create", path: dir.into(), source };
     std::fs::create_dir_all(dir).map_err(io)?;
     // `.` and `..` have no name of their own.
     let named =
-        if dir.file_name().is_some() { dir.clone() } else { dir.canonicalize().map_err(io)? };
+        if dir.file_name().is_some() { dir.into() } else { dir.canonicalize().map_err(io)? };
     let task = task_name(&named);
-    for (path, (_, text)) in paths.iter().zip(template) {
-        let text = text.replace("__NAME__", &task);
-        let text = text.replace("\nrules = 2 ", &format!("\nrules = {} ", args.rules));
-        let text = text.replace("--public --rules 2", &format!("--public --rules {}", args.rules));
+
+    let rules = rules.number();
+    for (path, file) in paths.iter().zip(&template.0) {
+        let text = file.text.replace("__NAME__", &task);
+        let text = text.replace("\nrules = 2 ", &format!("\nrules = {rules} "));
+        let text = text.replace("--public --rules 2", &format!("--public --rules {rules}"));
         files::write_atomic(path, text.as_bytes(), Access::Shared, false)?;
     }
+
     let shown = dir.display().to_string();
     if global.json {
         let files: Vec<_> = paths.iter().map(|path| path.display().to_string()).collect();
@@ -162,22 +167,9 @@ pub(crate) fn run(global: &Global, args: &NewArgs) -> Result<(), Failure> {
             &json!({"schema": "ganglion/project/1", "dir": shown, "task": task, "files": files}),
         );
     }
-    let word = |name: &str| files::shell_word(&dir.join(name).display().to_string());
-    let mut next = format!("  ganglion testnet up {}\n", word("testnet.toml"));
-    // The executable gives workers its own copy of the SDK.
-    let needs =
-        if args.bittensor { ", with the Python package ganglion-bittensor installed" } else { "" };
-    if args.bittensor {
-        next.insert_str(0, &format!("  pip install -r {}\n", word("requirements.txt")));
-    }
-    if args.competition || args.episodes {
-        next.push_str("Then enter the competition from another terminal:\n  ganglion submit ");
-        next.push_str(&word("better.py"));
-        next.push_str(" --home testnet --node you\n");
-    }
     output::print(&format!(
-        "Created the subnet project {task} in {shown}:\n{summary}\n\
-         Next{needs}:\n{next}"
+        "Created the subnet project {task} in {shown}:\n{}\n{next}",
+        template.summary()
     ))
 }
 

@@ -42,7 +42,7 @@ const SUBNET_NEW: [Row; 6] = [
     (
         "Task",
         "task scorer package param batch-size max-input-bytes max-output-bytes answer-time \
-         scoring-time least-stake",
+         scoring-time score-power least-stake",
     ),
     (
         "Rewards",
@@ -59,7 +59,11 @@ const SUBNET_NEW: [Row; 6] = [
 ];
 
 /// The flags that `-h` shows for large commands.
-const COMMON: [Row; 14] = [
+const COMMON: [Row; 18] = [
+    ("founder", "coldkey password-file yes worker-url"),
+    ("launch", "address project name coldkey password-file yes worker-url"),
+    ("propose", "param keep-params yes coldkey dry-run node"),
+    ("review", "diff try approve allow undo admit coldkey node"),
     ("join", "mine validate stake submit allow-code name coldkey yes worker-command worker-url"),
     (
         "init",

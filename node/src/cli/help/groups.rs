@@ -6,7 +6,10 @@ use clap::Command;
 
 /// Each heading with its commands, in the order that a user needs them.
 const GROUPS: [(&str, &[&str]); 6] = [
-    ("Found a subnet", &["new", "testnet", "subnet"]),
+    (
+        "Found a subnet",
+        &["create", "dev", "testnet", "founder", "launch", "propose", "review", "subnet", "new"],
+    ),
     (
         "Mine and validate",
         &[
@@ -83,18 +86,8 @@ const GROUPS: [(&str, &[&str]); 6] = [
 
 /// The commands that `-h` describes, in the order that a newcomer needs them.
 const COMMON: [&str; 12] = [
-    "testnet",
-    "new",
-    "subnet",
-    "join",
-    "run",
-    "status",
-    "metagraph",
-    "task",
-    "keys",
-    "wallet",
-    "doctor",
-    "explain",
+    "create", "dev", "testnet", "founder", "launch", "propose", "review", "join", "status",
+    "wallet", "doctor", "explain",
 ];
 
 /// Lists the commands under their headings, each with its description.

@@ -7,6 +7,7 @@ use clap::Args;
 use ganglion_config::package::Consent;
 use ganglion_types::Rao;
 
+use super::founding::Founding;
 use crate::cli::package::declared::consent_of;
 use crate::config::{ConfigArgs, ExtraConfigArgs};
 
@@ -14,7 +15,7 @@ use crate::config::{ConfigArgs, ExtraConfigArgs};
 const NAME_BYTES_MAX: usize = 64;
 
 /// Join a subnet by its invitation, and run a node.
-#[derive(Clone, Debug, Args)]
+#[derive(Clone, Debug, Default, Args)]
 #[command(after_help = "\
 Fetches the manifest, checks it against the subnet id, creates keys and a node, syncs, and runs
 until Ctrl-C. With a worker or --submit, it shows the price and registers. Without, it observes.
@@ -93,6 +94,9 @@ pub(crate) struct JoinArgs {
     pub(super) config: ConfigArgs,
     #[command(flatten)]
     pub(super) extra: ExtraConfigArgs,
+    /// Set by `founder` and `launch`.
+    #[arg(skip)]
+    pub(super) founding: Option<Founding>,
 }
 
 fn checked_name(text: &str) -> Result<String, String> {

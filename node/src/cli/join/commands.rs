@@ -17,7 +17,7 @@ use crate::diagnostics::Code;
 use crate::http::ApiToken;
 use crate::keys::{KeyFile, PasswordSource};
 
-fn flag(name: &str, value: impl Into<OsString>) -> OsString {
+pub(crate) fn flag(name: &str, value: impl Into<OsString>) -> OsString {
     let mut word = OsString::from(format!("--{name}="));
     word.push(value.into());
     word
@@ -27,7 +27,7 @@ fn usage_error(error: clap::Error) -> Failure {
     Failure::input(Code::USAGE, error.to_string().trim_end())
 }
 
-fn arguments<T: Args>(words: Vec<OsString>) -> Result<T, Failure> {
+pub(crate) fn arguments<T: Args>(words: Vec<OsString>) -> Result<T, Failure> {
     let command = T::augment_args(clap::Command::new("join").no_binary_name(true));
     command
         .try_get_matches_from(words)

@@ -82,7 +82,7 @@ pub(super) fn wait<T>(mut step: impl FnMut() -> Result<Step<T>, Failure>) -> Res
 }
 
 /// Polls the node's status until `step` is done, retrying on transient API errors.
-fn poll<T>(
+pub(super) fn poll<T>(
     client: &Client,
     mut step: impl FnMut(StatusReport) -> Result<Step<T>, Failure>,
 ) -> Result<T, Failure> {
@@ -121,6 +121,12 @@ impl Enrollment {
         let address = reachable(http::announced(dir).unwrap_or(self.config.api));
         let token = ApiToken::read(&ApiToken::path(dir))?;
         let client = Client::new(&address.to_string())?.with_token(Some(token));
+        if self.args.founding.is_some() {
+            // The others may need this validator for their quorum, so no failure stops it.
+            self.found(&client).unwrap_or_else(|failure| self.warn(&failure));
+            return Ok(());
+        }
+
         let status = poll(&client, |report| {
             Ok(syncing::progress(&report).map_or(Step::Done(report.status), Step::Waiting))
         })?;
@@ -245,7 +251,7 @@ impl Enrollment {
 
     /// Tests the sandbox of a competition's validator, which must not register or stake if it
     /// cannot run submissions.
-    fn test_sandbox(&self) -> Result<(), Failure> {
+    pub(super) fn test_sandbox(&self) -> Result<(), Failure> {
         if self.role != Some(Role::Validator) {
             return Ok(());
         }
@@ -364,7 +370,7 @@ impl Enrollment {
 
     /// Waits until the worker is ready. The immunity period starts at registration, so the worker
     /// must be ready before that.
-    fn wait_for_worker(&self, client: &Client) -> Result<(), Failure> {
+    pub(super) fn wait_for_worker(&self, client: &Client) -> Result<(), Failure> {
         package::wait_until_prepared(self, client)?;
         let mut failing_since = None;
         poll(client, |StatusReport { status, .. }| match status.worker.as_str() {

@@ -21,13 +21,16 @@ const COLDKEY_FILE: &str = "coldkey";
 const COLDKEY_NAME: &str = "default";
 
 /// Loads and decrypts the node's hotkey. With `may_create`, creates it if it is missing.
-pub(super) fn hotkey(config: &Config, may_create: bool) -> Result<KeyPair, Failure> {
-    let path = &config.hotkey;
+pub(super) fn hotkey(
+    path: &Path,
+    source: &PasswordSource,
+    may_create: bool,
+) -> Result<KeyPair, Failure> {
     if path.exists() || !may_create {
-        return Ok(KeyFile::load(path, KeyKind::Hotkey, &config.password)?);
+        return Ok(KeyFile::load(path, KeyKind::Hotkey, source)?);
     }
-    let password = match &config.password {
-        source @ PasswordSource::File(_) => source.fresh()?,
+    let password = match source {
+        PasswordSource::File(_) => source.fresh()?,
         _ => Password::none(),
     };
     let pair = SecretUri::of_phrase(Phrase::generate(WordCount::Twelve)?).pair();
@@ -59,26 +62,34 @@ pub(super) fn coldkey(
     args: &JoinArgs,
     config: &Config,
 ) -> Result<Coldkey, Failure> {
-    let coldkey = match chosen_coldkey(global, args, config)? {
-        Some(coldkey) => coldkey,
-        None => match global.home().key_names(KeyKind::Coldkey)?.as_slice() {
-            [] => create_coldkey(global, args, config)?,
-            [only] => address::coldkey(global, only)?,
-            names if names.iter().any(|name| name == COLDKEY_NAME) => {
-                address::coldkey(global, COLDKEY_NAME)?
-            }
-            _ => {
-                let message = "cannot choose a coldkey for the rewards: this home has several";
-                return Err(Failure::input(Code::JOIN_CONFLICT, message)
-                    .with_hint("Select one with --coldkey; `ganglion keys list` shows them."));
-            }
-        },
-    };
+    let chosen = chosen_coldkey(global, args, config)?;
+    let coldkey =
+        chosen.map_or_else(|| local_coldkey(global, args.no_password, &config.password), Ok)?;
     files::create_private_dir(&config.data_dir)?;
     let path = config.data_dir.join(COLDKEY_FILE);
     let line = format!("{coldkey}\n");
     files::write_atomic(&path, line.as_bytes(), Access::Shared, true)?;
     Ok(coldkey)
+}
+
+/// Returns the home's coldkey, which is created if there is none.
+pub(super) fn local_coldkey(
+    global: &Global,
+    no_password: bool,
+    source: &PasswordSource,
+) -> Result<Coldkey, Failure> {
+    match global.home().key_names(KeyKind::Coldkey)?.as_slice() {
+        [] => create_coldkey(global, no_password, source),
+        [only] => address::coldkey(global, only),
+        names if names.iter().any(|name| name == COLDKEY_NAME) => {
+            address::coldkey(global, COLDKEY_NAME)
+        }
+        _ => {
+            let message = "cannot choose a coldkey for the rewards: this home has several";
+            Err(Failure::input(Code::JOIN_CONFLICT, message)
+                .with_hint("Select one with --coldkey; `ganglion keys list` shows them."))
+        }
+    }
 }
 
 /// Returns the key file of a coldkey, if it is on this machine.
@@ -89,13 +100,17 @@ pub(super) fn coldkey_file(global: &Global, args: &JoinArgs, coldkey: &Coldkey) 
     found.find(|(_, public)| public == coldkey.as_bytes()).map(|(path, _)| path)
 }
 
-fn create_coldkey(global: &Global, args: &JoinArgs, config: &Config) -> Result<Coldkey, Failure> {
+fn create_coldkey(
+    global: &Global,
+    no_password: bool,
+    source: &PasswordSource,
+) -> Result<Coldkey, Failure> {
     let is_interactive = terminal::is_interactive(global);
     let _paused = terminal::pause_log();
-    let password = match &config.password {
-        _ if args.no_password => Password::none(),
-        source @ PasswordSource::File(_) => source.fresh()?,
-        source if is_interactive => {
+    let password = match source {
+        _ if no_password => Password::none(),
+        PasswordSource::File(_) => source.fresh()?,
+        _ if is_interactive => {
             output::note("Choose a password for your new coldkey, which will hold your rewards.");
             source.fresh()?
         }

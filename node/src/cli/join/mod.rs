@@ -7,8 +7,9 @@
 //! Each step looks at the disk or the ledger first, so the command can be repeated at any point.
 
 mod args;
-mod commands;
+pub(crate) mod commands;
 mod enroll;
+pub(crate) mod founding;
 pub(crate) mod invite;
 mod keys;
 mod nodes;
@@ -26,7 +27,7 @@ use ganglion_config::intended_role;
 use ganglion_runtime::manifests;
 use ganglion_storage::{OpenError, Store};
 use ganglion_subnet::Behaviour;
-use ganglion_types::{Manifest, Role};
+use ganglion_types::{Hotkey, Manifest, Role};
 
 pub(crate) use self::args::JoinArgs;
 use self::enroll::Enrollment;
@@ -53,21 +54,42 @@ pub(crate) fn run(global: &Global, mut args: JoinArgs) -> Result<(), Failure> {
     if let Some(path) = args.submit.clone().filter(|path| !path.exists()) {
         return Err(FileError::Missing { path }.into());
     }
+    let Some(manifest) = locate(global, &mut args, &mut invitation)? else { return Ok(()) };
+
+    let (hotkey, role) = prepare(global, &mut args, &invitation, &manifest)?;
+    founding::forget_new_key(global, &hotkey.hotkey());
+    founding::note_if_founder(&resolve(global, &args)?, &manifest, &hotkey.hotkey());
+    start(global, args, manifest, (hotkey, role))
+}
+
+/// Chooses the node for the invitation's subnet, and returns what [`find_manifest`] does.
+fn locate(
+    global: &Global,
+    args: &mut JoinArgs,
+    invitation: &mut Invitation,
+) -> Result<Option<Manifest>, Failure> {
     if let Some(hotkey) = &mut args.config.hotkey {
         *hotkey = address::as_name(global, KeyKind::Hotkey, hotkey)?;
     }
     let local = local_nodes::all(global);
     args.config.node = nodes::name(global, &args.config, &local, invitation.subnet);
-    let Some(manifest) = find_manifest(global, &mut args, &mut invitation, &local)? else {
-        return Ok(());
-    };
-    let (hotkey, role) = prepare(global, &mut args, &invitation, &manifest)?;
+    find_manifest(global, args, invitation, &local)
+}
+
+/// Runs the prepared node, with its enrollment beside it.
+fn start(
+    global: &Global,
+    mut args: JoinArgs,
+    manifest: Manifest,
+    (hotkey, role): (KeyPair, Option<Role>),
+) -> Result<(), Failure> {
     args.config.log_format = args.config.log_format.or(global.json.then(|| "json".into()));
     let config = resolve(global, &args)?;
     summary::print_node(global, &args, &config, (&manifest, &hotkey.hotkey()))?;
     if args.no_run {
         return Ok(());
     }
+
     let enrollment = Enrollment {
         global: Global { home: global.home.clone(), ..*global },
         args,
@@ -219,11 +241,12 @@ fn prepare(
         return Err(Failure::input(Code::JOIN_CONFLICT, message)
             .with_hint("Omit the flag, and run `ganglion stake` on the coldkey's machine."));
     }
-    summary::note_subnet(
-        manifest,
-        invitation.checkpoint.filter(|new| is_new || config.checkpoint != Some(*new)),
-    );
-    let hotkey = keys::hotkey(&config, is_new)?;
+    if args.founding.is_none() {
+        let checkpoint =
+            invitation.checkpoint.filter(|new| is_new || config.checkpoint != Some(*new));
+        summary::note_subnet(manifest, checkpoint);
+    }
+    let hotkey = keys::hotkey(&config.hotkey, &config.password, is_new)?;
     nodes::require_unused(&local_nodes::others(global, &dir), manifest, &hotkey.hotkey())?;
     let is_listed =
         manifest.participants.iter().any(|participant| participant.hotkey == hotkey.hotkey());
@@ -257,7 +280,7 @@ fn prepare(
     crate::cli::service::directory::remember(&config)?;
     // After a relaunch, the parent subnet's peers and checkpoint do not apply to the successor.
     if invitation.subnet == subnet {
-        use_invitation(args, &config, invitation);
+        use_invitation(args, &config, invitation, &hotkey.hotkey());
         if !is_new && let Some(warning) = checkpoint_warning(args, &config) {
             output::note(&warning);
         }
@@ -270,10 +293,11 @@ fn prepare(
     Ok((hotkey, role))
 }
 
-fn use_invitation(args: &mut JoinArgs, config: &Config, invitation: &Invitation) {
+fn use_invitation(args: &mut JoinArgs, config: &Config, invitation: &Invitation, own: &Hotkey) {
     let mut bootnodes: Vec<String> = config.bootnodes.iter().map(ToString::to_string).collect();
     let mut new = invitation.bootnodes();
-    new.retain(|address| !bootnodes.contains(address));
+    let own = ganglion_p2p::peer_id(own).unwrap_or_default();
+    new.retain(|address| !bootnodes.contains(address) && !address.ends_with(&own));
     if !new.is_empty() {
         bootnodes.splice(0..0, new);
         bootnodes.truncate(ganglion_p2p::limits::BOOTNODES_MAX);

@@ -17,12 +17,12 @@ use crate::invitation::{Invitation, Scope};
 pub(super) const DEFAULT_NAME: &str = "default";
 const FALLBACK_PREFIX: &str = "subnet-";
 /// Candidate ports. Each range starts at the setting's default.
-const LISTEN_PORTS: Range<u16> = 7800..7880;
+pub(super) const LISTEN_PORTS: Range<u16> = 7800..7880;
 const API_PORTS: Range<u16> = 7880..7960;
 /// The hosts that a joining node may choose to listen on.
-const LOOPBACK: &[&str] = &["/ip4/127.0.0.1"];
-const IPV4: &[&str] = &["/ip4/0.0.0.0"];
-const DUAL_STACK: &[&str] = &["/ip4/0.0.0.0", "/ip6/::"];
+pub(super) const LOOPBACK: &[&str] = &["/ip4/127.0.0.1"];
+pub(super) const IPV4: &[&str] = &["/ip4/0.0.0.0"];
+pub(super) const DUAL_STACK: &[&str] = &["/ip4/0.0.0.0", "/ip6/::"];
 
 /// Derives a node name from the subnet id, for when `default` belongs to another subnet.
 fn fallback_name(subnet: SubnetId) -> String {

@@ -127,6 +127,11 @@ pub(super) fn obtain_consent(
         output::note(&code);
         return Ok(());
     }
+    if join.is_confirmed(package) {
+        output::note(&code);
+        return Ok(package::allow(dir, Consent::Package(digest))?);
+    }
+
     let flags = summary::flags(&join.global, &join.args);
     let context = format!(
         "{code}\nTo read it first, use `ganglion package download{flags}` while the node runs."

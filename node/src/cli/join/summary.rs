@@ -52,6 +52,7 @@ pub(super) fn note_subnet(manifest: &Manifest, checkpoint: Option<Checkpoint>) {
         None => {}
     }
     output::note(&columns(&rows));
+    crate::cli::subnet::safety::note(manifest, "at genesis");
 }
 
 /// Summarises the synced ledger: schedule, participants and registration cost.

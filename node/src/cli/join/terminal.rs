@@ -2,7 +2,9 @@
 
 use std::io::{self, BufRead as _, IsTerminal as _, Read as _, StderrLock, Write as _};
 
+use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
+use crate::diagnostics::Code;
 
 const ANSWER_BYTES_MAX: u64 = 256;
 
@@ -17,17 +19,43 @@ pub(super) fn pause_log() -> StderrLock<'static> {
 }
 
 /// Shows `context`, asks `question`, and returns the answer in lower case.
-pub(super) fn ask(context: &str, question: &str) -> String {
+pub(crate) fn ask(context: &str, question: &str) -> String {
+    ask_text(context, question).to_lowercase()
+}
+
+/// Like [`ask`], but keeps the answer's case.
+pub(super) fn ask_text(context: &str, question: &str) -> String {
     let mut terminal = pause_log();
     let mut answer = String::new();
-    output::note(context);
+    if !context.is_empty() {
+        output::note(context);
+    }
     // An IO error leaves the answer empty, which means no.
     let _ = write!(terminal, "{question} ")
         .and_then(|()| io::stdin().lock().take(ANSWER_BYTES_MAX).read_line(&mut answer));
-    answer.trim().to_lowercase()
+    answer.trim().into()
 }
 
 /// Asks a question whose default answer is no.
 pub(crate) fn agrees(context: &str, question: &str) -> bool {
     matches!(ask(context, &format!("{question} [y/N]")).as_str(), "y" | "yes")
+}
+
+/// Shows `summary`, and fails unless `--yes` was given or the user agrees.
+pub(crate) fn confirm(
+    global: &Global,
+    yes: bool,
+    summary: &str,
+    question: &str,
+) -> Result<(), Failure> {
+    if !summary.is_empty() {
+        output::note(summary);
+    }
+    if yes || (is_interactive(global) && agrees("", question)) {
+        return Ok(());
+    }
+    Err(Failure::check(
+        Code::UNCONFIRMED,
+        "this was not confirmed, so nothing was signed or started",
+    ))
 }

@@ -70,6 +70,7 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
     }
     let (prepared, _lock) = prepare(global, &args)?;
     let subnet = prepared.manifest.subnet_id();
+    crate::cli::join::founding::forget_new_key(global, &prepared.hotkey);
     match Store::init(&prepared.config.data_dir, *subnet.as_bytes()) {
         // Replacing the settings leaves the store as it is.
         Err(OpenError::AlreadyInitialised { .. }) if args.force => {}
@@ -79,6 +80,7 @@ pub(crate) fn run(global: &Global, mut args: InitArgs) -> Result<(), Failure> {
         output::note(&format!("Warning: {warning}. {}", Code::KEY_SHARED.hint()));
     }
     crate::cli::service::offer_key(&args.config, &prepared.config);
+    crate::cli::subnet::safety::note(&prepared.manifest, "at genesis");
     report(global, &prepared)
 }
 

@@ -160,6 +160,7 @@ pub(crate) fn serve(
     {
         consent.record(&config.data_dir)?;
     }
+    crate::cli::join::founding::forget_new_key(global, &hotkey.hotkey());
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);
     let runtime = runtime()?;

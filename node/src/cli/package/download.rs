@@ -1,6 +1,6 @@
 //! `ganglion package download`: gets a package from a node, verifies it and unpacks it for reading.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_api::package::{PackageState, PackageStatus, SubnetPackages};
@@ -42,26 +42,35 @@ pub(super) fn run(global: &Global, args: &DownloadArgs) -> Result<(), Failure> {
     let packages = super::packages(&client)?;
     let package = choose(&packages, args.digest.as_deref())?;
     let digest = &package.digest;
-    let route = format!("/v1/package/{digest}");
-    let index = index_of(&client, &route, package)?;
     let output = args.output.clone().unwrap_or_else(|| format!("package-{digest:.12}").into());
-    if output.symlink_metadata().is_ok() {
-        return Err(exists(&output));
-    }
-    save(Parts::new(&client, &route, &index, mismatch), &output, |error| {
-        let message = error.about("the package");
-        match error.is_machine_fault() {
-            true => Failure::environment(Code::FILE_UNUSABLE, message),
-            false => Failure::check(Code::PACKAGE_CONTENT, message)
-                .with_hint("Do not approve or allow this package."),
-        }
-    })?;
+    fetch(&client, package, &output)?;
     let path = output.display().to_string();
     if global.json {
         let schema = "ganglion/package-download/1";
         return output::print_json(&json!({"schema": schema, "path": path, "digest": digest}));
     }
     output::print(&format!("Saved package {digest} as {}.\n", line(&path)))
+}
+
+/// Downloads a package from the node, verifies it, and unpacks it into the new directory `output`.
+pub(crate) fn fetch(
+    client: &Client,
+    package: &PackageStatus,
+    output: &Path,
+) -> Result<(), Failure> {
+    let route = format!("/v1/package/{}", package.digest);
+    let index = index_of(client, &route, package)?;
+    if output.symlink_metadata().is_ok() {
+        return Err(exists(output));
+    }
+    save(Parts::new(client, &route, &index, mismatch), output, |error| {
+        let message = error.about("the package");
+        if error.is_machine_fault() {
+            return Failure::environment(Code::FILE_UNUSABLE, message);
+        }
+        Failure::check(Code::PACKAGE_CONTENT, message)
+            .with_hint("Do not approve or allow this package.")
+    })
 }
 
 fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a PackageStatus, Failure> {

@@ -2,7 +2,7 @@
 
 mod consent;
 pub(crate) mod declared;
-mod download;
+pub(crate) mod download;
 pub(crate) mod pack;
 mod show;
 

@@ -21,10 +21,6 @@ const ASSUMED_STAKE: Rao = Rao::new(4_000 * Rao::PER_UNIT);
 /// `--public --rules 3` sets the stake threshold to the genesis stake divided by this number.
 pub(super) const THRESHOLD_DIVISOR: u64 = 100;
 
-pub(super) const UNGUARDED: &str = "Warning: without --rules 3, --public does not make a subnet \
-    safe for strangers: anyone can become a validator with next to no stake, end a newcomer's \
-    immunity and inflate the ledger. Add --rules 3 or 4, unless nodes of release 0.3.0 must take part.";
-
 /// The flags of `subnet new` that keep a subnet from being halted.
 #[derive(Debug, Args)]
 #[group(skip)]

@@ -2,6 +2,7 @@
 
 mod consequences;
 pub(crate) mod current;
+mod diff;
 mod fields;
 mod genesis_keys;
 mod json;
@@ -11,15 +12,19 @@ mod marking_warnings;
 mod new;
 mod payout;
 mod periods;
+pub(crate) mod propose;
+pub(crate) mod public;
 mod registry;
 pub(crate) mod relaunch;
+pub(crate) mod review;
 mod revise;
 mod revisions;
+pub(crate) mod safety;
 mod serving;
 mod show;
 pub(crate) mod task;
 mod task_params;
-mod tested;
+pub(crate) mod tested;
 pub(crate) mod tracks;
 mod upgrade;
 mod voter;
@@ -51,15 +56,15 @@ A task that is not built in gets round format 2, limits of 64 KiB and an empty [
 --answer-time and --scoring-time choose the shortest epoch, and its phases, that give these times.
 --competition chooses an epoch in which the leader and three trials can each use their time limit.
 
-Use --public for a real launch: the other defaults leave operators minutes to react. Durations are
-rounded up to whole epochs, and to at least 2 for notice and voting, 8 for absence, 14 for immunity
-and, with --marking, 192 for unbonding.
+`ganglion launch` is the short way to a real launch. Here, that needs --public --rules 4: the other
+defaults are unsafe for strangers. Durations are rounded up to whole epochs, and to at least 2 for
+notice and voting, 8 for absence, 14 for immunity and, with --marking, 192 for unbonding.
 
 Examples:
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m
   ganglion subnet new --name demo --task demo --package demo
-  ganglion subnet new --name demo --public --testnet testnet.toml
-  ganglion subnet new --name demo --public --unbonding 7d
+  ganglion subnet new --name demo --public --rules 4 --testnet testnet.toml
+  ganglion subnet new --name demo --public --rules 4 --unbonding 7d
   ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --task sums --track add=0.7 --track mul=0.3
   ganglion subnet new --name demo --leader --burn 0.25
@@ -115,6 +120,7 @@ revision_delay epochs later at the earliest, and each node then passes the param
 
 --package upgrades the subnet's code, by the same rules and together with any --param. The node gets
 the package before anything is signed, and must stay online until the validators have fetched it.
+Unlike `ganglion propose`, this does not try the code, and keeps the params in force.
 
 --track and its companions add, change and retire tracks, under rules = 4. Other tracks stay as they
 are, and all shares must add up to 1. The committee decides.
@@ -153,7 +159,8 @@ Examples:
     /// Withdraw a revision with the key that proposed it
     #[command(after_help = "\
 From rules = 2, a revision can be withdrawn until the committee has approved it. One that the owner
-decided alone can be withdrawn until two epochs before it takes effect.
+decided alone can be withdrawn until two epochs before it takes effect. From rules = 4, the
+committee can cancel a decided one with `ganglion review --undo`.
 
 Examples:
   ganglion subnet withdraw 3 --coldkey treasury")]

@@ -9,7 +9,7 @@ use ganglion_types::{ConsensusMode, Extensions, Hyperparameters, Manifest, Phase
 use serde_json::json;
 
 use super::tested::{self, Tested};
-use super::{genesis_keys, lifecycle, marking, payout, periods, registry, serving, task};
+use super::{genesis_keys, lifecycle, marking, payout, periods, registry, safety, serving, task};
 use crate::cli::common::address;
 use crate::cli::exit::{Failure, no_randomness};
 use crate::cli::{Global, output};
@@ -62,6 +62,10 @@ pub(crate) struct NewArgs {
     /// How answers are scored [default: TASK-scorer; TASK-fidelity for chat and embeddings]
     #[arg(long)]
     scorer: Option<String>,
+    /// Power to which scores are raised for pay, 1 to 8; it can never change. A higher one favours
+    /// the best model, and makes extra hotkeys of a weak one pay less [default: 2, or the pack's]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=8))]
+    score_power: Option<u32>,
     /// Which consensus liquid alpha uses: current, previous or auto. Without this flag it is
     /// current and cannot be revised
     #[arg(long, value_name = "MODE")]
@@ -106,6 +110,7 @@ fn new_task(
         task = TaskSpec { max_input_bytes: None, max_output_bytes: None, params: None, ..task };
     }
     args.flags.apply(&mut task)?;
+    task.score_power = args.score_power.unwrap_or(task.score_power);
     if let Some(dir) = &args.package {
         crate::cli::package::pack::into_task(global, dir, &mut task)?;
     }
@@ -158,21 +163,42 @@ fn new_genesis(
 }
 
 pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
-    let mut salt = [0; 16];
-    getrandom::fill(&mut salt).map_err(no_randomness)?;
     let tested = args.testnet.as_deref().map(Tested::load).transpose()?;
     let base = tested.as_ref().map(|tested| &tested.manifest);
-    let (genesis, tracks) = new_genesis(&args, base)?;
+    args.package = args.package.or_else(|| tested.as_ref()?.package());
+    let genesis = new_genesis(&args, base)?;
+    let manifest = build(global, &mut args, base, genesis)?;
+
+    if base.is_some() {
+        tested::report(&manifest);
+    }
+    genesis_keys::require_usable(global, &manifest)?;
+    for warning in [registry::warnings(&manifest), lifecycle::below_threshold(&manifest)].concat() {
+        output::note(&format!("Warning: {warning}"));
+    }
+    safety::note(&manifest, "");
+    write(global, &manifest, args.out, args.force)
+}
+
+/// Applies the flags to the manifest of a testnet file, or else to the defaults.
+pub(super) fn build(
+    global: &Global,
+    args: &mut NewArgs,
+    base: Option<&Manifest>,
+    (genesis, tracks): (Genesis, GenesisTracks),
+) -> Result<Manifest, Failure> {
+    let mut salt = [0; 16];
+    getrandom::fill(&mut salt).map_err(no_randomness)?;
     if !tracks.tracks.is_empty() {
         args.periods.default_to(Rules::V4);
     }
-    if let Some(Tested { manifest, package }) = &tested {
-        args.periods.default_to(manifest.hyperparameters.extensions.rules);
-        args.package = args.package.or_else(|| package.clone());
+    if let Some(base) = base {
+        args.periods.default_to(base.hyperparameters.extensions.rules);
     }
+
     let extensions = args.payout.extensions(base.map(|base| &base.hyperparameters.extensions))?;
-    let task = new_task(global, &args, &extensions, base)?;
-    let (epoch_ms, phases) = new_schedule(&args, &task, &tracks.tracks, &extensions, base)?;
+    let task = new_task(global, args, &extensions, base)?;
+    let (epoch_ms, phases) = new_schedule(args, &task, &tracks.tracks, &extensions, base)?;
     let mut manifest = Manifest {
         name: args.name.clone(),
         salt,
@@ -191,16 +217,14 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
         },
         participants: genesis.participants,
         accounts: genesis.accounts,
-        owner: args.owner.map(|owner| address::coldkey(global, &owner)).transpose()?,
+        owner: args.owner.as_ref().map(|owner| address::coldkey(global, owner)).transpose()?,
         parent: None,
         extensions: ganglion_types::manifest::ManifestExtensions::default(),
         registry: args.registry.source(),
     };
     manifest.extensions.tracks = tracks;
     args.lifecycle.apply(&mut manifest, args.periods.is_guarded());
-    if args.periods.public && !args.periods.is_guarded() {
-        output::note(lifecycle::UNGUARDED);
-    }
+
     let least_stake = if args.periods.public { serving::PUBLIC_LEAST_STAKE } else { 0 };
     manifest.hyperparameters.extensions.least_stake = args.least_stake.unwrap_or(least_stake);
     let tested_marking = manifest.hyperparameters.marking;
@@ -217,14 +241,7 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
         )
         .with_hint("Omit --open, or add --public --rules 3 for a stake threshold."));
     }
-    if base.is_some() {
-        tested::report(&manifest);
-    }
-    genesis_keys::require_usable(global, &manifest)?;
-    for warning in [registry::warnings(&manifest), lifecycle::below_threshold(&manifest)].concat() {
-        output::note(&format!("Warning: {warning}"));
-    }
-    write(global, &manifest, args.out, args.force)
+    Ok(manifest)
 }
 
 fn write(

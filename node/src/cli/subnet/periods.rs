@@ -222,8 +222,8 @@ pub(super) fn show(text: &mut String, current: &Current) {
     }
 }
 
-pub(super) fn warnings(current: &Current) -> Vec<String> {
-    let manifest = &current.manifest;
+/// Lists the periods that are too short for a public subnet, each with its duration.
+pub(super) fn too_short(manifest: &Manifest) -> Vec<String> {
     let rules = &manifest.hyperparameters;
     let prunes = manifest.registry.is_none();
     let short = |period: &Period| {
@@ -236,6 +236,13 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     if decides_alone && rules.extensions.rules < Rules::V2 {
         short.push("the owner's notice 2 epochs (rules = 1)".into());
     }
+    short
+}
+
+pub(super) fn warnings(current: &Current) -> Vec<String> {
+    let rules = &current.manifest.hyperparameters;
+    let prunes = current.manifest.registry.is_none();
+    let short = too_short(&current.manifest);
     let short = (!short.is_empty()).then(|| {
         format!(
             "periods are too short for operators who check once a day: {}. For a real launch use \

@@ -104,6 +104,13 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
         (_, Some(tracks)) => Operation::Extension(ExtensionOp::ReviseTracks { effective, tracks }),
         (None, None) => Operation::Revise { effective, changes },
     };
+    send_proposal(&voter, operation)
+}
+
+/// Signs a proposal, and reports what has become of it.
+pub(super) fn send_proposal(voter: &Voter<'_>, operation: Operation) -> Result<(), Failure> {
+    let before = &voter.report.pending;
+    let signer = voter.signer.address();
     voter.send(operation, |sender| {
         let after: RevisionsReport = sender.client.get("/v1/revisions")?;
         // Find our revision: the newest one by this signer that did not exist before.
@@ -123,11 +130,14 @@ pub(crate) fn approve(global: &Global, args: &PendingArgs) -> Result<(), Failure
     if let Some(changes) = tracks::pending(&voter.sender.client, &voter.report, args.id)? {
         output::note(&format!("Tracks:\n{}", changes.trim_end()));
     }
-    let operation = Operation::Approve { revision: args.id };
-    voter.send(operation, |sender| {
+    send_approval(&voter, args.id)
+}
+
+pub(super) fn send_approval(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
+    voter.send(Operation::Approve { revision: id }, |sender| {
         let after: RevisionsReport = sender.client.get("/v1/revisions")?;
         Ok(revision_summary(
-            after.pending.revisions.iter().find(|revision| revision.id == args.id),
+            after.pending.revisions.iter().find(|revision| revision.id == id),
             &after,
             EpochClock::now(&sender.client)?,
         ))
@@ -225,7 +235,7 @@ fn revision_summary(
         }
         None => format!(
             "Revision {} is pending: approved by {} of the {} units it needs. Others can approve it with \
-             `ganglion subnet approve {} {flag} NAME`, until the end of {}.",
+             `ganglion review` or `ganglion subnet approve {} {flag} NAME`, until the end of {}.",
             revision.id,
             units(revision.support_rao),
             units(report.pending.needed_rao),

@@ -88,6 +88,9 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     if all.revisions.is_empty() {
         text.push_str("No revisions are pending.\n");
     }
+    text.extend(
+        report.last_upgrade.iter().map(|last| super::review::last_upgrade(last, clock) + "\n"),
+    );
     let owner = all.owner.as_ref().map_or_else(
         || "The subnet has no owner".to_owned(),
         |owner| format!("The owner is {owner}"),
@@ -128,7 +131,7 @@ fn print(mut value: Value, schema: &str) -> Result<(), Failure> {
 }
 
 /// Formats a revision's changes as newline-terminated lines.
-fn changes(client: &Client, revision: &RevisionRow) -> Result<String, Failure> {
+pub(super) fn changes(client: &Client, revision: &RevisionRow) -> Result<String, Failure> {
     if let Some(proposed) = &revision.task_params {
         let current = client.get::<InForce>("/v1/parameters")?.task_params.unwrap_or_default();
         let from = task_params::from_json(&current)?;

@@ -8,7 +8,8 @@ use ganglion_types::{GenesisParticipant, Manifest, Parameters, Rao, Role};
 use super::current::Current;
 use super::json::manifest_json;
 use super::{
-    ShowArgs, fields, genesis_keys, lifecycle, marking, payout, periods, relaunch, serving, task,
+    ShowArgs, fields, genesis_keys, lifecycle, marking, payout, periods, relaunch, safety, serving,
+    task,
 };
 use crate::cli::exit::Failure;
 use crate::cli::model::Model;
@@ -27,9 +28,12 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     let manifest = crate::cli::join::manifest_in(&given)?;
     let committee = Committee::at_genesis(&manifest);
     let current = Current::of(global, &args.api, &manifest);
+    let when = current.when();
     if global.json {
+        safety::note(&current.manifest, &when);
         return output::print_json(&manifest_json(&manifest, &committee, &current));
     }
+
     let mut text = String::new();
     show_head(&mut text, &manifest);
     show_times(&mut text, &manifest);
@@ -43,7 +47,9 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     lifecycle::show(&mut text, &current);
     periods::show(&mut text, &current);
     fields::show_fixed(&mut text, &manifest);
-    output::print(&text)
+    output::print(&text)?;
+    safety::note(&current.manifest, &when);
+    Ok(())
 }
 
 fn show_head(text: &mut String, manifest: &Manifest) {

@@ -1,12 +1,14 @@
 //! Task params in `ganglion subnet revise`, `revisions` and `parameters`.
 
 use std::fmt::Write as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_types::package::PARAM;
 use ganglion_types::{ParamValue, TaskParams};
 use serde_json::Value;
 
+use super::tested::{self, Tested};
 use crate::api::types::{InForce, Revisions};
 use crate::cli::exit::Failure;
 use crate::cli::output;
@@ -53,11 +55,7 @@ impl TaskParamsArgs {
         now: &InForce,
         waiting: &Revisions,
     ) -> Result<TaskParams, Failure> {
-        let Some(current) = &now.task_params else {
-            let message = "cannot revise task params: the subnet's manifest has no [task.params]";
-            return Err(Failure::check(Code::RULE_NO_TASK_PARAMS, message));
-        };
-        let current = from_json(current)?;
+        let current = from_json(now.task_params.as_ref().ok_or_else(no_task_params)?)?;
         let mut proposed = match &self.file {
             Some(path) => {
                 let text = files::read_text(path, FILE_BYTES_MAX)?;
@@ -65,21 +63,17 @@ impl TaskParamsArgs {
             }
             None => current.clone(),
         };
-        for key in &self.unset {
-            params::remove(&mut proposed, key).map_err(|error| invalid(&error))?;
-        }
-        for assignment in &self.set {
-            assignment.apply(&mut proposed).map_err(|error| invalid(&error))?;
-        }
+        edit(&mut proposed, &self.unset, &self.set)?;
         let packed = self.package.as_deref().map(pack::shown).transpose()?;
         match &packed {
             Some(packed) => packed.id().put_into(&mut proposed),
             None => super::upgrade::keep_package(&current, &mut proposed, waiting)?,
         }
-        if let Some(rule) = proposed.violation() {
-            let failure = Failure::input(Code::CHANGE_VALUE, format!("task params {rule}"));
-            return Err(failure.with_hint("Keep large data in the workers, and name it here."));
+        check_size(&proposed)?;
+        if let Some(dir) = &self.package {
+            warn_of_untested(dir, &proposed);
         }
+
         let pending = waiting.revisions.iter().rfind(|revision| revision.task_params.is_some());
         if self.file.is_none()
             && let Some(pending) = pending
@@ -103,6 +97,44 @@ impl TaskParamsArgs {
             );
         }
         Ok(proposed)
+    }
+}
+
+pub(super) fn no_task_params() -> Failure {
+    let message = "cannot revise task params: the subnet's manifest has no [task.params]";
+    Failure::check(Code::RULE_NO_TASK_PARAMS, message)
+}
+
+/// Removes keys, and then sets others.
+pub(super) fn edit(
+    all: &mut TaskParams,
+    unset: &[String],
+    set: &[Assignment],
+) -> Result<(), Failure> {
+    for key in unset {
+        params::remove(all, key).map_err(|error| invalid(&error))?;
+    }
+    set.iter().try_for_each(|assignment| assignment.apply(all).map_err(|error| invalid(&error)))
+}
+
+pub(super) fn check_size(params: &TaskParams) -> Result<(), Failure> {
+    let Some(rule) = params.violation() else { return Ok(()) };
+    let failure = Failure::input(Code::CHANGE_VALUE, format!("task params {rule}"));
+    Err(failure.with_hint("Keep large data in the workers, and name it here."))
+}
+
+/// Warns if the project was tested with other params than it is proposed with.
+fn warn_of_untested(project: &Path, proposed: &TaskParams) {
+    let Ok(tested) = Tested::load(&project.join(tested::FILE_NAME)) else { return };
+    let tested = tested.manifest.task.params.unwrap_or_default();
+    let mut proposed = proposed.clone();
+    proposed.0.remove(PARAM);
+    if tested != proposed {
+        output::note(&format!(
+            "Warning: testnet.toml (+) has other params than this revision (-), so the upgrade may \
+             stop all scoring:\n{}Set them with --param, or use `ganglion propose`, which tries them.",
+            difference(&proposed, &tested, "  ")
+        ));
     }
 }
 

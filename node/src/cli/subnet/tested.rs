@@ -1,26 +1,39 @@
-//! `subnet new --testnet`: starts a manifest from what a testnet file ran.
+//! The subnet that a testnet file describes, from which a real one starts.
 
 use std::path::{Path, PathBuf};
 
-use ganglion_testnet::internal::package_dir;
+use ganglion_testnet::internal::{package_dir, submission_of};
 use ganglion_testnet::setup::base_manifest;
-use ganglion_testnet::spec::{Flags, Spec};
+use ganglion_testnet::spec::{Entrants, Flags, Spec};
 use ganglion_types::{Competition, Manifest, PayoutRules};
 
 use crate::cli::exit::Failure;
 use crate::cli::output;
 
+/// The name of a project's testnet file.
+pub(crate) const FILE_NAME: &str = "testnet.toml";
+
 /// The subnet of a testnet file.
-pub(super) struct Tested {
+#[derive(Clone)]
+pub(crate) struct Tested {
     /// Its manifest, with placeholders for the participants.
-    pub(super) manifest: Manifest,
-    pub(super) package: Option<PathBuf>,
+    pub(crate) manifest: Manifest,
+    pub(crate) spec: Spec,
+    pub(crate) parts: Entrants,
 }
 
 impl Tested {
-    pub(super) fn load(path: &Path) -> Result<Self, Failure> {
+    pub(crate) fn load(path: &Path) -> Result<Self, Failure> {
         let (spec, parts) = Spec::load_with_entrants(Some(path), &Flags::default())?;
-        Ok(Self { manifest: base_manifest(&spec)?, package: package_dir(&parts) })
+        Ok(Self { manifest: base_manifest(&spec)?, spec, parts })
+    }
+
+    pub(super) fn package(&self) -> Option<PathBuf> {
+        package_dir(&self.parts)
+    }
+
+    pub(crate) fn submissions(&self) -> impl Iterator<Item = PathBuf> {
+        self.spec.nodes.iter().filter_map(|node| submission_of(&self.parts, &node.name))
     }
 }
 
@@ -34,7 +47,10 @@ pub(super) fn report(manifest: &Manifest) {
     if !tracks.is_empty() {
         output::note(&ganglion_config::internal::list_shares(tracks));
     }
+    warn_of_quick_values(manifest);
+}
 
+pub(super) fn warn_of_quick_values(manifest: &Manifest) {
     let extensions = manifest.hyperparameters.extensions;
     let Some((table, payout)) = extensions.competition.zip(extensions.payout) else { return };
     let usual = Competition::DEFAULT;

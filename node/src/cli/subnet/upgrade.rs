@@ -94,17 +94,23 @@ fn may_undo_upgrade(current: &TaskParams, proposed: &TaskParams) -> bool {
     differs(PARAM) && names.any(|name| name != PARAM && differs(name))
 }
 
-/// Prints a revision's effects on periods and task params before the voter approves it.
-pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
-    let client = &voter.sender.client;
-    let waiting = &voter.report.pending;
-    let revision = waiting.revisions.iter().find(|row| row.id == id);
-    let now: ParametersReport = client.get("/v1/parameters")?;
+/// Warns of a revision's consequences, and returns the parameters in force.
+pub(super) fn warn_voter(voter: &Voter<'_>, id: u64) -> Result<ParametersReport, Failure> {
+    let revision = voter.report.pending.revisions.iter().find(|row| row.id == id);
+    let now: ParametersReport = voter.sender.client.get("/v1/parameters")?;
     let changes = revision.map(consequences::changes_of).unwrap_or_default();
     consequences::check_validators(&now, &changes)?;
     consequences::warn_of_privacy(&now.in_force, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);
     consequences::note_durations(&now, &changes);
+    Ok(now)
+}
+
+/// Prints a revision's effects on periods and task params before the voter approves it.
+pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
+    let waiting = &voter.report.pending;
+    let revision = waiting.revisions.iter().find(|row| row.id == id);
+    let now = warn_voter(voter, id)?;
     let Some(proposed) = revision.and_then(|row| row.task_params.as_ref()) else { return Ok(()) };
     let current = now.in_force.task_params.unwrap_or_default();
     let current = from_json(&current)?;

@@ -1,4 +1,4 @@
-//! The key that signs `ganglion subnet revise`, `approve` and `withdraw`.
+//! The key that proposes a revision, or votes on it.
 
 use clap::Args;
 use ganglion_api::internal::RevisionsReport;
@@ -22,7 +22,7 @@ pub(super) struct VoterArgs {
     #[arg(long, value_name = "NAME", conflicts_with = "coldkey")]
     hotkey: Option<String>,
     #[command(flatten)]
-    sign: ColdkeyArgs,
+    pub(super) sign: ColdkeyArgs,
 }
 
 /// A signer, with the revisions as they were when the command began.

@@ -32,42 +32,7 @@ pub(crate) fn operation_text(operation: &Operation) -> String {
                 params.encoded_len()
             )
         }
-        Operation::Extension(ExtensionOp::SetRecord { name, value }) if name == GATEWAYS_RECORD => {
-            let gateways: Vec<_> = gateways_in(value).iter().map(ToString::to_string).collect();
-            match gateways.is_empty() {
-                true => "authorise no gateway".into(),
-                false => format!("authorise the gateways {}", gateways.join(", ")),
-            }
-        }
-        Operation::Extension(ExtensionOp::SetRecord { name, value }) if value.is_empty() => {
-            format!("delete the record {name}")
-        }
-        Operation::Extension(ExtensionOp::SetRecord { name, value }) => {
-            format!("set the record {name} ({} bytes)", value.len())
-        }
-        Operation::Extension(ExtensionOp::Submit { commitment, size, .. }) => {
-            format!("submit {commitment} ({size} bytes)")
-        }
-        Operation::Extension(ExtensionOp::Link(link)) if link.revoke => {
-            format!("revoke the link of {}", link.hotkey)
-        }
-        Operation::Extension(ExtensionOp::Link(link)) => {
-            format!("link {} to the signer", link.hotkey)
-        }
-        Operation::Extension(ExtensionOp::Withdraw { revision }) => {
-            format!("withdraw revision {revision}")
-        }
-        Operation::Extension(ExtensionOp::Admit { hotkey }) => {
-            format!("approve the admission of {hotkey}")
-        }
-        Operation::Extension(ExtensionOp::Restake { hotkey, on }) => {
-            format!("{} restaking the pay of {hotkey}", if *on { "start" } else { "stop" })
-        }
-        Operation::Extension(ExtensionOp::SetTrack { track }) => format!("mine on track {track}"),
-        Operation::Extension(ExtensionOp::ReviseTracks { effective, .. }) => {
-            format!("propose a change of tracks from epoch {effective} on")
-        }
-        Operation::Extension(other) => other.name().replace('_', " "),
+        Operation::Extension(extension) => extension_text(extension),
         Operation::Approve { revision } => format!("approve revision {revision}"),
         Operation::ObserveRegistry { point } => {
             format!("observe the registry of block {} of another chain", point.height)
@@ -75,6 +40,50 @@ pub(crate) fn operation_text(operation: &Operation) -> String {
         Operation::ProvideRegistry { registry } => {
             format!("show the registry of block {} of another chain", registry.height())
         }
+    }
+}
+
+fn extension_text(operation: &ExtensionOp) -> String {
+    match operation {
+        ExtensionOp::SetRecord { name, value } if name == GATEWAYS_RECORD => {
+            let gateways: Vec<_> = gateways_in(value).iter().map(ToString::to_string).collect();
+            match gateways.is_empty() {
+                true => "authorise no gateway".into(),
+                false => format!("authorise the gateways {}", gateways.join(", ")),
+            }
+        }
+        ExtensionOp::SetRecord { name, value } if value.is_empty() => {
+            format!("delete the record {name}")
+        }
+        ExtensionOp::SetRecord { name, value } => {
+            format!("set the record {name} ({} bytes)", value.len())
+        }
+        ExtensionOp::Submit { commitment, size, .. } => {
+            format!("submit {commitment} ({size} bytes)")
+        }
+        ExtensionOp::Link(link) if link.revoke => {
+            format!("revoke the link of {}", link.hotkey)
+        }
+        ExtensionOp::Link(link) => {
+            format!("link {} to the signer", link.hotkey)
+        }
+        ExtensionOp::Withdraw { revision } => {
+            format!("withdraw revision {revision}")
+        }
+        ExtensionOp::Revoke { revision } => {
+            format!("vote to undo revision {revision}")
+        }
+        ExtensionOp::Admit { hotkey } => {
+            format!("approve the admission of {hotkey}")
+        }
+        ExtensionOp::Restake { hotkey, on } => {
+            format!("{} restaking the pay of {hotkey}", if *on { "start" } else { "stop" })
+        }
+        ExtensionOp::SetTrack { track } => format!("mine on track {track}"),
+        ExtensionOp::ReviseTracks { effective, .. } => {
+            format!("propose a change of tracks from epoch {effective} on")
+        }
+        other => other.name().replace('_', " "),
     }
 }
 

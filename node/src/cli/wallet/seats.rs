@@ -59,8 +59,16 @@ enum Switch {
 
 pub(crate) fn admit(global: &Global, args: &AdmitArgs) -> Result<(), Failure> {
     let hotkey = hotkey(global, &args.validator)?;
-    let sender = Sender::new(global, &args.sign.send)?;
-    let signer = sender.coldkey(&args.sign.coldkey)?;
+    send_admission(global, &args.sign, hotkey)
+}
+
+pub(crate) fn send_admission(
+    global: &Global,
+    sign: &ColdkeyArgs,
+    hotkey: Hotkey,
+) -> Result<(), Failure> {
+    let sender = Sender::new(global, &sign.send)?;
+    let signer = sender.coldkey(&sign.coldkey)?;
     sender.send(&signer, Operation::Extension(ExtensionOp::Admit { hotkey }), |sender| {
         let seats: Seats = sender.client.get("/v1/seats")?;
         let row = row_of(&seats, &hotkey);

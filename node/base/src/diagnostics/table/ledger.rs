@@ -209,7 +209,11 @@ area! { RULES "Ledger rules"
     RULE_NOT_PROPOSER "rule-not-proposer" "Another key proposed the revision."
         "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
-        "Run `ganglion subnet revise` to propose the earlier values again.";
+        "Run `ganglion review` to cancel it under rules = 4, or `ganglion subnet revise` to propose the earlier values again.";
+    RULE_NOT_REVOCABLE "rule-not-revocable" "The revision is not decided, or it is too late to revoke it."
+        "Run `ganglion review` to see what can be undone, or propose the earlier values again.";
+    RULE_REVOKE_NEEDS_RULES "rule-revoke-needs-rules" "Revoking a revision needs rules = 4."
+        "Run `ganglion propose` or `ganglion subnet revise` with the earlier code and values.";
     RULE_NO_TRACK "rule-no-track" "The track does not exist, or is retired."
         "List the subnet's tracks with `ganglion subnet parameters`.";
     RULE_TRACKS_NEED_RULES "rule-tracks-need-rules" "Tracks need rules = 4."

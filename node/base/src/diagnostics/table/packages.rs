@@ -15,4 +15,12 @@ area! { PACKAGES "Packages"
         "Remove the file, then give the consent again with `ganglion package allow`.";
     UPGRADE_CONFLICT "upgrade-conflict" "A revision of the task params would undo an upgrade or remove the package."
         "Wait until the pending revision is in force or has lapsed, or name the package with --package.";
+    DEV_WARNING "dev-warning" "A project drew a warning from `ganglion dev --strict`."
+        "Follow the advice of each warning, or omit --strict.";
+    UNCONFIRMED "unconfirmed" "A launch or a vote needs a confirmation that was not given."
+        "Run the command on a terminal and answer its question, or add --yes.";
+    FOUNDER_LINE "founder-line" "A founder's line is mistyped, incomplete or given twice."
+        "Copy the whole line again; `ganglion founder` prints it on that founder's machine.";
+    LAUNCH_CONFLICT "launch-conflict" "A launch does not fit the project, the founders or an earlier launch."
+        "Correct what the message names, and repeat the command.";
 }

@@ -54,6 +54,10 @@ pub(super) struct PolicyInputs<'a> {
     pub(super) last_run: Option<Digest>,
     /// Whether the most recent active package with the operator's consent declared `confined`.
     pub(super) was_confined: bool,
+    /// Hex digests of the current and the former package, if they had consent while in force.
+    pub(super) consented: &'a [String],
+    /// The outcomes of trial rounds, by revision.
+    pub(super) trials: &'a BTreeMap<u64, Result<(), String>>,
     /// The setting `confine_packages`.
     pub(super) confines_all: bool,
     /// The command-line flag that selects this node, appended to the commands that notices suggest.
@@ -82,6 +86,7 @@ impl PolicyInputs<'_> {
         (self.was_confined || current == Some(true))
             && self.declares_confined(digest) == Some(false)
             && self.last_run != Some(*digest)
+            && !self.consented.contains(&digest.to_hex())
             && !self.confines_all
     }
 
@@ -102,7 +107,9 @@ impl PolicyInputs<'_> {
     /// Returns whether a package's requirements should be installed. Installing them runs the
     /// package's code.
     pub(super) fn prepares(&self, digest: &Digest) -> bool {
-        let is_due = self.schedule.decided().any(|id| id.digest == *digest);
+        // The former package stays installed, so that a return needs no download.
+        let mut due = self.schedule.decided().chain(self.schedule.former());
+        let is_due = due.any(|id| id.digest == *digest);
         let is_needed = is_due || self.fallback() == Some(*digest);
         // An upgrade cannot be checked for dropping confinement until the current package is
         // unpacked.
@@ -213,6 +220,14 @@ impl PolicyInputs<'_> {
         self.program(upgrade.package, role).ok()
     }
 
+    /// Returns the next approved revision that this validator can play a trial round of.
+    pub(super) fn due_trial(&self) -> Option<(u64, PackageId)> {
+        let Worker::Package(Role::Validator) = self.worker else { return None };
+        let mut approved = self.schedule.approved.iter().copied();
+        approved
+            .find(|(number, id)| !self.trials.contains_key(number) && self.runnable(*id).is_ok())
+    }
+
     pub(super) fn upgrade_pending(&self) -> Notice {
         let upgrade = self.schedule.upcoming()?;
         let schedule = &self.schedule;
@@ -224,10 +239,14 @@ impl PolicyInputs<'_> {
             ),
             _ => (Level::Info, "Read the new code with"),
         };
+        let number = upgrade.revision;
+        let change = if schedule.former == Some((number, upgrade.package)) {
+            format!("The subnet returns to the package before revision {number}")
+        } else {
+            format!("Revision {number} upgrades the subnet's package")
+        };
         let text = format!(
-            "Revision {} upgrades the subnet's package in epoch {}, in about {}. {advice} \
-             `ganglion package download {:.12}`.",
-            upgrade.revision,
+            "{change} in epoch {}, in about {}. {advice} `ganglion package download {:.12}`.",
             upgrade.from_epoch,
             approximate_duration(epochs.saturating_mul(schedule.epoch_ms)),
             upgrade.package.digest.to_hex(),
@@ -260,6 +279,23 @@ impl PolicyInputs<'_> {
     }
 
     pub(super) fn package_failed(&self) -> Notice {
+        self.unusable_package().or_else(|| self.failed_trial())
+    }
+
+    /// A failed trial only warns: it may be this machine's fault, and the others will switch anyway.
+    fn failed_trial(&self) -> Notice {
+        let mut approved = self.schedule.approved.iter();
+        let (number, why) = approved
+            .find_map(|(number, _)| Some((number, self.trials.get(number)?.as_ref().err()?)))?;
+        let text = format!(
+            "Revision {number} failed a trial round on this validator: {why}. It still takes effect. \
+             `ganglion review{}` tries it again and, under rules 4, votes to cancel it.",
+            self.node_flag
+        );
+        Some((Level::Warning, text))
+    }
+
+    fn unusable_package(&self) -> Notice {
         let (id, why) = self.schedule.decided().find_map(|id| {
             let progress = self.progress(id)?;
             Some((id, progress.failure.as_ref().or(progress.transfer_problem.as_ref())?))

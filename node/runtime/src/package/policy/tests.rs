@@ -15,6 +15,7 @@ pub(in crate::package) fn id(number: u8) -> PackageId {
 struct Case {
     consents: Consents,
     progress: BTreeMap<Digest, Progress>,
+    trials: BTreeMap<u64, Result<(), String>>,
 }
 
 impl Case {
@@ -39,6 +40,7 @@ impl Case {
         Self {
             consents: Consents::read(dir.path()).unwrap(),
             progress: [1, 2].map(installed).into(),
+            trials: BTreeMap::new(),
         }
     }
 
@@ -46,14 +48,26 @@ impl Case {
         let upgrade = Upgrade { package: id(2), revision: 7, from_epoch: 10, is_decided: true };
         let (current, upgrades) = if epoch < 10 { (1, vec![upgrade]) } else { (2, Vec::new()) };
         let (genesis, current) = (Some(id(1)), Some(id(current)));
+        let former = (epoch >= 10).then_some((7, id(1)));
+        let approved = Vec::from_iter((epoch < 10).then_some((7, id(2))));
         PolicyInputs {
-            schedule: Schedule { epoch, epoch_ms: 60_000, genesis, current, upgrades },
+            schedule: Schedule {
+                epoch,
+                epoch_ms: 60_000,
+                genesis,
+                current,
+                former,
+                approved,
+                upgrades,
+            },
             worker,
             hosts_leader: false,
             consents: &self.consents,
             progress: &self.progress,
             last_run: Some(id(1).digest),
             was_confined: false,
+            consented: &[],
+            trials: &self.trials,
             confines_all: false,
             node_flag: "",
         }
@@ -152,4 +166,33 @@ fn an_upgrade_that_drops_confinement_needs_consent_by_its_digest() {
         assert_eq!(runs(&later(MINER)).unwrap(), if is_named { "m2" } else { "m1" });
         assert_eq!(runs(&PolicyInputs { confines_all: true, ..later(VALIDATOR) }).unwrap(), "v2");
     }
+}
+
+#[test]
+fn only_a_consenting_validator_plays_a_trial_and_a_failure_only_warns() {
+    let first = Case::new(&[Consent::Package(id(1).digest)]);
+    assert_eq!(first.at(5, VALIDATOR).due_trial(), None);
+
+    let mut case = Case::new(&[Consent::All]);
+    assert_eq!(case.at(5, MINER).due_trial(), None);
+    assert_eq!(case.at(5, VALIDATOR).due_trial(), Some((7, id(2))));
+
+    case.trials.insert(7, Err("KeyError".into()));
+    assert_eq!(case.at(5, VALIDATOR).due_trial(), None);
+    let (level, text) = case.at(5, VALIDATOR).package_failed().unwrap();
+    assert!(level == Level::Warning && text.contains("KeyError"), "{text}");
+    assert_eq!(runs(&case.at(10, VALIDATOR)).unwrap(), "v2");
+    assert_eq!(case.at(10, VALIDATOR).package_failed(), None);
+}
+
+#[test]
+fn an_unconfined_former_package_keeps_only_the_consent_that_it_had() {
+    let mut case = Case::new(&[Consent::All]);
+    let second = case.progress.get_mut(&id(2).digest).unwrap();
+    Arc::make_mut(second.project.as_mut().unwrap()).confined = true;
+
+    let newcomer = PolicyInputs { last_run: None, ..case.at(10, VALIDATOR) };
+    assert!(!newcomer.prepares(&id(1).digest));
+    let consented = [id(1).digest.to_hex()];
+    assert!(PolicyInputs { consented: &consented, ..newcomer }.prepares(&id(1).digest));
 }

@@ -1,16 +1,17 @@
-//! Takes the defaults of `worker check --submission` from a local node that has joined a
-//! competition.
+//! The subnet of a local node, for the commands that play its rounds: the parameters in force, and
+//! the package under the node's consent and confinement.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use ganglion_api::package::SubnetPackages;
+use ganglion_api::seats::Seats;
 use ganglion_base::files::{FileError, create_private_dir, shell_word};
 use ganglion_base::internal::pause;
 use ganglion_base::text::line;
-use ganglion_config::package::{self, Consent, Consents};
-use ganglion_runtime::internal::StoredPackage;
+use ganglion_config::package::{self, Consent, Consents, Project};
+use ganglion_runtime::internal::{Rehearsal, StoredPackage};
 use ganglion_sandbox::{Sandbox, Settings};
 use ganglion_types::package::PackageId;
 use ganglion_types::{Digest, Manifest};
@@ -19,6 +20,7 @@ use ganglion_worker::internal::provide_sdk;
 use super::plan::Plan;
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
+use crate::cli::common::syncing::synced_status;
 use crate::cli::exit::Failure;
 use crate::cli::join::terminal;
 use crate::cli::subnet::current::Current;
@@ -26,25 +28,44 @@ use crate::cli::{Global, output};
 use crate::config::{Config, Worker};
 use crate::diagnostics::Code;
 
-/// A node of this machine whose subnet is a competition.
-pub(super) struct JoinedCompetition {
-    config: Config,
+/// A node of this machine.
+pub(crate) struct Joined {
+    pub(crate) config: Config,
     /// The subnet id in hex.
-    subnet: String,
+    pub(crate) subnet: String,
     /// The manifest with the current parameters if the node is running, or else the genesis
     /// parameters.
-    pub(super) manifest: Manifest,
+    pub(crate) manifest: Manifest,
     /// Present if the node is running.
     client: Option<Client>,
     /// Keeps other checks from replacing the package's files.
     lock: Option<File>,
 }
 
-impl JoinedCompetition {
+impl Joined {
+    /// Finds the selected node, if its subnet is a competition.
+    pub(super) fn competition(global: &Global, api: &ApiArgs) -> Option<Self> {
+        let genesis = crate::manifest::load(&api.local_config(global)?.manifest).ok()?;
+        genesis.hyperparameters.extensions.competition?;
+        Self::find(global, api)
+    }
+
+    /// Finds the selected node, which must be running, because only it knows what is in force.
+    pub(crate) fn running(global: &Global, api: &ApiArgs) -> Result<Self, Failure> {
+        let hint = "Run `ganglion join` first, or name a node with --node or --data-dir.";
+        if !api.local_config(global).is_some_and(|config| config.manifest.exists()) {
+            let message = "this command needs a node of the subnet on this machine";
+            return Err(Failure::input(Code::NODE_NOT_STARTED, message).with_hint(hint));
+        }
+        synced_status(&api.client(global)?)?;
+        Self::find(global, api).filter(|node| node.client.is_some()).ok_or_else(|| {
+            Failure::environment(Code::NODE_ANSWER, "the node at that address has another subnet")
+        })
+    }
+
     pub(super) fn find(global: &Global, api: &ApiArgs) -> Option<Self> {
         let config = api.local_config(global)?;
         let genesis = crate::manifest::load(&config.manifest).ok()?;
-        genesis.hyperparameters.extensions.competition?;
         let running = api.known_client(global).and_then(Result::ok).and_then(|client| {
             Some((Current::in_force(&client, &genesis).ok()??.manifest, client))
         });
@@ -86,19 +107,9 @@ impl JoinedCompetition {
         if let Worker::Command(command) = &self.config.worker {
             fill(&mut plan.validator, command);
         }
-        let id = self.manifest.task.params.as_ref().and_then(PackageId::of);
         let mut sandbox = None;
         let needs_package = plan.validator.is_empty() || settings.runner.is_empty();
-        if needs_package && let Some(id) = id {
-            let dir = self.directory(global, &id.digest)?;
-            let stored = StoredPackage::unpack(&self.config, &id.digest, &dir).map_err(unusable)?;
-            self.obtain_consent(global, &id.digest, &stored)?;
-            output::note(&format!(
-                "Preparing the subnet's package, which runs {}.",
-                stored.enforcement
-            ));
-            provide_sdk(&dir);
-            let programs = Box::pin(stored.install(settings)).await.map_err(unusable)?;
+        if needs_package && let Some((programs, dir)) = self.install(global, settings).await? {
             fill(&mut plan.validator, &programs.validator);
             plan.dir = Some(dir.join("worker"));
             if settings.runner.is_empty() {
@@ -109,6 +120,46 @@ impl JoinedCompetition {
             fill(&mut plan.validator, std::slice::from_ref(&plan.task.scorer));
         }
         Ok(sandbox)
+    }
+
+    /// Returns the number of validators that send tasks, if the node is running.
+    pub(super) fn validators(&self) -> Option<u32> {
+        let seats: Seats = self.client.as_ref()?.get("/v1/seats").ok()?;
+        u32::try_from(seats.seats.iter().filter(|seat| seat.seated).count().max(1)).ok()
+    }
+
+    /// Returns the settings of a sandbox that hides this node's files.
+    pub(super) fn sandbox_settings(&self) -> Settings {
+        let mut settings = Settings::default();
+        settings.sandbox_command.clone_from(&self.config.competition().sandbox_command);
+        settings.private = self.config.private_paths();
+        settings
+    }
+
+    /// Installs the package in force, if there is one, and returns its programs and directory.
+    pub(super) async fn install(
+        &mut self,
+        global: &Global,
+        settings: &Settings,
+    ) -> Result<Option<(Rehearsal, PathBuf)>, Failure> {
+        let Some(id) = self.manifest.task.params.as_ref().and_then(PackageId::of) else {
+            return Ok(None);
+        };
+        let dir = self.directory(global, &id.digest)?;
+        let stored = StoredPackage::unpack(&self.config, &id.digest, &dir).map_err(unusable)?;
+        let Project { validator, miner, runner, .. } = &stored.project;
+        if validator.is_empty() && miner.is_empty() && runner.is_empty() {
+            return Ok(None);
+        }
+        self.obtain_consent(global, &id.digest, &stored)?;
+
+        output::note(&format!(
+            "Preparing the subnet's package, which runs {}.",
+            stored.enforcement
+        ));
+        provide_sdk(&dir);
+        let programs = Box::pin(stored.install(settings)).await.map_err(unusable)?;
+        Ok(Some((programs, dir)))
     }
 
     /// Locks and returns the directory that caches the installed package between checks. Removes
@@ -184,7 +235,7 @@ fn is_allowed_by_node(client: &Client, digest: &str) -> bool {
     })
 }
 
-fn unusable(why: impl AsRef<str>) -> Failure {
+pub(super) fn unusable(why: impl AsRef<str>) -> Failure {
     let why = why.as_ref();
     let (first, quoted) = why.split_once(":\n").unwrap_or((why, ""));
     quoted.lines().for_each(output::note);

@@ -1,14 +1,20 @@
 //! `ganglion worker`: checks any worker, and lists and runs the built-in ones.
 
+mod advice;
 mod calibrate;
+pub(crate) mod dev;
+mod edits;
 mod episodes;
-mod joined;
+pub(crate) mod joined;
+pub(crate) mod lineup;
 pub(crate) mod package;
 mod plan;
 mod play;
 mod reasons;
 mod report;
+mod sample;
 pub(crate) mod self_test;
+mod standings;
 mod submission;
 mod weighing;
 
@@ -20,6 +26,8 @@ use ganglion_types::Hyperparameters;
 use serde_json::json;
 use tokio::time::interval_at;
 
+use self::dev::DevArgs;
+use self::joined::Joined;
 use self::plan::{Plan, RoundArgs};
 use self::report::{DECLARE_LIVE_DATA, Started};
 use self::submission::SubmissionArgs;
@@ -88,7 +96,7 @@ enum WorkerCommand {
 With --validator it plays real rounds without a network. The exit code is 1 if a worker fails a
 call, make_task is not deterministic, every answer scores 0, or a worker is too slow for the
 schedule that a file or flag gives. Without --validator it measures the miner on held-out tasks
-of the built-in type.
+of the built-in type. With --node, the task and its params are those in force on that node.
 
 A validator with the feature live_data need not be deterministic. One with the feature weigh is
 asked for weights after each round, for up to 16 rounds until it gives some.
@@ -121,8 +129,9 @@ struct CheckArgs {
     /// Check a validator's worker: equal seeds give equal tasks, the right answer scores best
     #[arg(long, conflicts_with = "draws")]
     scorer: bool,
-    /// Name of a built-in worker, or the program and its arguments after --
-    #[arg(required_unless_present = "submission", value_name = "WORKER")]
+    /// Name of a built-in worker, or the program and its arguments after -- [default: the miners of
+    /// the project here, as `ganglion dev --once`]
+    #[arg(value_name = "WORKER")]
     command: Vec<String>,
     #[command(flatten)]
     rounds: RoundArgs,
@@ -192,8 +201,31 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     if let Some(path) = &args.submission.submission {
         return Box::pin(submission::check(global, path, args)).await;
     }
+    let api = &args.submission.api;
+    let is_plain = args.rounds == RoundArgs::default() && !args.scorer;
+    if args.command.is_empty() && !is_plain {
+        return Err(Failure::input(Code::USAGE, "no worker was named")
+            .with_hint("Add its command after --, or run `ganglion dev` in a project."));
+    }
+
+    let uses_node = api.is_given() && !args.rounds.names_subnet();
+    let node = uses_node.then(|| Joined::find(global, api)).flatten();
+    if api.is_given() && node.is_none() && !args.command.is_empty() {
+        output::note("Note: this check ignores the node that --node or --api names.");
+    }
+    // The built-in task needs no node.
+    let node = node.filter(|node| node.manifest.task.task_type != DEFAULT_PACK.task());
+    if args.command.is_empty() || (is_plain && node.is_some()) {
+        return Box::pin(dev::play(global, &DevArgs::once(api.clone(), args.command.clone())))
+            .await;
+    }
+
     if args.rounds.validator.is_some() {
-        let plan = Plan::new(&args.rounds)?;
+        let track = node.as_ref().and_then(Joined::track);
+        let is_joined = node.is_some();
+        let mut plan = Plan::with_default(&args.rounds, node.map(|node| node.manifest), track)?;
+        // Only a file or a flag makes the check fail on time.
+        plan.enforced = plan.enforced && (!is_joined || Plan::new(&args.rounds)?.enforced);
         plan.note_track(&args.rounds);
         return check_rounds(global, &plan, &args.command).await;
     }
@@ -362,7 +394,7 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
         }
     }
     if let Some(weighing) = &mut weighing {
-        weighing.weigh(handle, &Hyperparameters::default(), (1, None)).await;
+        weighing::weigh(handle, &Hyperparameters::default(), 1, vec![(weighing, None)]).await;
         if let Some(error) = weighing.errors.first.first() {
             return Err(Failure::check(Code::WORKER_FAILED, format!("weigh: {error}")));
         }

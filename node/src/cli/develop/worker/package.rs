@@ -1,6 +1,6 @@
 //! `ganglion package check`: installs a packed project as a node would, and tries its programs.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use ganglion_runtime::internal::{Rehearsal, rehearse};
@@ -9,6 +9,7 @@ use ganglion_runtime::sandbox::limits_of;
 use ganglion_sandbox::Sandbox;
 use ganglion_worker::internal::{kernel_limit, provide_sdk};
 use serde_json::json;
+use tempfile::TempDir;
 
 use super::plan::{Plan, RoundArgs};
 use super::report::Outcome;
@@ -77,31 +78,42 @@ pub(crate) fn run(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     })
 }
 
-async fn check(global: &Global, packed: &Packed, plans: Vec<Plan>) -> Result<(), Failure> {
-    let scratch = tempfile::tempdir().map_err(|error| {
-        Failure::environment(
-            Code::FILE_UNUSABLE,
-            format!("cannot use the temporary directory: {error}"),
-        )
+pub(super) fn scratch() -> Result<TempDir, Failure> {
+    tempfile::tempdir().map_err(|error| {
+        let message = format!("cannot use the temporary directory: {error}");
+        Failure::environment(Code::FILE_UNUSABLE, message)
+    })
+}
+
+/// Installs a package below `scratch` as a new node would.
+pub(super) async fn install(
+    global: &Global,
+    packed: &Packed,
+    scratch: &Path,
+) -> Result<Rehearsal, Failure> {
+    provide_sdk(scratch);
+    let installed = rehearse(packed, global.home().path(), scratch).await.map_err(|why| {
+        let (first, quoted) = why.split_once(":\n").unwrap_or((&why, ""));
+        quoted.lines().for_each(output::note);
+        let hint = if kernel_limit().is_some_and(|limit| first.contains(limit)) {
+            "Upgrade the kernel, or check that `requirements` names only packages with wheels."
+        } else {
+            "Correct `requirements` or `python` in ganglion.toml."
+        };
+        Failure::check(Code::PACKAGE_CONTENT, format!("nodes cannot use the package: {first}"))
+            .with_hint(hint)
     })?;
-    provide_sdk(scratch.path());
-    output::note("Installing it into an empty environment.");
-    let installed = rehearse(packed, global.home().path(), scratch.path()).await;
-    let Rehearsal { validator, miner, sandbox, enforcement, warning } =
-        installed.map_err(|why| {
-            let (first, quoted) = why.split_once(":\n").unwrap_or((&why, ""));
-            quoted.lines().for_each(output::note);
-            let hint = if kernel_limit().is_some_and(|limit| first.contains(limit)) {
-                "Upgrade the kernel, or check that `requirements` names only packages with wheels."
-            } else {
-                "Correct `requirements` or `python` in ganglion.toml."
-            };
-            Failure::check(Code::PACKAGE_CONTENT, format!("nodes cannot use the package: {first}"))
-                .with_hint(hint)
-        })?;
-    if let Some(warning) = &warning {
+    if let Some(warning) = &installed.warning {
         output::note(&format!("Warning: {warning}"));
     }
+    Ok(installed)
+}
+
+async fn check(global: &Global, packed: &Packed, plans: Vec<Plan>) -> Result<(), Failure> {
+    let scratch = scratch()?;
+    output::note("Installing it into an empty environment.");
+    let Rehearsal { validator, miner, sandbox, enforcement, warning, .. } =
+        install(global, packed, scratch.path()).await?;
     output::note(&format!("It runs {enforcement}."));
 
     let mut text = String::new();
@@ -140,7 +152,7 @@ async fn check(global: &Global, packed: &Packed, plans: Vec<Plan>) -> Result<(),
 }
 
 /// Tries the package's programs on one track. Rounds need both a validator and a miner.
-async fn check_track(
+pub(super) async fn check_track(
     plan: &Plan,
     miner: &[String],
     sandbox: Option<&Sandbox>,
@@ -170,7 +182,7 @@ async fn check_single_worker(plan: &Plan, role: Role, command: &[String]) -> Res
     let worker = play::spawn(plan, role, command)?;
     let is_validator = role == Role::Validator;
     let name = if is_validator { "validator" } else { "miner" };
-    let mut tried = play::start([(name, &worker)], &mut ProgressLine::new()).await.map(drop);
+    let mut tried = play::start(&[(name, &worker)], &mut ProgressLine::new()).await.map(drop);
     if is_validator {
         tried = tried.and_then(|()| weighing::check_features(&worker, &plan.rules));
     }

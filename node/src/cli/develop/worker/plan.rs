@@ -1,12 +1,14 @@
 //! The subnet that `worker check --validator` imitates: from a manifest, a testnet file, or flags.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::Args;
 use ganglion_types::internal::Tracks;
 use ganglion_types::{Competition, Hyperparameters, Manifest, Phases, Role, TaskSpec};
 
 use crate::cli::exit::Failure;
+use crate::cli::output;
 use crate::cli::subnet::task::TaskFlags;
 use crate::cli::subnet::tracks::require_active;
 use crate::diagnostics::Code;
@@ -16,6 +18,9 @@ use crate::{config, manifest};
 
 /// Number of validators assumed without a manifest or testnet file. Matches the default testnet.
 const DEFAULT_VALIDATORS: u32 = 4;
+const DEFAULT_ROUNDS: u32 = 3;
+/// Without `--rounds`, no further round begins after this long.
+pub(super) const PLAY_TIME: Duration = Duration::from_secs(30);
 
 /// Flags of a check that plays rounds.
 #[derive(Debug, Default, PartialEq, Args)]
@@ -80,6 +85,8 @@ pub(super) struct Plan {
     /// Number of miners whose answers the scorer would have to score.
     pub(super) miners: u32,
     pub(super) rounds: Option<u32>,
+    /// Without `rounds`, play ends after this many rounds, or this long.
+    pub(super) enough: (u32, Duration),
     pub(super) times: RoundTimes,
     /// Whether exceeding `times` fails the check. False for the default schedule, which is only
     /// reported.
@@ -118,6 +125,7 @@ impl Plan {
             validators: DEFAULT_VALIDATORS,
             miners: 1,
             rounds: args.rounds,
+            enough: (DEFAULT_ROUNDS, PLAY_TIME),
             times: RoundTimes::of(DEFAULT_EPOCH_MS, &Phases::default(), &task),
             enforced: false,
             startup_ms: None,
@@ -167,7 +175,7 @@ impl Plan {
     /// Says which track is checked, if no flag chose it.
     pub(super) fn note_track(&self, args: &RoundArgs) {
         if let Some(name) = self.track.as_ref().filter(|_| args.track.is_none()) {
-            crate::cli::output::note(&format!("Checking track {name}; --track selects another."));
+            output::note(&format!("Checking track {name}; --track selects another."));
         }
     }
 
@@ -182,6 +190,11 @@ impl Plan {
             self.validators = at_least_one(count(Role::Validator));
             self.miners = at_least_one(count(Role::Miner));
             self.subnet = manifest.subnet_id().to_hex();
+            if path.with_file_name(config::FILE_NAME).exists() {
+                output::note(
+                    "Note: this file has the params of genesis; --node uses those in force.",
+                );
+            }
             return Ok(Some(manifest));
         }
         let Some(path) = &args.testnet else { return Ok(None) };

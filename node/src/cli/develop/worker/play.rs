@@ -1,14 +1,15 @@
-//! Plays rounds between a validator's worker and a miner's, without a network.
+//! Plays rounds between a validator's worker and some miners', without a network.
 
 use std::time::Duration;
 
 use futures::StreamExt as _;
 use tokio::time::Instant;
 
-use super::plan::Plan;
-use super::reasons::add_reason;
+use super::plan::{PLAY_TIME, Plan};
+use super::reasons::reason_of;
 use super::report::{Outcome, Started};
-use super::weighing::{Weighing, check_features};
+use super::sample::Sample;
+use super::weighing::{self, Weighing, check_features};
 use super::{command_of, explain, failed, first_start};
 use crate::cli::common::progress::ProgressLine;
 use crate::cli::exit::Failure;
@@ -19,12 +20,9 @@ use crate::worker::protocol::{ANY_TASK, LIVE_DATA};
 use crate::worker::{Answer, MadeTask, Role, WorkerError, WorkerHandle};
 use crate::workers::worker_spec;
 
-const DEFAULT_ROUNDS: u32 = 3;
 /// Without `--rounds`, the maximum number of rounds to play while waiting for `weigh` to return a
 /// weight.
 const WEIGH_ROUNDS: u32 = 16;
-/// Without `--rounds`, no further round begins after this long.
-const PLAY_TIME: Duration = Duration::from_secs(30);
 /// Minimum timeout for a validator call, and for a round's answers if no schedule is given. It is
 /// long so that slow workers are measured rather than cut off.
 pub(super) const MIN_TIMEOUT: Duration = Duration::from_secs(60);
@@ -35,47 +33,78 @@ const ROUND_BYTES_MAX: usize = 1 << 30;
 /// node's limit.
 const CALL_BYTES: usize = 32 << 20;
 
-struct WorkerPair {
+/// A miner's answer to one task, and its latency; `None` after a failure or a timeout.
+type Reply = Option<(Vec<u8>, Duration)>;
+
+struct Workers<'a> {
     validator: WorkerHandle,
-    miner: WorkerHandle,
+    /// The miners with their names, in order of uid.
+    miners: Vec<(&'a str, WorkerHandle)>,
 }
 
-/// Plays the rounds, then checks that a second validator process makes the same tasks.
+/// Plays the rounds with one miner.
 pub(super) async fn play(plan: &Plan, miner: &[String]) -> Result<Outcome, Failure> {
+    Ok(play_all(plan, &[("miner", miner)]).await?.swap_remove(0))
+}
+
+/// Plays the rounds, then checks that a second validator process makes the same tasks. Returns an
+/// outcome for each miner, which is given as its name in errors and its command.
+pub(super) async fn play_all(
+    plan: &Plan,
+    miners: &[(&str, &[String])],
+) -> Result<Vec<Outcome>, Failure> {
     let mut progress = ProgressLine::new();
-    let pair = WorkerPair {
-        validator: spawn(plan, Role::Validator, &plan.validator)?,
-        miner: spawn(plan, Role::Miner, miner)?,
-    };
-    let played = pair.play(plan, &mut progress).await;
-    tokio::join!(pair.validator.stop(), pair.miner.stop());
-    let (mut outcome, first_batch) = played?;
+    let validator = spawn(plan, Role::Validator, &plan.validator)?;
+    let mut workers = Workers { validator, miners: Vec::new() };
+    for (uid, (name, command)) in (0..).zip(miners) {
+        workers.miners.push((name, spawn_as(plan, Role::Miner, miner_hotkey(uid), command)?));
+    }
+
+    let played = workers.play(plan, &mut progress).await;
+    let all = workers.miners.iter().map(|(_, miner)| miner).chain([&workers.validator]);
+    futures::future::join_all(all.map(WorkerHandle::stop)).await;
+    let (mut outcomes, first_batch) = played?;
 
     let second = spawn(plan, Role::Validator, &plan.validator)?;
     let again = async {
-        start([("second validator", &second)], &mut progress).await?;
+        start(&[("second validator", &second)], &mut progress).await?;
         make_batch(&second, plan, 1, 0).await
     };
     let again = again.await;
     second.stop().await;
+
     let mut pairs = first_batch.iter().zip(fingerprints(&again?));
-    outcome.first_difference = pairs.position(|(first, second)| *first != second);
-    Ok(outcome)
+    let first_difference = pairs.position(|(first, second)| *first != second);
+    for outcome in &mut outcomes {
+        outcome.first_difference = first_difference;
+    }
+    Ok(outcomes)
 }
 
 pub(super) fn hotkey(role: Role) -> String {
     KeyPair::from_seed(&[if role == Role::Miner { 2 } else { 1 }; 32]).hotkey().to_string()
 }
 
-/// Returns the hotkey of a second miner, which never answers.
-pub(super) fn absent_hotkey() -> String {
-    KeyPair::from_seed(&[3; 32]).hotkey().to_string()
+/// Returns the hotkey of the miner with this uid. The uid after the last miner's never answers.
+pub(super) fn miner_hotkey(uid: u16) -> String {
+    let mut seed = [uid.to_le_bytes()[0].wrapping_add(2); 32];
+    seed[0] ^= u8::from(uid >= 255);
+    KeyPair::from_seed(&seed).hotkey().to_string()
 }
 
 pub(super) fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerHandle, Failure> {
+    spawn_as(plan, role, hotkey(role), words)
+}
+
+fn spawn_as(
+    plan: &Plan,
+    role: Role,
+    hotkey: String,
+    words: &[String],
+) -> Result<WorkerHandle, Failure> {
     let mut spec = worker_spec(command_of(words)?, role, &plan.subnet, &plan.task);
-    spec.hotkey = Some(hotkey(role));
-    spec.dir = plan.dir.as_ref().map(|dir| dir.join(hotkey(role)));
+    spec.dir = plan.dir.as_ref().map(|dir| dir.join(&hotkey));
+    spec.hotkey = Some(hotkey);
     if let Some(ms) = plan.startup_ms {
         spec.limits.hello = Duration::from_millis(ms);
     }
@@ -83,11 +112,11 @@ pub(super) fn spawn(plan: &Plan, role: Role, words: &[String]) -> Result<WorkerH
 }
 
 /// Waits until all workers have started, or one fails.
-pub(super) async fn start<const N: usize>(
-    workers: [(&str, &WorkerHandle); N],
+pub(super) async fn start(
+    workers: &[(&str, &WorkerHandle)],
     progress: &mut ProgressLine,
 ) -> Result<Vec<Started>, Failure> {
-    first_start(&workers, progress).await.map_err(|(name, reason)| {
+    first_start(workers, progress).await.map_err(|(name, reason)| {
         Failure::check(Code::WORKER_SILENT, format!("the {name} failed to start: {reason}"))
             .with_hint(start_hint(&reason))
     })
@@ -124,55 +153,99 @@ fn fingerprints(tasks: &[MadeTask]) -> Vec<[blake3::Hash; 2]> {
     tasks.iter().map(|task| [blake3::hash(&task.input), blake3::hash(&task.secret)]).collect()
 }
 
-impl WorkerPair {
+impl Workers<'_> {
+    /// Waits for all workers, and returns an empty outcome for each miner.
+    async fn start(
+        &self,
+        plan: &Plan,
+        progress: &mut ProgressLine,
+    ) -> Result<Vec<Outcome>, Failure> {
+        let mut workers = vec![("validator", &self.validator)];
+        workers.extend(self.miners.iter().map(|(name, miner)| (*name, miner)));
+        let mut miners = start(&workers, progress).await?;
+        let validator = miners.remove(0);
+
+        let mut outcomes = Vec::new();
+        for miner in miners {
+            let task = common_task(plan, &validator, &miner)?;
+            let mut outcome = Outcome::new(task, validator.clone(), miner);
+            outcome.live_data = self.validator.has_feature(LIVE_DATA);
+            outcome.weighing = Weighing::of(&self.validator);
+            outcomes.push(outcome);
+        }
+        check_features(&self.validator, &plan.rules)?;
+        Ok(outcomes)
+    }
+
     /// Returns the figures, and the fingerprints of the first batch.
     async fn play(
         &self,
         plan: &Plan,
         progress: &mut ProgressLine,
-    ) -> Result<(Outcome, Vec<[blake3::Hash; 2]>), Failure> {
-        let workers = [("validator", &self.validator), ("miner", &self.miner)];
-        let started = <[Started; 2]>::try_from(start(workers, progress).await?);
-        let [validator, miner] = started.map_err(|_| anyhow::anyhow!("a worker is missing"))?;
-        let task = common_task(plan, &validator, &miner)?;
-        check_features(&self.validator, &plan.rules)?;
-        let mut outcome = Outcome::new(task, validator, miner);
-        outcome.live_data = self.validator.has_feature(LIVE_DATA);
-        outcome.weighing = Weighing::of(&self.validator);
+    ) -> Result<(Vec<Outcome>, Vec<[blake3::Hash; 2]>), Failure> {
+        let mut outcomes = self.start(plan, progress).await?;
         let began = Instant::now();
         let mut first_batch = Vec::new();
         for round in 1..=plan.rounds.unwrap_or(WEIGH_ROUNDS) {
-            let (tasks, making) = self.make_round(plan, round, &mut outcome, progress).await?;
-            let batch_size = usize::try_from(plan.task.batch_size).unwrap_or(usize::MAX);
+            let (tasks, making) = self.make_round(plan, round, progress).await?;
             if round == 1 {
-                first_batch = fingerprints(tasks.get(..batch_size).unwrap_or(&tasks));
+                first_batch = fingerprints(tasks.get(..batch_size(plan)).unwrap_or(&tasks));
             }
-            let limit = match plan.enforced {
-                true => Duration::from_millis(plan.times.answer_ms).saturating_sub(making),
-                false => MIN_TIMEOUT,
-            };
-            outcome.rounds = round;
-            let answers = self.answer(&tasks, limit, making, &mut outcome, progress).await;
-            let count = tasks.len();
-            let scored = outcome.scores.len();
-            let mut answered = tasks.into_iter().zip(answers).peekable();
-            while answered.peek().is_some() {
-                self.score(plan, answered.by_ref().take(batch_size), &mut outcome, progress).await;
+            for outcome in &mut outcomes {
+                outcome.begin_round(round, &tasks, making);
             }
-            if let Some(weighing) = &mut outcome.weighing {
-                let scores = &outcome.scores[scored..];
-                let mean = scores.iter().sum::<i64>() as f64 / 1e6 / count.max(1) as f64;
-                let mean = (!scores.is_empty()).then_some(mean);
-                weighing.weigh(&self.validator, &plan.rules, (round, mean)).await;
-            }
-            let is_waiting = outcome.weighing.as_ref().is_some_and(Weighing::is_waiting);
-            let is_enough = (round >= DEFAULT_ROUNDS && !is_waiting) || began.elapsed() > PLAY_TIME;
+            self.play_round(plan, &tasks, making, &mut outcomes, progress).await;
+
+            let mut weighings = outcomes.iter().filter_map(|outcome| outcome.weighing.as_ref());
+            let is_waiting = weighings.any(Weighing::is_waiting);
+            let is_enough = round >= plan.enough.0 || began.elapsed() > plan.enough.1;
+            let is_over = (is_enough && !is_waiting) || began.elapsed() > PLAY_TIME;
             // Stop after a round with timeouts, because the miner may still be working on it.
-            if outcome.late > 0 || (plan.rounds.is_none() && is_enough) {
+            if outcomes.iter().any(|outcome| outcome.late > 0) || (plan.rounds.is_none() && is_over)
+            {
                 break;
             }
         }
-        Ok((outcome, first_batch))
+        Ok((outcomes, first_batch))
+    }
+
+    /// Has the miners answer one round's tasks, and the validator score and weigh them.
+    async fn play_round(
+        &self,
+        plan: &Plan,
+        tasks: &[MadeTask],
+        making: Duration,
+        outcomes: &mut [Outcome],
+        progress: &mut ProgressLine,
+    ) {
+        let limit = if plan.enforced {
+            Duration::from_millis(plan.times.answer_ms).saturating_sub(making)
+        } else {
+            MIN_TIMEOUT
+        };
+        // Miners take turns, so that none slows another down.
+        let mut replies = Vec::new();
+        for ((_, miner), outcome) in self.miners.iter().zip(&mut *outcomes) {
+            replies.push(answer(miner, tasks, limit, making, outcome, progress).await);
+        }
+
+        let round = outcomes[0].rounds;
+        let earlier: Vec<usize> = outcomes.iter().map(|outcome| outcome.scores.len()).collect();
+        progress.show(&format!("round {round}: scoring"));
+        for first in (0..tasks.len()).step_by(batch_size(plan)) {
+            let batch = first..tasks.len().min(first + batch_size(plan));
+            let batch = batch.map(|at| (&tasks[at], replies.iter().map(|all| &all[at]).collect()));
+            self.score(plan, batch, outcomes).await;
+        }
+
+        let mut weighed = Vec::new();
+        for (outcome, earlier) in outcomes.iter_mut().zip(earlier) {
+            let scores = &outcome.scores[earlier..];
+            let mean = scores.iter().sum::<i64>() as f64 / 1e6 / tasks.len().max(1) as f64;
+            let mean = (!scores.is_empty()).then_some(mean);
+            weighed.extend(outcome.weighing.as_mut().map(|weighing| (weighing, mean)));
+        }
+        weighing::weigh(&self.validator, &plan.rules, round, weighed).await;
     }
 
     /// Generates every validator's batch. Also returns the slowest batch's time, because real
@@ -181,7 +254,6 @@ impl WorkerPair {
         &self,
         plan: &Plan,
         round: u32,
-        outcome: &mut Outcome,
         progress: &mut ProgressLine,
     ) -> Result<(Vec<MadeTask>, Duration), Failure> {
         let mut tasks = Vec::new();
@@ -196,10 +268,8 @@ impl WorkerPair {
             let began = Instant::now();
             let batch = make_batch(&self.validator, plan, round, index).await?;
             slowest = slowest.max(began.elapsed());
-            for task in &batch {
-                bytes += task.input.len() + task.secret.len();
-                outcome.largest_input = outcome.largest_input.max(task.input.len());
-            }
+
+            bytes += batch.iter().map(|task| task.input.len() + task.secret.len()).sum::<usize>();
             if bytes > ROUND_BYTES_MAX {
                 return Err(Failure::input(Code::USAGE, "the tasks of one round exceed 1 GiB")
                     .with_hint(
@@ -208,113 +278,124 @@ impl WorkerPair {
             }
             tasks.extend(batch);
         }
-        outcome.making = outcome.making.max(slowest);
         Ok((tasks, slowest))
     }
 
-    /// Collects the miner's answers in task order, with `None` for a failure or a timeout.
-    async fn answer(
-        &self,
-        tasks: &[MadeTask],
-        limit: Duration,
-        making: Duration,
-        outcome: &mut Outcome,
-        progress: &mut ProgressLine,
-    ) -> Vec<Option<(Vec<u8>, Duration)>> {
-        let began = Instant::now();
-        let miner = &self.miner.in_epoch(outcome.rounds.into());
-        let ask = |(index, task): (usize, &MadeTask)| {
-            let input = task.input.clone();
-            async move {
-                let asked = Instant::now();
-                let left = limit.saturating_sub(began.elapsed());
-                let result = match left.is_zero() {
-                    true => Err(WorkerError::Timeout { method: "forward", limit }),
-                    false => miner.forward_until(input, None, began + limit).await,
-                };
-                (index, result, asked.elapsed())
-            }
-        };
-        // Stay within the worker's concurrency, so that latency excludes queueing time.
-        let concurrency = usize::try_from(outcome.miner.info.max_concurrency).unwrap_or(1);
-        let asked = futures::stream::iter(tasks.iter().enumerate()).map(ask);
-        let mut asked = asked.buffer_unordered(concurrency.max(1));
-        let mut answers = vec![None; tasks.len()];
-        let mut finished = 0_u32;
-        let mut busy = Duration::ZERO;
-        while let Some((index, result, latency)) = asked.next().await {
-            outcome.tasks += 1;
-            match result {
-                Err(WorkerError::Timeout { .. }) => {
-                    outcome.late += 1;
-                    continue;
-                }
-                Err(error) => outcome.miner_errors.add(explain(&error)),
-                Ok(output) => {
-                    outcome.largest_output = outcome.largest_output.max(output.len());
-                    outcome.latencies.push(latency);
-                    answers[index] = Some((output, latency));
-                }
-            }
-            finished += 1;
-            busy = began.elapsed();
-            progress.show(&format!(
-                "round {}: {finished} of {} tasks",
-                outcome.rounds,
-                tasks.len()
-            ));
-        }
-        outcome.busy += busy;
-        // Late tasks are assumed to take as long as the finished ones did.
-        let all = u32::try_from(tasks.len()).unwrap_or(u32::MAX);
-        let needed = busy.saturating_mul(all).checked_div(finished).map(|time| time + making);
-        outcome.needed = outcome.needed.max(needed);
-        answers
-    }
-
-    /// Scores one validator's batch.
-    async fn score(
+    /// Scores one validator's batch. As in a real round, one call has all answers to a task.
+    async fn score<'a>(
         &self,
         plan: &Plan,
-        batch: impl Iterator<Item = (MadeTask, Option<(Vec<u8>, Duration)>)>,
-        outcome: &mut Outcome,
-        progress: &mut ProgressLine,
+        batch: impl Iterator<Item = (&'a MadeTask, Vec<&'a Reply>)>,
+        outcomes: &mut [Outcome],
     ) {
-        progress.show(&format!("round {}: scoring", outcome.rounds));
-        let miner = hotkey(Role::Miner);
-        let absent = absent_hotkey();
-        let validator = &self.validator.in_epoch(outcome.rounds.into());
+        let hotkeys: Vec<String> = (0..).take(outcomes.len() + 1).map(miner_hotkey).collect();
+        let validator = &self.validator.in_epoch(outcomes[0].rounds.into());
         let began = Instant::now();
         let deadline = began + MIN_TIMEOUT.max(Duration::from_millis(plan.times.scoring_ms));
-        let calls = batch.filter_map(|(task, answer)| {
-            let (output, latency) = answer?;
-            let latency_ms = u64::try_from(latency.as_millis()).unwrap_or(u64::MAX);
-            let given = Answer { uid: 0, output: Some(output), latency_ms, error: None };
+
+        let answered = batch.filter(|(_, replies)| replies.iter().any(|reply| reply.is_some()));
+        let calls = answered.map(|(task, replies)| {
             // Real rounds have miners without an answer, and a scorer must survive them.
-            let missing =
-                Answer { uid: 1, output: None, latency_ms, error: Some("no answer".into()) };
-            let responses = vec![(miner.clone(), given), (absent.clone(), missing)];
-            Some(validator.assess(task, responses, deadline))
+            let answers = (0..).zip(replies.iter().copied().chain([&None])).map(response);
+            let responses = hotkeys.iter().cloned().zip(answers).collect();
+            async move { (task, replies, validator.assess(task.clone(), responses, deadline).await) }
         });
-        let concurrency = usize::try_from(outcome.validator.info.max_concurrency).unwrap_or(1);
+        let concurrency = usize::try_from(outcomes[0].validator.info.max_concurrency).unwrap_or(1);
         let mut calls = futures::stream::iter(calls).buffer_unordered(concurrency.max(1));
-        while let Some(scores) = calls.next().await {
-            if let Ok((scored, reasons, _)) = &scores {
-                add_reason(&mut outcome.reasons, scored, reasons);
-            }
-            match scores.as_ref().map(|(scored, ..)| &scored.scores[..]) {
-                Ok([Some(millionths), ..]) => outcome.scores.push(*millionths),
-                Ok(_) => match &mut outcome.weighing {
-                    Some(weighing) => weighing.pending += 1,
-                    None => {
-                        outcome.scorer_errors.add("the score is not a number from 0 to 1".into())
+
+        while let Some((task, replies, assessed)) = calls.next().await {
+            for (uid, (outcome, reply)) in outcomes.iter_mut().zip(replies).enumerate() {
+                let Some((output, _)) = reply else { continue };
+                let (score, reason) = match &assessed {
+                    Ok((scored, reasons, _)) => {
+                        (scored.scores.get(uid).copied().flatten(), reason_of(scored, reasons, uid))
                     }
-                },
-                Err(error) => outcome.scorer_errors.add(explain(error)),
+                    Err(error) => (None, Some(explain(error))),
+                };
+                outcome.add_score(score, reason.as_deref(), assessed.is_ok());
+                if outcome.weighing.is_none() || score.is_some() || assessed.is_err() {
+                    Sample::keep_worst(&mut outcome.sample, task, Some(output), score, reason);
+                }
             }
         }
-        outcome.scoring = outcome.scoring.max(began.elapsed());
+        for outcome in outcomes {
+            outcome.scoring = outcome.scoring.max(began.elapsed());
+        }
     }
+}
+
+fn batch_size(plan: &Plan) -> usize {
+    usize::try_from(plan.task.batch_size).unwrap_or(usize::MAX).max(1)
+}
+
+fn response((uid, reply): (u16, &Reply)) -> Answer {
+    let Some((output, latency)) = reply else {
+        return Answer { uid, output: None, latency_ms: 0, error: Some("no answer".into()) };
+    };
+    let latency_ms = u64::try_from(latency.as_millis()).unwrap_or(u64::MAX);
+    Answer { uid, output: Some(output.clone()), latency_ms, error: None }
+}
+
+/// Collects a miner's answers in task order.
+async fn answer(
+    miner: &WorkerHandle,
+    tasks: &[MadeTask],
+    limit: Duration,
+    making: Duration,
+    outcome: &mut Outcome,
+    progress: &mut ProgressLine,
+) -> Vec<Reply> {
+    let began = Instant::now();
+    let miner = &miner.in_epoch(outcome.rounds.into());
+    let ask = |(index, task): (usize, &MadeTask)| {
+        let input = task.input.clone();
+        async move {
+            let asked = Instant::now();
+            let result = if began.elapsed() >= limit {
+                Err(WorkerError::Timeout { method: "forward", limit })
+            } else {
+                miner.forward_until(input, None, began + limit).await
+            };
+            (index, result, asked.elapsed())
+        }
+    };
+    // Stay within the worker's concurrency, so that latency excludes queueing time.
+    let concurrency = usize::try_from(outcome.miner.info.max_concurrency).unwrap_or(1);
+    let asked = futures::stream::iter(tasks.iter().enumerate()).map(ask);
+    let mut asked = asked.buffer_unordered(concurrency.max(1));
+
+    let mut answers = vec![None; tasks.len()];
+    let mut finished = 0_u32;
+    let mut busy = Duration::ZERO;
+    while let Some((index, result, latency)) = asked.next().await {
+        outcome.tasks += 1;
+        match result {
+            Err(WorkerError::Timeout { .. }) => {
+                outcome.late += 1;
+                continue;
+            }
+            Err(error) => {
+                outcome.miner_errors.add(explain(&error));
+                let reason = Some(explain(&error));
+                Sample::keep_worst(&mut outcome.sample, &tasks[index], None, None, reason);
+            }
+            Ok(output) => {
+                outcome.largest_output = outcome.largest_output.max(output.len());
+                outcome.latencies.push(latency);
+                answers[index] = Some((output, latency));
+            }
+        }
+        finished += 1;
+        busy = began.elapsed();
+        progress.show(&format!("round {}: {finished} of {} tasks", outcome.rounds, tasks.len()));
+    }
+
+    // Late tasks are assumed to take as long as the finished ones did.
+    let all = u32::try_from(tasks.len()).unwrap_or(u32::MAX);
+    let needed = busy.saturating_mul(all).checked_div(finished).map(|time| time + making);
+    outcome.needed = outcome.needed.max(needed);
+    outcome.busy += busy;
+    answers
 }
 
 /// Returns the task type that both workers serve. A worker that reports `ANY_TASK` matches every

@@ -5,14 +5,12 @@ use serde_json::{Value, json};
 use crate::worker::Scored;
 use crate::worker::reasons::Reasons;
 
-/// Records the scorer's reason for the checked miner's answer, which is first and has uid 0.
-pub(super) fn add_reason(all: &mut Reasons, scored: &Scored, reasons: &[Option<String>]) {
-    let rejection = scored.findings.rejected.iter().find(|rejected| rejected.uid == 0);
-    let given = reasons.first().and_then(Option::as_ref);
-    given
-        .or(rejection.map(|rejected| &rejected.reason))
-        .into_iter()
-        .for_each(|reason| all.add(reason));
+/// Returns the scorer's reason for an answer, whose position in the call is its uid.
+pub(super) fn reason_of(scored: &Scored, reasons: &[Option<String>], uid: usize) -> Option<String> {
+    let mut rejections = scored.findings.rejected.iter();
+    let rejection = rejections.find(|rejected| usize::from(rejected.uid) == uid);
+    let given = reasons.get(uid).and_then(Option::as_ref);
+    given.or(rejection.map(|rejected| &rejected.reason)).cloned()
 }
 
 /// Returns a label and a text for each reason. Only the first line has a label.

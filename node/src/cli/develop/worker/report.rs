@@ -8,11 +8,12 @@ use serde_json::{Value, json};
 
 use super::plan::Plan;
 use super::reasons;
+use super::sample::Sample;
 use super::weighing::Weighing;
 use crate::diagnostics::Code;
 use crate::units;
-use crate::worker::WorkerInfo;
 use crate::worker::reasons::Reasons;
+use crate::worker::{MadeTask, WorkerInfo};
 
 /// Maximum number of distinct error messages kept per worker.
 const ERRORS_MAX: usize = 3;
@@ -61,6 +62,7 @@ pub(super) struct Outcome {
     /// Score of each scored answer, in millionths.
     pub(super) scores: Vec<i64>,
     pub(super) reasons: Reasons,
+    pub(super) sample: Option<Sample>,
     /// Time that the miner worked, in all rounds.
     pub(super) busy: Duration,
     /// The longest time to make one batch.
@@ -80,6 +82,7 @@ pub(super) struct Outcome {
 }
 
 /// A reason why the check fails.
+#[derive(Clone, Debug)]
 pub(super) struct Problem {
     pub(super) code: Code,
     pub(super) message: String,
@@ -114,6 +117,7 @@ impl Outcome {
             latencies: Vec::new(),
             scores: Vec::new(),
             reasons: Reasons::default(),
+            sample: None,
             busy: Duration::ZERO,
             making: Duration::ZERO,
             needed: None,
@@ -126,9 +130,31 @@ impl Outcome {
         }
     }
 
+    pub(super) fn begin_round(&mut self, round: u32, tasks: &[MadeTask], making: Duration) {
+        let largest = tasks.iter().map(|task| task.input.len()).max().unwrap_or(0);
+        self.largest_input = self.largest_input.max(largest);
+        self.making = self.making.max(making);
+        self.rounds = round;
+    }
+
+    /// Records what the scorer made of one answer. After a failed call, `reason` is the error.
+    pub(super) fn add_score(&mut self, score: Option<i64>, reason: Option<&str>, is_ok: bool) {
+        if !is_ok {
+            return self.scorer_errors.add(reason.unwrap_or_default().into());
+        }
+        if let Some(reason) = reason {
+            self.reasons.add(reason);
+        }
+        match (score, &mut self.weighing) {
+            (Some(millionths), _) => self.scores.push(millionths),
+            (None, Some(weighing)) => weighing.pending += 1,
+            (None, None) => self.scorer_errors.add("the score is not a number from 0 to 1".into()),
+        }
+    }
+
     /// Returns the mean score. As in a real round, failed tasks score 0, and so do late ones if the
     /// schedule is enforced.
-    fn mean_score(&self, plan: &Plan) -> Option<f64> {
+    pub(super) fn mean_score(&self, plan: &Plan) -> Option<f64> {
         let zeros = self.miner_errors.count + if plan.enforced { self.late } else { 0 };
         let all = count(self.scores.len()) + zeros;
         let share = |score: &i64| f64::from(i32::try_from(*score).unwrap_or(0)) / 1e6;
@@ -157,7 +183,7 @@ impl Outcome {
         self.scoring + self.weighing_time() <= Duration::from_millis(plan.times.scoring_ms)
     }
 
-    fn weighing_time(&self) -> Duration {
+    pub(super) fn weighing_time(&self) -> Duration {
         self.weighing.as_ref().map_or(Duration::ZERO, |weighing| weighing.slowest)
     }
 
@@ -324,6 +350,14 @@ impl Outcome {
                 line(&format!("{role} error"), message.clone());
             }
         }
+        if let Some(sample) = &self.sample
+            && !self.problems(plan).is_empty()
+        {
+            text += &format!(
+                "The worst task, with its secret as the scorer gets it:\n{}",
+                sample.text()
+            );
+        }
         text
     }
 
@@ -357,6 +391,7 @@ impl Outcome {
             "late": self.late,
             "mean_score": self.mean_score(plan),
             "reasons": reasons::json(&self.reasons),
+            "worst_task": self.sample,
             "latency_ms": latency.map(|[p50, p95, max]| json!({"p50": p50, "p95": p95, "max": max})),
             "answers_per_second": self.throughput(),
             "largest_input_bytes": self.largest_input,

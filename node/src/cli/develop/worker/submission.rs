@@ -18,9 +18,12 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::episodes::{self, RoundTasks};
-use super::joined::JoinedCompetition;
+use super::joined::Joined;
 use super::plan::{Plan, command_words};
 use super::reasons;
+use super::report::Problem;
+use super::sample::Sample;
+use super::standings::Standing;
 use super::{CheckArgs, failed, play, weighing};
 use crate::api::Client;
 use crate::cli::common::api::ApiArgs;
@@ -62,7 +65,7 @@ pub(super) struct SubmissionArgs {
     #[arg(long, requires = "submission")]
     leader: bool,
     #[command(flatten)]
-    api: ApiArgs,
+    pub(super) api: ApiArgs,
 }
 
 /// Results of evaluating one submission over all rounds.
@@ -77,6 +80,7 @@ struct Outcome {
     /// Sum of all scores, in millionths.
     points: i64,
     reasons: Reasons,
+    sample: Option<Sample>,
     metrics: Means,
     /// The episodes of each round, if the subnet has them.
     episodes: Vec<Played>,
@@ -88,9 +92,9 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     let has_programs =
         args.rounds.validator.is_some() && (runner.is_some() || !args.command.is_empty());
     let uses_node = !args.rounds.names_subnet() && (!has_programs || *leader);
-    let mut joined = uses_node.then(|| JoinedCompetition::find(global, api)).flatten();
+    let mut joined = uses_node.then(|| Joined::competition(global, api)).flatten();
     let manifest = joined.as_ref().map(|node| node.manifest.clone());
-    let own_track = joined.as_ref().and_then(JoinedCompetition::track);
+    let own_track = joined.as_ref().and_then(Joined::track);
     let mut plan = Plan::with_default(&args.rounds, manifest, own_track)?;
     plan.note_track(&args.rounds);
     let sandbox = sandbox(global, args, &mut plan, joined.as_mut()).await?;
@@ -139,6 +143,30 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     outcome.problem().map_or(Ok(()), |why| Err(Failure::check(Code::SUBMISSION_FAILED, why)))
 }
 
+/// Evaluates several submissions on the same tasks. They are unpacked below `scratch`.
+pub(super) async fn compare(
+    plan: &mut Plan,
+    sandbox: &Sandbox,
+    paths: &[&Path],
+    scratch: &Path,
+) -> Result<Vec<Standing>, Failure> {
+    let mut entries = Vec::new();
+    for (number, path) in paths.iter().enumerate() {
+        let dir = scratch.join(number.to_string());
+        let failure = repack(path, &dir, plan.competition.max_bytes)?.err();
+        let failure = failure.map(|refusal| (refusal.code(), refusal.to_string()));
+        entries.push((Outcome { failure, ..Outcome::default() }, dir));
+    }
+
+    let mut all: Vec<_> =
+        entries.iter_mut().map(|(outcome, dir)| (outcome, dir.as_path())).collect();
+    let validator = play::spawn(plan, Role::Validator, &plan.validator)?;
+    let played = play_rounds(&mut all, plan, &validator, sandbox, &mut ProgressLine::new()).await;
+    validator.stop().await;
+    played?;
+    Ok(entries.into_iter().map(|(outcome, _)| outcome.standing(plan)).collect())
+}
+
 fn has_leader(client: &Client, plan: &Plan) -> Result<bool, Failure> {
     let query = plan.track.as_ref().map_or_else(String::new, |name| format!("?track={name}"));
     let board: Leaderboard = client.get(&format!("/v1/competition{query}"))?;
@@ -159,7 +187,7 @@ async fn sandbox(
     global: &Global,
     args: &CheckArgs,
     plan: &mut Plan,
-    joined: Option<&mut JoinedCompetition>,
+    joined: Option<&mut Joined>,
 ) -> Result<Sandbox, Failure> {
     let SubmissionArgs { runner, runner_paths, sandbox_command, .. } = &args.submission;
     let runner = runner.as_deref().map(|line| command_words("runner", line)).transpose()?;
@@ -246,11 +274,16 @@ impl Round<'_> {
         for (task, answer) in self.tasks.into_iter().zip(self.answers) {
             let Ok(output) = answer.output else { continue };
             let latency_ms = ms(answer.latency);
-            let answer = worker::Answer { uid: 0, output: Some(output), latency_ms, error: None };
-            let scored = validator.assess(task, vec![(hotkey.clone(), answer)], deadline);
+            let answer =
+                worker::Answer { uid: 0, output: Some(output.clone()), latency_ms, error: None };
+            let scored = validator.assess(task.clone(), vec![(hotkey.clone(), answer)], deadline);
             let (scored, given, metrics) =
                 scored.await.map_err(|error| failed("the validator's score failed", &error))?;
-            reasons::add_reason(&mut outcome.reasons, &scored, &given);
+
+            let reason = reasons::reason_of(&scored, &given, 0);
+            reason.iter().for_each(|reason| outcome.reasons.add(reason));
+            let score = scored.scores.first().copied().flatten();
+            Sample::keep_worst(&mut outcome.sample, &task, Some(&output), score, reason);
             metrics.iter().for_each(|sample| outcome.metrics.add(sample));
             points += scored.scores.into_iter().flatten().sum::<i64>();
         }
@@ -274,7 +307,7 @@ async fn play_rounds(
     sandbox: &Sandbox,
     progress: &mut ProgressLine,
 ) -> Result<(), Failure> {
-    let started = play::start([("validator", validator)], progress).await?;
+    let started = play::start(&[("validator", validator)], progress).await?;
     episodes::default_limits(plan, validator);
     let mut rules = plan.rules;
     rules.extensions.competition = Some(plan.competition);
@@ -329,6 +362,29 @@ impl Outcome {
             self.points = 0;
         }
         self.rounds.push(evaluation);
+    }
+
+    fn standing(self, plan: &Plan) -> Standing {
+        let has_answered = self.failure.is_none() && self.answered() == self.tasks;
+        let code = if has_answered { Code::WORKER_ZERO } else { Code::SUBMISSION_FAILED };
+        let timed = self.resources(plan).into_iter().filter(|(key, ..)| key.ends_with("_ms"));
+        let times = timed.filter_map(|(key, _, used, limit, _)| {
+            let setting = match key {
+                "time_ms" => "time_limit",
+                "load_ms" => "load_time",
+                _ => "environment_time",
+            };
+            Some((setting, Duration::from_millis(used?), Duration::from_millis(limit)))
+        });
+        Standing {
+            score: self.score(),
+            time: self.peak(|round| Some(ms(round.time))).map(Duration::from_millis),
+            times: times.collect(),
+            problems: Vec::from_iter(self.problem().map(|message| Problem { code, message })),
+            reason: self.reasons.most_frequent().into_iter().next().map(|(text, _)| text),
+            sample: self.sample,
+            ..Standing::default()
+        }
     }
 
     fn add_episodes(&mut self, played: Played) {

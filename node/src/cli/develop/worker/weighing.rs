@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use tokio::time::Instant;
 
 use super::explain;
-use super::play::{MIN_TIMEOUT, absent_hotkey, hotkey};
+use super::play::{MIN_TIMEOUT, hotkey, miner_hotkey};
 use super::report::{Errors, ms, time};
 use crate::cli::exit::Failure;
 use crate::diagnostics::Code;
@@ -31,6 +31,47 @@ pub(super) fn check_features(
         .with_hint("Use max_steps and an environment together; see docs/guides/episodes.md."))
 }
 
+/// Calls `weigh` at the end of a round, and records the result for each miner, which is given with
+/// its mean score. One more miner did not answer.
+pub(super) async fn weigh(
+    validator: &WorkerHandle,
+    rules: &Hyperparameters,
+    round: u32,
+    miners: Vec<(&mut Weighing, Option<f64>)>,
+) {
+    if miners.is_empty() {
+        return;
+    }
+    let scores = (0..).zip(miners.iter().map(|(_, score)| *score).chain([None]));
+    let weighed = scores.map(|(uid, score)| WeighedMiner::new(uid, miner_hotkey(uid), 0, score));
+    let burn_uid = rules.extensions.payout.and_then(|payout| payout.burn_uid);
+    let burn = burn_uid.map(|_| hotkey(Role::Validator));
+    let call = Weigh::new(weighed.collect(), burn, rules.min_allowed_weights.into());
+
+    let began = Instant::now();
+    let result = validator.in_epoch(round.into()).weigh(call, began + MIN_TIMEOUT).await;
+    let result = result.map(Option::unwrap_or_default);
+    let time = began.elapsed();
+
+    for (uid, (weighing, _)) in (0..).zip(miners) {
+        weighing.calls += 1;
+        weighing.slowest = weighing.slowest.max(time);
+        let table = match &result {
+            Ok(table) => table,
+            Err(error) => {
+                weighing.errors.add(explain(error));
+                continue;
+            }
+        };
+        let total: f64 = table.iter().map(|(_, weight)| weight).sum();
+        if total > 0.0 {
+            let own = table.iter().find(|(hotkey, _)| *hotkey == miner_hotkey(uid));
+            weighing.share = Some(own.map_or(0.0, |(_, weight)| weight / total));
+            weighing.first_round.get_or_insert(round);
+        }
+    }
+}
+
 /// Results of the `weigh` calls.
 #[derive(Debug, Default)]
 pub(super) struct Weighing {
@@ -50,38 +91,6 @@ impl Weighing {
     /// Returns `None` if the validator does not offer `weigh`. The worker must have started.
     pub(super) fn of(validator: &WorkerHandle) -> Option<Self> {
         validator.has_feature(WEIGH).then(Self::default)
-    }
-
-    /// Calls `weigh` at the end of a round, with the miner's mean score and a second miner that did
-    /// not answer.
-    pub(super) async fn weigh(
-        &mut self,
-        validator: &WorkerHandle,
-        rules: &Hyperparameters,
-        (round, score): (u32, Option<f64>),
-    ) {
-        let miner = hotkey(Role::Miner);
-        let miners = vec![
-            WeighedMiner::new(0, miner.clone(), 0, score),
-            WeighedMiner::new(1, absent_hotkey(), 0, None),
-        ];
-        let burn_uid = rules.extensions.payout.and_then(|payout| payout.burn_uid);
-        let burn = burn_uid.map(|_| hotkey(Role::Validator));
-        let call = Weigh::new(miners, burn, rules.min_allowed_weights.into());
-        let began = Instant::now();
-        let result = validator.in_epoch(round.into()).weigh(call, began + MIN_TIMEOUT).await;
-        self.calls += 1;
-        self.slowest = self.slowest.max(began.elapsed());
-        let table = match result {
-            Ok(table) => table.unwrap_or_default(),
-            Err(error) => return self.errors.add(explain(&error)),
-        };
-        let total: f64 = table.iter().map(|(_, weight)| weight).sum();
-        if total > 0.0 {
-            let own = table.iter().find(|(hotkey, _)| *hotkey == miner);
-            self.share = Some(own.map_or(0.0, |(_, weight)| weight / total));
-            self.first_round.get_or_insert(round);
-        }
     }
 
     /// Returns whether every call has worked, and none has given a weight yet.

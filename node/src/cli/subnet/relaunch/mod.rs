@@ -108,6 +108,7 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
             Failure::from(error).with_hint("Remove that file, or choose another one with --out.")
         })?;
     }
+    super::safety::note(&successor, "");
     let warnings = parent.warnings(&successor);
     let switch = format!("ganglion subnet switch {} {}", shell_word(&shown), args.node.flag());
     let next = format!(
@@ -123,6 +124,7 @@ pub(super) fn verify_successor(global: &Global, args: &VerifyArgs) -> Result<(),
     let (config, manifest) = args.node.resolve(global)?;
     let parent = Parent::read(&config, &manifest)?;
     verify(&parent.state, &successor)?;
+    super::safety::note(&successor, "");
     let mut warnings = parent.warnings(&successor);
     warnings.extend(
         parent.liveness_evidence().map(|liveness_evidence| format!("{liveness_evidence}.")),

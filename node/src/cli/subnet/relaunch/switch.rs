@@ -104,6 +104,7 @@ impl<'a> Plan<'a> {
 
 pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<(), Failure> {
     let mut successor = super::load(&args.file)?;
+    crate::cli::subnet::safety::note(&successor, "");
     let (config, _) = args.node.resolve(global)?;
     let dir = config.data_dir.clone();
     let mut id = successor.subnet_id().to_hex();

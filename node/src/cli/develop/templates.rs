@@ -1,0 +1,158 @@
+//! The files of a new project. In their text, `__NAME__` stands for its task type.
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Kind {
+    Task,
+    Competition,
+    Episodes,
+    Chat,
+    Bittensor,
+}
+
+impl Kind {
+    pub(super) const fn of(episodes: bool, competition: bool, bittensor: bool) -> Self {
+        match (episodes, competition, bittensor) {
+            (true, ..) => Self::Episodes,
+            (_, true, _) => Self::Competition,
+            (.., true) => Self::Bittensor,
+            _ => Self::Task,
+        }
+    }
+}
+
+pub(super) struct File {
+    pub(super) name: &'static str,
+    pub(super) text: String,
+    about: &'static str,
+}
+
+/// Lists files by their directory below `node/template`, their name and their purpose.
+macro_rules! files {
+    ($($dir:literal $name:literal $about:literal)*) => {
+        vec![$(File {
+            name: $name,
+            text: include_str!(concat!("../../../template/", $dir, $name)).into(),
+            about: $about,
+        }),*]
+    };
+}
+
+/// What `create` replaces in the released files.
+const EDITS: [(&str, &str, &str); 3] = [
+    // The useless miner is for the author's tests alone.
+    ("ganglion.toml", r#"# exclude = ["tests"]"#, r#"exclude = ["useless.py"]"#),
+    // The scenario submits better.py itself.
+    ("testnet.toml", "# ganglion submit better.py", "# ganglion submit YOUR_FILE"),
+    // On a busy machine, Python needs a second to start in the sandbox.
+    ("testnet.toml", r#"time_limit = "2s""#, r#"time_limit = "5s""#),
+];
+
+pub(super) struct Template(pub(super) Vec<File>);
+
+impl Template {
+    /// Returns the project of `ganglion new`.
+    pub(super) fn released(kind: Kind) -> Self {
+        Self(match kind {
+            Kind::Task => files! {
+                "" "validator.py" "makes tasks and scores answers"
+                "" "miner.py" "answers tasks: put your model here"
+                "" "ganglion.toml" "what other nodes fetch and run"
+                "" "testnet.toml" "the nodes and rules of a local subnet"
+                "" "README.md" "from here to a deployment on several hosts"
+            },
+            Kind::Competition => files! {
+                "" "validator.py" "makes tasks and scores answers"
+                "competition/" "runner.py" "loads a submission, in a sandbox"
+                "competition/" "baseline.py" "the first submission"
+                "competition/" "better.py" "a submission that beats it: put your model here"
+                "competition/" "ganglion.toml" "what other nodes fetch and run"
+                "competition/" "testnet.toml" "the nodes and rules of a local competition"
+                "competition/" "README.md" "from here to a deployment on several hosts"
+            },
+            Kind::Episodes => files! {
+                "episodes/" "validator.py" "the environment: yields observations and scores each episode"
+                "episodes/" "runner.py" "loads a submission, in a sandbox"
+                "episodes/" "baseline.py" "the first submission"
+                "episodes/" "better.py" "a submission that beats it: put your agent here"
+                "episodes/" "ganglion.toml" "what other nodes fetch and run"
+                "episodes/" "testnet.toml" "the nodes and rules of a local competition"
+                "episodes/" "README.md" "from here to a deployment on several hosts"
+            },
+            Kind::Bittensor => files! {
+                "neurons/" "protocol.py" "the Synapse that validators send to miners"
+                "neurons/" "validator.py" "asks the miners' axons and sets weights"
+                "neurons/" "miner.py" "serves an axon: put your model here"
+                "neurons/" "testnet.toml" "the neurons of a local subnet"
+                "neurons/" "requirements.txt" "Bittensor's SDK, all that the scripts import"
+                "neurons/" "README.md" "how to run, inspect and test it"
+            },
+            Kind::Chat => Vec::new(),
+        })
+    }
+
+    /// Returns the project of `ganglion create`. Its files are added to the released ones. A README
+    /// replaces the released one, and any other file of the same name is appended to it.
+    pub(super) fn recommended(kind: Kind) -> Self {
+        let mut all = Self::released(kind).0;
+        all.retain(|file| file.name != "README.md");
+        for added in additions(kind) {
+            match all.iter_mut().find(|file| file.name == added.name) {
+                Some(file) => file.text = format!("{}\n{}", file.text, added.text),
+                None => all.push(added),
+            }
+        }
+
+        for file in &mut all {
+            for (_, from, to) in EDITS.iter().filter(|(name, ..)| *name == file.name) {
+                file.text = file.text.replace(from, to);
+            }
+        }
+        Self(all)
+    }
+
+    pub(super) fn summary(&self) -> String {
+        let width = self.0.iter().map(|file| file.name.len()).max().unwrap_or(0);
+        self.0.iter().map(|file| format!("  {:width$}  {}\n", file.name, file.about)).collect()
+    }
+}
+
+fn additions(kind: Kind) -> Vec<File> {
+    match kind {
+        Kind::Task => files! {
+            "create/task/" "testnet.toml" ""
+            "create/task/" "useless.py" "shows what answers without a model earn"
+            "create/" "launch.toml" "the stakes and periods of a public launch"
+            "create/task/" "README.md" "the subnet's public page"
+            "create/task/" "NOTES.md" "for you: from here to a launch"
+        },
+        Kind::Competition => files! {
+            "create/competition/" "testnet.toml" ""
+            "create/competition/" "useless.py" "shows what answers without a model score"
+            "create/" "launch.toml" "the stakes, periods and trials of a public launch"
+            "create/competition/" "launch.toml" ""
+            "create/competition/" "README.md" "the subnet's public page"
+            "create/competition/" "NOTES.md" "for you: from here to a launch"
+        },
+        Kind::Episodes => files! {
+            "create/competition/" "testnet.toml" ""
+            "create/episodes/" "useless.py" "shows what actions without a model score"
+            "create/" "launch.toml" "the stakes, periods and trials of a public launch"
+            "create/competition/" "launch.toml" ""
+            "create/episodes/" "README.md" "the subnet's public page"
+            "create/competition/" "NOTES.md" "for you: from here to a launch"
+        },
+        Kind::Chat => files! {
+            "create/chat/" "testnet.toml" "the model, and the nodes of a local subnet"
+            "create/chat/" "useless.py" "shows what answers without the model earn"
+            "create/chat/" "ganglion.toml" "what other nodes fetch"
+            "create/" "launch.toml" "the stakes and periods of a public launch"
+            "create/chat/" "README.md" "the subnet's public page"
+            "create/chat/" "NOTES.md" "for you: from here to a launch"
+        },
+        Kind::Bittensor => files! {
+            "create/neurons/" "testnet.toml" ""
+            "create/neurons/" "README.md" "the subnet's public page"
+            "create/neurons/" "NOTES.md" "for you: how to run, inspect and test it"
+        },
+    }
+}

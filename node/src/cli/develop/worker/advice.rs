@@ -1,0 +1,147 @@
+//! The warnings of `ganglion dev`. Each names what to change.
+
+use super::plan::Plan;
+use super::report::time;
+use super::standings::{Standing, USELESS};
+use crate::diagnostics::Code;
+
+/// A useless miner may earn this much of what the best one earns.
+const USELESS_MAX: f64 = 0.02;
+/// The number of hotkeys that cost a miner next to nothing.
+const HOTKEYS: f64 = 3.0;
+/// Below this, the millionths in which scores are kept hide small improvements.
+const SCORE_MIN: f64 = 0.01;
+/// Two miners are close if the second earns more than this much of the first's pay.
+const CLOSE: f64 = 0.9;
+const POWER_MAX: i32 = 8;
+/// How the Python SDK's reason begins if an answer lacks the scorer's type. Reasons are only text.
+const INVALID_ANSWER: &str = "invalid answer";
+
+pub(super) fn score(score: f64) -> String {
+    if score > 0.0 && score < SCORE_MIN { format!("{score:.6}") } else { format!("{score:.3}") }
+}
+
+/// Warns of the lesser miners' failures, and of time that is short. `rows` has the best paid first.
+pub(super) fn of_each(rows: &[Standing]) -> Vec<String> {
+    let mut warnings = Vec::new();
+    for (rank, row) in rows.iter().enumerate() {
+        // An error of the validator is in every row, and the best one reports it.
+        let is_own = |message| rows[0].problems.iter().all(|best| best.message != message);
+        let mut problems = row.problems.iter().filter(|it| it.code != Code::WORKER_ZERO);
+        if let Some(problem) = problems.find(|it| is_own(it.message.clone()))
+            && !row.is_vital(rank)
+        {
+            warnings
+                .push(format!("{}: {}. Correct or remove that miner.", row.name, problem.message));
+        }
+    }
+
+    let Some(row) = rows.iter().find(|row| row.is_main).or(rows.first()) else { return warnings };
+    for (field, used, limit) in &row.times {
+        if *used * 2 > *limit && used <= limit {
+            warnings.push(format!(
+                "time is short: with {}, {field} is {} of {}. Other machines are slower; make it \
+                 faster, or raise {field} to {}s.",
+                row.name,
+                time(*used),
+                time(*limit),
+                (*used * 3).as_secs() + 1
+            ));
+        }
+    }
+    warnings
+}
+
+/// Warns if pay does not follow the quality of the models. `rows` has the best paid first.
+pub(super) fn of_pay(plan: &Plan, rows: &[Standing]) -> Vec<String> {
+    let Some(best) = rows.first().filter(|best| best.share > 0.0) else { return Vec::new() };
+    let mut warnings = Vec::from_iter(useless(plan, rows, best));
+    if best.weighed.is_some() {
+        return warnings;
+    }
+
+    if best.score < SCORE_MIN {
+        warnings.push(format!(
+            "scores are too small: the best is {}, and nodes keep six decimals. Scale score() so \
+             that a good model gets about 0.5.",
+            score(best.score)
+        ));
+    }
+    // Where all miners serve one model, pay is for capacity, and equal scores are intended.
+    let has_leader = plan.rules.extensions.leader_rule().is_some();
+    if has_leader || !plan.task.equal_answers_expected {
+        warnings.extend(many_hotkeys(rows, best));
+        warnings.extend(close(plan, rows, best));
+    }
+    warnings
+}
+
+fn useless(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
+    let Some(row) = rows.iter().find(|row| row.is_useless()) else {
+        return Some(format!(
+            "nothing shows what useless answers earn. Add a miner named {USELESS} to testnet.toml, \
+             with the best answer that needs no model."
+        ));
+    };
+    if row.share > best.share * USELESS_MAX {
+        let floor = score(row.score);
+        let cure = if row.weighed.is_some() || row.score >= best.score {
+            "Make the validator give them 0".into()
+        } else if plan.task.equal_answers_expected {
+            "Check more answers or set stricter thresholds".into()
+        } else {
+            format!(
+                "Subtract their score in score(): max(0, (score - {floor}) / (1 - {floor})), or raise score_power"
+            )
+        };
+        return Some(format!("useless answers earn {:.0} %. {cure}.", row.share * 100.0));
+    }
+
+    let is_invalid = row.reason.as_ref().is_some_and(|reason| reason.starts_with(INVALID_ANSWER));
+    (is_invalid && row.score == 0.0).then(|| {
+        format!(
+            "the answers of {} have the wrong type, so they show nothing. Make it return the best \
+             valid answer that needs no model.",
+            row.name
+        )
+    })
+}
+
+fn many_hotkeys(rows: &[Standing], best: &Standing) -> Option<String> {
+    let weakest = rows[1..].iter().rfind(|row| row.share > best.share * USELESS_MAX)?;
+    if weakest.share * HOTKEYS <= best.share {
+        return None;
+    }
+    let ratio = weakest.score / best.score;
+    let cure = match (1..=POWER_MAX).find(|power| ratio.powi(*power) * HOTKEYS <= 1.0) {
+        Some(power) => format!("Set score_power = {power} under [manifest.task]"),
+        None => "Make score() tell them further apart, or set leader = true in [payout]".into(),
+    };
+    Some(format!(
+        "three hotkeys of {} would earn {:.1} times as much as {}. {cure}.",
+        weakest.name,
+        weakest.share * HOTKEYS / best.share,
+        best.name
+    ))
+}
+
+fn close(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
+    let second = rows[1..].iter().find(|row| !row.is_useless())?;
+    let (is_close, cure) = match plan.rules.extensions.leader_rule() {
+        Some(rule) => {
+            let needed = second.score * (1.0 + f64::from(rule.margin) / 1e6);
+            (best.score < needed.min(1.0) || best.score <= second.score, "lower the margin")
+        }
+        None => (second.share > best.share * CLOSE, "raise score_power"),
+    };
+    is_close.then(|| {
+        format!(
+            "scores are close: {} has {} and {} has {}, so a better model gains little. Make the \
+             tasks harder, or {cure}.",
+            best.name,
+            score(best.score),
+            second.name,
+            score(second.score)
+        )
+    })
+}

@@ -1,0 +1,55 @@
+//! The task on which a miner did worst, for its author to look at.
+
+use ganglion_worker::printable;
+use serde::Serialize;
+
+use crate::worker::{MadeTask, SCORE_ONE};
+
+/// The characters shown of an input, a secret or an answer.
+const SHOWN_CHARS: usize = 200;
+
+/// A task and its answer, as shortened JSON.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Sample {
+    input: String,
+    /// As the scorer got it back, which differs from what it returned if JSON cannot hold that.
+    secret: String,
+    answer: Option<String>,
+    /// `None` if the miner or the scorer failed.
+    score: Option<f64>,
+    reason: Option<String>,
+}
+
+impl Sample {
+    /// Replaces `worst` if this answer is worse. `millionths` is its score.
+    pub(super) fn keep_worst(
+        worst: &mut Option<Self>,
+        task: &MadeTask,
+        answer: Option<&[u8]>,
+        millionths: Option<i64>,
+        reason: Option<String>,
+    ) {
+        let score = millionths.map(|score| score as f64 / SCORE_ONE as f64);
+        if score < worst.as_ref().map_or(Some(1.0), |worst| worst.score) {
+            *worst = Some(Self {
+                input: printable(&task.input, SHOWN_CHARS),
+                secret: printable(&task.secret, SHOWN_CHARS),
+                answer: answer.map(|answer| printable(answer, SHOWN_CHARS)),
+                score,
+                reason,
+            });
+        }
+    }
+
+    /// Formats it as indented lines.
+    pub(super) fn text(&self) -> String {
+        let Self { input, secret, .. } = self;
+        let answer = self.answer.as_deref().unwrap_or("none");
+        let score = self.score.map_or("none".into(), |score| format!("{score:.3}"));
+        let reason = self.reason.as_deref().map(ganglion_base::text::line);
+        let reason = reason.map(|reason| format!(" ({reason})")).unwrap_or_default();
+        format!(
+            "  input   {input}\n  secret  {secret}\n  answer  {answer}\n  score   {score}{reason}\n"
+        )
+    }
+}

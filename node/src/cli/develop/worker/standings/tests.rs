@@ -1,0 +1,70 @@
+use ganglion_types::PayoutRules;
+
+use super::super::plan::RoundArgs;
+use super::*;
+
+fn plan() -> Plan {
+    Plan::new(&RoundArgs::default()).unwrap()
+}
+
+fn table(plan: &Plan, scores: &[(&str, f64)]) -> Standings {
+    let row = |(name, score): &(&str, f64)| Standing {
+        name: (*name).into(),
+        copies: 1,
+        score: *score,
+        ..Standing::default()
+    };
+    Standings::new(plan, scores.iter().map(row).collect(), true)
+}
+
+fn warnings(scores: &[(&str, f64)]) -> String {
+    table(&plan(), scores).warnings.join("\n")
+}
+
+fn percents(table: &Standings) -> Vec<f64> {
+    table.rows.iter().map(|row| (row.share * 100.0).round()).collect()
+}
+
+#[test]
+fn shares_follow_the_power_of_scores_unless_only_the_leader_is_paid() {
+    let scores = [("useless", 0.595), ("strong", 0.948), ("medium", 0.797)];
+    let mut plan = plan();
+    assert_eq!(percents(&table(&plan, &scores)), [48.0, 34.0, 19.0]);
+    plan.rules.extensions.payout = Some(PayoutRules::LEADER);
+    assert_eq!(percents(&table(&plan, &scores)), [100.0, 0.0, 0.0]);
+    assert_eq!(percents(&table(&plan, &[("a", 0.0), ("b", 0.0)])), [0.0, 0.0]);
+}
+
+#[test]
+fn each_flaw_draws_its_warning_with_a_cure() {
+    assert_eq!(warnings(&[("strong", 0.9), ("weak", 0.4), ("useless", 0.01)]), "");
+    for (scores, expected) in [
+        (&[("a", 0.948), ("useless", 0.595)][..], "earn 28 %. Subtract their score"),
+        (&[("a", 0.9), ("b", 0.7), ("useless", 0.0)], "as much as a. Set score_power = 5"),
+        (&[("a", 0.9), ("b", 0.89), ("useless", 0.0)], "scores are close"),
+        (&[("a", 0.0004), ("b", 0.0001), ("useless", 0.0)], "too small: the best is 0.000400"),
+        (&[("a", 0.9), ("b", 0.4)], "Add a miner named useless"),
+    ] {
+        assert!(warnings(scores).contains(expected), "{}", warnings(scores));
+    }
+}
+
+#[test]
+fn the_advised_power_ends_the_warning() {
+    let mut plan = plan();
+    plan.task.score_power = 5;
+    assert_eq!(table(&plan, &[("a", 0.9), ("b", 0.7), ("useless", 0.0)]).warnings, [""; 0]);
+}
+
+#[test]
+fn only_a_lesser_miner_may_fail_and_short_time_is_named() {
+    let mut table = table(&plan(), &[("a", 0.9), ("b", 0.1), ("useless", 0.0)]);
+    table.rows[1].problems = vec![Problem { code: Code::WORKER_FAILED, message: "oops".into() }];
+    table.rows[0].times = vec![("answer_time", Duration::from_secs(3), Duration::from_secs(4))];
+    let warnings = advice::of_each(&table.rows);
+    assert!(warnings[0].starts_with("b: oops") && warnings[1].ends_with("answer_time to 10s."));
+    assert!(table.check().is_ok());
+
+    table.rows[1].is_main = true;
+    assert!(table.check().is_err());
+}

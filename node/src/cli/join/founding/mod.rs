@@ -1,0 +1,350 @@
+//! `ganglion founder` and `launch`: from a project and the founders' lines to a running subnet
+//! (`docs/spec/joining.md`, "Founding").
+//!
+//! ```text
+//! founder ► line ► launch ► invitation ► founder INVITATION
+//! ```
+//! Both end as `join` does, with the settings that a genesis validator needs.
+
+mod first_start;
+pub(crate) mod launch;
+mod line;
+mod overview;
+
+use std::path::PathBuf;
+
+use clap::Args;
+use ganglion_api::package::PackageStatus;
+use ganglion_config::internal::waits_if_empty;
+use ganglion_config::package::Consent;
+use ganglion_types::package::PackageId;
+use ganglion_types::{GenesisParticipant, Hotkey, Manifest, Rao, Role};
+use serde_json::json;
+
+pub(crate) use self::first_start::forget as forget_new_key;
+use super::args::JoinArgs;
+use super::enroll::{Enrollment, Step, poll};
+use super::{keys, nodes, package, summary, terminal};
+use crate::api::Client;
+use crate::api::types::Peer;
+use crate::cli::common::{address, local_nodes, syncing};
+use crate::cli::exit::Failure;
+use crate::cli::package::declared::consent_of;
+use crate::cli::{Global, output};
+use crate::config::{Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, Source};
+use crate::diagnostics::Code;
+use crate::invitation::Invitation;
+use crate::keys::KeyKind;
+use crate::models;
+
+const USUAL_SERVER: &str = "http://127.0.0.1:8080";
+
+/// Become one of a new subnet's founding validators.
+#[derive(Debug, Args)]
+#[command(after_help = "\
+Run it twice. Without an invitation it creates your keys, and prints a line for whoever launches.
+With the invitation that `ganglion launch` then prints, it shows a summary of the subnet, asks once,
+and runs your validator until Ctrl-C. The same command starts it again.
+
+The node keeps every epoch as an archive. After a lost disk it waits for a peer before it signs. Its
+first start does not wait, however late it is, if this command created the hotkey on this machine.
+
+The coldkey holds your stake, and gets a password. The hotkey is stored unencrypted, so that the
+node can restart unattended. --password-file encrypts both. Back up both key files.
+
+Examples:
+  ganglion founder
+  ganglion founder INVITATION
+  ganglion founder INVITATION --worker-url http://127.0.0.1:8080")]
+pub(crate) struct FounderArgs {
+    /// The line that `ganglion launch` printed
+    #[arg(value_name = "INVITATION")]
+    invitation: Option<String>,
+    #[command(flatten)]
+    node: NodeArgs,
+}
+
+/// The flags of both commands.
+#[derive(Debug, Args)]
+struct NodeArgs {
+    /// Coldkey that holds your stake: an address, or the name of a local key [default: the local
+    /// coldkey, created if there is none]
+    #[arg(long, value_name = "ADDRESS")]
+    coldkey: Option<String>,
+    /// Store a new coldkey unencrypted
+    #[arg(long, conflicts_with = "password_file")]
+    no_password: bool,
+    /// Accept the summary without asking; this lets the first package run if it is confined
+    #[arg(long, short)]
+    yes: bool,
+    /// Run the package with this digest even unconfined, or `all` versions of it
+    #[arg(long, value_name = "DIGEST|all", value_parser = consent_of)]
+    allow_code: Option<Consent>,
+    /// Create the keys and the node, and do not start it
+    #[arg(long)]
+    no_run: bool,
+    #[command(flatten)]
+    config: ConfigArgs,
+    #[command(flatten)]
+    extra: ExtraConfigArgs,
+}
+
+/// What `join` needs to know about a founder.
+#[derive(Clone, Debug)]
+pub(super) struct Founding {
+    /// Whether the summary was accepted in this run.
+    is_confirmed: bool,
+}
+
+impl NodeArgs {
+    fn into_join(self) -> JoinArgs {
+        let Self { coldkey, no_password, yes, allow_code, no_run, config, extra } = self;
+        JoinArgs {
+            coldkey,
+            no_password,
+            yes,
+            allow_code,
+            no_run,
+            config,
+            extra,
+            ..JoinArgs::default()
+        }
+    }
+}
+
+pub(crate) fn run(global: &Global, args: FounderArgs) -> Result<(), Failure> {
+    let mut join = args.node.into_join();
+    if let Some(line) = &args.invitation {
+        let mut invitation = super::invitation(line)?;
+        let Some(manifest) = super::locate(global, &mut join, &mut invitation)? else {
+            return Ok(());
+        };
+        let is_confirmed = confirm(global, &mut join, &manifest, "Found it?")?;
+        return start(global, join, (&invitation, manifest), is_confirmed);
+    }
+
+    let founder = own_keys(global, &mut join)?;
+    let line = line::write(&founder);
+    if global.json {
+        return output::print_json(&json!({
+            "schema": "ganglion/founder/1",
+            "line": line,
+            "hotkey": founder.hotkey.to_string(),
+            "coldkey": founder.coldkey.to_string(),
+        }));
+    }
+    output::note("Send this line to whoever launches. It has no secrets:");
+    output::print(&format!("{line}\n"))?;
+    output::note("When you get the invitation, run `ganglion founder INVITATION`.");
+    Ok(())
+}
+
+/// Finds or creates this founder's keys, and returns its entry without stake.
+fn own_keys(global: &Global, args: &mut JoinArgs) -> Result<GenesisParticipant, Failure> {
+    let password = super::resolve(global, args)?.password;
+    let coldkey = match &args.coldkey {
+        Some(given) => address::coldkey(global, given)?,
+        None => keys::local_coldkey(global, args.no_password, &password)?,
+    };
+    address::require_spendable("coldkey", &coldkey)?;
+    if address::is_local_hotkey(global, coldkey.as_bytes()) {
+        return Err(address::wrong_role(&coldkey.to_string(), KeyKind::Hotkey));
+    }
+
+    let path = match &args.config.hotkey {
+        Some(name) => global.home().find_key(KeyKind::Hotkey, name)?,
+        None => unused_hotkey(global)?,
+    };
+    let is_new = !path.exists();
+    let pair = keys::hotkey(&path, &password, true)?;
+    if is_new {
+        first_start::remember(global, &path, &pair.hotkey())?;
+        output::note(&format!(
+            "Copy {} to another machine. If a founder loses its hotkey, the subnet may halt.",
+            global.home().keys().display()
+        ));
+    }
+    let seed_tail = Some(pair.seed_chain_tail(0));
+    Ok(GenesisParticipant {
+        hotkey: pair.hotkey(),
+        coldkey,
+        role: Role::Validator,
+        stake: Rao::ZERO,
+        seed_tail,
+    })
+}
+
+/// Returns the file of a hotkey that no local node uses. A key that has validated elsewhere has
+/// revealed the seeds of its first tasks.
+fn unused_hotkey(global: &Global) -> Result<PathBuf, Failure> {
+    let nodes = local_nodes::all(global);
+    let mut path = global.home().key_file(KeyKind::Hotkey, nodes::DEFAULT_NAME)?;
+    for number in 2.. {
+        if nodes.iter().all(|node| node.config.hotkey != path) {
+            break;
+        }
+        path = global.home().key_file(KeyKind::Hotkey, &format!("founder-{number}"))?;
+    }
+    Ok(path)
+}
+
+/// Selects the local hotkey that the manifest lists as a validator's, and returns its entry.
+fn own_entry(
+    global: &Global,
+    args: &mut JoinArgs,
+    manifest: &Manifest,
+) -> Result<GenesisParticipant, Failure> {
+    let named =
+        args.config.hotkey.as_ref().map(|name| address::local_key(global, KeyKind::Hotkey, name));
+    let named = named.transpose()?.map(|(_, key)| key);
+    for entry in manifest.participants.iter().filter(|entry| entry.role == Role::Validator) {
+        let key = entry.hotkey.as_bytes();
+        if named == Some(*key) {
+            return Ok(entry.clone());
+        }
+        if named.is_none()
+            && let Some(name) = address::local_name(global, KeyKind::Hotkey, key)
+        {
+            args.config.hotkey = Some(name);
+            return Ok(entry.clone());
+        }
+    }
+    Err(Failure::input(Code::LAUNCH_CONFLICT, "no hotkey here is one of this subnet's founders")
+        .with_hint("Put your key files back if you are one. Others use `ganglion join`."))
+}
+
+/// Has the summary confirmed, unless the node is already a founder's. Returns whether it was.
+fn confirm(
+    global: &Global,
+    args: &mut JoinArgs,
+    manifest: &Manifest,
+    question: &str,
+) -> Result<bool, Failure> {
+    let own = own_entry(global, args, manifest)?;
+    let config = super::resolve(global, args)?;
+    let has_worker = super::has_own_worker(&config);
+    let pack = models::pack_of(&manifest.task.task_type, Some(&manifest.task.scorer));
+    // A built-in scorer needs nothing from the package.
+    args.validate = has_worker || pack.is_none();
+    if !has_worker && pack.is_some_and(models::Pack::needs_reference) {
+        args.config.worker_url = Some(ask_for_reference(global)?);
+    }
+
+    if config.data_dir.join(FILE_NAME).exists() && waits_if_empty(&config) && !args.yes {
+        crate::cli::subnet::safety::note(manifest, "at genesis");
+        return Ok(false);
+    }
+    overview::confirm(global, args, (manifest, &own), question)?;
+    if nodes::source(&config, "archive") == Source::Default {
+        args.config.archive = Some("true".into());
+    }
+    if nodes::source(&config, "wait_if_empty") == Source::Default {
+        args.extra.wait_if_empty = Some("true".into());
+    }
+    Ok(true)
+}
+
+/// Tells a founder who uses `join` what its defaults lack.
+pub(super) fn note_if_founder(config: &Config, manifest: &Manifest, hotkey: &Hotkey) {
+    let mut founders = manifest.participants.iter().filter(|entry| entry.role == Role::Validator);
+    if founders.any(|entry| entry.hotkey == *hotkey) && !waits_if_empty(config) {
+        output::note(
+            "Note: this hotkey is a founder's. `ganglion founder INVITATION` also keeps an archive, \
+             and waits for a peer after a lost disk.",
+        );
+    }
+}
+
+fn ask_for_reference(global: &Global) -> Result<String, Failure> {
+    let context = "A validator checks answers against its own copy of the subnet's model.";
+    if !terminal::is_interactive(global) {
+        return Err(Failure::input(Code::LAUNCH_CONFLICT, "this validator has no reference model")
+            .with_hint(format!(
+                "Start a server with the subnet's model, and add --worker-url {USUAL_SERVER}."
+            )));
+    }
+    let url = terminal::ask_text(context, &format!("URL of its server [{USUAL_SERVER}]:"));
+    Ok(if url.is_empty() { USUAL_SERVER.into() } else { url })
+}
+
+fn start(
+    global: &Global,
+    mut args: JoinArgs,
+    (invitation, manifest): (&Invitation, Manifest),
+    is_confirmed: bool,
+) -> Result<(), Failure> {
+    // The manifest names the coldkey.
+    args.coldkey = None;
+    args.founding = Some(Founding { is_confirmed });
+    let (hotkey, _) = super::prepare(global, &mut args, invitation, &manifest)?;
+    first_start::apply(global, &super::resolve(global, &args)?, &manifest, &hotkey.hotkey())?;
+    super::start(global, args, manifest, (hotkey, Some(Role::Validator)))
+}
+
+impl Enrollment {
+    /// Returns whether the founder's confirmation covers this package: the first, if it is confined.
+    pub(super) fn is_confirmed(&self, package: &PackageStatus) -> bool {
+        let first = self.manifest.task.params.as_ref().and_then(PackageId::of);
+        self.args.founding.as_ref().is_some_and(|founding| founding.is_confirmed)
+            && first.is_some_and(|id| id.digest.to_hex() == package.digest)
+            && matches!(package.confinement.as_deref(), Some("confined" | "partly"))
+    }
+
+    /// Follows a founder's node until the subnet certifies epochs and this validator can score.
+    pub(super) fn found(&self, client: &Client) -> Result<(), Failure> {
+        // A node that returns must first learn which package is in force.
+        poll(client, |report| match syncing::progress(&report) {
+            Some(text) if report.status.behind.is_some() => Ok(Step::Waiting(text)),
+            _ => Ok(Step::Done(())),
+        })?;
+        let package = package::fetched(self, client)?;
+        package::obtain_consent(self, package.as_ref())?;
+
+        let epoch = self.wait_for_epoch(client)?;
+        let not_scoring =
+            |_: &Failure| output::note("The subnet runs, but this validator cannot score:");
+        self.wait_for_worker(client).and_then(|()| self.test_sandbox()).inspect_err(not_scoring)?;
+        output::note(&format!(
+            "Epoch {epoch} is certified, and this validator's worker is ready. The node runs until Ctrl-C."
+        ));
+        if crate::cli::service::has_systemd() {
+            let flags = summary::flags(&self.global, &self.args);
+            output::note(&format!(
+                "To keep it running, stop it and run `ganglion service install{flags}`."
+            ));
+        }
+        Ok(())
+    }
+
+    /// Waits until an epoch is certified after this start, and returns it.
+    fn wait_for_epoch(&self, client: &Client) -> Result<u64, Failure> {
+        let founders =
+            self.manifest.participants.iter().filter(|entry| entry.role == Role::Validator);
+        let founders: Vec<String> = founders.map(|entry| entry.hotkey.to_string()).collect();
+        let mut first = None;
+        poll(client, |report| {
+            let epoch = report.status.epoch;
+            if report.status.behind.is_some()
+                && let Some(text) = syncing::progress(&report)
+            {
+                first = None;
+                return Ok(Step::Waiting(text));
+            }
+            if epoch > *first.get_or_insert(epoch) {
+                return Ok(Step::Done(epoch));
+            }
+            if let Some(notice) = report.notices.iter().find(|it| it.code == "awaiting_history") {
+                return Ok(Step::Waiting(notice.text.clone()));
+            }
+
+            let peers: Vec<Peer> = client.get("/v1/peers").unwrap_or_default();
+            let here =
+                1 + peers.iter().filter(|it| it.connected && founders.contains(&it.hotkey)).count();
+            Ok(Step::Waiting(format!(
+                "Waiting for epoch {}: {here} of {} founders are here.",
+                epoch + 1,
+                founders.len()
+            )))
+        })
+    }
+}

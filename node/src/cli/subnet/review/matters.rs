@@ -1,0 +1,262 @@
+//! What `ganglion review` shows: revisions, and validators that ask to be admitted.
+
+use std::fmt::Write as _;
+
+use ganglion_api::condition::StatusReport;
+use ganglion_api::internal::RevisionsReport;
+use ganglion_api::package::SubnetPackages;
+use ganglion_api::seats::{SeatRow, Seats};
+use ganglion_base::text::line;
+use ganglion_types::package::PackageId;
+use ganglion_types::{Digest, Hotkey, TaskParams};
+use serde_json::{Value, json};
+
+use super::super::diff::{self, Diff};
+use super::super::task_params::from_json;
+use super::super::{propose, revisions, tracks};
+use super::unknown;
+use crate::api::Client;
+use crate::api::types::{InForce, Metagraph, RevisionRow};
+use crate::cli::common::api::{short, units};
+use crate::cli::common::clock::EpochClock;
+use crate::cli::exit::Failure;
+use crate::cli::inspect::seats::approved;
+use crate::diagnostics::Code;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Stage {
+    Proposed,
+    Decided,
+    InForce,
+}
+
+enum Change {
+    /// The task params before and after, which name the packages.
+    Upgrade(TaskParams, TaskParams),
+    /// Parameters or tracks, as text.
+    Other(String),
+}
+
+/// One revision, as it concerns this node.
+pub(super) struct Matter {
+    pub(super) id: u64,
+    pub(super) stage: Stage,
+    /// Whether this node's validator has approved it or, once it is decided, voted to undo it.
+    pub(super) has_voted: bool,
+    pub(super) may_vote: bool,
+    /// Whether this node may run its package.
+    pub(super) is_allowed: bool,
+    heading: String,
+    change: Change,
+}
+
+pub(super) struct Matters {
+    pub(super) revisions: Vec<Matter>,
+    pub(super) is_member: bool,
+    seats: Seats,
+}
+
+impl Matters {
+    pub(super) fn read(client: &Client, status: &StatusReport) -> Result<Self, Failure> {
+        let report: RevisionsReport = client.get("/v1/revisions")?;
+        let clock = EpochClock::of(&status.status);
+        let current = client.get::<InForce>("/v1/parameters")?.task_params;
+        let current = current.as_ref().map(from_json).transpose()?.unwrap_or_default();
+
+        let mut all = Vec::new();
+        if let Some(last) = &report.last_upgrade {
+            let change = Change::Upgrade(from_json(&last.former_task_params)?, current.clone());
+            all.push(Matter::new(
+                last.id,
+                Stage::InForce,
+                super::last_upgrade(last, clock),
+                change,
+            ));
+        }
+        for row in &report.pending.revisions {
+            let change = match (&row.task_params, tracks::pending(client, &report, row.id)?) {
+                (Some(params), _) => Change::Upgrade(current.clone(), from_json(params)?),
+                (_, Some(tracks)) => Change::Other(format!("tracks\n{tracks}")),
+                (None, None) => Change::Other(revisions::changes(client, row)?),
+            };
+            let stage = if row.decided_at.is_some() { Stage::Decided } else { Stage::Proposed };
+            all.push(Matter::new(row.id, stage, heading(row, &report, clock), change));
+        }
+
+        let rows = client.get::<Metagraph>("/v1/metagraph")?.rows;
+        let own = rows.iter().find(|row| row.hotkey == status.status.hotkey);
+        let coldkey = own.filter(|row| row.permit && row.stake_rao.0 > 0).map(|row| &row.coldkey);
+        // A subnet without a package has no such route.
+        let packages: SubnetPackages = client.get("/v1/package").unwrap_or_default();
+        for matter in &mut all {
+            matter.add_votes(&report, coldkey);
+            let digest = matter.digest().map(|digest| digest.to_hex());
+            matter.is_allowed =
+                packages.all().any(|it| it.allowed && Some(&it.digest) == digest.as_ref());
+        }
+        Ok(Self { revisions: all, is_member: coldkey.is_some(), seats: client.get("/v1/seats")? })
+    }
+
+    pub(super) fn revision(&self, id: u64) -> Result<&Matter, Failure> {
+        let found = self.revisions.iter().find(|matter| matter.id == id);
+        found.ok_or_else(|| unknown(format!("revision {id} is not pending, and cannot be undone")))
+    }
+
+    fn waiting(&self) -> impl Iterator<Item = &SeatRow> {
+        self.seats.seats.iter().filter(|row| !row.admitted)
+    }
+
+    /// Returns the uid and a description of each validator that asks to be admitted.
+    pub(super) fn candidates(&self) -> Vec<(u16, String)> {
+        let describe = |row: &SeatRow| {
+            let hotkey = line(&row.hotkey);
+            let support = approved(&self.seats, row);
+            format!(
+                "Uid {} asks to validate, with the hotkey {hotkey}. {support} of the stake approve.",
+                row.uid
+            )
+        };
+        self.waiting().map(|row| (row.uid, describe(row))).collect()
+    }
+
+    pub(super) fn candidate(&self, uid: u16) -> Result<Hotkey, Failure> {
+        let hotkey =
+            self.waiting().find(|row| row.uid == uid).and_then(|row| row.hotkey.parse().ok());
+        hotkey.ok_or_else(|| {
+            Failure::input(
+                Code::RULE_NOT_VALIDATOR,
+                format!("uid {uid} does not ask to be admitted"),
+            )
+            .with_hint("Run `ganglion review` to list what is open.")
+        })
+    }
+
+    pub(super) fn json(&self, client: &Client) -> Value {
+        let revisions = Vec::from_iter(self.revisions.iter().map(|matter| matter.json(client)));
+        let candidates = Vec::from_iter(self.waiting());
+        json!({"schema": "ganglion/review/1", "revisions": revisions, "candidates": candidates})
+    }
+}
+
+fn heading(row: &RevisionRow, report: &RevisionsReport, clock: EpochClock) -> String {
+    let id = row.id;
+    if row.decided_at.is_some() {
+        return format!(
+            "Revision {id} is decided, and takes effect from {}.",
+            clock.from(row.effective)
+        );
+    }
+    format!(
+        "Revision {id} is proposed by {}, and approved with {} of the {} units it needs.",
+        short(&row.proposer),
+        units(row.support_rao),
+        units(report.pending.needed_rao)
+    )
+}
+
+impl Matter {
+    const fn new(id: u64, stage: Stage, heading: String, change: Change) -> Self {
+        Self { id, stage, has_voted: false, may_vote: false, is_allowed: false, heading, change }
+    }
+
+    /// Notes who has voted. `coldkey` is that of this node's validator, if it has a seat.
+    fn add_votes(&mut self, report: &RevisionsReport, coldkey: Option<&String>) {
+        let row = report.pending.revisions.iter().find(|row| row.id == self.id);
+        let mut approvals = row.iter().flat_map(|row| &row.approvals);
+        let revocable = report.revocable.iter().find(|row| row.id == self.id);
+        self.has_voted = match self.stage {
+            Stage::Proposed => approvals.any(|voter| Some(&voter.coldkey) == coldkey),
+            _ => revocable.zip(coldkey).is_some_and(|(row, key)| row.voters.contains(key)),
+        };
+
+        let is_open = self.stage == Stage::Proposed || revocable.is_some();
+        self.may_vote = is_open && coldkey.is_some() && !self.has_voted;
+        if let Some(row) = revocable.filter(|row| row.support_rao.0 > 0) {
+            let [has, needs] = [row.support_rao, report.pending.needed_rao].map(units);
+            let _ = write!(self.heading, " Undoing it has {has} of the {needs} units it needs.");
+        }
+        if self.has_voted {
+            self.heading += " You have voted.";
+        }
+    }
+
+    /// Returns the task params that the revision sets.
+    pub(super) const fn params(&self) -> Option<&TaskParams> {
+        match &self.change {
+            Change::Upgrade(_, to) => Some(to),
+            Change::Other(_) => None,
+        }
+    }
+
+    pub(super) fn digest(&self) -> Option<Digest> {
+        Some(PackageId::of(self.params()?)?.digest)
+    }
+
+    fn diff(&self, client: &Client) -> Result<Diff, Failure> {
+        let Change::Upgrade(from, to) = &self.change else { return Ok(Diff::default()) };
+        let [old, new] = [from, to].map(PackageId::of);
+        if old == new {
+            return Ok(Diff::default());
+        }
+        Ok(Diff::of(&diff::download(client, old)?, &diff::download(client, new)?))
+    }
+
+    /// Describes the revision, with at most `limit` lines of its diff.
+    pub(super) fn text(&self, client: &Client, limit: usize) -> String {
+        let mut text = format!("{}\n", line(&self.heading));
+        let (from, to) = match &self.change {
+            Change::Upgrade(from, to) => (from, to),
+            Change::Other(changes) => return format!("{text}  changes  {changes}"),
+        };
+
+        let _ = writeln!(text, "  params   {}", propose::params_change(from, to, 11));
+        let Ok(diff) = self.diff(client) else {
+            return text
+                + "  code     CANNOT BE READ: this node lacks the package, or it is invalid. Do not \
+                   approve it yet;\n           `ganglion package show` says why.\n";
+        };
+        let _ = writeln!(text, "  code     {}", diff.summary());
+        for shown in diff.lines.iter().take(limit) {
+            let _ = writeln!(text, "    {shown}");
+        }
+        if diff.lines.len() > limit {
+            let _ = writeln!(text, "    ... and {} more lines", diff.lines.len() - limit);
+        }
+        text
+    }
+
+    pub(super) fn json(&self, client: &Client) -> Value {
+        let changes = match &self.change {
+            Change::Upgrade(from, to) => propose::params_change(from, to, 0),
+            Change::Other(changes) => changes.trim_end().into(),
+        };
+        json!({
+            "id": self.id,
+            "stage": self.stage,
+            "has_voted": self.has_voted,
+            "may_vote": self.may_vote,
+            "package": self.digest().map(|digest| digest.to_hex()),
+            "allowed": self.is_allowed,
+            "changes": changes,
+            "diff": self.diff(client).ok().map(|diff| diff.lines),
+        })
+    }
+}
+
+/// Returns whether a revision that was pending has left the ledger before its first epoch, or
+/// without its params being in force.
+pub(super) fn is_cancelled(
+    client: &Client,
+    before: &RevisionsReport,
+    after: &RevisionsReport,
+    id: u64,
+) -> Result<bool, Failure> {
+    let Some(row) = before.pending.revisions.iter().find(|row| row.id == id) else {
+        return Ok(false);
+    };
+    let now: InForce = client.get("/v1/parameters")?;
+    let has_missed = row.task_params.is_some() && row.task_params != now.task_params;
+    let is_gone = after.pending.revisions.iter().all(|row| row.id != id);
+    Ok(is_gone && (after.pending.epoch < row.effective || has_missed))
+}

@@ -1,0 +1,6 @@
+# A submission to __NAME__ without a model. Keep it the best valid play that takes no work.
+
+
+class Agent:
+    def act(self, observation: dict[str, int]) -> int:
+        return 1
