@@ -215,17 +215,48 @@ fn a_refused_registration_and_an_unexpected_halt_fail_the_run() {
     assert!(report["timeline"][1]["error"].is_null(), "{}", report["timeline"]);
 }
 
+struct Killed(std::process::Child);
+
+impl Drop for Killed {
+    fn drop(&mut self) {
+        let _ = self.0.kill().and_then(|()| self.0.wait());
+    }
+}
+
+/// Takes about 20 s.
+#[test]
+fn a_restart_without_names_loads_every_edited_worker() {
+    use std::process::{Command, Stdio};
+
+    const WORKER: &str = include_str!("../it/multiply.sh");
+    const FILE: &str = "[testnet]\nepoch_length = '4s'\n\
+        [manifest.task]\ntype = 'multiply'\nbatch_size = 4\n\
+        [[node]]\nname = 'v'\nrole = 'validator'\ncommand = ['/bin/sh', 'w.sh', 'v']\n\
+        [[node]]\nname = 'm'\nrole = 'miner'\ncommand = ['/bin/sh', 'w.sh', 'm']\n";
+    let _serial = one_at_a_time();
+    let ganglion = Ganglion::new();
+    let dir = ganglion.path("net").display().to_string();
+    ganglion.file("w.sh", WORKER, 0o644);
+    let file = ganglion.file("t.toml", FILE, 0o644);
+    let mut up = Command::new(env!("CARGO_BIN_EXE_ganglion"));
+    up.args(["testnet", "up", &file, "--dir", &dir]).env("GANGLION_HOME", ganglion.path("home"));
+    let _up = Killed(up.stdout(Stdio::null()).spawn().unwrap());
+    until(&ganglion, &dir, "an epoch is certified", |seen| (!seen.epochs.is_empty()).then_some(()));
+
+    ganglion.file("w.sh", &format!(": >\"$0.$1\"\n{WORKER}"), 0o644);
+    let restarted = ganglion.json(&["testnet", "restart", "--dir", &dir]);
+    let nodes = restarted["nodes"].as_array().unwrap();
+    let names: Vec<_> = nodes.iter().map(|node| node["name"].as_str().unwrap()).collect();
+    assert_eq!(names, ["v", "m"]);
+    until(&ganglion, &dir, "both workers are the edited one", |_| {
+        (ganglion.path("w.sh.v").exists() && ganglion.path("w.sh.m").exists()).then_some(())
+    });
+}
+
 /// Takes about 35 s.
 #[test]
 fn controls_work_beside_events_and_a_paused_node_ends_with_a_killed_testnet() {
-    use std::process::{Child, Command, Stdio};
-
-    struct Killed(Child);
-    impl Drop for Killed {
-        fn drop(&mut self) {
-            let _ = self.0.kill().and_then(|()| self.0.wait());
-        }
-    }
+    use std::process::{Command, Stdio};
 
     let _serial = one_at_a_time();
     let ganglion = Ganglion::new();
@@ -241,7 +272,8 @@ fn controls_work_beside_events_and_a_paused_node_ends_with_a_killed_testnet() {
     });
 
     let control = |words: &[&str]| ganglion.json(&[&["testnet"], words, &["--dir", &dir]].concat());
-    assert_ne!(control(&["restart", "miner-1"])["pid"].as_u64().unwrap(), u64::from(pid));
+    let restarted = control(&["restart", "miner-1"]);
+    assert_ne!(restarted["nodes"][0]["pid"].as_u64().unwrap(), u64::from(pid));
     control(&["stop", "bootnode", "--kill"]);
     let miner = format!("python3 '{}/../examples/python/miner.py'", env!("CARGO_MANIFEST_DIR"));
     let added = control(&["add-miner", "--command", &miner]);

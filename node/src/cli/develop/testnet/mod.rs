@@ -20,10 +20,10 @@ use crate::diagnostics::Code;
 use crate::testnet::control::{self, ControlError, Order};
 use crate::testnet::layout::{Layout, Lock};
 use crate::testnet::load::{Load, Plan};
-use crate::testnet::observe::Observation;
+use crate::testnet::observe::{Life, Observation};
 use crate::testnet::screen::{self, Show};
 use crate::testnet::setup::State;
-use crate::testnet::spec::{self, Flags, Spec};
+use crate::testnet::spec::{self, Flags, Role, Spec};
 use crate::testnet::table;
 use crate::testnet::up::Options;
 use crate::{config, units};
@@ -47,7 +47,7 @@ rewards.
 
 With FILE: your own task and workers; `ganglion new` writes such a file. Each distinct worker is
 started once before the nodes, to find errors and to time genesis. For a built-in task, this also
-measures accuracy on held-out tasks.
+measures accuracy on held-out tasks. After editing a worker, run `ganglion testnet restart`.
 
 An [[event]] in FILE stops, pauses, isolates or slows nodes, adds one, or revises or upgrades the
 subnet; see docs/SCENARIOS.md. With --epochs, an event that could not happen fails the run.
@@ -74,8 +74,18 @@ Examples:
     Stop(StopArgs),
     /// Start a stopped node again
     Start(NameArgs),
-    /// Stop a running node and start it again
-    Restart(StopArgs),
+    /// Restart nodes, so that they load edited workers
+    #[command(after_help = "\
+A testnet does not watch files. This stops and starts one node after the other, and each runs its
+worker's command again. `ganglion testnet status` then shows whether the workers have loaded.
+
+It does not reload the testnet file (nodes, commands, params, rules), the published package,
+submissions or services. For those, stop the testnet and run `ganglion testnet up` again.
+
+Examples:
+  ganglion testnet restart
+  ganglion testnet restart miner-1 miner-2")]
+    Restart(RestartArgs),
     /// Add a miner with a model of your own, registered while the subnet runs
     #[command(after_help = "\
 The program speaks JSON-RPC lines on standard input and output (docs/spec/worker.md).
@@ -174,6 +184,18 @@ pub(crate) struct StopArgs {
     kill: bool,
     #[command(flatten)]
     node: NameArgs,
+}
+
+#[derive(Debug, Args)]
+pub(crate) struct RestartArgs {
+    /// Names of running nodes [default: all running validators and miners]
+    #[arg(value_name = "NAME")]
+    names: Vec<String>,
+    /// Kill them at once, as a crash would
+    #[arg(long)]
+    kill: bool,
+    #[command(flatten)]
+    dir: DirArgs,
 }
 
 #[derive(Debug, Args)]
@@ -342,13 +364,44 @@ async fn start_node(global: &Global, args: NameArgs) -> Result<(), Failure> {
     output::print(&format!("{} runs as process {}\n", args.name, value["pid"]))
 }
 
-async fn restart(global: &Global, args: StopArgs) -> Result<(), Failure> {
-    let name = &args.node.name;
-    let order = Order::Stop { name: name.clone(), kill: args.kill };
-    if send_control(&args.node.dir, &order).await?["in_order"] == false && !args.kill {
-        output::note(&format!("{name} did not stop within 5 s and was killed"));
+async fn restart(global: &Global, args: RestartArgs) -> Result<(), Failure> {
+    let names = if args.names.is_empty() { working_nodes(&args.dir).await? } else { args.names };
+
+    let mut nodes = Vec::new();
+    for name in names {
+        let stop = Order::Stop { name: name.clone(), kill: args.kill };
+        if send_control(&args.dir, &stop).await?["in_order"] == false && !args.kill {
+            output::note(&format!("{name} did not stop within 5 s and was killed"));
+        }
+        let node = send_control(&args.dir, &Order::Start { name: name.clone() }).await?;
+        if !global.json {
+            output::print(&format!("{name} runs as process {}\n", node["pid"]))?;
+        }
+        nodes.push(node);
     }
-    start_node(global, args.node).await
+
+    if global.json {
+        return output::print_json(
+            &json!({"schema": "ganglion/testnet-restart/1", "nodes": nodes}),
+        );
+    }
+    Ok(())
+}
+
+/// Returns the names of the running validators and miners. Fails if there are none.
+async fn working_nodes(dir: &DirArgs) -> Result<Vec<String>, Failure> {
+    let status = send_control(dir, &Order::Status).await?;
+    let seen: Observation = serde_json::from_value(status).map_err(anyhow::Error::new)?;
+    let working = seen.nodes.into_iter().filter(|node| {
+        node.life == Life::Running && matches!(node.record.role, Role::Validator | Role::Miner)
+    });
+
+    let names: Vec<String> = working.map(|node| node.record.name).collect();
+    if names.is_empty() {
+        return Err(Failure::check(Code::TESTNET_REFUSED, "no validator or miner is running")
+            .with_hint("Start one with `ganglion testnet start NAME`."));
+    }
+    Ok(names)
 }
 
 async fn add_miner(global: &Global, args: AddArgs) -> Result<(), Failure> {
