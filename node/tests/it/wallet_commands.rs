@@ -88,6 +88,51 @@ fn stake_and_unstake_report_when_they_take_effect() {
 }
 
 #[test]
+fn the_only_local_keys_need_no_flags() {
+    let (world, ganglion) = (fast_subnet(&[100], 1), home(&[0]));
+    ok(&ganglion, &world, &["stake", "5"]);
+    assert_eq!(world.participant(0).unwrap().stake, units("105"));
+    assert_eq!(json(&ganglion, &world, &["wallet"])["coldkey"], coldkey(0).to_string());
+
+    let to = coldkey(1).to_string();
+    for words in [
+        &["unstake", "1"][..],
+        &["transfer", "1", "--to", &to],
+        &["take", "9%"],
+        &["serve", "--role", "validator"],
+        &["subnet", "revise", "max_validators=8"],
+    ] {
+        let output = run_against(&ganglion, &world, &[words, &["--dry-run"]].concat());
+        let named = ["--coldkey", "c0", "--dry-run"];
+        let named = if words[0] == "serve" { ["--hotkey", "h0", "--dry-run"] } else { named };
+        let expected = run_against(&ganglion, &world, &[words, &named].concat());
+        assert!(output.code < 2 && output.code == expected.code, "{words:?}: {output:?}");
+        assert_eq!(output.out, expected.out, "{words:?}");
+    }
+
+    let newcomer = json(&home(&[20]), &world, &["register", "--threads", "1"]);
+    assert_eq!(newcomer["hotkey"], hotkey(20).to_string());
+}
+
+#[test]
+fn no_key_is_guessed_among_several_or_in_place_of_a_named_one() {
+    let world = fast_subnet(&[100, 50], 0);
+    let one = home(&[0]);
+    let two = home(&[0, 1]);
+    for (ganglion, words, error) in [
+        (&two, &["stake", "1", "--coldkey", "c0"][..], "cannot choose a hotkey"),
+        (&two, &["stake", "1", "--hotkey", "h0"], "no-such-key"),
+        (&one, &["stake", "1", "--coldkey", "default"], "no-such-key"),
+        (&one, &["delegate", "1"], "--hotkey"),
+        (&one, &["deregister"], "--hotkey"),
+        (&one, &["serve"], "--hotkey"),
+    ] {
+        let output = run_against(ganglion, &world, words);
+        assert!(output.code != 0 && output.err.contains(error), "{words:?}: {output:?}");
+    }
+}
+
+#[test]
 fn overdraft_reports_when_funds_unbond() {
     let rules =
         Hyperparameters { emission: Rao::ZERO, unbonding_epochs: 2, ..Hyperparameters::default() };

@@ -16,6 +16,11 @@ pub(crate) fn hotkey(global: &Global, text: &str) -> Result<Hotkey, Failure> {
     public(global, KeyKind::Hotkey, text).map(Hotkey::new)
 }
 
+/// Resolves `--hotkey`, which may be left out in a home with one hotkey.
+pub(crate) fn own_hotkey(global: &Global, given: Option<&str>) -> Result<Hotkey, Failure> {
+    hotkey(global, &given_or_only(global, KeyKind::Hotkey, given)?)
+}
+
 /// Resolves a uid or a hotkey argument to the form that API routes accept.
 pub(crate) fn participant(global: &Global, text: &str) -> Result<String, Failure> {
     match text::trim(text).parse::<u16>() {
@@ -27,6 +32,31 @@ pub(crate) fn participant(global: &Global, text: &str) -> Result<String, Failure
 /// Resolves an address, a key name or a key file's path to a coldkey.
 pub(crate) fn coldkey(global: &Global, text: &str) -> Result<Coldkey, Failure> {
     public(global, KeyKind::Coldkey, text).map(Coldkey::new)
+}
+
+/// Returns the value of `--coldkey`, or else this home's only coldkey, or else `default`.
+pub(crate) fn coldkey_or_default(global: &Global, given: Option<&str>) -> String {
+    given_or_only(global, KeyKind::Coldkey, given).unwrap_or_else(|_| "default".into())
+}
+
+/// Returns the value of `--hotkey` or `--coldkey`, or else this home's only key of that kind.
+pub(crate) fn given_or_only(
+    global: &Global,
+    kind: KeyKind,
+    given: Option<&str>,
+) -> Result<String, Failure> {
+    if let Some(given) = given {
+        return Ok(given.into());
+    }
+
+    let count = match global.home().key_names(kind)?.as_slice() {
+        [only] => return Ok(only.clone()),
+        [] => "none",
+        _ => "several",
+    };
+    let message = format!("cannot choose a {kind}: this home has {count}");
+    Err(Failure::input(Code::USAGE, message)
+        .with_hint(format!("Name one with --{kind}; `ganglion keys list` shows the local keys.")))
 }
 
 fn public(global: &Global, kind: KeyKind, text: &str) -> Result<[u8; 32], Failure> {

@@ -40,7 +40,7 @@ impl<'a> Voter<'a> {
             Some(_) if report.hotkey_voters.is_empty() => return Err(no_hotkey_votes(&report)),
             Some(name) => sender.hotkey(name)?.0,
             None => sender
-                .coldkey(&args.sign.coldkey)
+                .coldkey(&args.sign.coldkey(global))
                 .map_err(|error| with_voter_hint(error, &report))?,
         };
         Ok(Self { sender, signer, report })

@@ -18,8 +18,9 @@ pub(crate) fn run(
     args: &RegisterArgs,
     registration: &Registration,
 ) -> Result<(), Failure> {
-    let consenter = Consenter::find(global, &args.hotkey, &args.consent, &args.send.password)?;
-    let signer = sender.coldkey(&args.coldkey)?;
+    let consenter =
+        Consenter::find(global, &args.hotkey(global)?, &args.consent, &args.send.password)?;
+    let signer = sender.coldkey(&args.coldkey(global)?)?;
     let max_price = args.max_price.unwrap_or_else(|| headroom(registration.burn_price_rao.0));
     output::note(&format!(
         "A registration costs {} units now; at most {max_price} will be paid.",

@@ -1,6 +1,6 @@
 //! `ganglion delegate`, `undelegate` and `take`: stake delegated to another owner's validator.
 
-use clap::Args;
+use clap::{Arg, Args};
 use ganglion_types::{Operation, Rao};
 use serde_json::json;
 
@@ -9,7 +9,7 @@ use super::describe::percent;
 use super::funds::StakeMove;
 use super::operation::{ColdkeyArgs, Sender};
 use crate::cli::Global;
-use crate::cli::common::api::hotkey;
+use crate::cli::common::address::own_hotkey;
 use crate::cli::exit::Failure;
 
 /// Delegate stake to a validator.
@@ -22,6 +22,7 @@ at the end of an epoch, queued as with `ganglion stake`. Slashing also applies t
 Examples:
   ganglion delegate 10 --hotkey 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu --coldkey treasury
   ganglion delegate 10 --hotkey v1 --coldkey treasury --dry-run")]
+#[command(mut_arg("hotkey", foreign_hotkey))]
 pub(crate) struct DelegateArgs {
     #[command(flatten)]
     stake: StakeMove,
@@ -35,6 +36,7 @@ remainder below min_balance is withdrawn too (`ganglion subnet parameters` shows
 
 Examples:
   ganglion undelegate 4 --hotkey 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu --coldkey treasury")]
+#[command(mut_arg("hotkey", foreign_hotkey))]
 pub(crate) struct UndelegateArgs {
     #[command(flatten)]
     stake: StakeMove,
@@ -53,11 +55,17 @@ pub(crate) struct TakeArgs {
     /// The share, in percent
     #[arg(value_name = "PERCENT", value_parser = parse_percent)]
     take: u16,
-    /// Hotkey owned by the coldkey: an address, or the name of a local key
+    /// Hotkey owned by the coldkey: an address, or the name of a local key [default: the only local
+    /// hotkey]
     #[arg(long, value_name = "ADDRESS")]
-    hotkey: String,
+    hotkey: Option<String>,
     #[command(flatten)]
     sign: ColdkeyArgs,
+}
+
+/// Delegations are to others' validators, so the local hotkey is not a default.
+fn foreign_hotkey(arg: Arg) -> Arg {
+    arg.required(true).help("The validator's hotkey: an address, or the name of a local key")
 }
 
 pub(crate) fn delegate(global: &Global, args: &DelegateArgs) -> Result<(), Failure> {
@@ -69,9 +77,9 @@ pub(crate) fn undelegate(global: &Global, args: &UndelegateArgs) -> Result<(), F
 }
 
 pub(crate) fn take(global: &Global, args: &TakeArgs) -> Result<(), Failure> {
-    let hotkey = hotkey(global, &args.hotkey)?;
+    let hotkey = own_hotkey(global, args.hotkey.as_deref())?;
     let sender = Sender::new(global, &args.sign.send)?;
-    let signer = sender.coldkey(&args.sign.coldkey)?;
+    let signer = sender.coldkey(&args.sign.coldkey(global))?;
     let operation = Operation::SetTake { hotkey, take: args.take };
     sender.send(&signer, operation, |_| {
         let text =

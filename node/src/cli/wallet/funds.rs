@@ -9,7 +9,7 @@ use super::balances;
 use super::operation::{ColdkeyArgs, Sender};
 use super::receiver::{ConfirmArgs, Receiver};
 use crate::cli::Global;
-use crate::cli::common::api::{coldkey, hotkey};
+use crate::cli::common::address::{coldkey, own_hotkey};
 use crate::cli::exit::Failure;
 use crate::cli::output;
 
@@ -18,9 +18,10 @@ use crate::cli::output;
 pub(crate) struct StakeMove {
     /// Amount, in units
     pub(crate) amount: Rao,
-    /// Hotkey that holds the stake: an address, or the name of a local key
+    /// Hotkey that holds the stake: an address, or the name of a local key [default: the only local
+    /// hotkey]
     #[arg(long, value_name = "ADDRESS")]
-    pub(crate) hotkey: String,
+    pub(crate) hotkey: Option<String>,
     #[command(flatten)]
     pub(crate) sign: ColdkeyArgs,
 }
@@ -33,7 +34,7 @@ tenth of the committee's stake is queued, each epoch moves a proportional part o
 With committee.entry_limit, what would lift a new validator to a third returns to the balance.
 
 Examples:
-  ganglion stake 12.5 --hotkey v1 --coldkey treasury
+  ganglion stake 12.5
   ganglion stake 12.5 --hotkey v1 --coldkey treasury --dry-run")]
 pub(crate) struct StakeArgs {
     #[command(flatten)]
@@ -93,9 +94,9 @@ impl StakeMove {
         global: &Global,
         operation: impl FnOnce(Hotkey, Rao) -> Operation,
     ) -> Result<(), Failure> {
-        let hotkey = hotkey(global, &self.hotkey)?;
+        let hotkey = own_hotkey(global, self.hotkey.as_deref())?;
         let sender = Sender::new(global, &self.sign.send)?;
-        let signer = sender.coldkey(&self.sign.coldkey)?;
+        let signer = sender.coldkey(&self.sign.coldkey(global))?;
         let operation = operation(hotkey, self.amount);
         super::seats::warn_of_stake(&sender.client, &operation);
         if matches!(operation, Operation::Stake { .. } | Operation::Delegate { .. }) {
@@ -123,7 +124,7 @@ pub(crate) fn transfer(global: &Global, args: &TransferArgs) -> Result<(), Failu
     let to = coldkey(global, &args.to)?;
     let send = &args.sign.send;
     let sender = Sender::new(global, send)?;
-    let signer = sender.coldkey(&args.sign.coldkey)?;
+    let signer = sender.coldkey(&args.sign.coldkey(global))?;
     let receiver = Receiver::check(global, (&sender.client, send), "receiver", to)?;
     if !receiver.has_account {
         warn_of_fee(&sender.client, "a transfer to a new account");

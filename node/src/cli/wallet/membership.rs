@@ -8,8 +8,9 @@ use super::operation::{SendArgs, Sender};
 use super::role::{RoleFlag, SeedArgs};
 use super::{balances, role};
 use crate::cli::Global;
+use crate::cli::common::address::given_or_only;
 use crate::cli::exit::Failure;
-use crate::keys::KeyPair;
+use crate::keys::{KeyKind, KeyPair};
 
 /// Change a hotkey's role, or give a validator a new task-seed chain.
 #[derive(Debug, Args)]
@@ -22,9 +23,10 @@ Examples:
   ganglion serve --hotkey m1 --role validator
   ganglion serve --hotkey v1 --role miner --dry-run")]
 pub(crate) struct ServeArgs {
-    /// Hotkey that signs and holds a uid: the name of a local key, or the path of its file
-    #[arg(long, value_name = "NAME")]
-    hotkey: String,
+    /// Hotkey that signs and holds a uid: the name of a local key, or the path of its file [default,
+    /// with --role: the only local hotkey]
+    #[arg(long, value_name = "NAME", required_unless_present = "role")]
+    hotkey: Option<String>,
     /// New role [default: the current role]
     #[arg(long, value_enum)]
     role: Option<RoleFlag>,
@@ -45,6 +47,7 @@ Examples:
   ganglion deregister --hotkey m1")]
 pub(crate) struct DeregisterArgs {
     /// Hotkey that signs and holds the uid: the name of a local key, or the path of its file
+    // Required even in a home with one hotkey, so that the bare command cannot give up a uid.
     #[arg(long, value_name = "NAME")]
     hotkey: String,
     #[command(flatten)]
@@ -53,7 +56,8 @@ pub(crate) struct DeregisterArgs {
 
 pub(crate) fn serve(global: &Global, args: &ServeArgs) -> Result<(), Failure> {
     let sender = Sender::new(global, &args.send)?;
-    let (signer, row) = sender.hotkey(&args.hotkey)?;
+    let name = given_or_only(global, KeyKind::Hotkey, args.hotkey.as_deref())?;
+    let (signer, row) = sender.hotkey(&name)?;
     let is_validator = row.role == Role::Validator.name();
     let now = if is_validator { Role::Validator } else { Role::Miner };
     let role = args.role.map_or(now, Role::from);

@@ -32,7 +32,7 @@ use super::signed::Signed;
 use super::tracker::{Decision, PAUSE, Resolution, Tracker};
 use crate::api::types::{Account, Metagraph, MetagraphRow, OpCheck, Status, SubmitOp};
 use crate::api::{ApiError, Client};
-use crate::cli::common::address::local_key;
+use crate::cli::common::address::{coldkey_or_default, local_key};
 use crate::cli::common::api::{ApiArgs, with_hint};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
@@ -73,11 +73,19 @@ pub(crate) struct SendArgs {
 /// Flags of commands that sign with a coldkey.
 #[derive(Debug, Args)]
 pub(crate) struct ColdkeyArgs {
-    /// Coldkey that signs: the name of a local key, or the path of its file
-    #[arg(long, value_name = "NAME", default_value = "default")]
-    pub(crate) coldkey: String,
+    /// Coldkey that signs: the name of a local key, or the path of its file [default: the only local
+    /// coldkey, or else the one named default]
+    #[arg(long, value_name = "NAME")]
+    coldkey: Option<String>,
     #[command(flatten)]
     pub(crate) send: SendArgs,
+}
+
+impl ColdkeyArgs {
+    /// Returns the name of the coldkey that signs.
+    pub(crate) fn coldkey(&self, global: &Global) -> String {
+        coldkey_or_default(global, self.coldkey.as_deref())
+    }
 }
 
 /// The key that signs, found but not unlocked.

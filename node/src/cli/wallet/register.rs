@@ -23,7 +23,7 @@ use super::tracker::{Decision, Resolution, Tracker};
 use super::{burn, operation, role};
 use crate::api::Client;
 use crate::api::types::{Metagraph, Registration, Status};
-use crate::cli::common::address::local_key;
+use crate::cli::common::address::{given_or_only, local_key};
 use crate::cli::common::api::coldkey;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::key_cache;
@@ -65,11 +65,13 @@ Examples:
   ganglion register --burn --max-price 0.5 --hotkey m1 --coldkey treasury --dry-run")]
 pub(crate) struct RegisterArgs {
     /// Hotkey to register, which signs the work: the name of a local key, or the path of its file
+    /// [default: the only local hotkey]
     #[arg(long, value_name = "NAME")]
-    pub(crate) hotkey: String,
+    hotkey: Option<String>,
     /// Coldkey that owns the hotkey and receives its rewards: an address, or the name of a local key
+    /// [default: the only local coldkey]
     #[arg(long, value_name = "ADDRESS")]
-    pub(crate) coldkey: String,
+    coldkey: Option<String>,
     /// Role of the hotkey
     #[arg(long, value_enum, default_value_t = RoleFlag::Miner)]
     pub(crate) role: RoleFlag,
@@ -90,6 +92,16 @@ pub(crate) struct RegisterArgs {
     pub(crate) send: SendArgs,
     #[command(flatten)]
     pub(crate) consent: ConsentArgs,
+}
+
+impl RegisterArgs {
+    pub(super) fn hotkey(&self, global: &Global) -> Result<String, Failure> {
+        given_or_only(global, KeyKind::Hotkey, self.hotkey.as_deref())
+    }
+
+    pub(super) fn coldkey(&self, global: &Global) -> Result<String, Failure> {
+        given_or_only(global, KeyKind::Coldkey, self.coldkey.as_deref())
+    }
 }
 
 /// The fields of a registration, without its proof of work.
@@ -129,8 +141,8 @@ fn work(
     registration: Registration,
 ) -> Result<(), Failure> {
     let client = &sender.client;
-    let (path, public) = local_key(global, KeyKind::Hotkey, &args.hotkey)?;
-    let coldkey = coldkey(global, &args.coldkey)?;
+    let (path, public) = local_key(global, KeyKind::Hotkey, &args.hotkey(global)?)?;
+    let coldkey = coldkey(global, &args.coldkey(global)?)?;
     let receiver = Receiver::check(global, (client, &args.send), "coldkey", coldkey)?;
     let draft = Draft {
         hotkey: Hotkey::new(public),

@@ -41,7 +41,7 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
     let sender = Sender::new(global, &args.sign.send)?;
     let from = hotkey(global, &args.from)?;
     let consenter = Consenter::find(global, &args.to, &args.consent, &args.sign.send.password)?;
-    let signer = sender.coldkey(&args.sign.coldkey)?;
+    let signer = sender.coldkey(&args.sign.coldkey(global))?;
     let to = consenter.hotkey;
     let draft = Operation::RotateHotkey { from, to, consent: consent::PLACEHOLDER };
     let subnet = sender.subnet;

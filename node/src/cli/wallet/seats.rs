@@ -8,10 +8,12 @@ use serde_json::json;
 use super::balances;
 use super::operation::{ColdkeyArgs, Sender};
 use crate::api::Client;
+use crate::cli::common::address::own_hotkey;
 use crate::cli::common::api::{hotkey, units};
 use crate::cli::exit::Failure;
 use crate::cli::inspect::seats::approved;
 use crate::cli::{Global, output};
+use crate::diagnostics::Code;
 
 /// Approve the admission of a validator.
 #[derive(Debug, Args)]
@@ -19,11 +21,14 @@ use crate::cli::{Global, output};
 With committee.approval, a new validator can receive stake only once coldkeys with more than 2/3 of
 the committee's stake have approved it. It must have registered. `ganglion seats` shows who waits.
 
+A uid passes to another hotkey when its holder leaves, so scripts should give the hotkey.
+
 Examples:
+  ganglion admit 7
   ganglion admit 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu --coldkey treasury")]
 pub(crate) struct AdmitArgs {
-    /// The validator's hotkey: an address, or the name of a local key
-    #[arg(value_name = "HOTKEY")]
+    /// The validator: its hotkey's address, the name of a local key, or its uid
+    #[arg(value_name = "HOTKEY|UID")]
     validator: String,
     #[command(flatten)]
     sign: ColdkeyArgs,
@@ -42,9 +47,10 @@ pub(crate) struct RestakeArgs {
     /// Whether the pay is staked
     #[arg(value_enum)]
     switch: Switch,
-    /// Hotkey owned by the coldkey: an address, or the name of a local key
+    /// Hotkey owned by the coldkey: an address, or the name of a local key [default: the only local
+    /// hotkey]
     #[arg(long, value_name = "ADDRESS")]
-    hotkey: String,
+    hotkey: Option<String>,
     #[command(flatten)]
     sign: ColdkeyArgs,
 }
@@ -58,7 +64,11 @@ enum Switch {
 }
 
 pub(crate) fn admit(global: &Global, args: &AdmitArgs) -> Result<(), Failure> {
-    let hotkey = hotkey(global, &args.validator)?;
+    // A local key whose name is a number takes precedence.
+    let hotkey = match (hotkey(global, &args.validator), args.validator.trim().parse()) {
+        (Err(_), Ok(uid)) => validator_at(&args.sign.send.api.client(global)?, uid)?,
+        (named, _) => named?,
+    };
     send_admission(global, &args.sign, hotkey)
 }
 
@@ -68,7 +78,7 @@ pub(crate) fn send_admission(
     hotkey: Hotkey,
 ) -> Result<(), Failure> {
     let sender = Sender::new(global, &sign.send)?;
-    let signer = sender.coldkey(&sign.coldkey)?;
+    let signer = sender.coldkey(&sign.coldkey(global))?;
     sender.send(&signer, Operation::Extension(ExtensionOp::Admit { hotkey }), |sender| {
         let seats: Seats = sender.client.get("/v1/seats")?;
         let row = row_of(&seats, &hotkey);
@@ -84,11 +94,24 @@ pub(crate) fn send_admission(
     })
 }
 
+fn validator_at(client: &Client, uid: u16) -> Result<Hotkey, Failure> {
+    let seats: Seats = client.get("/v1/seats")?;
+    let Some(row) = seats.seats.iter().find(|row| row.uid == uid) else {
+        return Err(Failure::input(Code::NOT_FOUND, format!("no validator has uid {uid}"))
+            .with_hint("`ganglion seats` lists the validators."));
+    };
+
+    let invalid = |_| Failure::environment(Code::NODE_ANSWER, "the node sent an invalid hotkey");
+    let hotkey = row.hotkey.parse().map_err(invalid)?;
+    output::note(&format!("Uid {uid} is {hotkey}."));
+    Ok(hotkey)
+}
+
 pub(crate) fn restake(global: &Global, args: &RestakeArgs) -> Result<(), Failure> {
-    let hotkey = hotkey(global, &args.hotkey)?;
+    let hotkey = own_hotkey(global, args.hotkey.as_deref())?;
     let on = args.switch == Switch::On;
     let sender = Sender::new(global, &args.sign.send)?;
-    let signer = sender.coldkey(&args.sign.coldkey)?;
+    let signer = sender.coldkey(&args.sign.coldkey(global))?;
     sender.send(&signer, Operation::Extension(ExtensionOp::Restake { hotkey, on }), |_| {
         let form = if on { "stake" } else { "balance" };
         let text = format!("From the next epoch on, the validator's pay becomes {form}.");

@@ -10,6 +10,7 @@ use super::describe::percent;
 use super::receiver::hotkey_role;
 use crate::api::account_history::Earnings;
 use crate::api::types::{Account, Waiting};
+use crate::cli::common::address::coldkey_or_default;
 use crate::cli::common::api::{ApiArgs, Rows, coldkey, short, short_units, units, with_hint};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
@@ -31,9 +32,9 @@ Examples:
   ganglion wallet treasury --json
   ganglion wallet 5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu")]
 pub(crate) struct WalletArgs {
-    /// Coldkey: an address, or the name of a local key
-    #[arg(default_value = "default")]
-    coldkey: String,
+    /// Coldkey: an address, or the name of a local key [default: the only local coldkey, or else the
+    /// one named default]
+    coldkey: Option<String>,
     /// Show unbonding entries from this release epoch on
     #[arg(long, value_name = "EPOCH", default_value_t = 0)]
     from: u64,
@@ -47,7 +48,7 @@ pub(crate) struct WalletArgs {
 pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     let freshness = Freshness::of(&client);
-    let coldkey = coldkey(global, &args.coldkey)?;
+    let coldkey = coldkey(global, &coldkey_or_default(global, args.coldkey.as_deref()))?;
     let path = format!("/v1/accounts/{coldkey}?from={}", args.from);
     let value = client.get_value(&path);
     if value.as_ref().is_err_and(|error| error.status() == Some(404))
