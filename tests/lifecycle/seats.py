@@ -24,7 +24,8 @@ def seat(node: Operator, of: Operator) -> Any:
 def launch(root: Path, operators: dict[str, Operator]) -> None:
     v1 = operators["v1"]
     tables = "".join(operators[name].entry(is_validator=True) for name in FOUNDERS)
-    tables += f'[[account]]\ncoldkey = "{operators["new"].coldkey}"\nbalance = 9000\n'
+    for name in ("new", "late"):
+        tables += f'[[account]]\ncoldkey = "{operators[name].coldkey}"\nbalance = 9000\n'
     (root / "entries.toml").write_text(tables)
     manifest = str(root / "subnet.toml")
     v1.call(
@@ -32,10 +33,11 @@ def launch(root: Path, operators: dict[str, Operator]) -> None:
         *("--epoch-length", "2s", "--genesis-in", "5s", "--out", manifest),
         *("--absence-epochs", "8", "--approval"),
     )
-    for one in operators.values():
+    started = [operators[name] for name in (*FOUNDERS, "new")]
+    for one in started:
         one.init(manifest, v1)
         one.start("run")
-    until("the subnet runs", lambda: all(one.get("status")["epoch"] for one in operators.values()))
+    until("the subnet runs", lambda: all(one.get("status")["epoch"] for one in started))
 
 
 def absence(v1: Operator, v4: Operator) -> None:
@@ -70,15 +72,50 @@ def admission(founders: list[Operator], new: Operator) -> None:
     expect("nothing is lost", new.get(f"accounts/{new.coldkey}")["total_rao"] > 8999 * UNIT)
 
 
+def joining(members: list[Operator], late: Operator) -> None:
+    def has_logged(text: str) -> bool:
+        return text in (late.home / "log").read_text()
+
+    line = members[0].call("subnet", "invite").strip()
+    command = ("join", line, "--validate", "--hotkey", "h", "--burn", "--max-price", "9", "--yes")
+    late.start(*command, "--stake", "50")
+    until("join names the command that admits", lambda: has_logged(f"admit {late.hotkey}"))
+    expect(
+        "it has neither joined nor failed", not has_logged("Joined.") and not has_logged("error[")
+    )
+
+    uid = str(seat(late, late)["uid"])
+    expect("an unknown uid is refused", "uid 99" in members[0].attempt("admit", "99").stderr)
+    for one in members:
+        print(one.call("admit", uid))
+    until("once admitted by its uid, it joins", lambda: has_logged("Joined."))
+    until("it has staked", lambda: seat(late, late)["stake_rao"] == 50 * UNIT)
+
+    # Without a terminal, an encrypted coldkey cannot stake.
+    late.stop()
+    (late.home / "log").unlink()
+    secret = late.call("keys", "export", "c", "--role", "coldkey")
+    for name, text in (("secret", secret), ("password", "correct horse")):
+        (late.home / name).touch(0o600)
+        (late.home / name).write_text(text)
+    files = ("--mnemonic-file", "secret", "--password-file", "password")
+    late.call("keys", "import", "--role", "coldkey", "--name", "c", "--force", *files)
+    late.start(*command, "--stake", "60")
+    until("a failed step is reported", lambda: has_logged("Joining is incomplete"))
+    expect("and not as a success", not has_logged("Joined."))
+    late.stop()
+
+
 def main() -> None:
-    with homes(binary_argument(__doc__), *FOUNDERS, "new") as (root, operators):
-        *founders, new = operators.values()
+    with homes(binary_argument(__doc__), *FOUNDERS, "new", "late") as (root, operators):
+        *founders, new, late = operators.values()
         v1 = founders[0]
         launch(root, operators)
         absence(v1, founders[3])
         admission(founders, new)
         print(v1.call("restake", "on", "--hotkey", "h", "--coldkey", "c"))
         until("dividends are restaked", lambda: seat(v1, v1)["stake_rao"] > 1000 * UNIT)
+        joining([*founders[:3], new], late)
         print(v1.call("seats"))
 
 

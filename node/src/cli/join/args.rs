@@ -44,7 +44,7 @@ pub(crate) struct JoinArgs {
     /// Validate, by default with the subnet's own validator
     #[arg(long)]
     pub(super) validate: bool,
-    /// Wait until the coldkey has funds, then raise its stake on this validator to UNITS
+    /// Wait for funds and admission, then raise the coldkey's stake on this validator to UNITS
     #[arg(long, value_name = "UNITS", requires = "validate")]
     pub(super) stake: Option<Rao>,
     /// Enter this file or directory into the subnet's competition

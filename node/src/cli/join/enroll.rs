@@ -18,6 +18,7 @@ use crate::cli::common::{key_cache, syncing};
 use crate::cli::compete::submit;
 use crate::cli::develop::worker::self_test;
 use crate::cli::exit::Failure;
+use crate::cli::inspect::seats::approved;
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::operation::unless_busy;
 use crate::cli::wallet::receiver::account;
@@ -176,8 +177,14 @@ impl Enrollment {
             }
         }
         self.enter_track(client)?;
+
+        let mut is_complete = true;
+        let mut go_on = |failure: Failure| {
+            self.warn(&failure);
+            is_complete = false;
+        };
         if let Some(name) = &self.args.name {
-            self.publish_name(client, name).unwrap_or_else(|failure| self.warn(&failure));
+            self.publish_name(client, name).unwrap_or_else(&mut go_on);
         }
         let dir = &self.config.data_dir;
         let staked = match self.args.stake {
@@ -186,7 +193,7 @@ impl Enrollment {
             }
             _ => self.stake(client),
         };
-        staked.unwrap_or_else(|failure| self.warn(&failure));
+        staked.unwrap_or_else(&mut go_on);
         let submitted = match &self.args.submit {
             Some(path) if self.args.once => {
                 let digest = submit::digest_of(client, path)?;
@@ -197,8 +204,13 @@ impl Enrollment {
         };
         match submitted {
             // Validators may still need this node for the submission that is on trial or leads.
-            Err(failure) if failure.has_code(Code::RULE_FROZEN) => self.warn(&failure),
+            Err(failure) if failure.has_code(Code::RULE_FROZEN) => go_on(failure),
             other => other?,
+        }
+
+        if !is_complete {
+            output::note("Joining is incomplete: a step failed. The same command tries it again.");
+            return Ok(());
         }
         output::note("Joined. The node runs until Ctrl-C; the same command starts it again.");
         if crate::cli::service::has_systemd() {
@@ -401,24 +413,43 @@ impl Enrollment {
         if is_set { Ok(()) } else { self.send_name(client, name) }
     }
 
+    /// Checks whether this validator may receive stake.
+    fn admission(&self, client: &Client) -> Result<Step<()>, Failure> {
+        let seats: Seats = unless_busy(|| client.get("/v1/seats"))?;
+        if !seats.approval {
+            return Ok(Step::Done(()));
+        }
+
+        let hotkey = self.hotkey.to_string();
+        let Some(seat) = seats.seats.iter().find(|seat| seat.hotkey == hotkey) else {
+            let message = "cannot stake: the hotkey is no longer registered as a validator";
+            return Err(Failure::check(Code::RULE_NOT_REGISTERED, message));
+        };
+        if seat.admitted {
+            return Ok(Step::Done(()));
+        }
+
+        Ok(Step::Waiting(format!(
+            "This validator awaits admission: {} of the committee's stake approve, and more than \
+             two thirds must. Each member runs `ganglion review`, or `ganglion admit {hotkey}`.",
+            approved(&seats, seat)
+        )))
+    }
+
     /// Raises a validator's own stake to `--stake`, counting what is queued.
     fn stake(&self, client: &Client) -> Result<(), Failure> {
         let row = self.member(client)?.filter(|row| row.role == Role::Validator.name());
         let Some(row) = row else { return Ok(()) };
-        let seats = client.get::<Seats>("/v1/seats").unwrap_or_default();
-        if seats.approval && seats.seats.iter().any(|seat| seat.uid == row.uid && !seat.admitted) {
-            let message = format!(
-                "this validator can stake once the committee's members have run `ganglion admit {} \
-                 --coldkey NAME`",
-                self.hotkey
-            );
-            let hint = "Then repeat this command with --stake, or run `ganglion stake`.";
-            if self.args.stake.is_none() {
-                output::note(&format!("Note: {message}. {hint}"));
-                return Ok(());
-            }
-            return Err(Failure::input(Code::RULE_NOT_ADMITTED, message).with_hint(hint));
+
+        if self.args.stake.is_some() {
+            poll(client, |_| self.admission(client))?;
+        } else if let Step::Waiting(text) = self.admission(client)? {
+            output::note(&format!(
+                "{text} Then repeat this command with --stake, or run `ganglion stake`."
+            ));
+            return Ok(());
         }
+
         let queued =
             account(client, &row.coldkey)?.into_iter().flat_map(|account| account.entering);
         let queued: u64 =
