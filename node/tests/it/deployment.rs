@@ -177,6 +177,25 @@ fn a_service_runs_where_its_worker_command_was_given() {
 }
 
 #[test]
+fn a_node_warns_if_it_starts_elsewhere_than_its_worker_command_was_given() {
+    let home = Ganglion::new();
+    crate::process::subnet_of_two(&home, "10s");
+    let (_, api) = Node::init(&home, "m", "m", &["--worker-command", "cat"]);
+    let log = || {
+        let node = Node::run(&home, "m", &api, &[]);
+        node.until("its API", |node| node.get("/v1/status").is_some());
+        node.log()
+    };
+    assert!(!log().contains("its command was given in"));
+
+    std::fs::create_dir(home.path("model")).unwrap();
+    let given = home.path("model").display().to_string();
+    home.file("home/nodes/m/working-directory", &format!("{given}\n"), 0o644);
+    let node = Node::run(&home, "m", &api, &[]);
+    node.until_logged(&format!("its command was given in {given}."));
+}
+
+#[test]
 fn reports_missing_package_worker_and_broken_sandbox() {
     let home = Ganglion::new();
     crate::process::subnet_of_two(&home, "10s");

@@ -163,6 +163,7 @@ pub(crate) fn serve(
     crate::cli::join::founding::forget_new_key(global, &hotkey.hotkey());
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);
+    crate::cli::service::directory::warn_if_elsewhere(&config);
     let runtime = runtime()?;
     runtime.spawn(suppressed.report());
     if behaviour != Behaviour::Honest {

@@ -1,6 +1,6 @@
-//! The directory in which a service runs the operator's own worker, which may open relative paths.
+//! The directory of the operator's own worker, which may open relative paths.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use crate::cli::exit::Failure;
 use crate::config::{Config, Source, Worker};
@@ -27,8 +27,32 @@ pub(super) fn of_worker(config: &Config) -> Option<PathBuf> {
     if !matches!(config.worker, Worker::Command(_)) {
         return None;
     }
+    recorded(config).or_else(|| std::env::current_dir().ok())
+}
+
+/// Returns the directory in which the stored worker command was given, if it still exists.
+fn recorded(config: &Config) -> Option<PathBuf> {
     let text = files::read_text(&config.data_dir.join(FILE), 8 << 10).unwrap_or_default();
     let recorded = PathBuf::from(text.trim_end_matches('\n'));
     let applies = matches!(source(config), Some(Source::File { .. })) && recorded.is_dir();
-    if applies { Some(recorded) } else { std::env::current_dir().ok() }
+    applies.then_some(recorded)
+}
+
+/// Warns if the worker will run in another directory than the one in which its command was given.
+/// The node does not change to that one, because operators may rely on the current directory.
+pub(crate) fn warn_if_elsewhere(config: &Config) {
+    let Worker::Command(words) = &config.worker else { return };
+    let Some(given) = recorded(config) else { return };
+    let Ok(here) = std::env::current_dir() else { return };
+
+    // Such a command was stored with a `cd`, or gets the directory as an argument.
+    let names_it = words.iter().any(|word| given == Path::new(word));
+    if !names_it && given.canonicalize().is_ok_and(|given| given != here) {
+        tracing::warn!(
+            "the worker runs in {}, but its command was given in {}. If it opens files by relative \
+             paths, start the node there",
+            here.display(),
+            given.display()
+        );
+    }
 }
