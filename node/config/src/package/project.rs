@@ -138,21 +138,44 @@ impl std::fmt::Display for PythonVersion {
 }
 
 fn python(found: &Found<'_>) -> Result<PythonVersion, String> {
-    let text = found.as_str().unwrap_or_default().trim();
+    let Some(text) = found.as_str().map(str::trim) else {
+        // TOML reads 3.10 as 3.1, so the number is no basis for a suggestion.
+        return Err(python_rule("must be a version in quotes", ""));
+    };
     let version = text.strip_prefix(">=").or(text.strip_prefix("==")).unwrap_or(text);
     let minor = version.trim().strip_prefix("3.").and_then(|minor| minor.parse().ok());
-    let minor = minor.ok_or_else(|| python_rule(text))?;
+    let minor = minor.ok_or_else(|| python_rule(unsupported_part(text), text))?;
     Ok(PythonVersion { minor, or_later: text.starts_with(">=") })
 }
 
-/// Shows the accepted forms of the version in `text`. Others, such as `~=3.11`, are not accepted,
-/// because nodes of release 0.3.0 could not read the package.
-fn python_rule(text: &str) -> String {
-    let versions = text.split(|c: char| !c.is_ascii_digit() && c != '.');
+/// Names what is wrong with a requirement. Forms such as `~=3.11` are not accepted, because
+/// released nodes could not read the package.
+fn unsupported_part(text: &str) -> &'static str {
+    let version = text.trim_start_matches(['>', '=', ' ']);
+    if text.contains(['<', ',', '!']) {
+        "cannot have an upper bound or several conditions"
+    } else if text.starts_with(['~', '^', '>', '=']) && !matches!(text.get(..2), Some(">=" | "=="))
+    {
+        "cannot have an operator other than >= or =="
+    } else if version.starts_with("3.") && version.split('.').count() > 2 {
+        "cannot have a patch version or a wildcard"
+    } else {
+        "must be a minor version of Python 3"
+    }
+}
+
+/// Adds to `rule` the accepted forms of the lowest version that `text` allows.
+fn python_rule(rule: &str, text: &str) -> String {
+    let lower_bounds = text.split(',').filter(|condition| !condition.contains(['<', '!']));
+    let versions =
+        lower_bounds.flat_map(|bound| bound.split(|c: char| !c.is_ascii_digit() && c != '.'));
     let minors = versions
         .filter_map(|version| version.strip_prefix("3.")?.split('.').next()?.parse::<u8>().ok());
-    let minor = minors.min().unwrap_or(12);
-    format!("must be a version in quotes, such as \"3.{minor}\" or \">=3.{minor}\"")
+
+    match minors.min() {
+        Some(minor) => format!("{rule}: write \"3.{minor}\" or \">=3.{minor}\""),
+        None => format!("{rule}: write it like \"3.12\" or \">=3.11\""),
+    }
 }
 
 fn description(found: &Found<'_>) -> Result<String, String> {
@@ -240,6 +263,28 @@ mod tests {
         assert_eq!(project.description.as_deref(), Some("Forecasts"));
         assert_eq!(project.requirements.as_deref(), Some("r.txt"));
         assert_eq!(project.links[0], ("source".into(), "https://b.example".into()));
+    }
+
+    #[test]
+    fn a_python_requirement_is_refused_with_its_unsupported_part_and_a_replacement() {
+        for (value, part, replacement) in [
+            ("'>=3.10,<3.13'", "upper bound", r#"write "3.10" or ">=3.10""#),
+            ("'<3.10'", "upper bound", "write it like"),
+            ("'3.11.7'", "patch version", r#"write "3.11""#),
+            ("'>=3.11.7'", "patch version", r#"">=3.11""#),
+            ("'3.11.*'", "wildcard", r#"write "3.11""#),
+            ("'~=3.11'", "operator", r#"write "3.11""#),
+            ("'^3.10'", "operator", r#"">=3.10""#),
+            ("'>3.9'", "operator", r#"">=3.9""#),
+            ("'2.7'", "Python 3", "write it like"),
+            ("''", "Python 3", "write it like"),
+            ("3.10", "in quotes", "write it like"),
+        ] {
+            let text = format!("python = {value}");
+            let problems = Project::parse(FILE_NAME, &text).unwrap_err().to_string();
+            assert!(problems.contains(part) && problems.contains(replacement), "{problems}");
+            assert_eq!(problems.contains("in quotes"), value == "3.10", "{problems}");
+        }
     }
 
     #[test]
