@@ -219,9 +219,11 @@ fn low_stake_warning(now: &Snapshot, condition: &Condition) -> Option<String> {
 }
 
 fn missed_warning(now: &Snapshot) -> Option<String> {
-    let count = now.missed.len();
     let last = now.missed.last()?;
-    Some(format!("{count} epochs were missed since the node started, the last was {last}"))
+    Some(match now.missed.len() {
+        1 => format!("1 epoch was missed since the node started: epoch {last}"),
+        count => format!("{count} epochs were missed since the node started, the last was {last}"),
+    })
 }
 
 fn needs_worker(now: &Snapshot) -> bool {

@@ -298,6 +298,9 @@ fn readiness_lists_reasons_with_hints() {
         assert!(all.contains(expected), "{expected} in {all}");
     }
     assert!(bad.warnings.iter().any(|warning| warning.contains("2 epochs were missed")));
+
+    world.view.update(|view| view.missed.truncate(1));
+    assert!(ready(503).warnings.iter().any(|warning| warning.contains("1 epoch was missed")));
 }
 
 fn submit(world: &World, item: &Item) -> Result<SubmittedOp, ApiError> {

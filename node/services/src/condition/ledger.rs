@@ -33,20 +33,17 @@ fn concentration(state: &State) -> Option<(Level, String)> {
     members.sort_by_key(|(_, member)| Reverse(member.stake));
     let percent = |rao: u64| rao as f64 * 100.0 / total as f64;
     let named = members.iter().map(|(uid, member)| {
-        format!(
-            "Validator uid {uid} ({}) has {:.1} % of the committee's stake: {:.1} % its own \
-             and {:.1} % delegated.",
-            member.hotkey,
-            percent(member.stake.get()),
-            percent(member.stake.get().saturating_sub(state.delegated(*uid).get())),
-            percent(state.delegated(*uid).get())
-        )
+        let delegated = match state.delegated(*uid).get() {
+            0 => String::new(),
+            rao => format!(" ({:.1} % is delegated)", percent(rao)),
+        };
+        format!("uid {uid} has {:.1} %{delegated}", percent(member.stake.get()))
     });
     let named: Vec<String> = named.collect();
     let text = format!(
-        "{} With a third, one validator's absence halts the subnet. Add stake to the others, or \
-         ask delegators to move.",
-        named.join(" ")
+        "Of the committee's stake, {}. With a third, one validator's absence halts the subnet. \
+         Add stake to the others, or ask delegators to move.",
+        named.join(", ")
     );
     (!named.is_empty()).then_some((Level::Warning, text))
 }
@@ -84,9 +81,14 @@ mod tests {
         assert_eq!(concentration(&staked(&[80, 10, 10])), None);
         assert_eq!(concentration(&staked(&[20, 30, 30, 20])), None);
         let (_, text) = concentration(&staked(&[20, 31, 29, 20])).unwrap();
-        assert_eq!(text.matches("Validator uid").count(), 1);
-        assert!(text.starts_with("Validator uid 1 "), "{text}");
-        assert!(text.contains("31.0 % its own and 0.0 % delegated"), "{text}");
+        assert!(text.starts_with("Of the committee's stake, uid 1 has 31.0 %. With"), "{text}");
+    }
+
+    #[test]
+    fn several_large_members_share_one_sentence_without_addresses() {
+        let (_, text) = concentration(&staked(&[31, 33, 32, 4])).unwrap();
+        let shares = "stake, uid 1 has 33.0 %, uid 2 has 32.0 %, uid 0 has 31.0 %. With";
+        assert!(text.contains(shares), "{text}");
     }
 
     #[test]
