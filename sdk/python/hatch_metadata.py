@@ -1,4 +1,7 @@
-"""Completes the metadata of the three wheels."""
+"""Completes the metadata of the three wheels.
+
+Each package has an identical copy, because a source package contains only its own directory.
+"""
 
 import os
 import re
@@ -23,11 +26,9 @@ class ReleaseHook(MetadataHookInterface):
         if extras := self.config.get("optional-dependencies"):
             metadata["optional-dependencies"] = {name: pinned(extras[name]) for name in extras}
 
-        readme = Path(self.root, "README.md").resolve()
-        text = readme.read_text("utf-8")
+        text = Path(self.root, "README.md").read_text("utf-8")
         if source := os.environ.get("GANGLION_SOURCE_URL"):
-            repository = Path(__file__).resolve().parents[2]
-            page = f"{source}/{readme.relative_to(repository).as_posix()}"
+            page = f"{source}/{self.config['directory']}/README.md"
             text = RELATIVE_LINK.sub(lambda link: urljoin(page, link[0]), text)
             metadata["urls"] = {
                 "Homepage": f"{source}/README.md",
