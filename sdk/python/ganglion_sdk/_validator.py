@@ -1,12 +1,15 @@
 """The `make_task` and `score` methods."""
 
+import contextlib
 import hashlib
+import json
 import math
 import random
-from dataclasses import asdict, dataclass, replace
+from collections.abc import Iterable, Mapping
+from dataclasses import asdict, dataclass, fields, is_dataclass, replace
 from typing import Any, get_args, get_origin
 
-from . import _json
+from . import _json, _pydantic
 from ._call import reraise_interrupt
 from ._function import Function, encoder
 from ._hints import Mismatch, converter
@@ -23,6 +26,8 @@ _REASON_BYTES = 256
 _METRIC_MAX = 1e30
 # With error codes, this replaces the description of a mismatch, which can quote the answer.
 _MISMATCH = "invalid answer: it does not have the expected type"
+# Only a worker's first tasks are searched for dict keys, because that is slow for large ones.
+_KEY_CHECKS = 4
 
 
 @dataclass
@@ -127,10 +132,63 @@ def score_result(
     return result
 
 
+def _count_other_keys(value: Any) -> int:
+    """Returns how many dict keys in `value` are not strings."""
+    count, pending, seen = 0, [value], set[int]()
+    while pending:
+        item = pending.pop()
+        if id(item) in seen:
+            continue
+        seen.add(id(item))
+
+        children: Iterable[Any] = ()
+        if isinstance(item, Mapping):
+            count += sum(not isinstance(key, str) for key in item)
+            children = item.values()
+        elif isinstance(item, list | tuple):
+            children = item
+        elif is_dataclass(item):
+            children = [getattr(item, field.name) for field in fields(item)]
+        elif _pydantic.is_model(type(item)):
+            children = vars(item).values()
+        pending += [child for child in children if not isinstance(child, str | int | float)]
+    return count
+
+
+class _KeyCheck:
+    """Warns once if a part of a task has dict keys that its reader gets as strings."""
+
+    def __init__(self, name: str, hint: Any) -> None:
+        self._name, self._hint = name, hint
+        self._tasks_left = _KEY_CHECKS
+
+    def check(self, value: Any, encoded: bytes) -> None:
+        """Compares `value` with what the reader's hint makes of its JSON form."""
+        if self._tasks_left <= 0:
+            return
+        self._tasks_left -= 1
+
+        # The check must not fail a task; the reader reports a hint that does not fit.
+        with contextlib.suppress(Exception):
+            sent = _count_other_keys(value)
+            if not sent:
+                return
+            received = converter(self._hint, self._name)(json.loads(encoded))
+            if _count_other_keys(received) < sent:
+                self._tasks_left = 0
+                log(
+                    f"warning: a task's {self._name} has dict keys that are not strings, and JSON "
+                    'turns them into strings: 1 arrives as "1". Use string keys, or give the '
+                    "parameter that receives it a type hint such as dict[int, float]"
+                )
+
+
 class TaskMaker:
     """Answers `make_task` calls. With `episodes`, each secret also has the episode's seed."""
 
-    def __init__(self, function: Function | None, *, episodes: bool) -> None:
+    def __init__(
+        self, function: Function | None, judge: Function | None, *, episodes: bool
+    ) -> None:
         self._function, self._episodes = function, episodes
         hint = function.result_hint if function else Any
         hints = get_args(hint)
@@ -139,6 +197,14 @@ class TaskMaker:
         self._read_params = converter(_Draw, "params")
         self._encode_input = encoder(hints[0], "input")
         self._encode_secret = encoder(hints[1], "secret")
+
+        # The judge takes (answer or rng, secret, input). A miner's hint is unknown here, so the
+        # result's hint stands in for an argument that the judge does not take.
+        taken = judge.hints[1:] if judge else []
+        secret_hint = taken[0] if taken else hints[1]
+        input_hint = taken[1] if len(taken) > 1 else hints[0]
+        self._input_keys = _KeyCheck("input", input_hint)
+        self._secret_keys = _KeyCheck("secret", secret_hint)
 
     def make_task(self, params: dict[str, Any], context: Context) -> bytes:
         """Returns the encoded result of the call."""
@@ -160,7 +226,10 @@ class TaskMaker:
         task = self._function(replace(context, index=index), task_rng(draw.seed, draw.round, index))
         if not isinstance(task, tuple) or len(task) != 2:
             raise TypeError(f"{self._function.name} must return a tuple (input, secret)")
-        return self._encode_input(task[0]), self._encode_secret(task[1])
+        input, secret = self._encode_input(task[0]), self._encode_secret(task[1])
+        self._input_keys.check(task[0], input)
+        self._secret_keys.check(task[1], secret)
+        return input, secret
 
 
 class Scorer:

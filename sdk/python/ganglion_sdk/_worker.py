@@ -106,7 +106,8 @@ class Worker:
         if play and len(play.hints) > 1 and "make_task" not in marked:
             raise DefinitionError(f"{play.name} takes a secret, so it needs a @make_task function")
         draw = functions.get("make_task")
-        self._maker = TaskMaker(draw, episodes=bool(play)) if score or play else None
+        judge = play or score
+        self._maker = TaskMaker(draw, judge, episodes=bool(play)) if judge else None
         self.environment = Environment(play, error_codes=codes) if play else None
         self._scorer = Scorer(score, may_defer=weighs, error_codes=codes) if score else None
         self._weigher = Weigher(functions["weigh"]) if weighs else None

@@ -2,7 +2,9 @@
 
 import hashlib
 import random
+import re
 from pipes import DEEP_JSON, SEED
+from typing import Any
 
 import pytest
 
@@ -39,6 +41,48 @@ def test_sets_are_drawn_alike_in_every_process(script, launch):
         worker = launch(path, PYTHONHASHSEED=hash_seed)
         worker.hello(role="validator")
         assert worker.tasks(1)["result"]["tasks"][0]["input"] == list("abcdef")
+
+
+KEYED = """
+import dataclasses
+
+@dataclasses.dataclass
+class Ratings:
+    typed: dict[int, int]
+    untyped: dict
+
+@g.make_task
+def draw(rng): return {task}
+
+@g.score
+def score(answer, secret{hint}): return 1
+"""
+
+
+@pytest.mark.parametrize(
+    ("task", "hint", "warned"),
+    [
+        ("0, {1: 2}", "", ["secret"]),
+        ("0, [{'a': {1.5: 2}}]", ": list[dict]", ["secret"]),
+        ("0, Ratings({1: 2}, {3: 4})", ": Ratings", ["secret"]),
+        ("{1: 2}, {None: 2}", "", ["input", "secret"]),
+        ("0, {1: 2}", ": dict[int, int]", []),
+        ("0, Ratings({1: 2}, {'3': 4})", ": Ratings", []),
+        ("{1: 2}, {'1': 2}", ", input: dict[int, int]", []),
+    ],
+)
+def test_keys_that_arrive_as_strings_are_warned_of_once(
+    start: Any, task: str, hint: str, warned: list[str]
+) -> None:
+    worker = start(KEYED.format(task=task, hint=hint), role="validator")
+    assert len(worker.tasks(3)["result"]["tasks"]) == 3
+    worker.finish()
+    assert re.findall(r"a task's (\w+) has dict keys that are not", worker.log()) == warned
+
+
+def test_the_warning_about_keys_leaves_the_task_as_it_was(start: Any) -> None:
+    worker = start(KEYED.format(task="{1: 2}, {3: 4}", hint=""), role="validator")
+    assert worker.tasks(1)["result"]["tasks"] == [{"input": {"1": 2}, "secret": {"3": 4}}]
 
 
 def test_make_task_must_return_a_pair(start):
