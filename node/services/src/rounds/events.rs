@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use ganglion_base::units::now_ms;
 use ganglion_consensus::internal::TrackState;
 use ganglion_subnet::{Absence, MarkOutcome, MinerScore, RoundEvent, Schedule, VoidReason};
 use ganglion_types::{Epoch, Role, Uid};
@@ -47,8 +48,9 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
             let (next, closes) = view.read(|now| (now.state.next_epoch().next(), now.deadline));
             reserve(view, next, closes.map_or_else(Instant::now, Instant::from));
             if dropped > 0 && view.worker().is_some() {
+                let validators = if dropped == 1 { "validator" } else { "validators" };
                 let message = format!(
-                    "the answers to {dropped} validators missed the commit: this machine is overloaded"
+                    "the answers to {dropped} {validators} missed the commit: this machine is overloaded"
                 );
                 update(view, |round| round.problem(Cause::Late, message));
             }
@@ -56,7 +58,9 @@ pub fn on_event(view: &View, clock: Clock, event: RoundEvent) {
         RoundEvent::AnswersSent => update(view, |round| round.sent = true),
         RoundEvent::NoTasks(reason) => update(view, |round| {
             if !round.has_problems() {
-                round.problem(Cause::NoTasks, format!("this validator sent no tasks: {reason}"));
+                let since = round.since_start();
+                let message = format!("this validator sent no tasks{since}: {reason}");
+                round.problem(Cause::NoTasks, message);
             }
         }),
         RoundEvent::Absent(miners) => update(view, |round| {
@@ -79,7 +83,9 @@ fn open(view: &View, epoch: Epoch, at: Instant) {
     let is_idle = state.hyperparameters().extensions.external_weights
         || (role == Some(Role::Miner) && is_competition(view));
     if !is_idle && (role.is_some() || view.worker().is_some()) {
-        view.rounds().open(Round::new(&state, role));
+        let mut round = Round::new(&state, role);
+        round.first_opened_ms = view.read(|now| now.result.is_none()).then(now_ms);
+        view.rounds().open(round);
     }
     let Some(worker) = view.worker() else { return };
     match role {
@@ -227,13 +233,20 @@ pub fn finish(view: &View, epoch: Epoch, peers: impl FnOnce() -> usize) {
     let current = current_problem(view, peers());
     let unpaid = view.read(|now| Some(now.result.as_ref()?.row(now.uid()?)?.incentive == 0));
     let reason = Unpaid::of(view);
+    let closed_ms = view.state().chain().time;
     let mut rounds = view.rounds().rounds();
     let faultless = |round: &&Round| round.mined.answered > 0 && round.has_only(Cause::NoIncentive);
     let streak = rounds.iter().rev().take_while(faultless).count();
     let is_newcomer = rounds.iter().all(|round| round.role.is_none());
     let Some(round) = rounds.back_mut() else { return };
-    round.finish();
     let idle = round.mined.batches == 0 && round.validated.tasks == 0 && !round.sent;
+    // A restarted node opens the round after its stored epoch, which may be long over.
+    if idle && round.first_opened_ms.is_some_and(|opened_ms| closed_ms < opened_ms) {
+        rounds.pop_back();
+        return;
+    }
+
+    round.finish();
     if idle && let Some((cause, message)) = current {
         round.problem(cause, message);
     }

@@ -44,6 +44,9 @@ pub struct Round {
     /// The node's role; `None` if it has a worker but no uid.
     pub(super) role: Option<Role>,
     pub(super) finished: bool,
+    /// When the record was opened, in Unix milliseconds, if it is the first of this process. An
+    /// earlier process may have played that round.
+    pub(super) first_opened_ms: Option<u64>,
     problems: Vec<(Cause, String)>,
     pub(super) mined: MinerRound,
     /// Whether the miner's answers were published.
@@ -91,6 +94,7 @@ impl Round {
             epoch: state.next_epoch(),
             role,
             finished: false,
+            first_opened_ms: None,
             problems: Vec::new(),
             mined: MinerRound::default(),
             sent: false,
@@ -238,13 +242,23 @@ impl Round {
         own.chain(own_scores::round_problem(self)).collect()
     }
 
+    /// Qualifies a claim that nothing happened, which this process cannot know of its first round.
+    pub(super) const fn since_start(&self) -> &'static str {
+        if self.first_opened_ms.is_some() { " since the node started" } else { "" }
+    }
+
     pub(super) fn summary(&self) -> String {
         match self.role {
             Some(Role::Miner) if self.sent && self.mined.batches == 0 => {
                 "sent the answers from before the restart".into()
             }
+            Some(Role::Miner) if self.mined.batches == 0 => {
+                format!("no tasks received{}", self.since_start())
+            }
             Some(Role::Miner) => miner_summary(&self.mined),
-            Some(Role::Validator) if self.validated.tasks == 0 => "no tasks made".into(),
+            Some(Role::Validator) if self.validated.tasks == 0 => {
+                format!("no tasks made{}", self.since_start())
+            }
             Some(Role::Validator) if !self.finished && self.validated.scored_tasks == 0 => {
                 format!("{} tasks sent, not scored yet", self.validated.tasks)
             }
@@ -306,9 +320,6 @@ impl Round {
 fn miner_summary(mined: &MinerRound) -> String {
     let MinerRound { batches, tasks, answered, late, too_large, failed, bundles, fetched_by } =
         mined;
-    if *batches == 0 {
-        return "no tasks received".into();
-    }
     let validators = if *batches == 1 { "validator" } else { "validators" };
     let mut text = format!("{answered} of {tasks} tasks from {batches} {validators} answered");
     for (count, what) in [(late, "late"), (too_large, "too large"), (failed, "failed")] {

@@ -80,6 +80,26 @@ fn notice(miner: &View, validator: u8, row: proto::ScoreRow) -> Option<(Level, S
 }
 
 #[test]
+fn a_started_node_does_not_report_on_a_round_that_ended_before() {
+    for (is_over, summaries) in
+        [(true, &[][..]), (false, &["no tasks received since the node started"])]
+    {
+        let view = View::new(hotkey(MINER), genesis(true));
+        let state = close(&view.state(), Vec::new()).state;
+        let closed_ms = state.chain().time;
+        let mut round = Round::new(&view.state(), Some(Role::Miner));
+        round.first_opened_ms = Some(if is_over { closed_ms + 1 } else { closed_ms - 1 });
+        view.rounds().open(round);
+
+        view.update(|now| now.state = state);
+        events::finish(&view, Epoch::new(1), || 1);
+        let reports = view.rounds().reports(ROUNDS_MAX);
+        let found: Vec<_> = reports.iter().map(|report| report.summary.as_str()).collect();
+        assert_eq!(found, summaries);
+    }
+}
+
+#[test]
 fn serves_scores_only_after_the_weights_are_revealed() {
     let validator = node(1);
     score(&validator, 250_000, "too short");
