@@ -92,6 +92,9 @@ pub(super) fn record(seen: &mut Observation, name: &str, rounds: &Rounds) {
 /// Records the miners that a validator scored zero.
 fn record_miners(seen: &mut Observation, validator: &str, round: &RoundReport) {
     let miners = round.validator.iter().flat_map(|report| &report.miners);
+    let has_winner = miners.clone().any(|miner| miner.score.is_some_and(|score| score > 0.0));
+    let doubt = if has_winner { "" } else { "; no miner scored, so the scorer may be at fault" };
+
     for miner in miners.filter(|miner| miner.score.is_some_and(|score| score <= 0.0)) {
         let node = seen.nodes.iter_mut().find(|node| node.record.hotkey == miner.hotkey);
         let Some(node) = node else { continue };
@@ -99,7 +102,7 @@ fn record_miners(seen: &mut Observation, validator: &str, round: &RoundReport) {
             let message = format!("{validator} reports: {problem}");
             add(node, round.epoch, REPORTED_BY_VALIDATOR, &message);
         } else {
-            let message = format!("{validator} scored all its {} answers 0", miner.answered);
+            let message = format!("{validator} scored all its {} answers 0{doubt}", miner.answered);
             add(node, round.epoch, SCORED_ZERO, &message);
         }
     }
@@ -228,6 +231,24 @@ mod tests {
         assert_eq!(shown, SIMILAR_WARNINGS_MAX + 1);
         let drops = ["dropped uid 1 (4 %): a", "dropped uid 1 (5 %): a", "dropped uid 2 (5 %): a"];
         assert_eq!(drops.map(is_shown), [true, false, true]);
+    }
+
+    #[test]
+    fn the_scorer_is_suspected_only_if_no_miner_scored() {
+        for (rival, is_suspected) in [(0.0, true), (0.5, false)] {
+            let mut seen = observation();
+            let miners = [("5m1", 0.0), ("5rival", rival)].map(|(hotkey, score)| MinerOutcome {
+                hotkey: hotkey.into(),
+                score: Some(score),
+                ..MinerOutcome::default()
+            });
+            let validator = ValidatorRound { miners: miners.into(), ..ValidatorRound::default() };
+            let round = RoundReport { validator: Some(validator), ..RoundReport::default() };
+
+            record(&mut seen, "v1", &rounds(&[1], &round));
+            let message = &up_to(&seen, 1)[0].message;
+            assert_eq!(message.contains("the scorer may be at fault"), is_suspected, "{message}");
+        }
     }
 
     #[test]

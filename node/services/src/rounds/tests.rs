@@ -151,6 +151,7 @@ fn zero_score_notice_is_stake_weighted_escalates_and_clears() {
     let (level, text) = notice(&miner, 1, row(2, 0, &["expected an object"])).unwrap();
     assert_eq!(level, Level::Warning);
     assert!(text.contains(r#"validator uid 0 says: "expected an object""#), "{text}");
+    assert!(text.contains("the scorer may be at fault"), "{text}");
     assert_eq!(first_wanted(&miner, &hotkey(1)), Some(Epoch::new(3)));
     assert_eq!(notice(&miner, 1, row(3, 0, &[])).unwrap().0, Level::Problem);
     // A smaller validator cannot clear the notice by reporting first, nor can a report on an

@@ -27,7 +27,8 @@ area! { WORKERS "Workers and tasks"
         "Make the worker faster or raise its concurrency; or lower batch_size, or raise the answer time or \
          scoring time.";
     WORKER_ZERO "worker-zero" "Every answer of the miner scored 0."
-        "Check that the miner's output has the shape that the scorer expects.";
+        "Check that the miner's output has the shape that the scorer expects, and that the scorer reads \
+         its secret correctly: JSON turns a dict's keys into strings.";
     WORKER_FAILED "worker-failed" "A call to the worker failed."
         "Read the worker's standard error; docs/spec/worker.md specifies each method's parameters and result.";
     SANDBOX "sandbox" "This machine has no working sandbox for submissions."
