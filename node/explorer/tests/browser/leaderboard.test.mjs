@@ -127,6 +127,11 @@ describe("the leader rule", () => {
         await assertInert(page);
         await audit(page);
       }
+      const others = await card(page, "Join without an entry").locator(".join-command").allTextContents();
+      assert.deepEqual(
+        others.map((command) => /--(mine|validate)/.exec(command)?.[1]),
+        ["validate", undefined],
+      );
     });
   }
 

@@ -6,7 +6,7 @@ import { describe, test } from "node:test";
 import { audit } from "./support/audit.mjs";
 import { echo } from "./support/fixtures.mjs";
 import { assertInert, MARKUP } from "./support/markup.mjs";
-import { card, figure, go, notices, readTable, untilCondition, visit } from "./support/pages.mjs";
+import { card, figure, go, notices, openPage, readTable, untilCondition, visit } from "./support/pages.mjs";
 
 const UNIT = 1e9;
 const STRANGER = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
@@ -81,7 +81,15 @@ describe("the life of a subnet", () => {
       { name: "plain", url: "http://example.org/" },
       { name: "script", url: "javascript:1" },
     ];
-    const current = { digest: "ab".repeat(32), size: 4_096, state: "ready", description: HOSTILE, links };
+    const programs = { miner: "python3 miner.py", validator: "python3 validator.py" };
+    const current = {
+      digest: "ab".repeat(32),
+      size: 4_096,
+      state: "ready",
+      description: HOSTILE,
+      links,
+      ...programs,
+    };
     const upcoming = { ...current, description: null, from_epoch: 9_000, revision: 2 };
     const { miner } = (await echo()).nodes;
     // The price and the invitation's checkpoint change between epochs, so the page gets these answers.
@@ -94,8 +102,11 @@ describe("the life of a subnet", () => {
     };
     const page = await openWith(t, changes, "/join");
     await page.evaluate(() => (navigator.clipboard.writeText = async (text) => void (window.copied = text)));
-    await card(page, "Invitation").getByRole("button", { name: "Copy command" }).click();
-    assert.equal(await page.evaluate(() => window.copied), `ganglion join ${invitation.line}`);
+    const commands = { mine: " --mine", validate: " --validate --stake UNITS", observe: "" };
+    for (const [role, flags] of Object.entries(commands)) {
+      await page.getByRole("button", { name: `Copy command to ${role}` }).click();
+      assert.equal(await page.evaluate(() => window.copied), `ganglion join ${invitation.line}${flags}`);
+    }
     const price = await figure(page, "Price").locator("data").getAttribute("value");
     assert.equal(price, String(terms.burn_price_rao));
 
@@ -125,6 +136,52 @@ describe("the life of a subnet", () => {
     assert.ok(header.includes(`“${SHOWN}” (self-declared name)`), header);
     await assertInert(page);
     await audit(page);
+  });
+
+  test("without a package, the commands to join ask for a program, and admission is named", async (t) => {
+    const page = await openWith(t, { "v1/seats": () => ({ approval: true }) }, "/join");
+    await page.getByText(/^ganglion join \S+ --mine --worker-command COMMAND$/).waitFor();
+    await page.getByText(/^ganglion join \S+ --validate --stake UNITS --worker-command COMMAND$/).waitFor();
+    await page.getByText("The committee must admit you").waitFor();
+    await audit(page);
+  });
+
+  test("a miner's reported scores are charted, with a gap for a round without any", async (t) => {
+    const { miner, validator } = await rows();
+    const score = (mean, uid) => ({ validator: validator.hotkey, uid, mean, tasks: 2, reasons: [] });
+    const unscored = { ...score(0, 2), tasks: 0 };
+    const scores = [undefined, [...[0.5, 1].map(score), unscored], [], [0.25, 0].map(score)];
+    const rounds = (real) => ({
+      rounds: scores.map((scores, age) => ({ ...real.rounds[0], epoch: 4 - age, scores })),
+      latest_scores: undefined,
+    });
+    const page = await openWith(t, { "v1/rounds": rounds }, `/uid/${miner.uid}`);
+    await card(page, "Scores").getByText("Show as a table").click();
+    const table = await readTable(page, "Scores by epoch");
+    assert.deepEqual(
+      table.map(({ epoch }) => epoch),
+      ["3", "2", "1"],
+    );
+    assert.deepEqual(table[0], { epoch: "3", Mean: "0.75", Highest: "1", Lowest: "0.5" });
+    assert.doesNotMatch(table[1].Mean, /\d/);
+    assert.equal(table[2].Mean, "0.125");
+    await audit(page);
+  });
+
+  test("a validator's node charts the scores that it gave a miner, and an observer's has none", async (t) => {
+    const { validator, bootnode } = (await echo()).nodes;
+    const route = `/uid/${(await rows()).miner.uid}`;
+    const page = await openPage(t, validator, route);
+    await card(page, "Scores").getByText("Show as a table").click();
+    const [{ epoch, Score }] = await readTable(page, "Scores by epoch");
+    const { rounds } = await validator.get("v1/rounds?limit=32");
+    const [given] = rounds.find((round) => round.epoch === Number(epoch)).validator.miners;
+    assert.equal(Number(Score), given.score);
+    await audit(page);
+
+    const observed = await openPage(t, bootnode, route);
+    await card(observed, "Over time").waitFor();
+    assert.equal(await card(observed, "Scores").count(), 0);
   });
 
   test("validators without a seat come first, with their last heartbeat", async (t) => {

@@ -73,7 +73,7 @@ describe("a subnet with tracks", () => {
 
     await go(page, "/join");
     await choose(page, "small");
-    await page.getByText(/^ganglion join \S+ --mine --track=small$/).waitFor();
+    await page.getByText(/^ganglion join \S+ --mine --track=small --worker-command COMMAND$/).waitFor();
     await inspect(page, "join");
   });
 

@@ -5,6 +5,25 @@ import { test } from "node:test";
 import { load } from "./support/load.mjs";
 
 const { httpsUrl, readmeBlocks, shellWord } = await load("views/join/text.ts");
+const { explain, minerFlags, validatorFlags } = await load("views/join/roles.ts");
+
+test("a role's command names a worker unless the subnet has one", () => {
+  const [url, own] = [" --worker-url URL", " --worker-command COMMAND"];
+  const custom = { task: "wine", scorer: "wine" };
+  for (const [subnet, programs, expected] of [
+    [custom, { miner: "m", validator: "v" }, ["", ""]],
+    [custom, { miner: null, validator: "v" }, [own, ""]],
+    [custom, undefined, [own, own]],
+    [{ ...custom, external_weights: true }, undefined, ["", ""]],
+    [{ task: "digits", scorer: "digits-scorer" }, undefined, [own, ""]],
+    [{ task: "chat", scorer: "chat-quiz" }, undefined, [url, ""]],
+    [{ task: "chat", scorer: "chat-fidelity" }, undefined, [url, url]],
+  ]) {
+    assert.deepEqual([minerFlags(subnet, programs), validatorFlags(subnet, programs)], expected);
+  }
+  assert.equal(explain(" --mine --track=URL"), "");
+  assert.match(explain(` --stake UNITS${own}`), /^, where UNITS is .* and COMMAND is /);
+});
 
 test("only plain https links pass, and look-alike hosts are spelled out", () => {
   assert.equal(httpsUrl("https://example.org/a"), "https://example.org/a");

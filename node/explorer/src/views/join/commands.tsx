@@ -7,13 +7,15 @@ const SCOPES = new Map([
   ["private", "within the private network of this node"],
 ]);
 
-export function CommandLine({ text }: { text: string }) {
+export function CommandLine({ text, what = "command" }: { text: string; what?: string }) {
   return (
     <div class="join-command">
       <code>
-        {text.split(/(--\w+ PATH)$/).map((part, at) => (at % 2 ? <span class="nowrap">{part}</span> : part))}
+        {text
+          .split(/(?<= )(--[\w-]+(?: [A-Z]+\b)?)/)
+          .map((part, at) => (at % 2 ? <span class="nowrap">{part}</span> : part))}
       </code>
-      <CopyButton text={text} what="command" />
+      <CopyButton text={text} what={what} />
     </div>
   );
 }
@@ -22,15 +24,17 @@ export function JoinCommand({
   line,
   scope = "",
   flags = "",
+  what,
 }: {
   line: string;
   scope?: string;
   flags?: string;
+  what?: string;
 }) {
   const only = SCOPES.get(scope);
   return (
     <>
-      <CommandLine text={`ganglion join ${shellWord(line)}${flags}`} />
+      <CommandLine text={`ganglion join ${shellWord(line)}${flags}`} what={what} />
       {only && (
         <Notice tone="warn" title={`This invitation works only ${only}.`}>
           The node knows no public address. Its operator can name one with the setting <code>external</code>.

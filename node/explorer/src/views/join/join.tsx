@@ -1,6 +1,6 @@
 // How to take part in the subnet, and what a registration costs.
-import { useApi, useBoard, useNode, useOptional, type Resource } from "../../api/hooks.ts";
-import type { InvitationReport, Registration } from "../../api/types.ts";
+import { useApi, useBoard, useNode, useOptional, useSubnet, type Resource } from "../../api/hooks.ts";
+import type { InvitationReport, PackageStatus, Registration } from "../../api/types.ts";
 import {
   Amount,
   Async,
@@ -14,29 +14,55 @@ import {
   UidLink,
 } from "../../ui/index.ts";
 import { isCompetition } from "../leaderboard/contest.ts";
+import { useSeats } from "../network/seats.tsx";
 import { TrackSelector } from "../tracks/selector.tsx";
 import { trackFlag } from "../tracks/tracks.ts";
 import { CommandLine, JoinCommand } from "./commands.tsx";
 import { EnterCard, FormatCard } from "./entering.tsx";
 import { AboutCard, usePackages } from "./package.tsx";
+import { explain, minerFlags, validatorFlags } from "./roles.ts";
 import { shellWord } from "./text.ts";
 
-function Invitation(invitation: InvitationReport) {
+interface InvitationProps {
+  invitation: InvitationReport;
+  programs: PackageStatus | null | undefined;
+}
+
+function Invitation({ invitation, programs }: InvitationProps) {
   const board = useBoard();
+  const subnet = useSubnet();
+  const { registry } = useNode();
+  const needsAdmission = useSeats()?.approval;
+  const join = `ganglion join ${shellWord(invitation.line)}`;
+  const mining = ` --mine${trackFlag(board)}${minerFlags(subnet, programs)}`;
+  // With a registry, stake is on the other chain.
+  const validating = ` --validate${registry ? "" : " --stake UNITS"}${validatorFlags(subnet, programs)}`;
   return (
     <>
-      <JoinCommand {...invitation} />
-      <p class="muted">
-        The command checks the subnet against its id, shows what it is, creates keys and starts a node. It
-        runs the subnet’s code only with your consent. <code>ganglion join --help</code> shows how to mine or
-        validate.
-      </p>
-      {board.track && !isCompetition(board) && (
+      {!isCompetition(board) && (
         <>
-          <p>To mine on this track:</p>
-          <CommandLine text={`ganglion join ${shellWord(invitation.line)} --mine${trackFlag(board)}`} />
+          <p>
+            <strong>To mine</strong>
+            {board.track && " on this track"}
+            {explain(mining)}:
+          </p>
+          <CommandLine text={join + mining} what="command to mine" />
         </>
       )}
+      <p>
+        <strong>To validate</strong>
+        {explain(validating)}
+        {needsAdmission && ". The committee must admit you before you can stake"}:
+      </p>
+      <CommandLine text={join + validating} what="command to validate" />
+      <p>
+        <strong>To observe</strong>, without registering:
+      </p>
+      <JoinCommand {...invitation} what="command to observe" />
+      <p class="muted">
+        Each command checks the subnet against its id, shows what it is, creates keys and starts a node. It
+        runs the subnet’s code only with your consent.
+      </p>
     </>
   );
 }
@@ -98,7 +124,7 @@ export function Join() {
         <Async of={invitation} what="the invitation">
           {(data) =>
             data ? (
-              <Invitation {...data} />
+              <Invitation invitation={data} programs={packages?.current} />
             ) : (
               <Empty title="This node offers no invitation">Ask the subnet’s founders for one.</Empty>
             )

@@ -36,12 +36,25 @@ import { MarkingCard } from "./marking.tsx";
 import "./participant.css";
 import { replacementRisk } from "./replacement.ts";
 import { RoundsCard } from "./rounds.tsx";
+import { GivenScoresCard, ROUNDS_KEPT } from "./score-chart.tsx";
 import { ScoresCard } from "./scores.tsx";
 import { SubmissionCards } from "./submission.tsx";
 import { Headline, MembershipCard } from "./summary.tsx";
 import { WeightsGiven, WeightsReceived } from "./weights.tsx";
 
 const ROUNDS = "v1/rounds?limit=6";
+/** A validator's report on a round has a row for each miner. This bounds the rows of one request. */
+const REPORT_ROWS = 8_192;
+
+/** The rounds in which this node saw a miner's scores: as that miner, or as a validator. */
+function useScoredRounds({ row, rows }: Profile, own: boolean): Rounds | undefined {
+  const { hotkey } = useStatus();
+  const validates = rows.some((one) => one.hotkey === hotkey && one.role === "validator");
+  const { external_weights } = useSubnet();
+  const isWanted = useNode().access === "full" && !external_weights && row.role === "miner";
+  const limit = own ? ROUNDS_KEPT : Math.min(ROUNDS_KEPT, Math.ceil(REPORT_ROWS / rows.length));
+  return useApi<Rounds>(isWanted && (own || validates) ? `v1/rounds?limit=${limit}` : null).data;
+}
 
 function Badges({ row, own, seat }: { row: MetagraphRow; own: boolean; seat?: Seat }) {
   const validator = row.role === "validator";
@@ -65,6 +78,7 @@ function Registered({ profile, own, seat }: { profile: Profile; own: boolean; se
   const { external_weights } = useSubnet();
   const hasRounds = own && !isEntrant && !external_weights;
   const rounds = useApi<Rounds>(hasRounds && full ? ROUNDS : null);
+  const scored = useScoredRounds(profile, own);
   const risk = replacementRisk(profile, ...useBoards());
   return (
     <>
@@ -82,7 +96,8 @@ function Registered({ profile, own, seat }: { profile: Profile; own: boolean; se
       )}
       <Headline {...profile} />
       <Answers profile={profile} rounds={rounds.data} />
-      {row.role === "miner" && rounds.data && <ScoresCard rounds={rounds.data} />}
+      {scored && hasRounds && <ScoresCard rounds={scored} />}
+      {scored && !own && <GivenScoresCard rounds={scored.rounds} hotkey={row.hotkey} />}
       {isEntrant && <SubmissionCards uid={row.uid} />}
       {row.marking && <MarkingCard marking={row.marking} />}
       <HistoryCard row={row} epoch={epoch} />

@@ -14,6 +14,7 @@ import {
   usePage,
   type Column,
 } from "../../ui/index.ts";
+import { ReportedScores } from "./score-chart.tsx";
 
 /** The node omits both fields until it has fetched scores. The latest may be older than the rounds. */
 function rowsOf({ rounds, latest_scores: latest }: Rounds) {
@@ -58,6 +59,7 @@ export function ScoresCard({ rounds }: { rounds: Rounds }) {
       title="Scores"
       hint="What each validator says it gave this miner, from 0 to 1, with its scorer’s reasons."
     >
+      <ReportedScores {...rounds} />
       {shown.length > 0 ? (
         <Table label="Scores" columns={COLUMNS} rows={shown} rowKey={(row) => `${row.epoch} ${row.uid}`} />
       ) : (
