@@ -1,5 +1,7 @@
 """A worker's state, and the dispatch of calls to its decorated functions."""
 
+import os
+import re
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import Any
@@ -13,7 +15,7 @@ from ._function import Function
 from ._hints import Mismatch, converter
 from ._miner import Miner
 from ._runner import as_miner, load_submission
-from ._text import describe, log_traceback, printable
+from ._text import describe, log, log_traceback, printable
 from ._validator import Scorer, TaskMaker
 from ._weigher import Weigher
 from .context import DEFAULT_PAYLOAD_BYTES, Context, Feedback
@@ -29,6 +31,8 @@ from .errors import (
 PROTOCOL = 1
 # The task type in hello when `ganglion worker check` accepts whichever the worker serves.
 ANY_TASK = "any"
+# Set by a node with `worker_host`.
+REMOTE_VARIABLE = "GANGLION_WORKER_REMOTE"
 
 
 @dataclass(frozen=True)
@@ -61,6 +65,33 @@ def _read(hint: Any, value: Any, name: str = "params") -> Any:
         return converter(hint, name)(value)
     except Mismatch as mismatch:
         raise InvalidInput(f"invalid {mismatch}") from None
+
+
+def _state_dir(hello: _Hello) -> Path | None:
+    """Returns the node's directory for the worker or, on another machine, one of this user."""
+    if not hello.dir:
+        return None
+    given = Path(hello.dir)
+    # The node creates the directory, so on its machine only a relative path can be missing.
+    is_missing = given.is_absolute() and not os.path.isdir(given)
+    if not is_missing and not os.environ.get(REMOTE_VARIABLE):
+        return given
+
+    names = [hello.subnet, hello.hotkey]
+    if given.name == f"track-{hello.track}":
+        names.append(given.name)
+    parts = [re.sub(r"[^\w-]", "_", name or "unknown") for name in names]
+    try:
+        base = Path(os.environ.get("XDG_STATE_HOME") or Path.home() / ".local/state")
+        own = base.joinpath("ganglion", "workers", *parts)
+        own.parents[len(parts) - 1].mkdir(0o700, parents=True, exist_ok=True)
+        own.mkdir(parents=True, exist_ok=True)
+    except (OSError, RuntimeError) as error:
+        # A worker that stores nothing must still start.
+        log(f"cannot create a directory for ctx.dir on this machine: {error}")
+        return given
+    log(f"the node's directory is not on this machine, so ctx.dir is {own}")
+    return own
 
 
 def _in_round(context: Context, call: Call) -> Context:
@@ -190,7 +221,7 @@ class Worker:
             subnet=hello.subnet,
             role=hello.role,
             hotkey=hello.hotkey,
-            dir=Path(hello.dir) if hello.dir else None,
+            dir=_state_dir(hello),
             max_input_bytes=hello.max_input_bytes,
             max_output_bytes=hello.max_output_bytes,
             track=hello.track,

@@ -38,7 +38,7 @@ class Context:
     hotkey: str | None = None
     """This node's hotkey; None if the node is too old to send it."""
     dir: Path | None = None
-    """A directory for the worker's own files."""
+    """A directory for the worker's own files, on the machine where the worker runs."""
     max_input_bytes: int = DEFAULT_PAYLOAD_BYTES
     max_output_bytes: int = DEFAULT_PAYLOAD_BYTES
     caller: Caller | None = None
