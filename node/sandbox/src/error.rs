@@ -70,11 +70,19 @@ pub struct Failure {
     /// A printable one-line message for the submission's author, of at most 600 characters. It may
     /// quote the runner.
     pub message: String,
+    /// The code with which the sandbox's command exited, if that is the failure.
+    pub(crate) exit_code: Option<i32>,
+}
+
+/// Returns whether the sandbox's command exited with 255, as SSH does when it loses its connection.
+/// A submission can exit with that code too.
+pub fn may_be_disconnect(failure: &Failure) -> bool {
+    failure.exit_code == Some(255)
 }
 
 impl Failure {
     pub(crate) fn new(reason: Reason, message: impl Into<String>) -> Self {
-        Self { reason, message: message.into() }
+        Self { reason, message: message.into(), exit_code: None }
     }
 }
 

@@ -262,10 +262,9 @@ impl Instance {
                     // the error.
                     let lines = self.process.pipes.log.last_lines();
                     let error = lines.into_iter().rfind(|line| !line.starts_with(' '));
-                    Failure::new(
-                        reason.refined_by(&error.unwrap_or_default()),
-                        format!("{how} {when}"),
-                    )
+                    let reason = reason.refined_by(&error.unwrap_or_default());
+                    let exit_code = self.process.exit_code();
+                    Failure { exit_code, ..Failure::new(reason, format!("{how} {when}")) }
                 }
             },
             Err(failure) => failure,

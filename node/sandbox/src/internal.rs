@@ -2,4 +2,5 @@
 
 pub use crate::archive::pack::list_submission;
 pub use crate::episodes::{Episodes, Played, Tasks};
+pub use crate::error::may_be_disconnect;
 pub use crate::sandbox::{Resident, can_pause, check_bubblewrap, is_custom, tcp_warning};

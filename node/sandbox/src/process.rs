@@ -148,6 +148,11 @@ impl Process {
         }
     }
 
+    /// Returns the exit code, if the process has exited with one.
+    pub(crate) fn exit_code(&mut self) -> Option<i32> {
+        self.child.try_wait().ok()??.code()
+    }
+
     /// Drops the process on a blocking thread, so that the async caller is not blocked.
     pub(crate) async fn stop(self) {
         let _ = tokio::task::spawn_blocking(move || drop(self)).await;

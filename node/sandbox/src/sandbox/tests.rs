@@ -93,6 +93,19 @@ async fn a_failure_is_the_submissions_unless_the_runner_fails_without_it() {
 }
 
 #[tokio::test]
+async fn only_exit_code_255_may_be_a_disconnect() {
+    for (submission, command, expected) in [
+        ("exit 255", "", true),
+        ("", "exit 255", true),
+        ("", "echo it exited with code 255 >&2; exit 1", false),
+    ] {
+        let evaluation = evaluate(RUNNER, submission, &mut Tasks(&[command], Vec::new())).await;
+        let failure = evaluation.expect("runs").failure.expect("fails");
+        assert_eq!(crate::internal::may_be_disconnect(&failure), expected, "{failure:?}");
+    }
+}
+
+#[tokio::test]
 async fn all_tasks_share_one_time_limit() {
     let (sandbox, dir) = setup(RUNNER, "");
     let mut instance = sandbox.start(dir.path(), &LIMITS, &Subnet::default()).await.expect("loads");

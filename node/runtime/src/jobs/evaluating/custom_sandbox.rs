@@ -4,6 +4,7 @@
 //! A submission may itself take that machine down, so a loss during its turn uses one of its
 //! excuses. A loss that is found before its turn uses none, so an outage of any length costs one.
 
+use ganglion_sandbox::internal::may_be_disconnect;
 use ganglion_sandbox::{Failure, MachineFault};
 use ganglion_subnet::internal::Incident;
 use tokio::time::timeout_at;
@@ -32,10 +33,18 @@ impl Round<'_> {
         entry: &Entry,
         failure: &mut Failure,
     ) -> Result<(), Stop> {
+        let may_be_lost = may_be_disconnect(failure);
+        if may_be_lost {
+            // The command's last line may name this validator's machines.
+            failure.message = "the sandbox exited with code 255 in too many of its turns".into();
+        }
+
         let stop = match self.test_runner().await {
+            // A brief outage is over before the test.
+            Some(Ok(())) if may_be_lost => Stop::Postponed,
             Some(Ok(())) => return Ok(()),
             Some(Err(fault)) => {
-                // The command's last line may name this validator's machines.
+                // Here too, the last line may name them.
                 failure.message = "the sandbox has gone down in too many of its turns".into();
                 Stop::Void(fault.into())
             }
