@@ -97,7 +97,7 @@ async fn program(target: &Target, command: &[String], report: &mut Report) {
             );
         }
     }
-    let role = match genesis_role(target) {
+    let role = match expected_role(target) {
         Some(ganglion_types::Role::Validator) => Role::Validator,
         _ => Role::Miner,
     };
@@ -173,9 +173,13 @@ pub(super) fn genesis_role(target: &Target) -> Option<ganglion_types::Role> {
         .map(|participant| participant.role)
 }
 
+/// Returns the role at genesis, or else the one in which the node has joined or stands by.
+fn expected_role(target: &Target) -> Option<ganglion_types::Role> {
+    genesis_role(target).or(ganglion_config::intended_role::read(&target.config.data_dir))
+}
+
 fn needs_worker(target: &Target) -> bool {
-    let role =
-        genesis_role(target).or(ganglion_config::intended_role::read(&target.config.data_dir));
+    let role = expected_role(target);
     let has_rounds = target.manifest.hyperparameters.extensions.has_live_rounds();
     role.is_some_and(|role| has_rounds || role == ganglion_types::Role::Validator)
 }
