@@ -55,11 +55,18 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         let row = graph.rows.iter().find(|row| row.hotkey == to.to_string());
         let uid = row.map_or_else(|| "The uid".into(), |row| format!("Uid {}", row.uid));
         let is_validator = row.is_some_and(|row| row.role == Role::Validator.name());
-        let mut text = format!(
-            "{uid} now belongs to {to}. Run `ganglion keys use {}` for its node, and restart that.",
-            args.to
-        );
-        if is_validator {
+        let has_key = sender.status.hotkey == to.to_string();
+        let next = if has_key {
+            "This node already runs with that key, and needs no restart.".into()
+        } else {
+            format!(
+                "Unless a standby already runs with that key, run `ganglion keys use {}` for its \
+                 node, and restart that.",
+                args.to
+            )
+        };
+        let mut text = format!("{uid} now belongs to {to}. {next}");
+        if is_validator && !has_key {
             text.push_str(&format!(
                 " That node registers a new task-seed chain by itself. A 0.1.0 node needs `ganglion \
                  serve --hotkey {} --role validator`.",
