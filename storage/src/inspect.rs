@@ -113,6 +113,7 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         | "role"
         | "track"
         | "python"
+        | "ssh"
         | "working-directory"
         | "coldkey"
         | "relaunched.json"

@@ -14,4 +14,5 @@ pub use crate::settings::metrics::metrics_address;
 pub use crate::settings::node_flag::node_flag;
 pub use crate::settings::package::{PackageSettings, package_settings};
 pub use crate::settings::reach::dials_private;
+pub use crate::settings::remote::remote_worker_files;
 pub use crate::track_changes::{TrackChanges, TrackError};

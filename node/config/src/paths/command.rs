@@ -81,7 +81,7 @@ fn ambiguous_argument<'a>(command: &'a [String], dir: &Path) -> Option<&'a str> 
     arguments.flat_map(|word| word.split([' ', '='])).find(is_local)
 }
 
-fn assignment(word: &str) -> Option<(&str, &str)> {
+pub(crate) fn assignment(word: &str) -> Option<(&str, &str)> {
     word.split_once('=').filter(|(name, _)| !name.contains(char::is_whitespace))
 }
 

@@ -7,6 +7,9 @@ pub struct ExtraConfigArgs {
     /// Run this program of the subnet's package as the worker: validator or miner
     #[arg(long, value_name = "ROLE", help_heading = "Settings")]
     pub package_worker: Option<String>,
+    /// Run --worker-command on another machine, over SSH
+    #[arg(long, value_name = "[USER@]HOST[:PORT]", help_heading = "Settings")]
+    worker_host: Option<String>,
     /// Whether to confine also packages that do not declare it [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
@@ -70,6 +73,7 @@ impl ExtraConfigArgs {
         let single = |value: &Option<String>| value.iter().cloned().collect();
         match key {
             "package_worker" => single(&self.package_worker),
+            "worker_host" => single(&self.worker_host),
             "confine_packages" => single(&self.confine_packages),
             "package_paths" => self.package_paths.clone(),
             "worker_references" => self.worker_references.clone(),

@@ -16,6 +16,7 @@ pub(crate) mod package;
 pub(crate) mod reach;
 mod redact;
 mod relaunched;
+pub(crate) mod remote;
 mod resolve;
 mod serving;
 mod table;

@@ -22,6 +22,7 @@ use crate::paths;
 /// Size limit of `node.toml`; far more than all settings need.
 pub(super) const BYTES_MAX: u64 = 256 * 1024;
 
+const CHECKED: &str = "a missing value was reported as a problem";
 const NO_FEATURE_HINT: &str = "Change the setting, or install a build with all optional features: \
                                `cargo install --locked --path node --features chains,quic`.";
 pub(super) const CONFLICT_HINT: &str = "Remove all but one of them.";
@@ -96,6 +97,7 @@ pub fn resolve_with(
     let mut serving = r.serving();
     let mut worker = worker.map(|worker| r.worker_or_url(worker, &mut serving.worker_url));
     let package_worker = r.package_worker(&mut worker, &mut serving.worker_url);
+    r.check_worker_host(worker.as_ref());
     let packages = r.packages();
     let (gateway_hosts, audit_calls) = r.gateway();
     let worker_references = r.list(&WORKER_REFERENCES, 0, 16, reference);
@@ -110,32 +112,31 @@ pub fn resolve_with(
     let registry_rpc = r.single(&REGISTRY_RPC, socket_url);
     let (anchor, anchor_fees, anchor_publishers) = r.anchoring();
 
-    let checked = "a missing value was reported as a problem";
     Ok(Config {
         // This comes first: it fails if a value below is missing.
         shown: r.finish()?,
         data_dir,
-        manifest: manifest.expect(checked),
-        hotkey: hotkey.expect(checked),
+        manifest: manifest.expect(CHECKED),
+        hotkey: hotkey.expect(CHECKED),
         password: password.unwrap_or(PasswordSource::Ask(Prompt::OnTerminal)),
         listen,
         external,
-        nat: nat.expect(checked),
-        relay: relay.expect(checked),
+        nat: nat.expect(CHECKED),
+        relay: relay.expect(CHECKED),
         bootnodes,
-        api: api.expect(checked),
-        log_level: log_level.expect(checked),
-        log_format: log_format.expect(checked),
-        worker: worker.expect(checked),
-        worker_startup_timeout: worker_startup_timeout.expect(checked),
+        api: api.expect(CHECKED),
+        log_level: log_level.expect(CHECKED),
+        log_format: log_format.expect(CHECKED),
+        worker: worker.expect(CHECKED),
+        worker_startup_timeout: worker_startup_timeout.expect(CHECKED),
         serving,
-        max_connections: max_connections.expect(checked),
-        metrics_uids: metrics_uids.expect(checked),
+        max_connections: max_connections.expect(CHECKED),
+        metrics_uids: metrics_uids.expect(CHECKED),
         checkpoint,
-        archive: archive.expect(checked),
-        snapshot_every: snapshot_every.expect(checked).into(),
+        archive: archive.expect(CHECKED),
+        snapshot_every: snapshot_every.expect(CHECKED).into(),
         registry_rpc,
-        anchor: anchor.expect(checked),
+        anchor: anchor.expect(CHECKED),
         anchor_fees,
         anchor_publishers,
         competition,
@@ -177,7 +178,7 @@ pub(super) struct Resolver<'a> {
     args: &'a ConfigArgs,
     extra_args: &'a ExtraConfigArgs,
     env: &'a dyn Fn(&str) -> Option<String>,
-    data_dir: &'a Path,
+    pub(super) data_dir: &'a Path,
     file: FileValues,
     problems: Vec<(String, Option<String>)>,
     shown: Vec<Shown>,
@@ -352,7 +353,7 @@ impl<'a> Resolver<'a> {
         });
         let builtin_source = self.shown.last()?.source.clone();
         let builtin_text = self.last_value(&WORKER);
-        let words = self.command(&WORKER_COMMAND);
+        let words = self.worker_command();
         let command_source = self.source(&WORKER_COMMAND);
         let builtin = match builtin?.as_str() {
             "auto" => Worker::Auto,
@@ -416,12 +417,16 @@ impl<'a> Resolver<'a> {
 }
 
 /// Returns the words of a command that is given as one line or as a list.
-fn command_words(given: &[String]) -> Result<Vec<String>, String> {
-    let words = match given {
+pub(super) fn given_words(given: &[String]) -> Result<Vec<String>, String> {
+    Ok(match given {
         [line] => split_words(line).ok_or("has an unclosed quote or a trailing backslash")?,
         words => words.to_vec(),
-    };
-    paths::command::expand_home(&words).map_err(|error| error.to_string())
+    })
+}
+
+/// Like [`given_words`], with `~` expanded.
+fn command_words(given: &[String]) -> Result<Vec<String>, String> {
+    paths::command::expand_home(&given_words(given)?).map_err(|error| error.to_string())
 }
 
 /// Returns a source's precedence; a lower number wins.

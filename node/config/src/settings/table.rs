@@ -293,7 +293,8 @@ pub fn all_settings() -> &'static [Setting] {
 }
 
 /// The settings that [`SETTINGS`] lacks, each after the one that precedes it in `node.toml`.
-const LATER_SETTINGS: [(Setting, Setting); 4] = [
+const LATER_SETTINGS: [(Setting, Setting); 5] = [
+    (WORKER, super::remote::WORKER_HOST),
     (serving::WORKER_URL, serving::WORKER_REFERENCES),
     (competition::HOST_LEADER, competition::HOST_TRACK),
     (history::REQUIRE_CHECKPOINT, history::WAIT_IF_EMPTY),

@@ -10,8 +10,9 @@ const SETTINGS: [Row; 6] = [
     ("Network", "listen external nat relay dial-private bootnode max-connections"),
     (
         "Worker",
-        "worker worker-command worker-startup-timeout worker-url worker-api-key-file worker-model \
-         worker-concurrency worker-reference package-worker confine-packages package-path",
+        "worker worker-command worker-host worker-startup-timeout worker-url worker-api-key-file \
+         worker-model worker-concurrency worker-reference package-worker confine-packages \
+         package-path",
     ),
     (
         "Gateway",

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use clap::Args;
 use ganglion_base::internal::lock_settings;
-use ganglion_config::internal::write_settings;
+use ganglion_config::internal::{remote_worker_files, write_settings};
 use ganglion_config::{intended_role, paths};
 use ganglion_storage::{OpenError, Store};
 use ganglion_types::{Hotkey, Manifest};
@@ -37,6 +37,7 @@ Checks the manifest and the hotkey, copies the manifest, and writes node.toml wi
 given. The node's role is the one assigned to its hotkey by the manifest or a later registration.
 Relative paths, also those in commands, are stored as absolute paths. A --worker-command that needs
 the current directory in another way, such as `python3 -m miner`, is stored with a `cd` to it.
+With --worker-host, it is stored unchanged.
 
 Examples:
   ganglion init --manifest demo.toml --hotkey v1 --node v1
@@ -206,6 +207,8 @@ pub(super) fn portable(shown: &Shown, config: &Config) -> Result<Vec<String>, Fa
     match (shown.key, &shown.path, &config.worker) {
         ("hotkey", ..) if shown.values.iter().all(is_key_name) => Ok(shown.values.clone()),
         (_, Some(path), _) => Ok(vec![paths::absolute_text(path)?]),
+        // Its paths are on the other machine.
+        ("worker_command", ..) if remote_worker_files(config).is_some() => Ok(shown.values.clone()),
         ("worker_command", _, Worker::Command(words)) => {
             let words = paths::command::portable(words, Path::new("."))?;
             Ok(vec![command_line(&words)])

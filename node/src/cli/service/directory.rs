@@ -2,6 +2,8 @@
 
 use std::path::{Path, PathBuf};
 
+use ganglion_config::internal::remote_worker_files;
+
 use crate::cli::exit::Failure;
 use crate::config::{Config, Source, Worker};
 use crate::files::{self, Access};
@@ -10,6 +12,11 @@ const FILE: &str = "working-directory";
 
 fn source(config: &Config) -> Option<&Source> {
     config.shown().iter().find(|shown| shown.key == "worker_command").map(|shown| &shown.source)
+}
+
+/// Returns whether the worker is the operator's own program, on this machine.
+pub(super) fn has_local_command(config: &Config) -> bool {
+    matches!(config.worker, Worker::Command(_)) && remote_worker_files(config).is_none()
 }
 
 /// Records the current directory if `--worker-command` was given.
@@ -22,9 +29,9 @@ pub(crate) fn remember(config: &Config) -> Result<(), Failure> {
 }
 
 /// Returns the recorded directory if it still exists, or else the current one. Returns `None`
-/// unless the worker is a custom command.
+/// unless the worker is a local command.
 pub(super) fn of_worker(config: &Config) -> Option<PathBuf> {
-    if !matches!(config.worker, Worker::Command(_)) {
+    if !has_local_command(config) {
         return None;
     }
     recorded(config).or_else(|| std::env::current_dir().ok())

@@ -10,10 +10,11 @@ use ganglion_config::paths::absolute_text;
 use ganglion_types::Manifest;
 
 use super::account::{self, Account};
+use super::directory::has_local_command;
 use super::environment::Environment;
 use super::systemd::Service;
 use crate::cli::exit::Failure;
-use crate::config::{Config, Worker};
+use crate::config::Config;
 use crate::diagnostics::Code;
 use crate::keys::PasswordSource;
 
@@ -233,9 +234,10 @@ impl<'a> Unit<'a> {
             fixed.extend(["TemporaryFileSystem=/dev/shm:mode=1777", "PrivateIPC=yes"]);
         }
         // A custom worker keeps the write access that it had when run from a terminal.
-        match self.config.worker {
-            Worker::Command(_) => fixed.push("ProtectSystem=full"),
-            _ => fixed.extend(["ProtectSystem=strict", "ProtectHome=read-only"]),
+        if has_local_command(self.config) {
+            fixed.push("ProtectSystem=full");
+        } else {
+            fixed.extend(["ProtectSystem=strict", "ProtectHome=read-only"]);
         }
         let mut lines: Vec<String> = fixed.into_iter().map(String::from).collect();
         for (key, paths) in
@@ -273,8 +275,8 @@ impl<'a> Unit<'a> {
         let mut all = vec![self.coldkeys()];
         all.extend(in_home.map(|name| self.account.home.join(name)));
         all.push("/run/user".into());
-        let runs_own_command = matches!(self.config.worker, Worker::Command(_))
-            || !self.config.competition().sandbox_command.is_empty();
+        let runs_own_command =
+            has_local_command(self.config) || !self.config.competition().sandbox_command.is_empty();
         if !runs_own_command {
             all.extend(ENGINES.map(PathBuf::from));
         }

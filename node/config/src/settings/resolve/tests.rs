@@ -173,6 +173,24 @@ fn worker_conflicts_are_decided_by_precedence_and_a_tie_is_an_error() {
 }
 
 #[test]
+fn a_remote_command_keeps_its_paths_and_a_host_needs_a_command() {
+    let case = Case::new("worker_host = 'me@box'\nworker_command = 'python3 m.py ~/model'\n");
+    std::fs::write(case.dir.path().join("m.py"), "").unwrap();
+    let Worker::Command(words) = case.resolve().unwrap().worker else { panic!("no command") };
+    let files = case.dir.path().join("ssh").display().to_string();
+    assert_eq!(words[4..], [files.as_str(), "me@box", "python3 m.py ''\"$HOME\"/model"]);
+
+    for other in ["", "worker = 'knn'", "package_worker = 'miner'"] {
+        let problems = Case::new(&format!("worker_host = 'box'\n{other}")).problems();
+        assert!(problems[0].contains("applies only to worker_command"), "{problems:?}");
+    }
+    assert_eq!(
+        Case::new("worker_host = '-v'\nworker_command = 'true'").problems(),
+        ["node.toml:1: worker_host = \"-v\": must not begin with a hyphen"]
+    );
+}
+
+#[test]
 fn the_files_worker_command_expands_a_tilde_and_finds_a_script_beside_the_file() {
     let case = Case::new("worker_command = \"~/python m.py other.py\"\n");
     let script = case.dir.path().join("m.py").display().to_string();

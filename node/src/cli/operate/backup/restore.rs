@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Args;
-use ganglion_config::internal::node_flag;
+use ganglion_config::internal::{node_flag, remote_worker_files};
 use ganglion_consensus::ledger::State;
 use ganglion_storage::internal::write_local;
 use ganglion_storage::{DirectoryLock, Store};
@@ -314,7 +314,10 @@ fn warn_of_missing_files(config: &Config, header: &Header) {
         ("runner_command", &competition.runner_command),
         ("sandbox_command", &competition.sandbox_command),
     ];
-    if let Worker::Command(words) = &config.worker {
+    let ssh_files = remote_worker_files(config);
+    if let Some(dir) = &ssh_files {
+        paths.push(("worker_host", dir));
+    } else if let Worker::Command(words) = &config.worker {
         commands.push(("worker_command", words));
     }
     for (key, words) in commands {
