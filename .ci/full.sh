@@ -245,6 +245,21 @@ step_maintenance() {
         python3 tests/deploy/maintenance.py "$binary" "${GANGLION_RELEASE_244C934F:-$OUT/ganglion-244c934f}"
 }
 
+# Services score through a real SSH server, over a link that is cut, and a standby takes over.
+step_remote() {
+    need debootstrap debootstrap
+    need systemd-nspawn systemd-container
+    need sshd openssh-server
+    need bwrap bubblewrap
+    need ip iproute2
+    need shellcheck shellcheck
+    [[ -x /usr/bin/python3 ]] || apt_install python3
+    need_binary
+    run shellcheck deploy/sandbox/ssh.sh node/config/src/settings/remote.sh
+    run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
+    limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" python3 tests/remote/acceptance.py "$binary"
+}
+
 # The alerts on halts, sync and workers fire in a real Prometheus, and resolve.
 step_alerts() {
     need promtool prometheus

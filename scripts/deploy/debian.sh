@@ -6,8 +6,8 @@
 set -euo pipefail
 
 root=$1
-[[ -e $root/usr/bin/tini && ! -e $root/debootstrap ]] || debootstrap --variant=minbase \
-    --include=systemd,systemd-sysv,dbus,libnss-systemd,sudo,python3,python3-venv,bubblewrap,tini \
+[[ -e $root/usr/bin/tini && -e $root/usr/bin/ssh && ! -e $root/debootstrap ]] || debootstrap --variant=minbase \
+    --include=systemd,systemd-sysv,dbus,libnss-systemd,sudo,python3,python3-venv,bubblewrap,tini,openssh-client \
     trixie "$root" >/dev/null
 [[ ! -e $root/etc/pip.conf ]] || exit 0
 rm -f "$root"/var/cache/apt/archives/*.deb

@@ -1,4 +1,4 @@
-"""A Debian 13 machine under systemd-nspawn, without a network."""
+"""A Debian 13 machine under systemd-nspawn, without a network, or in the test's own."""
 
 import json
 import os
@@ -21,11 +21,13 @@ SUDOERS = "Defaults !fqdn\n%sudo ALL=(ALL) NOPASSWD: ALL\n"
 class Machine:
     process: subprocess.Popen[bytes]
 
-    def __init__(self, root: Path) -> None:
-        self.root = root
+    def __init__(self, root: Path, shares_network: bool = False) -> None:
+        self.root, self.shares_network = root, shares_network
 
     def boot(self) -> None:
-        flags = "--boot --register=no --keep-unit --private-network --resolv-conf=off -q"
+        flags = "--boot --register=no --keep-unit --resolv-conf=off -q"
+        if not self.shares_network:
+            flags += " --private-network"
         words = ["systemd-nspawn", "-D", str(self.root), "--link-journal=no", "--console=read-only"]
         calls = "landlock_create_ruleset landlock_add_rule landlock_restrict_self"
         words += [f"--system-call-filter={calls}", *flags.split()]
@@ -91,18 +93,18 @@ class Machine:
 
 
 @contextmanager
-def booted() -> Iterator[Machine]:
+def booted(shares_network: bool = False) -> Iterator[Machine]:
     """Boots a copy of $DEBIAN_ROOT, and prints the nodes' logs after a failed check."""
     interrupt_on_signals()
     with tempfile.TemporaryDirectory(prefix="ganglion-service-") as work:
-        machine = Machine(Path(work) / "machine")
+        machine = Machine(Path(work) / "machine", shares_network)
         run("cp", "-a", os.environ["DEBIAN_ROOT"], machine.root)
         (machine.root / "etc/sudoers.d/test").write_text(SUDOERS)
         try:
             machine.boot()
             yield machine
         except CheckError:
-            print(machine.sh("journalctl -n 30 -u 'ganglion*'; tail ~miner/../*/log || true"))
+            print(machine.sh("journalctl -n 30 -u 'ganglion*' || true; tail /home/*/log || true"))
             raise
         finally:
             machine.halt()
