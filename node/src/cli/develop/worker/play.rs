@@ -61,6 +61,7 @@ pub(super) async fn play_all(
     }
 
     let played = workers.play(plan, &mut progress).await;
+    let last_line = workers.validator.last_line();
     let all = workers.miners.iter().map(|(_, miner)| miner).chain([&workers.validator]);
     futures::future::join_all(all.map(WorkerHandle::stop)).await;
     let (mut outcomes, first_batch) = played?;
@@ -77,6 +78,7 @@ pub(super) async fn play_all(
     let first_difference = pairs.position(|(first, second)| *first != second);
     for outcome in &mut outcomes {
         outcome.first_difference = first_difference;
+        outcome.last_line.clone_from(&last_line);
     }
     Ok(outcomes)
 }

@@ -63,6 +63,8 @@ pub(super) struct Outcome {
     pub(super) scores: Vec<i64>,
     pub(super) reasons: Reasons,
     pub(super) sample: Option<Sample>,
+    /// The last line of the validator's standard error, where the SDK warns of likely mistakes.
+    pub(super) last_line: Option<String>,
     /// Time that the miner worked, in all rounds.
     pub(super) busy: Duration,
     /// The longest time to make one batch.
@@ -118,6 +120,7 @@ impl Outcome {
             scores: Vec::new(),
             reasons: Reasons::default(),
             sample: None,
+            last_line: None,
             busy: Duration::ZERO,
             making: Duration::ZERO,
             needed: None,
@@ -267,10 +270,9 @@ impl Outcome {
         let is_zero = !self.scores.is_empty() && self.scores.iter().all(|score| *score == 0);
         if is_zero && !self.may_be_weighed() {
             let reason_suffix = reasons::reason_suffix(&self.reasons);
-            add(
-                Code::WORKER_ZERO,
-                format!("all {} answers scored 0{reason_suffix}", self.scores.len()),
-            );
+            let said = self.last_line.as_ref().map(|line| format!("; the validator wrote: {line}"));
+            let (count, said) = (self.scores.len(), said.unwrap_or_default());
+            add(Code::WORKER_ZERO, format!("all {count} answers scored 0{reason_suffix}{said}"));
         }
         problems
     }
