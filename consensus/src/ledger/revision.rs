@@ -34,7 +34,7 @@ pub struct Revision {
     /// The parameter changes, in strictly ascending order of parameter number.
     pub changes: Vec<Change>,
     /// The first epoch in which the revision applies: as requested until it is approved, then
-    /// final.
+    /// fixed, unless it must wait for a return.
     pub effective: Epoch,
     /// The epoch of the cut that contains the proposal.
     pub proposed_at: Epoch,

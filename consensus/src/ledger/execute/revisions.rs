@@ -111,6 +111,10 @@ impl Execution {
         self.state.count_revocations();
         self.resolve_revisions(&voters);
         if let Some(former) = self.state.take_due_return() {
+            // A queued copy of the revoked params would overrule the return.
+            let revoked = &self.state.task_params;
+            let revisions = &mut self.state.revisions;
+            revisions.retain(|_, it| it.approved_at.is_none() || it.task_params != *revoked);
             self.adopt_task_params(Some(former));
         }
 

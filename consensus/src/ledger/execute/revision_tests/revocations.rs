@@ -151,6 +151,18 @@ fn an_owner_cannot_overrule_a_return_or_use_it_up_without_a_change() {
 }
 
 #[test]
+fn a_return_drops_queued_copies_of_the_revoked_params() {
+    let mut net = Net::upgrading();
+    net.open(5);
+    net.propose("second");
+
+    net.open(12);
+    assert_eq!(net.revoke(&[0, 1], 1), Outcome::Applied);
+    assert_eq!(net.open(15), model("first"));
+    assert_eq!(net.open(20), model("first"));
+}
+
+#[test]
 fn only_members_revoke_only_decided_revisions_and_only_under_rules_4() {
     let mut old = Net::new(Rules::V3);
     old.propose("second");
