@@ -170,6 +170,36 @@ fn launch_writes_the_tested_task_with_public_values_and_can_be_repeated() {
     let again = run(&home, &format!("{launch} --yes"));
     assert_eq!((again.code, &again.out), (0, &first.out), "{again:?}");
     assert_fails(&home, &format!("{LAUNCH} --yes {second}"), "a launch with other founders");
+    assert_fails(&home, &format!("{LAUNCH} --yes --name beer"), "another name");
+
+    json_of(&home, "keys new --name fresh --no-password");
+    json_of(&home, "keys use fresh");
+    json_of(&home, &format!("{LAUNCH} --yes"));
+    let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
+    assert!(settings.contains("hotkey = \"fresh\""), "{settings}");
+}
+
+#[test]
+fn a_founder_refuses_a_launch_that_gives_its_stake_away() {
+    let (home, other) = (project(), Ganglion::new());
+    let own = json_of(&other, "founder --no-password");
+    let launch = format!("{LAUNCH} --yes --address 127.0.0.1 {}", own["line"].as_str().unwrap());
+    let found = |home: &Ganglion| {
+        let invitation = run(home, &launch.replace(own["line"].as_str().unwrap(), "")).out;
+        let invitation = invitation.split_whitespace().find(|it| it.starts_with("ganglion:"));
+        let file = home.path("wine/subnet.toml");
+        format!("founder {} --manifest {} --yes --no-run", invitation.unwrap(), file.display())
+    };
+    assert_eq!(run(&home, &launch).code, 0);
+    let honest = fs::read_to_string(home.path("wine/subnet.toml")).unwrap();
+
+    let thief = json_of(&Ganglion::new(), "founder --no-password");
+    let [from, to] = [&own, &thief].map(|keys| keys["coldkey"].as_str().unwrap());
+    edit(&home, "wine/subnet.toml", from, to);
+    assert_fails(&other, &found(&home), "gives your stake to another coldkey");
+
+    home.file("wine/subnet.toml", &honest, 0o644);
+    assert!(run(&other, &found(&home)).err.contains("(you)"));
 }
 
 #[test]
@@ -217,4 +247,26 @@ fn an_upgrade_is_played_before_it_is_signed_and_can_be_cancelled() {
     json_of(&home, "review --undo 1");
     assert_eq!(json_of(&home, "review")["revisions"], json!([]));
     assert_fails(&home, "review --undo 1", "cannot be undone");
+
+    // The testnet file of a package would start commands without consent.
+    edit(&home, "wine/ganglion.toml", "'multiply.sh'", "'*.sh', 'testnet.toml'");
+    edit(&home, "wine/ganglion.toml", "confined = true", "");
+    json_of(&home, "propose wine --yes");
+    let pending = &json_of(&home, "review")["revisions"][0];
+    assert_eq!(pending["diff"][0], "=== ganglion.toml (changed)");
+    assert_eq!(pending["confinement"], "unconfined");
+    json_of(&home, &format!("package download {} -o got", pending["package"].as_str().unwrap()));
+    let played = json_of(&home, "dev got --once").to_string();
+    assert!(played.contains("yours") && !played.contains("useless"), "{played}");
+}
+
+#[test]
+fn a_node_in_the_environment_does_not_replace_the_project() {
+    let home = project();
+    let output = home.run_with(&["dev", "wine", "--once"], &[("GANGLION_NODE", "other")], "");
+    assert!(output.code == 0 && output.out.contains("useless"), "{output:?}");
+    assert_fails(&home, "dev wine --once --node default", "node");
+
+    let check = run(&home, "worker check --node default digits-majority --draws 1");
+    assert!(check.code == 0 && check.err.contains("ignores the node"), "{check:?}");
 }

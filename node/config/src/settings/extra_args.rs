@@ -17,6 +17,10 @@ pub struct ExtraConfigArgs {
     /// File or directory that a confined package may use; may be repeated
     #[arg(long = "package-path", value_name = "PATH", help_heading = "Settings")]
     package_paths: Vec<String>,
+    /// Whether a validator plays a round of each upgrade before it takes effect [default: true]
+    #[arg(long, value_name = "BOOL", help_heading = "Settings")]
+    #[arg(num_args = 0..=1, default_missing_value = "true")]
+    trial_rounds: Option<String>,
     /// A validator's reference model for one track; may be repeated
     #[arg(long = "worker-reference", value_name = "TRACK=URL", help_heading = "Settings")]
     worker_references: Vec<String>,
@@ -52,7 +56,6 @@ pub struct ExtraConfigArgs {
     /// Whether a validator that starts late without data waits for a peer [default: false]
     #[arg(long, value_name = "BOOL", help_heading = "Settings")]
     #[arg(num_args = 0..=1, default_missing_value = "true")]
-    #[doc(hidden)]
     pub wait_if_empty: Option<String>,
     /// Whether old cuts and certificates are deleted: auto, true or false [default: auto]
     #[arg(long, value_name = "WHEN", help_heading = "Settings")]
@@ -76,6 +79,7 @@ impl ExtraConfigArgs {
             "worker_host" => single(&self.worker_host),
             "confine_packages" => single(&self.confine_packages),
             "package_paths" => self.package_paths.clone(),
+            "trial_rounds" => single(&self.trial_rounds),
             "worker_references" => self.worker_references.clone(),
             "metrics" => single(&self.metrics),
             "audit_calls" => single(&self.audit_calls),

@@ -42,13 +42,26 @@ pub(super) const PACKAGE_PATHS: Setting = setting!(
      models. A path with this node's keys, data or programs is refused."
 );
 
-/// How the operator wants packages confined.
+pub(super) const TRIAL_ROUNDS: Setting = setting!(
+    "trial_rounds",
+    "GANGLION_TRIAL_ROUNDS",
+    false,
+    "word",
+    "true or false",
+    "\"true\"",
+    "Whether a validator plays one round of an approved upgrade that it may run, before that takes \
+     effect. The new validator and miner then run beside the worker, and need memory of their own."
+);
+
+/// How the operator wants packages run.
 #[derive(Clone, Debug, Default)]
 pub struct PackageSettings {
     /// The setting `confine_packages`.
     pub confines_all: bool,
     /// The setting `package_paths`.
     pub paths: Vec<PathBuf>,
+    /// Whether the setting `trial_rounds` is off.
+    pub skips_trials: bool,
 }
 
 /// Returns the settings for confining packages.
@@ -63,6 +76,7 @@ impl Resolver<'_> {
         PackageSettings {
             confines_all: self.single(&CONFINE_PACKAGES, boolean).unwrap_or_default(),
             paths: self.paths(&PACKAGE_PATHS, 32),
+            skips_trials: self.single(&TRIAL_ROUNDS, boolean) == Some(false),
         }
     }
 

@@ -145,6 +145,10 @@ impl AllowList {
         self.settings.confines_all
     }
 
+    pub(super) const fn skips_trials(&self) -> bool {
+        self.settings.skips_trials
+    }
+
     /// Returns the level of confinement that a package gets on this machine. `is_declared` is
     /// whether the package declares `confined`.
     #[must_use]

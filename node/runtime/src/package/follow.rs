@@ -140,7 +140,8 @@ impl Packages {
         let old = old.map(|entry| PackageId::of_index(&entry.index));
         let wanted: BTreeMap<PackageId, bool> =
             policy.schedule.all().chain(old).map(|id| (id, policy.prepares(&id.digest))).collect();
-        let trial = policy.due_trial().map(|(revision, id)| (Step::Try(revision), id));
+        let trial = policy.due_trial().filter(|_| !self.0.allowed.skips_trials());
+        let trial = trial.map(|(revision, id)| (Step::Try(revision), id));
         local.progress.retain(|digest, _| wanted.keys().any(|id| id.digest == *digest));
         local.trials.retain(|revision, _| state.revisions().contains_key(revision));
 

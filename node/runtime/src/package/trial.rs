@@ -38,8 +38,11 @@ impl Packages {
         let params = state.revisions().get(&revision).and_then(|row| row.task_params.as_ref());
         let Some((installed, params)) = installed.zip(params) else { return };
 
-        // Confined packages may write here, and it is emptied at every start.
-        let scratch = self.0.data_dir.join(format!("packages/tmp/trial-{revision}"));
+        // Confined packages may write here. A cancelled trial leaves its files until the next one.
+        let scratch = self.0.data_dir.join("packages/tmp/trial");
+        let leftover = scratch.clone();
+        let _ = blocking(move || remove_dir(&leftover)).await;
+
         let mut outcome = Ok(());
         for track in track_setups(tracks(&state), Some(params), worker::Role::Validator, None) {
             let hotkey = self.0.network.local_hotkey();

@@ -296,7 +296,7 @@ fn finish_mining(round: &mut Round, unpaid: bool) {
         round.problem(Cause::Unreachable, message);
     } else if unpaid {
         let message = "every task is answered and the incentive is 0: validators score these answers \
-                       0, score them later, or do not receive them. Try `ganglion worker check --validator`";
+                       0, score them later, or do not receive them. Try `ganglion dev`";
         round.problem(Cause::NoIncentive, message.into());
     }
 }

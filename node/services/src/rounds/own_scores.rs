@@ -25,7 +25,7 @@ pub const VALIDATORS_MAX: usize = 64;
 /// that zero scores would cause.
 const DECAY_MIN: f64 = 0.8;
 const REMEDY: &str = "Check that the worker is the subnet's current version, and try it with \
-                      `ganglion worker check --validator`. If all miners score 0, the scorer may \
+                      `ganglion dev`. If all miners score 0, the scorer may \
                       be at fault";
 
 /// A validator's reported score for one round, with that validator's stake.

@@ -6,7 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Once;
 use std::time::Duration;
 
-use clap::Args;
+use clap::parser::ValueSource;
+use clap::{ArgMatches, Args, FromArgMatches};
 use comfy_table::{Attribute, Cell, CellAlignment, ContentArrangement, Table, presets};
 use ganglion_storage::{DirectoryLock, Holder};
 use ganglion_types::Rao;
@@ -28,6 +29,9 @@ const PROBE_TIMEOUT: Duration = Duration::from_secs(1);
 /// Flags that select the node to query.
 #[derive(Clone, Debug, Args)]
 pub(crate) struct ApiArgs {
+    // This comes first, because the other fields take their values out of the matches.
+    #[command(flatten)]
+    typed: Typed,
     /// API address of the node, such as 127.0.0.1:7880 [default: the address of --node]
     #[arg(long, value_name = "URL", env = "GANGLION_API_URL", hide_env_values = true)]
     api: Option<String>,
@@ -40,6 +44,32 @@ pub(crate) struct ApiArgs {
     /// File with the API token, required to change the node's state [default: the local node's token]
     #[arg(long, value_name = "FILE", env = "GANGLION_API_TOKEN_FILE")]
     api_token_file: Option<PathBuf>,
+}
+
+/// Whether the command line names a node. The values cannot tell, because of their defaults and
+/// the environment.
+#[derive(Clone, Debug)]
+struct Typed(bool);
+
+impl FromArgMatches for Typed {
+    fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
+        let is_typed = |id| matches.value_source(id) == Some(ValueSource::CommandLine);
+        Ok(Self(["api", "node", "data_dir"].into_iter().any(is_typed)))
+    }
+
+    fn update_from_arg_matches(&mut self, matches: &ArgMatches) -> Result<(), clap::Error> {
+        Self::from_arg_matches(matches).map(|typed| *self = typed)
+    }
+}
+
+impl Args for Typed {
+    fn augment_args(command: clap::Command) -> clap::Command {
+        command
+    }
+
+    fn augment_args_for_update(command: clap::Command) -> clap::Command {
+        command
+    }
 }
 
 impl ApiArgs {
@@ -70,6 +100,11 @@ impl ApiArgs {
     /// Returns whether a flag or the environment names a node.
     pub(crate) fn is_given(&self) -> bool {
         self.api.is_some() || self.data_dir.is_some() || self.node != "default"
+    }
+
+    /// Returns whether a flag names a node, even the default one.
+    pub(crate) const fn is_typed(&self) -> bool {
+        self.typed.0
     }
 
     /// Returns a client if the user selected a node or the default node has ever been started. Used

@@ -54,8 +54,11 @@ pub(crate) fn confirm(
     if yes || (is_interactive(global) && agrees("", question)) {
         return Ok(());
     }
-    Err(Failure::check(
-        Code::UNCONFIRMED,
-        "this was not confirmed, so nothing was signed or started",
-    ))
+    let message = "this was not confirmed, so nothing was signed or started";
+    let failure = Failure::check(Code::UNCONFIRMED, message);
+    Err(if is_interactive(global) {
+        failure.with_hint("Answer y when it is right.")
+    } else {
+        failure
+    })
 }

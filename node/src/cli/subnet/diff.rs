@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::text::line;
+use ganglion_config::package::FILE_NAME;
 use ganglion_runtime::package::Packed;
 use ganglion_types::package::PackageId;
 use similar::{ChangeTag, TextDiff};
@@ -75,7 +76,9 @@ pub(super) struct Diff {
 impl Diff {
     pub(super) fn of(old: &Files, new: &Files) -> Self {
         let mut diff = Self::default();
-        for name in BTreeSet::from_iter(old.keys().chain(new.keys())) {
+        // The project's file says what runs, so other files must not push it out of view.
+        let names = old.keys().chain(new.keys()).map(|name| (name != FILE_NAME, name));
+        for (_, name) in BTreeSet::from_iter(names) {
             if old.get(name) != new.get(name) {
                 diff.add(&line(name), old.get(name), new.get(name));
             }

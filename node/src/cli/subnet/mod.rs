@@ -11,7 +11,7 @@ mod marking;
 mod marking_warnings;
 mod new;
 mod payout;
-mod periods;
+pub(crate) mod periods;
 pub(crate) mod propose;
 pub(crate) mod public;
 mod registry;

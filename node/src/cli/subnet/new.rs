@@ -176,8 +176,14 @@ pub(super) fn run(global: &Global, mut args: NewArgs) -> Result<(), Failure> {
     for warning in [registry::warnings(&manifest), lifecycle::below_threshold(&manifest)].concat() {
         output::note(&format!("Warning: {warning}"));
     }
+    write(global, &manifest, args.out, args.force)?;
+
+    if let Some((dir, params)) = args.package.zip(manifest.task.params.as_ref()) {
+        let tracks = &manifest.extensions.tracks.tracks;
+        super::task_params::warn_of_untested(&dir, params, tracks, "launch");
+    }
     safety::note(&manifest, "");
-    write(global, &manifest, args.out, args.force)
+    Ok(())
 }
 
 /// Applies the flags to the manifest of a testnet file, or else to the defaults.

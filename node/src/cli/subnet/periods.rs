@@ -222,6 +222,15 @@ pub(super) fn show(text: &mut String, current: &Current) {
     }
 }
 
+/// Lists the periods after the notice, with their durations.
+pub(crate) fn listed(manifest: &Manifest) -> String {
+    let shown = |period: &Period| {
+        let ms = period.length(&Parameters::of(manifest)).1;
+        format!("{} {}", period.name, ms.map_or("never".into(), show_ms))
+    };
+    Vec::from_iter(PERIODS[1..].iter().map(shown)).join(", ")
+}
+
 /// Lists the periods that are too short for a public subnet, each with its duration.
 pub(super) fn too_short(manifest: &Manifest) -> Vec<String> {
     let rules = &manifest.hyperparameters;

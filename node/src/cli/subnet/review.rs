@@ -2,6 +2,8 @@
 
 mod matters;
 
+use std::path::PathBuf;
+
 use clap::Args;
 use ganglion_api::condition::StatusReport;
 use ganglion_api::internal::{LastUpgrade, RevisionsReport};
@@ -14,7 +16,6 @@ use self::matters::{Matter, Matters, Stage};
 use super::voter::{Voter, VoterArgs};
 use super::{revise, upgrade};
 use crate::api::Client;
-use crate::cli::common::api::units;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::syncing::synced_status;
 use crate::cli::develop::worker::joined::Joined;
@@ -33,7 +34,8 @@ const DIFF_LINES: usize = 60;
 #[command(after_help = "\
 Shows each pending revision with its diff, the last upgrade while it can be undone, and validators
 that ask to be admitted. On a terminal it asks about each; the flags give the same answers. It runs
-no code unless you try an upgrade, or allow your node to run it.
+no code unless you try an upgrade, or allow your node to run it. Approving also allows it, unless it
+drops confinement.
 
 Under rules 4, over 2/3 of the stake can undo a revision. A decided one is cancelled. If it changed
 the code or params and is in force, the subnet returns to those before it, three epochs later. That
@@ -53,6 +55,9 @@ pub(crate) struct ReviewArgs {
     /// Install this revision's code, confined, and play it with its params
     #[arg(long = "try", value_name = "REVISION")]
     play: Option<u64>,
+    /// The entry with which --try plays a competition
+    #[arg(long, value_name = "PATH")]
+    submission: Option<PathBuf>,
     /// Vote for this revision, and let your node run its code
     #[arg(long, value_name = "REVISION")]
     approve: Option<u64>,
@@ -172,17 +177,22 @@ impl Review<'_> {
             Answer::Diff => output::print(&matter.text(&self.client, usize::MAX)),
             Answer::Try => {
                 let node = Joined::running(self.global, &self.args.sign.sign.send.api)?;
-                lineup::try_confined(&node, matter.params().cloned().unwrap_or_default())?;
-                self.report(matter, "tried", "works on this machine")
+                let params = matter.params().cloned().unwrap_or_default();
+                if lineup::try_confined(&node, params, self.args.submission.as_deref())? {
+                    return self.report(matter, "tried", "works on this machine");
+                }
+                let text =
+                    "makes tasks, but its scoring is untested. In a competition, add --submission";
+                self.report(matter, "started", text)
             }
             Answer::Approve if matter.stage == Stage::Proposed && !matter.has_voted => {
                 let voter = Voter::new(self.global, &self.args.sign)?;
                 upgrade::warn_voter(&voter, matter.id).map(drop)?;
                 revise::send_approval(&voter, matter.id)?;
-                self.allow(matter).map(drop)
+                self.allow(matter, answer).map(drop)
             }
             Answer::Approve | Answer::Allow => {
-                let is_allowed = self.allow(matter)?;
+                let is_allowed = self.allow(matter, answer)?;
                 let outcome = if is_allowed { "allowed" } else { "unchanged" };
                 self.report(
                     matter,
@@ -205,7 +215,7 @@ impl Review<'_> {
     }
 
     /// Lets the node run the revision's package, and returns whether it did.
-    fn allow(&self, matter: &Matter) -> Result<bool, Failure> {
+    fn allow(&self, matter: &Matter, answer: Answer) -> Result<bool, Failure> {
         let send = &self.args.sign.sign.send;
         let (Some(digest), false) = (matter.digest(), send.dry_run) else { return Ok(false) };
         // For a validator with its own worker, consent would confirm that this worker fits.
@@ -221,6 +231,15 @@ impl Review<'_> {
             ));
             return Ok(false);
         };
+        if matter.needs_care && answer != Answer::Allow {
+            output::note(&format!(
+                "Your node may not run this code yet, because it is unread or drops confinement. \
+                 Read it, and run `ganglion review --allow {}`.",
+                matter.id
+            ));
+            return Ok(false);
+        }
+
         package::allow(&config.data_dir, Consent::Package(digest))?;
         output::note(&format!("This node may run package {:.12}.", digest.to_hex()));
         Ok(true)
@@ -234,9 +253,9 @@ impl Review<'_> {
             let open = after.revocable.iter().find(|row| row.id == id);
             let (outcome, text) = match (open, last) {
                 (Some(row), _) => {
-                    let [has, needs] = [row.support_rao, after.pending.needed_rao].map(units);
+                    let support = matters::support(row.support_rao, &after);
                     let others = format!("Others vote with `ganglion review --undo {id}`.");
-                    ("pending", format!("That has {has} of the {needs} units it needs. {others}"))
+                    ("pending", format!("That {support}. {others}"))
                 }
                 (_, Some(last)) => {
                     ("returning", last_upgrade(last, EpochClock::now(&sender.client)?))
@@ -258,7 +277,7 @@ impl Review<'_> {
 fn choices(matter: &Matter) -> Vec<(&'static str, &'static str, Answer)> {
     let has_code = matter.digest().is_some();
     let may_approve = matter.may_vote && matter.stage == Stage::Proposed;
-    let approve = if has_code { "[a]pprove and allow" } else { "[a]pprove" };
+    let approve = if has_code && !matter.needs_care { "[a]pprove and allow" } else { "[a]pprove" };
     let all = [
         (has_code, ("diff", "[d]iff", Answer::Diff)),
         (has_code, ("try", "[t]ry it confined", Answer::Try)),

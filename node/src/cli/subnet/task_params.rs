@@ -4,8 +4,9 @@ use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
 
 use clap::Args;
+use ganglion_types::internal::Tracks;
 use ganglion_types::package::PARAM;
-use ganglion_types::{ParamValue, TaskParams};
+use ganglion_types::{Manifest, ParamValue, TaskParams};
 use serde_json::Value;
 
 use super::tested::{self, Tested};
@@ -71,7 +72,8 @@ impl TaskParamsArgs {
         }
         check_size(&proposed)?;
         if let Some(dir) = &self.package {
-            warn_of_untested(dir, &proposed);
+            let tracks = super::tracks::in_force(&sender.client).unwrap_or_default();
+            warn_of_untested(dir, &proposed, &tracks, "propose");
         }
 
         let pending = waiting.revisions.iter().rfind(|revision| revision.task_params.is_some());
@@ -123,17 +125,33 @@ pub(super) fn check_size(params: &TaskParams) -> Result<(), Failure> {
     Err(failure.with_hint("Keep large data in the workers, and name it here."))
 }
 
-/// Warns if the project was tested with other params than it is proposed with.
-fn warn_of_untested(project: &Path, proposed: &TaskParams) {
+/// Warns if a project was tested with other params than it is published with, shared or in a track.
+/// `command` is the one that would try them.
+pub(super) fn warn_of_untested(
+    project: &Path,
+    shared: &TaskParams,
+    tracks: &Tracks,
+    command: &str,
+) {
     let Ok(tested) = Tested::load(&project.join(tested::FILE_NAME)) else { return };
-    let tested = tested.manifest.task.params.unwrap_or_default();
-    let mut proposed = proposed.clone();
-    proposed.0.remove(PARAM);
-    if tested != proposed {
+    let listed = |shared: Option<&TaskParams>, tracks: &Tracks| {
+        let mut all = shared.cloned().unwrap_or_default();
+        all.0.remove(PARAM);
+        for (_, track) in tracks.active() {
+            let own = track.params.0.iter();
+            all.0.extend(own.map(|(key, value)| (format!("{}.{key}", track.name), value.clone())));
+        }
+        all
+    };
+
+    let Manifest { task, extensions, .. } = &tested.manifest;
+    let tested = listed(task.params.as_ref(), &extensions.tracks.tracks);
+    let published = listed(Some(shared), tracks);
+    if tested != published {
         output::note(&format!(
-            "Warning: testnet.toml (+) has other params than this revision (-), so the upgrade may \
-             stop all scoring:\n{}Set them with --param, or use `ganglion propose`, which tries them.",
-            difference(&proposed, &tested, "  ")
+            "Warning: testnet.toml (+) has other params than the subnet will (-), which may stop all \
+             scoring:\n{}Set them, or use `ganglion {command}`, which plays a round first.",
+            difference(&published, &tested, "  ")
         ));
     }
 }

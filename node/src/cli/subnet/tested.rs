@@ -13,6 +13,16 @@ use crate::cli::output;
 /// The name of a project's testnet file.
 pub(crate) const FILE_NAME: &str = "testnet.toml";
 
+/// Marks a directory whose testnet file came in a package. Hidden files are never packed.
+pub(crate) const DOWNLOADED: &str = ".ganglion-download";
+
+/// Returns a project's own testnet file. One that came in a package does not count, because its
+/// commands would run unconfined and without consent.
+pub(crate) fn file_in(project: &Path) -> Option<PathBuf> {
+    let is_own = project.join(DOWNLOADED).symlink_metadata().is_err();
+    Some(project.join(FILE_NAME)).filter(|file| is_own && file.exists())
+}
+
 /// The subnet of a testnet file.
 #[derive(Clone)]
 pub(crate) struct Tested {

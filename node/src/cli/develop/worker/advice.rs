@@ -4,6 +4,7 @@ use super::plan::Plan;
 use super::report::time;
 use super::standings::{Standing, USELESS};
 use crate::diagnostics::Code;
+use crate::models::{Pack, pack_of};
 
 /// A useless miner may earn this much of what the best one earns.
 const USELESS_MAX: f64 = 0.02;
@@ -22,7 +23,8 @@ pub(super) fn score(score: f64) -> String {
 }
 
 /// Warns of the lesser miners' failures, and of time that is short. `rows` has the best paid first.
-pub(super) fn of_each(rows: &[Standing]) -> Vec<String> {
+/// Only an author can change the limits.
+pub(super) fn of_each(rows: &[Standing], is_author: bool) -> Vec<String> {
     let mut warnings = Vec::new();
     for (rank, row) in rows.iter().enumerate() {
         // An error of the validator is in every row, and the best one reports it.
@@ -39,13 +41,14 @@ pub(super) fn of_each(rows: &[Standing]) -> Vec<String> {
     let Some(row) = rows.iter().find(|row| row.is_main).or(rows.first()) else { return warnings };
     for (field, used, limit) in &row.times {
         if *used * 2 > *limit && used <= limit {
+            let longer = format!(", or raise {field} to {}s", (*used * 3).as_secs() + 1);
             warnings.push(format!(
                 "time is short: with {}, {field} is {} of {}. Other machines are slower; make it \
-                 faster, or raise {field} to {}s.",
+                 faster{}.",
                 row.name,
                 time(*used),
                 time(*limit),
-                (*used * 3).as_secs() + 1
+                if is_author { &longer } else { "" }
             ));
         }
     }
@@ -67,13 +70,17 @@ pub(super) fn of_pay(plan: &Plan, rows: &[Standing]) -> Vec<String> {
             score(best.score)
         ));
     }
-    // Where all miners serve one model, pay is for capacity, and equal scores are intended.
-    let has_leader = plan.rules.extensions.leader_rule().is_some();
-    if has_leader || !plan.task.equal_answers_expected {
+    if !has_one_model(plan) {
         warnings.extend(many_hotkeys(rows, best));
         warnings.extend(close(plan, rows, best));
     }
     warnings
+}
+
+/// Returns whether all miners serve one model. Pay is then for capacity, and equal scores are
+/// intended.
+fn has_one_model(plan: &Plan) -> bool {
+    pack_of(&plan.task.task_type, Some(&plan.task.scorer)).is_some_and(Pack::needs_reference)
 }
 
 fn useless(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
@@ -87,7 +94,7 @@ fn useless(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
         let floor = score(row.score);
         let cure = if row.weighed.is_some() || row.score >= best.score {
             "Make the validator give them 0".into()
-        } else if plan.task.equal_answers_expected {
+        } else if has_one_model(plan) {
             "Check more answers or set stricter thresholds".into()
         } else {
             format!(

@@ -1,12 +1,11 @@
 //! `ganglion dev`: plays a project's rounds without a network, and again after each edit.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use clap::Args;
 use ganglion_config::package::Project as ProjectFile;
 use ganglion_runtime::internal::Rehearsal;
-use ganglion_runtime::workers::server_options;
 use serde_json::{Value, json};
 
 use super::edits::{self, Files};
@@ -32,9 +31,9 @@ Installs the package as a stranger's node would, and plays its validator against
 testnet.toml. It shows their scores, times and shares of pay, and warns if pay would not follow the
 quality of the models. A miner whose name begins with `useless` shows what needs no model.
 
-Without a testnet.toml, or with --node, it uses the package and params in force on your running
-node, under that node's consent and confinement. It compares the package's miner with yours: the
-one in DIR/ganglion.toml, as `ganglion package download` writes it, a command, or a submission.
+In a downloaded package, without a testnet.toml, or with --node, it uses the package and params in
+force on your running node, under that node's consent and confinement. It compares the package's
+miner with yours: the one in DIR/ganglion.toml, a command, or a submission.
 
 With --once, the exit code is 1 if the validator, the package's miner or the best miner fails, is
 too slow or scores 0, or if make_task is not deterministic. With --json, each play is one line.
@@ -70,14 +69,14 @@ pub(crate) struct DevArgs {
 
 impl DevArgs {
     /// Creates the arguments that play once in the current directory.
-    pub(super) fn once(api: ApiArgs, command: Vec<String>) -> Self {
-        let dir = ".".into();
+    pub(super) fn once(api: ApiArgs) -> Self {
+        let (dir, command) = (".".into(), Vec::new());
         Self { dir, once: true, strict: false, score_power: None, submission: None, command, api }
     }
 
     fn uses_node(&self) -> bool {
         let has_own = self.submission.is_some() || !self.command.is_empty();
-        has_own || self.api.is_given() || !self.dir.join(tested::FILE_NAME).exists()
+        has_own || self.api.is_typed() || tested::file_in(&self.dir).is_none()
     }
 }
 
@@ -94,6 +93,11 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
             "Run `ganglion create DIR` for a new project, or `ganglion join` to mine.",
         ));
     }
+    if args.uses_node() && args.score_power.is_some() {
+        return Err(Failure::input(Code::USAGE, "a running subnet's score power cannot change")
+            .with_hint("Omit --score-power, or use it in a project with a testnet.toml."));
+    }
+
     let mut session = Session { global, args, dir, named: Vec::new() };
     if args.once {
         let tables = session.play(PLAY_TIME).await;
@@ -165,8 +169,7 @@ impl Session<'_> {
         lineup.validators = node.validators().unwrap_or(1);
         lineup.time = time;
         lineup.keep_track(node.track());
-        let scorer = scorer_of(&node)?;
-        lineup.default_scorer(|_| scorer.clone());
+        lineup.use_builtin_scorer(&node)?;
 
         if let Some(own) = self.own_entry(programs)? {
             lineup.add_main(Player::new("yours", own, true));
@@ -197,18 +200,6 @@ impl Session<'_> {
         }
         Ok(command.map(Entry::Worker))
     }
-}
-
-/// Returns the built-in scorer of a subnet whose package has none. It takes the node's model server
-/// as its reference.
-fn scorer_of(node: &Joined) -> Result<Vec<String>, Failure> {
-    let scorer = &node.manifest.task.scorer;
-    let ganglion = std::env::current_exe().map_err(anyhow::Error::new)?;
-    Ok(match server_options(&node.config.serving) {
-        _ if crate::models::builtin(scorer).is_err() => Vec::new(),
-        Some(server) => server.command(Path::new(&ganglion), scorer),
-        None => vec![scorer.clone()],
-    })
 }
 
 /// Prints the tables, and returns what makes the play a failure.

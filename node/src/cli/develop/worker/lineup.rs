@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use ganglion_runtime::internal::{Rehearsal, StoredPackage};
 use ganglion_runtime::package::Packed;
+use ganglion_runtime::workers::server_options;
 use ganglion_sandbox::Sandbox;
 use ganglion_testnet::internal as testnet;
 use ganglion_testnet::layout::Layout;
@@ -99,10 +100,24 @@ impl Lineup {
     }
 
     /// Gives the tracks that lack a validator this one.
-    pub(super) fn default_scorer(&mut self, command: impl Fn(Option<&str>) -> Vec<String>) {
+    fn default_scorer(&mut self, command: impl Fn(Option<&str>) -> Vec<String>) {
         for (track, scorer) in self.scorers.iter_mut().filter(|(_, scorer)| scorer.is_empty()) {
             *scorer = command(track.as_deref());
         }
+    }
+
+    /// Uses the built-in scorer if the node's package has none, with the node's model server as its
+    /// reference.
+    pub(super) fn use_builtin_scorer(&mut self, node: &Joined) -> Result<(), Failure> {
+        let name = &node.manifest.task.scorer;
+        let ganglion = std::env::current_exe().map_err(anyhow::Error::new)?;
+        let scorer = match server_options(&node.config.serving) {
+            _ if crate::models::builtin(name).is_err() => Vec::new(),
+            Some(server) => server.command(&ganglion, name),
+            None => vec![name.clone()],
+        };
+        self.default_scorer(|_| scorer.clone());
+        Ok(())
     }
 
     /// Leaves out all tracks but this one.
@@ -187,13 +202,16 @@ impl Lineup {
             plan.enough = (ROUNDS, self.time);
             plan.dir = Some(self.dir.join("state"));
             if scorer.is_empty() {
-                return Err(Failure::input(
-                    Code::PACKAGE_PROJECT,
-                    "there is no validator to play with",
-                )
-                .with_hint(
-                    "Set `validator` in ganglion.toml, or a validator's `url` in testnet.toml.",
-                ));
+                let hint = match self.is_whole {
+                    true => {
+                        "Set `validator` in ganglion.toml, or a validator's `url` in testnet.toml."
+                    }
+                    false => {
+                        "Name one: `ganglion worker check --node NAME --validator 'COMMAND' -- MINER`."
+                    }
+                };
+                let message = "there is no validator to play with";
+                return Err(Failure::input(Code::PACKAGE_PROJECT, message).with_hint(hint));
             }
 
             // State from an earlier play would change the scores.
@@ -261,8 +279,7 @@ impl Project {
     pub(crate) fn load(dir: &Path) -> Result<Self, Failure> {
         let missing = |source| FileError::Io { verb: "open", path: dir.into(), source };
         let dir = dir.canonicalize().map_err(missing)?;
-        let file = dir.join(tested::FILE_NAME);
-        let tested = file.exists().then(|| Tested::load(&file)).transpose()?;
+        let tested = tested::file_in(&dir).map(|file| Tested::load(&file)).transpose()?;
         if tested.as_ref().is_some_and(|it| it.manifest.hyperparameters.extensions.external_weights)
         {
             let message =
@@ -313,8 +330,12 @@ fn note_all(tables: &[Standings]) -> Result<(), Failure> {
 }
 
 /// Plays the package that `params` name, which the node must hold, with those params. It runs
-/// confined, and the caller must have the user's consent.
-pub(crate) fn try_confined(node: &Joined, params: TaskParams) -> Result<(), Failure> {
+/// confined, and the caller must have the user's consent. Returns whether answers were scored.
+pub(crate) fn try_confined(
+    node: &Joined,
+    params: TaskParams,
+    submission: Option<&Path>,
+) -> Result<bool, Failure> {
     let Some(id) = PackageId::of(&params) else {
         return Err(Failure::input(Code::PACKAGE_UNKNOWN, "these params name no package to try"));
     };
@@ -327,10 +348,19 @@ pub(crate) fn try_confined(node: &Joined, params: TaskParams) -> Result<(), Fail
 
     let mut manifest = node.manifest.clone();
     manifest.task.params = Some(params);
+    let mut has_scored = false;
     until_stopped(Box::pin(async {
         let programs = stored.install(&node.sandbox_settings()).await.map_err(unusable)?;
         let mut lineup = Lineup::of_package(manifest, Some(&programs), scratch.path());
         lineup.time = CHECK_TIME;
-        note_all(&lineup.play().await?)
-    }))
+        lineup.use_builtin_scorer(node)?;
+        if let Some(path) = submission {
+            lineup.add_main(Player::new("yours", Entry::Submission(path.into()), true));
+        }
+
+        let tables = lineup.play().await?;
+        has_scored = !tables.is_empty();
+        note_all(&tables)
+    }))?;
+    Ok(has_scored)
 }

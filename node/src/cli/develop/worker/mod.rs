@@ -208,17 +208,18 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
             .with_hint("Add its command after --, or run `ganglion dev` in a project."));
     }
 
-    let uses_node = api.is_given() && !args.rounds.names_subnet();
+    if args.command.is_empty() {
+        return Box::pin(dev::play(global, &DevArgs::once(api.clone()))).await;
+    }
+
+    let uses_node =
+        api.is_typed() && args.rounds.validator.is_some() && !args.rounds.names_subnet();
     let node = uses_node.then(|| Joined::find(global, api)).flatten();
-    if api.is_given() && node.is_none() && !args.command.is_empty() {
-        output::note("Note: this check ignores the node that --node or --api names.");
+    if (api.is_typed() || api.is_given()) && node.is_none() {
+        output::note("Note: this check ignores the node. `ganglion dev -- COMMAND` uses it.");
     }
     // The built-in task needs no node.
     let node = node.filter(|node| node.manifest.task.task_type != DEFAULT_PACK.task());
-    if args.command.is_empty() || (is_plain && node.is_some()) {
-        return Box::pin(dev::play(global, &DevArgs::once(api.clone(), args.command.clone())))
-            .await;
-    }
 
     if args.rounds.validator.is_some() {
         let track = node.as_ref().and_then(Joined::track);

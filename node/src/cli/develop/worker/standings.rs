@@ -86,7 +86,7 @@ impl Standings {
         divide_pay(plan, &mut rows, least);
         rows.sort_by(|one, other| other.share.total_cmp(&one.share));
 
-        let mut warnings = advice::of_each(&rows);
+        let mut warnings = advice::of_each(&rows, is_whole);
         if is_whole {
             warnings.extend(advice::of_pay(plan, &rows));
         }

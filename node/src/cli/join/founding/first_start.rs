@@ -50,7 +50,5 @@ pub(super) fn apply(
         write_local(&config.data_dir, subnet, LOCAL_RESTORED, &Doubt::Accepted.to_bytes())
             .map_err(NodeError::from)?;
     }
-    // A service starts the node without this home, so the mark must go now.
-    forget(global, hotkey);
     Ok(())
 }

@@ -77,7 +77,7 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
 
     // Everything that needs no key is checked first.
     let project = is_new.then(|| load(&args)).transpose()?;
-    let earlier = (!is_new).then(|| resume(&file, &args.project, &others)).transpose()?;
+    let earlier = (!is_new).then(|| resume(&file, &args, &others)).transpose()?;
     let endpoint = endpoint(global, args.address.as_deref(), earlier.as_ref())?;
     let mut join = args.node.into_join();
 
@@ -97,10 +97,10 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
         (None, earlier) => earlier.ok_or(FileError::Missing { path: file.clone() })?,
     };
 
-    let own = super::own_entry(global, &mut join, &manifest)?;
-    let invitation = invite(&mut join, &endpoint, &manifest, &own.hotkey)?;
-    join.config.node =
-        nodes::name(global, &join.config, &local_nodes::all(global), invitation.subnet);
+    let local = local_nodes::all(global);
+    join.config.node = nodes::name(global, &join.config, &local, manifest.subnet_id());
+    let own = super::own_hotkey(global, &mut join, &manifest)?;
+    let invitation = invite(&mut join, &endpoint, &manifest, &own)?;
     listen(global, &mut join, &invitation)?;
     let is_confirmed = super::confirm(global, &mut join, &manifest, "Launch?")?;
 
@@ -147,8 +147,12 @@ fn load(args: &LaunchArgs) -> Result<(Project, Tested), Failure> {
     Ok((project, tested))
 }
 
-/// Loads the manifest of an earlier run, which must have the founders that are named now.
-fn resume(file: &Path, dir: &Path, others: &[GenesisParticipant]) -> Result<Manifest, Failure> {
+/// Loads the manifest of an earlier run, which must have the founders and values that are named now.
+fn resume(
+    file: &Path,
+    args: &LaunchArgs,
+    others: &[GenesisParticipant],
+) -> Result<Manifest, Failure> {
     let manifest = manifest::load(file)?;
     let is_listed = |other: &GenesisParticipant| {
         manifest
@@ -157,17 +161,23 @@ fn resume(file: &Path, dir: &Path, others: &[GenesisParticipant]) -> Result<Mani
             .any(|it| it.hotkey == other.hotkey && it.coldkey == other.coldkey)
     };
     let is_complete = others.is_empty() || others.len() + 1 == manifest.participants.len();
-    if !is_complete || !others.iter().all(is_listed) {
-        let message = format!("{} is a launch with other founders", file.display());
+    let has_others = !is_complete || !others.iter().all(is_listed);
+    let differs = args.name.as_ref().is_some_and(|name| *name != manifest.name)
+        || args.genesis_time.is_some_and(|time| time != manifest.genesis_time);
+    if has_others || differs {
+        let what = if has_others { "other founders" } else { "another name or genesis time" };
         return Err(conflict(
-            message,
-            "Omit the lines to continue it, or move that file away to launch a new subnet.",
+            format!("{} is a launch with {what}", file.display()),
+            "Omit those arguments to continue it, or move that file away to launch a new subnet.",
         ));
     }
 
-    output::note(&format!("Continuing the launch of {}.", file.display()));
+    output::note(&format!(
+        "Continuing the launch of {}. Edits to testnet.toml and launch.toml no longer apply.",
+        file.display()
+    ));
     let launched = manifest.task.params.as_ref().and_then(PackageId::of);
-    if Packed::of(dir).ok().map(|packed| packed.id()) != launched {
+    if Packed::of(&args.project).ok().map(|packed| packed.id()) != launched {
         output::note(
             "Note: the project's files differ from those launched. `ganglion propose` upgrades them.",
         );

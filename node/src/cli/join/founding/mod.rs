@@ -27,6 +27,7 @@ use super::enroll::{Enrollment, Step, poll};
 use super::{keys, nodes, package, summary, terminal};
 use crate::api::Client;
 use crate::api::types::Peer;
+use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::common::{address, local_nodes, syncing};
 use crate::cli::exit::Failure;
 use crate::cli::package::declared::consent_of;
@@ -46,8 +47,9 @@ Run it twice. Without an invitation it creates your keys, and prints a line for 
 With the invitation that `ganglion launch` then prints, it shows a summary of the subnet, asks once,
 and runs your validator until Ctrl-C. The same command starts it again.
 
-The node keeps every epoch as an archive. After a lost disk it waits for a peer before it signs. Its
-first start does not wait, however late it is, if this command created the hotkey on this machine.
+The node keeps every epoch as an archive. If it starts without data over ten minutes after genesis,
+as after a lost disk, it waits for a peer before it signs. Its first start does not wait, however
+late it is, if this command created the hotkey on this machine.
 
 The coldkey holds your stake, and gets a password. The hotkey is stored unencrypted, so that the
 node can restart unattended. --password-file encrypts both. Back up both key files.
@@ -188,29 +190,69 @@ fn unused_hotkey(global: &Global) -> Result<PathBuf, Failure> {
     Ok(path)
 }
 
-/// Selects the local hotkey that the manifest lists as a validator's, and returns its entry.
-fn own_entry(
+/// Selects the local hotkey that the manifest lists as a validator's, and returns it. An existing
+/// node keeps its own, which may have replaced that one.
+fn own_hotkey(
     global: &Global,
     args: &mut JoinArgs,
     manifest: &Manifest,
-) -> Result<GenesisParticipant, Failure> {
+) -> Result<Hotkey, Failure> {
+    let config = super::resolve(global, args)?;
+    if config.data_dir.join(FILE_NAME).exists()
+        && let Some(hotkey) = LocalNode::new(String::new(), config, None).hotkey()
+    {
+        return Ok(hotkey);
+    }
+
     let named =
         args.config.hotkey.as_ref().map(|name| address::local_key(global, KeyKind::Hotkey, name));
     let named = named.transpose()?.map(|(_, key)| key);
     for entry in manifest.participants.iter().filter(|entry| entry.role == Role::Validator) {
         let key = entry.hotkey.as_bytes();
         if named == Some(*key) {
-            return Ok(entry.clone());
+            return Ok(entry.hotkey);
         }
         if named.is_none()
             && let Some(name) = address::local_name(global, KeyKind::Hotkey, key)
         {
             args.config.hotkey = Some(name);
-            return Ok(entry.clone());
+            return Ok(entry.hotkey);
         }
     }
-    Err(Failure::input(Code::LAUNCH_CONFLICT, "no hotkey here is one of this subnet's founders")
-        .with_hint("Put your key files back if you are one. Others use `ganglion join`."))
+    Err(not_a_founder())
+}
+
+fn not_a_founder() -> Failure {
+    Failure::input(Code::LAUNCH_CONFLICT, "no hotkey here is one of this subnet's founders")
+        .with_hint("Put your key files back if you are one. Others use `ganglion join`.")
+}
+
+/// Fails unless the entry is the one in this founder's line. Whoever launches could otherwise take
+/// its stake and vote, or void its tasks.
+fn require_unchanged(
+    global: &Global,
+    args: &JoinArgs,
+    config: &Config,
+    own: &GenesisParticipant,
+) -> Result<(), Failure> {
+    let is_own = match &args.coldkey {
+        Some(given) => address::coldkey(global, given)? == own.coldkey,
+        None => address::local_name(global, KeyKind::Coldkey, own.coldkey.as_bytes()).is_some(),
+    };
+    if !is_own {
+        let message = format!("the subnet gives your stake to another coldkey, {}", own.coldkey);
+        return Err(Failure::check(Code::LAUNCH_CONFLICT, message).with_hint(
+            "If it is yours and kept elsewhere, name it with --coldkey. If not, do not join this launch.",
+        ));
+    }
+
+    let pair = keys::hotkey(&config.hotkey, &config.password, false)?;
+    if own.seed_tail != Some(pair.seed_chain_tail(0)) {
+        let message = "the subnet has another seed tail for your hotkey than your line had";
+        return Err(Failure::check(Code::LAUNCH_CONFLICT, message)
+            .with_hint("Have it launched again, with the line that `ganglion founder` prints."));
+    }
+    Ok(())
 }
 
 /// Has the summary confirmed, unless the node is already a founder's. Returns whether it was.
@@ -220,7 +262,7 @@ fn confirm(
     manifest: &Manifest,
     question: &str,
 ) -> Result<bool, Failure> {
-    let own = own_entry(global, args, manifest)?;
+    let hotkey = own_hotkey(global, args, manifest)?;
     let config = super::resolve(global, args)?;
     let has_worker = super::has_own_worker(&config);
     let pack = models::pack_of(&manifest.task.task_type, Some(&manifest.task.scorer));
@@ -230,11 +272,18 @@ fn confirm(
         args.config.worker_url = Some(ask_for_reference(global)?);
     }
 
-    if config.data_dir.join(FILE_NAME).exists() && waits_if_empty(&config) && !args.yes {
+    let own = manifest.participants.iter().find(|entry| entry.hotkey == hotkey);
+    let is_set_up = config.data_dir.join(FILE_NAME).exists() && waits_if_empty(&config);
+    if is_set_up && (!args.yes || own.is_none()) {
         crate::cli::subnet::safety::note(manifest, "at genesis");
         return Ok(false);
     }
-    overview::confirm(global, args, (manifest, &own), question)?;
+
+    let own = own.filter(|entry| entry.role == Role::Validator).ok_or_else(not_a_founder)?;
+    if !is_set_up {
+        require_unchanged(global, args, &config, own)?;
+    }
+    overview::confirm(global, args, (manifest, own), question)?;
     if nodes::source(&config, "archive") == Source::Default {
         args.config.archive = Some("true".into());
     }
@@ -276,8 +325,15 @@ fn start(
     // The manifest names the coldkey.
     args.coldkey = None;
     args.founding = Some(Founding { is_confirmed });
+    let is_new = !super::resolve(global, &args)?.data_dir.exists();
     let (hotkey, _) = super::prepare(global, &mut args, invitation, &manifest)?;
-    first_start::apply(global, &super::resolve(global, &args)?, &manifest, &hotkey.hotkey())?;
+
+    // A directory that was here before may be a backup of a node that has signed.
+    if is_new {
+        first_start::apply(global, &super::resolve(global, &args)?, &manifest, &hotkey.hotkey())?;
+    }
+    // A service starts the node without this home, so the mark must go now.
+    first_start::forget(global, &hotkey.hotkey());
     super::start(global, args, manifest, (hotkey, Some(Role::Validator)))
 }
 

@@ -1,10 +1,10 @@
-//! The summary that each founder confirms. All of it comes from the manifest, so whoever launches
-//! cannot hide a value from the others.
+//! The summary that each founder confirms. All of it comes from the manifest, so each founder sees
+//! the same, and need not trust whoever launches.
 
 use ganglion_api::competition::describe_payout;
 use ganglion_config::internal::{declared_in, list_shares};
 use ganglion_config::package::Consent;
-use ganglion_types::package::PackageId;
+use ganglion_types::package::{PARAM, PackageId};
 use ganglion_types::{GenesisParticipant, Manifest, Parameter, Parameters, Role};
 
 use super::super::args::JoinArgs;
@@ -12,7 +12,7 @@ use super::super::{summary, terminal};
 use crate::cli::common::api::short;
 use crate::cli::exit::Failure;
 use crate::cli::model::Model;
-use crate::cli::subnet::{propose, safety};
+use crate::cli::subnet::{periods, propose, safety};
 use crate::cli::{Global, output};
 use crate::manifest::Committee;
 use crate::units::{now_ms, show_bytes, show_ms, show_time};
@@ -20,15 +20,9 @@ use crate::units::{now_ms, show_bytes, show_ms, show_time};
 const YEAR_MS: u64 = 365 * 86_400_000;
 /// The number of miners for the smaller estimate of the archive.
 const FEW_MINERS: u64 = 16;
-/// The hyperparameters that other rows or the verdict cover, or that follow from those.
-const COVERED: [&str; 6] = [
-    "emission",
-    "min_balance",
-    "stake_threshold",
-    "revision_delay",
-    "unbonding_epochs",
-    "immunity_period",
-];
+/// The hyperparameters that other rows show.
+const COVERED: [&str; 5] =
+    ["emission", "stake_threshold", "revision_delay", "unbonding_epochs", "immunity_period"];
 const PARAMS_CHARS: usize = 200;
 
 pub(super) fn confirm(
@@ -41,7 +35,9 @@ pub(super) fn confirm(
     let mut rows = task_rows(manifest, args.allow_code);
     rows.extend(stake_rows(manifest, own));
     rows.extend(rule_rows(manifest, &committee));
+    rows.extend(unusual(manifest).map(|text| ("unusual", text)));
     rows.push(("archive", archive(manifest, args)));
+    rows.push(("the rest", "`ganglion subnet show` takes subnet.toml or the invitation".into()));
     output::note(&format!("\n{}", summary::columns(&rows)));
     safety::note(manifest, "");
 
@@ -77,7 +73,7 @@ fn task_rows(manifest: &Manifest, consent: Option<Consent>) -> Vec<(&'static str
     }
     let models = Model::all_of(manifest);
     rows.extend(models.iter().flat_map(Model::rows));
-    if models.is_empty() && params.0.len() > 1 {
+    if models.is_empty() && params.0.keys().any(|key| key != PARAM) {
         let listed = propose::params_change(&Default::default(), &params, 0).replace("\n+", ",");
         rows.push(("params", ganglion_worker::printable(&listed.as_bytes()[2..], PARAMS_CHARS)));
     }
@@ -117,8 +113,8 @@ fn rule_rows(manifest: &Manifest, committee: &Committee) -> Vec<(&'static str, S
     if tables.payout.is_some() {
         rows.extend(describe_payout(tables).into_iter().map(|text| ("pay", text)));
     }
-    let validating =
-        if tables.committee.approval { "validating needs approval" } else { "may validate" };
+    let approval = if tables.committee.approval { "approval and " } else { "" };
+    let validating = format!("validating needs {approval}{} units", rules.stake_threshold);
     let calling = if tables.least_stake > 0 { "; calls need a validator's gateway" } else { "" };
     rows.push(("strangers", format!("may mine; {validating}{calling}")));
 
@@ -128,12 +124,13 @@ fn rule_rows(manifest: &Manifest, committee: &Committee) -> Vec<(&'static str, S
     } else {
         ""
     };
-    let notice = show_ms(rules.revision_delay.saturating_mul(manifest.epoch_ms));
     let founders = committee.members.len();
+    let notice = show_ms(rules.revision_delay.saturating_mul(manifest.epoch_ms));
     rows.push((
         "upgrades",
         format!("need {needed} of {founders} founders{alone}, and take {notice}"),
     ));
+    rows.push(("periods", periods::listed(manifest)));
 
     let [input, answer] =
         [task.input_limit(), task.output_limit()].map(|bytes| show_bytes(bytes.into()));
@@ -143,17 +140,30 @@ fn rule_rows(manifest: &Manifest, committee: &Committee) -> Vec<(&'static str, S
         format!("{} tasks per round, {input} per input, {answer} per answer", task.batch_size);
     rows.push(("permanent", format!("name, {batch}, score power {}, {owner}", task.score_power)));
 
-    let values = Parameters::of(manifest);
-    for declared in declared_in("hyperparameters").filter(|it| !COVERED.contains(&it.key)) {
-        let value = declared.get(&values).filter(|value| *value != declared.default_value);
-        if let Some((parameter, value)) = Parameter::of(declared.number).zip(value) {
-            rows.push((
-                "unusual",
-                format!("{} = {}", declared.name, crate::parameters::show(parameter, value)),
-            ));
-        }
-    }
     rows
+}
+
+/// Lists what `launch` would not have written without being told.
+fn unusual(manifest: &Manifest) -> impl Iterator<Item = String> {
+    let mut usual = Parameters::of(manifest);
+    let tables = &mut usual.hyperparameters.extensions;
+    tables.committee.entry_limit = true;
+    tables.rewards.restaking = true;
+    tables.rewards.halving_epochs = 0;
+
+    let values = Parameters::of(manifest);
+    let all = ["hyperparameters", "committee", "rewards"].into_iter().flat_map(declared_in);
+    let shown = all.filter(|it| !COVERED.contains(&it.key)).filter_map(move |declared| {
+        let value = declared.get(&values)?;
+        let is_usual = match (declared.table, declared.key) {
+            (_, "min_balance") => value <= declared.default_value,
+            ("hyperparameters", _) => value == declared.default_value,
+            _ => Some(value) == declared.get(&usual),
+        };
+        let text = crate::parameters::show(Parameter::of(declared.number)?, value);
+        (!is_usual).then(|| format!("{} = {text}", declared.name))
+    });
+    shown.chain(manifest.registry.as_ref().map(|_| "another chain decides all stakes".into()))
 }
 
 /// Estimates an archive's growth (`docs/spec/storage.md`, "Retention").

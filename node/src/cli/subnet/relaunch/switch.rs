@@ -104,7 +104,6 @@ impl<'a> Plan<'a> {
 
 pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<(), Failure> {
     let mut successor = super::load(&args.file)?;
-    crate::cli::subnet::safety::note(&successor, "");
     let (config, _) = args.node.resolve(global)?;
     let dir = config.data_dir.clone();
     let mut id = successor.subnet_id().to_hex();
@@ -126,6 +125,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         output::note(&plan.summary);
         is_running = plan.execute()?;
     }
+    crate::cli::subnet::safety::note(&successor, "");
     let parent =
         successor.succession().map(|succession| handover::parent_dir(&dir, &succession.subnet));
     let is_service = last_run::applies(&args.node.settings(), &global.home())

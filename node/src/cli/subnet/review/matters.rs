@@ -16,12 +16,14 @@ use super::super::task_params::from_json;
 use super::super::{propose, revisions, tracks};
 use super::unknown;
 use crate::api::Client;
-use crate::api::types::{InForce, Metagraph, RevisionRow};
+use crate::api::types::{Amount, InForce, Metagraph, RevisionRow};
 use crate::cli::common::api::{short, units};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::seats::approved;
 use crate::diagnostics::Code;
+
+const UNCONFINED: &str = "unconfined";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -47,6 +49,10 @@ pub(super) struct Matter {
     pub(super) may_vote: bool,
     /// Whether this node may run its package.
     pub(super) is_allowed: bool,
+    /// How its code would run on this node, once the node has read it.
+    confinement: Option<String>,
+    /// Whether its code is unread, or loses the confinement of the code in force.
+    pub(super) needs_care: bool,
     heading: String,
     change: Change,
 }
@@ -66,7 +72,11 @@ impl Matters {
 
         let mut all = Vec::new();
         if let Some(last) = &report.last_upgrade {
-            let change = Change::Upgrade(from_json(&last.former_task_params)?, current.clone());
+            let former = from_json(&last.former_task_params)?;
+            let change = match last.returns_at {
+                Some(_) => Change::Upgrade(current.clone(), former),
+                None => Change::Upgrade(former, current.clone()),
+            };
             all.push(Matter::new(
                 last.id,
                 Stage::InForce,
@@ -91,9 +101,7 @@ impl Matters {
         let packages: SubnetPackages = client.get("/v1/package").unwrap_or_default();
         for matter in &mut all {
             matter.add_votes(&report, coldkey);
-            let digest = matter.digest().map(|digest| digest.to_hex());
-            matter.is_allowed =
-                packages.all().any(|it| it.allowed && Some(&it.digest) == digest.as_ref());
+            matter.add_package(&packages);
         }
         Ok(Self { revisions: all, is_member: coldkey.is_some(), seats: client.get("/v1/seats")? })
     }
@@ -139,6 +147,16 @@ impl Matters {
     }
 }
 
+/// Compares the stake of some votes with what decides.
+pub(super) fn support(stake: Amount, report: &RevisionsReport) -> String {
+    let two_thirds = Amount(report.pending.needed_rao.0.saturating_sub(1));
+    format!(
+        "has votes with {} units, of the more than {} it needs",
+        units(stake),
+        units(two_thirds)
+    )
+}
+
 fn heading(row: &RevisionRow, report: &RevisionsReport, clock: EpochClock) -> String {
     let id = row.id;
     if row.decided_at.is_some() {
@@ -148,16 +166,38 @@ fn heading(row: &RevisionRow, report: &RevisionsReport, clock: EpochClock) -> St
         );
     }
     format!(
-        "Revision {id} is proposed by {}, and approved with {} of the {} units it needs.",
+        "Revision {id} is proposed by {}, and {}.",
         short(&row.proposer),
-        units(row.support_rao),
-        units(report.pending.needed_rao)
+        support(row.support_rao, report)
     )
 }
 
 impl Matter {
     const fn new(id: u64, stage: Stage, heading: String, change: Change) -> Self {
-        Self { id, stage, has_voted: false, may_vote: false, is_allowed: false, heading, change }
+        Self {
+            id,
+            stage,
+            has_voted: false,
+            may_vote: false,
+            is_allowed: false,
+            confinement: None,
+            needs_care: false,
+            heading,
+            change,
+        }
+    }
+
+    fn add_package(&mut self, packages: &SubnetPackages) {
+        let Some(digest) = self.digest().map(|digest| digest.to_hex()) else { return };
+        let own = packages.all().find(|package| package.digest == digest);
+        self.is_allowed = own.is_some_and(|package| package.allowed);
+        self.confinement = own.and_then(|package| package.confinement.clone());
+
+        let before = packages.current.as_ref().and_then(|package| package.confinement.as_deref());
+        self.needs_care = match self.confinement.as_deref() {
+            Some(UNCONFINED) => before != Some(UNCONFINED),
+            known => known.is_none(),
+        };
     }
 
     /// Notes who has voted. `coldkey` is that of this node's validator, if it has a seat.
@@ -173,8 +213,7 @@ impl Matter {
         let is_open = self.stage == Stage::Proposed || revocable.is_some();
         self.may_vote = is_open && coldkey.is_some() && !self.has_voted;
         if let Some(row) = revocable.filter(|row| row.support_rao.0 > 0) {
-            let [has, needs] = [row.support_rao, report.pending.needed_rao].map(units);
-            let _ = write!(self.heading, " Undoing it has {has} of the {needs} units it needs.");
+            let _ = write!(self.heading, " Undoing it {}.", support(row.support_rao, report));
         }
         if self.has_voted {
             self.heading += " You have voted.";
@@ -217,6 +256,15 @@ impl Matter {
                    approve it yet;\n           `ganglion package show` says why.\n";
         };
         let _ = writeln!(text, "  code     {}", diff.summary());
+        text += match self.confinement.as_deref() {
+            Some(UNCONFINED) if self.needs_care => {
+                "  runs     NO LONGER CONFINED: it could read this node's keys\n"
+            }
+            Some(UNCONFINED) => "  runs     unconfined: it can read this node's keys\n",
+            Some("partly") => "  runs     partly confined\n",
+            Some(_) => "  runs     confined\n",
+            None => "",
+        };
         for shown in diff.lines.iter().take(limit) {
             let _ = writeln!(text, "    {shown}");
         }
@@ -238,6 +286,7 @@ impl Matter {
             "may_vote": self.may_vote,
             "package": self.digest().map(|digest| digest.to_hex()),
             "allowed": self.is_allowed,
+            "confinement": self.confinement,
             "changes": changes,
             "diff": self.diff(client).ok().map(|diff| diff.lines),
         })

@@ -61,7 +61,7 @@ fn only_a_lesser_miner_may_fail_and_short_time_is_named() {
     let mut table = table(&plan(), &[("a", 0.9), ("b", 0.1), ("useless", 0.0)]);
     table.rows[1].problems = vec![Problem { code: Code::WORKER_FAILED, message: "oops".into() }];
     table.rows[0].times = vec![("answer_time", Duration::from_secs(3), Duration::from_secs(4))];
-    let warnings = advice::of_each(&table.rows);
+    let warnings = advice::of_each(&table.rows, true);
     assert!(warnings[0].starts_with("b: oops") && warnings[1].ends_with("answer_time to 10s."));
     assert!(table.check().is_ok());
 
