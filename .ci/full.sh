@@ -293,6 +293,17 @@ step_strangers() {
     limited 900 env PATH="$sdk_path" python3 tests/joining/strangers.py "$binary"
 }
 
+# Ordinary users create, develop, launch and upgrade subnets: docs/TESTING.md.
+step_authoring() {
+    local PATH=$PATH
+    need ip iproute2
+    need bwrap bubblewrap
+    /usr/bin/python3 -c 'import ensurepip' 2>/dev/null || apt_install python3-venv
+    need_binary
+    need_models 135m
+    limited 5400 env GANGLION_MODELS="$MODELS" python3 tests/authoring/run.py "$binary"
+}
+
 # python_subnet PREFIX: creates and runs a subnet with PREFIX/bin/ganglion, outside the checkout and
 # without Rust.
 python_subnet() {

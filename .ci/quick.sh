@@ -137,12 +137,14 @@ step_quickstart() {
     local user=(env --chdir "$scratch/empty" -u PYTHONPATH GANGLION_HOME="$scratch/ganglion"
         PATH="$scratch/venv/bin:$(path_without_rust)")
     limited 600 "${user[@]}" pip install --quiet "$OUT"/wheels/*.whl
-    local create=(ganglion new --rules 4 demo)
-    require_in_readme "${create[@]}"
-    limited 60 "${user[@]}" "${create[@]}"
-    limited 600 "${user[@]}" ganglion testnet up demo/testnet.toml --epochs 3 ||
+    require_in_readme ganglion create demo
+    require_in_readme ganglion dev
+    limited 60 "${user[@]}" ganglion create demo
+    limited 300 "${user[@]}" env --chdir demo ganglion dev --once --strict
+    # The same workers without the scenario of `create`, which needs more epochs: step "authoring" runs it.
+    limited 60 "${user[@]}" ganglion new --rules 4 plain
+    limited 600 "${user[@]}" ganglion testnet up plain/testnet.toml --epochs 3 ||
         testnet_failed "$scratch/empty/testnet"
-    limited 300 "${user[@]}" ganglion worker check --validator 'python3 demo/validator.py' -- python3 demo/miner.py
     need bwrap bubblewrap
     limited 60 "${user[@]}" ganglion new --competition contest
     limited 300 "${user[@]}" ganglion worker check --testnet contest/testnet.toml \
