@@ -78,6 +78,11 @@ def joining(members: list[Operator], late: Operator) -> None:
 
     line = members[0].call("subnet", "invite").strip()
     command = ("join", line, "--validate", "--hotkey", "h", "--burn", "--max-price", "9", "--yes")
+    late.start(*command, "--stake", "1000000")
+    until("it applies before it has the stake", lambda: has_logged(f"admit {late.hotkey}"))
+    late.stop()
+    (late.home / "log").unlink()
+
     late.start(*command, "--stake", "50")
     until("join names the command that admits", lambda: has_logged(f"admit {late.hotkey}"))
     expect(

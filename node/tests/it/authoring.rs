@@ -5,6 +5,8 @@ use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 
+use ganglion_storage::internal::read_local;
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use serde_json::{Value, json};
 
 use crate::process::{Node, free_port};
@@ -105,7 +107,9 @@ fn dev_shows_shares_and_warns_when_pay_does_not_follow_quality() {
     let lax = run(&home, "dev wine --once");
     assert!(lax.code == 0 && lax.out.contains("useless answers earn 17 %"), "{lax:?}");
 
-    edit(&home, "wine/multiply.sh", "fault=$1", "fault=unseeded");
+    edit(&home, "wine/multiply.sh", "fault=$1", "echo 'File x, line 3' >&2; fault=missing");
+    assert_fails(&home, "dev wine --once", "  File x, line 3\n");
+    edit(&home, "wine/multiply.sh", "fault=missing", "fault=unseeded");
     assert_fails(&home, "dev wine --once", "make_task is not deterministic");
 }
 
@@ -182,7 +186,8 @@ fn launch_writes_the_tested_task_with_public_values_and_can_be_repeated() {
 #[test]
 fn a_founder_refuses_a_launch_that_gives_its_stake_away() {
     let (home, other) = (project(), Ganglion::new());
-    let own = json_of(&other, "founder --no-password");
+    let cold = json_of(&Ganglion::new(), "founder --no-password");
+    let own = json_of(&other, &format!("founder --coldkey {}", cold["coldkey"].as_str().unwrap()));
     let launch = format!("{LAUNCH} --yes --address 127.0.0.1 {}", own["line"].as_str().unwrap());
     let found = |home: &Ganglion| {
         let invitation = run(home, &launch.replace(own["line"].as_str().unwrap(), "")).out;
@@ -199,7 +204,18 @@ fn a_founder_refuses_a_launch_that_gives_its_stake_away() {
     assert_fails(&other, &found(&home), "gives your stake to another coldkey");
 
     home.file("wine/subnet.toml", &honest, 0o644);
-    assert!(run(&other, &found(&home)).err.contains("(you)"));
+    fs::create_dir(other.path("volume")).unwrap();
+    let joined = run(&other, &format!("{} --data-dir volume", found(&home)));
+    assert!(joined.code == 0 && joined.err.contains("(you)"), "{joined:?}");
+
+    let subnet = ganglion::manifest::load(&home.path("wine/subnet.toml")).unwrap().subnet_id();
+    let doubt = read_local(&other.path("volume"), *subnet.as_bytes(), LOCAL_RESTORED).unwrap();
+    assert_eq!(Doubt::from_bytes(&doubt.unwrap()), Some(Doubt::Accepted));
+
+    fs::remove_file(home.path("wine/subnet.toml")).unwrap();
+    json_of(&home, &format!("{LAUNCH} --yes --address 127.0.0.1 --node v"));
+    fs::remove_file(home.path("wine/subnet.toml")).unwrap();
+    assert_fails(&home, &format!("{launch} --node v"), "belongs to another subnet");
 }
 
 #[test]

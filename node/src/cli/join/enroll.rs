@@ -316,7 +316,9 @@ impl Enrollment {
                 self_test::before_registration(client, &self.config, self.args.track.as_deref())?;
             }
             // Wait for funds before registering, because a validator without stake can be pruned.
-            let stake = self.args.stake.map_or(0, Rao::get);
+            // Where it needs admission, the committee may vote first and fund it afterwards.
+            let seats: Seats = unless_busy(|| client.get("/v1/seats"))?;
+            let stake = if seats.approval { 0 } else { self.args.stake.map_or(0, Rao::get) };
             let needed = stake.saturating_add(max_price.map_or(0, |max| max.get().min(price)));
             if needed > 0 {
                 let min_balance = self.manifest.hyperparameters.min_balance;

@@ -167,9 +167,13 @@ fn find_manifest(
         return Ok((!is_running && !is_service).then_some(manifest));
     }
     let Some(own) = own else { return Ok(Some(manifest)) };
-    let message = format!("{} belongs to another subnet", own.config.data_dir.display());
-    Err(Failure::input(Code::JOIN_CONFLICT, message)
-        .with_hint("Give a new name with --node, or omit the flag."))
+    Err(of_another_subnet(&own))
+}
+
+fn of_another_subnet(node: &LocalNode) -> Failure {
+    let message = format!("{} belongs to another subnet", node.config.data_dir.display());
+    Failure::input(Code::JOIN_CONFLICT, message)
+        .with_hint("Give a new name with --node, or omit the flag.")
 }
 
 fn managed_elsewhere(invitation: &Invitation) -> Failure {

@@ -146,6 +146,9 @@ pub(crate) fn manifest(
     project.packed.id().put_into(manifest.task.params.get_or_insert_default());
     keep_tested_values(&mut manifest, tested);
     tested::warn_of_quick_values(&manifest);
+    for period in super::periods::too_short(&manifest) {
+        output::note(&format!("Warning: raise {period} in launch.toml before a real launch."));
+    }
     genesis_keys::require_usable(global, &manifest)?;
 
     // Parsing checks the manifest's rules.
@@ -171,11 +174,11 @@ fn keep_tested_values(manifest: &mut Manifest, tested: &Tested) {
     }
     manifest.hyperparameters = values.hyperparameters;
 
-    // Every template sets these two, and its launch.toml explains them.
-    replaced.retain(|key| !["emission", "absence_epochs"].contains(key));
+    // These differ in every template, and the summary shows them.
+    replaced.retain(|key| !["emission", "absence_epochs", "approval"].contains(key));
     if !replaced.is_empty() {
         output::note(&format!(
-            "Note: public values replace the testnet's {}.",
+            "Note: the launch uses other values than testnet.toml for {}.",
             replaced.join(", ")
         ));
     }

@@ -182,7 +182,7 @@ impl Review<'_> {
                     return self.report(matter, "tried", "works on this machine");
                 }
                 let text =
-                    "makes tasks, but its scoring is untested. In a competition, add --submission";
+                    "makes tasks, but its scoring is untested. Try a competition with --submission";
                 self.report(matter, "started", text)
             }
             Answer::Approve if matter.stage == Stage::Proposed && !matter.has_voted => {

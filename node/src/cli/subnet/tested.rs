@@ -1,6 +1,7 @@
 //! The subnet that a testnet file describes, from which a real one starts.
 
 use std::path::{Path, PathBuf};
+use std::sync::Once;
 
 use ganglion_testnet::internal::{package_dir, submission_of};
 use ganglion_testnet::setup::base_manifest;
@@ -19,7 +20,15 @@ pub(crate) const DOWNLOADED: &str = ".ganglion-download";
 /// Returns a project's own testnet file. One that came in a package does not count, because its
 /// commands would run unconfined and without consent.
 pub(crate) fn file_in(project: &Path) -> Option<PathBuf> {
+    static NOTED: Once = Once::new();
     let is_own = project.join(DOWNLOADED).symlink_metadata().is_err();
+    if !is_own {
+        NOTED.call_once(|| {
+            output::note(&format!(
+                "Note: the downloaded {FILE_NAME} is ignored. Delete {DOWNLOADED} to trust its commands."
+            ));
+        });
+    }
     Some(project.join(FILE_NAME)).filter(|file| is_own && file.exists())
 }
 

@@ -126,6 +126,11 @@ pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
         ));
     }
     let package = PackageId::of(&proposed);
+    if package.is_some() && package != PackageId::of(&current) {
+        output::note(&format!(
+            "Note: this vote does not let your node run the code. `ganglion review --allow {id}` does."
+        ));
+    }
     if let Some(other) = with_other_package(waiting, package).find(|row| row.decided_at.is_some()) {
         output::note(&format!(
             "Warning: revision {} is decided and names another package. Whichever takes effect \

@@ -91,14 +91,16 @@ fn useless(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
         ));
     };
     if row.share > best.share * USELESS_MAX {
-        let floor = score(row.score);
         let cure = if row.weighed.is_some() || row.score >= best.score {
             "Make the validator give them 0".into()
         } else if has_one_model(plan) {
             "Check more answers or set stricter thresholds".into()
         } else {
+            let power = power_for(row.score / best.score, USELESS_MAX);
+            let or = power.map(|power| format!(", or set score_power = {power}"));
             format!(
-                "Subtract their score in score(): max(0, (score - {floor}) / (1 - {floor})), or raise score_power"
+                "In score(), subtract what such an answer scores on the same task{}",
+                or.unwrap_or_default()
             )
         };
         return Some(format!("useless answers earn {:.0} %. {cure}.", row.share * 100.0));
@@ -114,13 +116,17 @@ fn useless(plan: &Plan, rows: &[Standing], best: &Standing) -> Option<String> {
     })
 }
 
+/// Returns the lowest score power at which a ratio of scores gives at most this ratio of pay.
+fn power_for(scores: f64, pay: f64) -> Option<i32> {
+    (1..=POWER_MAX).find(|power| scores.powi(*power) <= pay)
+}
+
 fn many_hotkeys(rows: &[Standing], best: &Standing) -> Option<String> {
     let weakest = rows[1..].iter().rfind(|row| row.share > best.share * USELESS_MAX)?;
     if weakest.share * HOTKEYS <= best.share {
         return None;
     }
-    let ratio = weakest.score / best.score;
-    let cure = match (1..=POWER_MAX).find(|power| ratio.powi(*power) * HOTKEYS <= 1.0) {
+    let cure = match power_for(weakest.score / best.score, 1.0 / HOTKEYS) {
         Some(power) => format!("Set score_power = {power} under [manifest.task]"),
         None => "Make score() tell them further apart, or set leader = true in [payout]".into(),
     };

@@ -2,6 +2,7 @@
 //! `review`.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use ganglion_runtime::internal::{Rehearsal, StoredPackage};
@@ -17,6 +18,7 @@ use ganglion_worker::internal::provide_sdk;
 use super::joined::{Joined, unusable};
 use super::plan::{Plan, RoundArgs};
 use super::standings::{Standing, Standings};
+use super::stderr::Tails;
 use super::{package, play, submission, until_stopped};
 use crate::cli::exit::Failure;
 use crate::cli::subnet::tested::{self, Tested};
@@ -187,8 +189,31 @@ impl Lineup {
         Ok(())
     }
 
-    /// Plays every track. One without players only makes tasks, and has no table.
+    /// Plays every track, and shows the workers' output if that fails.
     pub(super) async fn play(&self) -> Result<Vec<Standings>, Failure> {
+        let tails = Arc::new(Tails::default());
+        // The runtime has one thread, so this reaches the workers' tasks.
+        let _listening = tracing::subscriber::set_default(Arc::clone(&tails));
+        let tables = Box::pin(self.play_tracks()).await;
+        if !tables.as_ref().is_ok_and(|all| all.iter().all(|table| table.check().is_ok())) {
+            tails.show();
+        }
+
+        tables.map_err(|failure| {
+            let is_in_code =
+                failure.has_code(Code::WORKER_SILENT) || failure.has_code(Code::WORKER_FAILED);
+            if !(is_in_code && self.is_whole) {
+                return failure;
+            }
+            failure.with_hint(
+                "Correct the code. It has only the files in `include`, and the libraries in \
+                 `requirements`, of ganglion.toml.",
+            )
+        })
+    }
+
+    /// A track without players only makes tasks, and has no table.
+    async fn play_tracks(&self) -> Result<Vec<Standings>, Failure> {
         let mut tables = Vec::new();
         for (track, scorer) in &self.scorers {
             let mut plan = Plan::with_default(
@@ -202,14 +227,8 @@ impl Lineup {
             plan.enough = (ROUNDS, self.time);
             plan.dir = Some(self.dir.join("state"));
             if scorer.is_empty() {
-                let hint = match self.is_whole {
-                    true => {
-                        "Set `validator` in ganglion.toml, or a validator's `url` in testnet.toml."
-                    }
-                    false => {
-                        "Name one: `ganglion worker check --node NAME --validator 'COMMAND' -- MINER`."
-                    }
-                };
+                let hint = "Set `validator` in ganglion.toml, or a validator's `url` in testnet.toml. \
+                            A miner names one with `ganglion worker check --node NAME --validator`.";
                 let message = "there is no validator to play with";
                 return Err(Failure::input(Code::PACKAGE_PROJECT, message).with_hint(hint));
             }

@@ -15,6 +15,7 @@ mod report;
 mod sample;
 pub(crate) mod self_test;
 mod standings;
+mod stderr;
 mod submission;
 mod weighing;
 
@@ -215,7 +216,7 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
     let uses_node =
         api.is_typed() && args.rounds.validator.is_some() && !args.rounds.names_subnet();
     let node = uses_node.then(|| Joined::find(global, api)).flatten();
-    if (api.is_typed() || api.is_given()) && node.is_none() {
+    if (api.is_typed() || (api.is_given() && !global.json)) && node.is_none() {
         output::note("Note: this check ignores the node. `ganglion dev -- COMMAND` uses it.");
     }
     // The built-in task needs no node.

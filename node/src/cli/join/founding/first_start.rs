@@ -6,7 +6,7 @@
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
-use ganglion_storage::internal::write_local;
+use ganglion_storage::internal::{read_local, write_local};
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use ganglion_types::{Hotkey, Manifest};
 
@@ -37,7 +37,7 @@ pub(crate) fn forget(global: &Global, hotkey: &Hotkey) {
     let _ = std::fs::remove_file(mark_of(global, hotkey));
 }
 
-/// Lets the node sign without a peer until it has seen an epoch close, if its key is marked.
+/// Lets a new node sign without a peer until it has seen an epoch close, if its key is marked.
 pub(super) fn apply(
     global: &Global,
     config: &Config,
@@ -45,8 +45,10 @@ pub(super) fn apply(
     hotkey: &Hotkey,
 ) -> Result<(), Failure> {
     let mark = files::read_text(&mark_of(global, hotkey), 256).ok();
-    if mark.is_some() && mark == identity(&config.hotkey) {
-        let subnet = *manifest.subnet_id().as_bytes();
+    let subnet = *manifest.subnet_id().as_bytes();
+    // A restored backup has a doubt of its own.
+    let doubt = read_local(&config.data_dir, subnet, LOCAL_RESTORED).map_err(NodeError::from)?;
+    if mark.is_some() && mark == identity(&config.hotkey) && doubt.is_none() {
         write_local(&config.data_dir, subnet, LOCAL_RESTORED, &Doubt::Accepted.to_bytes())
             .map_err(NodeError::from)?;
     }

@@ -90,6 +90,10 @@ pub(crate) fn run(global: &Global, args: LaunchArgs) -> Result<(), Failure> {
             let time = args.genesis_time.unwrap_or_else(units::now_ms);
             let manifest = public::manifest(global, (project, tested), (&name, time), founders)?;
             project.check(global, &manifest)?;
+            let about = project.packed.project.description.as_deref().unwrap_or_default();
+            output::note(&format!(
+                "Miners will read README.md, and this description from ganglion.toml: {about}"
+            ));
             // It is the launcher's own code.
             join.allow_code.get_or_insert(Consent::Package(project.packed.id().digest));
             manifest

@@ -26,7 +26,7 @@ use super::args::JoinArgs;
 use super::enroll::{Enrollment, Step, poll};
 use super::{keys, nodes, package, summary, terminal};
 use crate::api::Client;
-use crate::api::types::Peer;
+use crate::api::types::{Peer, Status};
 use crate::cli::common::local_nodes::LocalNode;
 use crate::cli::common::{address, local_nodes, syncing};
 use crate::cli::exit::Failure;
@@ -34,6 +34,7 @@ use crate::cli::package::declared::consent_of;
 use crate::cli::{Global, output};
 use crate::config::{Config, ConfigArgs, ExtraConfigArgs, FILE_NAME, Source};
 use crate::diagnostics::Code;
+use crate::files::{self, Access};
 use crate::invitation::Invitation;
 use crate::keys::KeyKind;
 use crate::models;
@@ -166,6 +167,12 @@ fn own_keys(global: &Global, args: &mut JoinArgs) -> Result<GenesisParticipant, 
             global.home().keys().display()
         ));
     }
+    if args.coldkey.is_some() {
+        let (path, text) = (coldkey_note(global, &pair.hotkey()), coldkey.to_string());
+        files::create_private_dir(global.home().path())?;
+        files::write_atomic(&path, text.as_bytes(), Access::Shared, true)?;
+    }
+
     let seed_tail = Some(pair.seed_chain_tail(0));
     Ok(GenesisParticipant {
         hotkey: pair.hotkey(),
@@ -174,6 +181,11 @@ fn own_keys(global: &Global, args: &mut JoinArgs) -> Result<GenesisParticipant, 
         stake: Rao::ZERO,
         seed_tail,
     })
+}
+
+/// Returns the file with the coldkey in a hotkey's line, which may be kept on another machine.
+fn coldkey_note(global: &Global, hotkey: &Hotkey) -> PathBuf {
+    global.home().path().join(format!("coldkey-of-{hotkey}"))
 }
 
 /// Returns the file of a hotkey that no local node uses. A key that has validated elsewhere has
@@ -198,10 +210,15 @@ fn own_hotkey(
     manifest: &Manifest,
 ) -> Result<Hotkey, Failure> {
     let config = super::resolve(global, args)?;
-    if config.data_dir.join(FILE_NAME).exists()
-        && let Some(hotkey) = LocalNode::new(String::new(), config, None).hotkey()
-    {
-        return Ok(hotkey);
+    if config.data_dir.join(FILE_NAME).exists() {
+        let stored = crate::manifest::load(&config.manifest)?;
+        let node = LocalNode::new(String::new(), config, Some(stored));
+        if !node.has_joined(manifest.subnet_id()) {
+            return Err(super::of_another_subnet(&node));
+        }
+        if let Some(hotkey) = node.hotkey() {
+            return Ok(hotkey);
+        }
     }
 
     let named =
@@ -223,8 +240,10 @@ fn own_hotkey(
 }
 
 fn not_a_founder() -> Failure {
-    Failure::input(Code::LAUNCH_CONFLICT, "no hotkey here is one of this subnet's founders")
-        .with_hint("Put your key files back if you are one. Others use `ganglion join`.")
+    Failure::input(Code::LAUNCH_CONFLICT, "this node's hotkey is not a founder's").with_hint(
+        "If you are a founder, put your key files back, or name the key with --hotkey. Others use \
+         `ganglion join`.",
+    )
 }
 
 /// Fails unless the entry is the one in this founder's line. Whoever launches could otherwise take
@@ -237,12 +256,16 @@ fn require_unchanged(
 ) -> Result<(), Failure> {
     let is_own = match &args.coldkey {
         Some(given) => address::coldkey(global, given)? == own.coldkey,
-        None => address::local_name(global, KeyKind::Coldkey, own.coldkey.as_bytes()).is_some(),
+        None => {
+            let noted = files::read_text(&coldkey_note(global, &own.hotkey), 256);
+            noted.is_ok_and(|text| text == own.coldkey.to_string())
+                || address::local_name(global, KeyKind::Coldkey, own.coldkey.as_bytes()).is_some()
+        }
     };
     if !is_own {
         let message = format!("the subnet gives your stake to another coldkey, {}", own.coldkey);
         return Err(Failure::check(Code::LAUNCH_CONFLICT, message).with_hint(
-            "If it is yours and kept elsewhere, name it with --coldkey. If not, do not join this launch.",
+            "Compare it with your own records. If it is yours, name it with --coldkey. If not, do not join.",
         ));
     }
 
@@ -273,14 +296,17 @@ fn confirm(
     }
 
     let own = manifest.participants.iter().find(|entry| entry.hotkey == hotkey);
-    let is_set_up = config.data_dir.join(FILE_NAME).exists() && waits_if_empty(&config);
+    let is_chosen = matches!(nodes::source(&config, "wait_if_empty"), Source::File { .. });
+    let is_set_up =
+        config.data_dir.join(FILE_NAME).exists() && (is_chosen || waits_if_empty(&config));
     if is_set_up && (!args.yes || own.is_none()) {
         crate::cli::subnet::safety::note(manifest, "at genesis");
         return Ok(false);
     }
 
     let own = own.filter(|entry| entry.role == Role::Validator).ok_or_else(not_a_founder)?;
-    if !is_set_up {
+    // A successor's entries come from its parent's ledger, and not from lines.
+    if !is_set_up && manifest.succession().is_none() {
         require_unchanged(global, args, &config, own)?;
     }
     overview::confirm(global, args, (manifest, own), question)?;
@@ -325,10 +351,9 @@ fn start(
     // The manifest names the coldkey.
     args.coldkey = None;
     args.founding = Some(Founding { is_confirmed });
-    let is_new = !super::resolve(global, &args)?.data_dir.exists();
+    let is_new = !super::resolve(global, &args)?.data_dir.join(FILE_NAME).exists();
     let (hotkey, _) = super::prepare(global, &mut args, invitation, &manifest)?;
 
-    // A directory that was here before may be a backup of a node that has signed.
     if is_new {
         first_start::apply(global, &super::resolve(global, &args)?, &manifest, &hotkey.hotkey())?;
     }
@@ -348,6 +373,12 @@ impl Enrollment {
 
     /// Follows a founder's node until the subnet certifies epochs and this validator can score.
     pub(super) fn found(&self, client: &Client) -> Result<(), Failure> {
+        if client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch == 0) {
+            output::note(
+                "Until epoch 1, the log may report a halt or missing consent. That is normal.",
+            );
+        }
+
         // A node that returns must first learn which package is in force.
         poll(client, |report| match syncing::progress(&report) {
             Some(text) if report.status.behind.is_some() => Ok(Step::Waiting(text)),

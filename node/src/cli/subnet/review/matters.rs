@@ -258,7 +258,7 @@ impl Matter {
         let _ = writeln!(text, "  code     {}", diff.summary());
         text += match self.confinement.as_deref() {
             Some(UNCONFINED) if self.needs_care => {
-                "  runs     NO LONGER CONFINED: it could read this node's keys\n"
+                "  runs     UNCONFINED, which is new: it could read this node's keys\n"
             }
             Some(UNCONFINED) => "  runs     unconfined: it can read this node's keys\n",
             Some("partly") => "  runs     partly confined\n",

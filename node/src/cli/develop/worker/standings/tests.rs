@@ -39,7 +39,7 @@ fn shares_follow_the_power_of_scores_unless_only_the_leader_is_paid() {
 fn each_flaw_draws_its_warning_with_a_cure() {
     assert_eq!(warnings(&[("strong", 0.9), ("weak", 0.4), ("useless", 0.01)]), "");
     for (scores, expected) in [
-        (&[("a", 0.948), ("useless", 0.595)][..], "earn 28 %. Subtract their score"),
+        (&[("a", 0.948), ("useless", 0.595)][..], "earn 28 %. In score(), subtract"),
         (&[("a", 0.9), ("b", 0.7), ("useless", 0.0)], "as much as a. Set score_power = 5"),
         (&[("a", 0.9), ("b", 0.89), ("useless", 0.0)], "scores are close"),
         (&[("a", 0.0004), ("b", 0.0001), ("useless", 0.0)], "too small: the best is 0.000400"),
