@@ -104,7 +104,11 @@ def booted(shares_network: bool = False) -> Iterator[Machine]:
             machine.boot()
             yield machine
         except CheckError:
-            print(machine.sh("journalctl -n 30 -u 'ganglion*' || true; tail /home/*/log || true"))
+            print(
+                machine.sh(
+                    "journalctl -n 30 -u 'ganglion*' || true; cd /home && tail */log || true"
+                )
+            )
             raise
         finally:
             machine.halt()

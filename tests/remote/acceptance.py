@@ -57,8 +57,8 @@ g.serve()
 ENTRY = """
 import os, time
 def stage(name):
-    if os.path.exists("/home/me/stop-{name}-" + name):
-        os.remove("/home/me/stop-{name}-" + name)
+    if os.path.exists("/srv/me/stop-{name}-" + name):
+        os.remove("/srv/me/stop-{name}-" + name)
         time.sleep(600)
 stage("loading")
 def answer(task):
@@ -305,8 +305,8 @@ def start_contest(site: Site) -> Contest:
     judge.install(
         invitation(miners[0]),
         f"--coldkey {owner.coldkey} --worker-command 'python3 /opt/scorer.py' "
-        f"--sandbox-command '{sandbox} env PYTHONPATH=/home/me/image' "
-        "--runner-command 'python3 /home/me/runner.py'",
+        f"--sandbox-command '{sandbox} env PYTHONPATH=/srv/me/image' "
+        "--runner-command 'python3 /srv/me/runner.py'",
     )
     until("the competition runs", lambda: all(one.get("status")["epoch"] for one in miners))
     return Contest(site, judge, miners)

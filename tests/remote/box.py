@@ -77,7 +77,7 @@ class Box:
         (self.home / ".ssh").mkdir(parents=True)
         etc.mkdir()
         (etc / "sshd_config").write_text(SERVER.format(host=HOST, port=port))
-        accounts = ["root:*:0:0::/:", "sshd:*:99:99::/:", f"me:*:{USER}:{USER}::/home/me:"]
+        accounts = ["root:*:0:0::/:", "sshd:*:99:99::/:", f"me:*:{USER}:{USER}::/srv/me:"]
         (etc / "passwd").write_text("".join(f"{account}/bin/sh\n" for account in accounts))
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", etc / "host_key")
 
@@ -89,7 +89,7 @@ class Box:
         words: list[Word] = ["bwrap", "--unshare-pid", "--die-with-parent"]
         for name in ("/usr", "/bin", "/lib", "/lib64"):
             words += ["--ro-bind-try", name, name]
-        words += ["--ro-bind", etc, "/etc", "--dir", "/home", "--bind", self.home, "/home/me"]
+        words += ["--ro-bind", etc, "/etc", "--dir", "/srv", "--bind", self.home, "/srv/me"]
         words += ["--proc", "/proc", "--dev", "/dev", "--dir", "/run/sshd"]
         words += ["/usr/sbin/sshd", "-De", "-f", "/etc/sshd_config"]
         server = stack.enter_context(Process(words, root / "sshd.log"))

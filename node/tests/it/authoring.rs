@@ -86,7 +86,7 @@ fn every_template_has_the_newest_rules_and_keeps_the_notes_private() {
 
         let testnet = fs::read_to_string(home.path(&format!("{name}/testnet.toml"))).unwrap();
         assert!(testnet.contains("rules = 4") && testnet.contains("[[assert]]"), "{testnet}");
-        let packed = json_of(&home, &format!("package pack {name}")).to_string();
+        let packed = json_of(&home, &format!("package pack {name}"))["files"].to_string();
         assert!(packed.contains("README.md") && !packed.contains("NOTES.md"), "{packed}");
     }
 }
@@ -169,7 +169,7 @@ fn launch_writes_the_tested_task_with_public_values_and_can_be_repeated() {
     assert_eq!(shown["task"]["params"]["factor"], 3);
     assert_eq!(shown["task"]["score_power"], 2);
     let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
-    assert!(settings.contains("archive = true") && settings.contains("wait_if_empty = true"));
+    assert!(settings.contains("archive = \"true") && settings.contains("wait_if_empty = \"true"));
 
     let again = run(&home, &format!("{launch} --yes"));
     assert_eq!((again.code, &again.out), (0, &first.out), "{again:?}");

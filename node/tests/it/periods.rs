@@ -57,7 +57,7 @@ fn public_with_rules_3_guards_the_committee_and_public_alone_warns() {
         ("--public --rules 3 --open", false, true),
     ] {
         let written = new(&ganglion, flags);
-        assert_eq!(written.err.contains("Add --rules 3"), flags == "--public", "{written:?}");
+        assert_eq!(written.err.contains("UNSAFE for strangers"), !approval, "{written:?}");
         let file = ganglion.file("m.toml", &written.out, 0o644);
         let manifest = manifest::load(file.as_ref()).unwrap();
         let stake: u64 = manifest.participants.iter().map(|other| other.stake.get()).sum();

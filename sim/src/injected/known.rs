@@ -193,8 +193,8 @@ pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {
         RuleBug::TrackLowLeaderPaid => 1000000073,
         RuleBug::TrackRevived => 1000000008,
         RuleBug::TrackLostInRelaunch => 1000000005,
-        RuleBug::RevokedByThird => 1000000009,
-        RuleBug::ReturnToGenesis => 1000000009,
+        RuleBug::RevokedByThird => 1000000379,
+        RuleBug::ReturnToGenesis => 1000000089,
         _ => 0,
     }
 }

@@ -85,9 +85,9 @@ const GROUPS: [(&str, &[&str]); 6] = [
 ];
 
 /// The commands that `-h` describes, in the order that a newcomer needs them.
-const COMMON: [&str; 12] = [
+const COMMON: [&str; 11] = [
     "create", "dev", "testnet", "founder", "launch", "propose", "review", "join", "status",
-    "wallet", "doctor", "explain",
+    "doctor", "explain",
 ];
 
 /// Lists the commands under their headings, each with its description.

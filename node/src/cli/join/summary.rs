@@ -131,7 +131,7 @@ pub(super) fn print_node(
 ) -> Result<(), Failure> {
     let coldkey = keys::chosen_coldkey(global, args, config)?.map(|coldkey| coldkey.to_string());
     if global.json {
-        return output::print_json(&json!({
+        let mut report = json!({
             "schema": "ganglion/join/1",
             "subnet": manifest.subnet_id().to_hex(),
             "name": manifest.name,
@@ -139,7 +139,11 @@ pub(super) fn print_node(
             "data_dir": config.data_dir.to_string_lossy(),
             "hotkey": hotkey.to_string(),
             "coldkey": coldkey,
-        }));
+        });
+        if let Some(founding) = &args.founding {
+            report["invitation"] = founding.invitation.as_str().into();
+        }
+        return output::print_json(&report);
     }
     let mut rows =
         vec![("data dir", config.data_dir.display().to_string()), ("hotkey", hotkey.to_string())];

@@ -9,13 +9,13 @@ use ganglion_api::package::{PackageState, PackageStatus};
 use ganglion_base::text::line;
 use ganglion_config::package::FILE_NAME;
 use ganglion_runtime::package::Packed;
-use ganglion_types::package::PackageId;
+use ganglion_types::package::{BYTES_MAX, PackageId};
 use similar::{ChangeTag, TextDiff};
 
 use crate::api::Client;
 use crate::cli::exit::Failure;
 use crate::cli::package::download;
-use crate::files::FileError;
+use crate::files::{FileError, read_bytes};
 use crate::units::show_bytes;
 
 /// After this long for one file, the diff is still right, but no longer the shortest.
@@ -58,7 +58,7 @@ fn unpacked(unpack: impl FnOnce(&Path) -> Result<(), Failure>) -> Result<Files, 
                 open.push(entry.map_err(failed)?.path());
             }
         } else if let Ok(name) = path.strip_prefix(&top) {
-            files.insert(name.to_string_lossy().into_owned(), fs::read(&path).map_err(failed)?);
+            files.insert(name.to_string_lossy().into_owned(), read_bytes(&path, BYTES_MAX)?);
         }
     }
     Ok(files)

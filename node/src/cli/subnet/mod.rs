@@ -63,7 +63,7 @@ notice and voting, 8 for absence, 14 for immunity and, with --marking, 192 for u
 Examples:
   ganglion subnet new --name demo --participants v1.toml --participants v2.toml --genesis-in 10m
   ganglion subnet new --name demo --task demo --package demo
-  ganglion subnet new --name demo --public --rules 4 --testnet testnet.toml
+  ganglion subnet new --name demo --public --testnet testnet.toml
   ganglion subnet new --name demo --public --rules 4 --unbonding 7d
   ganglion subnet new --name demo --marking
   ganglion subnet new --name demo --task sums --track add=0.7 --track mul=0.3

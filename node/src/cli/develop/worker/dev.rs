@@ -104,6 +104,10 @@ pub(super) async fn play(global: &Global, args: &DevArgs) -> Result<(), Failure>
         return report(global, args, tables);
     }
 
+    // No edit would cure a missing node.
+    if args.uses_node() {
+        Joined::running(global, &args.api)?;
+    }
     loop {
         let before = session.files();
         // An edit ends a play that is still running, because its result would be out of date.

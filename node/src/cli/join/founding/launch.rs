@@ -10,7 +10,6 @@ use ganglion_runtime::package::Packed;
 use ganglion_types::internal::Rules;
 use ganglion_types::package::PackageId;
 use ganglion_types::{GenesisParticipant, Hotkey, Manifest};
-use serde_json::json;
 
 use super::super::args::JoinArgs;
 use super::super::{nodes, terminal};
@@ -294,12 +293,9 @@ fn announce(global: &Global, invitation: &Invitation, manifest: &Manifest) -> Re
         Scope::Private => output::note("Warning: this invitation works only inside this network."),
         _ => {}
     }
+    // The node's report has the invitation, so that standard output is one value.
     if global.json {
-        let subnet = invitation.subnet.to_hex();
-        let line = invitation.to_string();
-        return output::print_json(
-            &json!({"schema": "ganglion/launch/1", "subnet": subnet, "invitation": line}),
-        );
+        return Ok(());
     }
 
     let role = if manifest.hyperparameters.extensions.competition.is_some() {

@@ -97,6 +97,7 @@ struct NodeArgs {
 pub(super) struct Founding {
     /// Whether the summary was accepted in this run.
     is_confirmed: bool,
+    pub(super) invitation: String,
 }
 
 impl NodeArgs {
@@ -350,7 +351,7 @@ fn start(
 ) -> Result<(), Failure> {
     // The manifest names the coldkey.
     args.coldkey = None;
-    args.founding = Some(Founding { is_confirmed });
+    args.founding = Some(Founding { is_confirmed, invitation: invitation.to_string() });
     let is_new = !super::resolve(global, &args)?.data_dir.join(FILE_NAME).exists();
     let (hotkey, _) = super::prepare(global, &mut args, invitation, &manifest)?;
 
