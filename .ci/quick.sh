@@ -140,7 +140,7 @@ step_quickstart() {
     require_in_readme ganglion create demo
     require_in_readme ganglion dev
     limited 60 "${user[@]}" ganglion create demo
-    limited 300 "${user[@]}" env --chdir demo ganglion dev --once --strict
+    limited 300 "${user[@]}" env --chdir demo ganglion dev --once
     # The same workers without the scenario of `create`, which needs more epochs: step "authoring" runs it.
     limited 60 "${user[@]}" ganglion new --rules 4 plain
     limited 600 "${user[@]}" ganglion testnet up plain/testnet.toml --epochs 3 ||

@@ -5,6 +5,7 @@ use std::fs;
 use std::io::{BufRead as _, BufReader};
 use std::process::{Child, Command, Stdio};
 
+use ganglion::invitation::Invitation;
 use ganglion_storage::internal::read_local;
 use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
 use serde_json::{Value, json};
@@ -18,7 +19,8 @@ const TESTNET: &str = "
 rules = 4
 package = '.'
 [testnet]
-epoch_length = '3s'
+answer_time = '1m'
+scoring_time = '1m'
 [manifest.task]
 type = 'multiply'
 batch_size = 4
@@ -189,8 +191,8 @@ fn a_founder_refuses_a_launch_that_gives_its_stake_away() {
     let cold = json_of(&Ganglion::new(), "founder --no-password");
     let own = json_of(&other, &format!("founder --coldkey {}", cold["coldkey"].as_str().unwrap()));
     let launch = format!("{LAUNCH} --yes --address 127.0.0.1 {}", own["line"].as_str().unwrap());
-    let found = |home: &Ganglion| {
-        let invitation = run(home, &launch.replace(own["line"].as_str().unwrap(), "")).out;
+    let found = |home: &Ganglion, flags: &str| {
+        let invitation = run(home, &launch.replace(own["line"].as_str().unwrap(), flags)).out;
         let invitation = invitation.split_whitespace().find(|it| it.starts_with("ganglion:"));
         let file = home.path("wine/subnet.toml");
         format!("founder {} --manifest {} --yes --no-run", invitation.unwrap(), file.display())
@@ -201,11 +203,24 @@ fn a_founder_refuses_a_launch_that_gives_its_stake_away() {
     let thief = json_of(&Ganglion::new(), "founder --no-password");
     let [from, to] = [&own, &thief].map(|keys| keys["coldkey"].as_str().unwrap());
     edit(&home, "wine/subnet.toml", from, to);
-    assert_fails(&other, &found(&home), "gives your stake to another coldkey");
+
+    let ports = "--listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0";
+    let stolen = json_of(&home, &format!("{LAUNCH} --yes --address 127.0.0.1 --node s {ports}"));
+    assert_fails(&other, &found(&home, "--node s"), "gives your stake to another coldkey");
+
+    // Anybody can write a successor, so that must not turn the check off.
+    json_of(&home, "run --node s --exit-with-stdin");
+    json_of(&home, "subnet relaunch --node s --force");
+    let file = home.path("successor.toml");
+    let peers = stolen["invitation"].as_str().unwrap().parse::<Invitation>().unwrap().addresses;
+    let id = ganglion::manifest::load(&file).unwrap().subnet_id();
+    let invitation = Invitation::new(id, peers, None).unwrap();
+    let line = format!("founder {invitation} --manifest {} --yes --no-run", file.display());
+    assert_fails(&other, &line, "gives your stake to another coldkey");
 
     home.file("wine/subnet.toml", &honest, 0o644);
     fs::create_dir(other.path("volume")).unwrap();
-    let joined = run(&other, &format!("{} --data-dir volume", found(&home)));
+    let joined = run(&other, &format!("{} --data-dir volume", found(&home, "")));
     assert!(joined.code == 0 && joined.err.contains("(you)"), "{joined:?}");
 
     let subnet = ganglion::manifest::load(&home.path("wine/subnet.toml")).unwrap().subnet_id();
@@ -239,6 +254,7 @@ fn launch_signs_nothing_that_is_broken_or_mistyped() {
 #[test]
 fn an_upgrade_is_played_before_it_is_signed_and_can_be_cancelled() {
     let home = project();
+    edit(&home, "wine/testnet.toml", "'1m'", "'2s'");
     let api = format!("127.0.0.1:{}", free_port());
     let flags = format!("--address 127.0.0.1:{} --api {api} --allow-code all", free_port());
     json_of(&home, &format!("{LAUNCH} --yes {flags}"));

@@ -147,7 +147,9 @@ pub(crate) fn manifest(
     keep_tested_values(&mut manifest, tested);
     tested::warn_of_quick_values(&manifest);
     for period in super::periods::too_short(&manifest) {
-        output::note(&format!("Warning: raise {period} in launch.toml before a real launch."));
+        output::note(&format!(
+            "Warning: {period} is too short for a real launch. Raise it in launch.toml."
+        ));
     }
     genesis_keys::require_usable(global, &manifest)?;
 

@@ -11,8 +11,8 @@ use tracing::{Event, Metadata, Subscriber};
 use crate::cli::output;
 
 const TARGET: &str = "ganglion::worker::noise";
-/// Enough for a traceback.
-const LINES_MAX: usize = 12;
+/// As many as the log lets through at once.
+const LINES_MAX: usize = 20;
 
 /// The last lines of each worker, by its name.
 #[derive(Debug, Default)]

@@ -168,11 +168,10 @@ fn own_keys(global: &Global, args: &mut JoinArgs) -> Result<GenesisParticipant, 
             global.home().keys().display()
         ));
     }
-    if args.coldkey.is_some() {
-        let (path, text) = (coldkey_note(global, &pair.hotkey()), coldkey.to_string());
-        files::create_private_dir(global.home().path())?;
-        files::write_atomic(&path, text.as_bytes(), Access::Shared, true)?;
-    }
+
+    let note = coldkey_note(global, &pair.hotkey());
+    files::create_private_dir(global.home().path())?;
+    files::write_atomic(&note, coldkey.to_string().as_bytes(), Access::Shared, true)?;
 
     let seed_tail = Some(pair.seed_chain_tail(0));
     Ok(GenesisParticipant {
@@ -184,7 +183,7 @@ fn own_keys(global: &Global, args: &mut JoinArgs) -> Result<GenesisParticipant, 
     })
 }
 
-/// Returns the file with the coldkey in a hotkey's line, which may be kept on another machine.
+/// Returns the file with the coldkey in a hotkey's last line, which may be kept on another machine.
 fn coldkey_note(global: &Global, hotkey: &Hotkey) -> PathBuf {
     global.home().path().join(format!("coldkey-of-{hotkey}"))
 }
@@ -253,15 +252,16 @@ fn require_unchanged(
     global: &Global,
     args: &JoinArgs,
     config: &Config,
-    own: &GenesisParticipant,
+    (manifest, own): (&Manifest, &GenesisParticipant),
 ) -> Result<(), Failure> {
     let is_own = match &args.coldkey {
         Some(given) => address::coldkey(global, given)? == own.coldkey,
-        None => {
-            let noted = files::read_text(&coldkey_note(global, &own.hotkey), 256);
-            noted.is_ok_and(|text| text == own.coldkey.to_string())
-                || address::local_name(global, KeyKind::Coldkey, own.coldkey.as_bytes()).is_some()
-        }
+        None => match files::read_text(&coldkey_note(global, &own.hotkey), 256) {
+            Ok(noted) => noted == own.coldkey.to_string(),
+            Err(_) => {
+                address::local_name(global, KeyKind::Coldkey, own.coldkey.as_bytes()).is_some()
+            }
+        },
     };
     if !is_own {
         let message = format!("the subnet gives your stake to another coldkey, {}", own.coldkey);
@@ -270,6 +270,10 @@ fn require_unchanged(
         ));
     }
 
+    // A successor has no seed tails. Anybody can write one, so its coldkeys are still checked.
+    if manifest.succession().is_some() {
+        return Ok(());
+    }
     let pair = keys::hotkey(&config.hotkey, &config.password, false)?;
     if own.seed_tail != Some(pair.seed_chain_tail(0)) {
         let message = "the subnet has another seed tail for your hotkey than your line had";
@@ -300,15 +304,15 @@ fn confirm(
     let is_chosen = matches!(nodes::source(&config, "wait_if_empty"), Source::File { .. });
     let is_set_up =
         config.data_dir.join(FILE_NAME).exists() && (is_chosen || waits_if_empty(&config));
-    if is_set_up && (!args.yes || own.is_none()) {
+    let has_founded = is_set_up && nodes::source(&config, "archive") != Source::Default;
+    if (has_founded && !args.yes) || (is_set_up && own.is_none()) {
         crate::cli::subnet::safety::note(manifest, "at genesis");
         return Ok(false);
     }
 
     let own = own.filter(|entry| entry.role == Role::Validator).ok_or_else(not_a_founder)?;
-    // A successor's entries come from its parent's ledger, and not from lines.
-    if !is_set_up && manifest.succession().is_none() {
-        require_unchanged(global, args, &config, own)?;
+    if !has_founded {
+        require_unchanged(global, args, &config, (manifest, own))?;
     }
     overview::confirm(global, args, (manifest, own), question)?;
     if nodes::source(&config, "archive") == Source::Default {
