@@ -7,7 +7,7 @@
 #
 # An https:// worker_url needs CA certificates in /etc/ssl/certs. The default RUNTIME image includes them.
 ARG RUST=docker.io/library/rust:1.95-slim-bookworm
-ARG RUNTIME=gcr.io/distroless/cc-debian12:nonroot
+ARG RUNTIME=gcr.io/distroless/cc-debian13:nonroot
 ARG BINARY=build
 
 FROM ${RUST} AS build

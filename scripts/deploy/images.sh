@@ -19,7 +19,7 @@ libraries() {
     done < <(ldd "$program" | grep -o '/[^ ]*' | sort -u)
 }
 
-# Substitute for gcr.io/distroless/cc-debian12:nonroot: the C library, resolver settings and a user.
+# Substitute for gcr.io/distroless/cc-debian13:nonroot: the C library, resolver settings and a user.
 mkdir -p "$work/runtime/etc" "$work/runtime/tmp"
 chmod 1777 "$work/runtime/tmp"
 libraries "$binary" "$work/runtime"
