@@ -118,8 +118,9 @@ step_faults() {
     need nft nftables
     need ip iproute2
     need faketime faketime
+    need_binary
     run cargo build --release --bin ganglion --bin ganglion-soak
-    run "$CARGO_TARGET_DIR/release/ganglion-soak" all --jobs 2
+    run "$CARGO_TARGET_DIR/release/ganglion-soak" all --jobs 2 --binary "$binary"
 }
 
 # Nodes on every common kind of host, over slow and lossy links: docs/TESTING.md.
@@ -468,6 +469,8 @@ need_release() {
     run env --chdir "$source" CARGO_TARGET_DIR="$source/target" GANGLION_COMMIT="$commit" \
         cargo build --release --locked --bin ganglion
     cp "$source/target/release/ganglion" "$built"
+    # Each build takes gigabytes, and "mixed" makes five.
+    rm -rf "$source"
 }
 
 # Testnets in which nodes of a release and of this build run together.

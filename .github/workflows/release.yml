@@ -22,7 +22,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 5
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - name: Compare the tag with the versions and the changelog
@@ -47,10 +47,10 @@ jobs:
       RUSTUP_TOOLCHAIN: "1.95"
       ARCH: ${{ matrix.arch }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/setup-python@v5
+      - uses: actions/setup-python@5fda3b95a4ea91299a34e894583c3862153e4b97 # v7.0.0
         with:
           python-version: "3.11"
       - name: Install Rust
@@ -67,32 +67,39 @@ jobs:
         run: |
           scripts/publish/image.sh target/ci/package "ganglion:$ARCH"
           docker save --output "$ARCH.tar" "ganglion:$ARCH"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: ganglion-linux-${{ matrix.arch }}
           path: target/ci/package
           if-no-files-found: error
           overwrite: true
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: image-${{ matrix.arch }}
           path: ${{ matrix.arch }}.tar
           if-no-files-found: error
           overwrite: true
 
+  full:
+    needs: package
+    uses: ./.github/workflows/full.yml
+    with:
+      shards: '["simulation", "faults", "operator", "mixed"]'
+      package: ganglion-linux-x86_64
+
   collect:
     needs: package
     runs-on: ubuntu-24.04
     timeout-minutes: 10
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           pattern: ganglion-linux-*
       - run: scripts/publish/collect.sh ganglion-linux-x86_64 ganglion-linux-aarch64 release
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: release
           path: release
@@ -101,7 +108,7 @@ jobs:
 
   # The gate: every job that publishes depends on this one, and is skipped with it.
   attest:
-    needs: [ci, collect]
+    needs: [ci, full, collect]
     if: github.event_name == 'push' && github.ref_type == 'tag' && vars.PUBLISH_RELEASES == 'true'
     runs-on: ubuntu-24.04
     timeout-minutes: 10
@@ -121,11 +128,11 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
           GH_REPO: ${{ github.repository }}
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
           path: release
-      - uses: actions/attest-build-provenance@v3
+      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-path: release/*
 
@@ -144,7 +151,7 @@ jobs:
     permissions:
       id-token: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
           path: release
@@ -167,10 +174,10 @@ jobs:
       id-token: write
       attestations: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           pattern: image-*
           merge-multiple: true
@@ -184,11 +191,13 @@ jobs:
           name=ghcr.io/${GITHUB_REPOSITORY,,}
           digest=$(scripts/publish/push-image.sh images "$name" "${GITHUB_REF_NAME#v}")
           printf '%s\n' "name=$name" "digest=$digest" >>"$GITHUB_OUTPUT"
-      - uses: actions/attest-build-provenance@v3
+      - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
         with:
           subject-name: ${{ steps.push.outputs.name }}
           subject-digest: ${{ steps.push.outputs.digest }}
           push-to-registry: true
+          # Such a record needs another permission, and nothing reads it.
+          create-storage-record: false
 
   # Last, because it announces the version.
   release:
@@ -198,10 +207,10 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
         with:
           name: release
           path: release
