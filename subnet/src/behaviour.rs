@@ -256,6 +256,7 @@ pub(crate) fn conflicting_message(
 ) -> Option<AgreementMessage> {
     let (twice, key) = signs_twice(ctx, original.epoch()).zip(ctx.key())?;
     let subnet = &ctx.subnet();
+
     let second = match original {
         AgreementMessage::Vote(vote) if twice.votes && Some(vote.signer) == ctx.me() => {
             let cut = conflicting_value(vote.cut, ctx.state().head());
@@ -285,6 +286,7 @@ pub(crate) fn contradict_weights(ctx: &mut Context, original: &Item) {
     if !signs_twice(ctx, ctx.closing()).is_some_and(|twice| twice.weights) {
         return;
     }
+
     let second = match original.body().clone() {
         Body::WeightCommit(mut commit) => {
             commit.commitment = Digest::new(commit.commitment.as_bytes().map(|byte| !byte));
@@ -297,6 +299,7 @@ pub(crate) fn contradict_weights(ctx: &mut Context, original: &Item) {
         }
         _ => return,
     };
+
     if let Some(second) = ctx.signed(second) {
         ctx.send(Effect::Publish(Channel::Weights, second.to_bytes()));
     }

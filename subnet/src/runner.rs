@@ -170,6 +170,7 @@ impl<H: Host> Runner<H> {
                     });
                 }
             }
+
             let Some(effect) = effects.next() else { return Ok(()) };
             match effect {
                 Effect::Commit(_) => grouped = grouped.saturating_sub(1),

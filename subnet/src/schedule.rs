@@ -52,9 +52,8 @@ impl Schedule {
     /// least 10 ms.
     #[must_use]
     pub fn new(epoch_ms: u64, phases: &Phases) -> Self {
-        let part = |thousandths: u16| {
-            epoch_ms.saturating_mul(thousandths.into()).checked_div(1_000).unwrap_or(0).max(10)
-        };
+        let part = |thousandths: u16| (epoch_ms.saturating_mul(thousandths.into()) / 1_000).max(10);
+
         let commit_deadline = part(phases.commit_deadline);
         let margin = part(phases.margin);
         let batches = commit_deadline.saturating_add(margin);

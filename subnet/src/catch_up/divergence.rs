@@ -157,15 +157,16 @@ impl Divergence {
         let staged = self.staged(Epoch::new(asked.epoch))?;
         let stage = staged.stages.iter().find(|stage| stage.number == asked.stage)?;
         let from = usize::try_from(asked.from).unwrap_or(usize::MAX);
+
+        let mut rows = Vec::new();
         let mut bytes: usize = 0;
-        let rows = stage.rows.iter().skip(from).take(limits::RESPONSE_ROWS).take_while(|row| {
-            let fits = bytes < limits::RESPONSE_ROWS_BYTES;
-            bytes = bytes.saturating_add(row.0.len()).saturating_add(row.1.len());
-            fits
-        });
-        let rows = rows
-            .map(|(key, value)| proto::StageRow { key: key.clone(), value: value.clone() })
-            .collect();
+        for (key, value) in stage.rows.iter().skip(from).take(limits::RESPONSE_ROWS) {
+            if bytes >= limits::RESPONSE_ROWS_BYTES {
+                break;
+            }
+            bytes = bytes.saturating_add(key.len()).saturating_add(value.len());
+            rows.push(proto::StageRow { key: key.clone(), value: value.clone() });
+        }
         Some(proto::StageRows { rows })
     }
 
@@ -259,13 +260,14 @@ impl Divergence {
         if peers.is_empty() {
             return ctx.halt(halt);
         }
+
         // Stop sending messages for this height.
         ctx.send(Effect::CancelAllTimers);
         let at = ctx.now().mono.saturating_add(ctx.schedule().epoch.min(INQUIRY_MS_MAX));
         ctx.set_timer(Timer::Inquiry, at);
-        let request = proto::StagesRequest { epoch: epoch.get() };
-        let ask = |peer| ctx.ask(peer, proto::request::Request::Stages(request));
-        let asked = peers.into_iter().map(ask).collect();
+        let request = proto::request::Request::Stages(proto::StagesRequest { epoch: epoch.get() });
+        let asked = peers.into_iter().map(|peer| ctx.ask(peer, request.clone())).collect();
+
         ctx.report(Report::Odd(format!("asking peers for the differing row: {halt}")));
         ctx.discard_later_effects();
         let others = Vec::new();
@@ -283,6 +285,7 @@ impl Divergence {
         use proto::response::Response;
         let Some(inquiry) = &mut self.inquiry else { return };
         let answer = answer.and_then(|answer| answer.response);
+
         if inquiry.asked.remove(&id) {
             if let Some(Response::Stages(remote)) = answer
                 && let Some(stage) = inquiry.first_stage(&remote)
@@ -339,6 +342,7 @@ impl Divergence {
     ) {
         let Some(inquiry) = &mut self.inquiry else { return };
         let Some((_, _, digest, mut rows)) = inquiry.fetching.take() else { return };
+
         let remote = remote.map(|remote| remote.rows).unwrap_or_default();
         let before = rows.len();
         let limit = usize::try_from(digest.rows).unwrap_or(usize::MAX);
@@ -346,6 +350,9 @@ impl Divergence {
         if rows.len() < limit && rows.len() > before {
             return self.ask_rows(ctx, from, digest, rows);
         }
+
+        // The digest was checked against the certified roots, so rows that match it need no trust
+        // in the peer.
         let theirs = Stage { number: digest.number, rows };
         let difference = if theirs.digest() == digest { inquiry.difference(&theirs) } else { None };
         match difference {
@@ -465,6 +472,7 @@ impl Inquiry {
         if roots_of(&theirs) != Some(self.certified) {
             return None;
         }
+
         let differs = |stage: &&StageDigest| {
             let ours = self.ours.digests.iter().find(|own| own.number == stage.number);
             ours.is_none_or(|own| own.digest != stage.digest)

@@ -38,6 +38,7 @@ impl Following {
         if has_source || is_member || (!ctx.is_lean() && ctx.reaches_quorum()) {
             return;
         }
+
         let serves = |peer: &Hotkey| ctx.serves_lean(peer);
         let mut peers: Vec<Hotkey> = ctx.members().filter(serves).collect();
         if peers.is_empty() {
@@ -47,6 +48,7 @@ impl Following {
         let offset = ctx.own_entry().map_or(0, |(uid, _)| usize::from(uid.get()));
         let at = offset.wrapping_add(self.turn).checked_rem(peers.len());
         let Some(peer) = at.and_then(|at| peers.get(at)).copied() else { return };
+
         self.turn = self.turn.wrapping_add(1);
         self.source = Some((peer, ctx.closing()));
         let follow = Box::new(proto::StatusRequest { mine: Some(status.clone()) });

@@ -263,6 +263,7 @@ impl SyncState {
         if ctx.connected().contains(&from) {
             self.record_claim(from, status);
         }
+
         let (own, head) = ctx.head();
         if divergence.is_stopping() {
             return;
@@ -281,6 +282,7 @@ impl SyncState {
             ctx.report(Report::Odd(format!("a peer claims a different cut for epoch {epoch}")));
             ctx.ask_certificate(from, epoch);
         }
+
         if status.forked > 0 {
             // A claimed fork is unproven too. This node freezes only after verifying the proof.
             let request = proto::request::Request::Forks(proto::ForksRequest {});
@@ -351,6 +353,7 @@ impl SyncState {
             return false;
         }
         inject!(Bug::LiarAskedForever, return false);
+
         if self.slow.len() < SLOW {
             self.slow.insert(slow);
             self.fetching = None;
@@ -363,6 +366,7 @@ impl SyncState {
         } else if self.slow.contains(&slow) {
             self.record_failure(slow);
         }
+
         self.schedule_sync_timer(ctx);
         false
     }
@@ -382,6 +386,7 @@ impl SyncState {
         if !progress.is_reported {
             return;
         }
+
         let best = further.map_or(own, |(_, best)| best.max(own));
         let elapsed = ctx.now().mono.saturating_sub(progress.since);
         let per_kilosecond = if progress.before > 0 {
@@ -460,6 +465,7 @@ pub(crate) fn is_authentic(
 ) -> bool {
     let names_cut = certificate.cut == cut.id();
     inject!(Bug::CutUnbound, names_cut = true);
+
     let is_certified = || {
         inject!(Bug::CertificateUnverified, return true);
         if is_checked {
@@ -468,6 +474,7 @@ pub(crate) fn is_authentic(
             verify_certificate(certificate, &ctx.subnet(), cut.epoch, ctx.committee()).is_ok()
         }
     };
+
     let is_valid = cut.subnet == ctx.subnet()
         && cut.prev == ctx.state().head()
         && names_cut

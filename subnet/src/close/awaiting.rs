@@ -58,6 +58,7 @@ impl Close {
         if awaiting.opened_at.is_some() {
             return;
         }
+
         let now = ctx.now().mono;
         if ctx.committee().exceeds_third(ctx.committee().stake_of_all(&awaiting.ahead)) {
             awaiting.opened_at = Some(now);
@@ -94,6 +95,7 @@ impl Close {
                 ctx.ask_status(member, status);
             }
         }
+
         if ahead.is_empty() {
             return;
         }
@@ -102,12 +104,14 @@ impl Close {
         }
         awaiting.next_turn_at = ctx.now().mono.saturating_add(margin(ctx));
         ctx.set_timer(Timer::Resend, awaiting.next_turn_at);
+
         let busy: BTreeSet<Hotkey> = ctx.busy_peers().copied().collect();
         // A large epoch takes longer, and should not be downloaded twice.
         if ahead.iter().any(|member| busy.contains(member)) && !awaiting.has_waited {
             awaiting.has_waited = true;
             return;
         }
+
         let own = ctx.me().unwrap_or_default();
         let is_free = |member: &Hotkey| !busy.contains(member) && !awaiting.asked.contains(member);
         let mut free: Vec<Hotkey> = ahead.into_iter().filter(is_free).collect();
@@ -115,6 +119,7 @@ impl Close {
         if !awaiting.asked.is_empty() {
             free.sort_by_key(|member| Reverse(ctx.committee().stake_of(member)));
         }
+
         // The number triples, so that silent members cannot use up the next window. Copies of an
         // epoch with sheets would fill a slow link instead.
         let more = if ctx.is_marking() { 1 } else { awaiting.asked.len().saturating_mul(2).max(1) };

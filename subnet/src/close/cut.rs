@@ -44,10 +44,12 @@ impl Close {
                 return Some((round, cut));
             }
         }
+
         if let Some(cut) = self.supported_cut(ctx, pool) {
             self.build = None;
             return Some((round, cut));
         }
+
         let lists = self.complete();
         let members: Vec<Hotkey> = lists.iter().map(|list| list.header().signer).collect();
         // After a restart, the other members' lists may have to be received again.
@@ -56,15 +58,18 @@ impl Close {
         }
         let mut cited: Vec<ItemId> = lists.iter().map(List::id).collect();
         cited.sort_unstable();
+
         let listed = self.listed_by_a_third(ctx);
         // A missing item may be mandatory, so the request for a cut stays open until it arrives.
         let demanded = self.demanded(ctx, pool, &listed).ok()?;
         let demanded: Vec<Item> = demanded.into_iter().cloned().collect();
         self.build = None;
+
         let held: Vec<Item> = pool.iter().cloned().collect();
         let ids = propose_items(ctx.state(), &demanded, &held);
         let time = inclusion::median_time(ctx.committee(), &lists, ctx.last_time());
         let executed = self.execute_ids(ctx, pool, &ids, time)?;
+
         let cut = Cut {
             subnet: ctx.subnet(),
             epoch: self.epoch,
@@ -122,6 +127,7 @@ impl Close {
         if ids.iter().any(|id| self.item(pool, id).is_none()) {
             return None;
         }
+
         let clock = time.to_be_bytes();
         let mut parts: Vec<&[u8]> = vec![&clock];
         parts.extend(ids.iter().map(|id| id.as_bytes().as_slice()));
@@ -129,6 +135,7 @@ impl Close {
         if let Some(executed) = self.executed.get(&key) {
             return Some(Arc::clone(executed));
         }
+
         let items = self.items(pool, ids)?;
         ctx.send_first(Effect::Report(Report::Executed));
         match execute(ctx.state(), time, &items).map(Arc::new) {
@@ -164,6 +171,7 @@ impl Close {
             self.judging.push(proposal);
             return None;
         };
+
         if valid {
             // The engine may vote for the cut at once, so its data is logged first.
             self.keep_cut(ctx, pool, signing, &proposal.cut);
@@ -179,6 +187,7 @@ impl Close {
         if !self.ensure_available(ctx, pool, proposal) {
             return None;
         }
+
         let lists = cut.lists.iter().filter_map(|id| self.joined(id));
         let lists: Vec<List> = lists.cloned().collect();
         let excused = self.excused(ctx, pool, &lists)?;
@@ -188,6 +197,7 @@ impl Close {
             let count = kinds.entry(item.kind()).or_insert(0);
             *count = count.saturating_add(1);
         }
+
         let context = CutContext {
             subnet: ctx.subnet(),
             epoch: self.epoch,
@@ -198,23 +208,18 @@ impl Close {
         };
         let broken = inclusion::check_cut(cut, &context, &lists, &kinds)
             .map_err(|error| error.to_string())
-            .and_then(|()| {
-                let counts = KindCounts::of(items.iter().copied());
-                counts.check().map_err(|error| error.to_string())
-            })
-            .and_then(|()| {
-                let mut checked = items.iter().map(|item| admissible(ctx.state(), item));
-                checked.find_map(Result::err).map_or(Ok(()), |error| Err(error.to_string()))
-            });
+            .and_then(|()| check_items(ctx, &items));
         if let Err(rule) = broken {
             let round = proposal.round;
             let note = format!("round {round} of epoch {}: invalid cut: {rule}", cut.epoch);
             ctx.report(Report::Odd(note));
             return Some(false);
         }
+
         let Some(executed) = self.execute_ids(ctx, pool, &cut.items, cut.time) else {
             return Some(false);
         };
+
         let registry = executed.state().registry_digest();
         if cut.registry != registry {
             let note =
@@ -222,6 +227,7 @@ impl Close {
             ctx.report(Report::Odd(note));
             return Some(false);
         }
+
         let differs = differing_root(cut, &executed.roots);
         if let Some((what, theirs, own)) = &differs {
             let note = format!("voting nil: the proposed {what} is {theirs}, own {own}");
@@ -271,6 +277,7 @@ impl Close {
             }
             Err(missing) => missing,
         };
+
         for id in missing {
             let holders = lists.iter().filter(|list| list.items().binary_search(&id).is_ok());
             for holder in holders {
@@ -296,6 +303,7 @@ impl Close {
         }
         let items = proposal.cut.items.iter().filter(|id| self.item(pool, id).is_none());
         missing.extend(items.map(|id| Want::Item(*id)));
+
         for want in &missing {
             self.fetch.want(*want, proposal.signer);
         }
@@ -304,4 +312,13 @@ impl Close {
         }
         missing.is_empty()
     }
+}
+
+/// Checks the limits on a cut's items, and that each is admissible.
+fn check_items(ctx: &Context, items: &[&Item]) -> Result<(), String> {
+    KindCounts::of(items.iter().copied()).check().map_err(|error| error.to_string())?;
+    for item in items {
+        admissible(ctx.state(), item).map_err(|error| error.to_string())?;
+    }
+    Ok(())
 }

@@ -87,12 +87,14 @@ impl Close {
         if !ctx.committee().is_quorum(ctx.committee().stake_of_all(&members)) {
             return false;
         }
+
         let has_all_lists = members.len() == ctx.committee().members().len();
         let is_grace_over = self.grace == Grace::Over || self.has_third_voted(ctx);
         inject!(Bug::WaitsForAll, is_grace_over = false);
         if has_all_lists || is_grace_over {
             return true;
         }
+
         if self.grace == Grace::Unset {
             self.grace = Grace::Running;
             let until = ctx.now().mono.saturating_add(ctx.schedule().grace);
@@ -123,19 +125,21 @@ impl Close {
         log: &[Vec<u8>],
     ) -> EngineResult {
         ctx.report_phase(Phase::Agreement);
-        let milliseconds = Duration::from_millis;
+
+        let schedule = ctx.schedule();
         let config = EngineConfig {
             subnet: ctx.subnet(),
             key: ctx.key().cloned(),
             timeouts: Timeouts {
-                propose: milliseconds(ctx.schedule().propose),
-                vote: milliseconds(ctx.schedule().vote),
-                delta: milliseconds(ctx.schedule().delta),
-                rebroadcast: milliseconds(ctx.schedule().resend),
-                max: milliseconds(ctx.schedule().epoch),
+                propose: Duration::from_millis(schedule.propose),
+                vote: Duration::from_millis(schedule.vote),
+                delta: Duration::from_millis(schedule.delta),
+                rebroadcast: Duration::from_millis(schedule.resend),
+                max: Duration::from_millis(schedule.epoch),
             },
         };
         let mut engine = Engine::new(config);
+
         let start = EpochStart {
             epoch: self.epoch,
             previous: ctx.state().head(),

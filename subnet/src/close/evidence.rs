@@ -114,6 +114,7 @@ impl EvidenceQueue {
             evidence.epoch()
         );
         ctx.report(Report::Odd(note));
+
         let item = Item::evidence(ctx.subnet(), evidence);
         if !publish_evidence(ctx, pool, close, &item) && self.waiting.len() < WAITING {
             self.waiting.insert(item.id(), item);

@@ -40,7 +40,7 @@ impl Close {
         signing: &SlashingProtection,
         reconciliation: &mut Differences,
     ) {
-        let Some(me) = ctx.me().filter(|me| ctx.committee().stake_of(me).is_some()) else { return };
+        let Some(me) = ctx.me().filter(|me| ctx.is_member(me)) else { return };
         if !signing.may_sign(ctx) || self.own_list {
             return;
         }
@@ -48,9 +48,11 @@ impl Close {
         else {
             return;
         };
+
         for id in self.earlier.lists.clone().iter().chain(body.ids()) {
             self.keep_item(ctx, pool, signing, id);
         }
+
         // The list is durable before it is sent, so that a restart sends the same one.
         ctx.send(Effect::Log(list_record(&item, &body)));
         let watermark = list_watermark(ctx);
@@ -96,6 +98,7 @@ impl Close {
         if self.lists.contains_key(&id) {
             return;
         }
+
         let same = self.lists.values().filter(|(held, _)| held.signer == list.signer);
         inject!(Bug::ThirdListRefused, cited = false);
         match same.count() {
@@ -111,6 +114,7 @@ impl Close {
             _ if cited => {}
             _ => return,
         }
+
         self.store_header(list, item);
         self.fetch.found(&Want::Item(id));
     }

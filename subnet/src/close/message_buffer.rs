@@ -186,6 +186,7 @@ impl MessageBuffer {
     pub(super) fn begin_round(&mut self, round: Round, committee: &Committee) -> BTreeSet<Digest> {
         self.round = round;
         self.polka = self.newest_polka(committee);
+
         let polka = self.polka;
         let mut proposed = false;
         let mut forgotten = BTreeSet::new();
@@ -203,6 +204,7 @@ impl MessageBuffer {
                 }
             }
         };
+
         self.held.retain(|digest, message| {
             let stays = is_needed(message);
             if !stays {
@@ -274,6 +276,7 @@ fn newest_polka<'a>(
             _ => {}
         }
     }
+
     let is_polka =
         |signers: &BTreeSet<Hotkey>| committee.is_quorum(committee.stake_of_all(signers));
     let newest = prevoted.into_iter().rev().find(|(_, signers)| is_polka(signers));

@@ -56,6 +56,7 @@ impl Close {
         if epoch > closing {
             return Err(Rejection::Future);
         }
+
         check_message_form(ctx, message)?;
         let digest = self.messages_seen.digest_of(message).unwrap_or_else(|| hash(message));
         if self.messages_seen.has_seen(&digest) {
@@ -122,6 +123,7 @@ impl Close {
         let bytes = message.to_bytes();
         let digest = encoded_digest(&bytes);
         self.messages_seen.note(digest, &Arc::new(message.clone()));
+
         if self.gossiped.insert(digest) {
             ctx.send(Effect::Publish(Channel::Agreement, bytes));
             ctx.report(Report::Said(Spoken::of(&message)));
@@ -140,27 +142,26 @@ impl Close {
 /// Checks the subnet and the signers' committee membership. This is cheap and precedes
 /// signature verification.
 fn check_message_form(ctx: &Context, message: &AgreementMessage) -> Result<(), Rejection> {
-    let member = |hotkey: &Hotkey| ctx.committee().stake_of(hotkey).is_some();
     let permitted = match message {
-        AgreementMessage::Vote(vote) => member(&vote.signer),
+        AgreementMessage::Vote(vote) => ctx.is_member(&vote.signer),
         AgreementMessage::Proposal(proposal) => {
             if proposal.cut.subnet != ctx.subnet() || proposal.cut.epoch != proposal.epoch {
                 return Err(Rejection::WrongSubnet);
             }
-            member(&proposal.signer)
+            ctx.is_member(&proposal.signer)
         }
         AgreementMessage::Polka(certificate) => {
-            certificate.signatures.iter().all(|(signer, _)| member(signer))
+            certificate.signatures.iter().all(|(signer, _)| ctx.is_member(signer))
         }
         AgreementMessage::RoundCertificate(certificate) => certificate
             .votes
             .iter()
-            .all(|vote| member(&vote.signer) && vote.epoch == certificate.epoch),
+            .all(|vote| ctx.is_member(&vote.signer) && vote.epoch == certificate.epoch),
         AgreementMessage::List(item) => {
             if *item.subnet() != ctx.subnet() {
                 return Err(Rejection::WrongSubnet);
             }
-            Hotkey::from_slice(item.body().signer()).is_some_and(|signer| member(&signer))
+            Hotkey::from_slice(item.body().signer()).is_some_and(|signer| ctx.is_member(&signer))
         }
     };
     if permitted { Ok(()) } else { Err(Rejection::NotPermitted) }

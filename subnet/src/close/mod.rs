@@ -127,6 +127,7 @@ impl Close {
             Ordering::Equal => (log, None),
             Ordering::Greater => (Vec::new(), Some((logged, log))),
         };
+
         Self {
             epoch,
             lists: BTreeMap::new(),

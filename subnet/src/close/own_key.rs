@@ -80,10 +80,8 @@ impl Close {
                 let (signer, signature) = *polka.signatures.iter().find(|(key, _)| *key == me)?;
                 let PolkaCertificate { epoch, round, cut, .. } = *polka;
                 let vote_type = VoteType::Prevote;
-                earlier.note_vote(
-                    ctx,
-                    &Vote { vote_type, epoch, round, cut: Some(cut), signer, signature },
-                )
+                let vote = Vote { vote_type, epoch, round, cut: Some(cut), signer, signature };
+                earlier.note_vote(ctx, &vote)
             }
             AgreementMessage::RoundCertificate(certificate) => {
                 certificate.votes.iter().any(|vote| earlier.note_vote(ctx, vote))

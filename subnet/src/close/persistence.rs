@@ -62,6 +62,7 @@ impl Close {
         for id in cut.items.iter().chain(&cut.lists) {
             self.keep_item(ctx, pool, signing, id);
         }
+
         let lists = cut.lists.iter().filter_map(|id| self.lists.get(id));
         let digests: BTreeSet<Digest> = lists.map(|(list, _)| list.body).collect();
         for digest in digests {
@@ -121,6 +122,7 @@ impl Close {
         // Signing at this height replaces the log of any later one.
         self.later_log = None;
         let log = std::mem::take(&mut self.recovered_log);
+
         let mut records = Vec::new();
         for entry in log {
             match entry.split_first() {

@@ -39,6 +39,7 @@ impl Close {
                 *furthest = step(vote.round, vote.vote_type).max(*furthest);
             }
         }
+
         let catching_up = ctx.phase() == Phase::CatchingUp;
         ClosingProgress {
             steps,

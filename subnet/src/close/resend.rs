@@ -26,6 +26,7 @@ impl Close {
             }
             _ => None,
         };
+
         if self.ask_decision_at.is_some() {
             return;
         }
@@ -75,6 +76,7 @@ impl Close {
         if ctx.is_lean() {
             return;
         }
+
         let messages: Vec<proto::AgreementMessage> =
             self.to_resend.iter().map(Canonical::to_proto).collect();
         let count = FIRST_PEERS.saturating_mul(2_usize.saturating_pow(self.resends));

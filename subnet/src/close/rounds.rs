@@ -60,6 +60,7 @@ impl Close {
     fn forget_unneeded(&mut self, ctx: &Context) {
         let mut needed = self.cited();
         needed.extend(self.listed_by_a_third(ctx).iter());
+
         let Self { lists, first, second, bodies, joined, fetched, fetched_bytes, logged, .. } =
             self;
         let first: BTreeSet<ItemId> = first.values().copied().collect();
@@ -71,9 +72,11 @@ impl Close {
         bodies.retain(|digest, _| listed.contains(digest));
         // Each member's first list is kept, so the cached set of required ids stays valid.
         joined.retain(|id, _| lists.contains_key(id));
+
         fetched.retain(|id, _| needed.contains(id) || in_log(id));
         *fetched_bytes =
             fetched.values().fold(0, |bytes, item| bytes.saturating_add(item.encoded_len()));
+
         self.fetch.retain(|want| match want {
             Want::Item(id) => needed.contains(id),
             Want::Body(digest) => listed.contains(digest),

@@ -88,7 +88,7 @@ impl Close {
         match item.kind() {
             Kind::InclusionList if item.body().epoch() == Some(self.epoch) => {
                 let Some(signer) = Hotkey::from_slice(item.body().signer()) else { return };
-                if ctx.committee().stake_of(&signer).is_some() {
+                if ctx.is_member(&signer) {
                     self.take_list(ctx, &item);
                 }
             }

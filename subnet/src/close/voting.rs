@@ -281,6 +281,7 @@ impl SlashingProtection {
         // time.
         let late = first && age >= ctx.schedule().epoch;
         self.unsure_until = if late { u64::MAX } else { one_epoch_later(ctx) };
+
         let Voting::Idle(start) = self.voting.clone() else { return };
         match start {
             Start::Whole if self.later_log.is_some() => self.mute_through(ctx, ctx.closing()),
@@ -365,6 +366,7 @@ impl SlashingProtection {
         } else if ctx.witnessed_last_close() {
             self.unsure_until = self.unsure_until.min(one_epoch_later(ctx));
         }
+
         // The others close epochs without this node, so no peer's claim may keep it waiting.
         if self.vouching.is_waiting() && !unwitnessed && !is_quorum_alone(ctx) {
             self.vouching.set(ctx, None);
@@ -373,11 +375,13 @@ impl SlashingProtection {
         if closing == self.proven.max(self.proven_earlier).next() {
             self.report(ctx);
         }
+
         if self.later_log == Some(closing) {
             // The log has all that the key signed, as after a restart.
             self.later_log = None;
             return self.probe(ctx);
         }
+
         match self.voting {
             _ if self.later_log.is_some() => self.mute_through(ctx, closing),
             Voting::Mute(height) if closing > height => {

@@ -44,6 +44,7 @@ impl Inbox {
         check_epoch(ctx, item)?;
         check_signer(ctx, item)?;
         check_capacity(pool, round, item)?;
+
         let is_permissionless = matches!(item.body(), Body::RegistryOp(_) | Body::Evidence(_));
         let rates =
             if is_permissionless { &mut self.permissionless_rates } else { &mut self.rates };
@@ -57,6 +58,7 @@ impl Inbox {
                 return Err(Rejection::Full);
             }
         }
+
         if !ctx.verify(item) {
             return Err(Rejection::BadSignature);
         }
@@ -106,6 +108,7 @@ fn check_epoch(ctx: &Context, item: &Item) -> Result<(), Rejection> {
         Body::Evidence(evidence) => (Some(evidence.epoch()), None),
         body => (body.epoch(), body.epoch()),
     };
+
     if last.is_some_and(|last| last < closing) {
         return Err(Rejection::Stale);
     }
@@ -134,9 +137,9 @@ fn check_signer(ctx: &Context, item: &Item) -> Result<(), Rejection> {
         Body::OutputBatch(body) => {
             member(&body.signer).is_some_and(|member| member.role == Role::Miner)
         }
-        Body::InclusionList(body) => ctx.committee().stake_of(&body.signer).is_some(),
+        Body::InclusionList(body) => ctx.is_member(&body.signer),
         Body::RegistryOp(op) if op.operation.is_of_registry() => {
-            ctx.committee().stake_of(&Hotkey::new(op.signer)).is_some()
+            ctx.is_member(&Hotkey::new(op.signer))
         }
         Body::RegistryOp(op) if op.operation.is_of_hotkey() || op.operation.is_heartbeat() => {
             member(&Hotkey::new(op.signer)).is_some()
@@ -168,6 +171,7 @@ pub(crate) fn check_round(ctx: &Context, body: &Body) -> Result<(), Rejection> {
         Body::TaskSeed(_) if !ctx.is_marking() => return Err(Rejection::Inadmissible),
         _ => return Ok(()),
     };
+
     let task_fits = match body {
         Body::TaskBatch(body) => {
             let most = usize::try_from(ctx.manifest().task.batch_size).unwrap_or(0);

@@ -63,12 +63,16 @@ impl EarlyBuffer {
         let signed = Signed::decode(ctx, message)?;
         let signer = signed.signer().unwrap_or(message.from);
         let has_permit = ctx.state().participant(ctx.state().uid_of(&signer)?)?.permit;
+
         let size = message.bytes.len();
         let total = self.total.plus(size, TOTAL)?;
         let own =
             self.by_signer.get(&signer).copied().unwrap_or_default().plus(size, PER_SIGNER)?;
         let unpermitted =
             if has_permit { self.unpermitted } else { self.unpermitted.plus(size, UNPERMITTED)? };
+
+        // The signature is checked after the quotas because it costs the most, and before they are
+        // charged so that a forgery cannot use up another signer's.
         if !signed.verify(ctx) {
             return None;
         }

@@ -3,10 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::internal::inject;
+use ganglion_types::proto::request::Request;
 use ganglion_types::{Digest, Hotkey, ItemId, limits, proto};
 
 use crate::context::{Context, RequestKind};
 use crate::effect::Timer;
+
+/// The shortest wait before missing objects are requested again.
+const RETRY_MS_MIN: u64 = 200;
 
 /// The identifier of a missing object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -128,47 +132,38 @@ impl Fetch {
             if source.asked > 0 && !again {
                 continue;
             }
+
             let named: Vec<&Hotkey> =
                 source.peers.iter().filter(|peer| connected.contains(*peer)).collect();
-            let turn = source.asked;
-            let rest = turn.checked_sub(named.len());
-            let peer = match rest {
-                None => named.get(turn).copied(),
-                Some(rest) => {
-                    let at = rest.checked_rem(connected.len()).unwrap_or(0);
-                    connected.iter().nth(at)
-                }
+            let peer = match source.asked.checked_sub(named.len()) {
+                None => named.get(source.asked).copied(),
+                Some(rest) => connected.iter().nth(rest.checked_rem(connected.len()).unwrap_or(0)),
             };
             let Some(peer) = peer else { continue };
+
             source.asked = source.asked.saturating_add(1);
             match want {
                 Want::Item(id) => items.entry(*peer).or_default().push(id.as_bytes().to_vec()),
                 Want::Body(id) => bodies.entry(*peer).or_default().push(id.as_bytes().to_vec()),
             }
         }
-        let items = items.into_iter().flat_map(|(peer, ids)| {
-            chunks(ids, limits::REQUEST_IDS)
-                .map(move |ids| (peer, proto::request::Request::Items(proto::ItemsRequest { ids })))
-        });
-        let bodies = bodies.into_iter().flat_map(|(peer, digests)| {
-            chunks(digests, limits::REQUEST_BODIES).map(move |digests| {
-                let request = proto::ListBodiesRequest { digests };
-                (peer, proto::request::Request::ListBodies(request))
-            })
-        });
-        bodies
-            .chain(items)
-            .map(|(peer, request)| (peer, proto::Request { request: Some(request) }))
-            .collect()
-    }
-}
 
-fn chunks(list: Vec<Vec<u8>>, size: usize) -> impl Iterator<Item = Vec<Vec<u8>>> {
-    let mut rest = list.into_iter();
-    std::iter::from_fn(move || {
-        let chunk: Vec<Vec<u8>> = rest.by_ref().take(size).collect();
-        (!chunk.is_empty()).then_some(chunk)
-    })
+        let mut requests = Vec::new();
+        for (peer, digests) in bodies {
+            for digests in digests.chunks(limits::REQUEST_BODIES) {
+                let request =
+                    Request::ListBodies(proto::ListBodiesRequest { digests: digests.to_vec() });
+                requests.push((peer, proto::Request { request: Some(request) }));
+            }
+        }
+        for (peer, ids) in items {
+            for ids in ids.chunks(limits::REQUEST_IDS) {
+                let request = Request::Items(proto::ItemsRequest { ids: ids.to_vec() });
+                requests.push((peer, proto::Request { request: Some(request) }));
+            }
+        }
+        requests
+    }
 }
 
 impl Fetch {
@@ -192,15 +187,16 @@ impl Fetch {
         for (peer, request) in requests {
             let Some(request) = request.request else { continue };
             let asked = match request {
-                proto::request::Request::Items(_) => RequestKind::Items,
+                Request::Items(_) => RequestKind::Items,
                 _ => RequestKind::Bodies,
             };
             ctx.ask_for(peer, asked, request);
         }
+
         // Objects that are still missing then are requested from the next peer, or from the first
         // one to connect.
         if self.arm() {
-            let next = ctx.now().mono.saturating_add(ctx.schedule().resend.max(200));
+            let next = ctx.now().mono.saturating_add(ctx.schedule().resend.max(RETRY_MS_MIN));
             ctx.set_timer(Timer::Fetch, next);
         }
     }

@@ -208,6 +208,7 @@ impl Pool {
         if !self.is_full(item) || !part.is_ranked() {
             return None;
         }
+
         let mut holdings = self.holdings.take().unwrap_or_else(|| Holdings::of(state));
         let weakest = self.weakest.get(&part).copied().or_else(|| {
             let waiting = self.items.iter().filter(|(_, item)| Part::of(item) == part);
@@ -218,6 +219,7 @@ impl Pool {
         });
         let mut rank = self.rank(item, &mut holdings);
         self.holdings = Some(holdings);
+
         let (lowest, id) = weakest?;
         self.weakest.insert(part, (lowest, id));
         // A replacement must be clearly ahead. Otherwise accounts that arrive in rising order would

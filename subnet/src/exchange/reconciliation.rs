@@ -136,6 +136,7 @@ impl Differences {
         if fresh {
             return false;
         }
+
         // Any peer can fill the table, so a full one must not end the offers to the others.
         if self.offered.len() >= TRACKED_MAX {
             self.offered.clear();
@@ -267,9 +268,10 @@ impl Differences {
     /// for a tenth of the epoch, so that a partition does not cause a stream of futile requests.
     fn exchange(&mut self, ctx: &mut Context, local: &LocalObjects<'_>, status: &proto::Status) {
         let now = ctx.now().mono;
-        let retry_after = ctx.schedule().epoch.checked_div(10).unwrap_or(0);
+        let retry_after = ctx.schedule().epoch / 10;
         let own = ctx.me().unwrap_or_default();
         let mut peers = self.next_peers(&own, &useful_peers(ctx), now, retry_after);
+
         // While nothing differs, one peer is enough to notice when that changes. After the deadline,
         // a miner mostly waits for a status, and must not add to the load that delays the epoch.
         let is_closing = now >= ctx.deadline();
@@ -285,10 +287,12 @@ impl Differences {
         if peers.is_empty() {
             return;
         }
+
         self.asked.retain(|peer, _| ctx.connected().contains(peer));
         let local = local.kept_by(if ctx.is_lean() { ctx.me() } else { None });
         let sums =
             Section::ALL.map(|section| self.sum(&local, section).as_bytes().to_vec()).to_vec();
+
         for peer in peers {
             self.asked.insert(peer, (now, false));
             self.turn = self.turn.wrapping_add(1);
@@ -301,6 +305,7 @@ impl Differences {
                 sums: sums.clone(),
                 after: after.as_bytes().to_vec(),
             };
+
             let asked = RequestKind::Differences(Comparison { after, is_whole: local.is_whole() });
             if local.is_whole() {
                 ctx.ask_for(peer, asked, proto::request::Request::Differences(request));
@@ -385,11 +390,13 @@ impl Differences {
         if is_whole && ctx.skips_answers() {
             without_round(&mut sections);
         }
+
         let is_same_epoch = peer_epoch == ctx.head().0.get();
         *self.agreed.get_or_insert(true) &= is_same_epoch && sections.is_empty();
         if !is_same_epoch {
             return;
         }
+
         let mut reported: BTreeMap<Section, BTreeSet<Id>> = BTreeMap::new();
         for held in sections.into_iter().take(limits::SECTIONS) {
             let ids: Option<BTreeSet<Id>> =
@@ -400,10 +407,12 @@ impl Differences {
             };
             reported.insert(section, ids);
         }
+
         let mut their_votes = reported.get(&Section::Agreement).into_iter().flatten();
         if is_whole && their_votes.all(|id| local.has(Section::Agreement, id)) {
             ctx.has_votes_of(&from);
         }
+
         // Between a lean miner and another node, only what the miner keeps is offered.
         let is_narrow = ctx.is_lean() || ctx.is_lean_peer(&from);
         let local = &local.kept_by(is_narrow.then(|| ctx.me().unwrap_or_default()));
@@ -415,6 +424,7 @@ impl Differences {
             let remote = RemoteSection { peer: from, section, after: &after, ids: theirs };
             self.compare(ctx, local, remote, &mut wanted, &mut batch);
         }
+
         wanted.truncate(limits::REQUEST_IDS);
         if wanted.is_empty() && batch.is_empty() {
             return;
@@ -444,10 +454,12 @@ impl Differences {
                 wanted.push(id.to_vec());
             }
         }
+
         let last = last_covered(theirs, after.as_bytes());
-        let reported = |id: &Id| last.is_none_or(|last| rank(id, after) <= rank(&last, after));
-        let mut lacked: Vec<Id> =
-            ours.difference(theirs).copied().filter(|id| reported(id)).collect();
+        let mut lacked: Vec<Id> = ours.difference(theirs).copied().collect();
+        if let Some(last) = last {
+            lacked.retain(|id| rank(id, after) <= rank(&last, after));
+        }
         // Send commits before the answers that reveal them.
         lacked.sort_by_key(|id| local.round_kind(*id));
         for id in lacked {

@@ -27,6 +27,7 @@ impl Participant {
             Err(error) => Err(Rejection::from(&error)),
         };
         self.ctx.report(Report::Item { kind, rejected: result.err() });
+
         let verdict = match result {
             Ok(digest) => {
                 self.reconciliation.record_gossip(*digest.as_bytes(), self.ctx.now().mono);
@@ -58,6 +59,7 @@ impl Participant {
             if self.skips(&message) {
                 continue;
             }
+
             let kind = Some(kind_of(&message));
             let result = self.on_agreement_message(from, message, message_digest);
             self.ctx.report(Report::Item { kind, rejected: result.err() });
@@ -100,6 +102,7 @@ impl Participant {
         if !self.inbox.peer_rate(&self.ctx, from) {
             return Err(Rejection::PeerRate);
         }
+
         let message = Arc::new(message);
         match message.as_ref() {
             AgreementMessage::List(item) => {
@@ -139,12 +142,14 @@ impl Participant {
         if self.close.is_idle() {
             return;
         }
+
         self.validator.confirm_round(&mut self.ctx, |ctx| self.close.has_quorum_of_lists(ctx));
         if self.close.record_third_received(&self.ctx) && !self.close.is_past_deadline() {
             // More than 1/3 of stake has reached its deadline, so this node closes its window too.
             self.on_deadline();
             return;
         }
+
         if self.ctx.is_lean() || self.signing.is_proven(&self.ctx) {
             return;
         }
@@ -181,6 +186,7 @@ impl Participant {
         let Some(records) = self.close.replay_log(&mut self.ctx, &mut self.reconciliation) else {
             return self.unreadable_log();
         };
+
         let had_signed = self.close.has_own_list() || !records.is_empty();
         if !had_signed && self.close.is_past_deadline() {
             self.close.sign_list(
@@ -190,6 +196,7 @@ impl Participant {
                 &mut self.reconciliation,
             );
         }
+
         // Restart a mute engine as a voting one. If there is a log, the engine must be started
         // here: started from the available lists alone, it would not know what it has already
         // signed.
@@ -202,6 +209,7 @@ impl Participant {
         if self.close.epoch() != epoch {
             return;
         }
+
         if had_signed {
             // The previous process had already reached this epoch's deadline.
             self.on_deadline();
@@ -230,6 +238,7 @@ impl Participant {
             self.advance_agreement();
             return Ok(());
         }
+
         let epoch = self.close.epoch();
         self.pass_to_engine(&digest, message)?;
         // The message may have decided the epoch, and must not enter the next epoch's buffer.
@@ -307,6 +316,7 @@ impl Participant {
                 return self.ctx.halt(Halt::Agreement { epoch: self.close.epoch(), reason });
             }
         };
+
         let epoch = self.close.epoch();
         for output in outputs {
             match output {
@@ -319,8 +329,8 @@ impl Participant {
                 Output::Resend(message) => self.close.queue_resend(message),
                 Output::Schedule(timer, after) => {
                     let after = u64::try_from(after.as_millis()).unwrap_or(u64::MAX);
-                    self.ctx
-                        .set_timer(Timer::Engine(timer), self.ctx.now().mono.saturating_add(after));
+                    let at = self.ctx.now().mono.saturating_add(after);
+                    self.ctx.set_timer(Timer::Engine(timer), at);
                 }
                 Output::Cancel(timer) => self.ctx.send(Effect::CancelTimer(Timer::Engine(timer))),
                 Output::CancelAll => self.ctx.send(Effect::CancelEngineTimers),
@@ -344,6 +354,7 @@ impl Participant {
                 }
             }
         }
+
         if self.signing.may_sign(&self.ctx)
             && let Some(timer) = self.close.take_repeating_timeout()
         {

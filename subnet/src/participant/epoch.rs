@@ -51,6 +51,7 @@ impl Participant {
         let length = self.ctx.schedule().epoch;
         let since = now.wall.saturating_sub(genesis);
         let at_genesis = self.ctx.state().epoch() == Epoch::GENESIS;
+
         if at_genesis && now.wall < genesis {
             let opens = now.mono.saturating_add(genesis.saturating_sub(now.wall));
             self.ctx.set_window(self.ctx.window_start(), opens.saturating_add(length));
@@ -85,6 +86,7 @@ impl Participant {
         if is_unseen || needs_peer || (self.signing.may_have_signed_unrecorded() && behind) {
             return self.ctx.set_timer(Timer::Listen, self.ctx.now().mono.saturating_add(wait));
         }
+
         self.signing.begin_signing(&mut self.ctx);
         self.resume_agreement();
         if self.ctx.phase() == Phase::Window {
@@ -112,6 +114,7 @@ impl Participant {
         for timer in [Timer::Grace, Timer::Resend, Timer::Fetch] {
             self.ctx.send(Effect::CancelTimer(timer));
         }
+
         // Whatever its role, a node that did not sign must start the new height's log to get a valid
         // watermark again.
         let was_signing = self.signing.may_sign(&self.ctx);
@@ -121,6 +124,7 @@ impl Participant {
         if needs_log && !self.signing.may_have_signed_unrecorded() && !self.signing.is_mute() {
             self.ctx.send(Effect::ResetLog(closing));
         }
+
         self.ctx.reset_votes();
         self.close.advance(closing);
         self.close.restore_kept(&mut self.ctx, &mut self.pool);
@@ -134,6 +138,7 @@ impl Participant {
             Admission::Wait => return self.close.hold_decision(decision),
             Admission::Refuse => return,
         }
+
         let Decision { cut, certificate } = decision;
         // A node that never validated the cut (it voted nil, or is an observer) may lack items. It
         // then fetches the certified epoch from a peer, as if it had been offline.
@@ -145,6 +150,7 @@ impl Participant {
         if differing_root(&cut, &executed.roots).is_some() {
             return self.divergence.diverged(&mut self.ctx, &cut, &executed);
         }
+
         // Drop the cache's reference, so that the state below is moved instead of cloned.
         self.close.clear_executions();
         self.commit_epoch(cut, certificate, items, Arc::unwrap_or_clone(executed), false);
@@ -164,10 +170,14 @@ impl Participant {
         let receipts = executed.receipts.clone();
         let weights = executed.weights.clone();
         let state = executed.into_state(id);
+
         self.validator.confirm_round(&mut self.ctx, |_| !fetched);
         // Save the scores before the epoch: after a restart, the state alone would not show a
         // hotkey swap in an external registry.
         self.validator.on_cut(&mut self.ctx, &state, &items);
+
+        // `advance` and `begin_height` replace the state, the committee and the lists, so all that
+        // depends on the closed height is read first.
         let rows = state.changed_rows(self.ctx.state());
         let latency_ms =
             (!fetched).then(|| self.ctx.now().mono.saturating_sub(self.ctx.deadline()));
@@ -182,6 +192,7 @@ impl Participant {
         // Lists from more than 1/3 of stake show that this node saw a fetched epoch close.
         let witnessed = !fetched || third_received_at.is_some();
         self.note_copy(&state, witnessed);
+
         let feedback = feedback(&self.ctx, &result);
         let shared = Arc::new(state.clone());
         let shared_result = Arc::new(result.clone());
@@ -195,12 +206,14 @@ impl Participant {
             result: Arc::clone(&shared_result),
             receipts: receipts.clone(),
         }));
+
         let decided = Decided {
             cut: cut.clone(),
             certificate: certificate.clone(),
             committee: self.ctx.committee().clone(),
         };
         self.divergence.decided(decided, Arc::clone(&shared), shared_result);
+
         let bundle = EpochBundle { cut, certificate, items };
         let pushed = self.following.prepare(&self.close, &bundle);
         self.ctx.send(Effect::Commit(Box::new(Commit {
@@ -213,14 +226,17 @@ impl Participant {
             state: shared,
         })));
         self.ctx.report(report);
+
         self.ctx.advance(state, time, witnessed);
         self.settle_copy();
         let status = self.status();
         self.following.push(&mut self.ctx, pushed.as_ref(), &status);
         self.sync.guard.epoch_stored(&self.ctx);
+
         self.begin_height();
         self.pool.settle(&settled, self.ctx.state());
         self.evidence.retry_evidence(&mut self.ctx, &mut self.pool, &self.close);
+
         // A node that is keeping up opens the next window even if a peer claims a later epoch.
         if self.ctx.witnessed_last_close() || !self.sync.is_behind(self.ctx.state().epoch()) {
             if let Some(feedback) = feedback {

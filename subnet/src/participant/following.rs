@@ -29,6 +29,7 @@ impl Participant {
         }
         // Each request allows one push.
         self.following.drop_source(&from);
+
         let mut has_new_list = false;
         for bytes in decided.lists.iter().take(limits::COMMITTEE) {
             let digest = encoded_digest(bytes);
@@ -39,6 +40,7 @@ impl Participant {
                 has_new_list |= self.on_agreement_message(from, list, |_| digest).is_ok();
             }
         }
+
         // A large epoch is left out, and the source's status follows.
         if decided.epoch.is_empty() {
             return;
@@ -47,6 +49,7 @@ impl Participant {
         let Some(bundle) = bundle.and_then(|bundle| defined_epoch(&self.ctx, bundle)) else {
             return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
         };
+
         if has_new_list && bundle.cut.epoch == self.ctx.closing() {
             // The host reads between steps who has signed, and storing the epoch erases that.
             self.following.pushed = Some((from, bundle));
@@ -88,6 +91,7 @@ impl Participant {
             self.reconciliation.expedite_exchange(&mut self.ctx);
             self.advance_agreement();
         }
+
         if !self.close.note_lean(&self.ctx) {
             return;
         }

@@ -84,6 +84,7 @@ impl Participant {
             self.advance_agreement();
             return Ok(());
         }
+
         let id = item.id();
         let Some(signer) = Hotkey::from_slice(item.body().signer()) else {
             return Err(Rejection::Malformed);
@@ -97,25 +98,28 @@ impl Participant {
 
     /// Checks and gossips an operation that was submitted to this node, and reports the outcome.
     pub(super) fn on_submit(&mut self, ticket: Ticket, bytes: &[u8]) {
-        let result = intake::decode(bytes, &self.ctx.subnet(), Channel::Ops)
-            .map_err(|rejection| format!("the operation is {}", rejection.name()))
-            .and_then(|item| {
-                let id = item.id();
-                self.pool.favour(id);
-                match self.check_item(None, item.clone()) {
-                    // A duplicate is a client's retry of a pending operation, so it counts as
-                    // success.
-                    Ok(()) | Err(Rejection::Duplicate) => Ok(id),
-                    Err(rejection) => Err(match admissible(self.ctx.state(), &item) {
-                        Err(reason) => reason.to_string(),
-                        Ok(()) => format!("the operation is refused: {}", rejection.name()),
-                    }),
-                }
-            });
+        let result = match intake::decode(bytes, &self.ctx.subnet(), Channel::Ops) {
+            Ok(item) => self.check_submitted(&item),
+            Err(rejection) => Err(format!("the operation is {}", rejection.name())),
+        };
         if result.is_ok() {
             self.ctx.send(Effect::Publish(Channel::Ops, bytes.to_vec()));
             self.reconciliation.expedite_exchange(&mut self.ctx);
         }
         self.ctx.send(Effect::Submitted(ticket, result));
+    }
+
+    fn check_submitted(&mut self, item: &Item) -> Result<ItemId, String> {
+        // The mark raises the item's rank, which decides whether a full pool takes it.
+        let id = item.id();
+        self.pool.favour(id);
+        match self.check_item(None, item.clone()) {
+            // A duplicate is a client's retry of a pending operation, so it counts as success.
+            Ok(()) | Err(Rejection::Duplicate) => Ok(id),
+            Err(rejection) => Err(match admissible(self.ctx.state(), item) {
+                Err(reason) => reason.to_string(),
+                Ok(()) => format!("the operation is refused: {}", rejection.name()),
+            }),
+        }
     }
 }

@@ -31,6 +31,7 @@ impl Participant {
         if let Some(mine) = &request.mine {
             self.on_status(from, mine);
         }
+
         let mut sections = if same {
             self.reconciliation.differing_sections(
                 &LocalObjects::new(&self.pool, &self.round, &self.close).kept_by(lean_miner),
@@ -43,6 +44,7 @@ impl Participant {
         if self.ctx.is_late_carrier() {
             without_round(&mut sections);
         }
+
         let status = Some(self.status());
         proto::response::Response::Differences(proto::Differences { status, sections })
     }
@@ -113,12 +115,14 @@ impl Participant {
             if is_skipped && !is_kept_when_lean(kind) && !is_from_author {
                 continue;
             }
+
             let result = self.take_reconciled_item(from, item, delivery);
             self.ctx.report(Report::Item { kind: Some(kind), rejected: result.err() });
             if !self.reconciliation.record_reconciled(&mut self.ctx, from, id, result) {
                 return;
             }
         }
+
         for message in messages.into_iter().take(limits::PUSH_MESSAGES) {
             let Ok(message) = AgreementMessage::from_proto(message) else {
                 return self.ctx.send(Effect::Penalize(from, Rejection::Malformed));
@@ -142,6 +146,7 @@ impl Participant {
         let bytes = item.to_bytes();
         let channel = intake::channel_of(item.kind()).ok_or(Rejection::WrongKind)?;
         intake::check_form(&item, bytes.len(), &self.ctx.subnet(), channel)?;
+
         // Round items are large, and gossiping one sends it to every peer. Unless it comes from its
         // author, gossip has most likely carried it to them already.
         let should_forward = item.kind().is_cut_kind() || item.body().signer() == from.as_bytes();

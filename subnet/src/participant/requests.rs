@@ -26,24 +26,17 @@ impl Participant {
             }
             Some(Request::Items(asked)) => match self.close.items_for_peer(&self.pool, &asked) {
                 Some(items) => Response::Items(items),
-                None => {
-                    let request = Some(Request::Items(asked));
-                    return self
-                        .ctx
-                        .send(Effect::AnswerFromStore(token, proto::Request { request }));
-                }
+                None => return self.answer_from_store(token, Request::Items(asked)),
             },
             Some(Request::ListBodies(asked)) => {
                 Response::ListBodies(self.close.bodies_for_peer(&asked))
             }
-            Some(Request::Epochs(asked)) => {
-                let request = Some(Request::Epochs(asked));
-                return self.ctx.send(Effect::AnswerFromStore(token, proto::Request { request }));
-            }
-            Some(stored @ (Request::Snapshots(_) | Request::Chunk(_) | Request::Cuts(_))) => {
-                let request = Some(stored);
-                return self.ctx.send(Effect::AnswerFromStore(token, proto::Request { request }));
-            }
+            Some(
+                stored @ (Request::Epochs(_)
+                | Request::Snapshots(_)
+                | Request::Chunk(_)
+                | Request::Cuts(_)),
+            ) => return self.answer_from_store(token, stored),
             Some(Request::Push(pushed)) => {
                 self.on_push(from, pushed);
                 // The status lets a peer that pushes messages for a decided epoch learn of the
@@ -74,14 +67,18 @@ impl Participant {
             Some(Request::Extension(asked))
                 if asked.milestones.is_some() || asks_for_rows(&asked) =>
             {
-                let request = Some(Request::Extension(asked));
-                return self.ctx.send(Effect::AnswerFromStore(token, proto::Request { request }));
+                return self.answer_from_store(token, Request::Extension(asked));
             }
             Some(Request::Trade(trade)) => self.on_reconciliation_request(from, trade),
             _ => Response::Refused(proto::Refused { code: 1, reason: "not answered here".into() }),
         };
+
         let response = proto::Response { response: Some(answer) };
         self.ctx.send(Effect::Answer(token, response));
+    }
+
+    fn answer_from_store(&mut self, token: AnswerToken, request: proto::request::Request) {
+        self.ctx.send(Effect::AnswerFromStore(token, proto::Request { request: Some(request) }));
     }
 
     /// Answers a request while frozen: existing data is still served, but no new data is accepted.
@@ -120,6 +117,7 @@ impl Participant {
         use proto::response::Response;
         let Some(asked) = self.ctx.finish_request(id) else { return };
         let answer = response.and_then(|response| response.response);
+
         match (asked, answer) {
             (RequestKind::Status | RequestKind::Follow, Some(Response::Status(status)))
             | (RequestKind::Push, Some(Response::Pushed(proto::Pushed { status: Some(status) }))) =>
@@ -174,6 +172,7 @@ impl Participant {
             // asks another peer.
             _ => {}
         }
+
         if matches!(asked, RequestKind::Certificate | RequestKind::Forks | RequestKind::Proof(_))
             && !self.divergence.is_stopping()
         {

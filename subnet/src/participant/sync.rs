@@ -89,6 +89,7 @@ impl Participant {
         if self.divergence.is_stopping() {
             return;
         }
+
         let verified = self.ctx.state().epoch().get().saturating_sub(first);
         self.sync.count_verified(verified);
         // A response with only old epochs is a failure, unless other peers delivered the requested
@@ -120,11 +121,13 @@ impl Participant {
             // Stored epochs are skipped, but nothing after a gap can be verified.
             return cut.epoch < self.ctx.closing();
         }
+
         if cut.subnet == self.ctx.subnet() && cut.prev != head {
             // This cut builds on a different cut than this node's last. If that one is certified
             // too, there is a fork, and the sender must have its certificate.
             self.ctx.ask_certificate(from, own);
         }
+
         if !is_authentic(&self.ctx, &cut, &certificate, &items, is_checked) {
             self.ctx.send(Effect::Penalize(from, Rejection::BadSignature));
             return false;
@@ -132,21 +135,19 @@ impl Participant {
         if self.sync.guard.admit(&self.ctx, &cut) != Admission::Store {
             return false;
         }
+
         // A follower gets every epoch this way, and is not behind if it has seen this one close.
         let is_follower = self.ctx.is_lean() || arrival == Arrival::Pushed;
         let is_live = is_follower && self.close.third_received_at().is_some();
         if is_live && !self.close.has_engine() {
             self.report_decided(certificate.round);
         }
+
         let executed = match execute(self.ctx.state(), cut.time, &items) {
             Ok(executed) => executed,
             Err(ExecuteError::Inadmissible { item, .. }) => {
-                self.divergence.cannot_execute(
-                    &mut self.ctx,
-                    &cut,
-                    "cut",
-                    format!("item {item} is not admissible here"),
-                );
+                let reason = format!("item {item} is not admissible here");
+                self.divergence.cannot_execute(&mut self.ctx, &cut, "cut", reason);
                 return false;
             }
             Err(error) => {
@@ -159,6 +160,7 @@ impl Participant {
             self.divergence.diverged(&mut self.ctx, &cut, &executed);
             return false;
         }
+
         self.ctx.set_phase(Phase::CatchingUp);
         self.sync.record_delivery(&from);
         self.evidence.prove_buffered_offences(&mut self.ctx, &mut self.pool, &mut self.close);

@@ -107,16 +107,16 @@ impl SealedRows {
             sheet: sheet.unwrap_or_default(),
         };
         inject!(Bug::ShownEarly, env.publish(Channel::Weights, Body::WeightReveal(reveal.clone())));
+
         // Sheets are large, so those that a cut has revealed are not written again.
-        let is_open = |epoch: &Epoch| {
-            let key = |uid| CommitKey { uid, mechid: scope.mechid, epoch: *epoch };
-            env.ctx
-                .state()
-                .uid_of(&signer)
-                .is_some_and(|uid| env.ctx.state().commit(&key(uid)).is_some())
-        };
-        self.rows.retain(|epoch, row| row.sheet.is_empty() || is_open(epoch));
+        let state = env.ctx.state();
+        let uid = state.uid_of(&signer);
+        self.rows.retain(|epoch, row| {
+            let key = uid.map(|uid| CommitKey { uid, mechid: scope.mechid, epoch: *epoch });
+            row.sheet.is_empty() || key.is_some_and(|key| state.commit(&key).is_some())
+        });
         self.seal(reveal);
+
         // Persist before sending the commit: a lost weight vector could never be revealed.
         let value = self.to_bytes();
         env.ctx.send(Effect::SaveLocal { key: LOCAL_SEALED, value });

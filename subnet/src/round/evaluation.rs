@@ -31,6 +31,7 @@ impl Validator {
             let (_, row) = scores.iter().find(|(of, row)| *of == hotkey && !row.is_empty())?;
             Some((uid, hotkey, row.as_slice()))
         };
+
         let mut rows = Vec::new();
         self.new_tracks.clear();
         for track in TrackState::active(env.ctx.state()) {
@@ -53,17 +54,14 @@ impl Validator {
             let score = each.clone().fold(0, i64::saturating_add).checked_div(tasks.into());
             let score = score.unwrap_or(0);
             let average = average::fold(0, score.unsigned_abs(), MILLION);
-            let content = env
-                .ctx
-                .state()
-                .submissions()
-                .get(&uid)
-                .map_or(Digest::ZERO, |submission| submission.commitment);
+            let submission = env.ctx.state().submissions().get(&uid);
+            let content = submission.map_or(Digest::ZERO, |submission| submission.commitment);
             let leaf = |(task, score)| score_leaf(&ItemId::default(), task, uid, &content, score);
             env.round.scored.extend((0..tasks).zip(each).map(leaf));
             miners.push(MinerScore { hotkey, tasks, score, average });
             means.insert(uid, u32::try_from(score).unwrap_or(0));
         }
+
         let leaves = score_root(env.round.scored.clone());
         self.current.evaluated = Some(RoundScores { leaves, means });
         env.ctx.report(Report::Scored { miners, void: false });

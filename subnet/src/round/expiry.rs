@@ -35,6 +35,7 @@ impl Validator {
         if !self.is_needed(state, uid) {
             return None;
         }
+
         // If the majority lapses, a minority that signed needlessly would take the whole emission.
         let is_safe = self.is_majority_upgraded(state) || self.is_contested(state, uid);
         let withdrawal = withdrawal(env.ctx, uid);
@@ -44,9 +45,11 @@ impl Validator {
             let signs =
                 if is_competition { is_safe } else { renewers(state, uid).next().is_some() };
             let is_deserted = is_competition && state.contestants().is_empty();
-            let content = self.kept(env.ctx, uid).filter(|_| !is_deserted).or(withdrawal)?;
+            let kept = if is_deserted { None } else { self.kept(env.ctx, uid) };
+            let content = kept.or(withdrawal)?;
             return signs.then_some((content, Freshness::Repeated));
         }
+
         if !is_safe {
             return None;
         }
@@ -74,8 +77,9 @@ impl Validator {
         let has_begun = state
             .participants()
             .any(|(_, member)| member.is_member() && member.last_update > member.registered_at);
-        let scoring = || stake_of(state, |uid| self.activity.is_scoring(state, uid));
-        is_due && has_begun && !is_majority(state, scoring())
+        is_due
+            && has_begun
+            && !is_majority(state, stake_of(state, |uid| self.activity.is_scoring(state, uid)))
     }
 
     /// Whether another member's weights would outlast those of `uid`.

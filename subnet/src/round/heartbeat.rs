@@ -14,10 +14,14 @@ pub(super) fn send_heartbeat(env: &mut RoundEnv<'_>) {
     let Some((uid, member)) = env.ctx.own_entry() else { return };
     let signer = *member.hotkey.as_bytes();
     let is_due = env.ctx.state().heartbeat_due(uid).is_some_and(|due| due <= env.ctx.closing());
-    let is_own = |item: &Item| matches!(item.body(), Body::RegistryOp(op) if op.signer == signer && op.operation.is_heartbeat());
+    let is_own = |item: &Item| match item.body() {
+        Body::RegistryOp(op) => op.signer == signer && op.operation.is_heartbeat(),
+        _ => false,
+    };
     if !is_due || !env.may_sign() || env.pool.iter().any(is_own) {
         return;
     }
+
     // Stay one epoch below the maximum validity, so that a peer that has not yet decided the
     // last epoch also accepts the heartbeat.
     let ahead = HEARTBEAT_EPOCHS.saturating_sub(1);

@@ -74,6 +74,7 @@ impl Miner {
         if env.ctx.now().mono >= due || is_given_up {
             return env.ctx.report_round(RoundEvent::TasksLate { validator: batch.signer });
         }
+
         let Some(uid) = env.ctx.state().uid_of(&batch.signer) else { return };
         let Some(member) = env.ctx.state().participant(uid) else { return };
         let caller =
@@ -82,6 +83,7 @@ impl Miner {
         if !env.round.ask(id, job, batch) {
             return;
         }
+
         if is_lazy(env.ctx) {
             let tasks = env.round.count(&batch.inputs);
             on_forwarded(env, job, self.lazy_answers(tasks));
@@ -191,6 +193,7 @@ fn commit_answers(env: &mut RoundEnv<'_>) {
         round: ROUND,
         batches: env.round.committed().unwrap_or_default().to_vec(),
     };
+
     let now = env.ctx.now();
     let wait = env.ctx.window_time(env.ctx.schedule().batches).saturating_sub(now.mono);
     let stored = Committed { reveal_at: now.wall.saturating_add(wait), commit_seq, answers };

@@ -150,14 +150,15 @@ impl Validator {
         let is_unseated = !member.stake.is_zero() && env.ctx.state().is_unseated(uid);
         let role = member.role;
         let permit = member.permit;
-        let at = |part: u64| env.ctx.window_time(part);
-        let commit = at(env.ctx.schedule().commit);
-        let batches = at(env.ctx.schedule().batches);
-        let score = at(env.ctx.schedule().score);
-        let weights = at(env.ctx.schedule().weights);
+        let commit = env.ctx.window_time(env.ctx.schedule().commit);
+        let batches = env.ctx.window_time(env.ctx.schedule().batches);
+        let score = env.ctx.window_time(env.ctx.schedule().score);
+        let weights = env.ctx.window_time(env.ctx.schedule().weights);
+
         // A validator without a permit has no round, so its seed element may be revealed at once.
         self.seed_chains.maintain_seed_chain(env, !permit);
         send_heartbeat(env);
+
         let rules = env.ctx.state().hyperparameters().extensions;
         match role {
             Role::Miner if !rules.has_live_rounds() => {}
@@ -205,6 +206,7 @@ pub(crate) fn feedback(ctx: &Context, result: &EpochResult) -> Option<Feedback> 
     let (uid, _) = ctx.own_entry()?;
     let mut incentives: Vec<u16> = result.rows.iter().map(|row| row.incentive).collect();
     incentives.sort_unstable_by(|a, b| b.cmp(a));
+
     let field = result
         .rows
         .iter()

@@ -86,6 +86,7 @@ impl SeedChains {
         {
             return;
         }
+
         let epoch = env.ctx.closing().get();
         let position = self.seed_position(env.ctx);
         if let Some(left) = position.as_ref().map(Position::elements_left)
@@ -98,6 +99,7 @@ impl SeedChains {
                  check that other validators receive this node's operations"
             )));
         }
+
         let is_stale = epoch.saturating_sub(member.seed_epoch.get()) >= REFRESH_AFTER;
         let tail = match position.filter(|position| !position.is_due(&member, epoch)) {
             Some(position) if is_stale && may_reveal => position.chain.element(position.distance),
@@ -108,6 +110,7 @@ impl SeedChains {
         if tail.is_none() || env.pool.iter().any(|item| has_next_nonce(item, &member)) {
             return;
         }
+
         let op = RegistryOp {
             signer: *member.hotkey.as_bytes(),
             nonce: member.nonce,

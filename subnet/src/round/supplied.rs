@@ -217,6 +217,7 @@ impl Validator {
         if closing.next() == vector.since {
             return Vec::new();
         }
+
         let is_new = env.ctx.state().last_statement(uid) < vector.since;
         inject!(RuleBug::VectorCountedAgain, is_new = true);
         let is_expired = closing > vector.valid_until;
@@ -224,6 +225,7 @@ impl Validator {
         if is_expired || (counts_every_vector(env.ctx.state()) && !is_new) {
             return Vec::new();
         }
+
         let row = vector.row(env.ctx.state(), uid);
         let row = self.admissible_or_empty(env.ctx, row);
         let leaf = |(uid, value): &(u16, u16)| {

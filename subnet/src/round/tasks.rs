@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::inject;
 use ganglion_types::weights::{SCORE_LEAF_BYTES, score_leaf};
 use ganglion_types::{
@@ -182,6 +183,7 @@ impl Round {
         const FRAMING: usize = 256;
         let tasks = self.seen.iter().filter(|((kind, _), _)| *kind == Kind::TaskBatch);
         let by_stake: BTreeSet<_> = tasks.map(|((_, signer), id)| (stake(signer), *id)).collect();
+
         let mut left = limits::ITEM_BYTES.saturating_sub(FRAMING);
         let mut dropped = Vec::new();
         for (_, batch) in by_stake.into_iter().rev() {
@@ -203,6 +205,7 @@ impl Round {
                 None => dropped.extend(asked.outputs.take()),
             }
         }
+
         dropped.into_iter().fold(0, |sum, mut outputs| {
             outputs.retain(|output| !output.is_empty());
             sum.saturating_add(self.count(&outputs))
@@ -316,6 +319,7 @@ impl Round {
             self.absent.insert(batch.signer, Absence::Mismatch);
             return;
         }
+
         self.opened.insert(batch.signer);
         let ours = batch.batches.iter().find(|answers| answers.batch == made.batch);
         let outputs = ours.map(|answers| answers.outputs.as_slice()).unwrap_or_default();
@@ -443,35 +447,33 @@ pub fn mean_scores(
     if asked.is_empty() || given.all(Option::is_none) {
         return None;
     }
+
     let answers: BTreeMap<Hotkey, &Response> =
         responses.iter().map(|response| (response.hotkey, response)).collect();
     let scores: BTreeMap<Hotkey, &Vec<Option<i64>>> =
         scores.iter().map(|(hotkey, scores)| (*hotkey, scores)).collect();
     let answer_counts =
         if equal_answers_expected { BTreeMap::new() } else { answer_counts(responses) };
-    let mean = |hotkey: &Hotkey| -> (u32, i64) {
+
+    let mut means = Vec::new();
+    for (_, hotkey) in asked {
         let (Some(answer), Some(scores)) = (answers.get(hotkey), scores.get(hotkey)) else {
-            return (0, 0);
+            means.push((*hotkey, 0, 0));
+            continue;
         };
-        let each = answer.outputs.iter().zip(scores.iter()).enumerate();
-        let total = each.fold(0i64, |total, (at, (output, score))| {
-            let score = score.unwrap_or(0).clamp(0, 1_000_000);
+
+        let mut total = 0_i64;
+        for (at, (output, score)) in answer.outputs.iter().zip(scores.iter()).enumerate() {
+            let score = score.unwrap_or(0).clamp(0, MILLION.into());
             let shared = answer_counts.get(&(at, output.digest())).copied().unwrap_or(1).max(1);
-            total.saturating_add(score.checked_div(shared).unwrap_or(0))
-        });
+            total = total.saturating_add(score.checked_div(shared).unwrap_or(0));
+        }
+
         let count = i64::try_from(answer.outputs.len()).unwrap_or(i64::MAX).max(1);
         let tasks = u32::try_from(answer.outputs.len()).unwrap_or(u32::MAX);
-        (tasks, total.checked_div(count).unwrap_or(0))
-    };
-    Some(
-        asked
-            .iter()
-            .map(|(_, hotkey)| {
-                let (tasks, score) = mean(hotkey);
-                (*hotkey, tasks, score)
-            })
-            .collect(),
-    )
+        means.push((*hotkey, tasks, total.checked_div(count).unwrap_or(0)));
+    }
+    Some(means)
 }
 
 /// Counts the miners that gave each distinct answer, by task index and answer digest.

@@ -54,7 +54,8 @@ impl Validator {
                     && state.uid_of(miner).is_some_and(|uid| track.contains(uid))
             });
             inject!(RuleBug::TrackVoidScoresZero, has_scores = true);
-            let means = mean_scores(&asked, &responses, scores, equal).filter(|_| has_scores);
+            let means =
+                if has_scores { mean_scores(&asked, &responses, scores, equal) } else { None };
 
             let mut outputs = responses.iter().flat_map(|response| &response.outputs);
             let outcome = match &means {

@@ -41,13 +41,13 @@ impl Validator {
         let Some(signer) = env.ctx.me() else { return };
         let late = env.ctx.now().mono >= env.ctx.window_time(env.ctx.schedule().commit);
         if inputs.is_empty() || late || env.round.made.is_some() {
-            return env
-                .ctx
-                .report_round(RoundEvent::NoTasks("the worker generated no tasks in time"));
+            let event = RoundEvent::NoTasks("the worker generated no tasks in time");
+            return env.ctx.report_round(event);
         }
         if env.ctx.is_competition() {
             return evaluate(env, job);
         }
+
         let count = env.round.count(&inputs);
         let flag = if std::mem::take(&mut self.is_deferring) { DEFERRING } else { 0 };
         let body = Body::TaskBatch(TaskBatch {
@@ -59,6 +59,7 @@ impl Validator {
             task: env.ctx.manifest().task.task_type.clone(),
             inputs,
         });
+
         let at = env.ctx.now().mono;
         if let Some(item) = env.publish(Channel::Tasks, body) {
             env.round.made = Some(Made { job, batch: item.id(), count, at });
@@ -95,16 +96,19 @@ impl Validator {
         if env.round.scoring.is_some() {
             return;
         }
+
         let miners = env.ctx.miners();
         let absent =
             miners.iter().filter_map(|(_, miner)| Some((*miner, env.round.absence(miner)?)));
         env.ctx.report_round(RoundEvent::Absent(absent.collect()));
+
         let responses = env.round.responses(&miners);
         if responses.iter().flat_map(|response| &response.outputs).all(Payload::is_empty) {
             self.scores.note_unanswered(env.ctx.closing());
             self.note_silence(env.ctx);
             self.save_scores(env.ctx);
         }
+
         let job = env.ctx.new_job();
         env.round.scoring = Some(job);
         let due = env.ctx.window_time(env.ctx.schedule().weights);
@@ -125,6 +129,7 @@ impl Validator {
         if env.ctx.is_competition() {
             return self.on_evaluated(env, scores);
         }
+
         let asked = env.ctx.miners();
         let responses = env.round.responses(&asked);
         let scored = self.score_tracks(env.ctx, &responses, scores);
@@ -145,10 +150,12 @@ impl Validator {
             return env.ctx.report(Report::Scored { miners: Vec::new(), void: false });
         }
         if !is_scored {
-            let reason = match (asked.is_empty(), responses.is_empty()) {
-                (true, _) => VoidReason::NoMiners,
-                (_, true) => VoidReason::NoAnswers,
-                _ => VoidReason::NoScores,
+            let reason = if asked.is_empty() {
+                VoidReason::NoMiners
+            } else if responses.is_empty() {
+                VoidReason::NoAnswers
+            } else {
+                VoidReason::NoScores
             };
             return report_void(env.ctx, reason);
         }
@@ -182,18 +189,17 @@ impl Validator {
         owed: &BTreeMap<Hotkey, i64>,
     ) {
         let alpha = ctx.manifest().task.alpha;
-        let miners = means
-            .into_iter()
-            .map(|(hotkey, tasks, score)| {
-                let score = self.marking.with_service(&hotkey, score);
-                let counted = owed.get(&hotkey).map_or(score, |owed| score.max(*owed));
-                let average = match excusable_hold(ctx, &hotkey) {
-                    Some(hold) => self.scores.fold_leader(hotkey, counted, alpha, hold),
-                    None => self.scores.fold(hotkey, counted, alpha),
-                };
-                MinerScore { hotkey, tasks, score, average }
-            })
-            .collect();
+        let mut miners = Vec::new();
+        for (hotkey, tasks, score) in means {
+            let score = self.marking.with_service(&hotkey, score);
+            let counted = owed.get(&hotkey).map_or(score, |owed| score.max(*owed));
+            let average = match excusable_hold(ctx, &hotkey) {
+                Some(hold) => self.scores.fold_leader(hotkey, counted, alpha, hold),
+                None => self.scores.fold(hotkey, counted, alpha),
+            };
+            miners.push(MinerScore { hotkey, tasks, score, average });
+        }
+
         self.save_scores(ctx);
         ctx.report(Report::Scored { miners, void: false });
     }

@@ -30,6 +30,7 @@ impl Validator {
             return;
         }
         let Some(task_preimage) = self.seed_chains.seed_element(env.ctx) else { return };
+
         let weights = self.own_weights(env, uid).or_else(|| {
             env.round.scored.clear();
             self.current.evaluated = None;
@@ -61,8 +62,10 @@ impl Validator {
         let row = if is_supplied && !copies(env.ctx) {
             self.supplied_row(env, uid)
         } else if self.scores.is_silent() {
-            let is_due = should_withdraw(state, uid, self.scores.silent_epochs());
-            return Some((withdrawal(env.ctx, uid).filter(|_| is_due)?, Freshness::Expired));
+            if !should_withdraw(state, uid, self.scores.silent_epochs()) {
+                return None;
+            }
+            return Some((withdrawal(env.ctx, uid)?, Freshness::Expired));
         } else if env.ctx.is_competition() {
             let rules = rules_with_unused_uids(state, uid);
             self.admissible_row(env.ctx, &rules)
@@ -107,6 +110,7 @@ impl Validator {
                 (has_scores, self.score_sheet(env.ctx, &row), row)
             }
         };
+
         let implied = Freshness::implied(env.ctx.state(), has_scores || !is_hidden);
         let is_implied = freshness == Freshness::Scored && implied == Freshness::Scored;
         // Averages that were imported ahead of this node's state have no age to state.
@@ -114,6 +118,7 @@ impl Validator {
             freshness == Freshness::Repeated && self.scores.scored_at() > env.ctx.closing();
         let flag = if is_implied || is_ahead { 0 } else { freshness.flag() };
         let flag = flag | self.track_bits(env.ctx);
+
         if is_hidden {
             return self.sealed.commit_to(env, entries, task_preimage, sheet, flag);
         }

@@ -36,6 +36,7 @@ pub(super) fn should_withdraw(state: &State, signer: Uid, silent_epochs: u64) ->
     if !members().any(|(uid, _)| pays_a_miner(state, uid)) {
         return false;
     }
+
     let lag = state.hyperparameters().weights_rate_limit.saturating_add(WEIGHTS_LAG);
     let abstaining = members().filter(|(uid, member)| {
         let is_stale = member.last_update.get().saturating_add(lag) < state.next_epoch().get();
@@ -43,6 +44,7 @@ pub(super) fn should_withdraw(state: &State, signer: Uid, silent_epochs: u64) ->
     });
     let stake =
         abstaining.fold(0u128, |sum, (_, member)| sum.saturating_add(member.stake.get().into()));
+
     let (part, whole) = if silent_epochs < MAJORITY_AFTER { (2, 3) } else { (1, 2) };
     let total = u128::from(state.committee_stake().get());
     stake.saturating_mul(whole) > total.saturating_mul(part)

@@ -51,6 +51,7 @@ pub(super) fn majority_scores(
         let best = majority.entry(task).or_insert((count, answer));
         *best = (*best).max((count, answer));
     }
+
     let voted = responses.iter().filter_map(|response| {
         let (_, real) = scores.iter().find(|(miner, _)| *miner == response.hotkey)?;
         let each = response.outputs.iter().zip(real).enumerate().map(|(task, (output, real))| {
@@ -71,18 +72,20 @@ pub(super) fn falsify(
     if ctx.behaviour() == Behaviour::Honest {
         return;
     }
+
     let published = published_scores(ctx);
     let guess = |_, miner, _| published.get(&miner).copied().unwrap_or(0);
     let marked = marks.iter_mut().map(|(_, batch)| batch);
     match ctx.behaviour() {
         Behaviour::Copier => own.into_iter().chain(marked).for_each(|batch| batch.replace(guess)),
         Behaviour::MarkGuesser => marked.for_each(|batch| batch.replace(guess)),
-        Behaviour::HalfScorer => own.into_iter().for_each(|batch| {
+        Behaviour::HalfScorer => {
+            let Some(batch) = own else { return };
             let half = batch.tasks.len() / 2;
             batch.replace(
                 |task, miner, real| if task < half { real } else { guess(task, miner, real) },
             );
-        }),
+        }
         Behaviour::Ring => own.into_iter().chain(marked).for_each(|batch| batch.invent(&published)),
         // In alternate epochs, the framer omits its marks of the victim to lower the victim's
         // coverage, and inverts them to lower its agreement.

@@ -55,11 +55,13 @@ impl MarkingRound {
             return;
         }
         let Some((uid, _)) = ctx.own_entry() else { return };
+
         let head = ctx.state().head();
         let seed = seed::task_seed(&head, element);
         // The seed is published during the round, so the sample is drawn from the secret element.
         let sample = Sample::new(&head, element);
         inject!(RuleBug::SampleMisdrawn, sample = Sample::new(&head, &seed));
+
         let selections = ctx.state().tasks_to_mark(uid, &sample);
         let targets = selections.into_iter().filter_map(|selection| {
             Some(Target::new(ctx.state().participant(selection.author)?.hotkey, selection))
@@ -196,12 +198,14 @@ impl MarkingRound {
             .filter_map(|target| Some((target.selection.author, target.scored.take()?)))
             .collect();
         falsify(ctx, own.as_mut(), &mut marks);
+
         let batches = || own.iter().chain(marks.iter().map(|(_, batch)| batch));
         let mut miners = ctx.miners();
         miners.retain(|(miner, _)| batches().any(|batch| batch.has(Uid::new(*miner))));
         let factor = |miner| self.service.get(miner).map_or(TOP_SCORE, |factor| quantize(*factor));
         let service: Vec<u8> = miners.iter().map(|(_, miner)| factor(miner)).collect();
         let miners: Vec<Uid> = miners.into_iter().map(|(miner, _)| Uid::new(miner)).collect();
+
         let marks = marks.iter().filter_map(|(author, batch)| {
             Some(Marks { author: *author, seed: batch.seed, lines: batch.lines(&miners)? })
         });
@@ -250,6 +254,7 @@ fn fetch_and_score(env: &mut RoundEnv<'_>, target: &mut Target, made: JobId) {
         target.fetches.insert(job, miner);
         env.ctx.send(Effect::Work(Job::Fetch { job, made, miner, digest, size, deadline_ms }));
     }
+
     // Wait until this validator scores its own tasks, since no more answers are expected then.
     if env.round.scoring.is_none() || !target.fetches.is_empty() {
         return;

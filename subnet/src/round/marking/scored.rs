@@ -39,6 +39,7 @@ impl ScoredBatch {
         let ScoredAnswers { responses, scores } = answers;
         let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
         let answer_counts = is_shared.then(|| answer_counts(responses));
+
         let column = |response: &Response| {
             let scores = scores.get(&response.hotkey)?;
             let score = |task: &usize| {
@@ -50,6 +51,7 @@ impl ScoredBatch {
             let scores = tasks.iter().map(|task| score(task).unwrap_or(NO_SCORE)).collect();
             Some((response.uid, (tag(&seed, &root(&response.hotkey)?), scores)))
         };
+
         let columns = responses.iter().filter_map(column).collect();
         Self { seed, tasks, columns }
     }

@@ -60,6 +60,7 @@ impl Scores {
         if state.epoch() <= stored_at {
             return;
         }
+
         let current = |(hotkey, average): (Hotkey, Average)| {
             let miner = state.participant(state.uid_behind(&hotkey)?)?;
             // An external registry also resets `registered_at` when a hotkey moves to another uid.
@@ -87,6 +88,7 @@ impl Scores {
                 bytes.extend(OUTAGE.to_be_bytes());
             }
         }
+
         if let Some(scored) = self.scored {
             bytes.extend([scored.get(), 0, 0, 0, SCORED].into_iter().flat_map(u64::to_be_bytes));
         }

@@ -156,6 +156,7 @@ impl Triage {
                 && !self.is_in_use(**batch);
             plan.is_open && (is_done || clock.now >= plan.batch.deadline)
         })?;
+
         let plan = self.plans.get_mut(&batch)?;
         let result = plan.close(&mut self.records);
         if plan.batch.is_own && result.unfinished.len() < plan.batch.tasks.len() {
@@ -179,6 +180,7 @@ impl Triage {
             !plan.is_open && !is_held_up && !self.is_in_use(**batch)
         };
         let (&batch, _) = self.plans.iter().find(is_unused)?;
+
         let is_free = !self.is_searching();
         let plan = self.plans.get_mut(&batch)?;
         if std::mem::take(&mut plan.is_overrun)
@@ -219,6 +221,7 @@ impl Triage {
             let retry = self.retries.front()?;
             (retry.batch, retry.part.clone(), Purpose::Retry, clock.scoring_ms)
         };
+
         let warm_up_ms = if self.is_warm { 0 } else { self.records.warm_up.extra_ms() };
         let limit_ms = limit_ms.saturating_add(warm_up_ms);
 
@@ -404,6 +407,7 @@ impl Triage {
                 }
             }
         }
+
         self.search = None;
         self.resume();
     }

@@ -117,7 +117,7 @@ impl Plan {
 
     /// Whether a slow miner's call might outlast the batch, and hold up `weigh` or the next round.
     pub(super) fn is_too_late(&self, part: &Part, records: &Records, clock: Clock) -> bool {
-        let miner = part.miners.first().filter(|_| self.is_slow(part));
+        let miner = if self.is_slow(part) { part.miners.first() } else { None };
         let Some(entrant) = miner.and_then(|miner| self.entrant(*miner)) else { return false };
 
         let needed_ms = records.get(entrant).longest_ms.max(self.time_ms().saturating_mul(2) / 5);
@@ -189,6 +189,7 @@ impl Plan {
             if self.result(task, miner).is_some() {
                 continue;
             }
+
             let size = size.saturating_add(FRAME_BYTES);
             used = used.saturating_add(size);
             let shares = used <= bytes && !self.slow.contains(&miner);
@@ -228,7 +229,7 @@ impl Plan {
         took_ms: u64,
         records: &mut Records,
     ) {
-        let miner = part.miners.first().filter(|_| self.is_slow(part));
+        let miner = if self.is_slow(part) { part.miners.first() } else { None };
         let Some(entrant) = miner.and_then(|miner| self.entrant(*miner)) else { return };
         let earns = self.any_earns(part, outcome);
         records.update(entrant, |record| record.note_slow_answer(earns, took_ms));
@@ -293,6 +294,7 @@ impl Plan {
             }
             self.refused.extend(&part.miners);
         }
+
         for (at, miner) in part.miners.iter().enumerate() {
             let score = scores.and_then(|scores| scores.get(at));
             let earns = score.is_some_and(|score| self.earns(part.task, *miner, *score));
@@ -343,6 +345,7 @@ impl Plan {
             }
         };
         let miners = self.batch.miners.iter().enumerate().map(status).collect();
+
         if self.batch.is_own {
             self.update_records(records);
         }

@@ -111,6 +111,7 @@ impl Search {
         let (untried, mut others): (VecDeque<_>, VecDeque<_>) =
             miners.into_iter().partition(|miner| part.miners.contains(miner));
         others.retain(|miner| plan.size(part.task, *miner) > 0);
+
         Self {
             batch,
             part,
@@ -182,6 +183,7 @@ impl Search {
         };
         let try_next =
             |miner: Option<&usize>, end| miner.map_or(Step::End(end), |miner| replay(*miner, 0));
+
         if let Some(end) = self.end {
             return Step::End(end);
         }
@@ -194,8 +196,9 @@ impl Search {
                 }
             }
             (Some(suspect), None) => {
-                let next = self.untried.front().or(self.others.front());
-                let next = next.filter(|_| self.suspects.len() < self.effort(clock));
+                let has_room = self.suspects.len() < self.effort(clock);
+                let next =
+                    if has_room { self.untried.front().or(self.others.front()) } else { None };
                 // Without a control nobody is barred, but a chance failure must not demote either.
                 let is_due = suspect.failures == 1 && self.is_suspicious();
                 try_next(next.or(is_due.then_some(&suspect.miner)), End::Undecided)
@@ -325,8 +328,11 @@ impl Search {
 
         // Miners may pad only the tasks on which nobody earns.
         let handled = self.passed.iter().filter(|answer| !self.refused.contains(answer));
-        let fastest = handled.min().copied().filter(|_| plan.is_lost || self.fault.is_some());
-        if let Some(control) = self.control.or(fastest).filter(|_| !self.has_suspect()) {
+        let fastest =
+            if plan.is_lost || self.fault.is_some() { handled.min().copied() } else { None };
+        if !self.has_suspect()
+            && let Some(control) = self.control.or(fastest)
+        {
             let unmarked = self.passed.iter().filter(|answer| !plan.slow.contains(&answer.miner));
             self.slowest = timing::slowest(unmarked.copied().collect(), control, plan.time_ms());
             // An error uses up the time too, because every answer in its call is repeated alone.

@@ -141,6 +141,7 @@ impl Scheduler {
         if self.conditions != conditions {
             *self = Self { conditions, ..Self::default() };
         }
+
         let uids = state.contestants();
         let hold = state.hyperparameters().extensions.payout.map_or(0, |payout| payout.hold);
         self.current = Current {
@@ -151,6 +152,7 @@ impl Scheduler {
             ..Current::default()
         };
         self.records.retain(|key, _| self.current.keys.iter().any(|(_, other)| other == key));
+
         if epoch.get() > self.epoch.saturating_add(1) {
             TrackState::all(state).for_each(|track| self.scorer_is_down(track.id));
         }
@@ -165,6 +167,7 @@ impl Scheduler {
             let idle = epoch.get().saturating_sub(round.advanced.get());
             round.has_started && idle <= IDLE_EPOCHS_MAX && !round.tracks.is_empty()
         });
+
         let new = OpenRound {
             drawn: epoch,
             advanced: epoch,
@@ -253,6 +256,7 @@ impl Scheduler {
         if !self.record(uid).may_start(slot) {
             return None;
         }
+
         self.current.has_started = true;
         let track = self.track(uid);
         let round = self.round.as_mut()?;
@@ -281,6 +285,7 @@ impl Scheduler {
                 repeats
             }
         );
+
         match incident {
             Incident::Void if repeats => drop(self.current.voided.insert(uid)),
             Incident::EnvironmentDown | Incident::ScorerStopped if !repeats => {
@@ -355,6 +360,7 @@ impl Scheduler {
             self.round = None;
             return RoundEnd::Void;
         }
+
         if state.hyperparameters().extensions.rules < Rules::V3 {
             if !self.alignment.publishes(state, length) {
                 return RoundEnd::Held;
@@ -363,6 +369,7 @@ impl Scheduler {
                 tie_at_zero(&mut scores, state.manifest().task.score_power);
             }
         }
+
         for uid in scores.keys() {
             self.outages.remove(&self.track(*uid));
         }
