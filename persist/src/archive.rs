@@ -190,6 +190,7 @@ pub fn export(
     let from = reader.complete_from().unwrap_or(1);
     let base = if from <= 1 { None } else { Some(base_snapshot(reader, manifest, from)?) };
     let first = base.as_ref().map_or(1, |(epoch, _)| epoch.saturating_add(1));
+
     let mut out = ArchiveWriter { to, chain: [0; 32], bytes: 0 };
     out.header(manifest.subnet_id().as_bytes(), first, last)?;
     if let Some((epoch, parts)) = &base {
@@ -197,12 +198,14 @@ pub fn export(
             out.record(SNAPSHOT, *epoch, part)?;
         }
     }
+
     let total = last.saturating_sub(first).saturating_add(1);
     for epoch in first..=last {
         let bundle = reader.bundle(epoch)?.ok_or(ArchiveError::NoSnapshot { from })?;
         out.record(EPOCH, epoch, &bundle)?;
         progress(epoch.saturating_sub(first).saturating_add(1), total);
     }
+
     out.record(END, last, &[])?;
     out.to.flush()?;
     let snapshot = base.map(|(epoch, _)| epoch);
@@ -274,6 +277,7 @@ impl ArchiveReader<'_> {
         let (subnet, rest) = rest.split_first_chunk::<32>().ok_or(ArchiveError::NoArchive)?;
         let (first, last) = rest.split_first_chunk::<8>().ok_or(ArchiveError::NoArchive)?;
         let last = last.try_into().map_err(|_| ArchiveError::NoArchive)?;
+
         if magic != MAGIC {
             return Err(ArchiveError::NoArchive);
         }
@@ -287,6 +291,7 @@ impl ArchiveReader<'_> {
         if subnet != manifest.subnet_id().as_bytes() {
             return Err(ArchiveError::OtherSubnet);
         }
+
         self.chain = *chain;
         Ok((u64::from_be_bytes(*first), u64::from_be_bytes(last)))
     }
@@ -297,9 +302,13 @@ impl ArchiveReader<'_> {
         let epoch = u64::from_be_bytes(self.take()?);
         let length = u32::from_be_bytes(self.take()?);
         let bytes = usize::try_from(length).unwrap_or(usize::MAX);
+
+        // The hash can be checked only after the payload is read, so the length must be bounded
+        // before it is allocated.
         if bytes > RECORD_BYTES_MAX {
             return Err(damaged);
         }
+
         let mut payload = vec![0; bytes];
         self.fill(&mut payload)?;
         let head = record_head(kind, epoch, length);
@@ -330,6 +339,7 @@ pub fn import(
 ) -> Result<Moved, ArchiveError> {
     let mut stream = ArchiveReader { from, chain: [0; 32], bytes: 0, after: 0 };
     let (first, last) = stream.header(manifest)?;
+
     // A watermark marked `ahead` may be later than the log, since the node is mute through its
     // epoch.
     let watermark = found.watermark.filter(|watermark| !watermark.ahead);
@@ -337,6 +347,7 @@ pub fn import(
     if signed > last {
         return Err(ArchiveError::SignedLater { signed, last });
     }
+
     let mut record = stream.record()?;
     let mut parts = Vec::new();
     let mut memory = 0_u64;
@@ -349,9 +360,11 @@ pub fn import(
         parts.push(record.payload);
         record = stream.record()?;
     }
+
     let snapshot = (!parts.is_empty()).then(|| first.saturating_sub(1));
     let mut state = initial_state(store, found, manifest, first, &parts, trusted)?;
     stream.after = first.saturating_sub(1);
+
     let mut epochs = 0_u64;
     let total = last.saturating_sub(first).saturating_add(1);
     for epoch in first..=last {
@@ -366,6 +379,7 @@ pub fn import(
         progress(epoch.saturating_sub(first).saturating_add(1), total);
         record = stream.record()?;
     }
+
     if record.kind != END || record.epoch != last {
         return Err(ArchiveError::Damaged { after: stream.after });
     }
@@ -383,6 +397,7 @@ pub(crate) fn cut_in(
     if epoch.next().get() < first || epoch.get() > last {
         return Ok(None);
     }
+
     loop {
         let record = stream.record()?;
         if record.kind == END {
@@ -411,12 +426,14 @@ fn initial_state(
         }
         return Ok(restart::recover(store, found, manifest)?);
     }
+
     if parts.is_empty() {
         if first != 1 {
             return Err(ArchiveError::Gap { first, have: 0 });
         }
         return Ok(restart::recover(store, found, manifest)?);
     }
+
     let loaded = snapshots::load(parts, manifest)?;
     let epoch = loaded.cut.epoch;
     let cut = loaded.cut.id();
@@ -426,6 +443,7 @@ fn initial_state(
     if epoch.get().checked_add(1) != Some(first) {
         return Err(ArchiveError::Damaged { after: 0 });
     }
+
     restart::begin_with(store, &loaded, parts)?;
     Ok(loaded.state)
 }
@@ -450,6 +468,7 @@ fn import_epoch(
             _ => Ok(None),
         };
     }
+
     let cut = &bundle.cut;
     if cut.epoch != state.next_epoch() || cut.prev != state.head() || cut.subnet != *state.subnet()
     {
@@ -468,11 +487,13 @@ fn import_epoch(
         .ok_or_else(|| refused("there is no committee that could have signed it"))?;
     verify_certificate(&bundle.certificate, &cut.subnet, cut.epoch, &committee)
         .map_err(|error| refused(&error.to_string()))?;
+
     let executed =
         execute(state, cut.time, &bundle.items).map_err(|error| refused(&error.to_string()))?;
     if executed.roots != roots_in(cut) {
         return Err(refused("its execution result differs from the certified one"));
     }
+
     let result = executed.result.clone();
     let receipts = executed.receipts.clone();
     let weights = executed.weights.clone();
@@ -480,6 +501,7 @@ fn import_epoch(
     let rows = next.changed_rows(state);
     let shared = Arc::new(next.clone());
     let commit = Commit { bundle, id, rows, result, receipts, weights, state: shared };
+
     crate::eras::keep_complete(store.reader(), &commit.state)?;
     crate::doubt::mark_copied(store)?;
     store.commit_epoch(epoch_commit(&commit))?;

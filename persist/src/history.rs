@@ -48,6 +48,7 @@ pub(crate) fn prune(
         return Ok(());
     }
     let Some(kept) = store.history_epochs() else { return Ok(()) };
+
     let before = stored.end.saturating_sub(kept).min(items_from);
     let mut budget = ROWS_PER_EPOCH.saturating_mul(stored.clone().count().max(16));
     while budget > 0 {
@@ -56,6 +57,7 @@ pub(crate) fn prune(
             rows => budget = budget.saturating_sub(rows),
         }
     }
+
     let root = |epoch| {
         let cut =
             Cut::from_bytes(&store.reader().cut(epoch).ok()??, limits::AGREEMENT_BYTES).ok()?;
@@ -63,6 +65,7 @@ pub(crate) fn prune(
     };
     let roots: Vec<_> = (stored.end.saturating_sub(2)..stored.end).filter_map(root).collect();
     store.prune_committees(&roots)?;
+
     // Keep the snapshots that a rebuild can start from: those after which the log has all items.
     let needed = store.reader().complete_from().unwrap_or(0).saturating_sub(1);
     store.reader().snapshots().remove_before(before.min(needed))

@@ -102,12 +102,14 @@ pub fn recover(
             violations.iter().map(|violation| format!("{} {}", violation.field, violation.rule));
         RestartError::Manifest(rules.collect::<Vec<_>>().join("; "))
     })?;
+
     if let Some(epoch) = unfinished_jump(store.reader())? {
         let loaded = logged_snapshot(store.reader(), manifest, epoch)?;
         let loaded = loaded.ok_or(RestartError::NoSnapshot)?;
         store.commit_snapshot(snapshots::commit_of(&loaded))?;
         return Ok(loaded.state);
     }
+
     let mut state = match found.applied {
         // The log lacks the first epochs' items: this node joined from a snapshot or has pruned
         // them.
@@ -127,6 +129,7 @@ pub fn recover(
         Some(0) => genesis,
         Some(applied) => stored_state(store.reader(), manifest, applied)?,
     };
+
     // Apply the epochs that reached the certificate log but not the tables.
     let last = found.certified.unwrap_or(0);
     for epoch in state.next_epoch().get()..=last {
@@ -146,6 +149,7 @@ fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
             continue;
         }
         let Some(loaded) = logged_snapshot(&reader, genesis.manifest(), epoch)? else { continue };
+
         if first == 1 {
             let cut = genesis.genesis_cut().map(|cut| cut.to_bytes()).unwrap_or_default();
             store.restore_cut(0, cut, Vec::new(), None)?;
@@ -153,6 +157,7 @@ fn rebuild(store: &mut Store, genesis: &State) -> Result<State, RestartError> {
         for epoch in first..=epoch {
             restore_cut(store, &reader, epoch)?;
         }
+
         store.commit_snapshot(snapshots::commit_of(&loaded))?;
         tracing::info!(epoch, "rebuilt from a snapshot");
         return Ok(loaded.state);
@@ -190,6 +195,7 @@ fn restore_cut(store: &mut Store, reader: &Reader, epoch: u64) -> Result<(), Res
         }
         None => return Ok(()),
     };
+
     let (Some(cut), Some(certificate)) = (cut, certificate) else {
         let source = DecodeError::field("cut", "is missing");
         return Err(RestartError::Stored { epoch, source });
@@ -227,6 +233,7 @@ pub fn stored_state(
             rows.extend(page.into_iter().map(|(key, value)| ((table.number(), key), value)));
         }
     }
+
     let cut = reader.cut(applied)?.unwrap_or_default();
     let cut = Cut::from_bytes(&cut, limits::AGREEMENT_BYTES)
         .map_err(|source| RestartError::Stored { epoch: applied, source })?;
@@ -242,11 +249,12 @@ fn apply(store: &mut Store, state: &State, epoch: u64) -> Result<State, RestartE
     let bytes = store.reader().bundle(epoch)?.unwrap_or_default();
     let bundle = EpochBundle::from_bytes(&bytes, limits::RPC_BYTES)
         .map_err(|source| RestartError::Stored { epoch, source })?;
-    let diverged = |_| RestartError::Diverged { epoch };
-    let executed = execute(state, bundle.cut.time, &bundle.items).map_err(diverged)?;
+    let executed = execute(state, bundle.cut.time, &bundle.items)
+        .map_err(|_| RestartError::Diverged { epoch })?;
     if executed.roots.state_root != bundle.cut.state_root {
         return Err(RestartError::Diverged { epoch });
     }
+
     let id: CutId = bundle.cut.id();
     let result = executed.result.clone();
     let receipts = executed.receipts.clone();
@@ -254,16 +262,10 @@ fn apply(store: &mut Store, state: &State, epoch: u64) -> Result<State, RestartE
     let next = executed.into_state(id);
     let rows = next.changed_rows(state);
     let state = Arc::new(next.clone());
+
     crate::eras::keep_complete(store.reader(), &state)?;
-    store.commit_epoch(epoch_commit(&Commit {
-        bundle,
-        id,
-        rows,
-        result,
-        receipts,
-        weights,
-        state,
-    }))?;
+    let commit = Commit { bundle, id, rows, result, receipts, weights, state };
+    store.commit_epoch(epoch_commit(&commit))?;
     tracing::info!(epoch, "applied from the certificate log");
     Ok(next)
 }
@@ -283,6 +285,7 @@ pub fn participant_past(store: &Store, found: Found) -> Result<Recovered, Restar
         SigningStatus::MuteThrough { epoch } => (Some(epoch), None),
         SigningStatus::MuteUnknown => past_without_watermark(store)?,
     };
+
     let log = entries.map(|entries| entries.into_iter().map(|entry| entry.bytes).collect());
     let sealed = store.reader().local(ganglion_subnet::hidden::LOCAL_SEALED)?;
     inject!(Bug::SealedLost, sealed = None);
@@ -362,6 +365,7 @@ fn last_decided(
         let cut = bytes.map(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES));
         cut.transpose().map_err(stored)
     };
+
     // A node that joined from a snapshot lacks the cut before the snapshot's.
     let (Some(cut), Some(previous)) = (cut_of(epoch.get())?, cut_of(before)?) else {
         return Ok(None);
@@ -370,6 +374,7 @@ fn last_decided(
     let certificate = reader.certificate(epoch.get())?.unwrap_or_default();
     let certificate =
         Certificate::from_bytes(&certificate, limits::AGREEMENT_BYTES).map_err(stored)?;
+
     // Ignore a read error, because a node can start without this committee.
     let committee = match reader.committee_of_epoch(epoch.get()).ok().flatten() {
         Some(bytes) => {
@@ -416,6 +421,7 @@ pub fn participant(
         forks: forks.iter().filter_map(|(_, fork)| fork.clone()).collect(),
     };
     let mut participant = Participant::new(config, state, past).ok_or(RestartError::NoCommittee)?;
+
     if let Some(bytes) = reader.local(ganglion_subnet::supplied::LOCAL_SUPPLIED)? {
         participant.restore_supplied(&bytes);
     }

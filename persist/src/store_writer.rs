@@ -167,6 +167,7 @@ impl StoreWriter {
             }
             self.store.commit_epochs(epochs)?;
         }
+
         let mut epochs = commits.iter().map(|commit| commit.bundle.cut.epoch.get());
         let first = epochs.next().unwrap_or(0);
         self.group = first..epochs.next_back().unwrap_or(first).saturating_add(1);
@@ -311,12 +312,9 @@ fn changes(commits: &[&Commit]) -> Vec<StateChange> {
         });
         last.insert((*table, key), value);
     }
-    let change = |((table, key), value): ((u8, &Vec<u8>), &Option<Vec<u8>>)| StateChange {
-        table,
-        key: key.clone(),
-        value: value.clone(),
-    };
-    last.into_iter().map(change).collect()
+    last.into_iter()
+        .map(|((table, key), value)| StateChange { table, key: key.clone(), value: value.clone() })
+        .collect()
 }
 
 /// Encodes the parts of an epoch that go to append-only files. The items are only in the bundle.

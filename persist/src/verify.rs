@@ -157,6 +157,7 @@ fn verify_epochs(
         // The first cut after a jump has no stored predecessor.
         before.take_if(|before| before.epoch.next().get() != epoch);
         progress(Walk::Epochs, epoch.saturating_sub(first), all);
+
         let logged = match as_finding(reader.logged(epoch))? {
             Ok(Some(logged)) => logged,
             Ok(None) => {
@@ -175,6 +176,7 @@ fn verify_epochs(
                 return Ok(());
             }
         };
+
         verified.epochs = verified.epochs.saturating_add(1);
         if let Err(what) = check_link(&record, manifest, epoch, before.as_ref()) {
             report(verified, LOG, epoch, what);
@@ -219,27 +221,27 @@ fn check_certificate(
         verified.committee_unknown = verified.committee_unknown.saturating_add(1);
         return Ok(());
     };
+
     let root = before.next_committee_root;
     let fits = |committee: &Committee| committee.digest() == root;
-    let stored = || -> Result<Option<Committee>, StoreError> {
-        let by_epoch = as_finding(reader.committee_of_epoch(epoch))?.ok().flatten();
-        let by_epoch = by_epoch
+    let mut committee = record.committee.clone().filter(fits);
+    if committee.is_none() {
+        committee = genesis.and_then(committee_of).filter(fits);
+    }
+    if committee.is_none() {
+        let stored = as_finding(reader.committee_of_epoch(epoch))?.ok().flatten();
+        committee = stored
             .and_then(|bytes| proto::CommitteeMembers::decode(bytes.as_slice()).ok())
-            .and_then(|committee| snapshots::read_committee(&committee));
-        Ok(by_epoch.filter(fits))
-    };
-    let in_record = record.committee.clone().filter(fits);
-    let of_genesis = || genesis.and_then(committee_of).filter(fits);
-    let committee = match in_record.or_else(of_genesis) {
-        Some(committee) => Some(committee),
-        None => stored()?,
-    };
+            .and_then(|members| snapshots::read_committee(&members))
+            .filter(fits);
+    }
     let Some(committee) = committee else {
         // Finding the committee would require executing the previous epoch. Peers verify the
         // certificate themselves when they fetch it.
         verified.committee_unknown = verified.committee_unknown.saturating_add(1);
         return Ok(());
     };
+
     let cut = &record.cut;
     match verify_certificate(&record.certificate, &cut.subnet, cut.epoch, &committee) {
         Ok(_) => verified.certificates = verified.certificates.saturating_add(1),
@@ -276,6 +278,7 @@ fn verify_tables(
     if as_finding(reader.applied())?.ok().flatten().is_none_or(|applied| epoch > applied) {
         return Ok(());
     }
+
     let rows = [
         ("cut", as_finding(reader.cut(epoch))?, record.cut.to_bytes()),
         ("certificate", as_finding(reader.certificate(epoch))?, record.certificate.to_bytes()),
@@ -289,9 +292,11 @@ fn verify_tables(
             Err(what) => report(verified, TABLES, epoch, what),
         }
     }
+
     if let Err(what) = as_finding(reader.committee_of_epoch(epoch.saturating_add(1)))? {
         report(verified, TABLES, epoch, what);
     }
+
     match as_finding(StoredResult::read(reader, record.cut.epoch))? {
         Err(what) => report(verified, TABLES, epoch, what),
         Ok(StoredResult { header, rows, .. }) => {
@@ -333,6 +338,7 @@ fn verify_state(
             return Ok(());
         }
     };
+
     progress(Walk::State, 0, 1);
     match stored_state(reader, manifest, applied) {
         Ok(state) => verified.state_rows = state.rows().len() as u64,
@@ -407,11 +413,11 @@ pub fn snapshot(
         Ok(loaded) => loaded,
         Err(error) => return Ok(Err(error.to_string())),
     };
+
     let logged = as_finding(reader.logged(epoch))?.ok().flatten();
-    let differs =
-        logged.as_ref().and_then(snapshots::cut_of).filter(|cut| cut.id() != loaded.cut.id());
-    Ok(match differs {
-        Some(_) => Err("its cut does not match the certificate log".into()),
-        None => Ok(()),
-    })
+    let cut = logged.as_ref().and_then(snapshots::cut_of);
+    if cut.is_some_and(|cut| cut.id() != loaded.cut.id()) {
+        return Ok(Err("its cut does not match the certificate log".into()));
+    }
+    Ok(Ok(()))
 }

@@ -60,6 +60,7 @@ impl Wanted {
         if !self.is_archive {
             self.scanned = self.scanned.max(last.saturating_sub(HISTORY_EPOCHS));
         }
+
         while self.scanned < last {
             let epochs = self.scanned + 1..=last.min(self.scanned + SCAN_EPOCHS);
             let end = *epochs.end();

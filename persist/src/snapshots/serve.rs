@@ -36,11 +36,13 @@ pub(crate) fn epochs(reader: &Reader, asked: &proto::EpochsRequest) -> Response 
         );
         return Response::Refused(proto::Refused { code: PRUNED, reason });
     }
+
     let mut epochs = Vec::new();
     let mut bytes = 0;
     for epoch in (asked.from..).take(max) {
         let Ok(Some(bundle)) = reader.bundle(epoch) else { break };
         bytes += bundle.len();
+        // The first epoch is sent whatever its size, or a peer could never get past it.
         if bytes > limits::RESPONSE_ITEMS_BYTES && !epochs.is_empty() {
             break;
         }
@@ -94,6 +96,7 @@ fn certified(reader: &Reader, epoch: u64, last: &[u8]) -> Option<(proto::Certifi
     let certificate = reader.certificate(epoch).ok()?;
     let certificate =
         certificate.and_then(|bytes| proto::Certificate::decode(bytes.as_slice()).ok());
+
     let committee = reader.committee_of_epoch(epoch).ok()?;
     // Stop at an unknown committee, since the peer could not verify this cut or later ones. The
     // first epoch of a run is exempt: a peer that asks for it trusts it as a checkpoint, or has the
@@ -101,9 +104,12 @@ fn certified(reader: &Reader, epoch: u64, last: &[u8]) -> Option<(proto::Certifi
     if committee.is_none() && run_start(reader, epoch).is_some_and(|first| epoch > first) {
         return None;
     }
+
     let committee = committee.unwrap_or_default();
-    let changed =
-        (committee != last).then(|| proto::CommitteeMembers::decode(committee.as_slice()).ok());
-    let changed = changed.flatten();
+    let changed = if committee == last {
+        None
+    } else {
+        proto::CommitteeMembers::decode(committee.as_slice()).ok()
+    };
     Some((proto::CertifiedCut { cut: Some(cut), certificate, committee: changed }, committee))
 }

@@ -78,6 +78,7 @@ impl CheckpointChain {
         let has_committee = certified.committee.is_some();
         let attached = certified.committee.as_ref().and_then(read_committee);
         let committee = attached.or_else(|| self.committee.clone());
+
         let is_checked = self.chain.is_some();
         match &mut self.chain {
             Some(chain) => follow(chain, &cut, &certificate, committee.clone(), has_committee)?,
@@ -91,6 +92,7 @@ impl CheckpointChain {
                 *none = Some(CutChain::new(&cut));
             }
         }
+
         if self.targets.contains(&cut.epoch) {
             let checked = if is_checked { committee.clone() } else { None };
             self.verified.insert(cut.epoch, (cut, certificate, checked));

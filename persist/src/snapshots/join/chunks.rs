@@ -93,7 +93,9 @@ pub(super) async fn fetch(
     let mut idle: VecDeque<Hotkey> = offering.of(&download.header).into();
     let mut in_flight = FuturesUnordered::new();
     let began = env.elapsed();
+
     loop {
+        // A peer is idle again only after it has answered, so each has at most one request.
         while in_flight.len() < CONCURRENT_REQUESTS && !missing.is_empty() && !idle.is_empty() {
             let (Some(index), Some(peer)) = (missing.pop_front(), idle.pop_front()) else { break };
             let epoch = download.header.epoch.get();
@@ -101,6 +103,7 @@ pub(super) async fn fetch(
             let request = Request::Chunk(proto::ChunkRequest { epoch, index: number });
             in_flight.push(async move { (peer, index, ask(env, peer, request).await) });
         }
+
         let Some((peer, index, answer)) = in_flight.next().await else { return };
         match verify_chunk(&download.header, index, answer) {
             Ok(bytes) => {
@@ -113,6 +116,7 @@ pub(super) async fn fetch(
                 offering.drop_peer(env, peer, &error);
             }
         }
+
         let is_late = env.elapsed() - began >= offering.chunks_time_limit;
         if is_late && !download.missing().is_empty() {
             offering.chunks_timed_out = true;

@@ -183,11 +183,13 @@ impl<S: Surroundings> Joiner<'_, S> {
         // A second chain serves offers for epochs that `chain` has already passed, so that a peer
         // cannot reset the progress of `chain` by making such an offer.
         let mut second_chain = begin(BTreeSet::new())?;
+
         let mut backoff = Backoff::default();
         let mut progress = Progress::default();
         let mut first_answer = None;
         let mut first_gap = None;
         let mut chunks_time_limit = PEER_TIME_LIMIT;
+
         loop {
             let asked = backoff.available(self.world.connected(), self.world.elapsed());
             let mut peers = self.offers(&asked, chunks_time_limit).await;
@@ -198,6 +200,7 @@ impl<S: Surroundings> Joiner<'_, S> {
             if can_jump && targets.first().is_some_and(is_far) {
                 return Ok(None);
             }
+
             let (ahead, passed): (BTreeSet<_>, BTreeSet<_>) =
                 targets.into_iter().partition(|target| chain.can_reach(*target));
             chain.set_targets(ahead);
@@ -205,6 +208,7 @@ impl<S: Surroundings> Joiner<'_, S> {
                 second_chain = begin(BTreeSet::new())?;
             }
             second_chain.set_targets(passed);
+
             let partial_id = self.files.partial()?;
             for header in peers.headers(partial_id) {
                 let chain =
@@ -216,6 +220,7 @@ impl<S: Surroundings> Joiner<'_, S> {
                     return Ok(Some((loaded, parts)));
                 }
             }
+
             let now = self.world.elapsed();
             // Peers that have the cuts may still connect.
             if can_jump && peers.lack_cuts && now - *first_gap.get_or_insert(now) >= GAP_GRACE {
@@ -229,6 +234,7 @@ impl<S: Surroundings> Joiner<'_, S> {
                 // the limit must grow for any download to finish.
                 chunks_time_limit *= 2;
             }
+
             if is_offered {
                 first_answer = None;
             } else if peers.answered && now - *first_answer.get_or_insert(now) > OFFER_DEADLINE {
@@ -248,6 +254,7 @@ impl<S: Surroundings> Joiner<'_, S> {
         let mut answers: FuturesUnordered<_> = answers.collect();
         let mut peers = Offers { chunks_time_limit, ..Offers::default() };
         let mut grace = pin!(Fuse::terminated());
+
         loop {
             let next = select(answers.next(), grace.as_mut()).await;
             let Either::Left((Some((peer, answer)), _)) = next else { return peers };
@@ -299,6 +306,7 @@ impl<S: Surroundings> Joiner<'_, S> {
                 }
             }
         }
+
         let Some(certified) = chain.at(header.epoch).cloned() else { return Ok(None) };
         Ok(self.download(header, certified, peers, progress).await?)
     }
@@ -321,10 +329,12 @@ impl<S: Surroundings> Joiner<'_, S> {
             // No peer is left, and starting this download would discard another snapshot's chunks.
             return Ok(None);
         }
+
         let mut download = Download::resume(&self.files, header)?;
         progress.begin(self.world, header, download.downloaded());
         chunks::fetch(self.world, peers, &mut download, progress).await;
         let Some(chunks) = download.into_complete() else { return Ok(None) };
+
         let made = state_of(header, &cut, &chunks, self.manifest)
             .and_then(|state| Ok((make(&state, &cut, &certificate)?, state)));
         match made {
@@ -356,18 +366,21 @@ impl<S: Surroundings> Joiner<'_, S> {
             if self.world.elapsed() - began >= PEER_TIME_LIMIT {
                 return Err(BadOffer::Slow);
             }
+
             let from = chain.next();
             let max = u32::try_from(limits::RESPONSE_CUTS).unwrap_or(u32::MAX);
             let asked = Request::Cuts(proto::CutsRequest { from: from.get(), max });
             let Response::Cuts(response) = ask(self.world, peer, asked).await? else {
                 return Err(BadOffer::Empty);
             };
+
             for certified in response.cuts.into_iter().take(limits::RESPONSE_CUTS) {
                 chain.extend(certified)?;
                 if chain.next() > to {
                     break;
                 }
             }
+            // Without this check, a peer that sends no cuts would be asked until its time is up.
             if chain.next() == from {
                 return Err(BadOffer::Empty);
             }

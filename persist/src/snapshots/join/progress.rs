@@ -98,6 +98,7 @@ impl Progress {
     fn show(&mut self, env: &impl Surroundings) {
         let now = self.now;
         env.show(now);
+
         let time = env.elapsed();
         if self.logged.is_some_and(|last| time - last < LOG_INTERVAL) {
             return;

@@ -57,6 +57,7 @@ impl<S: Surroundings> CrossCheck<'_, S> {
             Some((peer, epoch, history.id(epoch) == Some(theirs)))
         };
         let answers = join_all(self.peers.iter().copied().map(compare)).await;
+
         let mut confirming = Vec::new();
         let mut objecting = Vec::new();
         for (peer, epoch, is_same) in answers.into_iter().flatten() {
@@ -66,6 +67,9 @@ impl<S: Surroundings> CrossCheck<'_, S> {
                 objecting.push(peer);
             }
         }
+
+        // Any number of peers can object, so only the first are asked for proof. Bootnodes and
+        // former members come first.
         let mut is_bypassed = false;
         for group in objecting.chunks(PROOFS_AT_ONCE).take(PROOFS_MAX / PROOFS_AT_ONCE) {
             let proofs = join_all(group.iter().map(|peer| self.ask_for_proof(*peer, history)));
@@ -73,9 +77,11 @@ impl<S: Surroundings> CrossCheck<'_, S> {
                 is_bypassed |= history.bypasses(&theirs?);
             }
         }
+
         if (is_bypassed && !self.needs_proof) || self.is_disputed(&confirming, &objecting) {
             return Err(JumpError::Unconfirmed(self.epoch));
         }
+
         let is_known =
             |peer: &&Hotkey| self.bootnodes.contains(peer) || self.former.stake_of(peer).is_some();
         Ok(confirming.iter().filter(is_known).count())
@@ -126,6 +132,7 @@ impl<S: Surroundings> CrossCheck<'_, S> {
                 Err(_) if epoch < self.epoch => continue,
                 Err(reason) => return Err(JumpError::AnchorsUnreadable(reason)),
             };
+
             let Some(last) = named.iter().map(|(last, _)| *last).max() else { continue };
             history.follow(self.world, self.peers, last, None).await?;
             let matches = named.iter().filter_map(|(last, cut)| Some(history.id(*last)? == *cut));

@@ -148,6 +148,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         if !is_disputed && let Some(plan) = self.shortcut(former, &statuses).await? {
             return Ok(plan);
         }
+
         // A jump needs none of the cuts before the checkpoint, so they are not fetched in vain.
         let needs_lineage = self.can_sync(&statuses) || is_disputed;
         let known = self.known(former);
@@ -163,6 +164,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
             }
             return Ok(Plan::Sync(Guidance::Follow { first: next, ids }));
         }
+
         self.find(former, &known, &ahead).await.map(|jump| Plan::Jump(Box::new(jump)))
     }
 
@@ -174,6 +176,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
     ) -> Result<Option<Plan>, JumpError> {
         let most = if self.is_joining() { 0 } else { self.sync_max.unwrap_or(u64::MAX) };
         let is_far = |epoch: &Epoch| epoch.get().saturating_sub(self.state.epoch().get()) > most;
+
         let ahead = self.ahead(statuses);
         if !self.can_sync(statuses) || !ahead.values().any(is_far) {
             return Ok(None);
@@ -266,16 +269,19 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let Some(present) = furthest(known).or(ahead.values().max()).copied() else {
             return Ok(level);
         };
+
         if !self.can_sync(&statuses) {
             return self.jump_or(level, former, &ahead).await;
         }
         if let Some(plan) = self.shortcut(former, &statuses).await? {
             return Ok(plan);
         }
+
         // The comparison is made at a cut that a bootnode can confirm.
         let target = furthest(self.bootnodes).map_or(present, |epoch| *epoch);
         let target = target.min(Epoch::new(self.state.epoch().get() + IDS_MAX as u64 / 2));
         let peers = self.by_trust(ahead.keys().copied(), known);
+
         let start = History::from_state(self.state, former.clone());
         let mut history = start.clone();
         let began = self.world.elapsed();
@@ -284,6 +290,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         if epoch < first {
             return self.jump_or(level, former, &ahead).await;
         }
+
         let check = CrossCheck {
             world: self.world,
             start: &start,
@@ -296,6 +303,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
             time_limit: PEER_TIME_LIMIT + (self.world.elapsed() - began) * 2,
         };
         check.with_peers(&history, &ahead).await?;
+
         let ids = (first.get()..=epoch.get()).map_while(|at| history.id(Epoch::new(at))).collect();
         if !self.overrules_objections {
             match check.with_anchors(&mut history, self.anchors).await {

@@ -146,7 +146,8 @@ pub struct Jumper<'a, S, A> {
     pub checkpoint: Option<Checkpoint>,
     /// Whether the node may jump only from a checkpoint.
     pub requires_checkpoint: bool,
-    /// Whether objections without proof have lasted for `OBJECTION_TIME`, and no longer count.
+    /// Whether objections without proof have lasted for `OBJECTION_TIME`, and no longer count. This
+    /// does not depend on `requires_checkpoint`, which restricts only jumps.
     pub overrules_objections: bool,
     /// Whether attempts have failed for `OBJECTION_TIME`, so that a bootnode's claim of later
     /// epochs no longer keeps the node from deciding the next one.
@@ -154,6 +155,9 @@ pub struct Jumper<'a, S, A> {
     /// The number of attempts that have just failed. Each doubles the time for a download.
     pub failures: u32,
 }
+
+/// The most failed attempts that double the time for a download.
+const DOUBLINGS_MAX: u32 = 6;
 
 /// The last epoch of each peer that is ahead of this node.
 type Ahead = BTreeMap<Hotkey, Epoch>;
@@ -172,6 +176,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         if !statuses.values().any(has_pruned) {
             return Err(JumpError::NotNeeded);
         }
+
         let ahead = self.ahead(&statuses);
         // In a halted subnet, a stranger's unproven claim must not alarm every operator.
         let level = statuses.iter().filter(|(_, status)| status.epoch == own).map(|(peer, _)| peer);
@@ -219,6 +224,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         };
         let answers = join_all(self.world.connected().into_iter().map(status)).await;
         let mut statuses: BTreeMap<Hotkey, proto::Status> = answers.into_iter().flatten().collect();
+
         inject!(RuleBug::JumpIgnoresCheckpoint, return statuses);
         if let Some(Checkpoint::Cut(epoch, id)) = self.checkpoint {
             let peers: Vec<Hotkey> = statuses.keys().copied().collect();
@@ -261,6 +267,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         let peers = self.by_trust(ahead.keys().copied(), known);
         let mut start = self.trusted(former, &peers).await?;
         let found = self.search(&start, former, known, ahead).await;
+
         // Older committees may have left since, so they are trusted only as a last resort, and
         // never those before a checkpoint.
         let earliest = self.checkpoint.as_ref().map_or(Epoch::GENESIS, Checkpoint::epoch);
@@ -281,14 +288,14 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
         ahead: &Ahead,
     ) -> Result<Jump, JumpError> {
         let world = self.world;
-        let mut verifying = Duration::ZERO;
         let peers = self.by_trust(ahead.keys().copied(), known);
         let files = self.files.clone();
         let manifest = self.state.manifest();
         let trusted = start.head();
         let joiner = Joiner { world, files, manifest, checkpoint: trusted };
-        let time_limit = PEER_TIME_LIMIT * (1 << self.failures.min(6));
+        let time_limit = PEER_TIME_LIMIT * (1 << self.failures.min(DOUBLINGS_MAX));
         let mut offers = all_offers(&joiner, &peers, time_limit).await;
+
         let mut headers = offers.headers(self.files.partial()?);
         headers.retain(|header| header.epoch > self.state.epoch());
         // A checkpoint's own snapshot goes first, because nobody can dispute it. The number of
@@ -299,14 +306,17 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
             let is_plausible = is_plausible(header.epoch, former, ahead);
             std::cmp::Reverse((is_trusted, is_known, is_plausible, header.epoch))
         });
+
         let mut history = start.clone().keeping(offers.epochs());
         let mut progress = Progress::default();
+        let mut verifying = Duration::ZERO;
         let mut failure = JumpError::NoSnapshot;
         for header in headers {
             let offering = offers.of(&header);
             if offering.is_empty() {
                 continue;
             }
+
             let began = world.elapsed();
             history.rewind(start, header.epoch);
             history.reach(world, &peers, header.epoch, Some(&mut progress)).await?;
@@ -318,6 +328,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
                 }
                 continue;
             };
+
             let check = CrossCheck {
                 world,
                 start,
@@ -337,6 +348,7 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
                 }
                 checked => checked?,
             };
+
             let milestones = history.trail(header.epoch);
             check.with_anchors(&mut history, self.anchors).await?;
             let fetched = joiner.download(&header, certified, &mut offers, &mut progress).await?;
@@ -387,6 +399,7 @@ pub fn adopt(writer: &mut StoreWriter, jump: &Jump) -> Result<bool, StoreError> 
     if is_reached || is_retired || !store.forks()?.is_empty() {
         return Ok(false);
     }
+
     let reader = store.reader();
     let chooser = Chooser { reader, manifest: loaded.state.manifest(), spacing: MILESTONE_EPOCHS };
     chooser.extend(true)?;
@@ -394,6 +407,8 @@ pub fn adopt(writer: &mut StoreWriter, jump: &Jump) -> Result<bool, StoreError> 
     eras::keep_complete(reader, &loaded.state)?;
     reader.snapshots().write(epoch, parts)?;
     crate::doubt::mark_copied(store)?;
+
+    // The jump is completed from the snapshot's file, so that must be stored first.
     begin_jump(store, epoch, commit_of(loaded).bundle)?;
     Ok(true)
 }

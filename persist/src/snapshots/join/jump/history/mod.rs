@@ -89,6 +89,7 @@ pub(crate) fn chain_of(response: proto::Cuts, from: Epoch, count: usize) -> Vec<
         let is_valid = follows && (certificate.epoch, certificate.cut) == (cut.epoch, id);
         is_valid.then_some(Received { id, cut, certificate, committee })
     };
+
     let mut chain = Vec::new();
     for sent in response.cuts.into_iter().take(count) {
         let Some(received) = decode(sent, chain.last()) else { break };
@@ -183,9 +184,10 @@ impl History {
 
     /// The newest verified cut.
     pub(super) fn head(&self) -> Checkpoint {
-        match self.epoch == Epoch::GENESIS {
-            true => Checkpoint::Genesis,
-            false => Checkpoint::Cut(self.epoch, self.head),
+        if self.epoch == Epoch::GENESIS {
+            Checkpoint::Genesis
+        } else {
+            Checkpoint::Cut(self.epoch, self.head)
         }
     }
 
@@ -220,9 +222,12 @@ impl History {
             for peer in peers {
                 let end = world.elapsed() + PEER_TIME_LIMIT;
                 while world.elapsed() < end && self.advance(world, *peer, to).await? {
-                    progress.iter_mut().for_each(|shown| shown.cuts(world, self.epoch, to));
+                    if let Some(progress) = &mut progress {
+                        progress.cuts(world, self.epoch, to);
+                    }
                 }
             }
+
             match self.epoch.get() - before {
                 0 => self.short_passes = SHORT_PASSES_MAX,
                 few if few < limits::RESPONSE_CUTS as u64 && self.epoch < to => {
@@ -271,6 +276,7 @@ impl History {
         }
         let trusted = self.next_committee(first).or_else(|| self.committee().cloned());
         let Some(trusted) = trusted else { return Ok(false) };
+
         if first.cut.prev != self.head {
             let conflict = Conflict { epoch: self.epoch, cuts: [self.head, first.cut.prev] };
             // The operator has chosen between the cuts of a checkpoint's epoch.
@@ -281,6 +287,7 @@ impl History {
                 Ok(false)
             };
         }
+
         // The cuts are linked by hash, so trusted signatures on the last vouch for all before it.
         let ancestors = if last.is_signed_by(&trusted) { chain.len() - 1 } else { 0 };
         for (at, received) in chain.into_iter().enumerate() {
@@ -292,6 +299,7 @@ impl History {
                 self.push(received, first);
                 continue;
             }
+
             let committee = self.next_committee(&received);
             if !committee.as_ref().is_some_and(|committee| received.is_certified_by(committee)) {
                 return Ok(false);
@@ -334,6 +342,7 @@ impl History {
         if self.targets.contains(&cut.epoch) {
             self.kept.insert(cut.epoch, (cut.clone(), certificate.clone(), committee.clone()));
         }
+
         let previous = self.last_cut.replace(cut.clone());
         let Some(committee) = committee else { return };
         self.trust(cut.epoch, committee.clone());

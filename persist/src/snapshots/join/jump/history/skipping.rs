@@ -103,6 +103,7 @@ impl History {
             if before >= to || world.elapsed() >= end || self.without_milestones.contains(&peer) {
                 return;
             }
+
             let page = fetch_milestones(world, peer, before, RESPONSE_MILESTONES).await;
             if !page.is_some_and(|page| self.link_all(page, to)) {
                 self.without_milestones.insert(peer);
@@ -114,6 +115,7 @@ impl History {
                 progress.cuts(world, self.epoch, to);
             }
         }
+
         if self.epoch > start && to.get() - self.epoch.get() > limits::RESPONSE_CUTS as u64 {
             let pair = fetch(world, peer, to.previous(), 2).await;
             self.link_all(pair.and_then(milestone_of), to);
@@ -175,6 +177,7 @@ impl History {
     ) -> bool {
         let asked = peers.iter().take(PROOFS_MAX - 1);
         let pages = join_all(asked.map(|peer| fetch_milestones(world, *peer, self.epoch, 1))).await;
+
         let known = self.committees.len();
         for Milestone { cut, committee, next, .. } in pages.into_iter().flatten().flatten() {
             let age = self.epoch.get().checked_sub(cut.epoch.get());

@@ -22,6 +22,7 @@ impl Trail {
         if self.milestones.get(later).is_some_and(|(old, _)| old.epoch() == new.epoch()) {
             return;
         }
+
         let near = self
             .milestones
             .partition_point(|(old, _)| old.epoch().saturating_add(MILESTONE_EPOCHS) < new.epoch());
@@ -33,9 +34,11 @@ impl Trail {
             _ => later,
         };
         self.bytes -= self.milestones.drain(kept..later).map(|(_, size)| size).sum::<u64>();
+
         let size = new.to_proto().encoded_len() as u64;
         self.bytes += size;
         self.milestones.insert(kept, (new, size));
+
         while self.bytes > MILESTONES_BYTES_MAX
             && let Some((_, size)) = self.milestones.pop_front()
         {
