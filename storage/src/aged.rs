@@ -112,11 +112,13 @@ impl AgedTable {
         if step.changes(self.aged.rows, &digest) || tables.contains(self.aged.rows, &digest)? {
             return Ok(false);
         }
+
         let size = content.len() as u64;
         let victims = self.victims(tables, step, epoch, size)?;
         for (key, size) in victims {
             self.remove(step, &key, size);
         }
+
         let mut row = epoch.to_be_bytes().to_vec();
         row.extend_from_slice(content);
         step.put(self.aged.rows, &digest, row);
@@ -144,10 +146,13 @@ impl AgedTable {
                 return Err(StoreError::Full { table, bytes_max: self.bytes_max });
             };
             after = Some(*last);
+
             for (key, row) in old {
                 if over == 0 {
                     break;
                 }
+                // The scan sees only committed rows, so it also finds those that this step has
+                // evicted.
                 if !step.changes(self.aged.index, &key) {
                     let size = self.aged.size(&row)?;
                     over = over.saturating_sub(size);

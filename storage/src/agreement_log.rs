@@ -153,6 +153,9 @@ impl AgreementLog {
                 return Ok(Opened::NotWhole);
             }
         };
+
+        // The tail is truncated only once the log is known to reach the watermark, so that a
+        // damaged log stays as it was found.
         let cut = frames.truncate_tail().map_err(OpenError::io(&path))?;
         if cut > 0 {
             tracing::warn!(
@@ -161,6 +164,7 @@ impl AgreementLog {
                 "truncated a torn tail of the agreement log; it was never sent"
             );
         }
+
         let entries = entries.into_iter().map(Entry::from).collect();
         Ok(Opened::Whole(Self { frames, epoch, path }, entries))
     }

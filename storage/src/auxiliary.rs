@@ -90,6 +90,7 @@ impl Store {
             if bytes > max {
                 return Err(StoreError::TooLarge { what: "a peer record", bytes, max });
             }
+
             let mut step = Step::default();
             if !store.peers.contains_key(&hotkey) && store.peers.len() >= PEERS_MAX {
                 let first = store.peers.iter().min_by_key(|(_, expires)| **expires);
@@ -101,6 +102,7 @@ impl Store {
                     _ => return Ok(false),
                 }
             }
+
             let mut row = expires.to_be_bytes().to_vec();
             row.extend_from_slice(record);
             step.put(&PEERS, &hotkey, row);

@@ -28,6 +28,7 @@ impl Store {
             let mut state = store.clear_state_changes()?;
             state.append(&mut commit.state);
             commit.state = state;
+
             let mut step = Step::default();
             // The results files outlive the tables, so the oldest one shows how far retention has
             // pruned.
@@ -37,6 +38,7 @@ impl Store {
                 tracing::info!(epoch = kept_from, "the stored results begin with this epoch");
                 step.put(&META, &MetaKey::ResultsFrom, kept_from.to_be_bytes().to_vec());
             }
+
             let logged = Logged::Cut(match store.reader.logged(epoch)? {
                 Some(Logged::Whole(bytes) | Logged::Cut(bytes)) => bytes,
                 None => std::mem::take(&mut commit.bundle),
@@ -64,6 +66,7 @@ impl Store {
             let logged = store.reader.logged(epoch)?;
             let parts = logged.as_ref().map(Logged::bytes);
             let parts = parts.and_then(|bytes| Parts::matching(bytes, &cut, &certificate));
+
             let is_pruned = logged.is_some() && epoch < store.results_kept_from();
             if epoch > 0 && !is_pruned && !store.reader.has_intact_results(epoch)? {
                 if logged.is_some() {
@@ -72,6 +75,7 @@ impl Store {
                 let prefix = parts.and_then(|parts| parts.prefix());
                 store.results.put(&Record::new(epoch, prefix, Vec::new(), Vec::new())?)?;
             }
+
             let mut step = Step::default();
             if parts.is_none() {
                 step.put(&CUTS, &epoch, cut);
@@ -79,6 +83,7 @@ impl Store {
                     step.put(&CERTIFICATES, &epoch, certificate);
                 }
             }
+
             let is_cut = matches!(logged, Some(Logged::Cut(_)));
             let in_log = if is_cut { parts.and_then(Parts::committee) } else { None };
             if let Some(committee) = committee.filter(|members| Some(&**members) != in_log) {

@@ -127,6 +127,7 @@ pub fn begin_signing(store: &mut Store, epoch: u64, is_resumed: bool) -> Result<
         Err(StoreError::Mute { epoch: Some(last) }) if last < u64::MAX => Some(last),
         Err(error) => return Err(error),
     };
+
     store.write(|store| {
         if store.watermark.is_none()
             && refusal == Some(epoch)
@@ -137,6 +138,7 @@ pub fn begin_signing(store: &mut Store, epoch: u64, is_resumed: bool) -> Result<
         if refusal.is_some() && !is_resumed {
             return Err(StoreError::Mute { epoch: refusal });
         }
+
         store.agreement = None;
         let Paths { disk, dir, subnet, .. } = &store.paths;
         let logs = agreement_epochs(&store.paths).map_err(StoreError::io(dir))?;

@@ -167,6 +167,7 @@ impl Database {
             let next = open()?;
             fill(Arc::clone(&next))?;
             next.flush()?;
+
             let written = digest(next.as_ref())?;
             drop(next);
             if digest(open()?.as_ref())? == written {

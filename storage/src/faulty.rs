@@ -374,15 +374,18 @@ impl DiskState {
         let cut = self.count()?;
         let failing = self.fail_write_at == Some(self.writes);
         self.writes += 1;
+
         let available = self.capacity.map(|capacity| capacity.saturating_sub(self.used()));
         let file = self.inode(inode)?;
         let growth = (offset + bytes.len()).saturating_sub(file.content.len());
         let full = available.is_some_and(|available| growth > available);
         let done = if cut || failing || full { bytes.len() / 2 } else { bytes.len() };
         let done = if full { done.min(bytes.len() - growth.min(bytes.len())) } else { done };
+
         let change = Change::Write { offset, bytes: bytes.split_at(done).0.to_vec() };
         change.apply(&mut file.content, None);
         file.pending.push(change);
+
         match (cut, full, failing) {
             (true, _, _) => Err(io_error(io::ErrorKind::Other, "the power went off")),
             (_, true, _) => Err(io_error(io::ErrorKind::StorageFull, "no space left")),

@@ -96,12 +96,14 @@ impl FrameFile {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(Opened::Missing),
             other => other?,
         };
+
         let (expected, header_hash) = header(identity);
         let mut found = vec![0; expected.len()];
         let read = file.read_at(0, &mut found)?;
         if read < expected.len() || found != expected {
             return Ok(classify_header(&found, identity));
         }
+
         let mut opened = Self {
             file,
             header_hash,
@@ -121,6 +123,7 @@ impl FrameFile {
         if self.file.read_at(self.end, &mut head)? < FRAME_HEADER_BYTES {
             return Ok(None);
         }
+
         let mut fields = Fields::new(&head);
         let (Some(length), Some(sequence), Some(kind), Some(found)) =
             (fields.u32(), fields.u64(), fields.u8(), fields.array::<16>())
@@ -131,6 +134,7 @@ impl FrameFile {
         if length > self.frame_bytes_max || sequence != self.sequence + 1 {
             return Ok(None);
         }
+
         let mut payload = vec![0; length];
         let start = self.end + FRAME_HEADER_BYTES as u64;
         if self.file.read_at(start, &mut payload)? < length
@@ -138,6 +142,7 @@ impl FrameFile {
         {
             return Ok(None);
         }
+
         self.end = start + length as u64;
         self.sequence = sequence;
         Ok(Some(Frame { sequence, kind, payload }))

@@ -24,6 +24,7 @@ impl Store {
         self.write(|store| {
             store.check_group(&commits)?;
             let Some(last) = commits.last().map(|commit| commit.epoch) else { return Ok(()) };
+
             let mut step = Step::default();
             let mut epochs = Vec::with_capacity(commits.len());
             for mut commit in commits {
@@ -31,6 +32,7 @@ impl Store {
                 let logged = Logged::Whole(std::mem::take(&mut commit.bundle));
                 epochs.push((epoch, store.add_to_step(&mut step, commit, &logged)?, logged));
             }
+
             if !store.grouping {
                 // This flag makes recovery treat a gap among unapplied log records as a torn tail,
                 // not damage.
@@ -40,6 +42,9 @@ impl Store {
                 store.reader.tables.flush()?;
                 store.grouping = true;
             }
+
+            // Each part is durable before the next is written: recovery replays the log, and sled
+            // may write the step out at any time.
             for (epoch, _, logged) in &epochs {
                 store.log.append(*epoch, logged)?;
             }
@@ -48,6 +53,7 @@ impl Store {
                 store.results.put(record)?;
             }
             store.results.sync()?;
+
             store.reader.tables.commit(step)?;
             store.applied = Some(last);
             store.flush_tables()
@@ -62,6 +68,7 @@ impl Store {
                 max: GROUP_EPOCHS_MAX,
             });
         }
+
         let next = self.applied.map_or(0, |applied| applied + 1);
         for (expected, EpochCommit { epoch, bundle, .. }) in (next..).zip(commits) {
             if *epoch != expected || self.is_logged(*epoch) {

@@ -49,6 +49,7 @@ impl Store {
         // Retention must advance through a gap too, because the log's pruning follows it.
         let from = Some(self.reader.results_from()?).filter(|from| *from > 0).unwrap_or(oldest);
         let end = before.min(self.applied.map_or(0, |applied| applied + 1));
+
         let mut epochs = 0;
         let mut rows = 0;
         let mut step = Step::default();
@@ -59,6 +60,7 @@ impl Store {
             step.put(&META, &MetaKey::ResultsFrom, (epoch + 1).to_be_bytes().to_vec());
         }
         self.reader.tables.commit(step)?;
+
         let files = self.results.files_before(self.reader.needed_results_from()?);
         if !files.is_empty() {
             // Make the pruning durable first, or after a power loss the deletion would look like
@@ -104,9 +106,11 @@ impl Store {
         self.write(|store| {
             let tables = &store.reader.tables;
             let mut step = Step::default();
-            let kept = tables.scan(&COMMITTEES, &[], None, PAGE)?.into_iter().map(|(root, _)| root);
-            kept.filter(|root| !roots.contains(root))
-                .for_each(|root| step.remove(&COMMITTEES, &root));
+            for (root, _) in tables.scan(&COMMITTEES, &[], None, PAGE)? {
+                if !roots.contains(&root) {
+                    step.remove(&COMMITTEES, &root);
+                }
+            }
             tables.commit(step)
         })
     }

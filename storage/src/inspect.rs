@@ -131,25 +131,30 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
     if !exact.is_empty() {
         return Some(exact);
     }
+
     if name.contains(".corrupt-") {
         return Some("set aside");
     }
     if name.ends_with(".new") || (name.starts_with('.') && name.ends_with(".tmp")) {
         return Some("unfinished");
     }
+
     let numbered = |prefix: &str, suffix: &str| {
         let digits = name.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(suffix));
         digits
             .is_some_and(|digits| !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit()))
     };
-    match () {
-        () if numbered("certificates-", ".log") => Some("certificate log"),
-        () if numbered("agreement-", ".log") => Some("agreement log"),
-        () if numbered("fork-", "") => Some("forks"),
-        () if name.starts_with("local-") => Some("local"),
+    if numbered("certificates-", ".log") {
+        Some("certificate log")
+    } else if numbered("agreement-", ".log") {
+        Some("agreement log")
+    } else if numbered("fork-", "") {
+        Some("forks")
+    } else if name.starts_with("local-") {
+        Some("local")
+    } else {
         // The data of a relaunched subnet stays with the node, like its log.
-        () if is_parent_dir(name) => Some("log"),
-        () => None,
+        is_parent_dir(name).then_some("log")
     }
 }
 
@@ -174,6 +179,7 @@ pub(crate) fn size_of(path: &Path) -> io::Result<(u64, u64)> {
     if !meta.is_dir() {
         return Ok((1, meta.len()));
     }
+
     let mut files = 0_u64;
     let mut bytes = 0_u64;
     for entry in fs::read_dir(path)? {
@@ -204,6 +210,7 @@ pub fn inspect(
     let disk: Arc<dyn Disk> = Arc::new(ReadOnlyDisk);
     let paths = Paths::new(Arc::clone(&disk), dir, subnet);
     let (groups, set_aside, strays) = files(dir).map_err(OpenError::io(dir))?;
+
     let certificates = match CertificateLog::open(&disk, dir, &subnet, SEGMENT_EPOCHS, None) {
         Err(error @ (OpenError::OtherSubnet { .. } | OpenError::Io { .. })) => return Err(error),
         Err(error) => Err(error),
@@ -211,11 +218,13 @@ pub fn inspect(
             let reader = log.reader();
             let lost = Backfill::open(&paths).map_err(|error| from_store(dir, error))?.lost_items();
             let after_loss = lost.ranges().last().map_or(0, |run| run.end().saturating_add(1));
-            Ok(reader
-                .range()
-                .map(|(a, b)| (a, b, reader.whole_from().unwrap_or(a).max(after_loss))))
+            let range = reader.range();
+            Ok(range.map(|(first, last)| {
+                (first, last, reader.whole_from().unwrap_or(first).max(after_loss))
+            }))
         }
     };
+
     let holder = DirectoryLock::holder(dir).map_err(OpenError::io(dir))?;
     // A running node has already activated its own key's slashing-protection data.
     let other = match hotkey {
@@ -227,6 +236,7 @@ pub fn inspect(
         Err(error @ OpenError::Io { .. }) => return Err(error),
         other => other,
     };
+
     let standing = match &watermark {
         Ok(found) => match determine_signing_status(history, found.as_ref()) {
             Ok((SigningStatus::Whole { .. }, ..)) => {
@@ -238,6 +248,7 @@ pub fn inspect(
         },
         Err(_) => None,
     };
+
     let forks = fork_file::read_all(disk.as_ref(), dir, &subnet).map_err(OpenError::io(dir))?;
     let snapshots = SnapshotFiles::new(disk, dir).epochs();
     Ok(Contents {

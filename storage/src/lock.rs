@@ -106,8 +106,8 @@ impl DirectoryLock {
     /// this process holds the lock.
     pub fn acquire(dir: &Path) -> Result<Self, OpenError> {
         let path = dir.join("lock");
-        let mut options = fs::File::options();
-        let mut file = options
+        // The file is truncated only under the lock, because it may have the id of the holder.
+        let mut file = fs::File::options()
             .read(true)
             .write(true)
             .create(true)
@@ -122,6 +122,7 @@ impl DirectoryLock {
             }
             Err(fs::TryLockError::Error(source)) => return Err(OpenError::Io { path, source }),
         }
+
         let directory = fs::File::open(dir).map_err(OpenError::io(dir))?;
         let directory = match try_lock(&directory) {
             Ok(()) => Some(directory),
@@ -131,6 +132,7 @@ impl DirectoryLock {
             // Some file systems lock files only.
             Err(fs::TryLockError::Error(_)) => None,
         };
+
         file.set_len(0)
             .and_then(|()| file.rewind())
             .and_then(|()| writeln!(file, "{}", std::process::id()))

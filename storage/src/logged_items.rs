@@ -89,6 +89,7 @@ impl Reader {
                 }
                 *last_read = self.bundle(*epoch)?.map(|bundle| (*epoch, bundle));
             }
+
             let parts = last_read.as_ref().and_then(|(_, bundle)| Parts::decode(bundle));
             if let Some((_, item)) =
                 parts.into_iter().flat_map(Parts::items).find(|entry| entry.0 == *id)

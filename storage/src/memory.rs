@@ -56,6 +56,7 @@ impl MemoryBackend {
             }
         };
         journal.truncate_tail().map_err(OpenError::io(path))?;
+
         let mut rows = BTreeMap::new();
         for frame in frames {
             let batch = decode_operations(&frame.payload).ok_or_else(|| damaged(Damage::Header))?;

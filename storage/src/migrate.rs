@@ -106,12 +106,14 @@ mod single_log {
             let file = paths.disk.open(&path).map_err(OpenError::io(&path))?;
             let mut head = [0; HEADER_BYTES];
             let read = file.read_at(0, &mut head).map_err(OpenError::io(&path))?;
+
             let (covered, digest) = head.split_last_chunk::<32>().ok_or_else(damaged)?;
             let mut fields = Fields::new(covered);
             let is_valid = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
             if !is_valid || fields.array::<8>().as_ref() != Some(MAGIC) {
                 return Err(damaged());
             }
+
             match (fields.u32(), fields.u32(), fields.array::<32>()) {
                 (Some(FORMAT), Some(0), Some(subnet)) if subnet == paths.subnet => {}
                 (Some(FORMAT), Some(0), Some(_)) => {
@@ -128,6 +130,7 @@ mod single_log {
             if self.file.read_at(offset, &mut head)? < RECORD_BYTES {
                 return Ok(None);
             }
+
             let Some((covered, found)) = head.split_last_chunk::<32>() else { return Ok(None) };
             let expected =
                 hash(&RECORD_CONTEXT, &[&self.header_hash, &offset.to_be_bytes(), covered]);
@@ -148,6 +151,7 @@ mod single_log {
             {
                 return Ok(None);
             }
+
             let mut payload = vec![0; length];
             let start = offset.saturating_add(RECORD_BYTES as u64);
             if self.file.read_at(start, &mut payload)? < length
@@ -214,12 +218,14 @@ mod single_log {
         let disk = &paths.disk;
         let mut old = OldLog::open(paths)?;
         let io = |error: io::Error| OpenError::Io { path: path(paths), source: error };
+
         // An interrupted migration cannot write later epochs than the old file has. If the segments
         // do have later ones, the old file is a stale copy that was restored.
         let present = certificate_log::latest_epoch(disk.as_ref(), dir, &paths.subnet)?;
         if present.is_some() && present > OldLog::open(paths)?.last_epoch().map_err(io)? {
             return move_to_quarantine(paths).map_err(io);
         }
+
         // Discard the output of an interrupted run: the old file is authoritative while it exists.
         for path in disk.list(dir).map_err(io)? {
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
@@ -227,6 +233,7 @@ mod single_log {
                 remove_if_exists(disk.as_ref(), &path).map_err(io)?;
             }
         }
+
         let mut new = CertificateLog::create(disk, dir, &paths.subnet).map_err(io)?;
         let in_new = |error| crate::open::from_store(dir, error);
         let mut last = None;
@@ -239,15 +246,19 @@ mod single_log {
             new.append(record.epoch, &logged).map_err(in_new)?;
             last = Some(record.epoch);
         }
+
         let size = old.file.size().map_err(io)?;
         if size > old.at && old.has_later_record(size).map_err(io)? {
             let epoch = last.map_or(1, |last| last.saturating_add(1));
             let damage = Damage::Record { epoch, offset: old.at };
             return Err(OpenError::damaged(dir, Part::CertificateLog, damage));
         }
+
         new.sync().map_err(in_new)?;
         disk.sync_dir(dir).map_err(io)?;
         drop(new);
+
+        // The old file is deleted only after the new log has been read back.
         let read = CertificateLog::open(disk, dir, &paths.subnet, paths.segment_epochs, last)?;
         if read.last() != last {
             return Err(OpenError::damaged(dir, Part::CertificateLog, Damage::Missing));

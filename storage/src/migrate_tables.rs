@@ -52,16 +52,19 @@ pub(crate) fn migrate_tables(
         return Ok(());
     }
     let Some(engine) = database.engine() else { return Ok(()) };
+
     let migration = Migration::plan(reader, results)?;
     if engine == Engine::Sled {
         migration.check_space()?;
     }
+
     let prepared = database.prepare(engine, |next| {
         let tables = Tables::new(Arc::clone(&next));
         migration.copy_epochs(results, &tables, progress)?;
         migration.copy_live_rows(database, next.as_ref(), &tables)
     });
     prepared.inspect_err(|_| results.discard_unsynced())?;
+
     database.swap(engine)?;
     reader.schema = SCHEMA;
     tracing::info!("migrated the state database");
@@ -101,15 +104,18 @@ impl<'a> Migration<'a> {
             sampled += 1;
             bytes += record.bytes();
         }
+
         let results = (bytes / u64::max(sampled, 1)).saturating_mul(epochs);
         let (_, written) = size_of(&dir.join(RESULTS_DIR)).map_err(StoreError::io(dir))?;
         let needed = (results + results / 10).saturating_sub(written) + SPARE_BYTES;
+
         let usage = rustix::fs::statvfs(dir).map_err(|error| StoreError::io(dir)(error.into()))?;
         let free = usage.f_bavail.saturating_mul(usage.f_frsize);
         // A file system that reports a total size of zero may still have free space.
         if free >= needed || usage.f_blocks == 0 {
             return Ok(());
         }
+
         let reason = format!(
             "migrating the state database needs {} MiB of free space, but only {} MiB are free; \
              the old database is unchanged, and its space is freed once the migration ends",
@@ -141,6 +147,7 @@ impl<'a> Migration<'a> {
                 other => other?,
             }
         }
+
         results.sync()?;
         damage.map_or(Ok(()), Err)
     }
@@ -157,6 +164,7 @@ impl<'a> Migration<'a> {
         if epoch < self.first_recorded && !old.contains(&CUTS, &epoch)? {
             return Ok(());
         }
+
         let logged = self.logged(epoch)?;
         let parts = logged.as_ref().and_then(|logged| Parts::decode(logged.bytes()));
         // A repaired log may start later than the tables do, and earlier epochs may have no
@@ -164,6 +172,7 @@ impl<'a> Migration<'a> {
         if epoch >= self.first_recorded && self.old.results(epoch)?.is_some() {
             results.put_keeping_results(&self.record(epoch, parts)?)?;
         }
+
         let mut step = Step::default();
         let in_log = [parts.map(|parts| parts.cut), parts.map(|parts| parts.certificate)];
         for (table, in_log) in [&CUTS, &CERTIFICATES].into_iter().zip(in_log) {
@@ -211,6 +220,7 @@ impl<'a> Migration<'a> {
         }
         self.copy_items(new)?;
         self.copy_committees(new)?;
+
         let mut step = Step::default();
         if let Some(genesis) = self.old.tables.get(&CUTS, &0)? {
             step.put(&CUTS, &0, genesis);
@@ -234,6 +244,7 @@ impl<'a> Migration<'a> {
             if logged.as_ref().is_some_and(|(_, ids)| ids.binary_search(id).is_ok()) {
                 return Ok(());
             }
+
             let mut step = Step::default();
             if let Some(row) = old.get(&ITEMS, id)? {
                 step.put(&ITEMS, id, row);

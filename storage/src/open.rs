@@ -178,6 +178,7 @@ fn init(paths: &Paths) -> Result<(), OpenError> {
     if parts.was_used() || (parts.certificates && has_epochs()?) {
         return Err(OpenError::AlreadyInitialised { dir: dir.clone() });
     }
+
     CertificateLog::create(&paths.disk, dir, &paths.subnet).map_err(OpenError::io(dir))?;
     // The watermark is written last: its absence marks an incomplete initialisation.
     let watermark = paths.watermark();
@@ -239,20 +240,26 @@ pub(crate) fn open_and_recover(
     let dir = paths.dir.clone();
     let disk = Arc::clone(&paths.disk);
     check_initialised(&paths)?;
+
     // A killed process can leave readable data that a power loss would still erase. Recovery
     // depends on that data, so sync the directory entries here, and each file when it is opened.
     disk.sync_dir(&dir).map_err(OpenError::io(&dir))?;
     let watermark = WatermarkFile::open(disk.as_ref(), &paths.watermark())?;
+
     let to_open_error = |error| from_store(&dir, error);
     let database = Arc::new(open_database(&paths)?);
     let tables = Tables::new(database.clone());
     let (schema, applied) = open_tables(&paths, &tables)?;
+
+    // A node starts a height only after it has stored the previous epoch, so the log must reach
+    // that one. A watermark marked `ahead` proves nothing about this log.
     let local = watermark.as_ref().filter(|(_, watermark)| !watermark.ahead);
     let decided = local.and_then(|(_, watermark)| watermark.epoch.checked_sub(1));
     let durable = applied.max(decided);
     let grouped = tables.contains(&META, &MetaKey::Grouping).map_err(to_open_error)?;
     let log = open_log(&paths, OpenOptions { durable, grouped, quick: paths.quick })?;
     let (standing, agreement, mute_through) = determine_signing_status(&paths, watermark.as_ref())?;
+
     let results = ResultFiles::open(&paths).map_err(to_open_error)?;
     let mut reader = Reader {
         paths: paths.clone(),
@@ -267,13 +274,16 @@ pub(crate) fn open_and_recover(
         backfill: open_backfill(&paths, &log).map_err(to_open_error)?,
         _lock: lock,
     };
+
     let mut results = ResultWriter::new(results, paths.segment_epochs);
     // Migrate before verifying, so that the results are saved even if other rows are damaged.
     migrate_tables(&mut reader, &database, &mut results, progress).map_err(to_open_error)?;
     verify_applied(&reader).map_err(to_open_error)?;
+
     let (items, lists, blobs) = aged_tables(&reader.tables).map_err(to_open_error)?;
     let peers = reader.peers().map_err(to_open_error)?;
     log_lost_epochs(log.last(), applied, reader.unapplied_max().map_err(to_open_error)?);
+
     let in_watermark = watermark.as_ref().map_or(0, |(_, watermark)| watermark.item_seq_reserved);
     let in_tables = reader.item_seq().map_err(to_open_error)?.unwrap_or(0);
     let recovered = Recovered {
@@ -283,6 +293,7 @@ pub(crate) fn open_and_recover(
         certified: log.last(),
         applied,
     };
+
     let store = Store {
         paths,
         reader,
@@ -367,6 +378,7 @@ pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<(u32, Option
         tables.commit(step).and_then(|()| tables.flush()).map_err(to_open_error)?;
         return Ok((SCHEMA, None));
     };
+
     let found = schema.try_into().map_or(0, u32::from_be_bytes);
     if found > SCHEMA {
         return Err(OpenError::Newer { part: Part::State, found, known: SCHEMA });
@@ -374,11 +386,14 @@ pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<(u32, Option
     if found == 0 {
         return Err(OpenError::damaged(dir, Part::State, Damage::Schema));
     }
+
     match tables.get(&META, &MetaKey::Subnet).map_err(to_open_error)? {
         Some(subnet) if subnet == paths.subnet => {}
         Some(_) => return Err(OpenError::OtherSubnet { dir: dir.clone() }),
         None => return Err(OpenError::damaged(dir, Part::State, Damage::Schema)),
     }
+
+    // The interrupted step may change the applied epoch, so it is finished before that is read.
     tables.redo_journal().map_err(to_open_error)?;
     let applied = tables.get(&META, &MetaKey::Applied).map_err(to_open_error)?;
     let damaged = || OpenError::damaged(dir, Part::State, Damage::Row { table: META.name });
@@ -414,6 +429,7 @@ pub(crate) fn status_of_logs(
         tracing::warn!("the watermark is missing; this node listens for its key before it signs");
         return Ok((SigningStatus::MuteUnknown, None, epochs.last().copied()));
     };
+
     let disk = paths.disk.as_ref();
     // An empty log of a later epoch is left over from an interrupted `begin_epoch`. A non-empty one
     // means that the watermark is an old copy.
@@ -423,12 +439,14 @@ pub(crate) fn status_of_logs(
             _ => return Ok(mute_through(epoch)),
         }
     }
+
     if watermark.ahead && watermark.last_record == 0 {
         return Ok(mute_through(watermark.epoch));
     }
     if watermark.epoch == 0 {
         return Ok((SigningStatus::Whole { entries: Vec::new() }, None, None));
     }
+
     let epoch = watermark.epoch;
     let last = watermark.last_record;
     // The log is synced before a slot is written, so a power loss never tears both. If both are

@@ -65,6 +65,7 @@ pub(crate) fn resume(
             (file, Vec::new())
         }
     };
+
     let pieces = frames.into_iter().filter_map(|frame| {
         let (number, bytes) = frame.payload.split_first_chunk::<4>()?;
         Some((u32::from_be_bytes(*number), bytes.to_vec()))

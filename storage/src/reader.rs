@@ -123,6 +123,7 @@ impl Reader {
         if let Some(members) = self.tables.get(&COMMITTEES_BY_EPOCH, &epoch)? {
             return Ok(Some(members));
         }
+
         let before = epoch.saturating_sub(1);
         let is_recorded = self.schema > 1 && before > 0 && self.is_applied(before)?;
         let record = if is_recorded { self.results.record(before)? } else { None };
@@ -132,6 +133,7 @@ impl Reader {
             let record = if is_recorded { self.required(&RESULTS, before, record)? } else { None };
             return record.map_or(Ok(None), |record| record.next_committee());
         }
+
         let recorded = record.map_or(Ok(None), |record| record.next_committee());
         if matches!(recorded, Ok(Some(_))) {
             return recorded;
@@ -217,6 +219,7 @@ impl Reader {
             }
             return Ok(rows);
         }
+
         let first = self.results_from()?.max(*epochs.start()).max(1);
         let last = self.applied()?.unwrap_or(0).min(*epochs.end());
         let mut record = None;
@@ -242,6 +245,7 @@ impl Reader {
         if !self.is_applied(epoch)? {
             return Ok(None);
         }
+
         let rows = match self.schema {
             1 => self.results_in_tables(epoch),
             _ => self
@@ -399,6 +403,7 @@ impl Reader {
         if row.is_some() || !is_applied {
             return Ok(row);
         }
+
         let payload = match self.logged_prefix(epoch)? {
             Some(prefix) => Some(Logged::Cut(prefix)),
             None => self.logged(epoch)?,

@@ -145,6 +145,7 @@ impl RecordFile {
             if index.end <= bytes_max {
                 return Ok(());
             }
+
             let old = disk.open_to_read(&self.path)?;
             let records = std::mem::take(index).records;
             write_atomic(disk, &self.path, &[], |new| {

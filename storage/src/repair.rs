@@ -173,6 +173,7 @@ impl Repair {
         let disk = Arc::new(RealDisk) as Arc<dyn Disk>;
         remove_dir(&staging).map_err(OpenError::io(&staging))?;
         disk.create_dir(&staging).map_err(OpenError::io(&staging))?;
+
         let (from, first) = match keep {
             Keep::Before => (self.dir.as_path(), 0),
             Keep::Behind => {
@@ -182,6 +183,7 @@ impl Repair {
             Keep::Nothing => (staging.as_path(), 0),
         };
         rewrite(&disk, from, first, &staging, &self.subnet).map_err(in_log)?;
+
         if Self::look(&staging, self.subnet).log_state()?.whole.is_none() {
             // The node starts over, possibly on the other side of a fork, so its results may not
             // apply.
@@ -189,6 +191,7 @@ impl Repair {
                 self.quarantine(name)?;
             }
         }
+
         fs::rename(&staging, self.dir.join(REPAIRED))
             .and_then(|()| disk.sync_dir(&self.dir))
             .map_err(OpenError::io(&staging))?;

@@ -68,6 +68,7 @@ pub(crate) fn preview(
     if is_active {
         return Ok(None);
     }
+
     let copy = TempCopy::empty()?;
     let copy_paths = Paths::new(Arc::new(RealDisk), &copy.dir, paths.subnet);
     let wanted = |name: &String| name == "signer" || is_protection_file(base_name(name));

@@ -175,6 +175,7 @@ impl SigningHistory {
         {
             restored.last_record = carried::extend(&self.paths, restored.epoch, &[])?;
         }
+
         let disk = Arc::clone(&self.paths.disk);
         let path = self.paths.watermark();
         if let (None, Some(restored)) = (&self.open, restored) {
@@ -182,6 +183,7 @@ impl SigningHistory {
             self.open = Some((file.map_err(OpenError::io(&path))?, restored));
         }
         self.change(|watermark| *watermark = restored.unwrap_or(*watermark))?;
+
         self.remove_retired_file()?;
         (self.status, ..) = status_of_logs(&self.read_only, self.open.as_ref())?;
         Ok(())
@@ -229,6 +231,7 @@ impl SigningHistory {
         let missing = self.missing_records(given, local.get(LOCAL_LOG))?;
         let has_more = missing.as_ref().is_some_and(|missing| !missing.is_empty());
         let adds_log = has_more || (missing.is_some() && current.last_record == 0);
+
         // For the same epoch, the local log lacks what the other machine signed, whichever got
         // further.
         let is_covered = given.epoch < current.epoch
@@ -239,11 +242,13 @@ impl SigningHistory {
         if is_covered && given.item_seq_reserved <= current.item_seq_reserved && !is_key_returning {
             return Err(AdoptError::NotLater { epoch: current.epoch, round: current.round });
         }
+
         // Write the local values first, because writing the watermark completes the import.
         for (name, value) in local.iter().filter(|(name, _)| **name != LOCAL_LOG) {
             local_file::write(&self.paths, name, value)
                 .map_err(|error| from_store(&self.paths.dir, error))?;
         }
+
         let both = later(current, *given);
         let retired = current.retired && !is_key_returning;
         let next = if is_covered {
@@ -256,6 +261,7 @@ impl SigningHistory {
             Watermark { ahead: true, last_record: 0, retired, ..both }
         };
         self.change(|watermark| *watermark = next)?;
+
         if is_key_returning {
             self.remove_retired_file()?;
             (self.status, ..) = status_of_logs(&self.read_only, self.open.as_ref())?;

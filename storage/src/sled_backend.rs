@@ -74,12 +74,14 @@ impl SledBackend {
             .cache_capacity(CACHE_BYTES)
             .flush_every_ms(None)
             .print_profile_on_drop(false);
+
         let (sender, receiver) = mpsc::sync_channel(1);
         // Open on a separate thread: a panic inside sled may leave its thread-locals in any state.
         thread::Builder::new()
             .name("sled-open".to_owned())
             .spawn(move || drop(sender.send(guarded(|| open_relaxed(&config)))))
             .map_err(OpenError::io(dir))?;
+
         let damaged = |damage| OpenError::damaged(dir, Part::State, damage);
         let db = match receiver.recv_timeout(OPEN_LIMIT) {
             Ok(Ok(db)) => db,
@@ -94,6 +96,7 @@ impl SledBackend {
             }
             Err(_) => return Err(damaged(Damage::Stuck { seconds: OPEN_LIMIT.as_secs() })),
         };
+
         let path = dir.join("db");
         let file = fs::File::open(&path).map_err(OpenError::io(&path))?;
         let opened = Self { db: Some(db), file, blobs: dir.join("blobs"), _copy: None };
@@ -302,6 +305,7 @@ fn guarded<T>(call: impl FnOnce() -> Result<T, sled::Error>) -> Result<T, Failur
             }
         }));
     });
+
     let before = GUARDED.replace(true);
     let outcome = panic::catch_unwind(AssertUnwindSafe(call));
     GUARDED.set(before);

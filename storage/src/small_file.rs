@@ -45,6 +45,7 @@ pub(crate) fn read(
     if size > head.len().saturating_add(HASH_BYTES).saturating_add(payload_max) {
         return Ok(None);
     }
+
     let mut bytes = vec![0; size];
     let read = file.read_at(0, &mut bytes)?;
     let mut fields = Fields::new(bytes.get(..read).unwrap_or_default());

@@ -235,11 +235,13 @@ impl SnapshotFiles {
             let read = file.read_at(offset as u64, &mut bytes)?;
             Ok((read == length).then_some(bytes))
         };
+
         let Some(count) = read(0, FIXED_BYTES)?.and_then(|fixed| count_of(&fixed)) else {
             return Ok(None);
         };
         let head = read(0, Layout::head(count))?;
         let Some(layout) = head.and_then(|head| Layout::read(&head)) else { return Ok(None) };
+
         let Some((length, digest)) = layout.parts.get(part).copied() else { return Ok(None) };
         if length > PART_BYTES_MAX {
             return Ok(None);

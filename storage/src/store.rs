@@ -330,6 +330,7 @@ impl Store {
             if bytes > max {
                 return Err(StoreError::TooLarge { what: "an epoch bundle", bytes, max });
             }
+
             let logged = Logged::Whole(std::mem::take(&mut commit.bundle));
             if store.is_logged(epoch) && store.reader.logged(epoch)?.as_ref() != Some(&logged) {
                 return Err(StoreError::BundleDiffers { epoch });
@@ -363,6 +364,7 @@ impl Store {
         if is_new && std::mem::take(&mut self.grouping) {
             step.remove(&META, &MetaKey::Grouping);
         }
+
         // The log comes first, because recovery replays it into the tables.
         let must_append = is_new;
         inject!(Bug::TablesBeforeLog, must_append = false);
@@ -370,15 +372,18 @@ impl Store {
             self.log.append(epoch, logged)?;
             self.log.sync()?;
         }
+
         match logged {
             // A snapshot has no results for its epoch, so keep any that this node already has.
             Logged::Cut(_) if !is_new => self.results.put_keeping_results(&record)?,
             _ => self.results.put(&record)?,
         }
+
         // Sync the results before committing the step, because sled may write it out at any time.
         self.results.sync()?;
         self.reader.tables.commit(step)?;
         self.applied = Some(epoch);
+
         // A replay can flush in batches: the node signs nothing until the log's last epoch is
         // applied.
         let last = self.log.last().is_none_or(|last| epoch >= last);
@@ -406,6 +411,7 @@ impl Store {
         let parts = Parts::matching(logged.bytes(), &cut, &certificate);
         let prefix = parts.and_then(|parts| parts.prefix());
         let record = Record::new(epoch, prefix, commit.next_committee, results)?;
+
         change_state(step, epoch, state);
         match (parts, logged) {
             (Some(parts), Logged::Whole(_)) if !items.is_empty() => {
@@ -418,6 +424,7 @@ impl Store {
                 step.put(&CERTIFICATES, &epoch, certificate);
             }
         }
+
         // Validate first: adding items updates the size accounting, which a rejected step would
         // corrupt.
         step.validate()?;
@@ -451,6 +458,7 @@ impl Store {
             if store.agreement.as_ref().is_some_and(|log| log.epoch() == epoch) {
                 return Ok(());
             }
+
             if let Some(mute) = store.mute_through.filter(|mute| epoch <= *mute) {
                 return Err(StoreError::Mute { epoch: Some(mute) });
             }
@@ -478,6 +486,7 @@ impl Store {
         let Paths { disk, dir, subnet, .. } = self.paths.clone();
         let path = self.paths.watermark();
         let log = AgreementLog::reset(disk.as_ref(), &dir, &subnet, epoch)?;
+
         let next =
             Watermark { epoch, item_seq_reserved: self.item_seq_reserved, ..Watermark::default() };
         match &mut self.watermark {
@@ -490,11 +499,13 @@ impl Store {
                 *none = Some((file.map_err(StoreError::io(&path))?, next));
             }
         }
+
         // List the directory only once per process, because it gains a file every 64 epochs.
         match self.agreement.take().filter(|before| self.logs_listed && before.epoch() < epoch) {
             Some(before) => before.remove(disk.as_ref())?,
             None => log.remove_earlier(disk.as_ref())?,
         }
+
         self.logs_listed = true;
         self.agreement = Some(log);
         self.mute_through = None;
@@ -536,6 +547,9 @@ impl Store {
             if (round, step) < (watermark.round, watermark.step) {
                 return Err(StoreError::Backwards { round, step });
             }
+
+            // The log is synced first: after a crash, a watermark that names a lost record mutes
+            // the node.
             log.sync()?;
             let last_record = log.last_record();
             let next = Watermark { round, step, locked, valid, last_record, ..*watermark };
@@ -563,6 +577,7 @@ impl Store {
                 file.write_both(&next).map_err(StoreError::io(&path))?;
                 *watermark = next;
             }
+
             // Also write the tables, so that restoring an old watermark cannot cause a number to be
             // reused.
             let mut step = Step::default();

@@ -113,6 +113,7 @@ impl WatermarkFile {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             other => other.map_err(OpenError::io(path))?,
         };
+
         let mut newest: Option<(u64, Watermark)> = None;
         let mut valid_slots = 0;
         for slot in 0..2 {
@@ -139,6 +140,7 @@ impl WatermarkFile {
                 }
             }
         }
+
         file.sync_data().map_err(OpenError::io(path))?;
         let has_invalid_slot = valid_slots < 2;
         Ok(newest.map(|(generation, watermark)| {
@@ -185,14 +187,21 @@ enum Slot {
     Valid { generation: u64, watermark: Watermark },
 }
 
+// The bits of a slot's flags.
+const LOCKED: u8 = 1;
+const VALID: u8 = 2;
+const AHEAD: u8 = 4;
+const RETIRED: u8 = 8;
+
 fn encode(generation: u64, watermark: &Watermark) -> Vec<u8> {
     let unset = RoundCut { round: 0, cut: [0; 32] };
-    let flags = u8::from(watermark.locked.is_some())
-        | u8::from(watermark.valid.is_some()) << 1
-        | u8::from(watermark.ahead) << 2
-        | u8::from(watermark.retired) << 3;
+    let flags = (u8::from(watermark.locked.is_some()) * LOCKED)
+        | (u8::from(watermark.valid.is_some()) * VALID)
+        | (u8::from(watermark.ahead) * AHEAD)
+        | (u8::from(watermark.retired) * RETIRED);
     let marked = watermark.ahead || watermark.retired;
     let format = if marked { FORMAT } else { FORMAT_UNMARKED };
+
     let mut out = Vec::with_capacity(SLOT_BYTES);
     out.extend_from_slice(MAGIC);
     out.extend_from_slice(&format.to_be_bytes());
@@ -208,6 +217,7 @@ fn encode(generation: u64, watermark: &Watermark) -> Vec<u8> {
     }
     out.extend_from_slice(&watermark.last_record.to_be_bytes());
     out.extend_from_slice(&watermark.item_seq_reserved.to_be_bytes());
+
     let digest = hash(&CONTEXT, &[&out]);
     out.extend_from_slice(&digest);
     out
@@ -235,16 +245,17 @@ fn decode_fields(mut fields: Fields<'_>) -> Option<Slot> {
     let flags = fields.u8()?;
     let locked = RoundCut { round: fields.u32()?, cut: fields.array()? };
     let valid = RoundCut { round: fields.u32()?, cut: fields.array()? };
+
     let watermark = Watermark {
         epoch,
         round,
         step,
-        locked: (flags & 1 != 0).then_some(locked),
-        valid: (flags & 2 != 0).then_some(valid),
+        locked: (flags & LOCKED != 0).then_some(locked),
+        valid: (flags & VALID != 0).then_some(valid),
         last_record: fields.u64()?,
         item_seq_reserved: fields.u64()?,
-        ahead: flags & 4 != 0,
-        retired: flags & 8 != 0,
+        ahead: flags & AHEAD != 0,
+        retired: flags & RETIRED != 0,
     };
     fields.end(Slot::Valid { generation, watermark })
 }

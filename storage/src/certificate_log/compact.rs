@@ -54,6 +54,7 @@ impl Compactor {
         cut_of: impl FnMut(u64, &[u8]) -> Option<Vec<u8>>,
     ) -> Result<Option<Compacted>, StoreError> {
         let Ok(_guard) = self.shared.compacting.try_lock() else { return Ok(None) };
+
         let segments = self.shared.segments();
         // The last segment is being written to.
         let closed = segments.split_last().map_or(&[][..], |(_, closed)| closed);
@@ -62,11 +63,13 @@ impl Compactor {
             (last <= through && segment.last_cut != Some(last)).then_some((*segment, first, last))
         });
         let Some((segment, first, last)) = due else { return Ok(None) };
+
         let Some((before, after)) = self.rewrite(segment, cut_of)? else { return Ok(None) };
         // Sync before marking the segment as compacted, because retention then deletes the other
         // copy of its committees.
         let Shared { disk, dir, .. } = self.shared.as_ref();
         disk.sync_dir(dir).map_err(StoreError::io(dir))?;
+
         self.shared.change(|segments| {
             if let Some(found) =
                 segments.iter_mut().find(|listed| listed.ordinal == segment.ordinal)
@@ -91,9 +94,12 @@ impl Compactor {
             let epoch = walked.range.map_or(0, |(_, last)| last.saturating_add(1));
             return Err(damaged_record(epoch, walked.end));
         }
+
+        // The next segment links to this one's original last hash, which the new records change.
         let header = SegmentHeader { end: file.original_last_hash(&walked), ..file.header };
         let (mut bytes, header_hash) = header.encode(subnet);
         let mut prev = header_hash;
+        // A record's hash covers the file header and its offset, so every record is encoded again.
         for (epoch, record) in records {
             let cut = match record {
                 Logged::Cut(cut) => cut,
@@ -109,17 +115,16 @@ impl Compactor {
             bytes.extend_from_slice(&record);
             prev = hash;
         }
+
         let after = bytes.len() as u64;
-        let expected = WalkSummary { last_cut: walked.range.map(|(_, last)| last), ..walked };
+        let last = walked.range.map(|(_, last)| last);
         write_atomic(disk.as_ref(), &path, &bytes, |file| {
             let written = SegmentFile::of(Arc::clone(file), dir, subnet, ordinal);
             let written = written.map_err(io::Error::other)?.walk(u64::MAX, |_, _| Ok(()))?;
-            let is_intact = written.range == expected.range
-                && written.last_cut == expected.last_cut
-                && written.end == after;
-            is_intact
-                .then_some(())
-                .ok_or_else(|| io::Error::other("the data read back differs from the data written"))
+            if written.range != walked.range || written.last_cut != last || written.end != after {
+                return Err(io::Error::other("the data read back differs from the data written"));
+            }
+            Ok(())
         })
         .map_err(StoreError::io(&path))?;
         Ok(Some((walked.size, after)))
@@ -138,6 +143,7 @@ fn records(
             Ok(())
         })
         .map_err(StoreError::io(path))?;
+
     let mut records = Vec::with_capacity(headers.len());
     for (offset, header) in headers {
         let record = file.payload(offset, &header).map_err(StoreError::io(path))?;

@@ -25,11 +25,13 @@ impl CertificateLog {
         if bytes > max {
             return Err(StoreError::TooLarge { what: "a certified cut", bytes, max });
         }
+
         let active = self.active.header;
         // Only the last segment may be empty, so an empty one is replaced.
-        let (ordinal, link) = match self.end == HEADER_BYTES as u64 {
-            true => (active.ordinal, active.link),
-            false => (active.ordinal + 1, self.last_hash),
+        let (ordinal, link) = if self.end == HEADER_BYTES as u64 {
+            (active.ordinal, active.link)
+        } else {
+            (active.ordinal + 1, self.last_hash)
         };
         let header =
             SegmentHeader { ordinal, link, end: [0; 32], jumps: active.jumps.saturating_add(1) };
@@ -38,10 +40,12 @@ impl CertificateLog {
         let (encoded, hash) =
             encode_record(&header_hash, HEADER_BYTES as u64, &header_hash, epoch, record);
         bytes.extend(encoded);
+
         let path = path_of(dir, ordinal);
         let file = write_atomic(disk.as_ref(), &path, &bytes, |_| Ok(()));
         let file = file.map_err(StoreError::io(&path))?;
         disk.sync_dir(dir).map_err(StoreError::io(dir))?;
+
         let mut segment = Segment { ordinal, range: None, last_cut: None, jumps: header.jumps };
         segment.push(epoch, matches!(record, Logged::Whole(_)));
         self.shared.change(|segments| {

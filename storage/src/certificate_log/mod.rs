@@ -207,6 +207,7 @@ impl Shared {
             let header = file.record_at(offset).map_err(failed);
             header.map(|header| header.filter(|header| header.epoch == at))
         };
+
         let offset_cache = || self.offset_cache.lock().unwrap_or_else(PoisonError::into_inner);
         let (cached_first, mut offsets) = std::mem::take(&mut *offset_cache());
         let nearest = if cached_first == first {
@@ -225,6 +226,7 @@ impl Shared {
                 (start, header_at(start, first)?.ok_or_else(|| damaged_record(first, start))?)
             }
         };
+
         while header.epoch < epoch {
             let at = header.epoch + 1;
             offset = header.next_offset(offset);
@@ -232,6 +234,7 @@ impl Shared {
             offsets.push(offset);
         }
         *offset_cache() = (first, offsets);
+
         read(&file, offset, &header)
             .map_err(failed)?
             .ok_or_else(|| damaged_record(epoch, offset))
@@ -357,10 +360,12 @@ impl CertificateLog {
         if let Some(last) = last.filter(|last| epoch != last + 1) {
             return Err(StoreError::OutOfOrder { epoch, expected: last + 1 });
         }
+
         let full = last.is_some_and(|last| last.is_multiple_of(self.shared.segment_epochs));
         if full && self.end > HEADER_BYTES as u64 {
             self.begin_segment()?;
         }
+
         let (bytes, hash) =
             encode_record(&self.active.header_hash, self.end, &self.last_hash, epoch, record);
         let path = path_of(&self.shared.dir, self.active.header.ordinal);
@@ -376,12 +381,14 @@ impl CertificateLog {
         if !self.pending.is_empty() {
             self.sync()?;
         }
+
         let ordinal = self.active.header.ordinal + 1;
         let Shared { disk, dir, subnet, .. } = self.shared.as_ref();
         let header =
             SegmentHeader { ordinal, link: self.last_hash, end: [0; 32], ..self.active.header };
         let active = SegmentFile::create(disk.as_ref(), dir, subnet, header)
             .map_err(StoreError::io(&path_of(dir, ordinal)))?;
+
         self.shared.change(|segments| {
             segments.push(Segment { ordinal, range: None, last_cut: None, jumps: header.jumps });
         });

@@ -77,10 +77,12 @@ pub fn prune_log(reader: &Reader, before: u64) -> Result<usize, StoreError> {
     if count == 0 {
         return Ok(0);
     }
+
     let (marker, _) = shared.open(kept.ordinal)?.header.encode_as(FORMAT_PRUNED, subnet);
     let path = path_of(dir, 0);
     // Readers must stop using segment 0 before it is replaced.
     shared.change(|segments| drop(segments.drain(..count)));
+
     let write_marker = || {
         inject!(RuleBug::PrunedWithoutMarker, return Ok(()));
         write_atomic(disk.as_ref(), &path, &marker, |_| Ok(())).map(drop)
@@ -98,6 +100,7 @@ pub fn prune_log(reader: &Reader, before: u64) -> Result<usize, StoreError> {
         disk.sync_dir(dir)
     };
     delete().map_err(StoreError::io(&path))?;
+
     reader.backfill.remove_before(kept.range.map_or(0, |(first, _)| first))?;
     Ok(count)
 }

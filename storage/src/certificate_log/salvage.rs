@@ -39,6 +39,7 @@ fn salvage_from(
     let start = Start::read(disk, dir, subnet).map_err(StoreError::io(dir))?;
     let from = from.max(start.ordinal);
     numbers.retain(|ordinal| *ordinal >= from);
+
     // When starting after damage, the expected link to the previous segment is unknown.
     let mut link = (from == start.ordinal).then_some(start.link);
     let mut last = None::<u64>;
@@ -46,6 +47,7 @@ fn salvage_from(
     if numbers.is_empty() {
         return Ok(Some((Damage::Missing, u64::MAX)));
     }
+
     for (expected, ordinal) in (from..).zip(&numbers) {
         if *ordinal != expected {
             return Ok(Some((Damage::Missing, *ordinal)));
@@ -57,6 +59,7 @@ fn salvage_from(
             Err(OpenError::Io { path, source }) => return Err(StoreError::Io { path, source }),
             Ok(_) | Err(_) => return Ok(Some((Damage::Header, next))),
         };
+
         let mut headers = Vec::new();
         let walked = file
             .walk(u64::MAX, |offset, header| {
@@ -77,6 +80,7 @@ fn salvage_from(
             last = Some(header.epoch);
             jumps = file.header.jumps;
         }
+
         if walked.end != walked.size {
             let epoch = last.map_or(1, |last| last.saturating_add(1));
             return Ok(Some((Damage::Record { epoch, offset: walked.end }, next)));
@@ -162,9 +166,10 @@ pub(crate) fn rewrite(
         let has_items = matches!(record, Logged::Whole(_));
         // A jump to the very next epoch leaves no gap, but its record lacks items.
         let is_jump = |(last, had_items)| epoch != last + 1 || (had_items && !has_items);
-        match previous.replace((epoch, has_items)).is_some_and(is_jump) {
-            true => log.jump(epoch, &record),
-            false => log.append(epoch, &record),
+        if previous.replace((epoch, has_items)).is_some_and(is_jump) {
+            log.jump(epoch, &record)
+        } else {
+            log.append(epoch, &record)
         }
     })?;
     log.sync()?;

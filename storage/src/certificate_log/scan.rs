@@ -85,6 +85,7 @@ fn skim(
         };
         Some(Sample { segment, link: file.original_last_hash(&walked) })
     };
+
     let mut known = sample(old.start)?;
     let mut segments = vec![known.segment];
     let mut pending = if old.end - old.start > 1 { vec![sample(old.end - 1)?] } else { Vec::new() };
@@ -136,16 +137,19 @@ fn scan_from(
     if !numbers.into_iter().eq(start.ordinal..end) {
         return Err(damaged(Damage::Missing));
     }
+
     let open = |ordinal| SegmentFile::open(disk, dir, subnet, ordinal);
     let old = start.ordinal..end.saturating_sub(RECENT_SEGMENTS);
     let skimmed = if old.is_empty() { None } else { skimmed };
     let skimmed = skimmed.and_then(|epochs| skim(|ordinal| open(ordinal).ok(), old, epochs));
     let (mut segments, mut link) = skimmed.unwrap_or((Vec::new(), start.link));
     let rest = start.ordinal + segments.len() as u64..end;
+
     // Open one file at a time: there may be more segments than file descriptors.
     let size = |ordinal| open(ordinal)?.file.size().map_err(OpenError::io(&path_of(dir, ordinal)));
     let sizes: Vec<u64> = rest.clone().map(size).collect::<Result<_, _>>()?;
     let total = sizes.iter().sum::<u64>();
+
     let mut before = 0;
     let mut found = None;
     for (ordinal, size) in rest.zip(&sizes) {
@@ -153,12 +157,14 @@ fn scan_from(
         if file.header.link != link {
             return Err(damaged(Damage::Header));
         }
+
         // The size of all later segments determines how much of this one is within
         // `VERIFIED_BYTES`.
         let later_bytes = total.saturating_sub(before).saturating_sub(*size);
         let walked = file
             .walk(VERIFIED_BYTES.saturating_sub(later_bytes), |_, _| Ok(()))
             .map_err(OpenError::io(&path_of(dir, ordinal)))?;
+
         let last = last_epoch(&segments);
         let jumps = segments.last().map_or(0, |previous| previous.jumps);
         let follows = match (walked.range, last) {
@@ -172,6 +178,7 @@ fn scan_from(
             let epoch = lost.map_or(1, |last| last.saturating_add(1));
             return Err(damaged(Damage::Record { epoch, offset }));
         }
+
         segments.push(Segment {
             ordinal,
             range: walked.range,
@@ -182,6 +189,7 @@ fn scan_from(
         link = file.original_last_hash(&walked);
         found = Some((file, walked));
     }
+
     let (last, walked) = found.ok_or_else(|| damaged(Damage::Missing))?;
     Ok(ScanResult { segments, last, walked })
 }
@@ -202,8 +210,11 @@ pub(super) fn check_tail(
     if durable.is_some_and(|durable| durable > 0 && end.is_none_or(|end| end < durable)) {
         return Err(damaged());
     }
+
     let tail = walked.size.saturating_sub(walked.end);
     if tail > 0 {
+        // Outside a group, each record is synced before the next is written, so a valid later
+        // record shows damage rather than a torn write.
         if !grouped
             && last.next_record(walked.end + 1, lost).map_err(OpenError::io(&path))?.is_some()
         {
@@ -212,6 +223,7 @@ pub(super) fn check_tail(
         last.file.truncate(walked.end).map_err(OpenError::io(&path))?;
         tracing::warn!(bytes = tail, "truncated a torn tail of the certificate log");
     }
+
     // Sync even without a tail: a killed process may have left a record that is readable but not
     // durable.
     last.file.sync_data().map_err(OpenError::io(&path))

@@ -62,17 +62,22 @@ impl SegmentHeader {
         let mut found = [0; HEADER_BYTES];
         let read = file.read_at(0, &mut found);
         let read = read.map_err(OpenError::io(&path_of(dir, ordinal)))?;
+
         let (covered, digest) = found.split_last_chunk::<32>().ok_or_else(damaged)?;
         let is_valid = read == HEADER_BYTES && hash(&HEADER_CONTEXT, &[covered]) == *digest;
         let mut fields = Fields::new(covered);
         if !is_valid || fields.array::<8>().as_ref() != Some(MAGIC) {
             return Err(damaged());
         }
+
+        // The hash is checked first, so that a damaged format number is not taken for a newer
+        // release.
         let format = fields.u32().ok_or_else(damaged)?;
         if format > FORMAT_PRUNED {
             let part = Part::CertificateLog;
             return Err(OpenError::Newer { part, found: format, known: FORMAT_PRUNED });
         }
+
         let jumps = fields.u32().ok_or_else(damaged)?;
         let of = fields.array::<32>().ok_or_else(damaged)?;
         let (Some(number), Some(link), Some(end)) = (fields.u64(), fields.array(), fields.array())
@@ -295,6 +300,7 @@ impl SegmentFile {
             end: HEADER_BYTES as u64,
             size,
         };
+
         while let Some(header) = self.record_at(walked.end)? {
             let next = header.next_offset(walked.end);
             let in_order = walked.range.is_none_or(|(_, last)| last + 1 == header.epoch);
@@ -305,6 +311,7 @@ impl SegmentFile {
             if near_the_end && self.payload(walked.end, &header)?.is_none() {
                 break;
             }
+
             each(walked.end, &header)?;
             if !header.has_items {
                 walked.last_cut = Some(header.epoch);
@@ -345,6 +352,7 @@ impl SegmentFile {
             if read < WINDOW {
                 return Ok(None);
             }
+            // The windows overlap, so that a header on their boundary is found.
             start += (WINDOW - RECORD_HEADER_BYTES + 1) as u64;
         }
     }

@@ -125,10 +125,9 @@ impl ResultFiles {
         if self.0.indexes_read.fetch_add(1, Ordering::Relaxed) >= INDEXES_MAX {
             self.0.indexes_read.store(0, Ordering::Relaxed);
             let files = lock(&self.0.files);
-            files
-                .values()
-                .filter_map(|slot| slot.try_lock().ok())
-                .for_each(|mut index| *index = None);
+            for mut index in files.values().filter_map(|slot| slot.try_lock().ok()) {
+                *index = None;
+            }
         }
     }
 
@@ -148,6 +147,7 @@ impl ResultFiles {
             Some(previous) if previous.first == first => (previous.path, Some(previous.file)),
             _ => (self.path(first), None),
         };
+
         let find = || {
             // Files are not kept open between calls: there may be more files than descriptors.
             let file = match open.map_or_else(|| self.0.disk.open_to_read(&path), Ok) {
@@ -161,6 +161,7 @@ impl ResultFiles {
             let head = Head::read(file.as_ref(), &self.0.subnet, offset)?;
             Ok(head.filter(|head| head.epoch == epoch).map(|head| (file, head)))
         };
+
         let found = find().map_err(StoreError::io(&path))?;
         Ok(found.map(|(file, head)| Stored { file, first, path, head }))
     }

@@ -24,6 +24,8 @@ static HEAD_CONTEXT: Context = Context::new("ganglion storage results head");
 static BLOCK_CONTEXT: Context = Context::new("ganglion storage results block");
 /// Size of the fixed fields that precede the head.
 const FIXED_BYTES: usize = 36;
+/// Size of the uid and the length that precede a row.
+const ROW_HEADER_BYTES: usize = 6;
 /// Target block size: a block is closed once a row brings it to at least this size.
 const BLOCK_BYTES: usize = 4 << 10;
 /// Maximum size of a head, large enough to describe one block per uid.
@@ -49,17 +51,20 @@ impl Record {
         next_committee: Vec<u8>,
         mut rows: Vec<ResultRow>,
     ) -> Result<Self, StoreError> {
+        // The sort is stable and `dedup` keeps the first row, so reversing makes the later one win.
         rows.reverse();
         rows.sort_by_key(|(uid, _)| *uid);
         rows.dedup_by_key(|(uid, _)| *uid);
+
         let sizes = || rows.iter().map(|(_, row)| row.len()).chain([next_committee.len()]);
-        let total: usize = sizes().map(|bytes| bytes + 6).sum();
+        let total: usize = sizes().map(|bytes| bytes + ROW_HEADER_BYTES).sum();
         for (bytes, max) in [(sizes().max().unwrap_or(0), VALUE_BYTES_MAX), (total, BODY_BYTES_MAX)]
         {
             if bytes > max {
                 return Err(StoreError::TooLarge { what: "results", bytes, max });
             }
         }
+
         let Prefix { length, check: prefix_check } = prefix.unwrap_or_default();
         let mut head = u32::try_from(rows.len()).unwrap_or(u32::MAX).to_be_bytes().to_vec();
         head.extend_from_slice(&length.to_be_bytes());
@@ -69,6 +74,7 @@ impl Record {
             head.extend_from_slice(&len_u32(block));
             head.extend_from_slice(&check(&BLOCK_CONTEXT, &[block]));
         };
+
         let mut body = next_committee;
         describe(0, &body);
         body.reserve(total);
@@ -170,6 +176,7 @@ impl Head {
         let Some(length) = length.filter(|length| *length <= HEAD_BYTES_MAX) else {
             return Ok(None);
         };
+
         bytes.resize(FIXED_BYTES + length, 0);
         if bytes.len() > FIRST_READ_BYTES {
             read = file.read_at(offset, &mut bytes)?;
@@ -218,12 +225,14 @@ impl Head {
         if head_check(subnet, offset, covered, head) != *found {
             return None;
         }
+
         let mut fields = Fields::new(covered.get(8..)?);
         let body = usize::try_from(fields.u32()?).ok()?;
         let epoch = fields.u64()?;
         let mut fields = Fields::new(head);
         let rows = fields.u32()?;
         let prefix = Prefix { length: fields.u32()?, check: fields.array()? };
+
         let start = offset.checked_add(bytes.len() as u64)?;
         let mut blocks = Vec::new();
         let mut end = start;
@@ -232,6 +241,7 @@ impl Head {
             blocks.push(Block { first_uid, offset: end, length, check: fields.array()? });
             end = end.checked_add(length as u64)?;
         }
+
         if blocks.is_empty() || body > BODY_BYTES_MAX || end - start != body as u64 {
             return None;
         }

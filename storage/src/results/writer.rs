@@ -54,6 +54,7 @@ impl ResultWriter {
         let Active { first, slot, file, is_synced, .. } = self.activate(record.epoch)?;
         let subnet = &files.0.subnet;
         let file = file.as_ref();
+
         let append = |index: &mut Index| {
             if let Some(offset) = index.offsets.get(&record.epoch) {
                 let expected = record.encode(subnet, *offset);
@@ -62,18 +63,20 @@ impl ResultWriter {
                     return Ok(());
                 }
             }
+
             let bytes = record.encode(subnet, index.end);
             *is_synced = false;
+            // A torn record of an applied epoch would be served as damaged. Without its magic, it
+            // is not read as a record.
             if magic_goes_last {
-                file.write_at(
-                    index.end + MAGIC.len() as u64,
-                    bytes.get(MAGIC.len()..).unwrap_or_default(),
-                )?;
+                let rest = bytes.get(MAGIC.len()..).unwrap_or_default();
+                file.write_at(index.end + MAGIC.len() as u64, rest)?;
                 file.sync_data()?;
                 file.write_at(index.end, MAGIC)?;
             } else {
                 file.write_at(index.end, &bytes)?;
             }
+
             index.offsets.insert(record.epoch, index.end);
             index.end += bytes.len() as u64;
             Ok(())
@@ -178,6 +181,7 @@ impl ResultWriter {
             Err(error) if error.kind() == io::ErrorKind::NotFound => shared.disk.create(&path)?,
             opened => opened?,
         };
+
         let slot = Arc::clone(lock(&shared.files).entry(first).or_default());
         *lock(&slot) = None;
         self.files.with_index(&slot, file.as_ref(), |index| {

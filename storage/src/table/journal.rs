@@ -77,6 +77,7 @@ impl Tables {
         let (Some(expected), Some(length)) = (fields.array::<16>(), fields.u64()) else {
             return Ok(None);
         };
+
         let mut bytes = Vec::new();
         for piece in 0_u32.. {
             if bytes.len() as u64 >= length {
@@ -87,6 +88,7 @@ impl Tables {
                 None => return Ok(None),
             }
         }
+
         let is_intact = check(&JOURNAL_CONTEXT, &[&bytes]) == expected;
         Ok(if is_intact { decode_operations(&bytes) } else { None })
     }

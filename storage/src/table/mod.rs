@@ -283,6 +283,7 @@ impl Tables {
             let row = self.backend.get(&key)?;
             let old = row.as_deref().map(|row| Stored::read(row).ok_or_else(|| damaged(table)));
             let old = old.transpose()?;
+
             if key.first() == Some(&STATE.prefix) {
                 let sum = match &mut sum {
                     Some(sum) => sum,
@@ -297,8 +298,10 @@ impl Tables {
                     sum.rows = sum.rows.saturating_add(1);
                 }
             }
+
             expand_row(&mut operations, &key, value, old.map_or(0, |old| old.pieces()));
         }
+
         if let Some(sum) = sum {
             let key = full_key(&META, &MetaKey::StateSum);
             expand_row(&mut operations, &key, Some(sum.encode()), 0);

@@ -102,29 +102,25 @@ pub(super) fn expand_row(
     value: Option<Vec<u8>>,
     pieces_before: u32,
 ) {
-    let Some(value) = value else {
-        operations.push((key.to_vec(), None));
-        operations.extend((0..pieces_before).map(|piece| (piece_key(key, piece), None)));
-        return;
-    };
-    let found = row_check(key, &value);
-    let mut row = Vec::with_capacity(17 + value.len().min(PIECE_BYTES));
-    if value.len() <= PIECE_BYTES {
-        row.push(INLINE);
-        row.extend_from_slice(&found);
-        row.extend_from_slice(&value);
-        operations.push((key.to_vec(), Some(row)));
-        operations.extend((0..pieces_before).map(|piece| (piece_key(key, piece), None)));
-        return;
+    let mut pieces = 0;
+    match value {
+        None => operations.push((key.to_vec(), None)),
+        Some(value) if value.len() <= PIECE_BYTES => {
+            let row = [&[INLINE][..], &row_check(key, &value), &value].concat();
+            operations.push((key.to_vec(), Some(row)));
+        }
+        Some(value) => {
+            pieces = pieces_of(value.len());
+            let mut row = vec![IN_PIECES];
+            row.extend_from_slice(&row_check(key, &value));
+            row.extend_from_slice(&(value.len() as u64).to_be_bytes());
+            row.extend_from_slice(&pieces.to_be_bytes());
+            operations.push((key.to_vec(), Some(row)));
+            for (number, piece) in (0..).zip(value.chunks(PIECE_BYTES)) {
+                operations.push((piece_key(key, number), Some(piece.to_vec())));
+            }
+        }
     }
-    let pieces = pieces_of(value.len());
-    row.push(IN_PIECES);
-    row.extend_from_slice(&found);
-    row.extend_from_slice(&(value.len() as u64).to_be_bytes());
-    row.extend_from_slice(&pieces.to_be_bytes());
-    operations.push((key.to_vec(), Some(row)));
-    for (number, piece) in (0..).zip(value.chunks(PIECE_BYTES)) {
-        operations.push((piece_key(key, number), Some(piece.to_vec())));
-    }
+
     operations.extend((pieces..pieces_before).map(|piece| (piece_key(key, piece), None)));
 }
