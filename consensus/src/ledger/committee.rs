@@ -1,7 +1,8 @@
 //! Selects the committee that certifies an epoch.
 
-use ganglion_types::{Digest, Hotkey, Rao};
+use ganglion_types::{Digest, Hotkey, Rao, Uid};
 
+use super::state::State;
 use crate::certificate::{self, Committee};
 
 /// A committee member and its voting power.
@@ -23,6 +24,26 @@ pub fn committee_root(members: &[Member]) -> Digest {
         .iter()
         .map(|member| certificate::Member { hotkey: member.hotkey, stake: member.stake.get() });
     Committee::new(members).map_or(Digest::ZERO, |committee| committee.digest())
+}
+
+impl State {
+    /// Whether the committee has a member besides `uid`.
+    pub(super) fn has_other_member(&self, uid: Uid) -> bool {
+        self.participants().any(|(other, participant)| other != uid && participant.is_member())
+    }
+
+    /// The permits by uid; false for a vacant one.
+    pub(super) fn permits(&self) -> Vec<bool> {
+        self.slots.iter().map(|slot| slot.as_ref().is_some_and(|holder| holder.permit)).collect()
+    }
+
+    pub(super) fn set_permits(&mut self, permits: impl IntoIterator<Item = bool>) {
+        for (slot, permit) in self.slots.iter_mut().zip(permits) {
+            if let Some(participant) = slot {
+                participant.permit = permit;
+            }
+        }
+    }
 }
 
 #[cfg(test)]

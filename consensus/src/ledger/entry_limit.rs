@@ -22,6 +22,7 @@ impl State {
         if !is_on || self.is_founder(uid) {
             return None;
         }
+
         let members =
             self.committee().into_iter().filter(|other| other.hotkey != participant.hotkey);
         let mut stakes: Vec<Rao> = members.map(|other| other.stake).collect();
@@ -30,6 +31,7 @@ impl State {
             stakes.sort_unstable_by(|a, b| b.cmp(a));
             stakes.truncate(self.hyperparameters().max_validators.saturating_sub(1).into());
         }
+
         let others = sum(stakes.into_iter()).get();
         inject!(RuleBug::EntryRoomDoubled, others = others.saturating_mul(2));
         Some(Rao::new((others.saturating_sub(1) / 2).saturating_sub(participant.stake.get())))
@@ -53,6 +55,7 @@ impl State {
             else {
                 continue;
             };
+
             let queued = self.entering.range(of_hotkey(hotkey));
             let (own, delegated): (Vec<_>, Vec<_>) = queued
                 .map(|((_, coldkey), amount)| (*coldkey, amount.get()))

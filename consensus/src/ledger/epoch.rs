@@ -76,19 +76,20 @@ pub(super) fn close(
     let mut output = run_yuma(state, shared, None)?;
 
     let assessments = marking::assess(state);
-    let mut payout = claims(state, &output, forfeits);
-    marking::withhold(&mut payout, &assessments);
+    let mut shares = claims(state, &output, forfeits);
+    marking::withhold(&mut shares, &assessments);
     contest::store_incentives(state, &output.incentive);
     let (burned, standings) = if state.has_tracks() {
-        tracks::divide(state, &mut payout, evaluations)?
+        tracks::divide(state, &mut shares, evaluations)?
     } else {
+        // The lead changes first, so that a winner is paid from the epoch in which it wins.
         let standings = contest::advance(state, TrackId::FIRST, &output.consensus, evaluations);
         let track = state.track(TrackId::FIRST);
-        (contest::redistribute(track, &mut payout, &output.consensus), vec![standings])
+        (contest::redistribute(track, &mut shares, &output.consensus), vec![standings])
     };
 
     let claimed: Vec<u64> =
-        payout.iter().map(|share| share.mining.saturating_add(share.validating)).collect();
+        shares.iter().map(|share| share.mining.saturating_add(share.validating)).collect();
     let reached = state.supply().saturating_add(u128::from(budget.get()));
     let claims = claimed.iter().copied().fold(0, u64::saturating_add);
     // The supply bound keeps sums of stakes from overflowing, so emission stops before reaching it.
@@ -97,6 +98,8 @@ pub(super) fn close(
         && !budget.is_zero();
     let (emitted, owner_part, shared) =
         if emits { (budget.get(), owner_part, shared) } else { (0, 0, 0) };
+
+    // The burned claim takes its share like any other, so burning raises nobody's pay.
     let burned_pay = if burned > 0 { split(shared, &[claims, burned]).pop() } else { None };
     let burned_pay = Rao::new(burned_pay.unwrap_or(0));
     let shared = shared.saturating_sub(burned_pay.get());
@@ -107,11 +110,12 @@ pub(super) fn close(
         state.consensus = Some(output.consensus.clone());
     }
     state.chain.last_mechanism_step = state.next_epoch();
+    // Permits change only now, so that the steps above see this epoch's committee.
     let permits = state.external_permits().unwrap_or(output.new_validator_permit.clone());
     grant_permits(state, &permits);
 
     let payments: Vec<Payment> =
-        payout.iter().zip(&paid).map(|(share, paid)| Payment::of(state, share, *paid)).collect();
+        shares.iter().zip(&paid).map(|(share, paid)| Payment::of(state, share, *paid)).collect();
     let mut rows = Vec::with_capacity(payments.len());
     rows.extend(state.participants().zip(&payments).filter_map(|((uid, participant), payment)| {
         result_row(uid, participant, payment, &output, assessments.get(&uid).copied())
@@ -136,12 +140,12 @@ pub(super) fn close(
     let earned = |values: &[i64]| values.iter().any(|value| *value != 0);
     let merit = earned(&output.raw_incentive) || earned(&output.raw_dividends);
     let basis = if merit { Basis::Dividends } else { Basis::Stake };
-    let payout = Payout { basis, shared: Rao::new(shared), shares: payout };
+    let payout = Payout { basis, shared: Rao::new(shared), shares };
     Ok(ClosedEpoch { result: EpochResult { header, rows }, payout })
 }
 
 /// Returns `amount * share / 65535`, rounded down. `share` must be at most 65535.
-fn fraction(amount: u64, share: u64) -> u64 {
+pub(super) fn fraction(amount: u64, share: u64) -> u64 {
     let part = u128::from(amount).saturating_mul(share.into()).checked_div(65_535);
     part.and_then(|part| u64::try_from(part).ok()).unwrap_or(0)
 }
@@ -160,11 +164,9 @@ pub(super) fn run_yuma(
     let field = |read: fn(&Participant) -> u64, vacant: u64| -> Vec<u64> {
         slots.clone().map(|slot| slot.as_ref().map_or(vacant, read)).collect()
     };
-    let permits: Vec<bool> = slots
-        .clone()
-        .map(|slot| slot.as_ref().is_some_and(|participant| participant.permit))
-        .collect();
+    let permits = state.permits();
     let commits = rules.commit_reveal_weights_enabled.then(|| oldest_commits(state));
+
     let mut stake = field(Participant::stake_weight, 0);
     // Yuma sees no stake on an unseated validator, so that it does not return the permit.
     for (uid, stake) in (0..=u16::MAX).map(Uid::new).zip(&mut stake) {
@@ -172,12 +174,14 @@ pub(super) fn run_yuma(
             *stake = 0;
         }
     }
+
     let mut last_update = field(|participant| participant.last_update.get(), block);
     for uid in abstainers(state) {
         if let Some(epoch) = last_update.get_mut(uid.index()) {
             *epoch = 0;
         }
     }
+
     let weights = if track.map_or_else(|| lacks_majority(state), TrackState::lacks_majority) {
         Some(vec![Vec::new(); state.weights.len()])
     } else {
@@ -235,13 +239,14 @@ fn claims(state: &State, output: &EpochOutput, forfeits: &BTreeSet<Uid>) -> Vec<
     let share = |values: &[i64], uid: Uid| {
         values.get(uid.index()).and_then(|raw| u64::try_from(*raw).ok()).unwrap_or(0)
     };
-    let claim = |uid| {
+
+    let claims = state.participants().map(|(uid, _)| {
         let forfeited = forfeits.contains(&uid);
         let mining = share(&output.raw_incentive, uid);
         let validating = if forfeited { 0 } else { share(&output.raw_validator_share, uid) };
         Share { uid, mining, validating, forfeited }
-    };
-    state.participants().map(|(uid, _)| claim(uid)).collect()
+    });
+    claims.collect()
 }
 
 /// Stores the permits assigned by Yuma or by the external registry. If that would leave no
@@ -252,21 +257,12 @@ fn claims(state: &State, output: &EpochOutput, forfeits: &BTreeSet<Uid>) -> Vec<
 fn grant_permits(state: &mut State, permits: &[bool]) {
     let is_oversized = permits.iter().filter(|permit| **permit).count() > limits::COMMITTEE;
     let refused = if is_oversized { state.owner_uid().map(Uid::index) } else { None };
-    let permits = permits.iter().enumerate();
-    let permits: Vec<bool> = permits.map(|(at, permit)| *permit && Some(at) != refused).collect();
-    let grant = |slot: &mut Option<Participant>, permit: bool| {
-        slot.as_mut().map(|participant| std::mem::replace(&mut participant.permit, permit))
-    };
-    let former: Vec<bool> = state
-        .slots
-        .iter_mut()
-        .zip(permits)
-        .map(|(slot, permit)| grant(slot, permit).unwrap_or(false))
-        .collect();
+    let permits = permits.iter().enumerate().map(|(at, permit)| *permit && Some(at) != refused);
+
+    let former = state.permits();
+    state.set_permits(permits);
     if !state.participants().any(|(_, participant)| participant.is_member()) {
-        for (slot, permit) in state.slots.iter_mut().zip(former) {
-            grant(slot, permit);
-        }
+        state.set_permits(former);
     }
 }
 
@@ -320,6 +316,7 @@ impl Payment {
         if coldkeys.is_empty() {
             return Self { uid, owner, paid: total, kept: total, delegators: Vec::new() };
         }
+
         let validating = split(paid, &[share.mining, share.validating]).pop().unwrap_or(0);
         let take =
             fraction(validating, participant.map_or(0, |participant| participant.take.into()));
@@ -328,6 +325,7 @@ impl Payment {
         let parts = split(validating.saturating_sub(take), &stakes);
         let parts = parts.into_iter().skip(1).map(Rao::new);
         let delegators: Vec<(Coldkey, Rao)> = coldkeys.into_iter().zip(parts).collect();
+
         let given = sum(delegators.iter().map(|(_, amount)| *amount));
         let kept = Rao::new(paid.saturating_sub(given.get()));
         Self { uid, owner, paid: total, kept, delegators }
@@ -343,6 +341,7 @@ fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
             state.credit(coldkey, amount);
         }
     };
+
     for payment in &payments {
         if let Some(participant) = state.participant(payment.uid)
             && state.restakes(payment.uid)
@@ -359,6 +358,7 @@ fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
     if let Some(owner) = state.manifest.owner {
         credit(state, owner, header.owner_part);
     }
+
     for payment in payments {
         if let Some(participant) = state.participant_mut(payment.uid) {
             participant.emission = payment.paid;

@@ -70,10 +70,12 @@ impl Eras {
             row: EraRow { first: epoch, time_before: before.chain.time, ..EraRow::default() },
             ..OpenEra::default()
         });
+
         // These roots cover only earlier epochs, because this epoch's row needs the result's root.
         let roots = HistoryRoots { eras: self.tree.root(), epochs: open.epochs.root() };
         result.header.extensions.history = Some(roots);
         let root = result.root();
+
         let prev = before.head;
         inject!(RuleBug::EraOmitsCut, prev = CutId::default());
         open.epochs.push(&epoch_row(epoch, time, &prev, &root));
@@ -94,6 +96,7 @@ impl OpenEra {
         let mining: Vec<u64> = mining.collect();
         let burned = header.extensions.burned_pay.get();
         let miners_pay = mining.iter().copied().fold(burned, u64::saturating_add);
+
         let era = &mut self.row;
         add(&mut era.emitted, header.emitted.get());
         add(&mut era.owner_part, header.owner_part.get());
@@ -101,18 +104,19 @@ impl OpenEra {
         add(&mut era.burned_share, share(burned, miners_pay));
         add(&mut era.unearned_epochs, (miners_pay == 0).into());
         add(&mut era.epochs_without_leader_rule, header.extensions.standings.is_none().into());
+
         for (row, mining) in result.rows.iter().zip(mining) {
             if row.paid.is_zero() {
                 continue;
             }
-            let new = || PayRow { coldkey: row.coldkey.as_bytes().to_vec(), ..PayRow::default() };
-            let pay = self.pay.entry(row.coldkey).or_insert_with(new);
+            let pay = self.pay.entry(row.coldkey).or_insert_with(|| PayRow {
+                coldkey: row.coldkey.as_bytes().to_vec(),
+                ..PayRow::default()
+            });
             let delegated = row.delegated.get();
+            let validating = row.paid.get().saturating_sub(mining).saturating_sub(delegated);
             add(&mut pay.mining, mining);
-            add(
-                &mut pay.validating,
-                row.paid.get().saturating_sub(mining).saturating_sub(delegated),
-            );
+            add(&mut pay.validating, validating);
             add(&mut pay.delegators, delegated);
             add(&mut pay.share, share(mining, miners_pay));
             inject!(RuleBug::EraForgetsPay, pay.mining = mining);
@@ -169,6 +173,7 @@ pub fn complete_era(state: &State) -> Option<(EraRow, Vec<Vec<u8>>)> {
     if !is_complete {
         return None;
     }
+
     let leaves: Vec<Vec<u8>> = pay.values().map(Message::encode_to_vec).collect();
     let era = EraRow {
         last_cut: state.head.as_bytes().to_vec(),

@@ -71,6 +71,7 @@ impl State {
         let mut ranked: Vec<(Reverse<u64>, Uid)> =
             permitted.map(|(uid, member)| (Reverse(member.stake.get()), uid)).collect();
         ranked.sort_unstable();
+
         let mut permits = vec![false; self.slots.len()];
         for (_, uid) in ranked.into_iter().take(limits::COMMITTEE) {
             if let Some(permit) = permits.get_mut(uid.index()) {
@@ -93,6 +94,7 @@ impl State {
                 && !self.was_slashed(&member.hotkey)
                 && self.is_present_as(&member.hotkey, member.uid)
         };
+
         let remaining: BTreeSet<Hotkey> = self
             .acting_members(registry)
             .into_iter()
@@ -102,6 +104,7 @@ impl State {
         if self.external.is_some() || !self.hyperparameters().extensions.links {
             return !remaining.is_empty();
         }
+
         let kept = self.committee().into_iter().filter(|member| remaining.contains(&member.hotkey));
         let total = u128::from(self.committee_stake().get());
         stake_of(kept.map(|member| member.stake.get())).saturating_mul(3) > total.saturating_mul(2)
@@ -129,11 +132,13 @@ impl State {
             .iter()
             .map(|member| (member.uid, self.participant_for_member(member, epoch)))
             .collect();
+
         let last = next.keys().next_back().map_or(0, |uid| uid.index().saturating_add(1));
         let slots = self.slots.len().max(last);
         self.weights.resize(slots, SparseRow::new());
         self.bonds.resize(slots, SparseRow::new());
         self.slots.resize(slots, None);
+
         // A hotkey that moves to another uid stays on its track.
         let tracks: BTreeMap<_, _> =
             self.participants().map(|(uid, known)| (known.hotkey, self.track_of(uid))).collect();
@@ -152,18 +157,16 @@ impl State {
         }
         self.trim();
         self.uids = index(&self.slots);
+
         for participant in next.values() {
             self.open_account(participant.coldkey);
         }
+
         let permitted = members.iter().filter(|member| member.permit);
         let permits = permitted.map(|member| member.uid).collect();
         self.external = Some(External { point: registry.point(), permits });
         let permits = self.external_permits().unwrap_or_default();
-        for (slot, permit) in self.slots.iter_mut().zip(permits) {
-            if let Some(participant) = slot {
-                participant.permit = permit;
-            }
-        }
+        self.set_permits(permits);
     }
 
     /// Under `rules = 2` with the leader rule or tracks, gives each miner whose hotkey the chain has
@@ -174,6 +177,7 @@ impl State {
             return;
         }
         inject!(RuleBug::SwapEndsLead, return);
+
         // Genesis uids are unrelated to the chain's, so the first snapshot has no swaps.
         let Some(last) = &self.external else { return };
         let since = last.point.height;
@@ -237,6 +241,7 @@ impl<'a> Observed<'a> {
         let total = stake_of(committee.iter().map(|member| member.stake.get()));
         let stakes: BTreeMap<Hotkey, u64> =
             committee.into_iter().map(|member| (member.hotkey, member.stake.get())).collect();
+
         let candidate = |(point, members): (&ExternalPoint, &BTreeSet<Hotkey>)| {
             let stake = stake_of(members.iter().filter_map(|hotkey| stakes.get(hotkey).copied()));
             let registry = *self.snapshots.get(&point.digest)?;

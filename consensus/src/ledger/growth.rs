@@ -95,6 +95,7 @@ impl State {
             return;
         }
         inject!(RuleBug::UnbondingUnmerged, return);
+
         let added = self.unbonding.keys().filter(|key| !before.unbonding.contains_key(key));
         let mut releases: BTreeMap<(Hotkey, Coldkey), Vec<Epoch>> =
             added.map(|(_, hotkey, coldkey)| ((*hotkey, *coldkey), Vec::new())).collect();
@@ -104,6 +105,7 @@ impl State {
         for (release, hotkey, coldkey) in self.unbonding.keys() {
             releases.entry((*hotkey, *coldkey)).and_modify(|epochs| epochs.push(*release));
         }
+
         for ((hotkey, coldkey), epochs) in releases {
             inject!(RuleBug::MergedEarly, epochs = epochs.into_iter().rev().collect::<Vec<_>>());
             if let [.., earlier, last] = epochs[..]

@@ -30,6 +30,7 @@ impl HotkeyChanges {
                     .filter(|new| new.registered_at == old.registered_at)
                     .map(|new| new.hotkey);
             }
+
             if after.uid_of(&old.hotkey).is_some() {
                 return Some(old.hotkey);
             }
@@ -40,6 +41,7 @@ impl HotkeyChanges {
                 && !snapshot.is_some_and(|snapshot| registered_since(snapshot, uid, since));
             is_swap.then_some(new.hotkey)
         };
+
         let all = before.participants().map(|(uid, old)| (old.hotkey, successor(uid, old)));
         Self { successors: all.filter(|(old, new)| Some(*old) != *new).collect() }
     }

@@ -102,6 +102,7 @@ impl State {
             Some(key) if key == *signer => return Err(ExtensionRefusal::AlreadyLinked),
             _ => {}
         }
+
         let replaced = if op.revoke { None } else { self.link_of_key(signer) };
         let changed = current.into_iter().chain(replaced);
         // A stolen key can be revoked even at the limit on former keys.
@@ -114,6 +115,7 @@ impl State {
         {
             return Err(ExtensionRefusal::LinkTooSoon { again });
         }
+
         if self.external.is_some() {
             self.check_takeover(signer, op, replaced.is_some())
         } else if op.revoke || self.uid_of(signer).is_some() {
@@ -136,12 +138,12 @@ impl State {
             return Err(ExtensionRefusal::LinkSlashed);
         }
         let uid = self.uid_of(&holder).ok_or(ExtensionRefusal::NotOnChain)?;
+
         if op.revoke {
-            let remains = self
-                .participants()
-                .any(|(other, participant)| other != uid && participant.is_member());
+            let remains = self.has_other_member(uid);
             return if remains { Ok(()) } else { Err(ExtensionRefusal::LastLink) };
         }
+
         let is_used = self.uid_of(signer).is_some() || self.former.contains_key(signer);
         if is_used || is_signer_linked { Err(ExtensionRefusal::KeyInUse) } else { Ok(()) }
     }
@@ -149,6 +151,7 @@ impl State {
     /// Executes `link` or `unlink`.
     pub(super) fn link(&mut self, signer: Hotkey, op: &LinkOp) -> Result<(), ExtensionRefusal> {
         self.check_link(&signer, op)?;
+
         let epoch = self.next_epoch();
         let key = (!op.revoke).then_some(signer);
         let replaced = self.links.get(&op.hotkey).and_then(|link| link.key);
@@ -156,6 +159,7 @@ impl State {
         for ended in replaced.iter().chain(&relinked) {
             self.drop_approvals(ended);
         }
+
         if self.external.is_some() {
             self.reassign_uid(&op.hotkey, key);
         } else if key.is_some() {
@@ -177,6 +181,7 @@ impl State {
         if from != *hotkey {
             self.former.insert(from, Former { successor: Some(to), epoch });
         }
+
         if key.is_none() {
             self.clear_validator_state(uid);
         }

@@ -115,7 +115,11 @@ impl State {
     fn ranks_in_tracks(&self) -> BTreeMap<Uid, u64> {
         let mut ranks = BTreeMap::new();
         inject!(RuleBug::TrackPrunedByPay, return ranks);
-        for track in TrackState::active(self).filter(|_| self.has_tracks()) {
+        if !self.has_tracks() {
+            return ranks;
+        }
+
+        for track in TrackState::active(self) {
             let mut paid: Vec<Uid> = track.miners().filter(|uid| self.merit(*uid) > 0).collect();
             paid.sort_by_key(|uid| Reverse(self.merit(*uid)));
             ranks.extend(paid.into_iter().zip((1..=u64::MAX).rev()));
@@ -145,6 +149,7 @@ impl State {
             {
                 continue;
             }
+
             let merit = ranks.get(&uid).copied().unwrap_or_else(|| self.merit(uid));
             let key = (merit, participant.registered_at, uid);
             match self.submissions.get(&uid) {

@@ -36,6 +36,7 @@ impl State {
         let epoch = self.next_epoch();
         let max = self.hyperparameters().extensions.records_per_uid;
         inject!(RuleBug::RecordsUnlimited, max = u16::MAX);
+
         let stored = self.records.get(&key);
         let is_too_soon = stored.is_some_and(|record| record.epoch == epoch);
         inject!(RuleBug::RecordRewritten, is_too_soon = false);
@@ -45,6 +46,7 @@ impl State {
         if stored.is_none() && !value.is_empty() && self.records(uid).count() >= usize::from(max) {
             return Err(ExtensionRefusal::RecordLimit { max });
         }
+
         if value.is_empty() {
             self.records.remove(&key);
         } else {

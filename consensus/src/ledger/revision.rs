@@ -264,11 +264,14 @@ impl State {
                 return None;
             }
         }
+
         // New task params may name a new model, so the full delay applies even to the owner.
-        let delay = match is_owner_only && revision.task_params.is_none() {
-            true if closes_registration(&revision.changes) => OWNER_DELAY,
-            true => owner_delay(self),
-            false => self.hyperparameters().revision_delay,
+        let delay = if !is_owner_only || revision.task_params.is_some() {
+            self.hyperparameters().revision_delay
+        } else if closes_registration(&revision.changes) {
+            OWNER_DELAY
+        } else {
+            owner_delay(self)
         };
         inject!(
             RuleBug::PackageEarly,

@@ -25,6 +25,7 @@ impl State {
             return 0;
         }
         inject!(RuleBug::ScarcityIgnored, return 0);
+
         let rules = self.hyperparameters();
         let uids = (0..rules.max_allowed_uids).map(Uid::new);
         let is_vacant = |uid: &Uid| {
@@ -32,6 +33,7 @@ impl State {
         };
         let candidates = self.pruning_candidates();
         let free = uids.filter(is_vacant).count().saturating_add(candidates.idle());
+
         let reserve = usize::from((rules.max_allowed_uids / RESERVE_DIVISOR).max(1));
         let of_free = part(reserve.saturating_sub(free), reserve);
         match candidates.weakest() {
@@ -56,6 +58,7 @@ impl State {
         if scarcity == 0 {
             return (self.chain.difficulty, self.chain.burn_price);
         }
+
         let scale = |top: u128| {
             let scaled = top.saturating_mul(scarcity.saturating_pow(2)) / (FULL * FULL);
             u64::try_from(scaled).unwrap_or(u64::MAX)

@@ -100,6 +100,7 @@ impl State {
         let overdue = members.filter(|(uid, _)| self.is_overdue(*uid));
         let overdue: BTreeSet<_> =
             overdue.map(|(uid, member)| (self.last_present(uid), uid, member.stake)).collect();
+
         let total = self.committee_stake().get();
         let mut unseated = 0_u64;
         for (_, uid, stake) in overdue {
@@ -139,6 +140,7 @@ impl State {
             least = rules.stake_threshold.get().max(1);
         }
         inject!(RuleBug::DustReserved, least = 1);
+
         if rules.extensions.committee.absence_epochs > 0 {
             let staked = self.participants().filter(|(_, other)| other.stake_weight() >= least);
             let ranked: BTreeSet<_> =
@@ -184,11 +186,13 @@ impl State {
         if self.is_admitted(uid) {
             return Err(ExtensionRefusal::AlreadyAdmitted);
         }
+
         let voters = self.eligible_voters();
         self.change_seat(uid, |seat| {
             seat.approvals.insert(by);
             seat.approvals.retain(|coldkey| voters.contains(coldkey));
         });
+
         let support = self.admission_support(uid).get();
         let total = self.committee_stake().get();
         let is_approved = support.saturating_mul(3) > total.saturating_mul(2);

@@ -43,9 +43,12 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     for item in candidates.iter().filter(|item| admissible(state, item).is_ok()) {
         pool.add(state, item);
     }
+
     let at_stake = state.at_stake();
     let mut chosen = pool.evidence(&at_stake);
     chosen.extend(pool.weights());
+
+    // Each group is capped, and accounts get what is left of the limit on operations.
     let mut operations = pool.registrations();
     operations.extend(pool.registry(state));
     operations.extend(pool.heartbeats(state));
@@ -55,6 +58,7 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     let capacity = limits::LIST_OPERATIONS.saturating_sub(operations.len());
     operations.extend(pool.account_operations(state, capacity));
     chosen.append(&mut operations);
+
     let ids: BTreeSet<&ItemId> = chosen.iter().collect();
     let fitting = required(candidates.iter().filter(|item| ids.contains(&item.id())));
     chosen.retain(|id| fitting.contains(id));
@@ -70,6 +74,7 @@ pub fn propose_items(state: &State, demanded: &[Item], pool: &[Item]) -> Vec<Ite
     let mut counts = KindCounts::default();
     let mut ids: BTreeSet<ItemId> =
         within_capacity(demanded, &mut counts).into_iter().map(Item::id).collect();
+
     let known: BTreeMap<ItemId, &Item> = pool.iter().map(|item| (item.id(), item)).collect();
     for id in select(state, pool) {
         let Some(item) = known.get(&id) else { continue };
@@ -94,6 +99,7 @@ fn round_robin<K: Ord, R: Ord>(
         queues.iter().map(|(key, queue)| (Reverse(ranks.get(key)), key, queue)).collect();
     signers.sort_unstable_by_key(|(rank, key, _)| (*rank, *key));
     let mut waiting: Vec<_> = signers.into_iter().map(|(_, _, queue)| queue.values()).collect();
+
     let mut chosen = Vec::new();
     while chosen.len() < capacity {
         let before = chosen.len();
@@ -104,6 +110,12 @@ fn round_robin<K: Ord, R: Ord>(
         }
     }
     chosen
+}
+
+/// Stores `value` under `key`, unless a lower one is there. The order of the calls has no effect.
+fn keep_lowest<K: Ord, V: Ord + Copy>(map: &mut BTreeMap<K, V>, key: K, value: V) {
+    let entry = map.entry(key).or_insert(value);
+    *entry = value.min(*entry);
 }
 
 /// Admissible items, grouped by kind and indexed for selection.
@@ -128,15 +140,11 @@ impl Pool {
     fn add(&mut self, state: &State, item: &Item) {
         let id = item.id();
         if let Some((key, seq)) = VersionKey::of(item) {
-            let best = (Reverse(seq), id);
-            let entry = self.weights.entry(key).or_insert(best);
-            *entry = best.min(*entry);
+            keep_lowest(&mut self.weights, key, (Reverse(seq), id));
         }
         match item.body() {
             Body::Evidence(evidence) => {
-                let best = (!evidence.slashes(), id);
-                let entry = self.evidence.entry(*evidence.offender()).or_insert(best);
-                *entry = best.min(*entry);
+                keep_lowest(&mut self.evidence, *evidence.offender(), (!evidence.slashes(), id));
             }
             Body::RegistryOp(op) => self.add_operation(state, id, op),
             _ => {}
@@ -145,43 +153,26 @@ impl Pool {
 
     fn add_operation(&mut self, state: &State, id: ItemId, op: &RegistryOp) {
         let signer = Hotkey::new(op.signer);
-        match &op.operation {
-            Operation::ObserveRegistry { point } => {
-                let entry = self.observations.entry(signer).or_insert((id, *point));
-                *entry = (id, *point).min(*entry);
-            }
-            Operation::ProvideRegistry { registry } => {
-                let entry = self.snapshots.entry(registry.digest()).or_insert(id);
-                *entry = id.min(*entry);
-            }
-            operation if operation.is_heartbeat() => {
-                let entry = self.heartbeats.entry(signer).or_insert(id);
-                *entry = id.min(*entry);
-            }
-            operation => {
-                if let Some(registration) = Registration::of(op) {
-                    let best = (registration.work(state.subnet()), id);
-                    let entry = self.registrations.entry(signer).or_insert(best);
-                    *entry = best.min(*entry);
-                    return;
-                }
-                if let Some(link) = operation.as_link() {
-                    // One link operation per participant, queued after its other operations.
-                    let queue = self.hotkeys.entry(state.link_subject(signer, link)).or_default();
-                    let entry = queue.entry(u64::MAX).or_insert(id);
-                    *entry = id.min(*entry);
-                    return;
-                }
-                // If two operations share a nonce, only the lower id is executed, so only it is
-                // listed.
-                let queue = if operation.is_of_hotkey() {
-                    self.hotkeys.entry(signer).or_default()
-                } else {
-                    self.accounts.entry(Coldkey::new(op.signer)).or_default()
-                };
-                let entry = queue.entry(op.nonce).or_insert(id);
-                *entry = id.min(*entry);
-            }
+        if let Operation::ObserveRegistry { point } = &op.operation {
+            keep_lowest(&mut self.observations, signer, (id, *point));
+        } else if let Operation::ProvideRegistry { registry } = &op.operation {
+            keep_lowest(&mut self.snapshots, registry.digest(), id);
+        } else if op.operation.is_heartbeat() {
+            keep_lowest(&mut self.heartbeats, signer, id);
+        } else if let Some(registration) = Registration::of(op) {
+            keep_lowest(&mut self.registrations, signer, (registration.work(state.subnet()), id));
+        } else if let Some(link) = op.operation.as_link() {
+            // One link operation per participant, queued after its other operations.
+            let queue = self.hotkeys.entry(state.link_subject(signer, link)).or_default();
+            keep_lowest(queue, u64::MAX, id);
+        } else {
+            let queue = if op.operation.is_of_hotkey() {
+                self.hotkeys.entry(signer).or_default()
+            } else {
+                self.accounts.entry(Coldkey::new(op.signer)).or_default()
+            };
+            // If two operations share a nonce, only the lower id is executed, so only it is listed.
+            keep_lowest(queue, op.nonce, id);
         }
     }
 
@@ -200,6 +191,7 @@ impl Pool {
                 *stake = stake.saturating_add(member.stake.get().into());
             }
         }
+
         observation_ids.sort_unstable();
         let observation_ids =
             observation_ids.into_iter().map(|(_, id)| id).take(limits::LIST_OBSERVATIONS);

@@ -43,6 +43,7 @@ impl State {
         if min_share == 0 {
             return None;
         }
+
         let stakes =
             self.participants().map(|(_, participant)| u128::from(participant.stake_weight()));
         let needed = stakes.fold(0, u128::saturating_add).saturating_mul(min_share.into());
@@ -53,9 +54,11 @@ impl State {
                 participant.is_member() && has_enough(participant.stake_weight())
             })
             .collect();
+
         // Later entries overwrite earlier ones in the map, so the largest validator goes last.
         validators.sort_by_key(|(_, validator)| validator.stake_weight());
         inject!(RuleBug::GatewayOfSmallest, validators.reverse());
+
         let gateways = validators
             .iter()
             .flat_map(|(uid, _)| self.gateways(*uid).into_iter().map(|gateway| (gateway, *uid)));

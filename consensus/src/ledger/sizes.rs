@@ -224,6 +224,7 @@ fn by_priority<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
     // As in an inclusion list, the version that counts has the highest `seq`, then the lowest id.
     let counts: BTreeSet<ItemId> =
         versions.values().filter_map(|ids| ids.first().map(|first| first.1)).collect();
+
     let priority = |item: &Item| {
         let id = item.id();
         let (rank, epoch) = match item.body() {

@@ -14,6 +14,7 @@ use ganglion_types::internal::inject;
 pub fn split(amount: u64, shares: &[u64]) -> Vec<u64> {
     // The sum fits in `u128`: it has at most 2^64 terms, each below 2^64.
     let total = shares.iter().fold(0_u128, |sum, share| sum.saturating_add(u128::from(*share)));
+
     let mut parts = Vec::with_capacity(shares.len());
     let mut remainders = Vec::with_capacity(shares.len());
     let mut left = amount;
@@ -30,6 +31,7 @@ pub fn split(amount: u64, shares: &[u64]) -> Vec<u64> {
     if total == 0 {
         return parts;
     }
+
     inject!(Bug::RemainderLost, return parts);
     let mut order: Vec<(Reverse<u128>, usize)> =
         remainders.into_iter().enumerate().map(|(at, rest)| (Reverse(rest), at)).collect();
@@ -43,6 +45,7 @@ pub fn split(amount: u64, shares: &[u64]) -> Vec<u64> {
             order.reverse();
         }
     });
+
     for (_, at) in order.into_iter().take(units) {
         if let Some(part) = parts.get_mut(at) {
             *part = part.saturating_add(1);

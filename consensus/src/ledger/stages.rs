@@ -134,6 +134,7 @@ impl Stage {
             let theirs = theirs.cloned();
             Some(StageDifference { number: self.number, key: key.to_vec(), ours, theirs })
         };
+
         loop {
             match (ours.peek(), others.peek()) {
                 (None, None) => return None,
@@ -167,10 +168,12 @@ pub fn stages(state: &State, result: &EpochResult) -> Vec<Stage> {
         let own = own.into_iter().map(|((_, key), value)| (key, value)).collect();
         stages.push(Stage { number: table.number().into(), rows: own });
     }
+
     let header = (Vec::new(), result.header.to_bytes());
     let results =
         result.rows.iter().map(|row| (row.uid.get().to_be_bytes().to_vec(), row.to_bytes()));
     stages.push(Stage { number: RESULT, rows: std::iter::once(header).chain(results).collect() });
+
     let mut members: Vec<StageRow> = state
         .committee()
         .into_iter()

@@ -172,6 +172,7 @@ impl State {
         for ((_, hotkey, _), amount) in &self.unbonding {
             add(&mut staked, *hotkey, *amount);
         }
+
         let inherited =
             |(name, former): (&Hotkey, &Former)| Some((*name, *staked.get(&former.successor?)?));
         let inherited: Vec<(Hotkey, Rao)> = self.former.iter().filter_map(inherited).collect();
@@ -221,6 +222,7 @@ impl State {
         });
         let mut from: BTreeMap<Hotkey, Epoch> = liable.collect();
         from.extend(self.unbonding.keys().map(|(_, hotkey, _)| (*hotkey, Epoch::GENESIS)));
+
         let inherited =
             |(name, former): (&Hotkey, &Former)| Some((*name, *from.get(&former.successor?)?));
         let inherited: Vec<(Hotkey, Epoch)> = self.former.iter().filter_map(inherited).collect();
@@ -368,6 +370,7 @@ impl State {
         let Some(participant) = self.participant(uid).copied() else { return };
         let own = self.own_stake(uid);
         let delegating: Vec<Coldkey> = self.delegations(uid).map(|(coldkey, _)| coldkey).collect();
+
         self.refund_entering(participant.hotkey);
         for coldkey in delegating {
             self.end_delegation(uid, participant.hotkey, coldkey, epoch);
@@ -377,6 +380,7 @@ impl State {
         if !self.follows() {
             self.unbond(participant.hotkey, participant.coldkey, own, epoch);
         }
+
         // With an external registry the link is kept. Otherwise a slashed key could be replaced at
         // once.
         let ends_link = self.external.is_none();
@@ -384,6 +388,7 @@ impl State {
         if ends_link {
             self.move_link(&participant.hotkey, None);
         }
+
         self.clear_uid_data(uid);
         self.uids.remove(&participant.hotkey);
         if let Some(slot) = self.slots.get_mut(uid.index()) {

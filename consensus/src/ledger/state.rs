@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use ganglion_types::internal::inject;
-use ganglion_types::manifest::Violation;
+use ganglion_types::manifest::{GenesisParticipant, Violation};
 use ganglion_types::{
     Coldkey, Cut, CutId, Digest, Epoch, Hotkey, Hyperparameters, Manifest, Parameters, Rao, Role,
     SubnetId, TaskParams, Timing, Uid,
@@ -232,23 +232,8 @@ impl State {
         if !violations.is_empty() {
             return Err(violations);
         }
-        let slots: Vec<Option<Participant>> = manifest
-            .participants
-            .iter()
-            .map(|participant| {
-                let newcomer = Newcomer {
-                    hotkey: participant.hotkey,
-                    coldkey: participant.coldkey,
-                    role: participant.role,
-                    seed_tail: participant.seed_tail,
-                };
-                Some(Participant {
-                    stake: participant.stake,
-                    permit: participant.role == Role::Validator,
-                    ..Participant::newcomer(&newcomer, Epoch::GENESIS)
-                })
-            })
-            .collect();
+
+        let slots = genesis_slots(&manifest);
         let rules = &manifest.hyperparameters;
         let state = Self {
             subnet: manifest.subnet_id(),
@@ -294,6 +279,8 @@ impl State {
             slots,
             manifest,
         };
+
+        // The genesis cut commits to the state root, so its id is known only once all rows are.
         let mut state = state.inherit()?;
         state.head = state.build_genesis_cut().id();
         Ok(state)
@@ -580,6 +567,17 @@ impl State {
             }
         }
     }
+}
+
+/// Builds the genesis participants, in the manifest's order. Every validator has a permit.
+fn genesis_slots(manifest: &Manifest) -> Vec<Option<Participant>> {
+    let slots = manifest.participants.iter().map(|participant| {
+        let GenesisParticipant { hotkey, coldkey, role, stake, seed_tail } = *participant;
+        let newcomer = Newcomer { hotkey, coldkey, role, seed_tail };
+        let permit = role == Role::Validator;
+        Some(Participant { stake, permit, ..Participant::newcomer(&newcomer, Epoch::GENESIS) })
+    });
+    slots.collect()
 }
 
 /// Builds the genesis accounts. Every participant's coldkey gets one, so that it can send

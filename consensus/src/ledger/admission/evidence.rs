@@ -25,6 +25,7 @@ fn admit_slashing(state: &State, evidence: &Evidence) -> Result<(), Inadmissible
     if epoch > closing || epoch.get().saturating_add(unbonding) < closing.get() {
         return Err(Inadmissible::EvidenceEpoch { epoch, closing, unbonding });
     }
+
     let hotkey = *evidence.offender();
     if state.was_slashed(&hotkey) {
         return Err(Inadmissible::AlreadySlashed { hotkey });
@@ -53,6 +54,7 @@ pub(in crate::ledger) fn forfeiture(state: &State, evidence: &Evidence) -> Optio
     if !state.is_liable_for(offender, epoch) {
         return None;
     }
+
     let mechid = u16::try_from(evidence.round()).ok()?;
     let key = CommitKey { uid, mechid, epoch };
     let updated =

@@ -3,7 +3,7 @@
 use ganglion_types::internal::Rules;
 use ganglion_types::link::{LINK_EPOCHS, LinkOp};
 use ganglion_types::op::PowChallenge;
-use ganglion_types::{Coldkey, Epoch, ExtensionOp, Hotkey, RegistryOp};
+use ganglion_types::{Coldkey, Digest, Epoch, ExtensionOp, Hotkey, RegistryOp};
 
 use super::super::receipt::ExtensionRefusal;
 use super::super::seats::HEARTBEAT_EPOCHS;
@@ -57,43 +57,49 @@ pub(super) fn admit_extension(
     extension: &ExtensionOp,
 ) -> Result<(), Inadmissible> {
     let rules = state.hyperparameters().extensions;
-    let refuse = |refusal| Err(Inadmissible::Extension(refusal));
     let coldkey = Coldkey::new(op.signer);
-    let ExtensionOp::Submit { commitment, size, pow_nonce } = *extension else {
-        return match extension {
-            ExtensionOp::Admit { .. } | ExtensionOp::Revoke { .. }
-                if !state.may_approve(&coldkey) =>
-            {
-                Err(Inadmissible::NoVoice { coldkey })
-            }
-            ExtensionOp::Admit { .. } => {
-                require(rules.committee.approval, ExtensionRefusal::NoApproval)
-            }
-            ExtensionOp::Restake { .. } if state.follows() => {
-                Err(Inadmissible::RegisteredElsewhere)
-            }
-            ExtensionOp::Restake { .. } => {
-                require(rules.rewards.restaking, ExtensionRefusal::NoRestaking)
-            }
-            ExtensionOp::Withdraw { .. } => {
-                require(state.rules() >= Rules::V2, ExtensionRefusal::OldRules)
-            }
-            ExtensionOp::Revoke { .. } => admit_revoke(state),
-            ExtensionOp::SetTrack { .. } => require(state.has_tracks(), ExtensionRefusal::NoTrack),
-            ExtensionOp::ReviseTracks { .. } if !state.may_propose(&coldkey) => {
-                Err(Inadmissible::NoVoice { coldkey })
-            }
-            ExtensionOp::ReviseTracks { effective, .. } => admit_tracks(state, *effective),
-            _ => require(rules.records_per_uid > 0, ExtensionRefusal::NoRecords),
-        };
-    };
-    let Some((competition, difficulty)) = rules.competition.zip(state.submission_difficulty())
-    else {
-        return refuse(ExtensionRefusal::NoCompetition);
-    };
-    if size > competition.max_bytes {
-        return refuse(ExtensionRefusal::SubmissionSize { size, max: competition.max_bytes });
+    match *extension {
+        ExtensionOp::Submit { commitment, size, pow_nonce } => {
+            admit_submission(state, op, commitment, size, pow_nonce)
+        }
+        ExtensionOp::Admit { .. } | ExtensionOp::Revoke { .. } if !state.may_approve(&coldkey) => {
+            Err(Inadmissible::NoVoice { coldkey })
+        }
+        ExtensionOp::Admit { .. } => {
+            require(rules.committee.approval, ExtensionRefusal::NoApproval)
+        }
+        ExtensionOp::Restake { .. } if state.follows() => Err(Inadmissible::RegisteredElsewhere),
+        ExtensionOp::Restake { .. } => {
+            require(rules.rewards.restaking, ExtensionRefusal::NoRestaking)
+        }
+        ExtensionOp::Withdraw { .. } => {
+            require(state.rules() >= Rules::V2, ExtensionRefusal::OldRules)
+        }
+        ExtensionOp::Revoke { .. } => admit_revoke(state),
+        ExtensionOp::SetTrack { .. } => require(state.has_tracks(), ExtensionRefusal::NoTrack),
+        ExtensionOp::ReviseTracks { .. } if !state.may_propose(&coldkey) => {
+            Err(Inadmissible::NoVoice { coldkey })
+        }
+        ExtensionOp::ReviseTracks { effective, .. } => admit_tracks(state, effective),
+        // Only `SetRecord` is left: links, heartbeats and `ByHotkey` have their own checks.
+        _ => require(rules.records_per_uid > 0, ExtensionRefusal::NoRecords),
     }
+}
+
+fn admit_submission(
+    state: &State,
+    op: &RegistryOp,
+    commitment: Digest,
+    size: u64,
+    pow_nonce: u64,
+) -> Result<(), Inadmissible> {
+    let competition = state.hyperparameters().extensions.competition;
+    let Some((competition, difficulty)) = competition.zip(state.submission_difficulty()) else {
+        return Err(Inadmissible::Extension(ExtensionRefusal::NoCompetition));
+    };
+    let max = competition.max_bytes;
+    require(size <= max, ExtensionRefusal::SubmissionSize { size, max })?;
+
     let hotkey = Hotkey::new(op.signer);
     let challenge =
         PowChallenge::for_submission(state.subnet(), &hotkey, op.nonce, &commitment, size);

@@ -22,6 +22,7 @@ pub(in crate::ledger) fn admit_operation(
     {
         return Err(Inadmissible::NoTaskParams);
     }
+
     let valid_until = op.valid_until;
     let epoch = state.next_epoch();
     if valid_until < epoch {
@@ -31,6 +32,8 @@ pub(in crate::ledger) fn admit_operation(
     if valid_until > latest {
         return Err(Inadmissible::TooFarAhead { valid_until, latest });
     }
+
+    // These operations use no nonce. A short validity limits their replay instead.
     if op.operation.is_of_registry() {
         return admit_observation(state, op);
     }
@@ -40,6 +43,7 @@ pub(in crate::ledger) fn admit_operation(
     if op.operation.is_heartbeat() {
         return admit_heartbeat(state, op);
     }
+
     if state.follows() && changes_registry(&op.operation) {
         return Err(Inadmissible::RegisteredElsewhere);
     }
@@ -49,6 +53,7 @@ pub(in crate::ledger) fn admit_operation(
         }
         return admit_registration(state, &registration);
     }
+
     if op.operation.is_of_hotkey() {
         admit_hotkey(state, op)?;
     } else {
@@ -92,6 +97,7 @@ fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible>
         Operation::ObserveRegistry { point } => (point.height, true),
         _ => return Ok(()),
     };
+
     if op.nonce != 0 {
         return Err(Inadmissible::RegistrationNonce);
     }
@@ -102,11 +108,13 @@ fn admit_observation(state: &State, op: &RegistryOp) -> Result<(), Inadmissible>
     if op.valid_until > latest {
         return Err(Inadmissible::TooFarAhead { valid_until: op.valid_until, latest });
     }
+
     let hotkey = Hotkey::new(op.signer);
     let member = state.uid_of(&hotkey).and_then(|uid| state.participant(uid));
     if !member.is_some_and(Participant::is_member) {
         return Err(Inadmissible::NoSeat { hotkey });
     }
+
     match state.external().map(|external| external.point.height) {
         Some(last) if height <= last => Err(Inadmissible::OldRegistry { height, last }),
         _ => Ok(()),
@@ -158,6 +166,7 @@ fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<
     if !hotkeys_vote(state) {
         return refuse(ExtensionRefusal::NoHotkeyVotes);
     }
+
     let signer = state.uid_of(hotkey).and_then(|uid| state.participant(uid));
     match inner {
         // A proposer that has left the committee can still withdraw, as a coldkey can.
@@ -283,6 +292,7 @@ impl Registration {
 fn admit_registration(state: &State, registration: &Registration) -> Result<(), Inadmissible> {
     admit_new_participant(state)?;
     admit_tail(registration.role, registration.seed_tail.as_ref())?;
+
     let hotkey = registration.hotkey;
     if let Some(uid) = state.uid_of(&hotkey) {
         return Err(Inadmissible::AlreadyRegistered { hotkey, uid });
@@ -294,6 +304,7 @@ fn admit_registration(state: &State, registration: &Registration) -> Result<(), 
     if state.is_full() {
         return Err(Inadmissible::Full { max: state.hyperparameters().max_allowed_uids });
     }
+
     if !state.registration_cuts().any(|cut| cut == registration.prev) {
         return Err(Inadmissible::StaleWork { prev: registration.prev });
     }
@@ -301,6 +312,7 @@ fn admit_registration(state: &State, registration: &Registration) -> Result<(), 
     if !registration.challenge(state.subnet()).is_solved_by(registration.pow_nonce, difficulty) {
         return Err(Inadmissible::LittleWork { difficulty });
     }
+
     admit_key("hotkey", hotkey.as_bytes())?;
     admit_key("coldkey", registration.coldkey.as_bytes())
 }

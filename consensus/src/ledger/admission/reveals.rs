@@ -17,12 +17,15 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
     let uid = state.uid_of(&hotkey).ok_or(missing)?;
     let key = CommitKey { uid, mechid, epoch };
     let commit = state.commit(&key).ok_or(Inadmissible::NoCommit { uid, mechid, epoch })?;
+
     if reveal.committer != commit.hotkey {
         return Err(Inadmissible::Committer { named: reveal.committer, expected: commit.hotkey });
     }
     if reveal.commitment(state.subnet()) != commit.commitment {
         return Err(Inadmissible::Commitment { expected: commit.commitment });
     }
+
+    // The commit's `marks` decide the form, because a revision may have changed them since.
     if commit.marks > 0 {
         admit_sheet(state, reveal, commit.marks)
             .map_err(|reason| Inadmissible::Sheet { reason })?;
@@ -37,6 +40,7 @@ pub(super) fn admit_reveal(state: &State, reveal: &WeightReveal) -> Result<(), I
         let reason = DecodeError::field("sheet", "must be empty in an epoch without marking");
         return Err(Inadmissible::Sheet { reason });
     }
+
     // Use the seed stored with the commit, because the signer may have started a new chain since.
     if !seed::leads_to(&reveal.task_preimage, epoch, &commit.seed, commit.seed_epoch) {
         return Err(wrong_preimage(commit.seed_epoch, epoch));
@@ -70,6 +74,7 @@ fn admit_sheet(state: &State, reveal: &WeightReveal, marks: u16) -> Result<(), D
             "must be empty, because the sheet gives the weights",
         ));
     }
+
     let sheet = Sheet::decode(committed_sheet(reveal)?)?;
     let batch_size = usize::try_from(state.manifest().task.batch_size).unwrap_or(usize::MAX);
     if sheet.own.is_some_and(|own| own.iter().len() != batch_size) {

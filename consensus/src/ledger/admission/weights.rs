@@ -48,10 +48,12 @@ fn admit_weights_or_commit<'a>(
     if mechid != 0 {
         return Err(Inadmissible::Mechanism { mechid });
     }
+
     let missing = Inadmissible::NotRegistered { hotkey: *hotkey };
     let uid = state.uid_of(hotkey).ok_or(missing.clone())?;
     let signer = state.participant(uid).ok_or(missing)?;
     admit_signer(state, uid, signer)?;
+
     let last = state.last_statement(uid);
     let wait = rules.weights_rate_limit;
     // The rate limit does not apply to a genesis validator that has never set weights.
@@ -146,9 +148,11 @@ impl RowRules {
     /// # Errors
     /// The first rule that the vector breaks.
     pub fn admit(&self, row: &[(u16, u16)]) -> Result<(), Inadmissible> {
+        // This comes first, because the checks of the uids below rely on the order.
         if !row.is_sorted_by(|a, b| a.0 < b.0) {
             return Err(Inadmissible::NotRising);
         }
+
         let Self { signer, count, least, limit } = *self;
         if let Some((uid, _)) = row.last().filter(|(uid, _)| *uid >= count) {
             return Err(Inadmissible::UidOutOfRange { uid: Uid::new(*uid), count });
@@ -159,6 +163,7 @@ impl RowRules {
         if row.len() < usize::from(least) {
             return Err(Inadmissible::TooFewWeights { entries: row.len(), least });
         }
+
         let largest = row.iter().map(|(_, value)| *value).max().unwrap_or(0);
         if largest != u16::MAX {
             return Err(Inadmissible::NotUpscaled { largest });

@@ -26,6 +26,8 @@ pub(in crate::ledger) fn redistribute(
     let earned = total(shares.iter().map(|share| share.mining));
     let part = if earned == 0 && is_reserved { TOTAL_INCENTIVE } else { earned };
     let Some(rules) = payout else { return part.saturating_sub(earned) };
+
+    // The burn uid's incentive and the `burn` fraction of the rest go to nobody.
     let burn_uid = rules.burn_uid;
     inject!(RuleBug::BurnUidPaid, burn_uid = None);
     let is_paid = |share: &Share| Some(share.uid) != burn_uid;
@@ -38,12 +40,14 @@ pub(in crate::ledger) fn redistribute(
     inject!(RuleBug::BurnIgnored, burn = 0);
     let kept = [MILLION.saturating_sub(burn), burn].map(u64::from);
     let kept = split(rest, &kept).first().copied().unwrap_or(0);
+
     let (prizes, proportional) =
         if rules.leader { prizes(track, &rules, kept, consensus) } else { (BTreeMap::new(), kept) };
     for (share, claim) in shares.iter_mut().zip(split(proportional, &incentives)) {
         let prize = if is_paid(share) { prizes.get(&share.uid) } else { None };
         share.mining = claim.saturating_add(prize.copied().unwrap_or(0));
     }
+
     part.saturating_sub(total(shares.iter().map(|share| share.mining)))
 }
 
@@ -62,10 +66,12 @@ fn prizes(
         // Nobody claims the amount, so it is burned.
         return (prizes, 0);
     };
+
     let mut shares = rules.shares.map(u64::from).to_vec();
     shares.push(u64::from(MILLION).saturating_sub(total(shares.iter().copied())));
     let mut parts = split(amount, &shares);
     let proportional = parts.pop().unwrap_or(0);
+
     // Validators do not run the submissions of former leaders, so those have no weight.
     let is_competition = state.hyperparameters().extensions.competition.is_some();
     let former = track.share_holders().chain(std::iter::repeat(None));

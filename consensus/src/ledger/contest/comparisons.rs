@@ -27,6 +27,7 @@ pub(super) fn advance(state: &mut State, hold: u16, evaluations: &Evaluations) {
     for uid in state.track(TrackId::FIRST).on_trial() {
         let Some(mut trial) = state.submissions.get(&uid).cloned() else { continue };
         compare(state, uid, &mut trial, evaluations, state.margin());
+
         match verdict(state, &trial, hold) {
             Some(false) => {
                 decide(state, uid, trial, false);
@@ -77,6 +78,7 @@ pub(super) fn compare(
             trial.tallies.entry(*validator).or_default().compare(*own, leader, margin);
         }
     }
+
     let tallies = || trial.tallies.iter();
     trial.epochs = median(state, tallies().map(|(uid, tally)| (*uid, tally.epochs))).unwrap_or(0);
     let lead = median(state, tallies().map(|(uid, tally)| (*uid, tally.mean())));
@@ -90,6 +92,7 @@ fn verdict(state: &State, trial: &Submission, hold: u16) -> Option<bool> {
     if trial.epochs >= hold {
         return Some(trial.lead > margin.cast_signed());
     }
+
     // A leader that is impaired for a while must not lose early to an entry that is worse than it
     // was in its own trial.
     let proven = state.leader().and_then(|reign| reign.scores).map(|scores| scores.own);
@@ -97,6 +100,7 @@ fn verdict(state: &State, trial: &Submission, hold: u16) -> Option<bool> {
     if is_best && has_quorum(state, trial, |tally| tally.is_clearly_ahead(margin)) {
         return Some(true);
     }
+
     let is_lost = match state.leader() {
         Some(_) => has_quorum(state, trial, |tally| tally.is_clearly_behind(margin)),
         None => has_quorum(state, trial, |tally| tally.epochs >= SURE && tally.own == 0),

@@ -30,6 +30,7 @@ impl Outage {
             self.missed = self.missed.saturating_add(1);
             return average::fold(average, 0, alpha);
         }
+
         let (before, missed) = self.end();
         // A brief failure must not use up the excuse for a much longer one.
         let is_due = self.owed == 0 || missed > self.excused.saturating_mul(2);
@@ -40,10 +41,12 @@ impl Outage {
             }
             return average::fold(average, score, alpha);
         }
+
         // Long enough for the averages to settle and for a better miner to complete a streak.
         let settling = MILLION.saturating_mul(8).checked_div(alpha).unwrap_or(0);
         self.owed = u32::from(hold).saturating_mul(4).saturating_add(settling);
         self.excused = missed;
+
         // The old average alone would leave the leader behind rivals whose averages were rising.
         let assumed = score.max(before / 1_000);
         let restored = (0..missed).fold(before, |value, _| average::fold(value, assumed, alpha));
@@ -71,6 +74,7 @@ impl State {
             return None;
         }
         inject!(RuleBug::OutageNotExcused, return None);
+
         let hold = self.hyperparameters().extensions.leader_rule()?.hold;
         let track = self.track_of(miner);
         let mut outage = self.lead_mut(track).outages.remove(&validator).unwrap_or_default();

@@ -263,6 +263,7 @@ impl State {
                 reign.uid = None;
             }
         }
+
         let status = self.submission_status(uid);
         inject!(RuleBug::FrozenReplaced, status = None);
         if let Some(status) = status
@@ -272,6 +273,7 @@ impl State {
                 is_leading: status == SubmissionStatus::Leading,
             });
         }
+
         let mut submission = Submission::queued(author, commitment, size, self.next_epoch());
         submission.is_kept_as_winner = self.rules() >= Rules::V3;
         if self.rules() >= Rules::V4 && status == Some(SubmissionStatus::Lost) {
@@ -289,6 +291,7 @@ impl State {
         let next = self.next_epoch().next();
         let trials = usize::from(rules.trials);
         let version = self.rules();
+
         let mut may_run = true;
         for (position, uid) in self.track(track).queue().into_iter().enumerate() {
             let Some(submission) = self.submissions.get_mut(&uid) else { continue };
@@ -298,6 +301,7 @@ impl State {
                 inject!(RuleBug::FetchTimeSkipped, wait = 0);
                 submission.starts.get_or_insert(Epoch::new(next.get().saturating_add(wait)));
             }
+
             let is_due = submission.starts.is_some_and(|starts| starts <= next);
             // Trials start in queue order: a submission that is not due holds back all later ones.
             may_run &= position < trials && is_due;

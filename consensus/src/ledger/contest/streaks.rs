@@ -65,14 +65,15 @@ pub(super) fn advance(state: &mut State, id: TrackId, rules: &PayoutRules, conse
     let margin = track.margin();
     inject!(RuleBug::MarginIgnored, margin = 0);
     let threshold = u64::from(leader).saturating_mul(MILLION.saturating_add(margin).into());
-    let is_ahead =
-        |uid: &Uid| u64::from(weight(consensus, *uid)).saturating_mul(MILLION.into()) > threshold;
-    let longer = |uid| {
-        let epochs = track.streaks().get(&uid).map_or(0, |streak| streak.epochs);
-        (uid, Streak { epochs: epochs.saturating_add(1), lead: lead_of(track, consensus, uid) })
-    };
+
     // Rebuilding the map ends the streak of every miner that is not ahead in this epoch.
-    let streaks: BTreeMap<_, _> = rivals(track, consensus).filter(is_ahead).map(longer).collect();
+    let mut streaks = BTreeMap::new();
+    for uid in rivals(track, consensus) {
+        if u64::from(weight(consensus, uid)).saturating_mul(MILLION.into()) > threshold {
+            let epochs = track.streaks().get(&uid).map_or(0, |old| old.epochs).saturating_add(1);
+            streaks.insert(uid, Streak { epochs, lead: lead_of(track, consensus, uid) });
+        }
+    }
     inject!(
         RuleBug::StreakKept,
         streaks = track.streaks().clone().into_iter().chain(streaks).collect()

@@ -35,6 +35,7 @@ pub(super) fn advance(state: &mut State, rules: &PayoutRules, evaluations: &Eval
         count(state, *uid, evaluations, cap);
     }
     update_leader_score(state, evaluations);
+
     let hold = rules.hold;
     inject!(RuleBug::TrialDecidedEarly, hold = hold.saturating_sub(1));
     let mut terms = Terms { is_first: true, hold, cap };
@@ -78,6 +79,7 @@ fn count(state: &mut State, uid: Uid, evaluations: &Evaluations, cap: i32) {
     if !state.is_majority(evaluators.clone().map(|(validator, _)| *validator)) {
         return;
     }
+
     let has_scores = state.rules() >= Rules::V2;
     let working = evaluators.clone().filter(|(_, evaluation)| evaluation.score(leader) > 0);
     if has_scores && leader.is_some() && !state.is_majority(working.map(|(uid, _)| *uid)) {
@@ -89,6 +91,7 @@ fn count(state: &mut State, uid: Uid, evaluations: &Evaluations, cap: i32) {
             return;
         }
     }
+
     for (validator, evaluation) in evaluators {
         let scores = (evaluation.score(Some(uid)), evaluation.score(leader));
         let lead = if has_scores {
@@ -102,6 +105,7 @@ fn count(state: &mut State, uid: Uid, evaluations: &Evaluations, cap: i32) {
         let lead = lead.min(cap).max(cap.saturating_neg());
         trial.tallies.entry(*validator).or_default().add(lead, scores);
     }
+
     trial.epochs = trial.epochs.saturating_add(1);
     let leads = trial.tallies.iter().map(|(uid, tally)| (*uid, tally.mean()));
     trial.lead = median(state, leads).unwrap_or(cap.saturating_neg());
@@ -196,6 +200,7 @@ impl State {
                 competition.keep_loaded,
             ))
         };
+
         let is_same = self.rules() == before.rules()
             && limits(self) == limits(before)
             && self.track(track).params() == before.track(track).params();
@@ -206,6 +211,7 @@ impl State {
         if is_same || self.rules() < Rules::V2 {
             return;
         }
+
         inject!(RuleBug::RevisionKeepsTallies, return);
         let lead = self.lead_mut(track);
         lead.streaks.clear();

@@ -3,8 +3,8 @@
 use ganglion_types::extensions::MILLION;
 use ganglion_types::internal::{Rules, inject};
 
-use super::super::external::stake_of;
 use super::super::state::State;
+use super::comparisons::has_quorum;
 use super::{Submission, Tally};
 
 /// A submission is clearly behind once it has lost as much as this many failed epochs.
@@ -45,25 +45,22 @@ pub(super) struct Terms {
 /// Whether the submission has won; `None` while its trial goes on.
 pub(super) fn verdict(state: &State, trial: &Submission, terms: Terms) -> Option<bool> {
     let is_due = terms.is_first && trial.epochs >= terms.hold;
-    let total = u128::from(state.committee_stake().get());
-    let stake = |holds: &dyn Fn(&Tally) -> bool| {
-        let members = trial.tallies.iter().filter(|(_, tally)| holds(tally));
-        stake_of(members.map(|(uid, _)| state.voting_stake(*uid)))
-    };
-    let half = |holds: &dyn Fn(&Tally) -> bool| stake(holds).saturating_mul(2) > total;
     let margin = state.margin();
     let bound = i64::from(terms.cap).saturating_mul(-BEHIND_EPOCHS);
+
     if state.rules() < Rules::V2 {
         let has_won = is_due && trial.lead > margin.cast_signed();
-        return (is_due || half(&|tally| tally.sum <= bound)).then_some(has_won);
+        let is_over = is_due || has_majority(state, trial, |tally| tally.sum <= bound);
+        return is_over.then_some(has_won);
     }
+
     let power = state.manifest().task.score_power;
     if is_due {
-        return Some(half(&|tally| tally.approves(margin, power)));
+        return Some(has_majority(state, trial, |tally| tally.approves(margin, power)));
     }
+
     let is_clear = |has_won: bool| {
-        let sure = stake(&|tally| tally.confident_verdict(margin, power) == Some(has_won));
-        sure.saturating_mul(3) > total.saturating_mul(2)
+        has_quorum(state, trial, |tally| tally.confident_verdict(margin, power) == Some(has_won))
     };
     // A leader that is impaired for a while must not lose early to an entry that is worse than it
     // was in its own trial.
@@ -74,7 +71,15 @@ pub(super) fn verdict(state: &State, trial: &Submission, terms: Terms) -> Option
     if may_win && is_clear(true) {
         return Some(true);
     }
-    (is_clear(false) || half(&|tally| tally.is_behind(bound))).then_some(false)
+
+    let is_lost = is_clear(false) || has_majority(state, trial, |tally| tally.is_behind(bound));
+    is_lost.then_some(false)
+}
+
+/// Whether `holds` is true of the tallies of members with over half of the stake.
+fn has_majority(state: &State, trial: &Submission, holds: impl Fn(&Tally) -> bool) -> bool {
+    let members = trial.tallies.iter().filter(|(_, tally)| holds(tally));
+    state.is_majority(members.map(|(uid, _)| *uid))
 }
 
 fn square(value: i128) -> i128 {

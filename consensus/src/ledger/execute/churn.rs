@@ -1,14 +1,12 @@
-//! End-of-epoch processing: applies bounded stake churn, releases unbonded amounts and removes
-//! empty accounts.
+//! Step 11: applies bounded stake churn, releases unbonded amounts and removes empty accounts.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::internal::inject;
 use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
 
 use super::super::split::split;
 use super::super::stake::{add, take};
-use super::super::state::Participant;
 use super::Execution;
 
 impl Execution {
@@ -17,17 +15,22 @@ impl Execution {
     /// accounts.
     pub(super) fn churn(&mut self) {
         self.state.refund_excess();
+
+        // Both directions use this one capacity, so entering stake does not let more leave.
         let capacity = self.state.churn_capacity().get();
         inject!(Bug::ChurnUnbounded, capacity = u64::MAX);
         for ((hotkey, coldkey), amount) in pro_rata(&self.state.entering, capacity) {
             self.activate_stake(hotkey, coldkey, amount);
         }
+
         // The stake of evicted delegators has already left in this epoch, bypassing the queue.
         let capacity = capacity.saturating_sub(self.displaced.get());
         for ((uid, coldkey), amount) in pro_rata(&self.state.leaving, capacity) {
             self.withdraw_stake(uid, coldkey, amount);
         }
+
         self.release();
+
         self.remove_expired_hotkeys();
         self.state.remove_ended_links();
         self.close_accounts();
@@ -61,6 +64,7 @@ impl Execution {
         if empty.is_empty() {
             return;
         }
+
         for (_, participant) in state.participants() {
             empty.remove(&participant.coldkey);
         }
@@ -70,6 +74,7 @@ impl Execution {
         for coldkey in delegating.chain(entering).chain(unbonding) {
             empty.remove(coldkey);
         }
+
         for coldkey in empty {
             state.accounts.remove(&coldkey);
         }
@@ -91,11 +96,10 @@ impl Execution {
     fn withdraw_stake(&mut self, uid: Uid, coldkey: Coldkey, amount: Rao) {
         let Some(participant) = self.state.participant(uid).copied() else { return };
         let rest = Rao::new(participant.stake.get().saturating_sub(amount.get()));
-        let other =
-            |(other, participant): (Uid, &Participant)| other != uid && participant.is_member();
-        if participant.is_member() && rest.is_zero() && !self.state.participants().any(other) {
+        if participant.is_member() && rest.is_zero() && !self.state.has_other_member(uid) {
             return;
         }
+
         if let Some(participant) = self.state.participant_mut(uid) {
             participant.stake = rest;
         }
@@ -124,7 +128,7 @@ const ZERO_COLDKEY: Coldkey = Coldkey::new([0; 32]);
 
 /// The part of each queued amount that moves in this epoch: all of it, or its proportional share of
 /// `capacity` if the total exceeds that.
-fn pro_rata<K: Copy>(waiting: &std::collections::BTreeMap<K, Rao>, capacity: u64) -> Vec<(K, Rao)> {
+fn pro_rata<K: Copy>(waiting: &BTreeMap<K, Rao>, capacity: u64) -> Vec<(K, Rao)> {
     let amounts: Vec<u64> = waiting.values().map(|amount| amount.get()).collect();
     // The amounts are part of the supply, so their sum is far below 2^64.
     let all = amounts.iter().fold(0_u64, |sum, amount| sum.saturating_add(*amount));

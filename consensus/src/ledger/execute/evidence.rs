@@ -6,6 +6,7 @@ use ganglion_types::internal::inject;
 use ganglion_types::{Coldkey, Evidence, Hotkey, ItemId, Rao, Uid};
 
 use super::super::admission::{Forfeiture, forfeiture};
+use super::super::epoch;
 use super::super::former::Former;
 use super::super::receipt::Outcome;
 use super::super::stake::{sum, take};
@@ -28,6 +29,7 @@ impl Execution {
             };
             self.receipts.insert(*id, outcome);
         }
+
         self.slash(all);
     }
 
@@ -54,6 +56,8 @@ impl Execution {
             let outcome = if by == *id { Outcome::Applied } else { Outcome::Superseded { by } };
             self.receipts.insert(*id, outcome);
         }
+
+        // Decide for all offenders at once, so that the order of their hotkeys does not matter.
         let offender_uids: BTreeSet<Uid> =
             offenders.keys().filter_map(|hotkey| self.state.uid_of(hotkey)).collect();
         let keep = !self.can_remove_members(&offender_uids);
@@ -85,12 +89,14 @@ impl Execution {
         let registered = self.state.uid_of(&hotkey);
         let member = |uid| self.state.participant(uid).is_some_and(Participant::is_member);
         let stays = keep && registered.is_some_and(member);
+
         let staked = registered.map_or(0, |uid| self.slash_stake(uid, fraction, stays));
         // External stake only counts for less until the next snapshot. Nothing leaves the supply.
         let staked = if self.state.follows() { 0 } else { staked };
         let waiting = self.slash_in_transit(hotkeys, fraction);
         let slashed = self.state.chain.slashed.get().saturating_add(staked);
         self.state.chain.slashed = Rao::new(slashed.saturating_add(waiting));
+
         if !stays && let Some(uid) = registered {
             self.state.vacate(uid, self.epoch);
         }
@@ -109,6 +115,7 @@ impl Execution {
             // seat.
             kept.retain(|uid| self.state.participant(*uid).is_some_and(Participant::is_member));
         }
+
         if self.can_remove_members(&kept) {
             for uid in kept {
                 self.state.vacate(uid, self.epoch);
@@ -127,11 +134,13 @@ impl Execution {
             take(&mut state.delegations, &(uid, coldkey), Rao::new(part));
             total = total.saturating_add(part);
         }
+
         // Leaving amounts are part of this stake, so they shrink by the same fraction.
         for (_, amount) in state.leaving.iter_mut().filter(|(key, _)| key.0 == uid) {
             *amount = after_slash(*amount, fraction);
         }
         state.leaving.retain(|_, amount| !amount.is_zero());
+
         let Some(participant) = state.participant_mut(uid) else { return 0 };
         let stake = participant.stake.get();
         let maximum = if stays { stake.saturating_sub(1) } else { stake };
@@ -169,8 +178,7 @@ struct Offender {
 
 /// `amount * fraction / 65535` rao, rounded down.
 fn slashed_part(amount: Rao, fraction: u16) -> u64 {
-    let product = u128::from(amount.get()).saturating_mul(fraction.into());
-    product.checked_div(65_535).and_then(|part| u64::try_from(part).ok()).unwrap_or(0)
+    epoch::fraction(amount.get(), fraction.into())
 }
 
 /// Returns `amount` minus `fraction / 65535` of it. The subtracted part is rounded down.

@@ -37,6 +37,7 @@ impl Execution {
         if role == Role::Validator && was != Some(role) {
             self.state.withdraw_miner(uid);
         }
+
         let epoch = self.epoch;
         if let Some(participant) = self.state.participant_mut(uid) {
             participant.role = role;
@@ -62,6 +63,7 @@ impl Execution {
         if let Some(again) = self.state.earliest_rotation(from) {
             return Err(Failure::TooSoon { again });
         }
+
         let nonce = first_nonce(self.epoch);
         if let Some(participant) = self.state.participant_mut(uid) {
             // Restart the nonces, so that operations from an earlier membership of `to` cannot be
@@ -71,11 +73,14 @@ impl Execution {
         }
         self.state.uids.remove(from);
         self.state.uids.insert(*to, uid);
+
         let waiting = std::mem::take(&mut self.state.entering);
         let moved = |((hotkey, coldkey), amount)| {
             ((if hotkey == *from { *to } else { hotkey }, coldkey), amount)
         };
         self.state.entering = waiting.into_iter().map(moved).collect();
+
+        // The successor stays liable, so that rotating is no escape from slashing.
         self.state.pass_on_liability(from, *to);
         self.state.former.insert(*from, Former { successor: Some(*to), epoch: self.epoch });
         inject!(RuleBug::LinkLostInRotation, return Ok(()));
@@ -97,13 +102,8 @@ impl Execution {
     }
 
     fn check_not_last_member(&self, uid: Uid, hotkey: Hotkey) -> Result<(), Failure> {
-        let member =
-            |uid| self.state.participant(uid).is_some_and(|participant| participant.is_member());
-        let others = || {
-            self.state
-                .participants()
-                .any(|(other, participant)| other != uid && participant.is_member())
-        };
-        if member(uid) && !others() { Err(Failure::LastMember { hotkey }) } else { Ok(()) }
+        let is_member = self.state.participant(uid).is_some_and(Participant::is_member);
+        let is_last = is_member && !self.state.has_other_member(uid);
+        if is_last { Err(Failure::LastMember { hotkey }) } else { Ok(()) }
     }
 }

@@ -1,6 +1,6 @@
 //! Executes one epoch of the ledger: applies the items of a cut to produce the next state.
 //!
-//! Each step in the order of execution (`docs/spec/ledger.md`) has its own file.
+//! [`execute`] lists the steps and the reasons for their order. The submodules implement them.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -157,6 +157,9 @@ impl Executed {
 /// This is a pure function, and neither the order of `items` nor duplicates affect it. The caller
 /// must have verified the signatures.
 ///
+/// The order of the steps is part of consensus, because changing it changes the roots. They are
+/// numbered as in `docs/spec/ledger.md`, "Order of execution".
+///
 /// # Errors
 /// `ExecuteError::Inadmissible` names the inadmissible item with the lowest id. The other errors
 /// indicate a broken ledger invariant, which no input is known to cause.
@@ -174,33 +177,58 @@ impl Executed {
 /// }
 /// ```
 pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, ExecuteError> {
+    // Admissibility depends only on the previous state, so no item can make another inadmissible.
+    // An item that conflicts with an earlier step gets a receipt that says so.
     let inputs = Inputs::sort(state, items)?;
     let mut run = Execution::new(state, time);
+
+    // Step 1: penalties. They come first, so that an offender that loses its uid can no longer set
+    // weights, be paid or rotate its hotkey.
     run.apply_evidence(&inputs.evidence);
+
+    // Steps 2 and 3: the weights that Yuma runs on. Reveals precede commits, which record the seed
+    // that a reveal advances. They precede expiry, so that a reveal in its last cut still counts.
     run.reveal(&inputs.reveals);
     run.set_weights(&inputs.weights);
     run.commit(&inputs.commits);
     run.expire();
     run.compare_sheets(state);
+
+    // Steps 4 and 5: absence, Yuma and the emission. A heartbeat in this cut still saves a permit.
+    // Members are unseated before Yuma assigns the next permits, so that it passes them over.
     run.apply_heartbeats(&inputs.heartbeats);
     run.state.unseat_absent();
     let weights = run.state.derived_weights();
     let mut closed = run.close().map_err(ExecuteError::Yuma)?;
-    // The epoch is paid by now, so the operations below affect only later epochs' rewards.
+
+    // Steps 6 to 10: operations and changes of membership. The epoch is paid by now, so they affect
+    // only later rewards, and a newcomer cannot collect what its uid's last holder earned.
     run.execute_operations(&inputs);
     run.apply_registry_observations(state, &inputs);
     run.remove_slashed_members();
+
+    // Step 11: stake enters and leaves. Operations only queue the amounts, so that they share the
+    // churn limit pro rata, whatever their order. Merging follows all steps that start unbonding.
     run.churn();
     run.state.merge_unbonding(state);
+
+    // Step 12: parameters change only now, so that all steps above use those of this epoch. Halving
+    // comes first, so that an emission revised at the same time applies as it was approved.
     run.halve_emission();
     run.revise();
+
+    // Step 13: the next epoch's trials, which run under the revised parameters.
     for track in run.state.active_track_ids() {
         run.state.restart_revised_trials(track, state);
         run.state.advance_queue(track);
     }
+
+    // Step 14: the next epoch's prices. So far, `next_epoch()` has meant the epoch being closed.
+    // Scarcity depends on which uids can be pruned in the one after it, so the counter moves first.
     run.state.chain.epoch = run.epoch;
     run.state.price_scarcity();
 
+    // Check conservation, so that a bug that creates or loses funds is never certified.
     let header = &mut closed.result.header;
     header.burned = increase(run.state.chain.burned, state.chain.burned);
     header.slashed = increase(run.state.chain.slashed, state.chain.slashed);
@@ -214,6 +242,9 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     if terms.after.total() != terms.expected() {
         return Err(ExecuteError::Conservation { terms: Box::new(terms) });
     }
+
+    // Step 15: the era. It commits to the finished result, and the state root commits to the era.
+    // A revision to `rules = 3` in step 12 applies only from the next epoch.
     let result_root = if state.rules() >= Rules::V3 {
         run.state.eras.record(state, time, &mut closed.result, &closed.payout)
     } else {
@@ -224,6 +255,7 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
         state_root: run.state.seal(),
         next_committee_root: run.state.committee_root(),
     };
+
     let receipts = run.receipts.into_iter().map(|(item, outcome)| Receipt { item, outcome });
     Ok(Executed {
         state: run.state,
@@ -242,6 +274,7 @@ pub(super) fn try_operation(state: &State, op: &RegistryOp) -> Result<Outcome, Y
     let mut inputs = Inputs::default();
     let id = ItemId::default();
     inputs.operation(state, id, op);
+
     run.expire();
     run.apply_heartbeats(&inputs.heartbeats);
     run.close()?;
@@ -298,6 +331,7 @@ impl<'a> Inputs<'a> {
         let mut inputs = Self::default();
         // Sort by id, so that the item named in an error does not depend on the input order.
         let items: BTreeMap<ItemId, &Item> = items.iter().map(|item| (item.id(), item)).collect();
+
         for (id, item) in items {
             let refuse = |reason| ExecuteError::Inadmissible { item: id, reason };
             admissible(state, item).map_err(refuse)?;
@@ -305,6 +339,7 @@ impl<'a> Inputs<'a> {
                 let missing = refuse(Inadmissible::NotRegistered { hotkey: *hotkey });
                 state.uid_of(hotkey).ok_or(missing)
             };
+
             match item.body() {
                 Body::Weights(body) => {
                     let key = (member(&body.signer)?, body.mechid);
@@ -321,7 +356,9 @@ impl<'a> Inputs<'a> {
                     let reveals = inputs.reveals.entry(key).or_default();
                     reveals.insert((Reverse(body.seq), id), body);
                 }
-                Body::Evidence(body) => drop(inputs.evidence.insert(id, body)),
+                Body::Evidence(body) => {
+                    inputs.evidence.insert(id, body);
+                }
                 Body::RegistryOp(op) => inputs.operation(state, id, op),
                 _ => return Err(refuse(Inadmissible::Kind { kind: item.kind() })),
             }
@@ -330,43 +367,36 @@ impl<'a> Inputs<'a> {
     }
 
     fn operation(&mut self, state: &State, id: ItemId, op: &'a RegistryOp) {
+        let hotkey = Hotkey::new(op.signer);
         if let Some(registration) = Registration::of(op) {
             let work = registration.work(state.subnet());
             self.registrations.insert((work, id), registration);
-            return;
-        }
-        if let Some(link) = op.operation.as_link() {
-            self.links.insert(id, (Hotkey::new(op.signer), link));
-            return;
-        }
-        if op.operation.is_heartbeat() {
-            self.heartbeats.insert(id, Hotkey::new(op.signer));
-            return;
-        }
-        match &op.operation {
-            Operation::ObserveRegistry { point } => {
-                let members = self.observed.observers.entry(*point).or_default();
-                members.insert(Hotkey::new(op.signer));
-                return self.observation_ids.push(id);
-            }
-            Operation::ProvideRegistry { registry } => {
-                self.observed.snapshots.insert(registry.digest(), registry);
-                return self.observation_ids.push(id);
-            }
-            _ => {}
-        }
-        let queue = if op.operation.is_of_hotkey() {
-            self.hotkey_operations.entry(Hotkey::new(op.signer)).or_default()
+        } else if let Some(link) = op.operation.as_link() {
+            self.links.insert(id, (hotkey, link));
+        } else if op.operation.is_heartbeat() {
+            self.heartbeats.insert(id, hotkey);
+        } else if let Operation::ObserveRegistry { point } = &op.operation {
+            self.observed.observers.entry(*point).or_default().insert(hotkey);
+            self.observation_ids.push(id);
+        } else if let Operation::ProvideRegistry { registry } = &op.operation {
+            self.observed.snapshots.insert(registry.digest(), registry);
+            self.observation_ids.push(id);
         } else {
-            self.operations.entry(Coldkey::new(op.signer)).or_default()
-        };
-        queue.insert((op.nonce, id), &op.operation);
+            // Only the remaining operations use a nonce.
+            let queue = if op.operation.is_of_hotkey() {
+                self.hotkey_operations.entry(hotkey).or_default()
+            } else {
+                self.operations.entry(Coldkey::new(op.signer)).or_default()
+            };
+            queue.insert((op.nonce, id), &op.operation);
+        }
     }
 }
 
 struct Execution {
-    /// The state being built. Its `chain.epoch` stays at the previous epoch until execution ends.
+    /// The state being built. Its `chain.epoch` stays at the previous epoch until step 14.
     state: State,
+    /// The epoch being closed.
     epoch: Epoch,
     receipts: BTreeMap<ItemId, Outcome>,
     /// Validators that are paid nothing for validating this epoch.
@@ -393,6 +423,7 @@ impl Execution {
         state.chain.recent_cuts.insert(0, before.head);
         state.chain.recent_cuts.truncate(RECENT_CUTS);
         let epoch = before.next_epoch();
+
         Self {
             state,
             epoch,
@@ -412,9 +443,7 @@ impl Execution {
         let is_registered = self.state.uid_of(hotkey) == Some(uid);
         if is_registered { Ok(()) } else { Err(Failure::NotRegistered { hotkey: *hotkey }) }
     }
-}
 
-impl Execution {
     /// Runs Yuma and the leader rule, and pays the emission.
     fn close(&mut self) -> Result<epoch::ClosedEpoch, YumaError> {
         // A forfeit may have cleared the validator's weights, so its evaluation does not count.
@@ -422,7 +451,8 @@ impl Execution {
         epoch::close(&mut self.state, &self.forfeits, &self.evaluations)
     }
 
-    /// Executes account operations, then hotkey operations, links and proof-of-work registrations.
+    /// Steps 6 to 8: executes account operations, then hotkey operations, links and proof-of-work
+    /// registrations, and sets the next prices.
     fn execute_operations(&mut self, inputs: &Inputs<'_>) {
         for (coldkey, operations) in &inputs.operations {
             self.execute_queue(Signer::Coldkey(*coldkey), operations);
@@ -443,7 +473,9 @@ impl Execution {
             marking::compare(&mut self.state, before, &self.sheets);
         } else if self.state.commits.values().all(|commit| commit.marks == 0) {
             self.state.marking.clear();
-            self.state.leads_mut().for_each(|lead| lead.outages.clear());
+            for lead in self.state.leads_mut() {
+                lead.outages.clear();
+            }
         }
     }
 

@@ -23,6 +23,7 @@ impl Execution {
                     let outcome = self
                         .apply(signer, operation)
                         .map_or_else(Outcome::Failed, |()| Outcome::Applied);
+                    // A failed operation uses its nonce too, so it cannot be replayed later.
                     next = self.use_nonce(signer);
                     outcome
                 }
@@ -132,11 +133,13 @@ impl Execution {
     fn transfer(&mut self, from: &Coldkey, to: &Coldkey, amount: Rao) -> Result<(), Failure> {
         let least = self.state.hyperparameters().min_balance;
         let rest = self.balance_after_paying(from, amount)?;
+
         // An account is stored as long as it owns anything, so opening one requires `min_balance`.
         let opening = self.account_opening(to)?;
         if !self.state.accounts().contains_key(to) && amount < with_fee(least, opening) {
             return Err(Failure::Receiver { least: with_fee(least, opening) });
         }
+
         // For the same reason, the sender must not be left with dust. Computing the holding scans
         // all uids, so it is skipped if the remaining balance alone is enough.
         if from != to && !rest.is_zero() && rest < least {
@@ -145,6 +148,7 @@ impl Execution {
                 return Err(Failure::Rest { least });
             }
         }
+
         inject!(Bug::SelfTransfer, {
             let before = self.state.account(to).balance.get();
             self.pay(from, amount)?;

@@ -11,6 +11,9 @@ use super::super::receipt::{Failure, Outcome};
 use super::super::state::{Newcomer, Participant};
 use super::Execution;
 
+/// The factor on a price or difficulty per registration, in percent. Three about undo a halving.
+const RAISE_PERCENT: u128 = 126;
+
 /// The difficulty of the next epoch: the current one halved, then raised by 26 % (rounded up) for
 /// each proof-of-work registration. It always stays between `min` and `max`.
 #[must_use]
@@ -27,7 +30,7 @@ pub fn raised_burn_price(price: Rao, max: Rao) -> Rao {
 }
 
 fn raise(price: u64) -> u64 {
-    let raised = u128::from(price).saturating_mul(126).div_ceil(100);
+    let raised = u128::from(price).saturating_mul(RAISE_PERCENT).div_ceil(100);
     u64::try_from(raised).unwrap_or(u64::MAX)
 }
 
@@ -44,8 +47,10 @@ impl Execution {
         if price > max_price {
             return Err(Failure::Price { price, max: max_price });
         }
+
         self.pay(&newcomer.coldkey, price)?;
         self.assign_uid(newcomer)?;
+
         let max = self.state.hyperparameters().max_burn;
         let chain = &mut self.state.chain;
         chain.burn_price = raised_burn_price(price, max);
@@ -70,6 +75,7 @@ impl Execution {
             };
             self.receipts.insert(*id, outcome);
         }
+
         let rules = *self.state.hyperparameters();
         let chain = &mut self.state.chain;
         chain.registrations = u32::from(self.registered);
@@ -105,6 +111,7 @@ impl Execution {
     fn check_work(&self, registration: &Registration) -> Result<(), Failure> {
         let (difficulty, _) = self.prices();
         let challenge = registration.challenge(self.state.subnet());
+        // Admission has checked the work against the difficulty at the start of the epoch.
         if difficulty > self.state.chain.difficulty
             && !challenge.is_solved_by(registration.pow_nonce, difficulty)
         {

@@ -25,6 +25,7 @@ impl Execution {
         if let max @ 1.. = self.state.blocking_revisions(by).len() {
             return Err(Failure::OwnRevisions { max });
         }
+
         let revision = Revision {
             proposer: *by,
             changes: changes.to_vec(),
@@ -35,6 +36,7 @@ impl Execution {
             task_params: task_params.cloned(),
         };
         self.evict_weakest_revision(&revision)?;
+
         let number = self.state.chain.next_revision;
         self.state.revisions.insert(number, revision);
         self.state.chain.next_revision = number.saturating_add(1);
@@ -63,6 +65,7 @@ impl Execution {
         if self.state.revisions.len() < REVISIONS_MAX {
             return Ok(());
         }
+
         let open =
             self.state.revisions.iter().filter(|(_, revision)| revision.approved_at.is_none());
         // An owner without stake could otherwise be kept out by members with next to none.
@@ -71,6 +74,7 @@ impl Execution {
             (is_owners && self.state.rules() >= Rules::V3, self.state.support(revision))
         };
         let weakest = open.map(|(number, revision)| (rank(revision), Reverse(*number))).min();
+
         match weakest {
             Some((lowest, Reverse(number))) if lowest < rank(proposed) => {
                 self.state.revisions.remove(&number);
@@ -154,7 +158,9 @@ impl Execution {
                 (Some(_), Some(parameters)) if due => self.state.adopt(parameters),
                 (Some(_), None) if due => {}
                 (None, _) if epoch >= lapses || self.state.is_abandoned(&revision) => {}
-                _ => drop(self.state.revisions.insert(number, revision)),
+                _ => {
+                    self.state.revisions.insert(number, revision);
+                }
             }
         }
 
@@ -192,6 +198,7 @@ impl Execution {
         let replaced = self.state.task_params.as_ref().and_then(PackageId::of);
         let package = params.as_ref().and_then(PackageId::of);
         self.state.task_params = params;
+
         if self.state.rules() < Rules::V3 || package == replaced {
             return;
         }

@@ -52,8 +52,10 @@ impl Execution {
         let admission = self.check_admitted(uid, hotkey);
         inject!(RuleBug::DelegationUnadmitted, admission = self.check_validator(uid, hotkey));
         admission?;
+
         // Check the balance now, so that a delegation that cannot be paid evicts nobody.
         self.balance_after_paying(by, amount)?;
+
         let waiting = self.state.entering().get(&(*hotkey, *by)).copied().unwrap_or_default();
         let held = self.state.staked_by(uid, by).get().saturating_add(waiting.get());
         let opening = self.position_opening(*hotkey, *by)?;
@@ -61,6 +63,7 @@ impl Execution {
         if held.saturating_add(amount.get()) < least.get() {
             return Err(Failure::SmallDelegation { least });
         }
+
         if held == 0 {
             self.evict_smallest_delegator(uid, hotkey, after_fee(amount, opening))?;
         }
@@ -83,14 +86,17 @@ impl Execution {
         if delegators.len() < DELEGATORS_MAX {
             return Ok(());
         }
+
         let least = delegators.into_iter().map(|(coldkey, held)| (held, coldkey)).min();
         let least = least.filter(|(held, _)| *held < amount && !self.is_last_stake(uid, *held));
         let full = Failure::Delegators { hotkey: *hotkey };
         let (_, coldkey) = least.ok_or(full)?;
+
         let displaced = sum([self.displaced, self.state.staked_by(uid, &coldkey)].into_iter());
         if displaced > self.state.churn_capacity() {
             return Err(full);
         }
+
         self.displaced = displaced;
         self.state.evict_delegator(uid, coldkey, self.epoch);
         Ok(())
@@ -121,6 +127,7 @@ impl Execution {
         let epoch = self.epoch;
         let missing = Failure::NotRegistered { hotkey: *hotkey };
         let participant = self.state.participant_mut(uid).ok_or(missing)?;
+
         if take > participant.take {
             let again = participant.take_raised_at.get().saturating_add(TAKE_RAISE_EPOCHS);
             if participant.take_raised_at != Epoch::GENESIS && epoch.get() < again {

@@ -17,6 +17,7 @@ impl Execution {
             let Some((id, row)) = self.select_version(*uid, rows, |row| &row.signer) else {
                 continue;
             };
+
             let epoch = self.epoch;
             self.store_weights(
                 *uid,
@@ -39,14 +40,16 @@ impl Execution {
             else {
                 continue;
             };
+
             let key = CommitKey { uid: *uid, mechid: *mechid, epoch: self.epoch };
             let WeightCommit { signer: hotkey, commitment, seq, .. } = *selected;
-            let chain = self
-                .state
-                .participant(*uid)
-                .map(|participant| (participant.seed, participant.seed_epoch));
-            let (seed, seed_epoch) = chain.unwrap_or((Digest::ZERO, Epoch::GENESIS));
+            let (seed, seed_epoch) = match self.state.participant(*uid) {
+                Some(participant) => (participant.seed, participant.seed_epoch),
+                None => (Digest::ZERO, Epoch::GENESIS),
+            };
             let marks = self.state.hyperparameters().marking.map_or(0, |marking| marking.marks);
+
+            // The reveal is checked against this seed and these marks, even if they change later.
             let commit = Commit { hotkey, commitment, seq, seed, seed_epoch, marks };
             self.state.commits.insert(key, commit);
             self.receipts.insert(id, Outcome::Applied);
@@ -63,19 +66,21 @@ impl Execution {
         signer: impl Fn(&T) -> &Hotkey,
     ) -> Option<(ItemId, &'a T)> {
         let ((_, first), statement) = all.first_key_value()?;
-        let unregistered = self.check_registered(uid, signer(statement)).err().map(Outcome::Failed);
-        let keys = || all.keys();
-        let equivocated = keys().zip(keys().skip(1)).any(|(key, next)| key.0 == next.0);
-        let rest = match unregistered {
-            Some(unregistered) => unregistered,
-            None if equivocated => Outcome::Equivocated,
-            None => Outcome::Superseded { by: *first },
-        };
-        self.receipts.extend(all.keys().map(|(_, id)| (*id, rest)));
-        if unregistered.is_none() && equivocated {
-            self.forfeit_epoch(uid);
+        let ids = all.keys().map(|(_, id)| *id);
+        if let Err(failure) = self.check_registered(uid, signer(statement)) {
+            self.receipts.extend(ids.map(|id| (id, Outcome::Failed(failure))));
+            return None;
         }
-        (unregistered.is_none() && !equivocated).then_some((*first, *statement))
+
+        // The versions are ordered by sequence number, so two with the same one are adjacent.
+        if all.keys().zip(all.keys().skip(1)).any(|(key, next)| key.0 == next.0) {
+            self.receipts.extend(ids.map(|id| (id, Outcome::Equivocated)));
+            self.forfeit_epoch(uid);
+            return None;
+        }
+
+        self.receipts.extend(ids.map(|id| (id, Outcome::Superseded { by: *first })));
+        Some((*first, *statement))
     }
 
     /// Penalises an equivocation within this cut: the uid forfeits its dividend and, without
@@ -94,6 +99,7 @@ impl Execution {
         let closing = self.epoch.get();
         let expired = |key: &CommitKey| key.epoch.get().saturating_add(grace) < closing;
         let keys: Vec<CommitKey> = self.state.commits.keys().copied().filter(expired).collect();
+
         for key in keys {
             self.state.commits.remove(&key);
             let row = self.state.participant(key.uid).map(|participant| participant.last_update);
@@ -141,6 +147,7 @@ impl Execution {
                 registrations.get(usize::from(*target)).is_some_and(|at| at.is_some_and(&known))
             });
         }
+
         if let Some(signer) = self.state.participant_mut(uid) {
             signer.last_update = epoch;
             if epoch > signer.seed_epoch {

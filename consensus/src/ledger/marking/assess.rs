@@ -20,6 +20,7 @@ const MIN_COVERAGE: u32 = 800_000;
 pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
     let Some(rules) = state.hyperparameters().active_marking() else { return BTreeMap::new() };
     let committee = Committee { state, active: state.active_members().collect() };
+
     let agreement = committee.measures(
         |uid| committee.medians(uid, PairSums::agreement),
         Thresholds { min_standard: rules.least_agreement, tolerance: rules.tolerance },
@@ -32,10 +33,12 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
         },
         Thresholds { min_standard: MIN_COVERAGE, tolerance: rules.slack },
     );
+
     let factor = |uid: &Uid| Some(agreement.get(uid)?.factor().min(coverage.get(uid)?.factor()));
     let failing = committee.active.iter().filter(|(uid, _)| factor(uid) == Some(0));
     let is_suspended =
         total(failing.map(|(_, stake)| *stake)).saturating_mul(2) >= committee.stake();
+
     let assessment = |uid: Uid| {
         let status = committee.status(uid, &rules, is_suspended);
         let counts = matches!(status, MarkingStatus::Observed | MarkingStatus::Enforced);
@@ -56,6 +59,7 @@ pub(in crate::ledger) fn withhold(shares: &mut [Share], assessments: &BTreeMap<U
     if assessments.values().all(|assessment| assessment.applied_factor() == ONE) {
         return;
     }
+
     let factor =
         |share: &Share| assessments.get(&share.uid).map_or(ONE, Assessment::applied_factor);
     // Shares are at most 2^32, so the products fit in `u64`.
@@ -64,6 +68,7 @@ pub(in crate::ledger) fn withhold(shares: &mut [Share], assessments: &BTreeMap<U
     if claims.iter().all(|claim| *claim == 0) {
         return;
     }
+
     let all = u64::try_from(total(shares.iter().map(|share| share.validating))).unwrap_or(u64::MAX);
     for (share, part) in shares.iter_mut().zip(split(all, &claims)) {
         share.validating = part;
@@ -122,11 +127,13 @@ impl Committee<'_> {
                 (uid, Measure { as_author, as_marker, standard: 0, floor: 0 })
             })
             .collect();
+
         let standing = |uid| measures.get(uid).and_then(Measure::standing).unwrap_or(0);
         let standings = self.active.iter().map(|(uid, stake)| (standing(uid), *stake));
         let minimum = fraction(thresholds.min_standard.into(), MILLION.into()).unwrap_or(0);
         let standard = median(standings.collect()).unwrap_or(0).max(minimum);
         let floor = scaled(standard, MILLION.saturating_sub(thresholds.tolerance), MILLION);
+
         for measure in measures.values_mut() {
             measure.standard = standard;
             measure.floor = floor;
@@ -140,6 +147,7 @@ impl Committee<'_> {
         let since = since.filter(|since| *since != Epoch::GENESIS);
         let age =
             since.map_or(0, |since| self.state.next_epoch().get().saturating_sub(since.get()));
+
         if age < rules.warm_up.into() {
             MarkingStatus::WarmingUp
         } else if stake > 0 && u128::from(stake).saturating_mul(3) >= self.stake() {

@@ -40,11 +40,14 @@ pub(in crate::ledger) fn compare(
     let Some(previous) = before.chain.recent_cuts.first() else { return };
     let own_lines = |uid: &Uid| sheets.get(uid)?.sheet.own.as_ref();
     let active: Vec<(Uid, u64)> = state.active_members().collect();
+
+    // An epoch counts only if over half of the active stake has scored a round.
     let scoring = active.iter().filter(|(uid, _)| own_lines(uid).is_some());
     let all_stake = total(active.iter().map(|(_, stake)| *stake));
     if total(scoring.map(|(_, stake)| *stake)).saturating_mul(2) <= all_stake {
         return;
     }
+
     let epoch = state.next_epoch();
     let batch_size = state.manifest.task.batch_size;
     let owed = if state.rules() >= Rules::V4 { whole_tasks(state) } else { BTreeMap::new() };
@@ -56,6 +59,7 @@ pub(in crate::ledger) fn compare(
         let due = owed.get(uid).map_or(batch_size.into(), |due| u128::try_from(*due).unwrap_or(0));
         let share = fraction(present.try_into().unwrap_or(0), due).unwrap_or(ONE);
         let share = if sheets.contains_key(uid) { share } else { 0 };
+
         let record = state.marking.entry(*uid).or_default();
         record.completion = update_average(record.completion, share);
         if record.since == Epoch::GENESIS {
@@ -72,6 +76,7 @@ pub(in crate::ledger) fn compare(
         sheets.keys().map(|uid| (*uid, importance.unclaimed(state.weights(*uid)))).collect()
     });
     let comparison = Comparison { previous, importance, unclaimed, owed };
+
     for (marker, marking) in sheets {
         let sample = Sample::new(previous, &marking.element);
         for selection in before.select_marks(*marker, &sample, marking.marks) {
@@ -179,7 +184,8 @@ impl Comparison<'_> {
         let owed = self.owed.get(&selection.author);
         let own = author.sheet.own.as_ref().filter(|own| own.present() >= 2 || owed.is_some())?;
         // A small author may have only one score of a miner. The marker has scored other tasks.
-        let spare = marker.own.as_ref().filter(|_| owed.is_some());
+        let spare = if owed.is_some() { marker.own.as_ref() } else { None };
+
         let seed = seed::task_seed(self.previous, &author.element);
         let marks = marker.marks.iter().find(|marks| marks.author == selection.author);
         let marks = marks.filter(|marks| marks.seed == seed).map(|marks| &marks.lines);
@@ -189,11 +195,13 @@ impl Comparison<'_> {
                 ScoreTable { miners: &marker.miners, lines: marks },
             )
         });
+
         let excuses = self.excuses([(selection.author, &author.sheet), (marker_uid, marker)]);
         let lines: Vec<Option<&[u8]>> = (0..own.iter().len()).map(|task| own.get(task)).collect();
         // A miner that answers every other task must still be compared.
         let reach = if self.unclaimed.is_some() { lines.len() } else { 1 };
         let mut sums = PairSums { due: 0, done: 0, miss: 0, chance: 0 };
+
         for (position, task) in selection.tasks.iter().enumerate() {
             let Some(line) = own.get(*task) else { continue };
             // Beyond the owed tasks, one miner with spare time would decide the coverage.
@@ -202,6 +210,7 @@ impl Comparison<'_> {
             }
             sums.due = sums.due.saturating_add(ONE.into());
             let Some(mark) = marks.and_then(|marks| marks.get(position)) else { continue };
+
             let others = lines.iter().skip(task.saturating_add(1)).chain(lines.iter().take(*task));
             let next: Vec<&[u8]> = others.flatten().copied().take(reach).collect();
             let covered = add_distances(&mut sums, &columns, [line, mark], &next, spare);
@@ -277,13 +286,13 @@ fn add_distances(
         };
         let next = next.iter().find_map(|next| score(next, column.in_author));
         let next = next.or_else(|| spare?.iter().find_map(|line| score(line, column.in_marker)));
-        let Some(next) = next else {
-            continue;
-        };
+        let Some(next) = next else { continue };
+
         same.push(line.saturating_sub(mark));
         other.push(next.saturating_sub(mark));
         covered = covered.saturating_add(column.importance.into());
     }
+
     sums.miss = sums.miss.saturating_add(distance(same).saturating_mul(DISTANCE_UNIT));
     sums.chance = sums.chance.saturating_add(distance(other).saturating_mul(DISTANCE_UNIT));
     covered
@@ -300,10 +309,12 @@ fn distance(mut differences: Vec<i16>) -> u64 {
     if count == 0 {
         return 0;
     }
+
     let median = *differences.select_nth_unstable(count / 2).1;
     let offset = median.clamp(-OFFSET_MAX, OFFSET_MAX);
     let mut terms: Vec<u16> =
         differences.iter().map(|difference| difference.abs_diff(offset)).collect();
+
     let kept = count.saturating_sub(count / 8);
     if kept < count {
         terms.select_nth_unstable(kept);

@@ -31,7 +31,9 @@ impl Importance {
             self.by_miner.remove(&miner);
         }
         if self.by_miner.values().all(|importance| *importance == 0) {
-            self.by_miner.values_mut().for_each(|importance| *importance = 1);
+            for importance in self.by_miner.values_mut() {
+                *importance = 1;
+            }
         }
         self.total = total(self.by_miner.values().copied());
     }

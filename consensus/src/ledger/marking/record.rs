@@ -97,8 +97,7 @@ impl State {
         let scores = mean_scores(sheet, service, batch_size);
         let has_rules_4 = self.rules() >= Rules::V4;
         let owed = if has_rules_4 { Owed::to(self, validator) } else { None };
-        let on_owed_tasks =
-            |uid, old| Some(owed.as_ref()?.score(uid, prefix(sheet, service, uid)?, old));
+
         let before = if sheet.reset { None } else { self.marking.get(&validator) };
         let old = |uid| before.and_then(|record| record.averages.get(&uid).copied()).unwrap_or(0);
         let miners: Vec<(Uid, u64)> = TrackState::active(self)
@@ -109,18 +108,22 @@ impl State {
             .collect();
 
         let void = self.void_tracks(sheet, epoch);
-        let fold = |(uid, old)| {
-            let score = scores.get(&uid).copied().max(on_owed_tasks(uid, old)).unwrap_or(0);
-            let is_void = void.contains(&self.track_of(uid));
-            let new = if is_void {
-                Some(old)
+        let mut averages = BTreeMap::new();
+        for (uid, old) in miners {
+            let on_owed_tasks = owed
+                .as_ref()
+                .and_then(|owed| Some(owed.score(uid, prefix(sheet, service, uid)?, old)));
+            let score = scores.get(&uid).copied().max(on_owed_tasks).unwrap_or(0);
+            let new = if void.contains(&self.track_of(uid)) {
+                old
             } else {
                 self.fold_leader(uid, validator, sheet, old, score)
+                    .unwrap_or_else(|| average::fold(old, score, alpha))
             };
-            let new = new.unwrap_or_else(|| average::fold(old, score, alpha));
-            Some((uid, u32::try_from(new).ok().filter(|new| *new > 0)?))
-        };
-        let averages: BTreeMap<Uid, u32> = miners.into_iter().filter_map(fold).collect();
+            if let Ok(new @ 1..) = u32::try_from(new) {
+                averages.insert(uid, new);
+            }
+        }
 
         let entries = averages.iter().map(|(uid, value)| (uid.get(), u64::from(*value)));
         let limit = self.hyperparameters().max_weights_limit;
@@ -137,7 +140,11 @@ impl State {
 
     /// The tracks for which a sheet of `epoch` has no score. Their averages stay as they are.
     pub(super) fn void_tracks(&self, sheet: &Sheet, epoch: Epoch) -> Vec<TrackId> {
-        let Some(own) = sheet.own.as_ref().filter(|_| self.has_tracks()) else { return Vec::new() };
+        let Some(own) = &sheet.own else { return Vec::new() };
+        if !self.has_tracks() {
+            return Vec::new();
+        }
+
         let mut void = self.active_track_ids();
         for (column, uid) in sheet.miners.iter().enumerate() {
             let is_scored = own.iter().any(|line| line.get(column) != Some(&NO_SCORE));

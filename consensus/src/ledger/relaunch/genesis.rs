@@ -17,10 +17,12 @@ impl State {
         let Some(succession) = manifest.succession() else { return Ok(self) };
         self.restore_members(succession);
         self.restore_amounts(succession);
+
         let mut rows = self.rows();
         rows.retain(|(table, key), _| !CarriedRow::is_allowed(*table, key));
         let carried = succession.rows.iter();
         rows.extend(carried.map(|row| ((row.table, row.key.clone()), row.value.clone())));
+
         // Reading the rows back checks every invariant of a state.
         Self::from_rows(self.manifest, self.head, &rows).map_err(|error| {
             vec![Violation {

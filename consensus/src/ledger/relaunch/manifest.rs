@@ -34,6 +34,7 @@ impl State {
         if self.follows() {
             return Err(RelaunchError::Registry);
         }
+
         let mut state = self.mutable_copy();
         for hotkey in without {
             let staked = |uid: &Uid| {
@@ -46,6 +47,7 @@ impl State {
         if state.committee().is_empty() {
             return Err(RelaunchError::NoCommittee);
         }
+
         let members = state.participants().map(|(uid, participant)| {
             let founder = self.is_founder(uid) && !without.contains(&participant.hotkey);
             CarriedMember::new(uid, participant.permit, participant.take, founder)
@@ -58,8 +60,11 @@ impl State {
         succession.amounts = state.carried_amounts();
         succession.age = self.manifest.age_at(self.epoch());
         succession.queue = state.queue();
+
+        // The queue is recorded first, because this erases the epochs that determine its order.
         state.restart_epochs();
         succession.rows = state.carried_rows();
+
         let mut extensions = ManifestExtensions::from(succession);
         extensions.tracks = self.carried_tracks();
 
@@ -100,12 +105,14 @@ impl State {
         let Some(participant) = self.participant(uid).copied() else { return };
         let own = self.own_stake(uid);
         let epoch = self.epoch();
+
         for coldkey in self.delegators(uid).into_keys() {
             self.evict_delegator(uid, coldkey, epoch);
         }
         self.refund_entering(participant.hotkey);
         self.leaving.remove(&(uid, participant.coldkey));
         self.unbond(participant.hotkey, participant.coldkey, own, epoch);
+
         if let Some(participant) = self.participant_mut(uid) {
             participant.stake = Rao::ZERO;
             participant.permit = false;
@@ -148,6 +155,7 @@ impl State {
             inject!(RuleBug::RelaunchDelaysRelease, wait = *release);
             CarriedAmount::new(AmountKind::Unbonding(wait), *hotkey, *coldkey, *amount)
         });
+
         let mut all: Vec<_> = delegated.chain(entering).chain(leaving).chain(unbonding).collect();
         inject!(RuleBug::RelaunchDropsEntering, {
             all.retain(|amount| amount.kind != AmountKind::Entering);
@@ -172,6 +180,7 @@ impl State {
                 ..Lead::default()
             };
         }
+
         for submission in self.submissions.values_mut() {
             if submission.status.is_pending() {
                 submission.status = SubmissionStatus::Queued;
@@ -181,15 +190,18 @@ impl State {
             submission.starts = None;
             submission.decided_at = submission.decided_at.map(|_| FIRST);
         }
+
         // Each member gets a full absence period, and a validator without a permit needs a
         // heartbeat.
         for uid in self.seats.keys().copied().collect::<Vec<_>>() {
             self.change_seat(uid, |seat| seat.heard = None);
         }
+
         self.eras = Eras::default();
         self.records.values_mut().for_each(|record| record.epoch = Epoch::GENESIS);
         self.links.retain(|_, link| link.key.is_some());
         self.links.values_mut().for_each(|link| link.epoch = FIRST);
+
         // A rotated-out hotkey never signs for the successor, so its uid must not be liable for it
         // there.
         self.former.retain(|_, former| former.successor.is_none());

@@ -71,11 +71,13 @@ impl State {
         if named != self.head {
             return Err(SuccessorError::OtherCut { named, ours: self.head });
         }
+
         let without = succession.without.iter().copied().collect();
         let expected = self.successor(&without, manifest.genesis_time)?;
         if expected == *manifest {
             return Ok(());
         }
+
         let mut found = field_differences(manifest, &expected);
         found.extend(ledger_differences(manifest, &expected));
         if found.is_empty() {
@@ -90,6 +92,7 @@ fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
         |manifest: &Manifest| manifest.succession().map(|succession| succession.queue.clone());
     let age = |manifest: &Manifest| manifest.age_at(Epoch::GENESIS);
     let is_founder_alike = |(uid, _)| given.has_founder(uid) == expected.has_founder(uid);
+
     let ours = Parameters::of(expected);
     let theirs = Parameters::of(given);
     let parameters = Parameter::ALL.iter().filter_map(|parameter| {
@@ -97,6 +100,7 @@ fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
         let theirs = theirs.get(parameter.number)?;
         (ours != theirs).then(|| format!("{} is {theirs} instead of {ours}", parameter.name))
     });
+
     let fields = [
         ("name", given.name == expected.name),
         ("salt", given.salt == expected.salt),
@@ -124,6 +128,7 @@ fn ledger_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
                 .collect();
         }
     };
+
     let mut found = Vec::new();
     let their_totals = theirs.totals();
     let our_totals = ours.totals();
@@ -134,6 +139,7 @@ fn ledger_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
             found.push(format!("account {coldkey} owns {theirs} units instead of {ours}"));
         }
     }
+
     for (number, key, value) in theirs.changed_rows(&ours) {
         let Some(table) = Table::from_number(number) else { continue };
         let change = if value.is_some() { "is added or changed" } else { "is missing" };

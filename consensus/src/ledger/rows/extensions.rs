@@ -243,18 +243,21 @@ impl State {
             };
             return Err(ExtensionKey::Submission(*uid).error(rule));
         }
+
         let mut keys = BTreeSet::new();
         for (hotkey, link) in &self.links {
             if link.key.is_some_and(|key| !keys.insert(key)) {
                 return Err(ExtensionKey::Link(*hotkey).error("has the key of another link"));
             }
         }
+
         if let Some(uid) = self.seats.keys().find(|uid| is_vacant(uid)) {
             return Err(ExtensionKey::Seat(*uid).error("belongs to a vacant uid"));
         }
         if !self.eras.are_consecutive(self.epoch()) {
             return Err(ExtensionKey::OpenEra.error("does not continue consecutive eras"));
         }
+
         let is_excess = |uid| self.records(uid).count() > usize::from(Extensions::RECORDS_MAX);
         match self.records.keys().find(|(uid, _)| is_vacant(uid) || is_excess(*uid)) {
             Some((uid, name)) => Err(ExtensionKey::Record(*uid, name.clone())

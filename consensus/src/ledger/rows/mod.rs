@@ -346,6 +346,7 @@ fn visit_differences<'a>(
             (None, Some(_)) => Ordering::Greater,
             (None, None) => return,
         };
+
         let our = if order == Ordering::Greater { None } else { ours.next() };
         let their = if order == Ordering::Less { None } else { theirs.next() };
         let values = (our.as_ref().map(|row| row.1), their.as_ref().map(|row| row.1));

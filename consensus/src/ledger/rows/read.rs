@@ -161,21 +161,16 @@ impl State {
         self.check_tracks()?;
         self.check_revocations()?;
         self.check_extensions()?;
+
         if self.external.is_some() && !self.follows() {
-            return Err(row_error(
-                Table::External,
-                &(),
-                "is in a subnet that keeps its own registry",
-            ));
+            let rule = "is in a subnet that keeps its own registry";
+            return Err(row_error(Table::External, &(), rule));
         }
-        let revisions = self.revisions.keys().find(|id| **id >= self.chain.next_revision);
-        if let Some(id) = revisions {
-            return Err(row_error(
-                Table::Revisions,
-                id,
-                "has a number that has not been assigned yet",
-            ));
+        if let Some(id) = self.revisions.keys().find(|id| **id >= self.chain.next_revision) {
+            let rule = "has a number that has not been assigned yet";
+            return Err(row_error(Table::Revisions, id, rule));
         }
+
         let supply = self.supply();
         if supply >= u128::from(Rao::SUPPLY_MAX.get()) {
             return Err(StateError::Supply(supply));
@@ -261,14 +256,11 @@ impl State {
     /// coldkey's stake, and that entering amounts belong to registered hotkeys.
     fn check_stake(&self) -> Result<(), StateError> {
         for key in self.delegations.keys() {
-            match self.participant(key.0) {
-                None => {
-                    return Err(row_error(Table::Delegations, key, "belongs to no participant"));
-                }
-                Some(participant) if participant.coldkey == key.1 => {
-                    return Err(row_error(Table::Delegations, key, "is the owner's own stake"));
-                }
-                Some(_) => {}
+            let Some(participant) = self.participant(key.0) else {
+                return Err(row_error(Table::Delegations, key, "belongs to no participant"));
+            };
+            if participant.coldkey == key.1 {
+                return Err(row_error(Table::Delegations, key, "is the owner's own stake"));
             }
         }
         for (uid, participant) in self.participants() {
@@ -277,15 +269,14 @@ impl State {
                 return Err(row_error(Table::Participants, &uid, rule));
             }
         }
+
         for (key, amount) in &self.leaving {
             if *amount > self.staked_by(key.0, &key.1) {
-                return Err(row_error(
-                    Table::Leaving,
-                    key,
-                    "exceeds the stake that can be withdrawn",
-                ));
+                let rule = "exceeds the stake that can be withdrawn";
+                return Err(row_error(Table::Leaving, key, rule));
             }
         }
+
         match self.entering.keys().find(|key| self.uid_of(&key.0).is_none()) {
             Some(key) => Err(row_error(Table::Entering, key, "belongs to a hotkey without a uid")),
             None => Ok(()),

@@ -45,7 +45,9 @@ pub(in crate::ledger) fn divide(
 ) -> Result<(u64, Vec<Option<Standings>>), YumaError> {
     let sizes: Vec<u64> = TrackState::active(state).map(|track| track.share().into()).collect();
     inject!(RuleBug::TrackSharesIgnored, sizes = vec![1; sizes.len()]);
-    shares.iter_mut().for_each(|share| share.mining = 0);
+    for share in shares.iter_mut() {
+        share.mining = 0;
+    }
 
     let mut burned = 0_u64;
     let mut standings = Vec::new();
