@@ -73,6 +73,7 @@ impl Committee {
         let mut members: Vec<Member> =
             members.into_iter().filter(|member| member.stake > 0).collect();
         members.sort_unstable_by_key(|member| member.hotkey);
+
         if members.is_empty() {
             return Err(CommitteeError::Empty);
         }
@@ -84,6 +85,7 @@ impl Committee {
         if let Some((member, _)) = duplicate {
             return Err(CommitteeError::Repeated { hotkey: member.hotkey });
         }
+
         let total = members
             .iter()
             .try_fold(0_u64, |total, member| total.checked_add(member.stake))

@@ -111,12 +111,14 @@ impl CutChain {
         if certificate.cut != id {
             return Err(ChainError::OtherCut { epoch });
         }
+
         let committee = committee
             .or_else(|| self.committee.clone())
             .filter(|committee| committee.digest() == self.next_committee)
             .ok_or(ChainError::Committee { epoch })?;
         verify_certificate(certificate, &self.subnet, epoch, &committee)
             .map_err(|source| ChainError::Certificate { epoch, source })?;
+
         *self = Self { committee: Some(committee), ..Self::new(cut) };
         Ok(())
     }

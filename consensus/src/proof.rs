@@ -214,6 +214,7 @@ pub fn verify(proof: &EpochProof, checkpoint: Checkpoint) -> Result<Proven, Proo
     if proof.checkpoint.subnet != proof.subnet {
         return Err(ProofError::Subnet { epoch: start.epoch });
     }
+
     let mut verifier = ChainVerifier::from(&proof.checkpoint, start.cut);
     for (at, link) in proof.links.iter().enumerate() {
         let last = at.saturating_add(1) == proof.links.len();
@@ -222,6 +223,7 @@ pub fn verify(proof: &EpochProof, checkpoint: Checkpoint) -> Result<Proven, Proo
     if proof.epoch != verifier.cut.epoch {
         return Err(ProofError::Claim { epoch: proof.epoch, found: verifier.cut.epoch });
     }
+
     let (uid, hotkey) = row_owner(&proof.row).ok_or(ProofError::Row)?;
     if hotkey != proof.hotkey {
         return Err(ProofError::Hotkey { found: hotkey });
@@ -232,6 +234,7 @@ pub fn verify(proof: &EpochProof, checkpoint: Checkpoint) -> Result<Proven, Proo
     if !is_included {
         return Err(ProofError::Merkle { epoch: proof.epoch });
     }
+
     let ChainVerifier { id, cuts, certificates, signatures, committees, .. } = verifier;
     Ok(Proven { epoch: proof.epoch, cut: id, uid, cuts, certificates, signatures, committees })
 }
@@ -270,6 +273,7 @@ impl<'a> ChainVerifier<'a> {
         if link.cut.prev != self.id {
             return Err(ProofError::Prev { epoch });
         }
+
         let committee = self.committee(epoch, link.committee.as_ref())?;
         let id = link.cut.id();
         match &link.certificate {
@@ -278,11 +282,13 @@ impl<'a> ChainVerifier<'a> {
                 self.certificates = self.certificates.saturating_add(1);
                 self.signatures = self.signatures.saturating_add(certificate.signatures.len());
             }
+            // A later certificate covers this cut through `prev`, if the same committee signs it.
             None if last || link.cut.next_committee_root != committee.digest() => {
                 return Err(ProofError::CertificateMissing { epoch });
             }
             None => {}
         }
+
         self.cut = &link.cut;
         self.id = id;
         self.committee = Some(committee);
@@ -364,6 +370,7 @@ pub fn row_owner(row: &[u8]) -> Option<(Uid, Hotkey)> {
     if row.len() > ROW_BYTES_MAX {
         return None;
     }
+
     let mut rest = row;
     let mut before = 0;
     let mut uid = 0;
@@ -376,6 +383,7 @@ pub fn row_owner(row: &[u8]) -> Option<(Uid, Hotkey)> {
             return None;
         }
         before = field;
+
         match (field, wire) {
             // Canonical encoding omits zeros. Field 1 must be a varint, and field 2 a byte string.
             (1, 0) => uid = varint(&mut rest).filter(|value| *value > 0)?,

@@ -84,6 +84,7 @@ impl RunningEpoch {
         if votes.is_saturated_conflict(&signed) {
             return Err(Ignored::Saturated);
         }
+
         // The core prunes the votes of past rounds, so it may no longer know this node's own.
         let is_echo = self.handler.own_signatures.contains(&vote.signature);
         inject!(Bug::OwnVotesForeign, is_echo = false);
@@ -112,6 +113,8 @@ impl RunningEpoch {
         if proposal.pol_round.is_some_and(|polka| polka >= round) {
             return Err(Ignored::PolRound);
         }
+
+        // A Byzantine proposer can sign any number of cuts, so those of one round are limited.
         let cut = SharedCut::new(proposal.cut.clone());
         let id = cut.cut_id();
         let known = self.handler.proposals.get(&round);
@@ -124,6 +127,8 @@ impl RunningEpoch {
         {
             return Err(Ignored::Saturated);
         }
+
+        // Rule out an echo before the next check, or it would look like a second user of this key.
         if self.handler.own_signatures.contains(&proposal.signature) {
             return Err(Ignored::Repeated);
         }
@@ -176,6 +181,7 @@ impl RunningEpoch {
         if !certificate.is_of_one_round() {
             return Err(Ignored::MixedVotes);
         }
+
         let committee = &self.handler.committee;
         let signed_stake = tally(committee, votes.iter().map(|vote| &vote.signer))
             .map_err(Ignored::BadCertificate)?;

@@ -328,6 +328,7 @@ impl Handler {
         if self.step_signatures.contains(&message.signature.0) {
             return true;
         }
+
         let (signer, hash) = match &message.message {
             ConsensusMsg::Vote(unsigned) => {
                 inject!(Bug::VoteUnverified, {
@@ -340,6 +341,7 @@ impl Handler {
                 (unsigned.proposer.0, convert::unsigned_proposal_hash(&self.subnet, unsigned))
             }
         };
+
         let is_valid = self.verified.verify(signer.as_bytes(), &hash, &message.signature.0);
         if !is_valid {
             self.rejection = Some(Ignored::BadSignature(signer));
@@ -362,7 +364,9 @@ impl Handler {
 
     fn record_certificate_check(&mut self, checked: Result<(), CertificateError>) -> Option<()> {
         self.certificate_verified |= checked.is_ok();
-        checked.map_err(|reason| self.rejection = Some(Ignored::BadCertificate(reason))).ok()
+        let Err(reason) = checked else { return Some(()) };
+        self.rejection = Some(Ignored::BadCertificate(reason));
+        None
     }
 
     /// Writes an input to the agreement log and tracks its voter, proposal or verdict. The core
@@ -376,6 +380,7 @@ impl Handler {
             Input::Proposal(proposal) => self.step_signatures.contains(&proposal.signature.0),
             _ => false,
         };
+
         // Only a voting node needs a log. If the core requests a new signature during replay, the
         // crash happened before that message was recorded, so it was never sent and is recorded
         // now.
@@ -389,6 +394,7 @@ impl Handler {
                 None => self.fail_unexpected("log"),
             }
         }
+
         match input {
             Input::Proposal(proposal) => self.track_proposal(proposal),
             Input::ProposedValue(value, _) => self.track_verdict(value),
@@ -403,6 +409,7 @@ impl Handler {
         if self.proposal.as_ref().is_none_or(|newest| newest.message.round <= unsigned.round) {
             self.proposal = Some(proposal.clone());
         }
+
         let id = unsigned.cut.cut_id();
         let known = self.cuts.entry(id).or_insert_with(|| KnownCut {
             cut: unsigned.cut.clone(),
@@ -410,6 +417,7 @@ impl Handler {
             valid: None,
         });
         known.proposal.get_or_insert_with(|| proposal.clone());
+
         // During replay the verdict may follow in the log. `finish_replay` requests missing ones.
         if known.valid == Some(true) || self.replaying {
             return;
@@ -454,6 +462,7 @@ impl Handler {
             self.fault.get_or_insert(EngineError::Broken { detail });
             return;
         }
+
         let Some(known) = self.cuts.get(&certificate.cut) else {
             let detail = format!("decided cut {} was never seen", certificate.cut);
             self.fault.get_or_insert(EngineError::Broken { detail });

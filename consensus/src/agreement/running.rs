@@ -40,6 +40,7 @@ impl RunningEpoch {
         let validators = BftValidatorSet::new(&config.subnet, epoch, &previous, &committee);
         let is_member = hotkey.is_some_and(|hotkey| committee.stake_of(&hotkey).is_some());
         let key = if is_member && !mute { config.key.clone() } else { None };
+
         let params = Params {
             address: Address(hotkey.unwrap_or_default()),
             threshold_params: bft::ThresholdParams::default(),
@@ -56,6 +57,7 @@ impl RunningEpoch {
             QUEUED_HEIGHTS,
             QUEUED_HEIGHTS,
         );
+
         let timeouts = linear_timeouts(&config.timeouts);
         let handler = Handler::new(config.subnet, epoch, previous, committee, key, timeouts);
         Self { state, validators, handler, decided: false, dirty: false, synced: None }
@@ -70,6 +72,7 @@ impl RunningEpoch {
             self.step(start)?;
             return self.finish();
         }
+
         let mut inputs = self.read_log(log)?;
         inject!(Bug::LogEndNotReplayed, inputs.pop());
         inject!(Bug::LockNotRestored, {
@@ -80,6 +83,7 @@ impl RunningEpoch {
                 _ => true,
             });
         });
+
         self.restore_own_signatures(&inputs);
         self.state.index_wal_entries(inputs.iter());
         self.handler.replaying = true;
@@ -94,6 +98,7 @@ impl RunningEpoch {
                 break;
             }
         }
+
         self.state.reset_entries_index();
         self.handler.replaying = false;
         // The replayed records may not have been synced to disk before the restart.
@@ -148,6 +153,7 @@ impl RunningEpoch {
         if self.handler.decision.is_some() {
             return Ok(());
         }
+
         let open: Vec<SignedProposal> = self
             .handler
             .cuts
@@ -163,12 +169,14 @@ impl RunningEpoch {
                 self.handler.foreign_cuts.push(proposal.message.cut.cut_id());
             }
         }
+
         if let Some(round) = self.handler.deferred_build.take()
             && round == self.round()
             && self.state.driver.step_is_propose()
         {
             self.handler.outputs.push(Output::Build { round });
         }
+
         // The core republishes recorded votes, but not a recorded proposal.
         if self.handler.key.is_some()
             && let Some(proposal) = self.proposal_of_round()
@@ -191,12 +199,14 @@ impl RunningEpoch {
         if !self.is_own_turn(round) {
             return Ok(Vec::new());
         }
+
         // Another member may have proposed the same cut for a later round. The core does not check
         // for that when it proposes, but does when it replays the log. Passing the verdict first
         // makes both cases behave the same.
         if let Some(value) = self.verdict(cut.id(), true) {
             self.advance(value)?;
         }
+
         // The verdict may have advanced the core past this turn.
         if self.is_own_turn(round) {
             let height = Height(self.handler.epoch);
@@ -245,6 +255,7 @@ impl RunningEpoch {
         if timer.epoch != self.handler.epoch || timer.round != self.round() {
             return Ok(Vec::new());
         }
+
         let round = convert::round_to_bft(timer.round);
         let timeout = match timer.kind {
             TimerKind::Propose => bft::Timeout::propose(round),
@@ -253,6 +264,7 @@ impl RunningEpoch {
             TimerKind::Rebroadcast => bft::Timeout::rebroadcast(round),
         };
         self.advance(Input::TimeoutElapsed(timeout))?;
+
         // The core rebroadcasts its votes, but never the proposal.
         if timer.kind == TimerKind::Rebroadcast
             && self.handler.key.is_some()
@@ -279,10 +291,12 @@ impl RunningEpoch {
         };
         let is_certificate =
             matches!(input, Input::PolkaCertificate(_) | Input::RoundCertificate(_));
+
         self.step(input)?;
         if let Some(reason) = self.handler.rejection.take() {
             return Ok(Received::Ignored(reason));
         }
+
         // The core skips a message that adds nothing new, after verifying none or only some of its
         // signatures. Such a message may be forged, so it must be neither stored nor forwarded.
         let is_verified = if is_certificate {
@@ -293,6 +307,7 @@ impl RunningEpoch {
         if !is_verified {
             return Ok(Received::Ignored(Ignored::Repeated));
         }
+
         if let Some(unsigned) = unsigned {
             self.handler.register_proposal(&unsigned);
         }
@@ -313,6 +328,7 @@ impl RunningEpoch {
         if let Err(error) = verified.certificate(&certificate, subnet, committee) {
             return Received::Ignored(Ignored::BadCertificate(error));
         }
+
         // The core reports equivocations only when it finalizes an epoch itself.
         let evidence = MisbehaviorEvidence {
             proposals: self.state.driver.take_proposal_evidence(),
@@ -322,6 +338,7 @@ impl RunningEpoch {
         if !pairs.is_empty() {
             self.handler.outputs.push(Output::Misbehaviour(pairs));
         }
+
         self.handler.decision = Some(Decision { cut, certificate });
         Received::Accepted(self.take_outputs())
     }
@@ -398,6 +415,7 @@ impl RunningEpoch {
         }
         self.dirty = self.dirty || !records.is_empty();
         let mut outputs: Vec<Output> = records.into_iter().map(Output::Log).collect();
+
         // Starting round 0 needs no sync, because a restart begins there anyway. Neither does a
         // decision, which becomes durable with its certificate.
         let needs_durability = rest.iter().any(|output| match output {
@@ -414,6 +432,7 @@ impl RunningEpoch {
             self.dirty = false;
             self.synced = Some(watermark);
         }
+
         outputs.append(&mut rest);
         outputs
     }

@@ -141,6 +141,7 @@ impl Reader {
                 limit: limits::AGREEMENT_BYTES,
             });
         }
+
         let decoded = RecordProto::decode(bytes).map_err(|_| DecodeError::Protobuf)?;
         let record = decoded.record.ok_or(DecodeError::field("record", "is missing"))?;
         Ok(match record {

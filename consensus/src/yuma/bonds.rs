@@ -37,6 +37,7 @@ pub(super) fn update(
     if !parameters.yuma3 {
         return yuma2(input, rows, shares, permits);
     }
+
     let is_liquid = parameters.liquid_alpha && shares.consensus.iter().any(|c| *c > 0);
     let mut liquid = is_liquid.then(|| Liquid::new(simd, input, shares.consensus));
     let average = Average::new(input);
@@ -44,6 +45,7 @@ pub(super) fn update(
     let mut sums = vec![0; n];
     let mut stored = vec![SparseRow::new(); n];
     let mut scratch = Vec::new();
+
     for row in rows.iter_mut() {
         scratch.resize(row.values.len(), 0);
         for (old, prior) in scratch.iter_mut().zip(row.prior) {
@@ -244,6 +246,7 @@ fn entries(row: &Row<'_>, scaled: &[Q]) -> SparseRow {
             entry.0 = *uid;
         }
     }
+
     // Drop the cells without a bond. They are usually rare or adjacent, so most groups of 32 are
     // kept or dropped entirely.
     let mut start = 0_usize;

@@ -30,12 +30,14 @@ pub(super) fn pay(
         // Stake is already normalised and is not divided again.
         (if nonzero(active_stake) { active_stake } else { stake }, ONE)
     };
+
     let divisor = Divisor::new(sum);
     let amount = |share: Q| {
         // Only the sum of a uid's incentive and validator share can exceed one.
         let share = u128::from(if share <= ONE { divisor.divide(share) } else { div(share, sum) });
         u64::try_from(share.saturating_mul(u128::from(rao)) >> 32).unwrap_or(u64::MAX)
     };
+
     let both = incentive.iter().zip(validator_share);
     Payment {
         server: incentive.iter().map(|share| amount(*share)).collect(),

@@ -146,6 +146,7 @@ impl<'a> EpochInput<'a> {
                 return Err(YumaError::Length { field, length, n: self.n });
             }
         }
+
         if self.parameters.bonds_moving_average >= BONDS_MOVING_AVERAGE_END {
             return Err(YumaError::BondsMovingAverage(self.parameters.bonds_moving_average));
         }

@@ -75,6 +75,7 @@ impl<'a> Liquid<'a> {
             );
             (searched.0.as_slice(), searched.1.as_slice())
         };
+
         self.cells.resize(old.len(), 0);
         let cells = self.cells.iter_mut().zip(seen_weights).zip(seen_bonds);
         row.columns.read(cells, self.consensus, |((cell, weight), bond), consensus| {
@@ -191,10 +192,12 @@ impl Rates {
                 count = count.wrapping_add(usize::from(*distance > 0));
                 at = at.wrapping_add(1);
             }
+
             let exponents = self.exponents.get_mut(..count).unwrap_or_default();
             for value in exponents.iter_mut() {
                 *value = exponent(slope, *value);
             }
+
             batch.fill(at_consensus);
             for (at, share) in self.positions.iter().zip(self.sigmoid.of(exponents)) {
                 if let Some(cell) = batch.get_mut(usize::from(*at)) {

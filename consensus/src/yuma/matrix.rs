@@ -98,6 +98,7 @@ impl Columns<'_> {
                 *cell = T::from(*value);
             }
         }
+
         let before = mask.registered_before;
         self.read(cells.iter_mut(), mask.registrations, |cell, block| {
             *cell = if block < before { *cell } else { T::from(0) };
@@ -190,6 +191,7 @@ impl Matrix {
         let mut all_prior = &mut *self.prior;
         let mut rows = Vec::with_capacity(self.shapes.len());
         let mut positions = vec![0; usize::from(input.n)];
+
         for &(uid, length) in &self.shapes {
             let columns = length.and_then(|length| listed.split_off(..length));
             let columns = columns.map_or(Columns::All, Columns::Listed);
@@ -199,6 +201,7 @@ impl Matrix {
             if matches!(columns, Columns::Listed(_)) {
                 columns.update(0..input.n, &mut positions, |at, position| *position = at);
             }
+
             let (weights, bonds) = input.rows_of(uid);
             let keeps_self = burn_uid == Some(uid);
             columns.fill(values, weights, &positions, &Mask::for_weights(input, uid, keeps_self));

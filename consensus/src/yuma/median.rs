@@ -37,6 +37,7 @@ pub(super) fn consensus(simd: impl Simd, rows: &[Row<'_>], active_stake: &[Q], k
             full_rows.push((&*row.values, low(stake)));
         }
     }
+
     // Only columns whose positive scores reach the majority need a search. All others have a
     // consensus of zero.
     let supported: Vec<usize> =
@@ -108,6 +109,7 @@ fn mixed_votes(rows: &[Row<'_>], stake: &[Q], supported: &[usize]) -> Vec<Vec<Mi
     if rows.iter().all(|row| matches!(row.columns, Columns::All)) {
         return groups;
     }
+
     // By uid: the index in `supported`, and the number of votes so far.
     let mut slots = vec![None; stake.len()];
     for (index, uid) in supported.iter().enumerate() {
@@ -115,6 +117,7 @@ fn mixed_votes(rows: &[Row<'_>], stake: &[Q], supported: &[usize]) -> Vec<Vec<Mi
             *slot = Some((index, 0_usize));
         }
     }
+
     for row in rows {
         let stake = row.own(stake);
         if stake == 0 || matches!(row.columns, Columns::All) {
@@ -180,12 +183,14 @@ fn search<S: Simd>(
         for (keys, stakes) in mixed {
             count!(halves(simd, keys), halves(simd, stakes));
         }
+
         let reached = [
             sums[0].simd_ge(needed) & largest[0].simd_gt(under[0]),
             sums[1].simd_ge(needed) & largest[1].simd_gt(under[1]),
         ];
         found = [reached[0].select(trial[0], found[0]), reached[1].select(trial[1], found[1])];
     }
+
     let mut keys = [ZERO_KEY; LANES];
     let (first, second) = keys.split_at_mut(LANES / 2);
     found[0].store_slice(first);

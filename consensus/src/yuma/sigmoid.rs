@@ -49,6 +49,7 @@ impl Sigmoid {
         let magnitudes = self.magnitudes.get_mut(..length).unwrap_or_default();
         let terms = self.terms.get_mut(..length).unwrap_or_default();
         let sums = self.results.get_mut(..length).unwrap_or_default();
+
         let mut largest = 0;
         for (((a, term), sum), z) in
             magnitudes.iter_mut().zip(&mut *terms).zip(&mut *sums).zip(arguments)
@@ -58,6 +59,7 @@ impl Sigmoid {
             *sum = ONE.wrapping_add(*a);
             largest = largest.max(*a);
         }
+
         // Terms grow with the argument's magnitude, so the terms of the largest magnitude bound all
         // others. That bound selects the width of each step's arithmetic.
         let mut bound = largest;
@@ -83,6 +85,7 @@ impl Sigmoid {
                 break;
             }
         }
+
         for (sum, z) in sums.iter_mut().zip(arguments) {
             let inverse = reciprocal(*sum);
             let power = if *z < 0 { inverse } else { *sum };

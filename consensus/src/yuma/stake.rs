@@ -23,6 +23,7 @@ pub(super) fn normalised(input: &EpochInput<'_>) -> Result<Vec<Q>, YumaError> {
             input.is_owner(uid) || wide >> 64 >= u128::from(input.parameters.stake_threshold);
         let counted = if counts { wide } else { 0 };
         stake.push(counted);
+
         // Each term is below 2^127, and the loop fails as soon as the sum reaches 2^127, so the sum
         // cannot overflow.
         sum = sum.saturating_add(counted);
@@ -48,6 +49,7 @@ fn share(part: u128, whole: u128) -> Q {
         let quotient = part.checked_div(whole >> 32).unwrap_or(0);
         return u64::try_from(quotient).unwrap_or(0);
     }
+
     let (mut quotient, mut remainder) = if part < whole { (0, part) } else { (1, 0) };
     for _ in 0..32 {
         // The remainder is below the divisor and that below 2^127, so doubling fits.
@@ -65,6 +67,7 @@ fn share(part: u128, whole: u128) -> Q {
 /// the higher uid wins.
 pub(super) fn permits(input: &EpochInput<'_>, stake: &[Q]) -> Vec<bool> {
     let mut permits: Vec<bool> = stake.iter().map(|stake| *stake != 0).collect();
+
     // Uids without stake rank lowest and have no permit to lose.
     let mut ranked: Vec<(Q, usize)> =
         stake.iter().copied().zip(0..).filter(|(stake, _)| *stake > 0).collect();
@@ -77,6 +80,7 @@ pub(super) fn permits(input: &EpochInput<'_>, stake: &[Q]) -> Vec<bool> {
             *permit = false;
         }
     }
+
     if let Some(permit) = input.owner_uid.and_then(|uid| permits.get_mut(usize::from(uid))) {
         *permit = true;
     }

@@ -26,6 +26,7 @@ pub(super) fn clip(
     let mut ranks = vec![0_u64; n];
     let mut clipped = Vec::new();
     let spared = ONE.saturating_sub(penalty);
+
     for row in rows {
         clipped.resize(row.values.len(), 0);
         let cells = row.values.iter_mut().zip(&mut clipped);
@@ -34,6 +35,7 @@ pub(super) fn clip(
             // Equals weight + mul(penalty, clipped - weight), without a negative factor.
             *weight = clipped.wrapping_add(mul(spared, weight.wrapping_sub(*clipped)));
         });
+
         row.set_own(&mut trust, total(&clipped));
         let stake = row.own(active_stake);
         row.columns.update(clipped.iter(), &mut ranks, |clipped, rank| {

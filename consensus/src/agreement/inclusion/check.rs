@@ -125,8 +125,10 @@ pub fn check_cut(
     }
     check_sorted(&cut.lists)?;
     check_sorted(&cut.items)?;
+
     let cited = cited_lists(cut, context, lists)?;
     check_sizes(cut, kinds)?;
+
     let present: BTreeSet<&ItemId> = cut.items.iter().collect();
     let required = mandatory(context.committee, cited.iter().copied());
     let omitted = required.iter().find(|id| !present.contains(id) && !context.excused.contains(id));
@@ -134,6 +136,7 @@ pub fn check_cut(
     if let Some(id) = omitted {
         return Err(CutError::Omits(*id));
     }
+
     let expected = median_time(context.committee, cited, context.previous_time);
     if cut.time != expected {
         return Err(CutError::Time { expected, found: cut.time });
@@ -164,6 +167,7 @@ fn cited_lists<'a>(
         if epoch != context.epoch {
             return Err(CutError::ListEpoch { list: *id, epoch });
         }
+
         let stake = context.committee.stake_of(&signer);
         let stake = stake.ok_or(CutError::NotMember { list: *id, signer })?;
         let is_repeated = !signers.insert(signer);
@@ -171,9 +175,12 @@ fn cited_lists<'a>(
         if is_repeated {
             return Err(CutError::TwoLists(signer));
         }
+
         held = held.saturating_add(stake);
         cited.push(list);
     }
+
+    // In any quorum that the proposer picks, the honest members' lists outweigh the others.
     if !context.committee.is_quorum(held) {
         let total = context.committee.total_stake();
         return Err(CutError::TooFewLists { held, total });

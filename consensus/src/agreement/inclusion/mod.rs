@@ -125,6 +125,7 @@ pub fn mandatory<'a>(
             *listed_stake = listed_stake.saturating_add(stake);
         }
     }
+
     let required = stake_by_item
         .into_iter()
         .filter(|(_, listed_stake)| committee.exceeds_third(*listed_stake))
@@ -151,6 +152,7 @@ pub fn median_time<'a>(
         .collect();
     readings.sort_unstable();
     inject!(Bug::TimeOfFastest, readings = Vec::from_iter(readings.pop()));
+
     let total = readings.iter().fold(0_u64, |total, (_, stake)| total.saturating_add(*stake));
     let mut cumulative = 0_u64;
     let median = readings.into_iter().find(|(_, stake)| {
