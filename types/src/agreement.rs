@@ -227,6 +227,7 @@ impl Canonical for Proposal {
         if body.pol_round > body.round {
             return Err(DecodeError::field("pol_round", "must be of an earlier round"));
         }
+
         Ok(Self {
             epoch: Epoch::new(body.epoch),
             round: Round::new(body.round),

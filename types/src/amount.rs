@@ -97,6 +97,7 @@ impl std::str::FromStr for Rao {
         if fraction.len() > 9 {
             return Err(AmountError::TooFine);
         }
+
         let units: u64 = units.parse().map_err(|_| AmountError::TooLarge)?;
         let fraction: u64 = format!("{fraction:0<9}").parse().map_err(|_| AmountError::Form)?;
         units

@@ -48,14 +48,17 @@ fn power(average: u64, power: u32) -> u64 {
     })
 }
 
+const CAP_PASSES: usize = 64;
+
 /// Clips the weights until none exceeds `limit` / 65535 of their sum. Clipping lowers the sum and
-/// thus the cap, so it is repeated, for at most 64 passes. If the limit is still not met, for
-/// example because there are too few entries, all weights are made equal.
+/// thus the cap, so it is repeated, at most [`CAP_PASSES`] times. If the limit is still not met,
+/// for example because there are too few entries, all weights are made equal.
 fn cap(row: &mut [(u16, u64)], limit: u16) {
     if limit == u16::MAX {
         return;
     }
-    for _ in 0..64 {
+
+    for _ in 0..CAP_PASSES {
         let sum = row.iter().fold(0u128, |sum, entry| sum.saturating_add(entry.1.into()));
         let maximum = sum.saturating_mul(limit.into()) / 65_535;
         let maximum = u64::try_from(maximum).unwrap_or(u64::MAX);
@@ -69,6 +72,7 @@ fn cap(row: &mut [(u16, u64)], limit: u16) {
             entry.1 = entry.1.min(maximum);
         }
     }
+
     for entry in row {
         entry.1 = 1;
     }

@@ -110,16 +110,19 @@ impl BundleIndex {
             bytes = rest;
             Ok(u32::from_be_bytes(*head))
         };
+
         let size = number()?;
         let count = number()?;
         if !(1..=limits::BUNDLE_BYTES).contains(&size) || wide(count) > limits::BATCH_TASKS {
             return Err(DecodeError::field("index", "has a size or count out of range"));
         }
+
         let entries = (0..count).map(|_| Ok((number()?, number()?)));
         let entries: Vec<(u32, u32)> = entries.collect::<Result<_, DecodeError>>()?;
         if entries.iter().any(|(offset, length)| offset.saturating_add(*length) > size) {
             return Err(DecodeError::field("index", "has an entry outside the body"));
         }
+
         let (parts, rest) = bytes.as_chunks();
         if !rest.is_empty() || parts.len() != wide(size).div_ceil(limits::BUNDLE_PART_BYTES) {
             return Err(DecodeError::field("index", "must contain one hash per part"));
@@ -156,6 +159,7 @@ impl BundleIndexer {
         let Some(entry) = self.index.entries.get_mut(task) else { return false };
         *entry = (self.index.size, length);
         self.index.size = size;
+
         while !bytes.is_empty() {
             let capacity = limits::BUNDLE_PART_BYTES.saturating_sub(self.part_bytes);
             let (head, rest) = bytes.split_at(capacity.min(bytes.len()));

@@ -177,6 +177,7 @@ impl Canonical for EpochBundle {
         let cut = Cut::from_proto(proto.cut.ok_or(DecodeError::field("cut", "is missing"))?)?;
         let certificate =
             proto.certificate.ok_or(DecodeError::field("certificate", "is missing"))?;
+
         if proto.items.len() != cut.items.len() {
             return Err(DecodeError::field("items", "must match the items of the cut"));
         }
@@ -188,6 +189,7 @@ impl Canonical for EpochBundle {
                 "must match the items of the cut, in its order",
             ));
         }
+
         Ok(Self { cut, certificate: Certificate::from_proto(certificate)?, items })
     }
 }

@@ -103,11 +103,10 @@ impl Evidence {
     #[must_use]
     pub fn of_votes(one: &Vote, other: &Vote) -> Option<Self> {
         let slot = |vote: &Vote| (vote.signer, vote.vote_type, vote.epoch, vote.round);
-        let bytes = |vote: &Vote| vote.to_body().encode_to_vec();
         if slot(one) != slot(other) {
             return None;
         }
-        let (first, second) = in_order(one, other, bytes)?;
+        let (first, second) = in_order(one, other, |vote| vote.to_body().encode_to_vec())?;
         Some(Self {
             offender: first.signer,
             kind: Kind::Vote,
@@ -325,6 +324,8 @@ impl Canonical for Evidence {
         let proof = proto.proof.ok_or(DecodeError::field("proof", "is missing"))?;
         let evidence = pair_of(offender, proof)?
             .ok_or(DecodeError::field("proof", "must be two conflicting statements"))?;
+
+        // The item's id covers only these fields, so they must be what the proof shows.
         let named = (offender, proto.kind, proto.epoch, proto.round);
         let proven =
             (evidence.offender, evidence.kind.number(), evidence.epoch.get(), evidence.round);

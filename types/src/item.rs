@@ -421,6 +421,7 @@ impl Canonical for Item {
         }
         let subnet = codec::hash32("subnet", &proto.subnet, SubnetId::new)?;
         let body = Body::decode(proto.kind, &proto.body)?;
+
         if let Body::Evidence(evidence) = body {
             if !proto.signature.is_empty() {
                 return Err(DecodeError::field(
@@ -430,6 +431,7 @@ impl Canonical for Item {
             }
             return Ok(Self::evidence(subnet, *evidence));
         }
+
         let signature = codec::signature(&proto.signature)?;
         let id = ItemId::new(sign::preimage_hash(&subnet, body.kind(), &proto.body));
         Ok(Self { subnet, body, signature, id, body_bytes: proto.body.len() })

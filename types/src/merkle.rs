@@ -76,6 +76,7 @@ pub fn prove<T: AsRef<[u8]>>(
     let mut level: Vec<Digest> = leaves.into_iter().map(|bytes| leaf(bytes.as_ref())).collect();
     let count = u64::try_from(level.len()).ok()?;
     level.get(index)?;
+
     let mut at = index;
     let mut siblings = Vec::new();
     while level.len() > 1 {
@@ -96,6 +97,7 @@ pub fn verify_proof(root: &Digest, bytes: &[u8], proof: &MerkleProof) -> bool {
     if at >= width {
         return false;
     }
+
     let mut siblings = proof.siblings.iter();
     let mut top = leaf(bytes);
     while width > 1 {
@@ -107,6 +109,8 @@ pub fn verify_proof(root: &Digest, bytes: &[u8], proof: &MerkleProof) -> bool {
         at /= 2;
         width = width.div_ceil(2);
     }
+
+    // The root covers the count, so a proof cannot claim a tree of another shape.
     siblings.next().is_none() && hash(2, &[&proof.count.to_be_bytes(), top.as_bytes()]) == *root
 }
 

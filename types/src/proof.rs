@@ -42,6 +42,7 @@ impl Canonical for CommitteeMembers {
         if proto.members.is_empty() || proto.members.len() > limits::COMMITTEE {
             return Err(DecodeError::field("members", "must be 1 to 256"));
         }
+
         let mut members: Vec<(Hotkey, u64)> = Vec::new();
         let mut total = 0_u64;
         for member in &proto.members {
@@ -194,6 +195,7 @@ impl Canonical for Fork {
             }
             Ok((cut, certificate))
         };
+
         let first = side(proto.first, proto.first_certificate)?;
         let second = side(proto.second, proto.second_certificate)?;
         if first.0.epoch != second.0.epoch || first.0.id() >= second.0.id() {

@@ -147,6 +147,7 @@ impl ExternalRegistry {
         if members.last().is_some_and(|last| last.uid.index() >= limits::UIDS) {
             return Err(DecodeError::field("uid", "must be below 4096"));
         }
+
         let hotkeys: BTreeSet<Hotkey> = members.iter().map(|member| member.hotkey).collect();
         if hotkeys.len() != members.len() {
             return Err(DecodeError::field("hotkey", "must be unique"));
@@ -204,18 +205,17 @@ impl ExternalRegistry {
     /// valid ed25519 signature in this subnet.
     #[must_use]
     pub fn listed(&self, proven: &BTreeSet<Hotkey>) -> Vec<ListedMember> {
-        let status = |member: &ExternalMember| {
-            if !member.permit || member.stake.is_zero() {
+        let listed = self.members.iter().map(|member| {
+            let standing = if !member.permit || member.stake.is_zero() {
                 PermitStatus::NotPermitted
             } else if proven.contains(&member.hotkey) {
                 PermitStatus::Permitted
             } else {
                 PermitStatus::KeyUnproven
-            }
-        };
-        let list =
-            |member: &ExternalMember| ListedMember { member: *member, standing: status(member) };
-        self.members.iter().map(list).collect()
+            };
+            ListedMember { member: *member, standing }
+        });
+        listed.collect()
     }
 }
 

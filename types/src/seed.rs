@@ -132,6 +132,7 @@ pub fn before(start: &Digest, revealed: &Digest, steps: u64) -> Option<Digest> {
     if crate::memo::is_on() {
         return element(start, crate::memo::distance(start, revealed)?.checked_add(steps)?);
     }
+
     let window = usize::try_from(steps).ok()?.saturating_add(1);
     // A sliding window of the last `steps + 1` elements, including the current one.
     let mut passed = VecDeque::with_capacity(window);

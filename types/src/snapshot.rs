@@ -84,10 +84,8 @@ impl Snapshot {
         let mut tables: Vec<(u8, u64)> = Vec::new();
         let mut chunks: Vec<Vec<u8>> = Vec::new();
         for (table, key, value) in rows {
-            match tables.last_mut() {
-                Some((last, count)) if *last == table => *count = count.saturating_add(1),
-                _ => tables.push((table, 1)),
-            }
+            count_row(&mut tables, table);
+
             let row = encode_row(table, key, value).ok_or(SnapshotError::Row { table })?;
             let full = chunks.len() >= limits::SNAPSHOT_CHUNKS;
             match chunks.last_mut() {
@@ -96,18 +94,16 @@ impl Snapshot {
                 {
                     chunk.extend_from_slice(&row);
                 }
-                _ if full => {
-                    return Err(SnapshotError::TooLarge);
-                }
+                _ if full => return Err(SnapshotError::TooLarge),
                 _ => chunks.push(row),
             }
         }
+
         let infos = chunks.iter().map(|chunk| ChunkInfo {
             bytes: u32::try_from(chunk.len()).unwrap_or(u32::MAX),
             digest: chunk_digest(chunk),
         });
-        let chunks_listed = infos.collect();
-        Ok((Self { subnet, epoch, cut, tables, chunks: chunks_listed }, chunks))
+        Ok((Self { subnet, epoch, cut, tables, chunks: infos.collect() }, chunks))
     }
 
     /// Whether `bytes` have the length and digest that the header lists for chunk `index`.
@@ -127,6 +123,7 @@ impl Snapshot {
         if chunks.len() != self.chunks.len() {
             return Err(SnapshotError::Count);
         }
+
         let mut rows: Vec<Row> = Vec::new();
         for (index, chunk) in chunks.iter().enumerate() {
             if !self.is_chunk(index, chunk) {
@@ -142,14 +139,20 @@ impl Snapshot {
                 rows.push(row);
             }
         }
+
         let mut tables: Vec<(u8, u64)> = Vec::new();
         for (table, ..) in &rows {
-            match tables.last_mut() {
-                Some((last, count)) if last == table => *count = count.saturating_add(1),
-                _ => tables.push((*table, 1)),
-            }
+            count_row(&mut tables, *table);
         }
         if tables == self.tables { Ok(rows) } else { Err(SnapshotError::Count) }
+    }
+}
+
+/// Counts one more row of `table`. Rows must arrive in order of table.
+fn count_row(tables: &mut Vec<(u8, u64)>, table: u8) {
+    match tables.last_mut() {
+        Some((last, count)) if *last == table => *count = count.saturating_add(1),
+        _ => tables.push((table, 1)),
     }
 }
 
@@ -197,27 +200,28 @@ impl Canonical for Snapshot {
         if proto.chunks.len() > limits::SNAPSHOT_CHUNKS {
             return Err(DecodeError::field("chunks", "has too many entries"));
         }
-        let table = |row: &proto::SnapshotTable| {
+
+        let mut tables = Vec::new();
+        for row in &proto.tables {
             let table = u8::try_from(row.table);
             let table = table.map_err(|_| DecodeError::field("table", "must be below 256"))?;
-            Ok((table, row.rows))
-        };
-        let tables: Vec<(u8, u64)> =
-            proto.tables.iter().map(table).collect::<Result<_, DecodeError>>()?;
+            tables.push((table, row.rows));
+        }
         if !tables.is_sorted_by(|a, b| a.0 < b.0) {
             return Err(DecodeError::field("tables", "must be strictly ascending"));
         }
-        let chunk = |chunk: proto::SnapshotChunk| {
+
+        let mut chunks = Vec::new();
+        for chunk in proto.chunks {
             let digest = codec::hash32("digest", &chunk.digest, Digest::new)?;
             if usize::try_from(chunk.bytes)
                 .map_or(true, |bytes| bytes > limits::SNAPSHOT_CHUNK_BYTES)
             {
                 return Err(DecodeError::field("bytes", "must be at most 1 MiB"));
             }
-            Ok(ChunkInfo { bytes: chunk.bytes, digest })
-        };
-        let chunks: Vec<ChunkInfo> =
-            proto.chunks.into_iter().map(chunk).collect::<Result<_, DecodeError>>()?;
+            chunks.push(ChunkInfo { bytes: chunk.bytes, digest });
+        }
+
         Ok(Self {
             subnet: codec::hash32("subnet", &proto.subnet, SubnetId::new)?,
             epoch: Epoch::new(proto.epoch),

@@ -47,6 +47,7 @@ fn push_field(bytes: &mut Vec<u8>, tag: u32, varints: &[u32]) {
     let length = varints.iter().map(length_of).fold(0, usize::wrapping_add);
     encode_key(tag, WireType::LengthDelimited, bytes);
     encode_varint(u64::try_from(length).unwrap_or(u64::MAX), bytes);
+
     // Each varint is written as four bytes, and the next one overwrites the unused bytes.
     let mut end = bytes.len();
     bytes.resize(end.saturating_add(length).saturating_add(VARINT), 0);
@@ -74,6 +75,7 @@ pub(crate) fn decode<M: Message + Default>(bytes: &[u8], tag: u32) -> Option<(M,
         }
         skip_field(wire_type, found, &mut rest, DecodeContext::default()).ok()?;
     };
+
     let mut uids = take_field(&mut rest)?;
     decode_key(&mut rest).ok()?;
     let mut values = take_field(&mut rest)?;
@@ -86,6 +88,7 @@ pub(crate) fn decode<M: Message + Default>(bytes: &[u8], tag: u32) -> Option<(M,
     for entry in &mut row {
         *entry = (take_number(&mut uids), take_number(&mut values));
     }
+
     let mut message = M::decode(head).ok()?;
     message.merge(rest).ok()?;
     row.is_sorted_by(|a, b| a.0 < b.0).then_some((message, row))

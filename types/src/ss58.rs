@@ -49,6 +49,7 @@ pub fn decode(text: &str) -> Result<[u8; 32], Ss58Error> {
     if *prefix != PREFIX {
         return Err(Ss58Error::Prefix(*prefix));
     }
+
     let key = key.try_into().map_err(|_| Ss58Error::Length)?;
     if sum.len() != 2 {
         return Err(Ss58Error::Length);

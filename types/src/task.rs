@@ -246,6 +246,7 @@ impl Canonical for OutputBatch {
         if proto.batches.len() > limits::ROUND_BATCHES {
             return Err(DecodeError::field("batches", "has too many entries"));
         }
+
         let batches: Vec<BatchOutputs> = proto
             .batches
             .into_iter()
@@ -259,6 +260,7 @@ impl Canonical for OutputBatch {
         if !batches.is_sorted_by(|a, b| a.batch < b.batch) {
             return Err(DecodeError::field("batches", "must be strictly ascending"));
         }
+
         Ok(Self {
             signer: codec::hash32("signer", &proto.signer, Hotkey::new)?,
             mechid: codec::u16_field("mechid", proto.mechid)?,

@@ -27,6 +27,7 @@ impl Canonical for Manifest {
             coldkey: coldkey.as_bytes().to_vec(),
             balance: balance.get(),
         });
+
         proto::Manifest {
             version: PROTOCOL_VERSION,
             name: self.name.clone(),
@@ -49,6 +50,7 @@ impl Canonical for Manifest {
         if proto.version != PROTOCOL_VERSION {
             return Err(DecodeError::field("version", "must be 1"));
         }
+
         let participants = proto.participants.into_iter().map(|participant| {
             Ok(GenesisParticipant {
                 hotkey: codec::hash32("hotkey", &participant.hotkey, Hotkey::new)?,
@@ -62,6 +64,7 @@ impl Canonical for Manifest {
             let coldkey = codec::hash32("coldkey", &account.coldkey, Coldkey::new)?;
             Ok((coldkey, Rao::new(account.balance)))
         });
+
         let missing = |field| DecodeError::field(field, "is missing");
         Ok(Self {
             name: proto.name,
@@ -232,6 +235,7 @@ impl Hyperparameters {
                 .ok_or(DecodeError::field("liquid_alpha_consensus_mode", "must be 0, 1 or 2"))
         };
         let max_uids = |uids| narrow("registry_max_uids", uids);
+
         Ok(Self {
             emission: Rao::new(proto.emission),
             kappa: narrow("kappa", proto.kappa)?,

@@ -70,6 +70,7 @@ impl Manifest {
         if rules.extensions.competition.is_some() {
             reject(found, "payout.burn_uid", "cannot be used in a competition", "use payout.burn");
         }
+
         let (limit, rule) = match (self.registry, self.participants.len()) {
             (Some(_), _) => (crate::limits::UIDS, "must be below 4096"),
             // A revision is checked without participants, and a successor inherits its result.
@@ -114,6 +115,7 @@ impl Manifest {
                 reject(found, field, &rule, &format!("set it to {value}"));
             }
         }
+
         // Besides the uids for the committee, the owner's permit, the leader and the trials, one
         // must remain to receive the weights of a round in which every submission scores 0.
         let tracks = self.extensions.tracks.tracks.active().count().max(1);
@@ -125,6 +127,7 @@ impl Manifest {
             let hint = "raise it, or lower max_validators or competition.trials";
             reject(found, "hyperparameters.max_allowed_uids", &rule, hint);
         }
+
         let available = self.epoch_ms.saturating_mul(self.phases.commit_deadline.into()) / 1_000;
         let available = available.checked_div(tracks.into()).unwrap_or(0);
         if table.round_ms() > available {
@@ -152,13 +155,10 @@ impl Manifest {
         }
         if (table.max_steps == 0) != (table.environment_time_ms == 0) {
             let rule = "must be above 0 with max_steps, and 0 without it";
-            reject(
-                found,
-                "competition.environment_time",
-                rule,
-                "set both for episodes, or neither",
-            );
+            let hint = "set both for episodes, or neither";
+            reject(found, "competition.environment_time", rule, hint);
         }
+
         let rules = &self.hyperparameters;
         // Stake grows, which must not prevent a relaunch.
         let founders = if self.succession().is_none() { self.participants.as_slice() } else { &[] };

@@ -31,6 +31,7 @@ impl Manifest {
             let field = "hyperparameters.max_validators";
             reject(found, field, "must be at most 128 with [marking]", "use 64");
         }
+
         let (field, uids) = match self.registry {
             Some(_) => ("registry.max_uids", rules.registry_limit()),
             None => ("hyperparameters.max_allowed_uids", rules.max_allowed_uids.into()),

@@ -19,6 +19,9 @@ pub struct Violation {
     pub cure: String,
 }
 
+/// The start of the year 2200. Later times would not overflow, but are certainly mistakes.
+const GENESIS_TIME_MAX: u64 = 7_258_118_400_000;
+
 impl Manifest {
     /// Returns every rule that the manifest violates. A subnet can run from it only if there is
     /// none.
@@ -62,8 +65,8 @@ impl Manifest {
         } else if self.name.len() > 64 {
             reject(found, "name", rule, "shorten it to at most 64 characters");
         }
-        // The bound is the year 2200. Later times would not overflow, but are certainly mistakes.
-        if self.genesis_time == 0 || self.genesis_time > 7_258_118_400_000 {
+
+        if self.genesis_time == 0 || self.genesis_time > GENESIS_TIME_MAX {
             let rule = "must be after 1970-01-01T00:00:00Z and before the year 2200";
             reject(found, "genesis_time", rule, "set it to the start time of the first epoch");
         }
@@ -77,6 +80,7 @@ impl Manifest {
                 reject(found, "registry.max_uids", "must be 1 to 2500", "use 2500");
             }
         }
+
         let Some(source) = &self.registry else { return };
         if !(1..=RegistrySource::EVERY_MAX).contains(&source.every) {
             let rule = "must be 1 to 200 blocks: the chain's nodes prune older state";
@@ -108,6 +112,7 @@ impl Manifest {
         if !is_name(&task.scorer) {
             reject(found, "task.scorer", "must be 1 to 64 characters from a-z, 0-9 and -", hint);
         }
+
         let batch = usize::try_from(task.batch_size).unwrap_or(usize::MAX);
         if !(1..=limits::BATCH_TASKS).contains(&batch) {
             reject(found, "task.batch_size", "must be 1 to 1024", "use 64");
@@ -119,6 +124,7 @@ impl Manifest {
         if !(1..=8).contains(&task.score_power) {
             reject(found, "task.score_power", "must be 1 to 8", "use 2");
         }
+
         for (field, limit) in [
             ("task.max_input_bytes", task.max_input_bytes),
             ("task.max_output_bytes", task.max_output_bytes),
@@ -132,13 +138,10 @@ impl Manifest {
                 reject(found, field, rule, "lower this limit or task.batch_size");
             }
         }
+
         if let Some(rule) = task.params.as_ref().and_then(TaskParams::violation) {
-            reject(
-                found,
-                "task.params",
-                rule,
-                "keep large or deeply nested data in the worker, and refer to it by name",
-            );
+            let hint = "keep large or deeply nested data in the worker, and refer to it by name";
+            reject(found, "task.params", rule, hint);
         }
     }
     fn check_hyperparameters(&self, found: &mut Vec<Violation>) {
@@ -148,6 +151,7 @@ impl Manifest {
                 reject(found, &format!("hyperparameters.{field}"), rule, hint);
             }
         };
+
         check(
             h.alpha_low <= h.alpha_high,
             "alpha_low",
@@ -178,18 +182,15 @@ impl Manifest {
             "must be at least min_burn",
             "raise it, or lower min_burn",
         );
+
         for (field, epochs) in [
             ("immunity_period", h.immunity_period),
             ("unbonding_epochs", h.unbonding_epochs),
             ("revision_delay", h.revision_delay),
         ] {
             let is_valid = epochs <= 100_000 || h.extensions.rules >= Rules::V2;
-            check(
-                is_valid,
-                field,
-                "must be at most 100000 epochs with rules = 1",
-                "lower it, or use rules = 2",
-            );
+            let rule = "must be at most 100000 epochs with rules = 1";
+            check(is_valid, field, rule, "lower it, or use rules = 2");
         }
     }
     fn check_participants(&self, found: &mut Vec<Violation>) {
@@ -198,6 +199,7 @@ impl Manifest {
             let rule = "must not list more participants than hyperparameters.max_allowed_uids";
             reject(found, "participants", rule, "raise max_allowed_uids or remove participants");
         }
+
         let mut hotkeys = BTreeSet::new();
         let mut validators: usize = 0;
         // A successor continues a running ledger, which may have validators without stake or
@@ -207,23 +209,18 @@ impl Manifest {
             let mut bad = |field: &str, rule: &str, hint: &str| {
                 reject(found, &format!("participants[{uid}].{field}"), rule, hint);
             };
+
             if !hotkeys.insert(participant.hotkey) {
                 bad("hotkey", "must not occur twice", "give each participant its own hotkey");
             }
+            let hint = "use an address created with `ganglion keys new`";
             if !is_sound_key(participant.hotkey.as_bytes()) {
-                bad(
-                    "hotkey",
-                    "must be a valid ed25519 public key",
-                    "use an address created with `ganglion keys new`",
-                );
+                bad("hotkey", "must be a valid ed25519 public key", hint);
             }
             if !is_sound_key(participant.coldkey.as_bytes()) {
-                bad(
-                    "coldkey",
-                    "must be a valid ed25519 public key",
-                    "use an address created with `ganglion keys new`",
-                );
+                bad("coldkey", "must be a valid ed25519 public key", hint);
             }
+
             match participant.role {
                 Role::Validator => {
                     validators = validators.saturating_add(1);
@@ -242,6 +239,7 @@ impl Manifest {
                 }
             }
         }
+
         let rule = "must list 1 to hyperparameters.max_validators validators";
         if validators == 0 {
             reject(found, "participants", rule, "add a [[validator]] table");
@@ -254,23 +252,16 @@ impl Manifest {
         if self.owner.is_some_and(|owner| !is_sound_key(owner.as_bytes())) {
             reject(found, "owner", "must be a valid ed25519 public key", hint);
         }
-        for (coldkey, _) in
-            self.accounts.iter().filter(|account| !is_sound_key(account.0.as_bytes()))
-        {
-            reject(
-                found,
-                "accounts",
-                &format!("coldkey {coldkey} is not a valid ed25519 public key"),
-                hint,
-            );
+        for (coldkey, _) in &self.accounts {
+            if !is_sound_key(coldkey.as_bytes()) {
+                let rule = format!("coldkey {coldkey} is not a valid ed25519 public key");
+                reject(found, "accounts", &rule, hint);
+            }
         }
+
         if !self.accounts.is_sorted_by(|a, b| a.0 < b.0) {
-            reject(
-                found,
-                "accounts",
-                "must be sorted by coldkey, without duplicates",
-                "sort the accounts and merge duplicates",
-            );
+            let rule = "must be sorted by coldkey, without duplicates";
+            reject(found, "accounts", rule, "sort the accounts and merge duplicates");
         }
         if self.genesis_supply() >= u128::from(Rao::SUPPLY_MAX.get()) {
             let rule = "stakes and balances must total less than 4611686018 units";

@@ -180,6 +180,7 @@ impl Succession {
             key: row.key.clone(),
             value: row.value.clone(),
         });
+
         proto::Succession {
             subnet: self.subnet.as_bytes().to_vec(),
             epoch: self.epoch.get(),
@@ -214,6 +215,7 @@ impl Succession {
             Ok(table) => Ok(CarriedRow::new(table, row.key, row.value)),
             Err(_) => Err(DecodeError::field("table", "must be below 256")),
         });
+
         Ok(Self {
             subnet: codec::hash32("subnet", &proto.subnet, SubnetId::new)?,
             epoch: Epoch::new(proto.epoch),

@@ -13,6 +13,7 @@ impl Manifest {
         let Some(succession) = self.succession() else { return };
         let Succession { without, members, amounts, rows, queue, .. } = succession;
         let rules = &self.hyperparameters;
+
         let pairs = self.participants.iter().zip(members);
         let seated = pairs
             .filter(|(participant, member)| {
@@ -29,6 +30,7 @@ impl Manifest {
             });
         let has_rows = rows.is_sorted_by(|a, b| (a.table, &a.key) < (b.table, &b.key))
             && rows.iter().all(|row| CarriedRow::is_allowed(row.table, &row.key));
+
         for (field, is_met, rule) in [
             ("parent", self.parent.is_some(), "is required with [relaunch]"),
             ("registry", self.registry.is_none(), "cannot be combined with [relaunch]"),
@@ -68,14 +70,18 @@ impl Manifest {
             .iter()
             .map(|participant| (participant.hotkey, participant.stake))
             .collect();
-        succession.amounts.iter().all(|carried| {
+
+        for carried in &succession.amounts {
             match (carried.kind, stakes.get_mut(&carried.hotkey)) {
                 (AmountKind::Delegated, Some(stake)) => {
-                    stake.checked_sub(carried.amount).map(|rest| *stake = rest).is_some()
+                    let Some(rest) = stake.checked_sub(carried.amount) else { return false };
+                    *stake = rest;
                 }
-                (AmountKind::Unbonding(_), _) | (_, Some(_)) => true,
-                (_, None) => false,
+                // Stake can still be unbonding after its hotkey has left.
+                (AmountKind::Unbonding(_), _) | (_, Some(_)) => {}
+                (_, None) => return false,
             }
-        })
+        }
+        true
     }
 }

@@ -48,6 +48,7 @@ impl Sample {
         };
         let mut authors: Vec<Uid> = candidates.collect();
         authors.sort_by_cached_key(rank);
+
         let shares: [u16; AUTHORS] = [marks.div_ceil(2), marks / 2];
         let shares = authors.into_iter().zip(shares).filter(|(_, count)| *count > 0);
         let mut selections: Vec<Selection> = shares

@@ -168,6 +168,7 @@ impl Canonical for Sheet {
         if marks.len() > AUTHORS || !marks.is_sorted_by(|a, b| a.author < b.author) {
             return Err(DecodeError::field("marks", "must be of at most 2 ascending authors"));
         }
+
         let miners = miners.into_iter().map(|uid| codec::u16_field("miners", uid).map(Uid::new));
         let marks = marks.into_iter().map(|marks| Marks::from_proto(marks, columns));
         Ok(Self {

@@ -32,9 +32,11 @@ pub fn verify_all(signer: &[u8; 32], signed: &[([u8; 32], Signature)]) -> bool {
     if signed.len() < SIGNATURES_MIN {
         return signed.iter().all(|(hash, signature)| verify(signer, hash, signature));
     }
+
     let key = CompressedEdwardsY(*signer).decompress().filter(|key| !key.is_small_order());
     let Some(key) = key else { return false };
     let negated = Multiples::<6>::of(-key);
+
     // R must be the canonical encoding of [s]B - [k]A, and not of small order.
     let expected = |hash: &[u8; 32], signature: &Signature| {
         let ([r, s], _) = signature.as_bytes().as_chunks::<32>() else { return None };
@@ -44,6 +46,7 @@ pub fn verify_all(signer: &[u8; 32], signed: &[([u8; 32], Signature)]) -> bool {
         let point = negated.add_to(BASE.add_to(EdwardsPoint::identity(), &s)?, &k)?;
         (!point.is_small_order()).then_some(point)
     };
+
     signed.chunks(CHUNK).all(|chunk| {
         let mut points = [EdwardsPoint::identity(); CHUNK];
         for (point, (hash, signature)) in points.iter_mut().zip(chunk) {
