@@ -58,6 +58,10 @@ impl<'a> Installer<'a> {
         Self { dir, base, uv, confinement }
     }
 
+    fn python(&self) -> PathBuf {
+        self.dir.join(VENV).join("bin/python3")
+    }
+
     /// Builds a command that runs under the package's confinement, if any. Even starting the
     /// virtual environment's Python can execute the package's code.
     fn command(&self, program: &Path) -> Command {
@@ -73,6 +77,7 @@ impl<'a> Installer<'a> {
                 command
             }
         };
+
         // pip would skip a requirement that it finds on `PYTHONPATH`.
         command
             .env_remove("PYTHONPATH")
@@ -90,21 +95,22 @@ impl<'a> Installer<'a> {
         tries_both: bool,
     ) -> Result<Option<String>, String> {
         let venv = self.dir.join(VENV);
-        let python = venv.join("bin/python3");
-        let link_sdk = || {
-            let mut link = self.command(&python);
-            link.args(["-I", "-c", LINK_SDK]).args(&self.base.sdk);
-            run("cannot add the SDK to its environment", link)
-        };
         // An update of the system's Python can break a virtual environment. Linking then fails, and
         // the environment is recreated.
-        if venv.join(COMPLETE).exists() && link_sdk().await.is_ok() {
+        if venv.join(COMPLETE).exists() && self.link_sdk().await.is_ok() {
             return Ok(None);
         }
+
         let warning = self.create_with_either(project, tries_both).await?;
-        link_sdk().await?;
+        self.link_sdk().await?;
         blocking(move || mark_complete(&venv)).await.map_err(|error| self.unwritable(&error))?;
         Ok(warning)
+    }
+
+    async fn link_sdk(&self) -> Result<(), String> {
+        let mut link = self.command(&self.python());
+        link.args(["-I", "-c", LINK_SDK]).args(&self.base.sdk);
+        run("cannot add the SDK to its environment", link).await
     }
 
     /// Tries uv, and then pip. uv rejects some of pip's syntax, and cannot run confined through a
@@ -118,18 +124,26 @@ impl<'a> Installer<'a> {
         let Some(uv) = uv else {
             return self.create(project, None).await.map(|()| None);
         };
-        let with_pip = if tries_both { self.create(project, None).await } else { Ok(()) };
-        let Err(first) = self.create(project, Some(uv)).await else {
-            return Ok(with_pip.err().map(|why| format!("nodes that have only pip {why}")));
+
+        // Each attempt replaces the environment. The test of pip comes first, so that uv's stays.
+        let mut pip_error = if tries_both { self.create(project, None).await.err() } else { None };
+        let Err(uv_error) = self.create(project, Some(uv)).await else {
+            return Ok(pip_error.map(|why| format!("nodes that have only pip {why}")));
         };
+
         // pip would look for a private index's names in the public one.
         if self.confinement.is_none() && uv_may_have_own_index() {
-            return Err(first);
+            return Err(uv_error);
         }
-        let both = |second| format!("{first}\nwithout uv, {second}");
-        with_pip.map_err(both)?;
-        self.create(project, None).await.map_err(both)?;
-        Ok(Some(format!("nodes need pip, because uv {first}")))
+
+        // Even if pip passed its test, it runs again, because uv has removed that environment.
+        if pip_error.is_none() {
+            pip_error = self.create(project, None).await.err();
+        }
+        match pip_error {
+            Some(pip_error) => Err(format!("{uv_error}\nwithout uv, {pip_error}")),
+            None => Ok(Some(format!("nodes need pip, because uv {uv_error}"))),
+        }
     }
 
     fn unwritable(&self, error: &io::Error) -> String {
@@ -144,32 +158,39 @@ impl<'a> Installer<'a> {
         blocking(move || reset(&dir, is_confined))
             .await
             .map_err(|error| self.unwritable(&error))?;
+
         let mut create = child_command(&self.base.executable);
         create.args(["-I", "-m", "venv"]).arg(self.dir.join(VENV));
-        create.args((uv.is_some() || project.requirements.is_none()).then_some("--without-pip"));
+        if uv.is_some() || project.requirements.is_none() {
+            create.arg("--without-pip");
+        }
         run("cannot create a virtual environment; Debian needs python3-venv for that", create)
             .await?;
+
         let Some(requirements) = &project.requirements else { return Ok(()) };
-        let python = self.dir.join(VENV).join("bin/python3");
+        let limit = if is_confined { kernel_limit() } else { None };
+        let note = limit.map(|limit| format!(" ({limit})")).unwrap_or_default();
+        let install = self.install_command(requirements, uv);
+        run(&format!("cannot install {requirements}{note}"), install).await
+    }
+
+    fn install_command(&self, requirements: &str, uv: Option<&Path>) -> Command {
+        let python = self.python();
         let mut install = self.command(uv.unwrap_or(&python));
-        match uv {
-            Some(_) => install
-                .args(["pip", "install", "--compile-bytecode", "--python"])
-                .arg(&python)
-                .arg("--requirement"),
-            None => install.args(["-I", "-c", PIP_INSTALL]),
-        };
+        if uv.is_some() {
+            install.args(["pip", "install", "--compile-bytecode", "--python"]);
+            install.arg(&python).arg("--requirement");
+        } else {
+            install.args(["-I", "-c", PIP_INSTALL]);
+        }
         install.arg(Path::new(".").join(requirements));
+
         // Disable the installer's cache. It would be in the private home directory, where a worker
         // could tamper with it and so affect later packages.
-        install.args(is_confined.then_some(if uv.is_some() {
-            "--no-cache"
-        } else {
-            "--no-cache-dir"
-        }));
-        let limit = if is_confined { kernel_limit() } else { None };
-        let limit = limit.map(|limit| format!(" ({limit})"));
-        run(&format!("cannot install {requirements}{}", limit.unwrap_or_default()), install).await
+        if self.confinement.is_some() {
+            install.arg(if uv.is_some() { "--no-cache" } else { "--no-cache-dir" });
+        }
+        install
     }
 }
 
@@ -183,16 +204,16 @@ fn reset(dir: &Path, is_confined: bool) -> io::Result<()> {
 /// Copies a directory tree. The archive's depth limit bounds the recursion.
 fn copy_dir(from: &Path, to: &Path) -> io::Result<()> {
     fs::create_dir(to)?;
-    fs::read_dir(from)?.try_for_each(|found| {
+    for found in fs::read_dir(from)? {
         let found = found?;
-        let source = found.path();
         let target = to.join(found.file_name());
         if found.file_type()?.is_dir() {
-            copy_dir(&source, &target)
+            copy_dir(&found.path(), &target)?;
         } else {
-            fs::copy(source, target).map(drop)
+            fs::copy(found.path(), target)?;
         }
-    })
+    }
+    Ok(())
 }
 
 /// Writes the `COMPLETE` marker after syncing the installed libraries. The write is an atomic
@@ -209,6 +230,8 @@ pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> 
     let name = command.as_std().get_program().to_string_lossy().into_owned();
     let (_group, mut child) = Group::spawn(&mut command)
         .map_err(|error| format!("{what}: {name} does not start: {error}"))?;
+
+    // Read both pipes while waiting: a command blocks once a pipe is full.
     let stdout = tail(child.stdout.take());
     let stderr = tail(child.stderr.take());
     let ended = async { tokio::join!(child.wait(), stdout, stderr) };
@@ -218,14 +241,15 @@ pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> 
     if status.map_err(|error| format!("{what}: {error}"))?.success() {
         return Ok(());
     }
+
     let output = [stdout, b"\n".to_vec(), stderr].concat();
     let lines = output.split(|byte| *byte == b'\n').filter(|line| !line.trim_ascii().is_empty());
-    let quote = |line: &[u8]| {
+    let mut quoted = String::new();
+    for line in lines.rev().take(QUOTED_LINES) {
         let line = text::redact_urls(&String::from_utf8_lossy(line)).into_owned();
-        format!("\n  {}", printable(line.as_bytes(), LINE_CHARS))
-    };
-    let last: Vec<String> = lines.rev().take(QUOTED_LINES).map(quote).collect();
-    Err(format!("{what}:{}", last.into_iter().rev().collect::<String>()))
+        quoted = format!("\n  {}{quoted}", printable(line.as_bytes(), LINE_CHARS));
+    }
+    Err(format!("{what}:{quoted}"))
 }
 
 /// Reads a pipe to its end, and returns the last `OUTPUT_BYTES` of it.
@@ -240,10 +264,12 @@ async fn tail(pipe: Option<impl AsyncRead + Unpin>) -> Vec<u8> {
     kept
 }
 
+/// Returns whether uv may be configured with a package index that pip does not know.
 fn uv_may_have_own_index() -> bool {
     let variables =
         ["UV_INDEX", "UV_INDEX_URL", "UV_DEFAULT_INDEX", "UV_EXTRA_INDEX_URL", "UV_CONFIG_FILE"];
-    let files = std::env::home_dir().map(|home| home.join(".config/uv/uv.toml"));
+    let user_file = std::env::home_dir().map(|home| home.join(".config/uv/uv.toml"));
     variables.iter().any(|name| std::env::var_os(name).is_some())
-        || files.into_iter().chain(["/etc/uv/uv.toml".into()]).any(|file| file.exists())
+        || user_file.is_some_and(|file| file.exists())
+        || Path::new("/etc/uv/uv.toml").exists()
 }

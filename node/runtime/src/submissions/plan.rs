@@ -9,7 +9,7 @@ use ganglion_consensus::internal::{TrackState, winning_submission};
 use ganglion_consensus::ledger::{Reign, State, Submission};
 use ganglion_types::{Competition, Digest, Hotkey, Role, Uid};
 use tokio::task::{AbortHandle, JoinSet};
-use tokio::time::timeout;
+use tokio::time::{Instant, timeout};
 
 use super::entry::{Entry, RESERVE_BYTES};
 use super::{LOG, MachineProblem, Submissions, blocking, lock, reports};
@@ -49,8 +49,8 @@ impl Steps {
     const KEEP: Self = Self { fetch_from: None, is_urgent: false, unpack: false };
 }
 
-/// Returns the first `count` of each track's queue, by place, so that a long queue takes no space
-/// from the head of another.
+/// Returns the first `count` uids of each track's queue, interleaved by position, so that a long
+/// queue takes no space from the head of another.
 fn queued(tracks: &[TrackState<'_>], count: usize) -> impl Iterator<Item = Uid> {
     let heads = tracks.iter().flat_map(|track| track.queue().into_iter().take(count).enumerate());
     let mut all: Vec<_> = heads.collect();
@@ -58,12 +58,17 @@ fn queued(tracks: &[TrackState<'_>], count: usize) -> impl Iterator<Item = Uid> 
     all.into_iter().map(|(_, uid)| uid)
 }
 
-/// Returns the former leaders of all tracks by their age within the track, which starts at 0.
+/// Returns the former leaders of all tracks, each with its age and in that order. The last one
+/// that a track replaced has age 0.
 fn former_reigns(state: &State) -> impl Iterator<Item = (usize, &Reign)> {
     let reigns = TrackState::all(state).flat_map(|track| track.former_leaders().iter().enumerate());
     let mut all: Vec<_> = reigns.collect();
     all.sort_by_key(|(age, _)| *age);
     all.into_iter()
+}
+
+fn has_job(jobs: &[Job], row: &Submission) -> bool {
+    jobs.iter().any(|job| reports::key(&job.row) == reports::key(row))
 }
 
 impl Submissions {
@@ -73,9 +78,12 @@ impl Submissions {
         let mut certified = self.0.view.certified();
         let mut tasks = JoinSet::new();
         let mut running: BTreeMap<String, (Steps, AbortHandle)> = BTreeMap::new();
+
         loop {
             let this = self.clone();
             let jobs = blocking(move || this.plan()).await;
+
+            // A task keeps the steps that it began with, so it must restart when they change.
             while tasks.try_join_next().is_some() {}
             running.retain(|key, (steps, task)| {
                 let is_current = jobs.get(key).is_some_and(|job| job.steps == *steps);
@@ -84,12 +92,14 @@ impl Submissions {
                 }
                 is_current && !task.is_finished()
             });
+
             let mut due: Vec<_> =
                 jobs.into_iter().filter(|(key, _)| !running.contains_key(key)).collect();
             due.sort_by_key(|(_, job)| job.row.submitted_at);
             for (key, job) in due.into_iter().filter(|(_, job)| !self.is_done(job)) {
                 running.insert(key, (job.steps, tasks.spawn(self.clone().work(job))));
             }
+
             let woken = async {
                 tokio::select! {
                     _ = certified.changed() => {}
@@ -116,9 +126,8 @@ impl Submissions {
     }
 
     fn is_done(&self, job: &Job) -> bool {
-        let is_done =
-            |entry: &Entry| entry.is_complete() && (!job.steps.unpack || entry.is_unpacked());
-        self.0.store.of(&job.row).is_some_and(|entry| is_done(&entry))
+        let Some(entry) = self.0.store.of(&job.row) else { return false };
+        entry.is_complete() && (!job.steps.unpack || entry.is_unpacked())
     }
 
     async fn work(self, Job { row, steps }: Job) {
@@ -127,6 +136,7 @@ impl Submissions {
                 if steps.is_urgent { None } else { self.0.verifying.acquire().await.ok() };
             blocking(move || entry.verify()).await;
         }
+
         if let Some(miner) = steps.fetch_from
             && self.0.store.held(&row) < row.size
         {
@@ -134,6 +144,7 @@ impl Submissions {
             tracing::info!(target: LOG, %miner, commitment = %row.commitment, bytes = row.size, "fetched a submission");
             self.0.wake.notify_one();
         }
+
         if steps.unpack {
             // A failure is recorded in the report, and is returned again when the files are needed.
             let _ = self.unpacked(&row).await;
@@ -148,33 +159,39 @@ impl Submissions {
         let Some(rules) = state.hyperparameters().extensions.competition else {
             return BTreeMap::new();
         };
+
         let mut jobs = self.wanted(&state, &rules);
         let entries = self.0.store.all();
-        let on_disk: u64 = entries.iter().map(|entry| entry.bytes_on_disk()).sum();
+        let archives: u64 = entries.iter().map(|entry| entry.bytes_on_disk()).sum();
         let unpacked = entries.iter().filter(|entry| entry.is_unpacked());
-        let used = on_disk + unpacked.map(|entry| entry.index.size()).sum::<u64>();
+        let used = archives + unpacked.map(|entry| entry.index.size()).sum::<u64>();
         let kept = self.admit(&mut jobs, &state, &rules, used);
+
         // A former leader needs a job too, which verifies its archive after a restart.
-        let former =
+        let winners = former_winners(&state).map(|(_, row)| row);
+        let current_rows =
             former_reigns(&state).filter_map(|(_, reign)| state.submissions().get(&reign.uid?));
-        let former = former_winners(&state).map(|(_, row)| row).chain(former.cloned());
-        for row in former.filter(|row| kept.contains(&row.commitment)) {
-            if !jobs.iter().any(|job| reports::key(&job.row) == reports::key(&row)) {
+        for row in winners.chain(current_rows.cloned()) {
+            if kept.contains(&row.commitment) && !has_job(&jobs, &row) {
                 jobs.push(Job { row, steps: Steps::KEEP });
             }
         }
+
         // Evaluated while the store is locked, since an upload may begin at any time.
         let is_upload = |entry: &Entry| {
             entry.is_by(&self.0.me) && self.recent_uploads(&state).contains(&entry.commitment)
         };
         self.0.store.retain(|entry| kept.contains(&entry.commitment) || is_upload(entry));
-        let unpacks =
-            |entry: &Entry| jobs.iter().any(|job| job.steps.unpack && entry.matches(&job.row));
-        entries.iter().filter(|entry| !unpacks(entry)).for_each(|entry| entry.release_unpacked());
-        let is_missing = |job: &&Job| self.0.store.held(&job.row) < job.row.size;
-        metrics::gauge!("ganglion_submissions_missing")
-            .set(jobs.iter().filter(is_missing).count() as f64);
+        for entry in &entries {
+            if !jobs.iter().any(|job| job.steps.unpack && entry.matches(&job.row)) {
+                entry.release_unpacked();
+            }
+        }
+
+        let missing = jobs.iter().filter(|job| self.0.store.held(&job.row) < job.row.size);
+        metrics::gauge!("ganglion_submissions_missing").set(missing.count() as f64);
         metrics::gauge!("ganglion_submission_disk_bytes").set(used as f64);
+
         let jobs: BTreeMap<_, _> =
             jobs.into_iter().map(|job| (reports::key(&job.row), job)).collect();
         lock(&self.0.machine_problems).retain(|key, _| jobs.contains_key(key));
@@ -186,65 +203,78 @@ impl Submissions {
         let own = state.uid_of(&self.0.me);
         let role = own.and_then(|uid| state.participant(uid)).map(|me| me.role);
         let trials = usize::from(rules.trials);
+
         // A validator unpacks the submissions that the ledger has scheduled. A node that hosts the
         // leader unpacks only those on trial.
-        let (tracks, prepared, fetched) = match (role, self.0.host_leader) {
-            (Some(Role::Validator), _) => {
-                (TrackState::active(state).collect(), 2 * trials, usize::MAX)
-            }
-            (_, true) => (Vec::from_iter(self.track_to_host(state)), trials, trials),
-            _ => (Vec::new(), 0, 0),
+        let (tracks, unpack_count, fetch_count) = if role == Some(Role::Validator) {
+            (TrackState::active(state).collect(), 2 * trials, usize::MAX)
+        } else if self.0.host_leader {
+            (Vec::from_iter(self.track_to_host(state)), trials, trials)
+        } else {
+            (Vec::new(), 0, 0)
         };
         let leaders = tracks.iter().filter_map(|track| track.leader_uid());
-        let served = self.hosted(state).ok().filter(|_| self.0.host_leader).map(|(uid, _)| uid);
-        let prepared: Vec<Uid> = leaders.chain(queued(&tracks, prepared)).chain(served).collect();
+        let hosted = if self.0.host_leader { self.hosted(state).ok() } else { None };
+        let to_run = leaders.chain(queued(&tracks, unpack_count)).chain(hosted.map(|(uid, _)| uid));
+
         // Submissions above a lowered `max_bytes` never run, so they must not take others' space.
         let fits =
             |uid: &Uid| state.submissions().get(uid).is_some_and(|row| row.size <= rules.max_bytes);
-        let (prepared, oversized): (Vec<Uid>, Vec<Uid>) = prepared.into_iter().partition(fits);
+        let (to_unpack, oversized): (Vec<Uid>, Vec<Uid>) = to_run.partition(fits);
+
         let mut demands = lock(&self.0.demands);
         demands.retain(|_, asked| asked.elapsed() < DEMAND_KEPT);
         let demanded =
             state.submissions().iter().filter(|(_, row)| demands.contains_key(&reports::key(row)));
-        let all = own.into_iter().chain(prepared.iter().copied());
-        let all = all.chain(queued(&tracks, fetched).filter(fits)).chain(oversized);
-        let all = all.chain(demanded.map(|(uid, _)| *uid));
+
+        // The order matters, because `admit` reserves space in it.
+        let mut uids = Vec::from_iter(own);
+        uids.extend(&to_unpack);
+        uids.extend(queued(&tracks, fetch_count).filter(fits));
+        uids.extend(oversized);
+        uids.extend(demanded.map(|(uid, _)| *uid));
         let mut seen = BTreeSet::new();
-        let is_seated = reads_all(state, &self.0.me);
-        let job = |uid: Uid| {
-            let row = state.submissions().get(&uid)?;
-            let miner = state.participant(uid)?.hotkey;
-            if !is_seated && !Privacy::of(state, row).admits(&self.0.me) {
-                // This node may not fetch the submission, but keeps any stored copy: it may rejoin
+        uids.retain(|uid| seen.insert(*uid));
+
+        let may_read_all = reads_all(state, &self.0.me);
+        let mut jobs = Vec::new();
+        for uid in uids {
+            let Some(row) = state.submissions().get(&uid) else { continue };
+            let Some(miner) = state.participant(uid) else { continue };
+            if may_read_all || Privacy::of(state, row).admits(&self.0.me) {
+                let is_own = Some(uid) == own;
+                let unpack = to_unpack.contains(&uid);
+                let is_needed = unpack || demands.contains_key(&reports::key(row));
+                // A miner refetches its own lost archive only to unpack it or to serve a download.
+                let fetch_from = (!is_own || is_needed).then_some(miner.hotkey);
+                let steps = Steps { fetch_from, is_urgent: is_own || is_needed, unpack };
+                jobs.push(Job { row: row.clone(), steps });
+            } else if self.0.store.of(row).is_some() {
+                // This node may not fetch the submission, but keeps its stored copy: it may rejoin
                 // the committee after the author has gone offline.
-                return self.0.store.of(row).map(|_| Job { row: row.clone(), steps: Steps::KEEP });
+                jobs.push(Job { row: row.clone(), steps: Steps::KEEP });
             }
-            let unpack = prepared.contains(&uid);
-            let is_demanded = demands.contains_key(&reports::key(row));
-            // A miner refetches its own lost archive only to unpack it or to serve a download.
-            let fetch = Some(uid) != own || unpack || is_demanded;
-            let is_urgent = unpack || is_demanded || Some(uid) == own;
-            Some(Job {
-                row: row.clone(),
-                steps: Steps { fetch_from: fetch.then_some(miner), is_urgent, unpack },
-            })
-        };
-        let mut jobs: Vec<Job> = all.filter(|uid| seen.insert(*uid)).filter_map(job).collect();
+        }
+
+        self.add_winners(&mut jobs, state, &demands);
+        jobs
+    }
+
+    /// Adds jobs for the former winners that a download asks for, or that are recent and stored.
+    fn add_winners(&self, jobs: &mut Vec<Job>, state: &State, demands: &BTreeMap<String, Instant>) {
         // Recent winners get their space before the rest of the queue, which their miners could
         // otherwise fill to prevent a release.
         let mut place = jobs.iter().rposition(|job| job.steps.unpack).map_or(0, |last| last + 1);
         for (age, reign) in former_reigns(state) {
             let Some((_, row)) = winning_submission(reign) else { continue };
-            let key = reports::key(&row);
-            let is_urgent = demands.contains_key(&key);
+            let is_urgent = demands.contains_key(&reports::key(&row));
             let is_kept = age < FORMER_LEADERS_KEPT && self.0.store.of(&row).is_some();
-            if (is_urgent || is_kept) && jobs.iter().all(|job| reports::key(&job.row) != key) {
+            if (is_urgent || is_kept) && !has_job(jobs, &row) {
                 let steps = Steps { fetch_from: Some(row.author), is_urgent, unpack: false };
                 jobs.insert(place, Job { row, steps });
                 place += 1;
             }
         }
-        jobs
     }
 
     /// Disables fetching for the jobs that do not fit on disk, and returns the commitments that may
@@ -265,39 +295,47 @@ impl Submissions {
         // If the free space is unknown, assume that it is unlimited. Every write checks it again.
         let free = fs4::available_space(self.0.store.dir()).unwrap_or(u64::MAX);
         let capacity = quota.min(free.saturating_add(used).saturating_sub(RESERVE_BYTES));
-        let full = match capacity == quota {
-            true => format!("{NO_SPACE}: its submission_quota of {} is used up", show_bytes(quota)),
-            false => format!("{NO_SPACE}: its disk is nearly full"),
+        let full = if capacity == quota {
+            format!("{NO_SPACE}: its submission_quota of {} is used up", show_bytes(quota))
+        } else {
+            format!("{NO_SPACE}: its disk is nearly full")
         };
+
+        // `reserved` is the worst case, and decides what is fetched. `needed` counts an unpacked
+        // copy only where one is planned, and decides what else stays on disk.
         let mut reserved = 0;
         let mut needed = 0;
         let mut kept = BTreeSet::new();
         for job in jobs {
             let entry = self.0.store.of(&job.row);
             let size = job.row.size;
-            let is_own = job.steps.fetch_from.is_none_or(|miner| miner == self.0.me);
-            reserved += if is_own { 0 } else { 2 * size };
-            let is_admitted = is_own || reserved <= capacity;
-            let archive = entry.as_ref().map_or(0, |entry| entry.bytes_on_disk());
-            let archive = if is_admitted { size } else { archive };
-            let bytes = if job.steps.unpack { 2 * archive } else { archive };
+            let is_exempt = job.steps.fetch_from.is_none_or(|miner| miner == self.0.me);
+            reserved += if is_exempt { 0 } else { 2 * size };
+            let is_admitted = is_exempt || reserved <= capacity;
+            if !is_admitted {
+                job.steps.fetch_from = None;
+            }
+
             // A submission that is no longer admitted keeps its stored bytes while they fit.
+            let stored = entry.as_ref().map_or(0, |entry| entry.bytes_on_disk());
+            let archive = if is_admitted { size } else { stored };
+            let bytes = if job.steps.unpack { 2 * archive } else { archive };
             let stays = is_admitted || needed + bytes <= capacity;
-            if stays && !is_own {
+            if stays && !is_exempt {
                 needed += bytes;
             }
             if stays && let Some(entry) = entry {
                 kept.insert(entry.commitment);
             }
-            if !is_admitted {
-                job.steps.fetch_from = None;
-            }
-            if !(is_admitted || (stays && archive == size)) {
+
+            let has_space = is_admitted || (stays && stored == size);
+            if !has_space {
                 self.set_machine_problem(&job.row, Some(&MachineProblem::NoCapacity(full.clone())));
             } else if let Some(MachineProblem::NoCapacity(_)) = self.machine_problem(&job.row) {
                 self.set_machine_problem(&job.row, None);
             }
         }
+
         // Only validators had a private winner, so they keep it for as long as it is listed.
         let count = if rules.private_epochs > 0 { usize::MAX } else { FORMER_LEADERS_KEPT };
         let former = former_reigns(state).filter(|(age, _)| *age < count);
@@ -317,6 +355,7 @@ impl Submissions {
         let recorded = state.uid_of(&self.0.me).and_then(|uid| state.submissions().get(&uid));
         // A wrong clock in the committee can leave the ledger's time far ahead.
         let now = state.chain().time.min(ganglion_base::units::now_ms());
+
         let mut own = self.0.store.all();
         own.retain(|entry| {
             entry.is_by(&self.0.me)
