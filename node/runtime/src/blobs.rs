@@ -212,6 +212,7 @@ async fn fetch(
     let limit = PAYLOAD_BYTES_MAX;
     let fits = usize::try_from(size).ok().filter(|size| *size <= limit);
     let size = fits.ok_or(BlobError::TooLarge { size, limit })?;
+
     let mut bytes = Vec::new();
     while bytes.len() < size {
         let request =
@@ -228,6 +229,7 @@ async fn fetch(
         }
         bytes.extend_from_slice(&part);
     }
+
     if Digest::new(*blake3::hash(&bytes).as_bytes()) == digest {
         Ok(bytes)
     } else {

@@ -100,6 +100,7 @@ pub async fn run(
     let mut backlog = Backlog::default();
     let mut offers = tokio::time::interval(RETRY_EVERY);
     offers.set_missed_tick_behavior(MissedTickBehavior::Delay);
+
     loop {
         let event = tokio::select! {
             event = events.recv() => event,
@@ -109,6 +110,7 @@ pub async fn run(
             }
         };
         let Some(event) = event else { return "the network's task ended".into() };
+
         match event {
             p2p::Event::Gossip { topic, from, token, bytes } => {
                 let Some(channel) = channel_of(topic) else { continue };
@@ -200,6 +202,7 @@ fn answer(
             network.respond(token, proto::Response { response: Some(response.await) });
         });
     };
+
     match request.request {
         Some(Request::Blob(request)) => respond(Response::Blob(server.blobs.part(&request))),
         Some(Request::Witness(asked)) => {

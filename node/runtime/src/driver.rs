@@ -189,6 +189,7 @@ fn next_message(
             let Ok(message) = mailbox.try_recv() else { break };
             message
         };
+
         let lane = match &message {
             // Anyone can make a member forward operations.
             DriverMessage::Gossip { from, channel: Channel::Ops, .. } => {
@@ -203,6 +204,7 @@ fn next_message(
         // The network counts a dropped message as expired, and refuses it if it is a request.
         drop(queue.push(lane, message));
     }
+
     let (lane, message) = queue.pop().ok_or(RecvTimeoutError::Timeout)?;
     Ok((Some(lane), message))
 }
@@ -239,6 +241,7 @@ fn run_loop(
 ) -> Result<(), Stopped<ganglion_storage::StoreError>> {
     runner.host().view().turn();
     runner.handle(clock.now(), Input::Started)?;
+
     let mut queue = FairQueue::new();
     loop {
         runner.host().view().turn();
@@ -248,6 +251,7 @@ fn run_loop(
             update_routes(runner);
         }
         is_waiting.store(awaits_guidance(runner.participant()), Ordering::Relaxed);
+
         let now = clock.now();
         let wait = runner
             .next_timer()
@@ -267,11 +271,13 @@ fn run_loop(
             }
             Err(RecvTimeoutError::Timeout) => {}
         }
+
         // A timer may close the list's epoch.
         if runner.host().has_new_list() {
             monitor(runner, clock.now());
         }
         runner.fire(clock.now())?;
+
         let now = clock.now();
         let deadline = runner.participant().deadline();
         runner.host_mut().look_around(now, deadline);

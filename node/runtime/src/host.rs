@@ -131,6 +131,7 @@ impl NodeHost {
         prefer_committee(&network, &state);
         let oldest = snapshots::serve::oldest(writer.reader());
         metrics.state(&state);
+
         Self {
             monitor: Monitor::new(view.clone()),
             next_assessment: 0,
@@ -267,6 +268,7 @@ impl NodeHost {
             self.oldest = oldest;
             self.pending.push_back(Input::Oldest(Epoch::new(oldest)));
         }
+
         let Some(compaction) = self.writer.compaction(state) else { return };
         if self.compacting.swap(true, Ordering::SeqCst) {
             return;

@@ -170,6 +170,7 @@ impl Host {
         {
             return Err(why.clone());
         }
+
         let (submission, (limits, subnet)) = state
             .submissions()
             .get(&target.uid)
@@ -182,6 +183,7 @@ impl Host {
                 | Unavailable::Machine(why)) = unavailable;
                 format!("the leader's submission is not available on this node yet: {why}")
             })?;
+
         let uid = target.uid;
         let commitment = target.commitment;
         match Box::pin(sandbox.start(files.path(), &limits, &subnet)).await {
@@ -203,11 +205,13 @@ impl Host {
         let key = self.key.clone();
         let nonce = fastrand::u64(..);
         let Running { target, instance, .. } = self.leader().await?;
+
         let me = sign::hotkey_of(&key);
         let submission = target.commitment.to_hex();
         // The receipt identifies the submission through this task name.
         let task = format!("{}@{submission}", state.manifest().task.task_type);
         let request = request_digest(&me, nonce, &task, &input);
+
         let answer = instance.forward(input, deadline).await;
         let answer = answer.map_err(|failure| format!("the leader failed: {failure}"))?;
         let note = note(&state);
@@ -215,9 +219,11 @@ impl Host {
             Some(note) => format!("the leader gave no answer: {why}. {note}"),
             None => format!("the leader gave no answer: {why}"),
         })?;
+
         let digest = Digest::new(*blake3::hash(&output).as_bytes());
         let receipt = Receipt { signer: me, request, output: digest, time: now_ms() };
         let receipt = Item::sign(*state.subnet(), Body::Receipt(receipt), &key);
+
         let not_json = || "the leader's answer is not JSON".to_owned();
         let output_json = String::from_utf8(output).map_err(|_| not_json())?;
         let answer = TaskAnswer {

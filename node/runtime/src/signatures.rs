@@ -134,6 +134,7 @@ fn are_signed<'a>(epochs: impl Iterator<Item = &'a EpochBundle>) -> bool {
             }
         }
     }
+
     let by_signer = Vec::from_iter(by_signer);
     all_in_parallel(&by_signer, |(signer, signed)| sign::verify_all(signer, signed))
         && all_in_parallel(&others, |item| item.verify())
@@ -159,6 +160,7 @@ fn in_parallel<T: Sync, R: Send + Sync>(
             outputs[at].get_or_init(|| output);
         }
     };
+
     let cores = std::thread::available_parallelism().map_or(1, NonZero::get);
     std::thread::scope(|scope| {
         for _ in 1..cores.min(THREADS_MAX).min(inputs.len()) {

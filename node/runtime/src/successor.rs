@@ -51,16 +51,20 @@ pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<
     loop {
         idle_pause().await;
         let state = view.state();
-        let has_advanced = std::mem::replace(&mut epoch, state.epoch()) != epoch;
+        let has_advanced = state.epoch() != epoch;
+        epoch = state.epoch();
         if has_advanced {
             inquiries.clear();
         }
+
         let best = inquiries.values().filter_map(|inquiry| inquiry.notice.clone()).max();
         view.notices().update("successor", best.map(|(_, text)| (Level::Problem, text)));
+
         let is_halted = || view.notices().list().iter().any(|notice| notice.code == "halted");
         if has_advanced || (view.condition().current && !is_halted()) {
             continue;
         }
+
         let last = |peer: &MovedPeer| inquiries.get(&peer.hotkey);
         let is_due = |peer: &MovedPeer| {
             last(peer).is_none_or(|last| {

@@ -154,6 +154,7 @@ impl Calls {
         if server.view.state().callers().is_some_and(|callers| !callers.contains_key(&from)) {
             return refusal(refused::FAILED, &Failure::Declined.to_string());
         }
+
         let key = (from, call.nonce);
         let parked = self.parked().remove(&key);
         let mut running = match parked {
@@ -166,9 +167,11 @@ impl Calls {
                 None => return refusal(refused::BUSY, "too many tasks at once; try again"),
             },
         };
+
         if let Ok(response) = timeout(POLL_WAIT, &mut running).await {
             return response;
         }
+
         self.parked().insert(key, running);
         tokio::spawn(async move {
             // This timer cannot remove a call that was polled again: such a call is parked again
@@ -223,6 +226,7 @@ impl Server {
         if call.task != self.task {
             return refusal(refused::UNKNOWN, "this subnet has another task type");
         }
+
         let limit = Duration::from_millis(call.deadline_ms.into()).min(CALL_LIMIT);
         let request = request_digest(&from, call.nonce, &call.task, &call.input);
         match self.forward(from, call.input, limit).await {

@@ -173,6 +173,7 @@ impl Workers {
             Planned { spec, tracks: track_setups(setup.tracks, setup.params, role, setup.track) }
         };
         let idle = Self { packages: setup.packages.cloned(), ..Self::default() };
+
         let command = match worker {
             // This placeholder command only names the worker in logs.
             _ if setup.packages.is_some_and(Packages::provides_worker) => vec!["package".into()],
@@ -193,6 +194,7 @@ impl Workers {
                 return Ok(if needed { workers.with_scorer() } else { workers });
             }
         };
+
         // On a node without a uid, a worker command starts as a miner. It is restarted if the node
         // registers as a validator.
         let role = match (setup.role, worker) {

@@ -76,6 +76,7 @@ fn groups(payloads: &[Payload]) -> Vec<Group> {
         if size > BLOB_PART_BYTES / 2 {
             continue;
         }
+
         let has_room = |group: &Group| {
             group.bytes + size <= BLOB_PART_BYTES && group.blobs.len() < DIGESTS_MAX
         };
@@ -87,6 +88,7 @@ fn groups(payloads: &[Payload]) -> Vec<Group> {
             group.bytes += size;
         }
     }
+
     groups.retain(|group| group.blobs.len() > 1);
     groups
 }

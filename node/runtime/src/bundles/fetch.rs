@@ -84,6 +84,7 @@ impl Fetcher {
         if wanted.size > wanted.allowance {
             return Err(SpoolError::Quota(wanted.allowance).into());
         }
+
         let slow = &AtomicBool::new(false);
         let first = self.part(Wanted { deadline: start, ..wanted }, 0, slow).await?;
         let index = BundleIndex::from_bytes(&first.index).map_err(|_| FetchError::Mismatch)?;
@@ -93,6 +94,8 @@ impl Fetcher {
         if index.count() != wanted.count || index.largest() > wanted.limit {
             return Err(FetchError::Malformed);
         }
+
+        // The index matches the digest, so each part can be verified before it is stored.
         let offsets = (BUNDLE_PART_BYTES..index.size()).step_by(BUNDLE_PART_BYTES);
         let rest = stream::iter(offsets)
             .map(|offset| self.part(wanted, offset, slow))
@@ -132,6 +135,7 @@ impl Fetcher {
                 Err(RequestError::TimedOut) if reason.is_some() => {}
                 Err(error) => reason = Some(printable(error.to_string().as_bytes(), 120)),
             }
+
             if Instant::now() + pause >= wanted.deadline {
                 let reason = reason.unwrap_or_default();
                 let size = wanted.size;

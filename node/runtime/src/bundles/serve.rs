@@ -113,16 +113,19 @@ impl Bundles {
             }
             sleep_until(from).await;
         }
+
         let Bundle { index, body } = &*offer.bundle;
         let part = index.part(usize::try_from(request.offset).ok()?)?;
         let bytes = body.read(part.clone()).await.ok()?;
         metrics::counter!("ganglion_bundle_bytes_total", "direction" => "sent")
             .increment(bytes.len() as u64);
+
         let in_time =
             matches!(offer.audience, Audience::Validators { until, .. } if Instant::now() < until);
         if part.end == index.size() && in_time {
             view.rounds().update(offer.epoch, |round| round.fetched_by(&peer));
         }
+
         let index = if part.start == 0 { index.to_bytes() } else { Vec::new() };
         Some(proto::BundlePart { index, bytes })
     }

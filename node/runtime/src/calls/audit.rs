@@ -61,12 +61,14 @@ impl Prober {
             let has_routes = Route::ALL.iter().any(|route| route.task() == call_state.subnet.task);
             let pause = if has_routes { epoch / QUERIES_PER_EPOCH } else { EVERY_MAX };
             sleep(pause.clamp(EVERY_MIN, EVERY_MAX)).await;
+
             self.dispatcher.expire_sample();
             let call_state = self.outbound.call_state();
             let is_due = self.samples_calls && call_state.is_validator && has_routes;
             if !is_due || self.workers.running().is_none() {
                 continue;
             }
+
             for miner in verifying.try_join_next().and_then(Result::ok).unwrap_or_else(Vec::new) {
                 // The delay is exponentially distributed, so that a miner cannot predict which of
                 // its answers is verified next.
@@ -74,17 +76,16 @@ impl Prober {
                 cooldowns.insert(miner, Instant::now() + pause);
             }
             cooldowns.retain(|_, until| Instant::now() < *until);
+
             let mut query = self.workers.service().query(&call_state.subnet.miners);
             if verifying.is_empty() {
                 let tracks = call_state.tracks.iter();
                 let tracks = tracks.filter(|track| self.scorer(track, REAL_CALLS).is_some());
                 let miners = tracks.flat_map(|track| &track.subnet.miners);
-                query.verify.extend(
-                    miners
-                        .filter(|miner| !cooldowns.contains_key(&miner.hotkey))
-                        .map(|miner| miner.uid),
-                );
+                let due = miners.filter(|miner| !cooldowns.contains_key(&miner.hotkey));
+                query.verify.extend(due.map(|miner| miner.uid));
             }
+
             let queries = cursors.iter_mut().enumerate();
             let queries =
                 queries.map(|(source, cursor)| self.collect(source, cursor, &query, &call_state));
@@ -120,6 +121,7 @@ impl Prober {
         };
         *cursor = Cursor { after: Some(sample.last), is_failing: false };
         self.note_hotkey(source, sample.gateway.parse().ok());
+
         let mut pending = Vec::new();
         for call in sample.calls {
             let Ok(miner) = call.miner.parse() else { continue };
@@ -177,14 +179,16 @@ impl Prober {
             let Content { input, output, .. } = content;
             let call = ScoreProbe { hotkey: miner.to_string(), source, input, output, cut: false };
             let verdict = scorer.score_call(call, limit).await.ok().flatten();
-            let Some(passed) = verdict.filter(|_| self.is_current(&miner, &track)) else {
-                call_audited(label(source), "unverifiable");
-                continue;
-            };
-            call_audited(label(source), if passed { "passed" } else { "rejected" });
-            self.workers.service().record_answer(miner, kind, user, passed);
-            judged.push(miner);
+            match verdict {
+                Some(passed) if self.is_current(&miner, &track) => {
+                    call_audited(label(source), if passed { "passed" } else { "rejected" });
+                    self.workers.service().record_answer(miner, kind, user, passed);
+                    judged.push(miner);
+                }
+                _ => call_audited(label(source), "unverifiable"),
+            }
         }
+
         sleep(began.elapsed() * IDLE_FACTOR).await;
         judged
     }

@@ -23,19 +23,14 @@ impl Callers {
             .participants()
             .map(|(_, participant)| u128::from(participant.stake_weight()))
             .sum();
-        let validators =
-            state.participants().filter(|(_, participant)| participant.stake_weight() > 0);
-        let validators: BTreeMap<Uid, Caller> = validators
-            .map(|(uid, validator)| {
-                (
-                    uid,
-                    Caller {
-                        hotkey: validator.hotkey,
-                        stake: validator.stake_weight() as f64 / total as f64,
-                    },
-                )
-            })
-            .collect();
+        let mut validators = BTreeMap::new();
+        for (uid, participant) in state.participants() {
+            if participant.stake_weight() > 0 {
+                let stake = participant.stake_weight() as f64 / total as f64;
+                validators.insert(uid, Caller { hotkey: participant.hotkey, stake });
+            }
+        }
+
         match state.callers() {
             Some(callers) => Self { known: shares(&validators, &callers), is_open: false },
             None => {
@@ -62,22 +57,24 @@ fn shares(
     validators: &BTreeMap<Uid, Caller>,
     callers: &BTreeMap<Hotkey, Uid>,
 ) -> BTreeMap<Hotkey, Caller> {
-    let is_gateway =
-        |hotkey: &Hotkey, uid| validators.get(uid).is_some_and(|own| own.hotkey != *hotkey);
-    let groups: BTreeMap<Uid, Hotkey> = callers
-        .iter()
-        .filter(|(hotkey, uid)| is_gateway(hotkey, uid))
-        .map(|(hotkey, uid)| (*uid, *hotkey))
-        .collect();
-    let caller = |(hotkey, uid): (&Hotkey, &Uid)| {
-        let own = *validators.get(uid)?;
-        let shared = groups.get(uid).map(|group| Caller {
-            hotkey: if own.hotkey == *hotkey { own.hotkey } else { *group },
-            stake: own.stake / 2.0,
-        });
-        Some((*hotkey, shared.unwrap_or(own)))
-    };
-    callers.iter().filter_map(caller).collect()
+    // The hotkey of a validator's last gateway identifies all of them.
+    let mut groups = BTreeMap::new();
+    for (hotkey, uid) in callers {
+        if validators.get(uid).is_some_and(|validator| validator.hotkey != *hotkey) {
+            groups.insert(*uid, *hotkey);
+        }
+    }
+
+    let mut shares = BTreeMap::new();
+    for (hotkey, uid) in callers {
+        let Some(mut caller) = validators.get(uid).copied() else { continue };
+        if let Some(group) = groups.get(uid) {
+            caller.hotkey = if caller.hotkey == *hotkey { *hotkey } else { *group };
+            caller.stake /= 2.0;
+        }
+        shares.insert(*hotkey, caller);
+    }
+    shares
 }
 
 #[cfg(test)]

@@ -89,10 +89,12 @@ impl Calls {
             stall: settings.gateway_stall_timeout,
         };
         let dispatcher = Dispatcher::new(outbound.clone(), timeouts);
+
         let audit_token = audit_token(config).map_err(unusable("audit_token_file"))?;
         let audits =
             settings.audit_gateways.iter().map(|url| Server::new(url, audit_token.as_deref()));
         let audits = audits.collect::<Result<_, _>>().map_err(unusable("audit_gateways"))?;
+
         let cheap = match &settings.conduct {
             Conduct::TwoFaced { cheap_url, .. } => {
                 Some(ServerOptions { url: cheap_url.clone(), ..ServerOptions::default() })
@@ -108,6 +110,7 @@ impl Calls {
             conduct: settings.conduct.clone(),
             cheap: cheap.map(ModelServer::new).transpose().map_err(unusable("cheap_url"))?,
         });
+
         let prober = Prober {
             dispatcher: dispatcher.clone(),
             outbound,
@@ -119,14 +122,14 @@ impl Calls {
         if !config.audit_calls() {
             dispatcher.disable_sampling();
         }
+
         let factors = FactorFile::new(&config.data_dir, &settings.audit_gateways);
         factors.restore(node.workers.service(), &node.view.state());
+
         let data_dir = config.data_dir.clone();
         let cors_origins = settings.cors_origins.clone();
-        let gateway = Gateway::new(
-            dispatcher.clone(),
-            GatewaySettings { data_dir, cors_origins, audit_token },
-        );
+        let gateway_settings = GatewaySettings { data_dir, cors_origins, audit_token };
+        let gateway = Gateway::new(dispatcher.clone(), gateway_settings);
         Ok(Self { gateway, dispatcher, server, prober, factors, network: network.clone() })
     }
 
@@ -142,6 +145,7 @@ impl Calls {
                 }
             }
         };
+
         let prober = Arc::new(prober);
         let mut tasks = vec![
             tokio::spawn(saving),
@@ -149,9 +153,11 @@ impl Calls {
             tokio::spawn(Arc::clone(&prober).audit()),
             tokio::spawn(prober.run()),
         ];
+
         for model in server.node.workers.model_server().into_iter().chain(&server.cheap) {
             tasks.push(tokio::spawn(Arc::clone(model).watch(Arc::clone(&server.outbound))));
         }
+
         let workers = server.node.workers.clone();
         let outbound = Arc::clone(&server.outbound);
         tasks.push(tokio::spawn(workers.clone().report_faults(server.node.view.clone())));
@@ -159,6 +165,7 @@ impl Calls {
             let is_reference = server.pack.is_some_and(ganglion_packs::Pack::needs_reference);
             tasks.push(tokio::spawn(server_health::watch(model, workers, outbound, is_reference)));
         }
+
         tasks.extend(network.accept_calls().map(|calls| tokio::spawn(server.run(calls))));
         tasks
     }

@@ -135,19 +135,23 @@ impl ModelServer {
                 }
             }
         }
+
         self.batches.fetch_add(1, Relaxed);
         let _running = Running(self, admission);
+
         let began = Instant::now();
-        let answers = self.answers.load(Relaxed);
         let time = deadline.saturating_duration_since(began);
         let slots = self.described().and_then(|described| self.options.known_capacity(&described));
-        let mut seen = answers;
+        let mut seen = self.answers.load(Relaxed);
         let mut progress_at = began;
         loop {
             sleep(GUARD_EVERY).await;
-            if std::mem::replace(&mut seen, self.answers.load(Relaxed)) != seen {
+            let answers = self.answers.load(Relaxed);
+            if answers != seen {
+                seen = answers;
                 progress_at = Instant::now();
             }
+
             match (slots, progress_at.elapsed()) {
                 (None, delay) if delay > time / 4 => {
                     admission.evict_waiting((time / 4).max(FIRST_OUTPUT_WAIT_MIN))

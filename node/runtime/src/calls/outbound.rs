@@ -54,6 +54,7 @@ impl CallState {
         let manifest = state.manifest();
         let own_track = tracks::of(state, &now.hotkey);
         let params = tracks::params(own_track);
+
         // Other tracks' miners can shift an incentive, but not the pay. Under the leader rule, the
         // pay would leave no miner to fail over to.
         let ranks_by_pay = own_track.name().is_some()
@@ -76,6 +77,7 @@ impl CallState {
                 };
                 Miner { uid: uid.get(), hotkey: miner.hotkey, incentive }
             });
+
         let subnet = Subnet {
             id: *state.subnet(),
             me: now.hotkey,
@@ -183,7 +185,9 @@ pub(super) async fn receive(
             Ok(Err(CallError::TooLarge)) if call.progress().1 <= limit => {
                 allowed = call.progress().1;
                 // Reserve twice the size, because the parsed form needs about as much memory again.
-                held.grow_to(2 * allowed).then_some(()).ok_or(Failure::Overloaded)?;
+                if !held.grow_to(2 * allowed) {
+                    return Err(Failure::Overloaded);
+                }
             }
             Ok(message) => return Ok((message.map_err(failure)?, held)),
             Err(_) if call.progress().0 >= arrived + PROGRESS_BYTES => arrived = call.progress().0,

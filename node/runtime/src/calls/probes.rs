@@ -101,11 +101,13 @@ impl Prober {
             self.workers.service().round_began.notified().await;
             while tasks.try_join_next().is_some() {}
             running.retain(|_, task| !task.is_finished());
+
             let call_state = self.outbound.call_state();
             if !call_state.may_call(&call_state.subnet.me) {
                 self.workers.service().forget_probes();
                 continue;
             }
+
             let targets = call_state.tracks.iter().flat_map(|track| self.due(track));
             for (target, source) in targets
                 .flat_map(|target| (0..=self.audits.len()).map(move |at| (target.clone(), at)))
@@ -195,6 +197,7 @@ impl Prober {
                 return probe_ended(label(source), "skipped");
             }
         };
+
         probe_ended(label(source), result);
         if let Some((_, reason)) = &failure {
             tracing::info!(target: LOG, %miner, gateway, reason, "a probe failed");
@@ -243,11 +246,8 @@ impl Prober {
             }
             let probe = self.make(target, source, time).await?;
             let late =
-                || Unanswered::Loaded(ProbeFailure::Unserved, "it did not answer in time".into());
-            match timeout(time, self.send(&probe, &target.track))
-                .await
-                .unwrap_or_else(|_| Err(late()))
-            {
+                Unanswered::Loaded(ProbeFailure::Unserved, "it did not answer in time".into());
+            match timeout(time, self.send(&probe, &target.track)).await.unwrap_or(Err(late)) {
                 Ok(output) => return Ok((probe, output)),
                 Err(error @ Unanswered::Skipped(_)) => return Err(error),
                 Err(Unanswered::Excused) => {}
@@ -256,6 +256,7 @@ impl Prober {
                 Err(fault) => faults.push(fault),
             }
         }
+
         let is_majority = 2 * faults.len() > ATTEMPTS as usize;
         if is_majority && let Some(fault) = faults.pop() {
             return Err(fault);
@@ -281,6 +282,7 @@ impl Prober {
             output: output.map_err(|error| skipped(&error))?,
             cut,
         };
+
         let verdict =
             target.scorer.score_probe(call, time * 2).await.map_err(|error| match error {
                 WorkerError::TooLarge { .. } => {
@@ -289,7 +291,8 @@ impl Prober {
                 error => skipped(&error.detail()),
             })?;
         match verdict.passed {
-            Some(passed) => Ok(passed.then_some(()).ok_or(verdict.reason)),
+            Some(true) => Ok(Ok(())),
+            Some(false) => Ok(Err(verdict.reason)),
             None => Err(Unanswered::Skipped(verdict.reason)),
         }
     }
@@ -308,6 +311,7 @@ impl Prober {
             while !probe.has_enough(&answer.output) && !answer.next().await?.is_empty() {}
             return Ok(answer.output.clone());
         };
+
         let gateway = gateway.with_header(MINER_HEADER, &probe.miner.to_string());
         let gateway = gateway
             .ok_or_else(|| Unanswered::Skipped("the hotkey is not a valid header value".into()))?;

@@ -121,13 +121,16 @@ impl CallServer {
         if call_state.is_validator {
             return Err(Failure::NoWorker);
         }
+
         let workers = &self.node.workers;
         let worker = workers.running().ok_or(Failure::NoWorker)?;
         // The caller, this node and its worker learn of a switch at different times.
         if track.is_some() && (track != call_state.own_track || track != worker.track()) {
             return Err(Failure::NotReady);
         }
-        workers.model_server().inspect(|model| model.follow(&call_state.subnet.model));
+        if let Some(model) = workers.model_server() {
+            model.follow(&call_state.subnet.model);
+        }
 
         let capacity =
             match workers.model_server().and_then(|model| Some((model, model.described()?))) {
@@ -148,6 +151,7 @@ impl CallServer {
                     slots + slots.clamp(*WORKER_QUEUE.start(), *WORKER_QUEUE.end())
                 }
             };
+
         workers.admission().set_capacity(capacity);
         let permit = workers.admission().admit_from(from, caller).ok_or(Failure::Busy)?;
         if self.conduct == Conduct::Closed {
@@ -173,6 +177,7 @@ impl CallServer {
             () = admitted.permit.evicted() => Err(Failure::Busy),
             () = self.switched(&admitted), if admitted.call_state.own_track.is_some() => Err(Failure::NotReady),
         };
+
         // Release the slot before the final reply, so that the caller's next call finds it free.
         drop(admitted);
         miner_call_ended(result.as_ref().map(drop).map_err(|failure| *failure));
@@ -203,17 +208,20 @@ impl CallServer {
         let Some(route) = call.head.route else {
             return Box::pin(self.answer_task(call, body)).await;
         };
+
         let mut request = Request::parse(route, &body).map_err(|_| Failure::Invalid)?;
         drop(body);
         if !self.pack.is_none_or(|pack| pack.admit(&mut request, &call.call_state.params)) {
             return Err(Failure::Declined);
         }
+
         let digest = receipt::digest(
             &call.from,
             call.head.nonce,
             route,
             &std::mem::take(&mut request.canonical),
         );
+
         if route != Route::Embeddings && request.count() > 1 {
             call.permit.is_wide();
         }
@@ -222,6 +230,7 @@ impl CallServer {
             Some(model) => ask_server(model, call, request, &mut output).await?,
             None => Box::pin(super::worker::ask(&self.node, call, &request, &mut output)).await?,
         }
+
         let finish = output.reasons().map_err(|_| Failure::Failed)?;
         if route == Route::Embeddings {
             call.send(&Reply::Vectors(output.vectors().to_vec())).await?;
@@ -274,12 +283,11 @@ async fn ask_server(
     let _running = model.traffic.begin();
     let described = model.described().ok_or(Failure::NotReady)?;
     let failure = |error| model.failure(&error);
-    let mut response = call
-        .with_heartbeats(model.server.ask(&request, &described.model))
-        .await?
-        .map_err(failure)?;
+    let asking = model.server.ask(&request, &described.model);
+    let mut response = call.with_heartbeats(asking).await?.map_err(failure)?;
     let is_stream = request.stream;
     drop(request);
+
     let mut deltas = Vec::new();
     let mut kept_alive_at = Instant::now();
     while call.with_heartbeats(response.step(output, &mut deltas)).await?.map_err(failure)? {
@@ -290,7 +298,10 @@ async fn ask_server(
         if !is_stream {
             deltas.dedup_by(|next, first| {
                 let joins = next.index == first.index && next.is_text();
-                joins.then(|| first.content.push_str(&next.content)).is_some()
+                if joins {
+                    first.content.push_str(&next.content);
+                }
+                joins
             });
         }
         call.send_deltas(&mut deltas).await?;

@@ -130,6 +130,7 @@ pub(super) async fn watch(
     // Set while generation checks are failing. Only a successful generation resets their failure
     // count.
     let mut is_generation_failing = false;
+
     loop {
         sleep(TICK).await;
         let call_state = outbound.call_state();
@@ -140,6 +141,7 @@ pub(super) async fn watch(
             worker.set_server_fault(None);
             continue;
         }
+
         let task = call_state.subnet.task.as_str();
         let every = if call_state.is_validator { REFERENCE_EVERY } else { MINER_EVERY };
         let is_due = generated.elapsed() >= every
@@ -147,6 +149,7 @@ pub(super) async fn watch(
         let was_quiet = is_quiet();
         let is_openai = Route::ALL.iter().any(|route| route.task() == task);
         let generates = is_openai && (is_generation_failing || (is_due && was_quiet));
+
         let result = if generates && let Some(described) = model.described() {
             traffic.has_failed.store(false, Relaxed);
             let result = generate(&model.server, task, &described.model).await;
@@ -159,6 +162,7 @@ pub(super) async fn watch(
         } else {
             continue;
         };
+
         match result {
             Ok(()) => {
                 strikes = Strikes::default();

@@ -279,11 +279,13 @@ impl Service {
         if let Some((factor, reason)) = record.factor_from_calls() {
             return Some(format!("{reason}, so its scores are multiplied by {factor:.3}"));
         }
+
         let factor = record.probe_factor();
         if factor >= RECOVERED {
             record.failures.clear();
             return None;
         }
+
         let text = |failure: &ProbeFailure| match failure {
             ProbeFailure::Rejected => "; answers failed verification",
             _ => "; calls were refused, failed or took too long",
@@ -332,6 +334,7 @@ fn end_round(mut records: BTreeMap<&Hotkey, &mut Record>, answered: impl Fn(&Hot
         .map(|(source, _)| *source)
         .collect();
     let has_rivals = records.values().filter(|record| !record.sources.is_empty()).count() > 1;
+
     for (miner, record) in &mut records {
         record.sources.retain(|source, _| working.contains(source) || !has_rivals);
         record.answered = Some(answered(miner));
@@ -341,6 +344,7 @@ fn end_round(mut records: BTreeMap<&Hotkey, &mut Record>, answered: impl Fn(&Hot
             (record.sources, record.evidence) = Default::default();
         }
     }
+
     let findings =
         audit::judge(&records.values().map(|record| &record.evidence).collect::<Vec<_>>());
     records.values_mut().zip(findings).for_each(|(record, found)| record.finding = found);

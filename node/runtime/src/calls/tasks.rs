@@ -29,12 +29,14 @@ pub(crate) async fn ask(
         let result = exchange(client, dispatcher, lease.miner, input, deadline).await;
         (lease, result)
     };
+
     let mut running = FuturesUnordered::new();
     let mut answers = Vec::new();
     let mut failures = Vec::new();
     let mut exhausted = false;
     let mut refusals = 0;
     let mut faults = 0;
+
     loop {
         let needs_more =
             !exhausted && running.len() + answers.len() < wanted && Instant::now() < deadline;
@@ -63,6 +65,7 @@ pub(crate) async fn ask(
             else => break,
         }
     }
+
     failures.retain(|failed| answers.iter().all(|(_, answer)| answer.uid != failed.uid));
     if answers.is_empty() && refusals <= faults {
         let subnet = dispatcher.subnet();
@@ -78,6 +81,7 @@ pub(crate) async fn ask(
         }
         return Err(TaskError::NoAnswer { asked: failures.len(), limit, reasons });
     }
+
     answers.sort_by_key(|(incentive, answer)| (std::cmp::Reverse(*incentive), answer.uid));
     Ok(TaskAnswers { answers: answers.into_iter().map(|(_, answer)| answer).collect(), failures })
 }
@@ -111,6 +115,7 @@ async fn exchange(
         }
         Err(failure) => return Err((failure, failure.to_string())),
     };
+
     client
         .checked((miner.uid, miner.hotkey), task, answer, start)
         .map_err(|reason| (Failure::Receipt, reason))

@@ -38,7 +38,8 @@ pub(super) fn divide(state: &State, whole: &Subnet) -> Vec<Arc<Track>> {
         });
 
         let mut subnet = whole.clone();
-        subnet.model = track.name().filter(|_| meanings.count() > 1).unwrap_or(model).into();
+        subnet.model =
+            if meanings.count() > 1 { track.name().unwrap_or(model) } else { model }.into();
         subnet.context_length = params["context_length"].as_u64();
         subnet.miners.retain(|miner| track.contains(Uid::new(miner.uid)));
         Arc::new(Track {

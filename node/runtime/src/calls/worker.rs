@@ -29,13 +29,10 @@ pub(super) async fn ask(
     let worker = node.workers.running().ok_or(Failure::NoWorker)?;
     let (sender, mut chunks) = mpsc::channel(CHUNKS_MAX);
     let sender = (request.route != Route::Embeddings).then_some(sender);
-    let forward = worker.forward_streamed(
-        request.to_input(),
-        Some(node.caller(call.from)),
-        call.limit,
-        sender,
-    );
+    let caller = Some(node.caller(call.from));
+    let forward = worker.forward_streamed(request.to_input(), caller, call.limit, sender);
     let mut forward = std::pin::pin!(forward);
+
     let mut deltas = Vec::new();
     loop {
         let next = async {
@@ -56,6 +53,7 @@ pub(super) async fn ask(
                 result.map_err(|error| failure(call.from, &error, &error.to_string()))?
             }
         };
+
         // Chunks may have arrived together with the result.
         while let Ok(chunk) = chunks.try_recv() {
             output.parse_chunk(chunk.get().as_bytes(), &mut deltas).map_err(unusable)?;

@@ -134,6 +134,7 @@ impl NodeHost {
             certified;
         let epoch = cut.epoch;
         let round = certificate.round.get();
+
         // For an epoch fetched while syncing, only the certificate shows which members took part.
         let committee = self.view.state().committee();
         let has_signed = |hotkey: &Hotkey| {
@@ -142,6 +143,7 @@ impl NodeHost {
         let signers = committee.iter().filter(|member| has_signed(&member.hotkey));
         let signed = signers.fold(0_u64, |sum, member| sum.saturating_add(member.stake.get()));
         tracing::info!(target: LOG, %epoch, cut = %id, round, items = cut.items.len(), "certified");
+
         if self.snapshot_every > 0 && epoch.get().is_multiple_of(self.snapshot_every) {
             let files = self.writer.reader().snapshots().clone();
             let state = Arc::clone(&state);
@@ -149,6 +151,7 @@ impl NodeHost {
                 snapshots::keep(&files, &state, &cut, &certificate);
             });
         }
+
         self.view.update(|view| {
             view.recent.insert(epoch, (Arc::clone(&state), Arc::clone(&result)));
             while view.recent.len() > RECENT {

@@ -61,6 +61,7 @@ impl JobContext {
         let mut bytes_left = fetching.bytes;
         let mut answers = Vec::with_capacity(tasks);
         let offers: Vec<_> = (0..tasks).map(|at| offered(response, at, &mut bytes_left)).collect();
+
         // A group must not bring the blobs that exceed the miner's budget.
         let accepted: Vec<Payload> = offers
             .iter()
@@ -69,6 +70,7 @@ impl JobContext {
                 Ok(reference) => (*reference).clone(),
             })
             .collect();
+
         let reader = BatchReader::new(&accepted, response.hotkey, &self.network, fetching.deadline);
         while answers.len() < tasks {
             let some = answers.len()..tasks.min(answers.len() + fetching.each);

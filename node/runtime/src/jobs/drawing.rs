@@ -103,10 +103,13 @@ impl JobContext {
         // epoch as their author did.
         let worker = self.scorer_of(track.id).ok_or(WorkerError::Stopped)?;
         let worker = worker.in_epoch(self.epoch().get());
-        if let Some(reason) = worker.start_failure().filter(|_| self.track_count() > 1) {
+        if self.track_count() > 1
+            && let Some(reason) = worker.start_failure()
+        {
             // Waiting for it would take time from the other tracks in every round.
             return Err(WorkerError::NotReady { reason }.into());
         }
+
         if is_own && let Some(queue) = self.scoring.get(&track.id) {
             queue.await_recovery(&worker, deadline).await?;
         }

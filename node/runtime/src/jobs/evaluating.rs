@@ -166,12 +166,14 @@ impl JobContext {
         let Some(path) = self.workers.submissions().map(Submissions::turns_file) else {
             return Vec::new();
         };
+
         let mut stored = Arc::clone(&self.history).lock_owned().await;
         if stored.is_none() {
             let path = path.clone();
             *stored = Some(blocking(move || History::load(&path)).await);
         }
         let history = stored.get_or_insert_default();
+
         let scores = Box::pin(self.play_round(made, &contestants, history, deadline)).await;
         if let Err(VoidRound(Some((cause, reason)))) = &scores {
             self.problem(*cause, format!("the round is void: {reason}"));
@@ -179,6 +181,8 @@ impl JobContext {
                 history.abandon();
             }
         }
+
+        // The lock moves into the task, so the next round waits until the history is saved.
         tokio::task::spawn_blocking(move || stored.get_or_insert_default().save(&path));
         scores.unwrap_or_default()
     }
@@ -199,6 +203,7 @@ impl JobContext {
         let runners = self.workers.runners().ok_or(VoidRound(None))?;
         let (sandbox, _) =
             runners.sandbox(&self.state).map_err(|why| VoidRound::new(Cause::NoWorker, why))?;
+
         let package = crate::package::of(&self.state);
         if history.round.as_ref().is_some_and(|round| round.package != package) {
             history.abandon();
@@ -215,6 +220,7 @@ impl JobContext {
         };
         let continued = history.round.take().filter(|round| round.drawn == drawn);
         let open = history.round.insert(continued.unwrap_or(new));
+
         // Unused tasks would take the space of the answers.
         self.made().retain(|made| made.epoch >= self.epoch().next() || made.epoch == drawn);
         self.play_tracks(open, contestants, &sandbox, &mut history.scheduler, deadline).await?;
@@ -235,6 +241,7 @@ impl JobContext {
                 format!("uid {} must still run on its tasks", uids.join(", "))
             }
         };
+
         self.problem(
             Cause::Late,
             format!(
@@ -275,6 +282,7 @@ impl JobContext {
             self.report(|round| round.miner_answered(&entry.response.hotkey, entry.scored()));
             self.report_problem(entry);
         }
+
         let rules = self.state.hyperparameters().extensions.competition.ok_or(VoidRound(None))?;
         self.plan_loading(sandbox, &rules).await;
         let mut waiting = scheduler.waiting(&self.loaded.lock().await.uids());
@@ -292,6 +300,7 @@ impl JobContext {
                 scheduler.track_is_down(track.id);
                 continue;
             };
+
             let played =
                 round.play(&uids, contestants, open.scoring_limit, &mut open.finished).await;
             // A scorer that restarts would take CPU time from the next track's submissions.

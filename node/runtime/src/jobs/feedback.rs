@@ -55,6 +55,7 @@ fn share(value: u16) -> f64 {
 
 fn worker_feedback(feedback: &Feedback) -> Option<WorkerFeedback> {
     let own = feedback.field.iter().find(|performance| performance.uid == feedback.uid)?;
+
     // A miner's score is its consensus weight relative to the highest consensus weight.
     let best = feedback.field.iter().map(|performance| performance.consensus).max().unwrap_or(0);
     let score = |consensus: u16| (best > 0).then(|| f64::from(consensus) / f64::from(best));
@@ -65,6 +66,7 @@ fn worker_feedback(feedback: &Feedback) -> Option<WorkerFeedback> {
         incentive: share(performance.incentive),
         rank: performance.rank.into(),
     };
+
     Some(WorkerFeedback {
         epoch: feedback.epoch,
         uid: own.uid.get(),

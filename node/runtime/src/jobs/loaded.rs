@@ -41,21 +41,24 @@ pub fn decide_loading(
     if !can_pause(sandbox) {
         return Err("submissions load in every round: sandbox_command cannot pause them".into());
     }
+
     // Count each submission's memory limit rather than its current usage, so that a growing
     // submission cannot evict the others. Count its files too, since reading them from disk would
     // use up its `time_limit`.
     let each = sizes.iter().map(|size| size + rules.memory_bytes + rules.scratch_bytes);
     let needed = each.sum::<u64>() + RESERVE_BYTES;
     let available = Memory::read().map_or(0, |memory| memory.available.saturating_add(held));
+
     let figures = format!(
         "keeping {} needs {} of memory, and {} is available",
         sizes.len(),
         show_bytes(needed),
         show_bytes(available)
     );
-    match needed <= available {
-        true => Ok(format!("submissions stay loaded: {figures}")),
-        false => Err(format!("submissions load in every round: {figures}")),
+    if needed <= available {
+        Ok(format!("submissions stay loaded: {figures}"))
+    } else {
+        Err(format!("submissions load in every round: {figures}"))
     }
 }
 
@@ -168,6 +171,7 @@ impl JobContext {
         if !rules.keep_loaded {
             return self.view.notices().update(NOTICE, None);
         }
+
         let size = |uid| Some(self.state.submissions().get(&uid)?.size.min(rules.max_bytes));
         let sizes: Vec<_> = self.state.contestants().into_iter().filter_map(size).collect();
         let held = loaded.kept.values().map(|kept| kept.resident.held_bytes()).sum();
@@ -177,6 +181,7 @@ impl JobContext {
             tracing::info!(target: LOG, "{reason}");
             loaded.unload_except(&[]).await;
         }
+
         let advice = "Rounds may take several epochs. Free memory, or raise the service's or container's limit.";
         let notice = match decision {
             Err(why) if can_pause(sandbox) => {
@@ -210,6 +215,7 @@ impl JobContext {
             }
             _ => &mut once,
         };
+
         let run = resident.evaluate_unchecked(sandbox, files.path(), limits, subnet, batch).await;
         if let Some(reason) = resident.unloaded.take() {
             tracing::info!(target: LOG, %uid, reason, "a submission did not stay loaded");

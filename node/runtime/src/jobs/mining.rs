@@ -72,11 +72,13 @@ impl JobContext {
         let bundled = Payload::bundle_of(inputs).is_some();
         let count = if bundled { self.task().batch_size as usize } else { inputs.len() };
         self.report(|round| round.received(count));
+
         let Some(worker) = self.workers.running() else {
             self.failed(count, Failure::Worker(WorkerError::Stopped));
             return Vec::new();
         };
         let worker = &worker.in_epoch(self.epoch().get());
+
         let registered_at = self.state.participant(caller.uid).map(|member| member.registered_at);
         let validator = (caller.uid.get(), registered_at.map_or(0, Epoch::get));
         let share = self.shares.open(validator, self.round_start(worker, deadline));
@@ -88,9 +90,8 @@ impl JobContext {
             self.failed(count, left_out(caller, why));
             return Vec::new();
         };
+
         let mut answers = BundleWriter::new(&self.blobs.bundles.spool, count, self.allowance());
-        let priority_guard = Mutex::new(Arc::clone(&self.batches).try_read_owned().ok());
-        let crashed = AtomicBool::new(false);
         let mut batch = Batch {
             caller,
             worker_caller: worker_caller(caller),
@@ -101,9 +102,10 @@ impl JobContext {
             bundle: None,
             deadline,
             left: Duration::ZERO,
-            priority_guard,
-            crashed,
+            priority_guard: Mutex::new(Arc::clone(&self.batches).try_read_owned().ok()),
+            crashed: AtomicBool::new(false),
         };
+
         match self.prepare(worker, &mut batch).await {
             Ok(()) => tokio::select! {
                 () = self.answer_all(worker, &batch, &mut answers) => {}
@@ -111,6 +113,7 @@ impl JobContext {
             },
             Err(failure) => self.failed(count, failure),
         }
+
         drop(batch);
         self.publishable(answers.finish(), deadline).await.unwrap_or_else(|error| {
             self.problem(Cause::Storage, format!("the answers cannot be read back: {error}"));
@@ -192,6 +195,7 @@ impl JobContext {
                 error => batch.input_failure(&error),
             })?);
         }
+
         batch.left = batch.deadline.saturating_duration_since(Instant::now());
         drop(timeout_at(batch.deadline, self.scorer_lock.read()).await.map_err(|_| Failure::Late)?);
         let in_flight = call_concurrency(worker, batch.deadline).await.map_err(Failure::Worker)?;
@@ -220,11 +224,13 @@ impl JobContext {
             };
             (task, answer.unwrap_or(Err(Failure::Late)), fetching, started.elapsed())
         };
+
         let mut timing = Timing {
             window: Duration::from_millis(self.schedule().commit),
             left: batch.left,
             ..Timing::default()
         };
+
         // One call waits in the worker's queue, and one more for its turn, so that this batch
         // competes for every free slot.
         let mut calls =
@@ -232,7 +238,10 @@ impl JobContext {
         while let Some((task, answer, fetching, total)) = calls.next().await {
             timing.fetching += fetching;
             timing.answering += total.saturating_sub(fetching);
-            self.workers.model_server().inspect(|model| model.answered(answer.is_ok()));
+            if let Some(model) = self.workers.model_server() {
+                model.answered(answer.is_ok());
+            }
+
             let stored = match answer {
                 Ok(bytes) => answers
                     .put(task, bytes)
@@ -252,6 +261,7 @@ impl JobContext {
                 Err(failure) => self.failed(1, failure),
             }
         }
+
         if timing.late > 0 {
             self.failed(timing.late, batch.lateness(&timing));
         }
@@ -268,12 +278,14 @@ impl JobContext {
         if Instant::now() >= deadline {
             return Err(Failure::Late);
         }
+
         if batch.crashed.load(Ordering::Relaxed) {
             drop(self.batches.write().await);
         }
         let _turn = batch.share.turn(batch.concurrency, task + 1 == batch.count, deadline).await;
         let bytes = batch.bundle.as_ref().map_or(0, |all| all.len(task));
         let _reserved = self.reserve(bytes / INPUT_DISCOUNT).await;
+
         if let Some(bundle) = &batch.bundle {
             input = bundle.read(task).await.map_err(|error| Failure::Storage(error.to_string()))?;
         }
@@ -281,6 +293,7 @@ impl JobContext {
             let uid = batch.caller.uid;
             Failure::Input(format!("validator uid {uid} made no tasks for this miner's track"))
         })?;
+
         let caller = batch.worker_caller.clone();
         worker.forward_until(input, Some(caller), deadline).await.map_err(|error| match error {
             WorkerError::NotJson { .. } | WorkerError::TooLarge { what: INPUT_LABEL, .. } => {

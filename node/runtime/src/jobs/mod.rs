@@ -90,37 +90,37 @@ pub async fn run(
     view: View,
 ) {
     let fetcher = Fetcher::new(network.clone(), blobs.bundles.spool.clone());
-    let call_bytes = Arc::new(Semaphore::new(CALL_BYTES as usize));
-    let made = Arc::default();
-    let batches = Arc::default();
-    let state = view.state();
     let mut context = JobContext {
         workers,
         driver,
         network,
         blobs,
         fetcher,
-        made,
+        made: Arc::default(),
         scorer_lock: Arc::default(),
         scoring: BTreeMap::new(),
-        call_bytes,
-        batches,
+        call_bytes: Arc::new(Semaphore::new(CALL_BYTES as usize)),
+        batches: Arc::default(),
         shares: Arc::default(),
         history: Arc::default(),
         loaded: Arc::default(),
+        state: view.state(),
         view,
-        state,
     };
+
     // These tasks are aborted when this function ends, so that they do not keep the worker alive.
     let mut background = tokio::task::JoinSet::new();
     background.spawn(context.clone().check_features());
     background.spawn(context.clone().offer_kept_answers());
     background.spawn(context.clone().unload_unused());
     background.spawn(crate::scores::follow(context.view.clone(), context.network.clone()));
+
     while let Some(job) = jobs.recv().await {
         context.state = context.view.state();
         context.update_queues(&mut background);
-        context.workers.packages().inspect(|packages| packages.update_worker_program());
+        if let Some(packages) = context.workers.packages() {
+            packages.update_worker_program();
+        }
         context.blobs.bundles.expire(context.state.epoch());
         tokio::spawn(context.clone().run(job));
     }
@@ -154,6 +154,7 @@ impl JobContext {
                 let ends = weigher.map_or(deadline, |_| weighing::scoring_ends(deadline));
                 let scoring::ScoredRound { scores, factors, has_failed } =
                     self.score(made, &responses, ends).await;
+
                 if let Some(worker) = weigher {
                     let weighed = self.weigh(worker, job, &responses, &scores, deadline).await;
                     // A worker that cannot score must not renew its weights from old results.
@@ -162,12 +163,8 @@ impl JobContext {
                     send_result(&self.driver, &self.view, since, Input::Extension(weighed));
                 }
                 if !factors.is_empty() {
-                    send_result(
-                        &self.driver,
-                        &self.view,
-                        since,
-                        Input::ServiceFactors { job, factors },
-                    );
+                    let factors = Input::ServiceFactors { job, factors };
+                    send_result(&self.driver, &self.view, since, factors);
                 }
                 Input::Scored { job, scores }
             }
@@ -183,6 +180,7 @@ impl JobContext {
             }
             Job::Feedback(feedback) => return self.feedback(&feedback).await,
         };
+
         send_result(&self.driver, &self.view, since, done);
     }
 

@@ -28,20 +28,17 @@ impl JobContext {
     /// Completes the reasons in `tally`, and puts them into the round report.
     pub(super) fn report_reasons(&self, tally: &mut Tally, responses: &[Response]) {
         let unfinished: Vec<usize> = tally.unfinished().collect();
-        let answer_counts = match self.task().equal_answers_expected {
-            true => BTreeMap::new(),
-            false => answer_counts(responses),
-        };
+        let expects_equal = self.task().equal_answers_expected;
+        let answer_counts = if expects_equal { BTreeMap::new() } else { answer_counts(responses) };
+
         for (miner, Response { hotkey, outputs, .. }) in responses.iter().enumerate() {
             let mut reasons = std::mem::take(&mut tally.reasons[miner]);
             let scores = &tally.scores[miner];
-            let finished = || {
-                let all = outputs.iter().zip(scores).enumerate();
-                all.filter(|(task, (output, _))| {
-                    !output.is_empty() && unfinished.binary_search(task).is_err()
-                })
-            };
-            let unscored = finished().filter(|(_, (_, score))| score.is_none()).count();
+            let finished = outputs.iter().zip(scores).enumerate().filter(|(task, (output, _))| {
+                !output.is_empty() && unfinished.binary_search(task).is_err()
+            });
+
+            let unscored = finished.clone().filter(|(_, (_, score))| score.is_none()).count();
             let has_failed = tally.failing.contains(&miner);
             let status = tally.result.miners[miner];
             if let Status::Barred(bar) = status {
@@ -56,7 +53,8 @@ impl JobContext {
             } else if self.weigher().is_none() {
                 reasons.add_important(NO_SCORE, unscored);
             }
-            let shared = finished().filter(|(task, (output, score))| {
+
+            let shared = finished.filter(|(task, (output, score))| {
                 let is_shared =
                     || answer_counts.get(&(*task, output.digest())).is_some_and(|count| *count > 1);
                 !answer_counts.is_empty() && score.is_some_and(|score| score > 0) && is_shared()
@@ -66,6 +64,7 @@ impl JobContext {
             if let Some(text) = self.workers.service().summary(hotkey) {
                 reasons.add_important(&text, scores.len());
             }
+
             let is_at_fault = has_failed || matches!(status, Status::Barred(_));
             let is_unscorable = is_at_fault && scores.iter().flatten().all(|score| *score == 0);
             self.report(|round| round.miner_reasons(hotkey, &reasons, is_unscorable));

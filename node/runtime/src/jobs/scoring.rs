@@ -228,11 +228,14 @@ impl JobContext {
         let worker = self.scorer_of(made.track)?.in_epoch(made.epoch.get());
         let count = made.inputs.index.count();
         let started = Instant::now();
+
         // Fetch the blobs of all tasks. Otherwise a miner could see which tasks are being marked.
-        let fetched = match self.task().uses_bundles() || self.is_competition() {
-            true => Vec::new(),
-            false => self.answers(responses, count, started + (deadline - started) / 2).await,
+        let fetched = if self.task().uses_bundles() || self.is_competition() {
+            Vec::new()
+        } else {
+            self.answers(responses, count, started + (deadline - started) / 2).await
         };
+
         let scores = vec![vec![None; count]; responses.len()];
         let time = deadline.saturating_duration_since(Instant::now());
         let bundles = std::mem::take(&mut *made.answers());
@@ -259,21 +262,24 @@ impl JobContext {
             tally: Mutex::new(Tally { scores, reasons, metrics, time, ..Tally::default() }),
         };
         scoring.report_answers();
+
         let Ok(concurrency) = call_concurrency(&scoring.worker, deadline).await else {
             self.scorer_problem(made.track);
             return None;
         };
-        let tally = match self.is_competition() {
-            true => scoring.score_submission(concurrency).await,
-            false => self.scoring.get(&made.track)?.score(scoring).await?,
+        let tally = if self.is_competition() {
+            scoring.score_submission(concurrency).await
+        } else {
+            self.scoring.get(&made.track)?.score(scoring).await?
         };
+
         if let Some(reason) = &tally.void {
-            let (cause, what) = match made.is_own {
-                true if self.is_competition() => {
-                    (Cause::ScorerFailed, "a submission was not scored")
-                }
-                true => (Cause::ScorerFailed, "the round is void"),
-                false => (Cause::NotMarked, "another validator's tasks could not be scored"),
+            let (cause, what) = if !made.is_own {
+                (Cause::NotMarked, "another validator's tasks could not be scored")
+            } else if self.is_competition() {
+                (Cause::ScorerFailed, "a submission was not scored")
+            } else {
+                (Cause::ScorerFailed, "the round is void")
             };
             self.track_problem(made.track, cause, format!("{what}: {reason}"));
             return None;
@@ -290,11 +296,13 @@ impl JobContext {
         if !has_probes && !service.has_calls() {
             return Vec::new();
         }
+
         let answered = responses
             .iter()
             .filter(|response| response.outputs.iter().any(|output| !output.is_empty()));
         let answered: BTreeSet<_> = answered.map(|response| response.hotkey).collect();
         service.round_scored(|miner| answered.contains(miner));
+
         let factor = |Response { hotkey, .. }: &Response| {
             let (factor, reason) = service.factor(hotkey);
             self.report(|round| {
@@ -427,6 +435,7 @@ impl Scoring {
             tally.metrics[*miner].add(&sample);
             tally.measured += usize::from(!sample.is_empty() || *score > Some(0));
         }
+
         for ((miner, score), mut reason) in miners.iter().copied().zip(scores).zip(reasons) {
             tally.scores[miner][task] = if self.is_withheld(task, miner) { None } else { score };
             let Response { hotkey, uid, outputs, .. } = &self.responses[miner];
@@ -441,6 +450,7 @@ impl Scoring {
                 }
                 self.report(|round| round.miner_rejected(hotkey, rejection.reason.clone()));
             }
+
             if outputs.get(task).is_none_or(Payload::is_empty) {
                 let text =
                     if self.context.is_competition() { NO_SUBMITTED_ANSWER } else { NO_ANSWER };

@@ -104,6 +104,7 @@ impl Queue {
         let total = round.stakes.values().map(|stake| *stake as f64).sum::<f64>().max(1.0);
         self.cut_off_share = std::mem::take(&mut self.next_cut_off_share);
         let suspect = self.take_suspect();
+
         // Giving up the permit for a while clears neither a debt nor a bar.
         self.validators.retain(|validator, account| {
             account.has_more = false;
@@ -116,6 +117,7 @@ impl Queue {
             // The first round has no earlier batches to go by, so every validator is expected.
             account.has_more = is_first || account.seen + EXPECTED_ROUNDS >= round.epoch;
         }
+
         let suspect = suspect.and_then(|validator| self.validators.get_mut(&validator));
         // Calls that waited behind a blocked worker are not to blame.
         if round.is_blocked
@@ -125,6 +127,7 @@ impl Queue {
             account.offend(round.epoch);
             self.has_blockage = account.share < SMALL;
         }
+
         self.epoch = round.epoch;
         self.was_blocked = round.is_blocked;
         self.patience_ends = Some(round.patience_ends);
@@ -149,6 +152,7 @@ impl Queue {
         if self.patience_ends.is_none_or(|end| now >= end) {
             awaited = 0.0;
         }
+
         let finish = |(validator, account): (&Validator, &Account)| {
             let calls = self.calls.iter().filter(|call| call.validator == *validator).count() + 1;
             // While time is short, a share is rounded to the nearest call instead of down.
@@ -156,6 +160,7 @@ impl Queue {
             // The lower bound lets stake decide before any call has been timed.
             (account.used + calls * self.mean.max(1e-3) / account.share, *validator)
         };
+
         let ready = self.validators.iter().filter(|(_, account)| {
             !account.waiting.is_empty() && awaited <= PRECEDENCE * account.share
         });
@@ -199,6 +204,7 @@ impl Queue {
             // If the receiver is gone, its `Turn` is about to remove the call.
             let _ = start.send(());
         }
+
         for call in self.calls.iter_mut().take(self.concurrency) {
             call.started.get_or_insert(now);
         }

@@ -193,6 +193,7 @@ impl JobContext {
         let Some(uid) = self.state.uid_of(&miner) else { return Vec::new() };
         let track = TrackState::of_miner(&self.state, uid);
         let Some(made) = self.tasks_of(made, track.id) else { return Vec::new() };
+
         let bundles = track.miners().count() * self.track_count() * self.batches_scored();
         let wanted = Wanted {
             peer: miner,
@@ -204,6 +205,7 @@ impl JobContext {
             allowance: self.blobs.bundles.spool.share(2 * bundles),
             deadline,
         };
+
         let fetched = async {
             let bundle = self.fetcher.fetch(wanted).await?;
             let outputs = self.digests(&bundle).await.map_err(SpoolError::from)?;

@@ -107,6 +107,7 @@ impl JobContext {
     ) -> InputExtension {
         let means = self.means(responses, scores);
         self.report(|round| round.weighed(&means));
+
         let (call, hotkeys) = self.weigh_call(&means);
         let error = match worker.in_epoch(self.epoch().get()).weigh(call, deadline).await {
             Ok(None) => return InputExtension::Weighed { job, values: None },
@@ -119,6 +120,7 @@ impl JobContext {
             },
             Err(error) => error,
         };
+
         let (cause, what) = match error {
             WorkerError::Malformed { what, .. } => {
                 (Cause::ScorerFailed, format!("the result of weigh was refused: {what}"))

@@ -105,6 +105,7 @@ pub async fn fetch(
         ..p2p::Config::new(key, invitation.subnet)
     })
     .await?;
+
     let responder = network.clone();
     tokio::spawn(async move {
         while let Some(event) = events.recv().await {
@@ -114,6 +115,7 @@ pub async fn fetch(
             }
         }
     });
+
     let mut failed = BTreeMap::<&str, PeerError>::new();
     let deadline = Instant::now() + time_limit;
     let found = loop {
@@ -137,6 +139,7 @@ pub async fn fetch(
             None => break None,
         }
     };
+
     network.shutdown();
     let (bytes, is_pruned) = found.ok_or_else(|| explain(&network, &bootnodes, &failed))?;
     let manifest = Manifest::from_bytes(&bytes, bytes.len())
@@ -174,11 +177,10 @@ fn explain(
             _ => format!("{transport} is unreachable, or not a node of this subnet"),
         }
     };
+
     let reasons = bootnodes.iter().map(reason).collect::<Vec<_>>().join("; ");
-    match failed.values().any(|error| matches!(error, PeerError::Mismatch)) {
-        true => FetchError::Mismatch(reasons),
-        false => FetchError::Unreachable(reasons),
-    }
+    let has_mismatch = failed.values().any(|error| matches!(error, PeerError::Mismatch));
+    if has_mismatch { FetchError::Mismatch(reasons) } else { FetchError::Unreachable(reasons) }
 }
 
 /// Downloads the manifest's bytes from `peer`, and verifies their hash before anything decodes

@@ -56,15 +56,19 @@ impl BackgroundTasks {
         context: &mut http::Context,
     ) -> Self {
         let (anchors, anchoring) = open_anchors(config, hotkey, server.subnet, context).unzip();
-        anchors.iter().for_each(|anchors| anchors.keep_entries(retention.history_epochs));
+        if let Some(anchors) = &anchors {
+            anchors.keep_entries(retention.history_epochs);
+        }
         let witness_logs = anchors.as_ref().and_then(Anchors::witness_logs).cloned();
         let witness_exchange =
             witness_logs.map(|logs| Exchange::new(network.clone(), context.view.clone(), logs));
         server.anchors.clone_from(&anchors);
         context.anchors = anchors;
+
         let state = context.view.state();
         let registry_watcher = open_registry_watcher(config, state.manifest(), hotkey, context);
         context.registry = registry_watcher.as_ref().map(RegistryWatcher::seen);
+
         Self {
             anchoring,
             witness_exchange,

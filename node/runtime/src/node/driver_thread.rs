@@ -114,11 +114,13 @@ impl DriverThread {
                 let Some(jump) = self.pending_jump.take() else { return Ok(()) };
                 result = self.jump(&mut ended, &jump).map_err(Stopped::Store);
             }
+
             let suspension = match &result {
                 Ok(()) => None,
                 Err(Stopped::Store(error)) if error.is_full() => Some(error.to_string()),
                 _ => return stopped(result, ended.view()),
             };
+
             let mut rest = ended.into_rest();
             let mut must_wait = suspension.is_some();
             let mut reading = suspension.and_then(|reason| {
@@ -131,6 +133,7 @@ impl DriverThread {
                 {
                     return Ok(());
                 }
+
                 drop(reading.take());
                 // Reserve the ballast first: the disk may fill up again at once, and reads need
                 // some space.
@@ -186,6 +189,7 @@ impl DriverThread {
         if !freed_space && self.reader.reader().is_some() {
             return None;
         }
+
         self.reader.close();
         for _ in 0..OPEN_ATTEMPTS {
             view.turn();
@@ -222,6 +226,7 @@ impl DriverThread {
                 Ok(message) => decline(rest, message),
                 Err(RecvTimeoutError::Timeout) => {}
             }
+
             if tried.elapsed() < PROBE_EVERY {
                 continue;
             }
@@ -246,6 +251,7 @@ impl DriverThread {
             Err(error) if is_transient(&error) => return Ok(Reopened::retry(rest, error)),
             Err(error) => return Err(error),
         };
+
         let state = match restart::recover(&mut store, &recovered, &self.manifest) {
             Ok(state) => state,
             Err(RestartError::Store(error)) if error.is_full() => {
@@ -253,6 +259,7 @@ impl DriverThread {
             }
             Err(error) => return Err(error.into()),
         };
+
         let restored = restore_participant(
             &store,
             recovered,
@@ -264,6 +271,7 @@ impl DriverThread {
             Err(error) if is_transient(&error) => return Ok(Reopened::retry(rest, error)),
             other => other?,
         };
+
         let reader = store.reader().clone();
         show_forks(&rest.view, forks);
         let was_suspended = rest.view.read(|view| view.storage.is_some());
@@ -277,6 +285,7 @@ impl DriverThread {
             view.following = None;
         });
         metrics::suspended(false);
+
         // Wait for a fresh peer list. The current one may omit a peer whose connect event was
         // dropped during the suspension.
         rest.runtime.block_on(rest.network.peers_changed());

@@ -82,12 +82,14 @@ impl Joining<'_> {
         let genesis = State::genesis(Arc::clone(self.manifest));
         let view = View::new(self.me, genesis.map_err(|_| JoinError::Manifest)?);
         view.update(|view| view.phase = "joining");
+
         let reader = self.store.reader().clone();
         let context = context(view.clone(), reader, self.network.clone(), self.metrics);
         let (stop, stopped) = oneshot::channel::<()>();
         let serving = listeners.serve(context, Services::default(), async {
             let _ = stopped.await;
         })?;
+
         let mismatches = watch_mismatches(view.clone(), self.network);
         let joiner = join::Joiner {
             network: self.network,
@@ -101,10 +103,12 @@ impl Joining<'_> {
             () = shutdown => Ok(None),
             () = mismatches => Err(network_ended()),
         };
+
         drop(stop);
         // The server holds a store reader and thus the directory lock, so it must stop before the
         // node continues or exits.
         let _ = serving.await;
+
         let Some((fetched, connected)) = joined? else { return Ok(None) };
         let Some((loaded, parts)) = fetched else {
             // The node now returns from genesis, with milestones and the comparison of histories.

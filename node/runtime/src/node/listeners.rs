@@ -74,18 +74,16 @@ impl Listeners {
             bind_optional("explorer", serving.explorer.listen, "publishing the explorer")?;
         let metrics = bind_optional("metrics", metrics_address(config), "serving metrics")?;
         announce(&config.data_dir, api_address);
-        let api_hosts = serving.api_hosts.clone();
-        let publishing = serving.explorer.clone();
-        let gateway_hosts = config.gateway_hosts().to_vec();
+
         Ok(Self {
             api,
             api_address,
             gateway,
             explorer,
             metrics,
-            api_hosts,
-            gateway_hosts,
-            publishing,
+            api_hosts: serving.api_hosts.clone(),
+            gateway_hosts: config.gateway_hosts().to_vec(),
+            publishing: serving.explorer.clone(),
         })
     }
 
@@ -101,6 +99,7 @@ impl Listeners {
             let shared = socket.try_clone().and_then(tokio::net::TcpListener::from_std);
             shared.map_err(|source| NodeError::System { what: "cannot serve HTTP", source })
         };
+
         context.hosts.clone_from(&self.api_hosts);
         let explorer = self.explorer.as_ref().map(share).transpose()?;
         let mut server = http::Server::new(context)
@@ -108,6 +107,7 @@ impl Listeners {
             .with_metrics(self.metrics.as_ref().map(share).transpose()?)
             .with_gateway_hosts(self.gateway_hosts.clone())
             .with_explorer(self.publishing.clone(), explorer);
+
         if let Some(gateway) = gateway {
             server = server.with_gateway(gateway, self.gateway.as_ref().map(share).transpose()?);
         }

@@ -216,15 +216,18 @@ pub async fn run_with(
     let exporter = metrics::install()
         .map_err(|error| NodeError::Ended { task: "metrics", reason: error.to_string() })?;
     let disk = tokio::spawn(metrics::watch_disk(start.config.data_dir.clone()));
+
     let mut shutdown = std::pin::pin!(shutdown);
     let Some(node) = Box::pin(assemble(start, exporter.clone(), shutdown.as_mut())).await? else {
         return Ok(());
     };
+
     let routes = routes(&node.context);
     let announcing = tokio::spawn(relaunched::announce(node.context.view.clone()));
     let mut running = node.start(routes)?;
     let upkeep = tokio::spawn(metrics::upkeep(exporter));
     let outcome = running.wait(shutdown).await;
+
     tracing::info!(target: LOG, "stopping");
     upkeep.abort();
     announcing.abort();
@@ -366,6 +369,7 @@ impl Assembly {
         let workers = server.workers.clone();
         let view = self.context.view.clone();
         let blobs = server.blobs.clone();
+
         let (ended, driver_ended) = oneshot::channel();
         std::thread::Builder::new()
             .name("driver".into())
@@ -377,15 +381,18 @@ impl Assembly {
                 what: "cannot start the driver thread",
                 source,
             })?;
+
         let gateway = self.calls.gateway.clone();
         let (restart, must_restart) = oneshot::channel();
         let background =
             self.background.start(restart).into_iter().chain(self.calls.start()).collect();
+
         let (stop_serving, stopped) = oneshot::channel::<()>();
         let services = Services { routes, gateway: Some(gateway.clone()), workers: Some(&workers) };
         let serving = self.listeners.serve(self.context, services, async {
             let _ = stopped.await;
         })?;
+
         let bridge =
             bridge::run(self.events, network.clone(), driver.clone(), self.record_sender, server);
         let jobs = jobs::run(
@@ -396,6 +403,7 @@ impl Assembly {
             blobs,
             view,
         );
+
         Ok(Running {
             driver,
             driver_ended,
@@ -429,10 +437,12 @@ impl Running {
                 result = jobs => ("worker's task", format!("{result:?}")),
             }
         };
+
         let cause = tokio::select! {
             () = shutdown => return Ok(()),
             cause = cause(&mut self.driver_ended, other, DRIVER_EXIT_WAIT) => cause,
         };
+
         let ended = |task: &'static str, reason: String| Err(NodeError::Ended { task, reason });
         match cause {
             Cause::Driver(result) => {
@@ -457,6 +467,7 @@ impl Running {
             self.driver.stop();
             let _ = tokio::time::timeout(Duration::from_secs(2), &mut self.driver_ended).await;
         }
+
         self.jobs.abort();
         self.background.iter().for_each(JoinHandle::abort);
         self.gateway.save_usage();
@@ -464,6 +475,7 @@ impl Running {
             let _ = tokio::time::timeout(Duration::from_secs(1), worker.stop()).await;
         }
         self.network.shutdown();
+
         // Wait for the aborted tasks, which would panic if they used a timer during runtime
         // shutdown.
         let aborted = futures::future::join_all(self.background);

@@ -83,11 +83,10 @@ pub(super) fn network_config(
     hotkey: &KeyPair,
     subnet: SubnetId,
 ) -> Result<p2p::Config, NodeError> {
-    let known = store.reader().peers()?;
-    let known = known
-        .iter()
-        .filter_map(|row| Item::from_bytes(&row.record, limits::ITEM_BYTES).ok())
-        .collect();
+    let rows = store.reader().peers()?;
+    let known =
+        rows.iter().filter_map(|row| Item::from_bytes(&row.record, limits::ITEM_BYTES).ok());
+
     let text = |list: &[ganglion_config::settings::Address]| {
         list.iter().map(|address| address.as_str().to_owned()).collect()
     };
@@ -95,7 +94,7 @@ pub(super) fn network_config(
         listen: text(&config.listen),
         external: text(&config.external),
         bootnodes: text(&config.bootnodes),
-        known,
+        known: known.collect(),
         max_peers: usize::try_from(config.max_connections).unwrap_or(64),
         archive: config.archive,
         nat: config.nat,
@@ -131,6 +130,7 @@ pub(super) fn workers(
         what: "cannot determine the path of this executable",
         source,
     })?;
+
     // A package's program runs in another working directory, so it needs an absolute path.
     let mut dir = config.data_dir.join("worker");
     if config.package_worker().is_some()
@@ -138,6 +138,7 @@ pub(super) fn workers(
     {
         dir = absolute;
     }
+
     let params = now.state.task_params();
     let startup_timeout = config.worker_startup_timeout;
     let packages = Packages::open(config, view, network);
@@ -149,6 +150,7 @@ pub(super) fn workers(
         .or_else(|| tracks.id_of(&ganglion_config::internal::intended_track(&config.data_dir)?));
     let setup =
         Setup { role, hotkey, params, tracks, track, startup_timeout, packages: packages.as_ref() };
+
     let model = server_options(&config.serving)
         .map(ModelServer::new)
         .transpose()
@@ -162,6 +164,7 @@ pub(super) fn workers(
     if let Some(worker) = workers.running() {
         view.set_worker(worker);
     }
+
     let sandbox = manifest.hyperparameters.extensions.competition.map(|_| sandbox_of(config));
     if let Some(sandbox) = sandbox.clone()
         && let Some((limits, subnet)) = conditions(&now.state, tracks.default_id())
@@ -171,6 +174,7 @@ pub(super) fn workers(
     {
         tokio::spawn(check_sandbox(sandbox, limits, subnet));
     }
+
     let workers = workers.with_records_in(&config.data_dir);
     Ok(workers.with_sandbox(sandbox).with_submissions(submissions(config, view, network)))
 }
@@ -222,6 +226,7 @@ pub(super) fn context(
         task: server.task.clone(),
         me: network.local_hotkey(),
     };
+
     http::Context {
         view: server.view.clone(),
         library: reader,

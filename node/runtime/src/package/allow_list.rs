@@ -153,12 +153,10 @@ impl AllowList {
     /// whether the package declares `confined`.
     #[must_use]
     pub fn enforcement(&self, is_declared: bool) -> Enforcement {
-        match is_declared || self.confines_all() {
-            true => enforcement(),
-            false => Enforcement::None(
-                "the package does not declare `confined`, and `confine_packages` is off",
-            ),
+        if is_declared || self.confines_all() {
+            return enforcement();
         }
+        Enforcement::None("the package does not declare `confined`, and `confine_packages` is off")
     }
 
     /// Returns whether a package runs confined. Fails if this node confined packages before but no
@@ -207,6 +205,7 @@ impl AllowList {
         {
             return Err(format!("`confine_packages` is set, but {why}"));
         }
+
         for given in &self.settings.paths {
             let refuse = |why: String| format!("{} of `package_paths` {why}", given.display());
             let path =
@@ -229,11 +228,10 @@ impl AllowList {
     ) -> Result<Confinement, String> {
         self.check_programs(python)?;
         let private = [HOME, "packages/tmp", "worker"].map(|dir| self.data_dir.join(dir));
-        private
-            .iter()
-            .chain(own)
-            .try_for_each(|dir| files::create_private_dir(dir))
-            .map_err(|error| error.to_string())?;
+        for dir in private.iter().chain(own) {
+            files::create_private_dir(dir).map_err(|error| error.to_string())?;
+        }
+
         let mut wanted = path_entries();
         wanted.extend(SYSTEM.into_iter().chain(["/etc/resolv.conf"]).map(PathBuf::from));
         wanted.extend(READ_VARIABLES.iter().flat_map(env::var).flat_map(|text| paths_in(&text)));
@@ -243,8 +241,10 @@ impl AllowList {
         let mut read = self.without_secrets(wanted);
         warn_of_resolver(&read);
         read.extend(canonical(own.iter().cloned().chain([self.data_dir.join("packages/sdk")])));
+
         let mut write = canonical(private.iter().chain(&self.settings.paths).cloned());
         write.extend(self.without_secrets(vec!["/dev/shm".into()]));
+
         let mut env = outside_caches(&write);
         let text = |path: &Path| Some(path.canonicalize().ok()?.to_string_lossy().into_owned());
         env.extend([("HOME".into(), text(&private[0])), ("TMPDIR".into(), text(&private[1]))]);
@@ -311,6 +311,7 @@ fn outside_caches(write: &[PathBuf]) -> BTreeMap<String, Option<String>> {
         path.is_absolute()
             && existing.is_none_or(|path| !write.iter().any(|above| path.starts_with(above)))
     };
+
     let all = env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value)));
     all.filter(|(name, value)| is_cache(name) && is_outside(value.into()))
         .map(|(name, _)| (name, None))

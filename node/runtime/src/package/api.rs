@@ -26,6 +26,7 @@ pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
         Some(words.join(" ")).filter(|line| !line.is_empty())
     };
     let link = |(name, url): &(String, String)| PackageLink::new(name.clone(), url.clone());
+
     status.description.clone_from(&project.description);
     status.links = project.links.iter().map(link).collect();
     status.validator = line(&project.validator);
@@ -64,6 +65,7 @@ impl PackageStore for Packages {
             let package = status(upgrade.package);
             PackageUpgrade::new(package, upgrade.from_epoch, upgrade.revision, upgrade.is_decided)
         };
+
         let mut packages = SubnetPackages::default();
         packages.current = schedule.current.map(status);
         packages.upcoming = schedule.upcoming().map(pending);

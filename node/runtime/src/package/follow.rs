@@ -90,6 +90,7 @@ impl Packages {
             let consent_changed = blocking(move || this.read_consent()).await;
             let was_syncing = self.is_syncing();
             let due = if was_syncing { BTreeSet::new() } else { self.plan() };
+
             running.retain(|key, task| {
                 // Renewing the consent retries a failed step immediately.
                 let is_retried = consent_changed && self.has_failed(&key.1.digest);
@@ -100,14 +101,17 @@ impl Packages {
                 stays
             });
             while tasks.try_join_next().is_some() {}
+
             for (step, id) in due {
                 let work = || tasks.spawn(Box::pin(self.clone().work(step, id)));
                 running.entry((step, id)).or_insert_with(work);
             }
+
             self.update_worker_program();
             self.announce();
             let this = self.clone();
             blocking(move || this.remove_unreferenced()).await;
+
             let woken = async {
                 tokio::select! {
                     // Ignore new epochs while syncing, when many are certified per second.
@@ -136,11 +140,12 @@ impl Packages {
         let state = self.0.view.state();
         let mut local = lock(&self.0.local);
         let policy = self.policy(&state, &local, None);
+
         let old = policy.fallback().and_then(|digest| self.entry(&digest));
         let old = old.map(|entry| PackageId::of_index(&entry.index));
         let wanted: BTreeMap<PackageId, bool> =
             policy.schedule.all().chain(old).map(|id| (id, policy.prepares(&id.digest))).collect();
-        let trial = policy.due_trial().filter(|_| !self.0.allowed.skips_trials());
+        let trial = if self.0.allowed.skips_trials() { None } else { policy.due_trial() };
         let trial = trial.map(|(revision, id)| (Step::Try(revision), id));
         local.progress.retain(|digest, _| wanted.keys().any(|id| id.digest == *digest));
         local.trials.retain(|revision, _| state.revisions().contains_key(revision));
@@ -154,8 +159,13 @@ impl Packages {
             if is_unpacked && !prepares {
                 progress.failure = None;
             }
-            due.extend((!is_held || !is_unpacked).then_some((Step::Acquire, id)));
-            due.extend(progress.is_preparing.then_some((Step::Prepare, id)));
+
+            if !is_held || !is_unpacked {
+                due.insert((Step::Acquire, id));
+            }
+            if progress.is_preparing {
+                due.insert((Step::Prepare, id));
+            }
         }
         due
     }
@@ -212,6 +222,7 @@ impl Packages {
         let settings = (&self.0.allowed, &self.0.sandbox);
         let installed = Arc::new(install::prepare(&project, &dir, settings, false).await?);
         tracing::info!(target: LOG, digest = %id.digest, "a package is ready to run");
+
         let state = self.0.view.state();
         let is_validator = self.0.view.read(|now| now.role()) == Role::Validator.name();
         let runs_submissions = self.0.hosts_leader || is_validator;
@@ -224,8 +235,10 @@ impl Packages {
         {
             tokio::spawn(check_sandbox(sandbox, limits, subnet));
         }
+
         self.note(&id.digest, |progress| {
-            (progress.installed, progress.failure) = (Some(installed), None)
+            progress.installed = Some(installed);
+            progress.failure = None;
         });
         Ok(())
     }
@@ -236,6 +249,7 @@ impl Packages {
         let local = lock(&self.0.local);
         let worker = self.0.worker.get();
         let policy = self.policy(&state, &local, worker.map(|(_, command)| command));
+
         let unreadable = local.consent_problem.as_ref().map(|problem| {
             let hint = "Remove the file, then run `ganglion package allow` again.";
             (Level::Problem, format!("No package is allowed: {problem}. {hint}"))
@@ -252,6 +266,7 @@ impl Packages {
             ("upgrade_needs_consent", unreadable.or(needs_consent)),
             ("package_failed", policy.package_failed()),
         ];
+
         let next = policy.preload();
         let is_current = !self.is_syncing();
         drop(local);
@@ -309,6 +324,7 @@ impl Packages {
         if self.is_syncing() {
             return;
         }
+
         let state = self.0.view.state();
         let local = lock(&self.0.local);
         let policy = self.policy(&state, &local, None);
@@ -321,12 +337,13 @@ impl Packages {
         let allowed = current.filter(|id| policy.allows(&id.digest));
         let is_confined = allowed.and_then(|id| policy.declares_confined(&id.digest));
         // Until a package is unpacked, nothing shows whether it drops confinement.
-        let known = allowed.filter(|id| policy.declares_confined(&id.digest).is_some());
+        let known = if is_confined.is_some() { allowed } else { None };
         let former = policy.schedule.former().map(|id| id.digest.to_hex());
         let named = policy.schedule.all().map(|id| id.digest).chain(policy.fallback());
         let wanted: BTreeSet<String> =
             named.chain(local.progress.keys().copied()).map(|digest| digest.to_hex()).collect();
         drop(local);
+
         self.update_persisted(|persisted| {
             persisted.last_run = mined.map(|id| id.digest.to_hex()).or(persisted.last_run.take());
             persisted.was_confined = is_confined.unwrap_or(persisted.was_confined);
@@ -338,12 +355,14 @@ impl Packages {
                 .uploads
                 .retain(|upload| current.is_none_or(|id| id.digest.to_hex() != *upload));
         });
+
         self.0.store.retain(|entry| {
             let digest = entry.commitment.to_hex();
             let is_recent = now_ms() < entry.stored_at_ms().saturating_add(UPLOAD_KEPT_MS);
             wanted.contains(&digest)
                 || (is_recent && lock(&self.0.local).persisted.uploads.contains(&digest))
         });
+
         for found in fs::read_dir(self.installed_dir()).into_iter().flatten().flatten() {
             if !wanted.contains(&*found.file_name().to_string_lossy()) {
                 // A failed deletion is retried on the next pass.

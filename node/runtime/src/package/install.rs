@@ -62,6 +62,7 @@ impl Installed {
             }
             Ok::<_, String>(words)
         };
+
         let confinement = environment.confinement.clone().map(|mut rules| {
             rules.env.extend(variables.iter().cloned().map(|(name, value)| (name, Some(value))));
             let temporary = rules.env.get_mut("TMPDIR").and_then(Option::as_mut);
@@ -70,18 +71,23 @@ impl Installed {
             }
             Confinement { dir: files.clone(), ..rules }
         });
+
         let program = |role| {
             let mut program = Program::new(resolve(project.worker(role))?);
             match &confinement {
                 _ if program.command.is_empty() => return Ok(None),
                 Some(rules) => program.command = [rules.launcher(), program.command].concat(),
-                None => (program.env, program.dir) = (variables.clone(), Some(files.clone())),
+                None => {
+                    program.env = variables.clone();
+                    program.dir = Some(files.clone());
+                }
             }
             Ok::<_, String>(Some(Arc::new(program)))
         };
+
         let mut sandbox = sandbox.clone();
-        (sandbox.runner, sandbox.scorer) =
-            (resolve(&project.runner)?, resolve(&project.validator)?);
+        sandbox.runner = resolve(&project.runner)?;
+        sandbox.scorer = resolve(&project.validator)?;
         sandbox.confinement.clone_from(&confinement);
         if let Some(rules) = &mut sandbox.confinement {
             // A process left behind by an installer could swap a path inside a writable directory
@@ -95,6 +101,7 @@ impl Installed {
             sandbox.runner_paths.extend(environment.venv.clone());
         }
         sandbox.runner_paths.extend(project.runner_paths.iter().map(|path| files.join(path)));
+
         Ok(Self {
             validator: program(Role::Validator)?,
             miner: program(Role::Miner)?,
@@ -201,10 +208,12 @@ pub(super) async fn prepare(
     if !(needs_venv || is_confined || is_isolated) {
         return Installed::new(project, dir, sandbox, &environment);
     }
+
     let python = Interpreter::find(project.python).await;
     let python = if needs_venv { Some(python?) } else { python.ok() };
     environment.bin =
         python.as_ref().and_then(|python| Some(python.executable.parent()?.to_owned()));
+
     if is_confined {
         let mut rules = allowed
             .confinement(&[FILES, VENV, BUILD].map(|name| dir.join(name)), python.as_ref())?;
@@ -212,6 +221,7 @@ pub(super) async fn prepare(
         rules.read.extend(allowed.without_secrets(shown.collect()));
         environment.confinement = Some(rules);
     }
+
     let mut warning = None;
     if (needs_venv || is_isolated)
         && let Some(python) = python

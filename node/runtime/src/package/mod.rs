@@ -114,10 +114,12 @@ impl Packages {
         if view.state().task_params().is_none() && config.package_worker().is_none() {
             return None;
         }
+
         let data_dir = &config.data_dir;
         let data_dir = std::path::absolute(data_dir).unwrap_or_else(|_| data_dir.clone());
         // A failure is ignored, because leftover temporary files only waste space.
         let _ = install::remove_dir(&data_dir.join("packages/tmp"));
+
         let competition = config.competition();
         let packages = Self(Arc::new(Shared {
             store: Store::open(data_dir.join(ARCHIVES)),
@@ -204,6 +206,7 @@ impl Packages {
             }
             (None, None) => Worker::None,
         };
+
         PolicyInputs {
             schedule: Schedule::of(state),
             worker,

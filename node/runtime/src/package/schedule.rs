@@ -108,13 +108,11 @@ fn upgrades(current: Option<PackageId>, mut pending: Vec<Pending>) -> Vec<Upgrad
         if package == in_force || next.is_some_and(|next| next.from_epoch == from_epoch) {
             continue;
         }
+
         let is_decided = !is_proposal;
-        upgrades.extend(package.map(|package| Upgrade {
-            package,
-            revision,
-            from_epoch,
-            is_decided,
-        }));
+        if let Some(package) = package {
+            upgrades.push(Upgrade { package, revision, from_epoch, is_decided });
+        }
         if is_decided {
             in_force = package;
         }

@@ -99,6 +99,7 @@ impl Packages {
         let held = || entry().map_or(0, |entry| entry.held());
         let report =
             |problem| self.note(&id.digest, |progress| progress.transfer_problem = problem);
+
         let mut pause = PAUSE_MIN;
         let mut progressed = Instant::now();
         let mut skipped = BTreeSet::new();
@@ -119,6 +120,7 @@ impl Packages {
                     Ok(()) | Err(TransferError::Absent) => {}
                 }
             }
+
             if let Some(entry) = entry().filter(|entry| entry.is_complete()) {
                 report(None);
                 return entry;
@@ -129,6 +131,7 @@ impl Packages {
                 report(None);
                 continue;
             }
+
             match disk {
                 Some(TransferError::Disk(problem)) => report(Some(problem)),
                 _ if !skipped.is_empty() => report(Some(format!(
@@ -142,6 +145,7 @@ impl Packages {
                 )),
                 _ => {}
             }
+
             if skipped.len() >= SKIPPED_MAX {
                 skipped.clear();
             }

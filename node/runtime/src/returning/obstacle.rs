@@ -75,10 +75,8 @@ impl Obstacle {
 
     /// Returns the notice text: the cause, followed by advice for the operator.
     pub(super) fn notice(&self) -> String {
-        let remedy = match self.is_local {
-            true => "Repair that; the node tries again by itself.",
-            false => Self::REMEDY,
-        };
+        let repair = "Repair that; the node tries again by itself.";
+        let remedy = if self.is_local { repair } else { Self::REMEDY };
         format!("{}. {remedy}", self.cause)
     }
 

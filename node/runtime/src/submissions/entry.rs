@@ -191,6 +191,7 @@ impl Entry {
         if !self.index.verifies(number, bytes) {
             return Err(AppendError::Mismatch(number));
         }
+
         let stage = lock(&self.stage);
         if *stage != Stage::Verified || part.start > self.held() {
             return Err(AppendError::OutOfOrder(number));
@@ -198,6 +199,7 @@ impl Entry {
         if part.start < self.held() {
             return Ok(());
         }
+
         if !self.dir.join(INDEX).exists() {
             self.store_index()?;
         }
@@ -205,6 +207,7 @@ impl Entry {
         let path = self.dir.join(ARCHIVE);
         let file = File::options().write(true).create(true).truncate(false).open(path)?;
         file.write_all_at(bytes, part.start)?;
+
         // The last part must be durable, because the author may go offline once this node reports
         // the archive as complete.
         let is_last = part.end == self.index.size();

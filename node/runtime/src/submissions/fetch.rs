@@ -101,11 +101,12 @@ struct Choice {
 impl Sources {
     fn choose(&mut self, validators: &[Hotkey]) -> Choice {
         self.runs += 1;
-        let exploit = !self.runs.is_multiple_of(EXPLORE_EVERY);
         let best = self.best.map(|(peer, _)| peer);
-        let other = (self.best.is_none() || !exploit)
-            .then(|| (0..2).map(|_| self.next_try(validators)).find(|peer| Some(*peer) != best))
-            .flatten();
+        let mut other = None;
+        if best.is_none() || self.runs.is_multiple_of(EXPLORE_EVERY) {
+            other = (0..2).map(|_| self.next_try(validators)).find(|peer| Some(*peer) != best);
+        }
+
         match (self.best, other) {
             (Some((peer, cost)), None) => {
                 let window = if cost < RUN_TIME / 2 { WINDOW } else { 1 };
@@ -153,14 +154,17 @@ impl Submissions {
         let mut pause = PAUSE_MIN;
         let mut slow_peers = BTreeSet::new();
         let mut disk_failed = self.machine_problem(row).map(|_| Instant::now());
+
         while self.0.store.held(row) < row.size {
             let choice = sources.choose(&self.other_validators());
             let before = self.0.store.held(row);
-            let ended = match is_urgent {
-                true => self.run(row, choice).await,
-                false => self.run_with_permit(row, choice, &mut slow_peers).await,
+            let ended = if is_urgent {
+                self.run(row, choice).await
+            } else {
+                self.run_with_permit(row, choice, &mut slow_peers).await
             };
             sources.note(choice.peer, ended.as_ref().ok().copied());
+
             if self.0.store.held(row) > before {
                 pause = PAUSE_MIN;
                 disk_failed = None;
@@ -172,6 +176,7 @@ impl Submissions {
             if sources.best.is_some() {
                 continue;
             }
+
             match miss {
                 RunError::Disk(problem) => {
                     disk_failed = Some(Instant::now());
@@ -208,6 +213,7 @@ impl Submissions {
         let is_slow = slow_peers.remove(&choice.peer);
         let _slow = if is_slow { self.0.fetch_permits.slow.acquire().await.ok() } else { None };
         let permit = self.0.fetch_permits.all.acquire().await;
+
         let began = Instant::now();
         let mut run = std::pin::pin!(self.run(row, choice));
         let within_permit = timeout(RUN_TIME, &mut run).await;
@@ -216,6 +222,7 @@ impl Submissions {
             Ok(ended) => ended,
             Err(_) => run.await,
         };
+
         if began.elapsed() > 2 * RUN_TIME {
             slow_peers.insert(choice.peer);
         }
@@ -228,6 +235,7 @@ impl Submissions {
             Some(entry) => entry,
             None => self.fetch_index(row, choice).await?,
         };
+
         let began = Instant::now();
         let mut count = 0;
         let ask = |number| async move {
@@ -241,6 +249,7 @@ impl Submissions {
                 .increment(size);
             count += 1;
         };
+
         let limits = TransferLimits { window: choice.window, parts_max: RUN_PARTS, time: RUN_TIME };
         limits.fetch(&entry, ask, stored).await?;
         Ok(began.elapsed() / u32::max(count, 1))

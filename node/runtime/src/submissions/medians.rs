@@ -62,11 +62,13 @@ pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians
     let of = |value: &dyn Fn(&Figures) -> Option<f64>| {
         median(reports.iter().filter_map(|(report, stake)| Some((value(report)?, *stake))), total)
     };
+
     let recent = of(&|report| Some(report.recent))? as u32;
     let score = |value: fn(&Figures) -> f64| {
         let exact = of(&|report| report.is_one_trial.then(|| value(report)));
         exact.or_else(|| of(&|report| Some(value(report)))).unwrap_or_default() as u32
     };
+
     let mut metrics: Vec<Measure> = Vec::new();
     for metric in reports.iter().flat_map(|(report, _)| &report.metrics) {
         if metrics.len() < METRICS_MAX && metrics.iter().all(|known| known.name != metric.name) {
@@ -81,6 +83,7 @@ pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians
             metrics.extend(value.map(|value| Measure { value, ..metric.clone() }));
         }
     }
+
     let stake: u128 = reports.iter().map(|(_, stake)| u128::from(*stake)).sum();
     Some(Medians {
         trial: (score(|report| report.own), score(|report| report.leader)),

@@ -145,6 +145,7 @@ impl Submissions {
             let Some(entry) = entry.filter(|entry| entry.is_complete()) else {
                 return Err(this.why_missing(&row));
             };
+
             let unpacked = this.0.store.unpack(&entry);
             let problem = unpacked.as_ref().err().map(ToString::to_string);
             // A part damaged on disk counts as this machine's fault, not the author's, until it is

@@ -42,6 +42,7 @@ impl Submissions {
             row.commitment.as_bytes()[..] == asked.commitment
                 && row.author.as_bytes()[..] == asked.author
         });
+
         let mut response = proto::SubmissionResponse::default();
         // If this node has not certified the win yet, fall through to the lookup by ledger row.
         if asked.won_at > 0
@@ -53,6 +54,7 @@ impl Submissions {
             response.content = Some(Content::Report(report));
             return response;
         }
+
         // A winner must not hide its archive behind a new row that has the wrong size.
         let rank =
             |(is_author, row): &(bool, &Submission)| (self.0.store.of(row).is_none(), !is_author);
@@ -61,6 +63,7 @@ impl Submissions {
         };
         response.held = self.0.store.held(row);
         let may_read = Privacy::of(&state, row).admits(&peer);
+
         response.content = match asked.wanted {
             Some(Wanted::Report(_)) => {
                 let mut report = self.0.reports.of(row, is_author);
@@ -133,6 +136,7 @@ impl Submissions {
             })
         });
         let answers = join_all(asked).await;
+
         let mut reports = Vec::new();
         for (member, answer) in committee.iter().zip(answers) {
             let uid = state.uid_of(&member.hotkey).map_or(0, |uid| uid.get());

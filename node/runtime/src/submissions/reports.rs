@@ -102,7 +102,9 @@ impl Report {
                 self.since_gap = None;
             }
             self.trial_score.add(round.score);
-            leader_score.into_iter().for_each(|score| self.leader_score.add(score));
+            if let Some(score) = leader_score {
+                self.leader_score.add(score);
+            }
             self.count(&round, u32::MAX);
             self.recent_score = self.trial_score.get();
         } else if self.won_at.is_some() {
@@ -111,6 +113,7 @@ impl Report {
             let window = i64::from(self.score.count.min(RECENT_ROUNDS));
             self.recent_score = Some(before + (round.score - before) / window);
         }
+
         if let Some(problem) = round.problem {
             self.problem = Some((round.epoch, problem));
             self.problem_code = round.problem_code;
@@ -196,6 +199,7 @@ impl Table {
             let mut sealed = state.commits().filter(|(commit, _)| Some(commit.uid) == own);
             epoch < state.epoch().get() && sealed.all(|(commit, _)| commit.epoch.get() != epoch)
         };
+
         let mut due = Vec::new();
         let mut winners = BTreeMap::new();
         for (key, report) in &mut self.reports {
@@ -213,6 +217,7 @@ impl Table {
             }
         }
         self.is_changed |= !due.is_empty();
+
         for (key, round) in due {
             let Some((uid, row)) = rows.get(&key) else { continue };
             let epoch = Epoch::new(round.epoch);
@@ -227,6 +232,7 @@ impl Table {
                 report.publish(row, round, (leader, score));
             }
         }
+
         let before = self.reports.len();
         self.reports.retain(|key, report| {
             let mut listed = TrackState::all(state).flat_map(reigns);

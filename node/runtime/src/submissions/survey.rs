@@ -90,6 +90,7 @@ fn subjects(state: &State) -> Vec<Subject> {
         request.won_at = reign.since.get();
         Some(Subject { id, request, ended: reign.until })
     });
+
     let others = rows().filter(|(_, row)| {
         row.epochs > 0 && matches!(row.status, SubmissionStatus::OnTrial | SubmissionStatus::Lost)
     });
@@ -98,6 +99,7 @@ fn subjects(state: &State) -> Vec<Subject> {
         request: request(&row.author, &row.commitment, Wanted::Report(true)),
         ended: row.decided_at,
     });
+
     let mut all: Vec<_> = winners.chain(others).collect();
     all.sort_by_key(|subject| {
         (subject.ended.is_some(), subject.request.won_at == 0, Reverse(subject.ended))
@@ -183,6 +185,7 @@ impl Submissions {
         let mut survey = lock(&self.0.survey);
         let age = survey.last.map_or(u64::MAX, |(last, _)| epoch.saturating_sub(last));
         TrackState::active(&state).for_each(|track| survey.promote_leader(&state, track));
+
         let pause = Duration::from_millis(state.timing().epoch_ms / 4).clamp(PAUSE_MIN, PAUSE_MAX);
         if (age > 0 || survey.ended.is_none_or(|ended| ended + pause <= now))
             && let Ok(running) = Arc::clone(&survey.running).try_lock_owned()
@@ -194,6 +197,7 @@ impl Submissions {
             let is_recent = age == 0 || (age == 1 && !has_verdict);
             survey.last =
                 Some((epoch, if is_recent { start + SHORT_WAIT } else { now + REPORT_TIME }));
+
             let this = self.clone();
             tokio::spawn(async move {
                 sleep_until(start).await;
@@ -225,6 +229,7 @@ impl Submissions {
             .take(ENTRIES_PER_SURVEY.max(contestants + 8))
             .map(|subject| (subject.id, subject.request.clone()))
             .collect();
+
         let ask =
             |(id, request)| async move { (id, self.send(validator, request, REPORT_TIME).await) };
         let mut responses = stream::iter(due).map(ask).buffered(REQUESTS_AT_ONCE);

@@ -64,6 +64,7 @@ impl Retention {
             }
             prunes = Some(false);
         }
+
         let history_epochs = match config.serving.history {
             _ if config.archive => None,
             History::Auto if prunes == Some(true) => Some(HISTORY_EPOCHS),

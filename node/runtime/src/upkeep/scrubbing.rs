@@ -95,10 +95,8 @@ impl Upkeep {
             }
             Part::Epoch(epoch) => {
                 let error = reader.cut(epoch).and_then(|_| reader.result(epoch, 0)).err();
-                Ok((
-                    FILE_BYTES,
-                    error.map(|error| format!("Epoch {epoch} cannot be read: {error}")),
-                ))
+                let text = error.map(|error| format!("Epoch {epoch} cannot be read: {error}"));
+                Ok((FILE_BYTES, text))
             }
         })
         .await

@@ -73,15 +73,20 @@ impl FactorFile {
     /// logged and ignored.
     pub(in crate::calls) fn restore(&self, service: &Service, state: &Arc<State>) {
         service.follow(state);
-        let stored = match self.path.exists().then(|| self.read()) {
-            Some(Ok(stored)) if stored.subnet == state.subnet().to_hex() => stored,
-            Some(Err(reason)) => {
+        if !self.path.exists() {
+            return;
+        }
+        let stored = match self.read() {
+            Ok(stored) if stored.subnet == state.subnet().to_hex() => stored,
+            Ok(_) => return,
+            Err(reason) => {
                 return tracing::warn!(target: LOG, path = %self.path.display(), reason, "cannot read the service factors; all start at 1, and the file is replaced after the next round");
             }
-            _ => return,
         };
+
         let mut records = service.records();
         for miner in stored.miners {
+            // A miner that has rotated its hotkey is recognised by its uid and registration epoch.
             let same = miner.hotkey.parse().ok().filter(|hotkey| state.uid_of(hotkey).is_some());
             let rotated = state.participant(Uid::new(miner.uid));
             let rotated = rotated
@@ -89,6 +94,8 @@ impl FactorFile {
             let Some(hotkey) = same.or(rotated.map(|participant| participant.hotkey)) else {
                 continue;
             };
+
+            // Sources are numbered by position, and the list of gateways may have changed.
             let source = |(at, (factor, grace)): (usize, (f64, f64))| {
                 let url = stored.gateways.get(at)?;
                 let source = Source {
@@ -105,6 +112,7 @@ impl FactorFile {
                 has_ever_answered: true,
                 ..Record::default()
             };
+
             let track = TrackId(miner.track.map_or(0, NonZeroU8::get));
             let own = records.entry(hotkey).or_default();
             if track == tracks::of(state, &hotkey).id {

@@ -78,14 +78,17 @@ impl Round<'_> {
             has_started: false,
             dropped: None,
         };
+
         let run =
             self.run(entry, files, slot, &mut exchange, |exchange| exchange.has_started).await?;
         if let Some(failure) = run.failure {
             return Err(Stop::failed(failure.reason.code(), failure.message));
         }
+
         let unanswered = |why| format!("it left {} tasks unanswered: {why}", run.unanswered);
         let problem = run.first_error.map(unanswered).or(exchange.dropped);
         entry.problem = problem.map(|text| Problem::new("unanswered", text));
+
         let answers = exchange.answers.finish();
         let outputs = self.context.digests(&answers).await;
         entry.response.outputs = outputs.map_err(|error| Stop::Void(VoidRound::storage(error)))?;
@@ -104,12 +107,14 @@ impl Round<'_> {
         self.wait_for_scorer().await?;
         let mut restarts = self.scorer.state();
         restarts.mark_unchanged();
+
         let time = limit.min(self.left());
         let tasks = 0..entry.scores.len();
         let response = std::slice::from_ref(&entry.response);
         self.made.answers().insert(entry.response.hotkey, answers);
         let tally = self.context.tally(self.made, tasks.collect(), response, Instant::now() + time);
         let tally = tally.await;
+
         let has_crashed = restarts.has_changed().unwrap_or(false);
         let is_slow = tally.as_ref().is_some_and(|tally| tally.unfinished().next().is_some());
         if is_slow || has_crashed || tally.is_none() {
@@ -123,6 +128,7 @@ impl Round<'_> {
         if has_crashed || is_slow {
             self.incident(entry, Incident::ScorerStopped)?;
         }
+
         if let Some(mut tally) = tally {
             entry.reasons = tally.submission_reasons(&entry.response);
             // A sampling scorer leaves out tasks of its own choice.
@@ -134,6 +140,7 @@ impl Round<'_> {
             entry.scores =
                 tally.into_scores(response).pop().map(|(_, row)| row).unwrap_or_default();
         }
+
         let scored = entry.scored();
         entry.is_unscored = scored == 0;
         if has_crashed && scored < entry.scores.len() {

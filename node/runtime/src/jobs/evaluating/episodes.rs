@@ -58,6 +58,7 @@ impl Round<'_> {
                 return Err(stop);
             }
         };
+
         let played = episodes.finish(&mut run);
         if let Some((task, error)) = played.environment_error {
             let uid = entry.response.uid;
@@ -72,6 +73,7 @@ impl Round<'_> {
         if let Some(failure) = run.failure {
             return Err(Stop::failed(failure.reason.code(), failure.message));
         }
+
         let finished = played.scores.iter().flatten().count();
         self.context.report(|round| round.miner_answered(&entry.response.hotkey, finished));
         entry.is_measured = played.measured >= entry.scores.len();
@@ -136,6 +138,7 @@ impl Round<'_> {
                 format!("the environment fails without any submission: {}", error.detail());
             stop = Stop::Void(VoidRound::new(Cause::ScorerFailed, reason));
         }
+
         self.unblock_scorer().await;
         Err(stop)
     }

@@ -30,10 +30,12 @@ impl<'a> Round<'a> {
         let schedule = context.schedule();
         let rules = context.state.hyperparameters().extensions.competition?;
         let (limits, subnet) = conditions(&context.state, made.track)?;
+
         let reserve = Duration::from_millis(schedule.weights - schedule.score);
         let tracks = u32::try_from(TrackState::active(&context.state).count()).ok()?;
         let share =
             Duration::from_millis(schedule.weights) / tracks / (u32::from(rules.trials) + 1);
+
         Some(Self {
             context,
             made,
@@ -135,6 +137,7 @@ impl<'a> Round<'a> {
             let text = "it is suspended, because its answers stopped the scorer for a whole round";
             return Err(Stop::failed("scorer_failed", text));
         }
+
         let files = self.files(entry).await?;
         // A scorer that is loading would take CPU time from the submission.
         self.wait_for_scorer().await?;
@@ -144,12 +147,14 @@ impl<'a> Round<'a> {
         if Instant::now() >= self.answers_due {
             return Err(Stop::Postponed);
         }
+
         // The load time counts even for a loaded submission, because its process may have died. It
         // is then reloaded without penalty.
         let running = self.limits.time + self.subnet.load_time.unwrap_or_default();
         let entitlement = running * 11 / 10 + self.scoring_time;
         let slot = self.scheduler.start(entry.uid(), self.left(), entitlement);
         let slot = slot.ok_or(Stop::Postponed)?;
+
         self.has_run = true;
         let played = if self.rules.max_steps > 0 {
             Box::pin(self.play_episodes(entry, &files, slot)).await
@@ -173,6 +178,7 @@ impl<'a> Round<'a> {
         {
             return Err(Stop::Void(VoidRound::new(Cause::InputUnavailable, why.into())));
         }
+
         let mut is_excused = |limit| self.scheduler.excuse(entry.uid(), Excuse::Files, limit);
         unpacked.map_err(|unavailable| match unavailable {
             Unavailable::Missing(why) if entry.is_leader() && is_excused(self.context.hold()) => {
@@ -207,6 +213,7 @@ impl<'a> Round<'a> {
             self.incident(entry, Incident::Interrupted { slot, saw_tasks: has_started(batch) })?;
             return Err(Stop::failed("timeout", "it did not finish in the time that a round has"));
         };
+
         let (mut run, is_loaded) = run.map_err(|fault| Stop::Void(fault.into()))?;
         if let Some(failure) = &mut run.failure
             && is_custom(&self.sandbox)

@@ -148,6 +148,7 @@ async fn serve(
     if let Some(file) = file {
         tokio::spawn(store(file, changes));
     }
+
     let mut host = Host {
         triage: Triage::new(records),
         worker: first.0.worker.clone(),
@@ -162,6 +163,7 @@ async fn serve(
     };
     let mut state = host.worker.state();
     host.open(first);
+
     loop {
         while let Some(action) = host.triage.poll(host.clock(), host.slots()) {
             host.perform(action);
@@ -251,6 +253,7 @@ impl Host {
                 sizes: tasks.map(|task| scoring.answer_bytes(task, miner)).collect(),
             }
         };
+
         let line = self.worker.payloads().line();
         let capacity = |task| line.saturating_sub(4_096 + scoring.task_bytes(task));
         let batch = Batch {
@@ -260,6 +263,7 @@ impl Host {
             tasks: scoring.tasks.iter().map(|task| (*task, capacity(*task))).collect(),
             miners: scoring.responses.iter().enumerate().map(entrant).collect(),
         };
+
         let id = self.triage.open(self.clock(), batch);
         self.batches.insert(id, Arc::new(scoring));
         self.replies.insert(id, reply);
@@ -306,7 +310,7 @@ impl Host {
 
     fn close(&mut self, batch: u64, result: BatchResult) {
         let scoring = &self.batches[&batch];
-        let crash = self.crash.as_ref().filter(|_| result.has_failed);
+        let crash = if result.has_failed { self.crash.as_ref() } else { None };
         if let Some(error) = crash {
             let message = format!("the scorer failed: {error}. See the node's log");
             scoring.context.track_problem(scoring.track, Cause::ScorerFailed, message);

@@ -42,6 +42,7 @@ impl Scoring {
             }
             Ok::<(), ScoreError>(())
         };
+
         let shared = self.context.scorer_lock.read().await;
         let mut result = call().await;
         let is_refused = result.as_ref().is_err_and(|error| !error.is_late() && !error.is_crash());
@@ -49,6 +50,7 @@ impl Scoring {
             result = call().await;
         }
         drop(shared);
+
         match result {
             Err(error) if error.is_crash() => {
                 let message = format!("the scorer failed: {error}. See the node's log");

@@ -239,6 +239,7 @@ impl PolicyInputs<'_> {
             ),
             _ => (Level::Info, "Read the new code with"),
         };
+
         let number = upgrade.revision;
         let change = if schedule.former == Some((number, upgrade.package)) {
             format!("The subnet returns to the package before revision {number}")
@@ -260,12 +261,12 @@ impl PolicyInputs<'_> {
                 || (self.runs_package() && !self.allows(&id.digest))
         };
         let id = self.schedule.decided().find(lacks)?;
+
         let (level, effect) = self.effect(id);
-        let then = match self.needs_confirmation(id) {
-            true => {
-                "update this node's own worker to match and, since `--all` does not cover it, confirm with"
-            }
-            false => "then run",
+        let then = if self.needs_confirmation(id) {
+            "update this node's own worker to match and, since `--all` does not cover it, confirm with"
+        } else {
+            "then run"
         };
         let digest = id.digest.to_hex();
         let why =
@@ -300,13 +301,15 @@ impl PolicyInputs<'_> {
             let progress = self.progress(id)?;
             Some((id, progress.failure.as_ref().or(progress.transfer_problem.as_ref())?))
         })?;
+
         // The first line of a failure names the step, and the last line usually gives the cause.
         let mut lines = why.lines().map(str::trim);
         let why = lines.next().into_iter().chain(lines.next_back()).collect::<Vec<_>>().join(" ");
         let digest = id.digest.to_hex();
-        let (level, effect) = match self.runs_package() {
-            true => self.effect(id),
-            false => (Level::Warning, "This node cannot serve or show the package".into()),
+        let (level, effect) = if self.runs_package() {
+            self.effect(id)
+        } else {
+            (Level::Warning, "This node cannot serve or show the package".into())
         };
         let text = format!(
             "{effect} while package {digest:.12} is unusable: {why}. The node keeps trying; \
@@ -323,6 +326,7 @@ impl PolicyInputs<'_> {
             self.worker,
             Worker::Package(Role::Validator) | Worker::Own { is_validator: true, .. }
         );
+
         let upgrade = self.schedule.upgrades.iter().find(|upgrade| upgrade.package == id);
         if self.schedule.current != Some(id)
             && let Some(upgrade) = upgrade
@@ -334,6 +338,7 @@ impl PolicyInputs<'_> {
             };
             return (Level::Warning, format!("From epoch {}, {effect}", upgrade.from_epoch));
         }
+
         let (level, effect) = match self.launch() {
             Launch::Run(_) if is_miner => (Level::Warning, "This miner runs outdated code"),
             _ if is_miner => (Level::Problem, "This miner answers no tasks"),
