@@ -110,6 +110,7 @@ pub(crate) fn build(
         .with_hide_listen_addrs(true)
         // No address cache is needed, because addresses come from signed peer records.
         .with_cache_size(0);
+
     Ok(Behaviour {
         limits: connection_limits::Behaviour::new(limits),
         gate: Gate::default(),
@@ -142,6 +143,7 @@ fn kad_behaviour(peer: PeerId, subnet: &SubnetId, discover: bool) -> kad::Behavi
         max_providers_per_key: PROVIDERS_MAX,
         max_provided_keys: 1,
     };
+
     let ttl = Duration::from_secs(limits::PEER_TTL_SECONDS);
     let mut config = kad::Config::new(topics::stream_protocol(topics::kad_protocol(subnet)));
     config
@@ -159,6 +161,7 @@ fn kad_behaviour(peer: PeerId, subnet: &SubnetId, discover: bool) -> kad::Behavi
             kad::BucketInserts::Manual
         })
         .set_query_timeout(Duration::from_secs(10));
+
     let store = MemoryStore::with_config(peer, store);
     let mut behaviour = kad::Behaviour::with_config(peer, store, config);
     // By default, server mode waits for a confirmed external address, which a node in a private

@@ -34,6 +34,7 @@ pub(crate) fn parse(address: &Multiaddr) -> ParsedAddress {
         return split_address(address)
             .map_or(ParsedAddress::Unknown, |(base, peer)| ParsedAddress::Direct(base, peer));
     }
+
     let peer = match (protocols.next(), protocols.next()) {
         (None, _) => None,
         (Some(Protocol::P2p(peer)), None) => Some(peer),
@@ -43,6 +44,7 @@ pub(crate) fn parse(address: &Multiaddr) -> ParsedAddress {
     if !identity::is_valid(&relay) || peer == Some(relay) {
         return ParsedAddress::Bad;
     }
+
     match split_address(&head) {
         Some((base, _)) => {
             ParsedAddress::Circuit { address: circuit_address(base, relay), relay, peer }

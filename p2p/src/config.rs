@@ -199,33 +199,20 @@ pub(crate) struct ValidatedConfig {
 impl ValidatedConfig {
     pub(crate) fn new(config: Config) -> Result<Self, StartError> {
         check_range("max_peers", "1 to 512", config.max_peers, 1, MAX_PEERS_MOST)?;
-        check_range(
-            "external addresses",
-            "at most 8",
-            config.external.len(),
-            0,
-            limits::PEER_ADDRESSES,
-        )?;
+        let external_count = config.external.len();
+        check_range("external addresses", "at most 8", external_count, 0, limits::PEER_ADDRESSES)?;
         check_range("bootnodes", "at most 32", config.bootnodes.len(), 0, BOOTNODES_MAX)?;
         check_range("listen addresses", "1 to 8", config.listen.len(), 1, limits::PEER_ADDRESSES)?;
-        let listen = config
-            .listen
-            .iter()
-            .map(|text| parse_address("listen", text))
-            .collect::<Result<Vec<_>, _>>()?;
-        let external = config
-            .external
-            .iter()
-            .map(|text| parse_address("external", text))
-            .collect::<Result<Vec<_>, _>>()?;
-        let bootnodes = config
-            .bootnodes
-            .iter()
-            .map(|text| parse_bootnode(text))
-            .collect::<Result<Vec<_>, _>>()?;
-        let all =
-            listen.iter().chain(&external).chain(bootnodes.iter().map(|(_, address)| address));
-        let loopback = all.into_iter().any(is_loopback);
+
+        let listen = config.listen.iter().map(|text| parse_address("listen", text));
+        let listen = listen.collect::<Result<Vec<_>, _>>()?;
+        let external = config.external.iter().map(|text| parse_address("external", text));
+        let external = external.collect::<Result<Vec<_>, _>>()?;
+        let bootnodes = config.bootnodes.iter().map(|text| parse_bootnode(text));
+        let bootnodes = bootnodes.collect::<Result<Vec<_>, _>>()?;
+
+        let dialed = bootnodes.iter().map(|(_, address)| address);
+        let loopback = listen.iter().chain(&external).chain(dialed).any(is_loopback);
         Ok(Self {
             config,
             listen,
@@ -304,6 +291,7 @@ pub(crate) fn split_address(address: &Multiaddr) -> Option<(Multiaddr, Option<Pe
         | Protocol::Dns6(_)) => base.push(host),
         _ => return None,
     }
+
     match protocols.next()? {
         port @ Protocol::Tcp(_) => base.push(port),
         port @ Protocol::Udp(_) => {
@@ -313,6 +301,7 @@ pub(crate) fn split_address(address: &Multiaddr) -> Option<(Multiaddr, Option<Pe
         }
         _ => return None,
     }
+
     let peer = match protocols.next() {
         None => None,
         Some(Protocol::P2p(peer)) => Some(peer),

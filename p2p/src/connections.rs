@@ -35,10 +35,12 @@ impl Service {
         if !dialer && !endpoint.is_relayed() {
             self.on_dialed_from(endpoint.get_remote_address());
         }
+
         let is_dial_back =
             matches!(endpoint, ConnectedPoint::Dialer { port_use: PortUse::New, .. })
                 && self.connected_mut(&peer).is_some_and(|all| !all.upgrades.contains(&id));
         let was_proven = self.peers.get(&peer).is_none_or(Peer::is_proven);
+
         if self.peers.on_connected(peer, direction, now) {
             self.on_link(peer, link);
             self.on_connected(peer, direction);

@@ -183,6 +183,7 @@ impl Service {
             }
             entry.is_unconnectable = true;
         }
+
         // Report only bootnodes: addresses in old peer records are often reused by other nodes.
         let configured = errors.iter().filter(|(address, _)| self.dial_policy.is_bootnode(address));
         let obtained = configured.filter_map(|(_, error)| wrong_peer(error)).next();
@@ -195,6 +196,7 @@ impl Service {
                 self.record_outage(peer, errors, now);
             }
         }
+
         if self.preferred.contains(&peer) {
             self.outcomes.unreachable.insert(peer);
         }

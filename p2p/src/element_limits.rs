@@ -96,6 +96,7 @@ impl ElementLimits for RequestShape {
                 message(11, 1, &LEAF),
             ],
         };
+
         const REQUEST: Shape = Shape {
             fields: &[
                 message(1, 1, &STATUS),
@@ -164,6 +165,7 @@ impl ElementLimits for ResponseShape {
         const CUTS: Shape = Shape { fields: &[message(1, limits::RESPONSE_CUTS, &CERTIFIED)] };
         const SUBMISSION: Shape = Shape { fields: &[message(4, 1, &LEAF)] };
         const EXTENSION: Shape = Shape { fields: &[message(1, 1, &SUBMISSION)] };
+
         const RESPONSE: Shape = Shape {
             fields: &[
                 message(1, 1, &LEAF),
@@ -203,23 +205,25 @@ fn fits(mut bytes: &[u8], shape: &Shape) -> bool {
     let mut scalars = 0;
     while !bytes.is_empty() {
         let Some((number, content)) = next_field(&mut bytes) else { return false };
-        let known = shape.fields.iter().position(|field| field.number == number);
-        let Some(field) = known.and_then(|at| {
-            let count = seen.get_mut(at)?;
-            *count += 1;
-            shape.fields.get(at).filter(|field| *count <= field.max_count)
-        }) else {
+        let Some(at) = shape.fields.iter().position(|field| field.number == number) else {
             scalars += 1;
-            if known.is_some() || scalars > SCALAR_FIELDS_MAX {
+            if scalars > SCALAR_FIELDS_MAX {
                 return false;
             }
             continue;
         };
-        if let Some(inner) = field.inner {
-            let Some(content) = content else { return false };
-            if !fits(content, inner) {
-                return false;
-            }
+
+        let field = &shape.fields[at];
+        let Some(count) = seen.get_mut(at) else { return false };
+        *count += 1;
+        if *count > field.max_count {
+            return false;
+        }
+
+        if let Some(inner) = field.inner
+            && !content.is_some_and(|content| fits(content, inner))
+        {
+            return false;
         }
     }
     true
@@ -233,21 +237,27 @@ pub(crate) fn first_field(mut bytes: &[u8], number: u64) -> Option<&[u8]> {
 
 /// Reads the next field, and returns its number and, if it is length-delimited, its content.
 fn next_field<'a>(bytes: &mut &'a [u8]) -> Option<(u64, Option<&'a [u8]>)> {
+    // Protobuf's wire types, which are the low three bits of a tag.
+    const VARINT: u64 = 0;
+    const FIXED_64: u64 = 1;
+    const LENGTH_DELIMITED: u64 = 2;
+    const FIXED_32: u64 = 5;
+
     let tag = varint(bytes)?;
     let content = match tag & 7 {
-        0 => {
+        VARINT => {
             varint(bytes)?;
             None
         }
-        1 => {
+        FIXED_64 => {
             skip(bytes, 8)?;
             None
         }
-        2 => {
+        LENGTH_DELIMITED => {
             let length = usize::try_from(varint(bytes)?).ok()?;
             Some(skip(bytes, length)?)
         }
-        5 => {
+        FIXED_32 => {
             skip(bytes, 4)?;
             None
         }

@@ -45,6 +45,7 @@ impl Service {
         if self.peers.ordinary().count() <= self.max_peers {
             return;
         }
+
         let gossip = &self.swarm.behaviour().gossip;
         let mut settled = Vec::new();
         for (id, _, connected) in self.peers.ordinary() {
@@ -60,6 +61,7 @@ impl Service {
         settled.sort_by(|a, b| {
             a.need.cmp(&b.need).then(a.score.total_cmp(&b.score)).then(b.since.cmp(&a.since))
         });
+
         // Newcomers that leave again must not take many long-standing peers with them.
         let count = settled.len().saturating_sub(self.max_peers).max(1);
         for candidate in settled.into_iter().take(count) {

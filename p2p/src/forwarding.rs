@@ -130,6 +130,7 @@ impl Service {
         if topic == Topic::Ops || self.committee_settles_at.is_some_and(|at| now < at) {
             return true;
         }
+
         let Some(hotkey) = author(topic, bytes) else { return true };
         let Some(id) = identity::peer_of(&hotkey) else { return true };
         let hash = self.topics.hash(topic);
@@ -144,6 +145,7 @@ impl Service {
             }
             count += 1;
         }
+
         let copies = if topic == Topic::Agreement { VOTE_COPIES } else { ITEM_COPIES };
         fastrand::f64() * f64::from(count) < copies
     }

@@ -312,6 +312,7 @@ where
     if length > limit {
         return Ok(Frame::Bad(BadFrame::Oversize));
     }
+
     let (end, ended) = AbortHandle::new_pair();
     let reading = budget.begin(end);
     let (bytes, acquired) = match Abortable::new(reading.read(io, length), ended).await {
@@ -322,6 +323,8 @@ where
     };
     // Unregister the frame: once complete, it must not be evicted.
     drop(reading);
+
+    // Element counts are checked first, because decoding allocates for each element.
     if !C::within(&bytes) {
         return Ok(Frame::Bad(BadFrame::Malformed));
     }

@@ -230,6 +230,7 @@ impl Gate {
         if self.connected.get(peer).is_some_and(|connected| connected.is_full(now)) {
             return Err(Refusal::Peer);
         }
+
         let Some(origin) = origin.filter(|origin| !self.is_local(*origin)) else { return Ok(()) };
         let (limit, refusal) = origin.limit();
         // The per-address limit defends against fabricated keys. Partners are exempt, because they
@@ -278,9 +279,11 @@ impl Gate {
     }
 
     fn on_established(&mut self, peer: PeerId, now: Instant) {
-        let redials = || Bucket::new(REDIAL_BURST, REDIAL_PER_SECOND, now);
-        let fresh = || ConnectedPeer { connections: 0, redials: redials(), last_established: now };
-        let connected = self.connected.entry(peer).or_insert_with(fresh);
+        let connected = self.connected.entry(peer).or_insert_with(|| ConnectedPeer {
+            connections: 0,
+            redials: Bucket::new(REDIAL_BURST, REDIAL_PER_SECOND, now),
+            last_established: now,
+        });
         connected.connections += 1;
         connected.last_established = now;
     }

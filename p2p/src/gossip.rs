@@ -85,6 +85,7 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         max_subscriptions_per_request: SUBSCRIPTIONS_MAX * 4,
         filter: topics.clone(),
     };
+
     let mut config = ConfigBuilder::default();
     config
         .validation_mode(ValidationMode::Anonymous)
@@ -120,6 +121,7 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
         .connection_handler_queue_len(SEND_QUEUE_MAX)
         // A healthy but busy two-core host can take a second to forward a message.
         .forward_queue_duration(Duration::from_secs(3));
+
     for topic in Topic::ALL {
         // A mesh of 6 reaches 64 peers in two or three hops; subnets of up to 6 form a full one.
         config
@@ -128,6 +130,7 @@ pub(crate) fn behaviour(topics: &Topics) -> Result<Behaviour, String> {
             .mesh_n_high_for_topic(12, topics.hash(topic))
             .mesh_outbound_min_for_topic(2, topics.hash(topic));
     }
+
     let config = config.build().map_err(|error| error.to_string())?;
     let mut behaviour =
         Behaviour::new_with_subscription_filter(MessageAuthenticity::Anonymous, config, filter)?;
@@ -166,6 +169,7 @@ fn score_params(topics: &Topics) -> PeerScoreParams {
         invalid_message_deliveries_decay: decay(0.99),
         ..TopicScoreParams::default()
     };
+
     PeerScoreParams {
         topics: Topic::ALL.into_iter().map(|t| (topics.hash(t), topic_params.clone())).collect(),
         // The positive score over six topics is at most 9, less than two rejected messages cost.

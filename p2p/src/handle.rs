@@ -421,12 +421,12 @@ impl Handle {
         if !self.within_rate(topic, bytes.len(), reserve) {
             return Err(PublishError::RateLimited);
         }
-        self.shared.commands.try_send(Command::Publish { topic, bytes }).map_err(
-            |error| match error {
-                mpsc::error::TrySendError::Full(_) => PublishError::Full,
-                mpsc::error::TrySendError::Closed(_) => PublishError::Stopped,
-            },
-        )
+
+        let sent = self.shared.commands.try_send(Command::Publish { topic, bytes });
+        sent.map_err(|error| match error {
+            mpsc::error::TrySendError::Full(_) => PublishError::Full,
+            mpsc::error::TrySendError::Closed(_) => PublishError::Stopped,
+        })
     }
 
     fn within_rate(&self, topic: Topic, size: usize, reserve: f64) -> bool {

@@ -103,6 +103,7 @@ impl Service {
                 }
             }
         }
+
         for (peer, connection) in dead {
             let event = ping::Event { peer, connection, result: Err(ping::Failure::Timeout) };
             self.recorder.record_ping(&event);
@@ -159,6 +160,7 @@ impl Service {
         if duplicates(connected).is_empty() || is_peers_turn || !connected.identified {
             return;
         }
+
         let is_relayed =
             |other: &Connected| other.links().any(|link| link.transport == TransportKind::Relay);
         let may_carry_circuit =

@@ -49,6 +49,7 @@ pub fn begin() {
     for fault in Fault::ALL {
         counter!(FAULTS, "fault" => fault.name()).increment(0);
     }
+
     for topic in Topic::ALL {
         for result in ["sent", "no_peers", "queues_full", "failed"] {
             counter!(PUBLISHED, "topic" => topic.name(), "result" => result).increment(0);
@@ -57,6 +58,7 @@ pub fn begin() {
             counter!(GOSSIP, "topic" => topic.name(), "verdict" => verdict).increment(0);
         }
     }
+
     for result in ["accepted", "denied"] {
         for kind in ["reservation", "circuit"] {
             counter!(RELAY_REQUESTS, "kind" => kind, "result" => result).increment(0);
@@ -65,6 +67,7 @@ pub fn begin() {
     for result in ["direct", "failed"] {
         counter!(HOLE_PUNCHES, "result" => result).increment(0);
     }
+
     for result in ["answered", "timed_out"] {
         counter!(REQUESTS, "kind" => "status", "result" => result).increment(0);
     }

@@ -102,6 +102,7 @@ impl Service {
         let dialing = self.peers.partners().filter(|(_, peer)| peer.is_dialing()).count();
         let connected = self.peers.partners().filter(|(_, peer)| peer.connected.is_some()).count();
         let has_capacity = connected + dialing < PARTNER_PEERS_MAX;
+
         let gate = &self.swarm.behaviour().gate;
         let can_wait = self.preferred.contains(&self.peer_id) && reach != Reach::Behind;
         let has_head_start = |id: &PeerId, peer: &Peer| {
@@ -120,6 +121,7 @@ impl Service {
                 (!addresses.is_empty()).then_some((peer.failures(), *id, addresses))
             })
             .collect();
+
         due.sort_by_key(|(failures, ..)| *failures);
         for (_, id, addresses) in due.into_iter().take(DIALS_MAX.saturating_sub(dialing)) {
             // Kademlia may be dialing dead addresses of the peer, which must not delay this dial.
@@ -150,6 +152,7 @@ impl Service {
                 id: *id,
             })
         });
+
         for id in surplus(candidates.collect(), PARTNER_PEERS_MAX) {
             metrics::connection("trimmed");
             let _ = self.swarm.disconnect_peer_id(id);

@@ -163,6 +163,7 @@ impl Transport for ResolvingTransport {
         let expected = if let Some(P2p(peer)) = address.iter().last() { Some(peer) } else { None };
         let lookup =
             self.resolver().dial(address, options).map_err(|error| error.map(last_cause))?;
+
         let connect = async move {
             let direct = &direct;
             let mut dials = Vec::new();

@@ -182,6 +182,7 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
     for address in &validated.listen {
         config::probe_port(address)?;
     }
+
     let now = Instant::now();
     let (sender, events) = mpsc::channel(EVENTS_MAX);
     let (snapshot, snapshots) = watch::channel(Snapshot::default());
@@ -193,6 +194,7 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
     let (partners, partners_input) = watch::channel(Vec::new());
     let (registered, registered_input) = watch::channel(Vec::new());
     let (position, position_input) = watch::channel(Position::default());
+
     let listen = validated.listen.clone();
     let bootnodes = validated.bootnodes.clone();
     let mut service = Service::new(&validated, sender, snapshot, now)?;
@@ -204,6 +206,7 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
     service.init_nat();
     service.seed(&bootnodes, validated.config.known, now);
     service.listen(listen).await?;
+
     let handle = Handle {
         shared: Arc::new(Shared {
             hotkey: service.hotkey,
@@ -224,6 +227,7 @@ async fn listen_and_spawn(mut validated: ValidatedConfig, is_listed: bool) -> La
             channels: Arc::clone(&service.swarm.behaviour().calls.channels),
         }),
     };
+
     let inputs = Inputs {
         commands: command_inputs,
         completions: completion_inputs,
@@ -258,6 +262,7 @@ impl Service {
         let topics = Topics::new(config.subnet);
         let mut metrics_builder = MetricsBuilder::new();
         let peer_id = keypair.public().to_peer_id();
+
         let (circuits, client) = relay::client::new(peer_id);
         let relaying = Relaying::default();
         let dial_policy = DialPolicy::new(validated);
@@ -270,6 +275,7 @@ impl Service {
             &mut metrics_builder,
         )
         .map_err(|error| StartError::Transport(std::io::Error::other(error)))?;
+
         let injected = validated.faults.is_some().then(|| Injected::new(now));
         let shaper = injected.as_ref().map(|injected| injected.shaper.clone());
         let transport =
@@ -277,6 +283,7 @@ impl Service {
                 .map_err(StartError::Transport)?;
         let (recorder, metrics_reader) = metrics_builder.finish();
         let (defer, deferred) = mpsc::channel(PENDING_MAX);
+
         Ok(Self {
             swarm: Swarm::new(transport, behaviour, peer_id, swarm_config()),
             key: config.key.clone(),
@@ -337,6 +344,7 @@ impl Service {
             })?;
             open.push((listener, address));
         }
+
         let deadline = tokio::time::Instant::now() + LISTEN_TIMEOUT;
         while let Some((_, address)) = open.first() {
             let address = address.clone();
@@ -362,6 +370,7 @@ impl Service {
 
     async fn run(mut self, mut inputs: Inputs) {
         let mut tick = std::pin::pin!(tokio::time::sleep_until(self.ticks.next().into()));
+
         let reason = loop {
             if self.has_work_for_tick() {
                 self.ticks.speed_up(Instant::now());
@@ -372,6 +381,7 @@ impl Service {
             if tick.deadline() != self.ticks.next().into() {
                 tick.as_mut().reset(self.ticks.next().into());
             }
+
             tokio::select! {
                 event = self.swarm.select_next_some() => {
                     if self.on_swarm(event) {
@@ -414,6 +424,7 @@ impl Service {
                 }
             }
         };
+
         tracing::info!(?reason, "network stopped");
         let Self { swarm, mut event_queue, .. } = self;
         // Close the sockets before reporting the stop, so that the caller can reuse the port.
@@ -442,16 +453,19 @@ impl Service {
         self.expire_outcomes(now);
         self.fail_lost_requests(now);
         self.publish_unsent();
+
         if due.pings {
             self.check_liveness(now);
         }
         if due.maintenance && self.injected.as_ref().is_some_and(|all| all.is_measuring(now)) {
             self.measure_round_trips(now);
         }
+
         // A pass over a large table is too costly for every tick.
         if !due.maintenance && !due.sweep && self.peers.count() > MANY_PEERS {
             return self.dial_partners(now);
         }
+
         // A node that depends on relays has timers of a few seconds.
         let uses_relays = self.nat.reach() == nat::Reach::Behind || !self.slots.is_empty();
         let wake_up = next_wake_up(now);
@@ -464,6 +478,7 @@ impl Service {
             }
             return self.snapshot.send_modify(|_| {});
         }
+
         self.discover(now);
         self.dial_partners(now);
         self.update_subscriptions();
@@ -473,6 +488,7 @@ impl Service {
         if due.sweep {
             self.peers.sweep(now, unix_seconds());
         }
+
         // Fast ticks follow every change of a connection.
         let has_changed = !self.new_records.is_empty() || self.ticks.is_fast(now);
         if self.stale || due.sweep || (due.maintenance && has_changed) {
@@ -482,10 +498,11 @@ impl Service {
         }
     }
 
-    /// Runs once per second, or less often while nothing changes: expires bans, updates scores and circuits, and disconnects
-    /// unidentified and surplus peers.
+    /// Runs once per second, or less often while nothing changes: expires bans, updates scores and
+    /// circuits, and disconnects unidentified and surplus peers.
     fn run_maintenance(&mut self, now: Instant) {
         self.swarm.behaviour_mut().gate.expire_bans(now);
+
         let mut unidentified = Vec::new();
         let mut scores = Vec::new();
         let ids: Vec<PeerId> = self.peers.connected().map(|(id, _, _)| *id).collect();
@@ -501,6 +518,7 @@ impl Service {
                 unidentified.push(*id);
             }
         }
+
         self.maintain_nat(now);
         for (id, score) in scores {
             self.swarm.behaviour_mut().gossip.set_application_score(&id, score);
@@ -509,6 +527,7 @@ impl Service {
             metrics::connection("silent");
             let _ = self.swarm.disconnect_peer_id(id);
         }
+
         self.trim_partners(now);
         self.evict_surplus(now);
     }
@@ -573,6 +592,7 @@ impl Service {
         if self.needs_fast_ticks(&event) {
             self.hurry(now);
         }
+
         match event {
             SwarmEvent::Behaviour(event) => self.on_behaviour(event, now),
             SwarmEvent::ConnectionEstablished { peer_id, connection_id, endpoint, .. } => {

@@ -174,6 +174,7 @@ impl Service {
             .filter(|(_, bases, _)| !bases.is_empty())
             .min_by_key(|(id, bases, rtt)| (self.rank(id, bases), rtt.unwrap_or(Duration::MAX)));
         let Some((relay, bases, _)) = best else { return };
+
         if self.slots.held.len() >= SLOTS_MAX {
             let rank = self.rank(&relay, &bases);
             let is_worse =
@@ -185,6 +186,7 @@ impl Service {
             }
             return;
         }
+
         let address = circuit_address(bases[0].clone(), relay);
         match self.swarm.listen_on(address.clone()) {
             Ok(listener) => {

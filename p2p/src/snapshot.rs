@@ -43,11 +43,13 @@ impl Service {
         let scores: Vec<f64> = measured.iter().map(|(_, score, _)| *score).collect();
         metrics::scores(&scores);
         self.update_gauges();
+
         let circuits = self.slots.circuits();
         let listen = self.listening.iter().chain(&circuits);
         let listen = Arc::new(listen.map(ToString::to_string).collect());
         let neighbours = self.neighbours();
         let unconnectable = self.unconnectable();
+
         self.snapshot.send_modify(|snapshot| {
             if let Some(peers) = peers {
                 snapshot.peers = Arc::new(peers);
@@ -60,6 +62,7 @@ impl Service {
                     peers[at].rtt = rtt;
                 }
             }
+
             if *snapshot.neighbours != neighbours {
                 snapshot.neighbours = Arc::new(neighbours);
             }

@@ -107,6 +107,7 @@ impl Ticks {
             }
             is_due
         };
+
         let due = Due {
             is_idle: !self.is_fast(now) && self.idle_until.is_some_and(|until| now < until),
             maintenance: is_due(&mut self.maintenance, MAINTENANCE_INTERVAL),
@@ -114,6 +115,7 @@ impl Ticks {
             pings: is_due(&mut self.pings, PING_INTERVAL - FAST_INTERVAL),
             sweep: is_due(&mut self.sweep, SWEEP_INTERVAL),
         };
+
         if due.maintenance && !due.is_idle {
             self.idle_until = Some(now + IDLE_INTERVAL);
         }

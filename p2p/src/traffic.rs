@@ -205,6 +205,7 @@ impl Service {
         if subscription != Some(Subscription::Lists) && self.unsent.remove(topic, &message.data) {
             metrics::published(topic, "duplicate");
         }
+
         let size = message.data.len();
         let mut waiting = PendingMessage { id, from, topic, forward: true, distant_member: None };
         let Some(peer) = self.peers.get_mut(&from) else {
@@ -222,6 +223,7 @@ impl Service {
             }
             return;
         }
+
         if size == 0 || size > topic.limit() {
             return self.apply_verdict(&waiting, Verdict::Reject, "reject");
         }
@@ -230,10 +232,12 @@ impl Service {
             waiting.forward = signer.is_some_and(|signer| self.should_forward_record(&signer, now));
             return self.apply_verdict(&waiting, verdict, metrics::verdict_label(verdict));
         }
+
         self.apply_deferred();
         waiting.distant_member = self.distant_member(topic, &message.data);
         waiting.forward = subscription != Some(Subscription::Lists)
             && self.should_forward(&from, topic, &message.data, now);
+
         // A message beyond the sender's rate was already charged to its reserve.
         let is_admitted = self.event_queue.has_capacity()
             && (!within_rate
@@ -290,12 +294,14 @@ impl Service {
         let Some(peer) = identity::peer_of(&hotkey).filter(|peer| *peer != self.peer_id) else {
             return self.finish(hotkey, kind, reply, Err(RequestError::Unreachable));
         };
+
         let entry = self.peers.get_mut(&peer);
         let within_rate = entry.is_none_or(|entry| entry.rates.allow_outbound(kind, now));
         let class = self.class_of(&peer);
         if !within_rate || !self.outbound.has_capacity(&peer, class, kind) {
             return self.finish(hotkey, kind, reply, Err(RequestError::Busy));
         }
+
         let entry = self.peers.get(&peer);
         let mut addresses = entry.map(|entry| entry.addresses(self.loopback)).unwrap_or_default();
         // Each circuit costs this node's allowance at the relay, even if the peer then refuses it.
@@ -305,6 +311,7 @@ impl Service {
         if !is_needed && entry.is_some_and(|entry| entry.is_backing_off(now)) {
             addresses.retain(|address| !is_circuit(address));
         }
+
         let rpc = &mut self.swarm.behaviour_mut().rpc;
         if !rpc.is_connected(&peer) && addresses.is_empty() {
             if self.peers.is_partner(&peer) {
@@ -376,12 +383,14 @@ impl Service {
             Frame::Complete(request, permits) => (request, permits),
             Frame::Bad(bad) => return self.on_bad_request(from, bad, requester.channel),
         };
+
         let Some(kind) = request::kind(&request) else {
             // A newer peer may send a request kind that this version does not know.
             let reason = "no request that this version knows";
             self.refuse(requester.channel, "unknown", refused::UNKNOWN, reason);
             return self.penalize(from, Fault::Unhelpful);
         };
+
         let rates = self.peers.get_mut(&from).map(|peer| &mut peer.rates);
         if !rates.is_some_and(|rates| rates.requests.take(1, now)) {
             let reason = "more requests than one peer may send";
@@ -391,6 +400,7 @@ impl Service {
             }
             return;
         }
+
         match request.request {
             Some(Request::Peers(body)) => {
                 let response = self.serve_records(from, body);
@@ -416,13 +426,10 @@ impl Service {
                 let request = proto::Request { request: Some(body.into()) };
                 self.queue_upload(Upload { requester, request, permits }, now);
             }
-            inner => self.enqueue_request(
-                requester,
-                kind,
-                proto::Request { request: inner },
-                permits,
-                now,
-            ),
+            inner => {
+                let request = proto::Request { request: inner };
+                self.enqueue_request(requester, kind, request, permits, now);
+            }
         }
     }
 
@@ -481,6 +488,7 @@ impl Service {
         if is_slow && !self.responses.has_shared_capacity(&source, max_bytes, now) {
             return self.refuse(requester.channel, kind, refused::BUSY, UNREAD_BUSY);
         }
+
         let token = self.inbound.insert(requester, kind, permits, now);
         if max_bytes > 0 {
             self.inbound.defer(token, request);

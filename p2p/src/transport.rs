@@ -66,11 +66,13 @@ pub(crate) fn build(
     let direct = metrics_builder
         .bandwidth(resolving)
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
+
     let circuits = circuits
         .upgrade(Version::V1Lazy)
         .authenticate(noise::Config::new(keypair).map_err(io::Error::other)?)
         .multiplex(Upgrade)
         .map(|(peer, muxer), _| (peer, StreamMuxerBox::new(muxer)));
+
     let all = circuits.or_transport(direct).map(|either, _| {
         let (Either::Left((peer, muxer)) | Either::Right((peer, muxer))) = either;
         (peer, StreamMuxerBox::new(Connection::new(muxer)))

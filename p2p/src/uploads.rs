@@ -125,6 +125,7 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
         if self.slots.values().filter(|(_, since)| is_recent(since)).count() >= UPLOADS_MAX {
             return None;
         }
+
         let is_full = self.slots.len() >= UPLOADS_MAX;
         let public = self.slots.values().filter(|(source, _)| !source.class.has_uid()).count();
         let slow = self.slots.values().filter(|(peer, _)| self.slow.contains_key(peer)).count();
@@ -138,6 +139,7 @@ impl<Id: Copy + Eq + Hash, T> Uploads<Id, T> {
                 && self.slots_of(source) < if is_full { 1 } else { UPLOADS_PEER_MAX }
                 && ready(upload)
         })?;
+
         let queued = self.queue.remove(at)?;
         self.slots.insert(queued.id, (queued.source, now));
         // Sources take turns, so a request waits for at most one request of each other source.

@@ -62,7 +62,9 @@ impl Behaviour {
             let opts = opts.condition(PeerCondition::DisconnectedAndNotDialing).build();
             self.actions.push_back(ToSwarm::Dial { opts });
         }
-        self.waker.take().into_iter().for_each(Waker::wake);
+        if let Some(waker) = self.waker.take() {
+            waker.wake();
+        }
     }
 
     fn handler(&self) -> Handler {

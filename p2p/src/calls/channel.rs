@@ -70,7 +70,13 @@ impl CallState {
     }
 
     fn wake(&mut self) {
-        self.waker.take().into_iter().for_each(Waker::wake);
+        wake(&mut self.waker);
+    }
+}
+
+fn wake(waiting: &mut Option<Waker>) {
+    if let Some(waker) = waiting.take() {
+        waker.wake();
     }
 }
 
@@ -78,14 +84,14 @@ impl State {
     fn push(&mut self, kind: Kind, id: u32, payload: &[u8]) {
         if !self.closed {
             frame::write(&mut self.out, kind, id, payload);
-            self.writer.take().into_iter().for_each(Waker::wake);
+            wake(&mut self.writer);
         }
     }
 
     fn close(&mut self) {
         self.closed = true;
         self.calls.values_mut().for_each(CallState::wake);
-        self.writer.take().into_iter().for_each(Waker::wake);
+        wake(&mut self.writer);
     }
 
     /// Applies a frame other than `Open`. Frames of a call that has ended here are ignored.
@@ -140,6 +146,7 @@ impl Channel {
             if state.out.len() > BACKLOG_BYTES_MAX {
                 return Err(Violation);
             }
+
             let id = frame.id;
             match frame.kind {
                 Kind::Open if !serves || state.calls.contains_key(&id) => return Err(Violation),
@@ -183,7 +190,7 @@ impl Channel {
     pub(super) fn retire(&self) {
         let mut state = self.state();
         state.retired = true;
-        state.writer.take().into_iter().for_each(Waker::wake);
+        wake(&mut state.writer);
     }
 
     pub(super) fn close(&self) {
@@ -278,6 +285,7 @@ impl Call {
         poll_fn(|context| {
             let state = &mut *self.channel.state();
             let slot = state.calls.get_mut(&self.id).ok_or(CallError::Closed)?;
+
             let length = slot.next_length();
             if length > limit {
                 return Poll::Ready(Err(CallError::TooLarge));
@@ -289,6 +297,7 @@ impl Call {
             if slot.closed_by_peer || state.closed {
                 return Poll::Ready(Err(CallError::Closed));
             }
+
             slot.waker = Some(context.waker().clone());
             // The awaited message must be buffered in full anyway, so grant credit for all of it.
             let wanted = missing.max(CALL_WINDOW.saturating_sub(slot.inbox.len()));

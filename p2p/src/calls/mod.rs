@@ -124,6 +124,7 @@ impl Channels {
     fn attach(self: &Arc<Self>, peer: Hotkey, stream: Stream, serves: bool) -> Arc<Channel> {
         let channel = Arc::new(Channel::default());
         lock(&self.live).entry(peer).or_default().push((Arc::clone(&channel), serves));
+
         let channels = Arc::clone(self);
         let task_channel = Arc::clone(&channel);
         tokio::spawn(async move {
@@ -144,6 +145,7 @@ impl Channels {
                 }
             };
             let _: Option<()> = tokio::select! { end = writing => end, end = reading => end };
+
             task_channel.close();
             let mut live = lock(&channels.live);
             live.entry(peer).or_default().retain(|(other, _)| !Arc::ptr_eq(other, &task_channel));
@@ -225,7 +227,9 @@ impl Handle {
         let (channel, _) = match entry.take() {
             Some(cached) if is_usable(&cached) => entry.insert(cached),
             stale => {
-                stale.and_then(|(channel, _)| channel.ok()).inspect(|channel| channel.retire());
+                if let Some((Ok(channel), _)) = stale {
+                    channel.retire();
+                }
                 entry.insert(self.connect(peer).await)
             }
         };

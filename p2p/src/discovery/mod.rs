@@ -196,6 +196,7 @@ impl Service {
                 Err(fault) => tracing::debug!(%fault, "ignoring an unusable stored peer record"),
             }
         }
+
         for (peer, address) in bootnodes {
             let entry = self.peers.get(peer).filter(|entry| entry.bootnode);
             let mut addresses = entry.map_or_else(Vec::new, |entry| entry.hints.clone());
@@ -243,6 +244,7 @@ impl Service {
         if limit == 0 {
             return;
         }
+
         let uses_relays = self.peers.connected_count() < PEERS_WITHOUT_RELAYS
             || self.preferred.contains(&self.peer_id);
         let may_use = |id: &PeerId, address: &Multiaddr| {
@@ -252,6 +254,7 @@ impl Service {
             (self.discovery_enabled || !peer.hints.is_empty())
                 && peer.known_addresses(self.loopback).iter().any(|address| may_use(id, address))
         };
+
         // Members go first, because neighbours need not forward what comes straight from them.
         // A node that lacks them needs its carriers.
         let carriers =
@@ -262,6 +265,7 @@ impl Service {
         let mut picked = self.peers.pick_dials(limit.div_ceil(2), self.loopback, is_needed, now);
         let is_other = |id: &PeerId, peer: &Peer| !picked.contains(id) && is_wanted(id, peer);
         picked.extend(self.peers.pick_dials(limit - picked.len(), self.loopback, is_other, now));
+
         let mut dials = Vec::new();
         for id in picked {
             let entry = self.peers.get(&id);
@@ -387,9 +391,11 @@ impl Service {
             metrics::connection("foreign_subnet");
             return self.on_other_subnet(peer, &info.protocol_version, now);
         }
+
         self.outcomes.on_admitted(&peer);
         self.on_link_identified(peer, connection, &info.observed_addr);
         self.swarm.behaviour_mut().admit(peer);
+
         let Some(entry) = self.peers.get_mut(&peer) else { return };
         let Some(connected) = entry.connected.as_mut() else { return };
         // A circuit never offers the relay protocol, whatever the peer does on direct connections.
@@ -398,6 +404,7 @@ impl Service {
             connected.relays = info.protocols.contains(&relay::HOP_PROTOCOL_NAME);
             entry.was_relay = connected.relays;
         }
+
         // Handle only the first message, or Kademlia would accumulate the addresses of every push.
         if connected.identified {
             return;
@@ -406,6 +413,7 @@ impl Service {
         connected.agent = Some(agent.collect());
         connected.identified = true;
         self.stale = true;
+
         for address in info.listen_addrs.iter().take(limits::PEER_ADDRESSES) {
             if let Some((base, _)) = split_supported(address)
                 && (self.loopback || !is_loopback(address))

@@ -55,6 +55,7 @@ impl Service {
         if texts.is_empty() || (signed && !due) || !self.discovery.is_listed {
             return;
         }
+
         let seq = unix_millis().max(self.discovery.own_seq.saturating_add(1));
         let record = PeerRecord {
             signer: self.hotkey,
@@ -70,6 +71,7 @@ impl Service {
         self.discovery.own_signed = now;
         self.discovery.own_signed_unix = unix_seconds();
         self.discovery.own_published = false;
+
         // Kademlia and `identify` advertise only the swarm's external addresses.
         let outdated = self.swarm.external_addresses().filter(|old| !advertised.contains(old));
         for address in outdated.cloned().collect::<Vec<_>>() {
@@ -215,10 +217,12 @@ impl Service {
             return Err(RecordError::Own);
         }
         let id = crate::identity::peer_of(&signer).ok_or(RecordError::Signature)?;
+
         let stored = self.peers.get(&id).and_then(|peer| peer.record.as_ref());
         if stored.is_some_and(|stored| stored.item == item) {
             return Ok(Accepted::Known);
         }
+
         let stored_seq = stored.map(|stored| stored.record.seq);
         let context = RecordContext {
             subnet: &self.subnet,
@@ -226,16 +230,20 @@ impl Service {
             stored_seq,
             allow_expired: false,
         };
+
+        // The sender's rate limit comes before the signature check, which is the costly one.
         let sender = self.peers.get_mut(&from);
         record::check_form(&item, &context)?;
         if sender.is_some_and(|sender| !sender.rates.records.take(1, now)) {
             return Err(RecordError::Full);
         }
+
         let verified = record::verify(item, &context)?;
         self.dial_policy.on_addresses(&verified.addresses);
         let record = verified.item.clone();
         let inserted = self.peers.insert(verified, now)?;
         self.new_records.insert(signer);
+
         // Most records are of peers that this node will not dial.
         if self.connected_mut(&id).is_some() {
             self.ticks.wake();
@@ -246,6 +254,7 @@ impl Service {
             let wait = self.dial_delay();
             self.peers.wait_until(&id, now + wait);
         }
+
         // Anyone can fabricate records, so only those of peers that have connected are persisted.
         // `on_established` reports the others on their first connection.
         if self.peers.get(&id).is_some_and(Peer::is_proven) {

@@ -374,6 +374,7 @@ impl PeerTable {
             .map(|(id, peer)| (peer.failures, random.u64(..), *id, peer.proven))
             .collect();
         candidates.sort_unstable_by_key(|(failures, order, ..)| (*failures, *order));
+
         let (proven, others): (Vec<_>, Vec<_>) =
             candidates.into_iter().partition(|(.., proven)| *proven);
         let mut proven = proven.into_iter();
