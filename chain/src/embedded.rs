@@ -241,6 +241,7 @@ impl<M: Medium> Embedded<M> {
     ) -> io::Result<Self> {
         let hotkey = sign::hotkey_of(&key);
         let damaged = |text: &'static str| io::Error::new(io::ErrorKind::InvalidData, text);
+
         let length = u64::try_from(ENTRY_BYTES).unwrap_or(u64::MAX);
         let size = medium.size()?;
         let entries = size / length;
@@ -248,6 +249,7 @@ impl<M: Medium> Embedded<M> {
         if complete_bytes < size {
             medium.truncate(complete_bytes)?;
         }
+
         let mut log = Log { medium, first: 0, entries, last: None, kept: None };
         // A pruned log starts at a number above 0. If the first entry is damaged, assume 0; the
         // check of the last entry's number below catches a wrong guess.
@@ -261,6 +263,7 @@ impl<M: Medium> Embedded<M> {
             }
             log.last = Some(last);
         }
+
         let name = format!("embedded:{}", hotkey);
         let name =
             ChainName::new(&name).ok_or_else(|| damaged("cannot derive a name for the log"))?;
@@ -309,6 +312,7 @@ impl<M: Medium> Embedded<M> {
         if log.last.as_ref() == Some(&entry) {
             return Ok(());
         }
+
         let fits = match &log.last {
             Some(last) => entry.follows(last),
             None => entry.number == 0,
@@ -316,6 +320,7 @@ impl<M: Medium> Embedded<M> {
         if !fits || entry.hotkey != self.hotkey || entry.payload.subnet() != self.subnet {
             return Err(AnchorError::Stale(Reason::new("the log has advanced without this entry")));
         }
+
         log.prune().map_err(io_error)?;
         let end = log.medium.size().map_err(io_error)?;
         if let Err(error) = log.medium.append(&prepared.bytes) {
@@ -323,6 +328,7 @@ impl<M: Medium> Embedded<M> {
             log.medium.truncate(end).map_err(io_error)?;
             return Err(io_error(error));
         }
+
         log.entries = entry.number.saturating_add(1);
         log.last = Some(entry);
         Ok(())

@@ -86,6 +86,7 @@ impl Evm {
                 End::Oldest => first..=first.saturating_add(more),
                 End::Newest => last.saturating_sub(more)..=last,
             };
+
             let filter = Filter::new()
                 .address(self.contract)
                 .event_signature(contract::Anchored::SIGNATURE_HASH)
@@ -127,6 +128,7 @@ impl Evm {
                 continue;
             }
             let Some(publisher) = Publisher::new(publisher.as_slice()) else { continue };
+
             let transaction =
                 log.transaction_hash.ok_or_else(|| bad_response("a log without a transaction"))?;
             let location = (log.block_number, log.block_hash, log.transaction_index);
@@ -193,12 +195,14 @@ impl Evm {
             let same = |entry: &&Entry| entry.payload == *payload && Some(&entry.publisher) == own;
             index.anchors(subnet).find(same).map(|entry| entry.point)
         };
+
         let mut index = self.search_index.lock().await;
         let heads = self.heads().await?;
         let mut logs = Logs { evm: self, subnet, best: heads.best.height };
         index.select(subnet);
         let cursor = index.cursor().unwrap_or(0);
         index.follow_logs(&mut logs, &heads).await?;
+
         let blocks = self.searched_blocks(heads.best.height);
         for _ in 0..LOCATE_READS {
             let after_search = |gap: &RangeInclusive<u64>| gap.start() > blocks.start();
@@ -215,6 +219,7 @@ impl Evm {
                 Err(error) => return Err(retryable(error)),
             }
         }
+
         if location(&index).is_none() {
             let wanted = (subnet, payload.first());
             search::extend(&mut index, &mut logs, blocks, wanted, Effort::Lookup.into()).await?;
@@ -233,6 +238,7 @@ impl Evm {
         let mut final_index = self.final_index.lock().await;
         let mut unfinalized = Index::default();
         final_index.select(subnet);
+
         let from = self.settings.from_block;
         let above = finalized.saturating_add(1).max(from);
         let mut windows = 0_u32;
@@ -253,6 +259,7 @@ impl Evm {
                 index.insert(read, found);
             }
         }
+
         let mut found = unfinalized.found(subnet, &epochs, (finalized, height));
         found.extend(final_index.found(subnet, &epochs, (finalized, height)));
         final_index.reopen((finalized, height), finalized);

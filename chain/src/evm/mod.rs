@@ -162,6 +162,7 @@ impl Evm {
         let name = ChainName::new(&name).ok_or_else(|| {
             AnchorError::Refused(Reason::new("cannot derive a name for this chain"))
         })?;
+
         let account = key.and_then(|key| {
             let publisher = Publisher::new(&key.address())?;
             Some((key, publisher))
@@ -173,6 +174,7 @@ impl Evm {
             finalized: None,
             nonce_used: None,
         };
+
         Ok(Self {
             settings,
             contract,
@@ -307,10 +309,13 @@ impl Evm {
     ) -> Result<Prepared, AnchorError> {
         let key = self.key()?;
         self.check().await?;
+
         let call = contract::encode_anchor(payload);
         let before = replaces.iter().filter_map(|old| key::fees(&old.bytes)).max();
         let gas = self.gas_limit(key, payload, &call).await?;
         let (tip, fee) = self.choose_fees(before).await?;
+
+        // A replacement keeps the nonce, so that at most one of the attempts is included.
         let nonce = match replaces.last() {
             Some(old) => old.nonce,
             None => {
@@ -318,6 +323,7 @@ impl Evm {
                 next.max(used.map_or(0, |used| used.saturating_add(1)))
             }
         };
+
         let transaction = TxEip1559 {
             chain_id: self.settings.chain_id,
             nonce,
@@ -383,12 +389,14 @@ impl Evm {
             Err(TransportError::ErrorResp(refused)) => refused,
             Err(error) => return Err(error.into()),
         };
+
         let message = refused.message.to_lowercase();
         let mentions = |any: &[&str]| any.iter().any(|words| message.contains(words));
         let reason = Reason::new(format!("{} ({})", refused.message, refused.code));
         if mentions(&["already known", "already imported", "known transaction", "already exists"]) {
             return Ok(());
         }
+
         Err(if mentions(&["nonce too low", "nonce is too low", "invalid nonce"]) {
             AnchorError::Stale(reason)
         } else if mentions(&[
@@ -442,6 +450,7 @@ impl Evm {
         self.check_chain().await?;
         let code = contract::code("bytecode")
             .ok_or_else(|| AnchorError::Refused(Reason::new("the contract artifact is invalid")))?;
+
         let estimate = TransactionRequest {
             from: Some(key.address().into()),
             input: TransactionInput::both(code.clone()),
@@ -449,6 +458,7 @@ impl Evm {
         };
         let gas = self.node.estimate_gas(estimate.into()).block(BlockId::latest()).await;
         let gas = gas.map_err(AnchorError::from)?;
+
         let (tip, fee) = self.choose_fees(None).await?;
         let nonce = self.nonce(&key.address(), BlockId::latest()).await?;
         let transaction = TxEip1559 {
@@ -462,6 +472,7 @@ impl Evm {
             ..TxEip1559::default()
         };
         let prepared = self.sign(key, transaction).await?;
+
         let address = Account::from(key.address()).create(nonce).into_array();
         let uncertain = |cause: &str| {
             let id = ganglion_types::hex(&prepared.id);
@@ -470,12 +481,14 @@ impl Evm {
                 "transaction 0x{id} may have deployed the contract at 0x{address}, or may still: {cause}"
             )))
         };
+
         // The transaction may have been accepted even if no response arrived.
         let mut cause = match self.submit(&prepared).await {
             Ok(()) => Reason::new("it is not in a block yet"),
             Err(AnchorError::Unreachable(cause)) => cause,
             Err(refused) => return Err(refused),
         };
+
         for _ in 0..polls {
             match self.receipt(&prepared.id).await {
                 Ok(Some(receipt)) if receipt.succeeded => {

@@ -195,6 +195,7 @@ impl Evm {
             let entry = logged.into_iter().find(|entry| entry.payload == *payload);
             return entry.map(|entry| entry.publisher).ok_or_else(other);
         };
+
         if receipt.point != *point {
             return Err(mismatch(format!("the transaction is in block {}", receipt.point.height)));
         }
@@ -212,6 +213,7 @@ impl Evm {
     ) -> Result<Verified, AnchorError> {
         self.check().await?;
         let publisher = self.publisher_at(payload, point).await?;
+
         let block = self.block(point.height.into()).await?;
         let same = |block: &AnyRpcBlock| {
             block.header.hash.0 == point.block && block.header.inner.number == point.height
@@ -219,6 +221,7 @@ impl Evm {
         let block = block
             .filter(same)
             .ok_or_else(|| mismatch("the block is not in the canonical chain"))?;
+
         let (height, finalized) = self.heights().await?;
         Ok(Verified {
             publisher,

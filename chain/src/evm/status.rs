@@ -18,6 +18,7 @@ impl Evm {
     ) -> Result<Status, AnchorError> {
         let account = self.key()?.address();
         self.check_chain().await?;
+
         // Check the newest transaction's receipt first, which settles the usual case in the fewest
         // requests.
         let (older, newest) = attempts.split_at(attempts.len().saturating_sub(1));
@@ -32,6 +33,7 @@ impl Evm {
         if let Some(point) = point {
             return self.status_at(point).await;
         }
+
         let Some(highest) = attempts.iter().map(|attempt| attempt.nonce).max() else {
             return Ok(if stated { Status::Pending } else { Status::Absent });
         };
@@ -43,6 +45,7 @@ impl Evm {
                 && (stated || !self.is_stored(payload, &account).await?);
             return Ok(if dead { Status::Dead } else { Status::Pending });
         }
+
         for attempt in attempts.iter().rev() {
             let known = self.node.get_transaction_by_hash(attempt.id.into()).await;
             if super::reads::indexed(known)?.is_some() {

@@ -141,6 +141,7 @@ impl Transport {
                 return parse_response(&HttpResponse { status: 200, wait: None, body });
             }
         };
+
         let logs = request.method_names().all(|method| method == "eth_getLogs");
         let limit = if logs { limits::RPC_LOG_BYTES } else { limits::RPC_BYTES };
         let body = request.serialize().map_err(TransportError::ser_err)?;
@@ -150,12 +151,14 @@ impl Transport {
                 .wait_turn()
                 .await
                 .map_err(|wait| rate_limited("it asked for a pause", Some(wait)))?;
+
             let agent = agent.clone();
             let url = url.clone();
             let body = body.clone();
             let task = tokio::task::spawn_blocking(move || post(&agent, &url, body.get(), limit));
             let mut response =
                 task.await.unwrap_or_else(|_| Err(transport_error("the request was cancelled")))?;
+
             // For `eth_getLogs`, an ambiguous "limit exceeded" is treated as a rate limit the first
             // time, and then as a range limit.
             let Some(text) = rate_limit(&response, logs, paced.refusals() == 0) else {
@@ -201,11 +204,13 @@ fn post(
             _ => transport_error(&reason),
         }
     };
+
     let request = agent.post(url.expose()).header("content-type", "application/json");
     let mut response = request.send(body).map_err(transport_error)?;
     let wait = response.headers().get("retry-after").and_then(|value| value.to_str().ok());
     let wait = wait.and_then(|text| text.trim().parse().ok()).map(Duration::from_secs);
     let status = response.status().as_u16();
+
     let mut body =
         response.body_mut().with_config().limit(limit).read_to_vec().map_err(transport_error)?;
     if !matches!(serde_json::from_slice::<ResponsePacket>(&body), Ok(ResponsePacket::Single(single)) if single.is_success())

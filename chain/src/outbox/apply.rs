@@ -70,11 +70,13 @@ impl<M: Medium> Outbox<M> {
             let error = AnchorError::Refused(Reason::new("the transaction is too large to store"));
             return self.on_error(now, None, error, notices);
         }
+
         self.reset_backoff();
         self.clear_needs_funds(notices);
         // Persist the transaction before it can be submitted or reported.
         self.write(&Record::Prepared { payload: *payload, prepared: prepared.clone() })?;
         notices.push(Notice::Prepared(*payload, prepared.clone()));
+
         match self.flight_mut(payload.last()) {
             Some(flight) if replaces => {
                 flight.attempts.push(prepared);
@@ -98,6 +100,7 @@ impl<M: Medium> Outbox<M> {
         let position = self.flights.iter().position(|flight| flight.attempts.contains(prepared));
         let Some(at) = position else { return Ok(()) };
         let last = self.flights.get(at).map(Flight::last);
+
         match result {
             Ok(()) => {
                 self.reset_backoff();
@@ -141,6 +144,7 @@ impl<M: Medium> Outbox<M> {
         let payload = flight.payload;
         flight.check_at = now.saturating_add(pace.poll);
         flight.needs_recheck = false;
+
         let mut records = Vec::new();
         let undone =
             flight.is_included() && !matches!(status, Status::Included(_) | Status::Final(_));
@@ -149,6 +153,7 @@ impl<M: Medium> Outbox<M> {
             records.push(Record::Undone { last, dropped: status == Status::Dead });
             notices.push(Notice::Undone(payload));
         }
+
         let waiting = flight.refused_at.is_some_and(|at| now.saturating_sub(at) < pace.replace);
         match status {
             // Some endpoints hide their pool, but the refused replacement proved that a transaction
@@ -186,12 +191,14 @@ impl<M: Medium> Outbox<M> {
                 self.dead_in_a_row = self.dead_in_a_row.saturating_add(1);
             }
         }
+
         if undone {
             self.recheck_all(now);
         }
         for record in records {
             self.write(&record)?;
         }
+
         if self.dead_in_a_row >= limits::DEATHS {
             let reason =
                 "transactions are included without effect, or dropped, one after the other";

@@ -281,6 +281,7 @@ impl<M: Medium> Outbox<M> {
                 }
             }
         }
+
         self.settle(&mut notices)?;
         self.compact_if_large()?;
         let next =
@@ -297,6 +298,7 @@ impl<M: Medium> Outbox<M> {
         let (for_flights, flights_due) = self.next_for_flights(now);
         let turn = self.turn_at(now);
         let (for_queue, queue_due) = self.next_for_queue(now, turn);
+
         // Prepare right after a search, while its result is fresh.
         let searched = matches!(for_queue, Some(Request::Prepare { .. }));
         let first = if self.costs_first && now >= self.cost_at {
@@ -309,6 +311,7 @@ impl<M: Medium> Outbox<M> {
             for_flights.or(for_queue)
         };
         self.costs_first = false;
+
         let Some(request) = first else {
             // Cost queries come last, because no other work depends on them.
             if now >= self.cost_at
@@ -338,6 +341,7 @@ impl<M: Medium> Outbox<M> {
         let needs_sending = |flight: &&Flight| {
             flight.by.is_none() && (flight.replace || flight.standing == TxStatus::Absent)
         };
+
         let unsent =
             if self.parked.is_some() { None } else { self.flights.iter().find(needs_sending) };
         if let Some(flight) = unsent
@@ -345,6 +349,7 @@ impl<M: Medium> Outbox<M> {
         {
             return (Some(self.send_request(flight)), None);
         }
+
         // After a restart all are due. Check the anchor that is not included first, because it
         // blocks the next one.
         let urgency = |flight: &&Flight| (flight.check_at, flight.is_included());

@@ -73,6 +73,7 @@ impl<M: Medium> Outbox<M> {
             reported_conflicts: VecDeque::new(),
             compact_at: limits::OUTBOX_BYTES,
         };
+
         let size = outbox.medium.size()?;
         if size > limits::OUTBOX_BYTES_MAX {
             return Err(OutboxError::TooLarge(size));
@@ -80,12 +81,14 @@ impl<M: Medium> Outbox<M> {
         let length = usize::try_from(size).unwrap_or(usize::MAX);
         let (records, intact) = read_all(&outbox.medium.read(0, length)?);
         let intact = u64::try_from(intact).unwrap_or(u64::MAX);
+
         if records.is_empty() {
             // A torn first record, or no file yet.
             let opened = Record::Opened { chain: outbox.chain.clone(), done };
             outbox.medium.replace(&opened.to_frame())?;
             return Ok(outbox);
         }
+
         if intact < size {
             outbox.medium.truncate(intact)?;
         }

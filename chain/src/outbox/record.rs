@@ -96,6 +96,7 @@ impl Record {
         frame
     }
 
+    /// Encodes the record. The first byte is the variant's tag, which must never change.
     fn to_body(&self) -> Vec<u8> {
         let mut out = Writer(Vec::new());
         match self {

@@ -36,17 +36,20 @@ pub(super) fn from_bytes(file: &[u8]) -> Option<Contents> {
     if merkle::leaf(body).as_bytes() != check || from.byte()? != VERSION {
         return None;
     }
+
     let number = |from: &mut Reader<'_>| from.fixed().map(u64::from_be_bytes);
     let block_ref =
         |from: &mut Reader<'_>| Some(BlockRef { height: number(from)?, hash: from.fixed()? });
     let count = |from: &mut Reader<'_>, max: usize| {
         Some(usize::from(u16::from_be_bytes(from.fixed()?))).filter(|count| *count <= max)
     };
+
     let subnet = SubnetId::new(from.fixed()?);
     let log_blocks = number(&mut from)?;
     let heads_seen =
         if from.flag()? { Some((block_ref(&mut from)?, block_ref(&mut from)?)) } else { None };
     let mut contents = Contents { subnet, heads_seen, log_blocks, ..Contents::default() };
+
     for _ in 0..count(&mut from, limits::INDEX_RANGES)? {
         contents.searched.push((number(&mut from)?, number(&mut from)?));
     }

@@ -125,6 +125,7 @@ pub(crate) async fn extend(
         let from = earlier.map_or(0, |entry| entry.point.height.min(cursor));
         from.max(*blocks.start())..=*blocks.end()
     };
+
     let outcome = loop {
         let limited = source.is_rate_limited();
         let wanted = if bounds.exhaustive && !limited { blocks.clone() } else { needed(index) };
@@ -140,6 +141,7 @@ pub(crate) async fn extend(
             Err(error) => break Err(error),
         }
     };
+
     index.save();
     let complete = index.gaps(&needed(index)).is_empty();
     outcome.map(|outcome| if complete { SearchOutcome::Complete } else { outcome })

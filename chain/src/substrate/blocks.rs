@@ -136,6 +136,7 @@ pub(super) async fn anchors_in(
     head: Head,
     body: Vec<Vec<u8>>,
 ) -> Result<Vec<BlockAnchor>, AnchorError> {
+    // Most blocks have no anchor, and this scan saves fetching their runtime and events.
     let marked: Vec<(u32, Vec<u8>)> = (0..)
         .zip(body)
         .filter(|(_, bytes)| bytes.windows(MAGIC.len()).any(|window| window == MAGIC))
@@ -143,6 +144,7 @@ pub(super) async fn anchors_in(
     if marked.is_empty() {
         return Ok(Vec::new());
     }
+
     let (at, is_own_runtime) = chain.decoder_at(head).await?;
     let events = if is_own_runtime { events(&at).await? } else { None };
     let mut found = Vec::new();
@@ -152,6 +154,7 @@ pub(super) async fn anchors_in(
         else {
             continue;
         };
+
         let point = ChainPoint { height: head.height, block: head.hash.0, index, transaction };
         let outcome = match &events {
             Some(events) => outcome(&at.metadata(), events, index),

@@ -47,10 +47,12 @@ impl Substrate {
         let heads = chain.recent_heads().await?;
         let mut reader = Reader::new(&chain, heads);
         index.follow(&mut reader, &heads).await?;
+
         let blocks = self.searched_blocks(&heads);
         let wanted = (subnet, *epochs.start());
         let ended = search::extend(&mut index, &mut reader, blocks, wanted, bounds).await?;
         let mut found = index.found(subnet, &epochs, heads.heights());
+
         // Listing the commitments of a whole subnet takes many requests.
         let affordable = !chain.is_rate_limited() || (bounds.exhaustive && found.is_empty());
         if affordable && let Some(netuid) = self.place.netuid() {
@@ -81,6 +83,7 @@ impl Substrate {
         let Some(hotkey) = self.hotkey() else {
             return Err(AnchorError::Refused(Reason::new("no key is set")));
         };
+
         let mut index = self.index.lock().await;
         let heads = chain.heads().await?;
         let mut reader = Reader::new(&chain, heads);
@@ -90,6 +93,7 @@ impl Substrate {
         if let Some(status) = status_from(index.entries())? {
             return Ok(status);
         }
+
         let mut unused = None;
         if attempts.is_empty() {
             let blocks = self.searched_blocks(&heads);
@@ -103,6 +107,7 @@ impl Substrate {
         if let Some(status) = status_from(index.entries())? {
             return Ok(status);
         }
+
         let finalized = heads.finalized.into();
         if let (Some(netuid), None) = (self.place.netuid(), unused) {
             let wanted = |other: &AnchorPayload, _| other == payload || other.contradicts(payload);
@@ -112,6 +117,7 @@ impl Substrate {
                 return Ok(status);
             }
         }
+
         if attempts.is_empty() {
             return Ok(Status::Absent);
         }
@@ -140,6 +146,7 @@ impl Substrate {
         let chain: &Chain = reader.chain;
         let best = reader.heads.best;
         let at = chain.at(best.into()).await?;
+
         let mut first = u64::MAX;
         let mut last = 0;
         for attempt in attempts {
@@ -148,6 +155,7 @@ impl Substrate {
             last = last.max(expires.min(best.height));
         }
         let blocks = first..=last;
+
         let seen = |index: &Index| {
             let mut ids = index.entries().iter().map(|entry| entry.point.transaction);
             ids.any(|id| attempts.iter().any(|attempt| attempt.id == id))
@@ -160,10 +168,12 @@ impl Substrate {
         if seen(index) {
             return Ok(None);
         }
+
         let nonce = state::nonce(&at, hotkey).await?;
         if attempts.iter().all(|attempt| attempt.nonce >= nonce) {
             return Ok(Some(nonce));
         }
+
         // A recently polled transaction is in one of the newest blocks. Any other was probably
         // included soon after the search that preceded it, so scan forward.
         if unread > RECENT_BLOCKS || !self.has_submitted.load(Ordering::Relaxed) {

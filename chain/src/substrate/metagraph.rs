@@ -247,12 +247,14 @@ pub(super) fn registry(
     if !cursor.is_empty() {
         return Err(mismatch(format!("{} bytes follow the metagraph", cursor.len())));
     }
+
     let metagraph = metagraph.ok_or_else(|| {
         AnchorError::Refused(Reason::new(format!("block {height} has no subnet {netuid}")))
     })?;
     if metagraph.netuid != netuid {
         return Err(mismatch(format!("the metagraph is for netuid {}", metagraph.netuid)));
     }
+
     let members = members(&metagraph).map_err(mismatch)?;
     let position = (height, Digest::new(block));
     ExternalRegistry::new(Digest::new(genesis), position, netuid, members)
@@ -273,6 +275,7 @@ fn members(metagraph: &Metagraph) -> Result<Vec<ExternalMember>, String> {
             ));
         }
     }
+
     let rows = metagraph
         .hotkeys
         .iter()

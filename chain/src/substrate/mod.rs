@@ -184,6 +184,7 @@ impl Substrate {
         let refused = |text: &str| AnchorError::Refused(Reason::new(text));
         let account = self.account.as_ref().ok_or_else(|| refused("no key is set"))?;
         let chain = self.link.chain().await?;
+
         // A replacement needs fresh heads, because its nonce may just have been used.
         let heads =
             if replaces.is_empty() { chain.recent_heads().await } else { chain.heads().await };
@@ -193,6 +194,7 @@ impl Substrate {
         if let Some((pallet, call)) = self.place.missing(at.metadata_ref()) {
             return Err(refused(&format!("the chain's runtime has no call {pallet}.{call}")));
         }
+
         let hotkey = account.hotkey();
         state::check_rate_limit(&at, self.place, hotkey).await?;
         let slot = self.choose_nonce(&chain, (finalized, &at), hotkey, (replaces, used)).await?;
@@ -212,6 +214,7 @@ impl Substrate {
         if tip > 0 {
             signed = sign(tip)?;
         }
+
         let need = fee.saturating_add(tip);
         let have = state::balance(&at, hotkey).await?;
         if have < need {
@@ -272,6 +275,7 @@ impl Substrate {
         let finalized = heads.finalized;
         let best = heads.best;
         let at = chain.at(best.into()).await?;
+
         let mut balance = None;
         let mut price = 0;
         let missing = self.place.missing(at.metadata_ref());
@@ -285,6 +289,7 @@ impl Substrate {
                 warning = Some(Reason::new(error.to_string()));
             }
         }
+
         Ok(Survey {
             height: best.height,
             finalized: finalized.height,
@@ -346,6 +351,7 @@ fn choose_nonce(
         let above = used.map_or(0, |used| used.saturating_add(1));
         return Ok(NonceSlot { nonce: next.max(newest).max(above), displaces: 0 });
     };
+
     if newest > lowest {
         let text = format!("nonce {lowest} was used in a block that is not final yet");
         return Err(AnchorError::Stale(Reason::new(text)));
@@ -354,6 +360,7 @@ fn choose_nonce(
         let text = format!("nonce {next} is missing before {lowest}");
         return Err(AnchorError::Stale(Reason::new(text)));
     }
+
     // All live attempts must share one nonce, so that the runtime includes only one.
     let displaces = alive.iter().filter(|attempt| attempt.nonce == lowest).count();
     if displaces != alive.len() {

@@ -81,6 +81,7 @@ impl Refusal {
         const TEMPORARY: [&str; 2] = ["exhaustsresources", "exhaust the block limits"];
         const PERMANENT: [&str; 6] =
             ["\"call\"", "call is not expected", "custom", "mandatory", "badsigner", "bad signer"];
+
         let text = format!("{message} {data}").to_ascii_lowercase();
         let has_any = |words: &[&str]| words.iter().any(|word| text.contains(word));
         match custom_code(&text) {

@@ -101,6 +101,7 @@ fn message<C: OfflineClientAtBlockT<SubstrateConfig>>(
             _ => return None,
         }
     }
+
     if message.len() > UNHASHED_BYTES_MAX {
         message = BlakeTwo256::new(metadata).hash(&message).0.to_vec();
     }

@@ -87,6 +87,7 @@ pub(super) async fn check_rate_limit(
 ) -> Result<(), AnchorError> {
     let Some(netuid) = place.netuid() else { return Ok(()) };
     check_permission(at, place, hotkey).await?;
+
     let metadata = at.metadata_ref();
     let commitments = metadata.pallet_by_name("Commitments");
     let has = |entry: &str| {
@@ -105,6 +106,7 @@ pub(super) async fn check_rate_limit(
         .and_then(|pallet| pallet.constant_by_name("RateLimit"))
         .and_then(|constant| number(constant.value()))
         .unwrap_or(0);
+
     let tempo = dynamic::storage::<(u16,), u64>("SubtensorModule", "Tempo");
     let tempo = at.storage().fetch(tempo, (netuid,)).await.map_err(|error| unreachable(&error))?;
     let tempo = tempo.decode().map_err(|error| unreachable(&error))?;
@@ -114,6 +116,7 @@ pub(super) async fn check_rate_limit(
         Some(last) => Some(last.decode().map_err(|error| unreachable(&error))?),
         None => None,
     };
+
     let limit = RateLimit { space, tempo, pause };
     match limit.wait(last, at.block_number()) {
         Some(0) => Ok(()),
@@ -165,6 +168,7 @@ pub(super) async fn committed(
     let anchored = |set: Registration| {
         set.info.payload().filter(|payload| wanted(payload, set.block)).map(|_| set.block)
     };
+
     let mut blocks = Vec::new();
     let entry = dynamic::storage::<(u16, [u8; 32]), Registration>("Commitments", "CommitmentOf");
     if let Some(hotkey) = only {
@@ -185,6 +189,7 @@ pub(super) async fn committed(
     }
     blocks.sort_unstable();
     blocks.dedup();
+
     let mut found = Vec::new();
     for height in blocks {
         let Some(hash) = chain.hash_at(height).await? else { continue };

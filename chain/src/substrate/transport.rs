@@ -140,6 +140,7 @@ impl Transport {
         if let Some((_, response)) = cached {
             return Ok(response);
         }
+
         // After any error, subxt would fall back to the legacy metadata, which describes no runtime
         // APIs, and cache it. Make that fallback fail.
         if calls("Metadata_metadata") && self.versions_failed.load(Ordering::Relaxed) {
@@ -150,6 +151,7 @@ impl Transport {
             let failed = response.as_ref().is_err_and(|error| !lacks_function(error));
             self.versions_failed.store(failed, Ordering::Relaxed);
         }
+
         let response = response?;
         if immutable && response.get() != "null" && response.get().len() <= CACHE_ENTRY_BYTES {
             let mut cache = self.cache();

@@ -47,6 +47,7 @@ pub(super) async fn verify(
     let bytes = body.into_iter().nth(index).ok_or_else(|| {
         mismatch(format!("block {} has no extrinsic {}", point.height, point.index))
     })?;
+
     let mut not_checked = vec![
         "that the block's header commits to its body and state: no proofs are requested",
         "the finality votes for the block",
@@ -78,6 +79,7 @@ pub(super) async fn verify(
             not_checked.push("the account's signature: its scheme is not ed25519")
         }
     }
+
     let events = if is_own_runtime { blocks::events(&at).await? } else { None };
     match events {
         None => {
@@ -91,6 +93,7 @@ pub(super) async fn verify(
             Outcome::Unknown => not_checked.push("that the call succeeded: no event reports it"),
         },
     }
+
     let publisher = Publisher::new(signer.as_bytes()).ok_or_else(|| mismatch("no signer"))?;
     Ok(Verified { publisher, finality, time, checked, not_checked })
 }
