@@ -157,16 +157,14 @@ pub(crate) fn write(
         });
     }
     let mut manifest = setup::base_manifest(spec)?;
+
     let dir = empty_dir(dir)?;
     let home = Home::new(Some(dir.clone()));
     let keys_dir = dir.join("keys");
     files::create_private_dir(&keys_dir)?;
-    files::write_atomic(
-        &keys_dir.join(GITIGNORE),
-        GITIGNORE_TEXT.as_bytes(),
-        Access::Shared,
-        false,
-    )?;
+    let gitignore = keys_dir.join(GITIGNORE);
+    files::write_atomic(&gitignore, GITIGNORE_TEXT.as_bytes(), Access::Shared, false)?;
+
     let mut bootnodes = Vec::new();
     manifest.participants.clear();
     for node in &spec.nodes {
@@ -179,11 +177,13 @@ pub(crate) fn write(
     }
     manifest.participants = setup::arrange_by_uid(spec, parts, manifest.participants)?;
     manifest.genesis_time = *genesis_ms;
+
     let uid = owner(&dir, *uid)?;
     for name in home.key_names(KeyKind::Hotkey).map_err(SetupError::from)? {
         let path = home.key_file(KeyKind::Hotkey, &name).map_err(SetupError::from)?;
         set_owner(&path, uid)?;
     }
+
     let shared = |name: &str, text: &str| {
         files::write_atomic(&dir.join(name), text.as_bytes(), Access::Shared, false)
     };
@@ -193,6 +193,7 @@ pub(crate) fn write(
     shared("bootnodes.env", &bootnodes_env)?;
     shared("compose.env", &compose)?;
     write_workers(spec, &dir.join("workers"))?;
+
     let nodes = spec.nodes.iter().map(|node| (node.role, node.name.clone())).collect();
     Ok(Handed { subnet: manifest.subnet_id().to_hex(), nodes, bootnodes, uid })
 }

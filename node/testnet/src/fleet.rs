@@ -39,6 +39,8 @@ const REGISTER_TIMEOUT: Duration = Duration::from_secs(600);
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 /// Timeout for a starting node's API to respond.
 const API_TIMEOUT: Duration = Duration::from_secs(60);
+/// Maximum number of running nodes that an added node gets as bootnodes.
+const BOOTNODES_MAX: usize = 8;
 
 /// The node processes of a testnet and their observed state. Blocking mutexes are never held across
 /// an await.
@@ -147,7 +149,7 @@ impl Fleet {
 
     /// Returns the testnet's chain, if `name` stands for it.
     pub(crate) fn chain_named(&self, name: &str) -> Option<&Chain> {
-        self.chain.as_deref().filter(|_| name == chain::NAME)
+        if name == chain::NAME { self.chain.as_deref() } else { None }
     }
 
     fn processes(&self) -> MutexGuard<'_, BTreeMap<String, Process>> {
@@ -388,15 +390,13 @@ impl Fleet {
             node.accuracy = accuracy;
         }
         self.launch_and_wait(&name, change).await?;
-        client
-            .send_line(&Line::Note(format!(
-                "{name} is running; computing the proof of work for its registration"
-            )))
-            .await;
+
+        let note = format!("{name} is running; computing the proof of work for its registration");
+        client.send_line(&Line::Note(note)).await;
         self.register(&record).await?;
-        client
-            .send_line(&Line::Note("registration sent; it takes effect with the next cut".into()))
-            .await;
+        let note = "registration sent; it takes effect with the next cut";
+        client.send_line(&Line::Note(note.into())).await;
+
         let epoch = Duration::from_millis(self.seen().epoch_ms);
         let live = |seen: &Observation| {
             let rows = &seen.metagraph.as_ref()?.rows;
@@ -425,6 +425,7 @@ impl Fleet {
             };
             refused(format!("the miner's worker failed: {reason}"), hint)
         };
+
         let verb = if launcher.pack().is_some() { "measuring" } else { "checking" };
         client.send_line(&Line::Note(format!("{verb} {}", model.name()))).await;
         let trial = launcher.start(worker::Role::Miner, model, None).map_err(broken)?;
@@ -437,15 +438,12 @@ impl Fleet {
             }
         };
         ready.map_err(broken)?;
+
         let mut accuracy = None;
         if let Some(pack) = launcher.pack() {
             let measured = trial.measure(pack).await.map_err(broken)?.accuracy;
-            client
-                .send_line(&Line::Note(format!(
-                    "the miner correctly answers {measured} {}",
-                    pack.inputs()
-                )))
-                .await;
+            let note = format!("the miner correctly answers {measured} {}", pack.inputs());
+            client.send_line(&Line::Note(note)).await;
             accuracy = Some(measured.ratio());
         }
         trial.stop().await;
@@ -498,7 +496,8 @@ impl Fleet {
         let record = NodeRecord { from_genesis: false, ..made.record };
         // Use running nodes as bootnodes, because the original bootnode may be stopped.
         let running = seen.nodes.iter().filter(|node| node.life == Life::Running);
-        let bootnodes: Vec<&NodeRecord> = running.map(|node| &node.record).take(8).collect();
+        let bootnodes: Vec<&NodeRecord> =
+            running.map(|node| &node.record).take(BOOTNODES_MAX).collect();
         let mut settings = self.settings.clone();
         let startup = spec::startup_setting(self.worker_startup_ms);
         settings.extend(startup.filter(|setting| !self.settings.contains(setting)));
@@ -519,6 +518,7 @@ impl Fleet {
             .args(["--coldkey", &record.coldkey, "--role", "miner"])
             .stdin(std::process::Stdio::null())
             .kill_on_drop(true);
+
         let retry_hint = Some(format!(
             "Try it by hand: ganglion --home {} register --api {} --hotkey {} --coldkey {} --role \
              miner",
@@ -527,16 +527,14 @@ impl Fleet {
             record.name,
             record.coldkey,
         ));
-        let output = match timeout(REGISTER_TIMEOUT, command.output()).await {
-            Ok(output) => output.map_err(|error| failed(error.to_string(), retry_hint.clone()))?,
-            Err(_) => {
-                let minutes = REGISTER_TIMEOUT.as_secs() / 60;
-                return Err(failed(
-                    format!("the registration did not complete within {minutes} minutes"),
-                    retry_hint,
-                ));
-            }
+
+        let Ok(output) = timeout(REGISTER_TIMEOUT, command.output()).await else {
+            let minutes = REGISTER_TIMEOUT.as_secs() / 60;
+            let message = format!("the registration did not complete within {minutes} minutes");
+            return Err(failed(message, retry_hint));
         };
+        let output = output.map_err(|error| failed(error.to_string(), retry_hint.clone()))?;
+
         if output.status.success() {
             return Ok(());
         }

@@ -41,9 +41,6 @@ fn group_row(
     let entry = |node: &NodeView| graph.get(node.record.hotkey.as_str()).copied();
     let first = nodes[0];
     let mut cells = row(seen, first, entry(first), faults);
-    let entries: Vec<&MetagraphRow> = nodes.iter().filter_map(|node| entry(node)).collect();
-    let total = |value: fn(&MetagraphRow) -> u64| entries.iter().map(|row| value(row)).sum::<u64>();
-    let total_share = |value| share(u16::try_from(total(value)).unwrap_or(u16::MAX));
     let [_, name, _, _, _, weight, incentive, dividends, last, paid, _] = cells.as_mut_slice()
     else {
         return cells;
@@ -51,16 +48,22 @@ fn group_row(
     if nodes.len() == 1 {
         return cells;
     }
+
     *name = format!("{name} +{} alike", nodes.len() - 1);
     let scores: Vec<f64> =
         nodes.iter().filter_map(|node| seen.score(&node.record.hotkey)).collect();
     if first.record.role == Role::Validator {
-        let stake =
-            |node: &&NodeView| entry(node).map_or(node.record.stake_rao, |row| row.stake_rao);
-        *weight = units_short(nodes.iter().map(|node| stake(node).0).sum());
+        let stakes = nodes
+            .iter()
+            .map(|node| entry(node).map_or(node.record.stake_rao, |row| row.stake_rao).0);
+        *weight = units_short(stakes.sum());
     } else if !scores.is_empty() {
         *weight = format!("{:.3}", scores.iter().sum::<f64>() / scores.len() as f64);
     }
+
+    let entries: Vec<&MetagraphRow> = nodes.iter().filter_map(|node| entry(node)).collect();
+    let total = |value: fn(&MetagraphRow) -> u64| entries.iter().map(|row| value(row)).sum::<u64>();
+    let total_share = |value| share(u16::try_from(total(value)).unwrap_or(u16::MAX));
     if !entries.is_empty() {
         *incentive = total_share(|row| row.incentive.into());
         *dividends = total_share(|row| row.dividends.into());
@@ -78,6 +81,7 @@ pub(crate) fn report_rows(rows: Vec<&RowReport>, measured: bool) -> Vec<Vec<Stri
             [row.dividends > 0, row.incentive > 0, row.score.is_some(), row.accuracy.is_some()];
         (row.model.clone(), row.behaviour.clone(), has)
     };
+
     let mut groups: Vec<(RowReport, u32)> = Vec::new();
     for row in rows {
         match groups.iter_mut().find(|(sum, _)| is_folded && kind(sum) == kind(row)) {
@@ -92,6 +96,7 @@ pub(crate) fn report_rows(rows: Vec<&RowReport>, measured: bool) -> Vec<Vec<Stri
             None => groups.push((row.clone(), 1)),
         }
     }
+
     let cells = |(mut sum, count): (RowReport, u32)| {
         sum.score = sum.score.map(|score| score / f64::from(count));
         sum.accuracy = sum.accuracy.map(|accuracy| accuracy / f64::from(count));

@@ -85,14 +85,12 @@ impl Fleet {
         ordered.hotkeys = nodes.into_iter().map(|node| (node.name, node.hotkey)).collect();
         ordered.number += 1;
 
-        ordered.hotkeys.keys().try_for_each(|name| {
+        for name in ordered.hotkeys.keys() {
             let path = self.layout.node(name).join(FAULTS_FILE);
-            write_order(&path, &ordered.order_for(name)).map_err(|source| FileError::Io {
-                verb: "write",
-                path,
-                source,
-            })
-        })
+            let written = write_order(&path, &ordered.order_for(name));
+            written.map_err(|source| FileError::Io { verb: "write", path, source })?;
+        }
+        Ok(())
     }
 
     /// Gives a node that is about to start the current faults.

@@ -392,9 +392,11 @@ impl Observation {
     pub fn take(&mut self, reply: Reply) {
         let known = self.metagraph.as_ref().map_or(0, |metagraph| metagraph.epoch);
         let Some(node) = self.node_mut(&reply.name) else { return };
+        // A poll may have begun before the node was restarted, stopped or paused.
         if node.starts != reply.starts || node.life != Life::Running || node.is_paused() {
             return;
         }
+
         let budget = reply.status.as_ref().map(|status| status.budget_rao.0);
         node.present.extend(reply.status.as_ref().map(|status| status.epoch));
         node.status = reply.status;
@@ -414,6 +416,7 @@ impl Observation {
             }
             node.usage.insert(epoch, usage);
         }
+
         let has_uid = matches!(node.record.role, Role::Miner | Role::Validator);
         if has_uid && let Some(rounds) = reply.rounds {
             problems::record(self, &reply.name, &rounds);
@@ -424,11 +427,13 @@ impl Observation {
         for detail in reply.details {
             self.epochs.entry(detail.summary.epoch).or_insert(detail);
         }
+
         if let Some(metagraph) = &reply.metagraph {
             self.standings
                 .entry(metagraph.epoch)
                 .or_insert_with(|| ValidatorSummary::of(metagraph));
         }
+        // A node that lags behind must not replace a newer metagraph.
         if let Some(metagraph) = reply.metagraph.filter(|metagraph| metagraph.epoch >= known) {
             self.metagraph = Some(metagraph);
         }

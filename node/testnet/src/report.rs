@@ -202,6 +202,7 @@ impl Report {
                 .any(|node| node.record.role == Role::Validator && node.missed.contains(epoch)),
             emitted_rao: detail.summary.emitted_rao,
         });
+
         let rows = seen.metagraph.as_ref().map_or(&[][..], |metagraph| &metagraph.rows);
         let metagraph = rows.iter().map(|row| {
             let node = seen.by_hotkey(&row.hotkey);
@@ -222,6 +223,7 @@ impl Report {
                 marking_status: row.marking.as_ref().map(|marking| marking.status.clone()),
             }
         });
+
         Self {
             schema: "ganglion/testnet/1".into(),
             subnet: seen.subnet.clone(),

@@ -21,6 +21,8 @@ use crate::up::UpError;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 const PROBE_TIMEOUT: Duration = Duration::from_secs(5);
+/// How long a service may take to start before its progress is shown.
+const PROGRESS_DELAY: Duration = Duration::from_secs(3);
 const STOP_TIMEOUT: Duration = Duration::from_secs(30);
 const LOG_LINES: usize = 8;
 
@@ -174,6 +176,7 @@ impl Service {
             url.push_str(self.spec.ready.as_deref().unwrap_or("/health"));
             server = Some(Server::new(&url, None)?);
         }
+
         let limit = Duration::from_millis(self.spec.startup_ms);
         loop {
             if let Ok(Some(status)) = self.process.try_wait() {
@@ -184,20 +187,17 @@ impl Service {
                 Ok(Err(state)) => state,
                 Err(_) => "the server does not answer".into(),
             };
+
             if began.elapsed() > limit {
-                return Err(format!(
-                    "{url} was not ready within {}: {state}",
-                    units::show_ms(self.spec.startup_ms)
-                ));
+                let limit = units::show_ms(self.spec.startup_ms);
+                return Err(format!("{url} was not ready within {limit}: {state}"));
             }
             if let Some(screen) = &mut screen
-                && began.elapsed() > Duration::from_secs(3)
+                && began.elapsed() > PROGRESS_DELAY
             {
-                screen.progress(&format!(
-                    "service {}: starting for {} s: {state}\n",
-                    self.spec.name,
-                    began.elapsed().as_secs()
-                ));
+                let seconds = began.elapsed().as_secs();
+                let name = &self.spec.name;
+                screen.progress(&format!("service {name}: starting for {seconds} s: {state}\n"));
             }
             sleep(POLL_INTERVAL).await;
         }

@@ -92,6 +92,7 @@ fn render_rows(
             column.set_cell_alignment(comfy_table::CellAlignment::Right);
         }
     }
+
     let rows: BTreeMap<&str, &MetagraphRow> = seen
         .metagraph
         .iter()
@@ -104,6 +105,7 @@ fn render_rows(
         let entry = |node: &NodeView| rows.get(node.record.hotkey.as_str()).copied();
         table.add_rows(seen.nodes.iter().map(|node| row(seen, node, entry(node), faults)));
     }
+
     let hide = |table: &mut comfy_table::Table, name: &str| {
         let at = header.iter().position(|known| *known == name);
         if let Some(column) = at.and_then(|at| table.column_mut(at)) {
@@ -119,14 +121,15 @@ fn render_rows(
         }
         hide(&mut table, optional);
     }
+
     for line in table.to_string().lines() {
         text.push_str(line.trim_end());
         text.push('\n');
     }
-    if let Some((epoch, detail)) = seen.epochs.last_key_value() {
-        text.extend(
-            burn::clause(burn::share(detail)).map(|clause| format!("{clause} in epoch {epoch}\n")),
-        );
+    if let Some((epoch, detail)) = seen.epochs.last_key_value()
+        && let Some(clause) = burn::clause(burn::share(detail))
+    {
+        text.push_str(&format!("{clause} in epoch {epoch}\n"));
     }
     text.push_str(&agreement(seen));
     text + &loading(seen)

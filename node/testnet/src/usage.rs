@@ -85,35 +85,36 @@ pub struct RoleUsage {
 /// certificate logs.
 #[must_use]
 pub fn by_role(seen: &Observation, log_bytes: &BTreeMap<String, u64>) -> Vec<RoleUsage> {
-    let of_role = |role: Role| {
-        let nodes: Vec<&NodeView> =
-            seen.nodes.iter().filter(|node| node.record.role == role).collect();
-        let median = |of: &dyn Fn(&NodeView) -> Option<u64>| {
-            let mut values: Vec<u64> = nodes.iter().filter_map(|node| of(node)).collect();
-            values.sort_unstable();
-            values.get(values.len() / 2).copied().unwrap_or(0)
-        };
-        let last = |node: &NodeView| node.usage.last_key_value().map(|(_, usage)| *usage);
-        let per_epoch = |of: fn(&Usage) -> u64| {
-            median(&move |node| {
-                let (first, before) = node.usage.first_key_value()?;
-                let (last, after) = node.usage.last_key_value()?;
-                of(after).checked_sub(of(before))?.checked_div(last - first)
-            })
-        };
-        (!nodes.is_empty()).then(|| RoleUsage {
-            role,
-            nodes: nodes.len(),
-            resident_bytes: median(&|node| Some(last(node)?.resident_bytes)),
-            bytes_in: per_epoch(|usage| usage.bytes_in),
-            bytes_out: per_epoch(|usage| usage.bytes_out),
-            log_bytes: median(&|node| {
-                let bytes = log_bytes.get(&node.record.name)?;
-                bytes.checked_div(node.held.last_key_value().map_or(0, |(epoch, _)| *epoch))
-            }),
-        })
+    Role::ALL.into_iter().filter_map(|role| of_role(seen, role, log_bytes)).collect()
+}
+
+/// Returns the medians over the nodes of `role`, if there are any.
+fn of_role(seen: &Observation, role: Role, log_bytes: &BTreeMap<String, u64>) -> Option<RoleUsage> {
+    let nodes: Vec<&NodeView> = seen.nodes.iter().filter(|node| node.record.role == role).collect();
+    let median = |of: &dyn Fn(&NodeView) -> Option<u64>| {
+        let mut values: Vec<u64> = nodes.iter().filter_map(|node| of(node)).collect();
+        values.sort_unstable();
+        values.get(values.len() / 2).copied().unwrap_or(0)
     };
-    Role::ALL.into_iter().filter_map(of_role).collect()
+
+    (!nodes.is_empty()).then(|| RoleUsage {
+        role,
+        nodes: nodes.len(),
+        resident_bytes: median(&|node| Some(node.usage.last_key_value()?.1.resident_bytes)),
+        bytes_in: median(&|node| per_epoch(node, |usage| usage.bytes_in)),
+        bytes_out: median(&|node| per_epoch(node, |usage| usage.bytes_out)),
+        log_bytes: median(&|node| {
+            let bytes = log_bytes.get(&node.record.name)?;
+            bytes.checked_div(node.held.last_key_value().map_or(0, |(epoch, _)| *epoch))
+        }),
+    })
+}
+
+/// Returns a counter's mean growth per epoch, from the node's first sample to its last.
+fn per_epoch(node: &NodeView, counter: fn(&Usage) -> u64) -> Option<u64> {
+    let (first, before) = node.usage.first_key_value()?;
+    let (last, after) = node.usage.last_key_value()?;
+    counter(after).checked_sub(counter(before))?.checked_div(last - first)
 }
 
 #[cfg(test)]

@@ -187,6 +187,7 @@ impl Evidence {
         if self.wanted == 0 || !self.nodes.iter().any(|node| node.role == Role::Validator) {
             failures.push("nothing was certified: the run has no epochs or no validators".into());
         }
+
         let diverged = crate::process::describe_exit_code(DIVERGED);
         for node in &self.nodes {
             match &node.life {
@@ -198,6 +199,7 @@ impl Evidence {
                 }
                 Life::Running => {}
             }
+
             if let Some((epoch, false)) = node.damaged {
                 failures.push(format!(
                     "state damage went undetected: the state of {} was changed in epoch \
@@ -205,6 +207,7 @@ impl Evidence {
                     node.name
                 ));
             }
+
             let held: BTreeSet<u64> = node.held.iter().map(|stored| stored.epoch).collect();
             let missing: Vec<String> = (1..=self.wanted)
                 .filter(|epoch| !held.contains(epoch))

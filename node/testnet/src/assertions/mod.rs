@@ -390,6 +390,7 @@ fn read_rule(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option
         let known = Comparison::ALL.into_iter().find(|comparison| comparison.sign() == sign);
         known.ok_or_else(|| "must be >=, <=, >, < or ==".to_owned())
     });
+
     let mut subject = read_subject(notes, table, usual_of);
     if quantity == Some(Quantity::Burned) {
         if !subject.selects_all() {
@@ -398,6 +399,7 @@ fn read_rule(notes: &mut Notes, table: &mut Section<'_>, index: usize) -> Option
         }
         subject.node = Some(BURN_RECIPIENT.into());
     }
+
     let against = if table.is_table("against") {
         let mut other = table.table(notes, "against");
         let subject = read_subject(notes, &mut other, usual_of);
@@ -530,14 +532,10 @@ fn check_subject(
     nodes: &[NodeSpec],
 ) {
     let mut report = |key: &str, rule: String, hint: String| {
-        notes.problem(
-            assertion.line,
-            &format!("assert {:?}: {at}{key}", assertion.name),
-            None,
-            rule,
-            hint,
-        );
+        let field = format!("assert {:?}: {at}{key}", assertion.name);
+        notes.problem(assertion.line, &field, None, rule, hint);
     };
+
     if scope == Scope::Subnet {
         if !subject.selects_all() {
             let rule = format!("{metric} is a metric of the whole subnet");
@@ -545,20 +543,20 @@ fn check_subject(
         }
         return;
     }
+
     let names = || nodes.iter().map(|node| node.name.as_str());
     if let Some(name) = subject.node.as_deref().filter(|name| !names().any(|known| known == *name))
     {
         return report("node", format!("there is no node {name:?}"), did_you_mean(name, names()));
     }
-    let models =
-        || nodes.iter().filter_map(|node| node.model.as_ref().map(super::spec::Model::name));
-    if let Some(model) =
-        subject.model.as_deref().filter(|model| !models().any(|known| known == *model))
-    {
-        let known: Vec<String> = models().collect();
-        let hint = did_you_mean(model, known.iter().map(String::as_str));
+
+    let models: Vec<String> =
+        nodes.iter().filter_map(|node| Some(node.model.as_ref()?.name())).collect();
+    if let Some(model) = subject.model.as_ref().filter(|model| !models.contains(model)) {
+        let hint = did_you_mean(model, models.iter().map(String::as_str));
         return report("model", format!("no miner runs {model:?}"), hint);
     }
+
     let is_selected = |node: &&NodeSpec| {
         let model = node.model.as_ref().map(super::spec::Model::name).unwrap_or_default();
         subject.selects(&node.name, node.role, node.behaviour, &model)

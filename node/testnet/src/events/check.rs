@@ -150,16 +150,17 @@ impl<'a> Rehearsal<'a> {
             }
         }
 
-        let stuck = self.pending.keys().next().filter(|_| self.knows_committee());
-        stuck.map_or(Ok(()), |index| {
-            let rule = format!(
-                "waits for an epoch that never comes: in epoch {}, no validators with over 2/3 of \
-                 the stake can reach each other",
-                self.epoch()
-            );
-            let hint = "End the fault with `for` or `after`, which elapse during a halt.";
-            Err((*index, (rule, hint.into())))
-        })
+        let Some(index) = self.pending.keys().next() else { return Ok(()) };
+        if !self.knows_committee() {
+            return Ok(());
+        }
+        let rule = format!(
+            "waits for an epoch that never comes: in epoch {}, no validators with over 2/3 of \
+             the stake can reach each other",
+            self.epoch()
+        );
+        let hint = "End the fault with `for` or `after`, which elapse during a halt.";
+        Err((*index, (rule, hint.into())))
     }
 
     const fn epoch(&self) -> u64 {

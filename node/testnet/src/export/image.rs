@@ -30,6 +30,7 @@ pub(super) fn write(
     for file in &project.listing.files {
         out.copy(&source_of(project.dir.join(file)), &format!("image/project/{file}"))?;
     }
+
     let python = package
         .and_then(|packed| packed.project.python)
         .filter(|version| !version.accepts(PYTHON_MINOR));
@@ -38,19 +39,20 @@ pub(super) fn write(
         .base_image
         .clone()
         .unwrap_or_else(|| format!("docker.io/library/python:3.{minor}-slim-trixie"));
+
     let common = DOCKERFILE.find("\nFROM ").map_or(DOCKERFILE, |at| &DOCKERFILE[at..]);
     let mut text = format!("ARG RUNTIME={base}\n{common}\nCOPY testnet /opt/testnet\n");
     if project.is_used_by_nodes && !project.listing.files.is_empty() {
         text += &format!("COPY project {PROJECT_DIR}\nWORKDIR {PROJECT_DIR}\n");
         text += &installation(export, out, project, package)?;
     }
+
     if let Some(package) = package {
         let archive = package.parts().map(|(_, part)| part).collect::<Vec<_>>().concat();
-        out.public(
-            &format!("image/testnet/packages/{}.tar", package.id().digest.to_hex()),
-            &archive,
-        )?;
+        let name = format!("image/testnet/packages/{}.tar", package.id().digest.to_hex());
+        out.public(&name, &archive)?;
     }
+
     out.public("image/Dockerfile", &text)?;
     out.public("image/entrypoint.sh", ENTRYPOINT)?;
     out.public("image/testnet/start.sh", START)?;

@@ -114,10 +114,11 @@ impl Export {
         let mut manifest = setup::base_manifest(&self.spec)?;
         let package =
             self.parts.package.as_ref().map(|source| Packed::of(&source.dir)).transpose()?;
-        package
-            .iter()
-            .for_each(|packed| packed.id().put_into(manifest.task.params.get_or_insert_default()));
+        if let Some(packed) = &package {
+            packed.id().put_into(manifest.task.params.get_or_insert_default());
+        }
         let mut project = Project::read(self)?;
+
         let out = Output::begin(&self.dir, self.target)?;
         let nodes = Nodes::with_new_keys(self, &out)?;
         manifest.participants =
@@ -127,6 +128,8 @@ impl Export {
         }
         manifest.genesis_time = self.genesis_ms;
         out.config("subnet", "subnet.toml", &manifest::render(&manifest))?;
+
+        // The id is the manifest's hash, so the manifest must not change from here on.
         let subnet = manifest.subnet_id().to_hex();
         let name = network_name(&manifest);
         let tag = format!("{}:{subnet:.8}", self.repository);
@@ -138,6 +141,7 @@ impl Export {
             .map(|container| container.host.clone());
         containers.extend(services::containers(self, &out, &tag, &mut project)?);
         containers.extend(monitors);
+
         image::write(self, &out, &project, package.as_ref())?;
         match self.target {
             Target::Compose => compose::write(&out, &name, &containers)?,
@@ -146,6 +150,7 @@ impl Export {
         let invitation = nodes.invitation(&manifest)?;
         out.public("invitation.txt", &format!("{invitation}\n"))?;
         out.finish()?;
+
         let Project { listing, mut warnings, .. } = project;
         warnings.extend(self.ignored());
         let images = containers
@@ -202,6 +207,7 @@ impl Export {
         if self.parts.chain.is_some() {
             return Err(unsupported("[chain]", only_up));
         }
+
         let mut hosts: Vec<String> =
             ["prometheus", "grafana", "localhost"].map(String::from).into();
         let services = spec.services.iter().map(|service| (&service.name, services::host(service)));
@@ -209,10 +215,8 @@ impl Export {
             spec.nodes.iter().map(|node| (&node.name, host_name(&node.name))).chain(services)
         {
             if hosts.contains(&host) {
-                return Err(unsupported(
-                    &format!("the name {name}"),
-                    &format!("its host name {host} is taken"),
-                ));
+                let why = format!("its host name {host} is taken");
+                return Err(unsupported(&format!("the name {name}"), &why));
             }
             hosts.push(host);
         }

@@ -133,9 +133,11 @@ impl<'a> Nodes<'a> {
             let mut settings = self.given_settings(node, project)?;
             self.add_network_settings(node, manifest, &mut settings)?;
             project.warnings.extend(refusals(&settings, self.out.path()));
+
             let mut container = Container {
                 host: node.host.clone(),
                 image: image.into(),
+                // All nodes share one image, which only the first builds.
                 dockerfile: containers.is_empty().then(|| "Dockerfile".into()),
                 args: vec!["sh".into(), "/opt/testnet/start.sh".into()],
                 env: self.environment(node, &settings)?,

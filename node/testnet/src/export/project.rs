@@ -74,6 +74,7 @@ impl Project {
             .with_file_name(".")
             .canonicalize()
             .map_err(|error| read_error(file.into(), error))?;
+
         let mut private = nodes::secret_files(spec);
         // Exclude the testnet file, whose URLs and commands may contain credentials.
         private.extend(file.canonicalize());
@@ -91,6 +92,7 @@ impl Project {
                 && !is_ignored(&ignored, path)
                 && (is_dir || is_public())
         };
+
         let is_used_by_nodes = spec.is_competition()
             || spec.nodes.iter().any(|node| matches!(node.model, Some(Model::Command(_))))
             || parts.images.iter().any(|service| service.image.as_deref() == Some("."));
@@ -109,6 +111,7 @@ impl Project {
                 unsupported(&dir.to_string_lossy(), &format!("it has more than {FILES_MAX} files"))
             }
         })?;
+
         let urls = spec
             .services
             .iter()

@@ -36,25 +36,28 @@ pub(super) fn containers(
         let image = given.image.as_deref().ok_or_else(|| {
             unsupported(&what, "it names no image").with_hint("Add image = \"NAME\" to it, or image = \".\" for the nodes' image with Python and the project.")
         })?;
+
         let mut words = service.command.clone();
         if has_secret(&words) {
-            return Err(unsupported(
-                &what,
-                "its command has a password, key or token, which the manifests would show",
-            ));
+            let why = "its command has a password, key or token, which the manifests would show";
+            return Err(unsupported(&what, why));
         }
+
         // The entry point is a path inside the image, so hide it while local paths are resolved.
-        given.entrypoint.iter().zip(&mut words).for_each(|(_, program)| *program = "env".into());
+        if given.entrypoint.is_some()
+            && let Some(program) = words.first_mut()
+        {
+            *program = "env".into();
+        }
         let mut words = if image == "." {
             project.worker_command(&words, &what)?
         } else {
             project.command(&words, &what)?
         };
-        given
-            .entrypoint
-            .iter()
-            .zip(&mut words)
-            .for_each(|(given, program)| program.clone_from(given));
+        if let (Some(entrypoint), Some(program)) = (&given.entrypoint, words.first_mut()) {
+            program.clone_from(entrypoint);
+        }
+
         for word in &mut words {
             *word = word.replace("{host}", ANY_ADDRESS).replace("{port}", &port.to_string());
         }
@@ -63,14 +66,13 @@ pub(super) fn containers(
                 "{what} must listen on all addresses; pass it {{host}} if it does not"
             ));
         }
+
         let (image, dockerfile) = match image {
             "." => (tag.into(), None),
             base if words.iter().any(|word| word.contains(PROJECT_DIR)) => {
                 let file = format!("{host}.Dockerfile");
-                out.public(
-                    &format!("image/{file}"),
-                    &format!("FROM {base}\nCOPY project {PROJECT_DIR}\n"),
-                )?;
+                let text = format!("FROM {base}\nCOPY project {PROJECT_DIR}\n");
+                out.public(&format!("image/{file}"), &text)?;
                 (format!("{tag}-{host}"), Some(file))
             }
             image => (image.into(), None),

@@ -192,6 +192,7 @@ impl Load {
         let registration: Registration = client.get("/v1/registration")?;
         let revisions: Revisions = client.get("/v1/revisions")?;
         let metagraph: Metagraph = client.get("/v1/metagraph")?;
+
         let row = |hotkey: &str| metagraph.rows.iter().find(|row| row.hotkey == hotkey);
         let members = self.validators.iter().filter_map(|(hotkey, owner)| {
             let row = row(hotkey).filter(|row| row.permit)?;
@@ -199,27 +200,27 @@ impl Load {
             Some(Member { hotkey, owner: *owner, stake: row.own_stake().0 })
         });
         let waiting = revisions.revisions.iter().filter(|revision| revision.decided_at.is_none());
+        let waiting = waiting.map(|revision| {
+            let approvals = revision.approvals.iter();
+            let coldkeys =
+                approvals.filter_map(|approval| approval.coldkey.parse::<Coldkey>().ok());
+            (revision.id, coldkeys.collect())
+        });
         let ledger = LedgerView {
             epoch: status.closing,
             cut: CutId::from_hex(&status.cut).unwrap_or_default(),
             difficulty: status.difficulty,
             burn_price: registration.burn_price_rao.0,
             members: members.collect(),
-            revisions: waiting
-                .map(|revision| {
-                    let by = revision.approvals.iter();
-                    let by = by.filter_map(|approval| approval.coldkey.parse::<Coldkey>().ok());
-                    (revision.id, by.collect())
-                })
-                .collect(),
+            revisions: waiting.collect(),
         };
+
         for newcomer in &mut self.generator.newcomers {
             newcomer.nonce = row(&newcomer.pair.hotkey().to_string()).map(|row| row.nonce);
         }
-        let epoch = ledger.epoch;
-        self.generator
-            .newcomers
-            .retain(|newcomer| newcomer.nonce.is_some() || newcomer.until >= epoch);
+        let newcomers = &mut self.generator.newcomers;
+        newcomers.retain(|newcomer| newcomer.nonce.is_some() || newcomer.until >= ledger.epoch);
+
         for wallet in &mut self.generator.wallets {
             refresh_wallet(client, wallet)?;
         }

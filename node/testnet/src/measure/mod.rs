@@ -265,6 +265,7 @@ fn compare(
             other.and_then(|figures| aggregate(&figures, subject.of)).map(|value| value * factor)
         }
     };
+
     let figures = measured.unwrap_or_default();
     let value = match assertion.subject.of {
         of @ (Of::Each | Of::Any) => {
@@ -272,6 +273,7 @@ fn compare(
         }
         of => aggregate(&figures, of),
     };
+
     let passes = |(value, against)| assertion.comparison.passes(value, against);
     Outcome {
         name: assertion.name.clone(),
@@ -512,6 +514,7 @@ pub fn groups(seen: &Observation, wanted: u64) -> Vec<Group> {
             if nodes == 0 {
                 continue;
             }
+
             let subject = Subject {
                 role: Some(role),
                 behaviour: Some(behaviour.into()),

@@ -159,7 +159,7 @@ impl<'a> Work<'a> {
             self.rounds(epoch).filter(|(_, round)| self.is_excused_void(round, epoch)).count()
         });
         let due = all.total - explained.sum::<usize>();
-        all.warning().filter(|_| all.scored * 2 < due.max(1))
+        if all.scored * 2 < due.max(1) { all.warning() } else { None }
     }
 
     /// Returns a failure for each upgrade or revision after which most rounds were not scored. The
@@ -208,7 +208,7 @@ impl<'a> Work<'a> {
         work: &WorkAssertion,
         wanted: u64,
     ) -> (Outcome, Option<String>) {
-        let halted = self.lasting_halt().filter(|_| work.metric.covers_open_epoch());
+        let halted = if work.metric.covers_open_epoch() { self.lasting_halt() } else { None };
         let (first, last) = assertion.epochs.of(halted.unwrap_or(wanted));
 
         let mut gap = None;

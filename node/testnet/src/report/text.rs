@@ -32,6 +32,7 @@ impl Report {
         } else {
             ""
         };
+
         let is_shown = |row: &&RowReport| row.name.is_some() || row.incentive >= SHOWN_INCENTIVE;
         let rows = self.metagraph.iter().filter(is_shown);
         text.push_str(&table::plain(
@@ -45,6 +46,7 @@ impl Report {
             let uids = if others == 1 { "uid that belongs" } else { "uids that belong" };
             text.push_str(&format!(" and {others} {uids} to no testnet node, paid {paid} units\n"));
         }
+
         if self.metagraph.iter().any(|row| row.factor.is_some()) {
             text.push('\n');
             text.push_str(&table::plain(
@@ -70,6 +72,7 @@ impl Report {
             text.push('\n');
             text.push_str(&load.text());
         }
+
         text.push('\n');
         text.push_str(&table::plain(
             &["role", "nodes", "memory, MiB", "in, KiB/epoch", "out, KiB/epoch", "log, KiB/epoch"],
@@ -192,9 +195,10 @@ pub(crate) fn row_cells(row: &RowReport, measured: bool) -> Vec<String> {
             (behaviour, None) => behaviour.to_owned(),
             (behaviour, Some(model)) => format!("{behaviour}, {model}"),
         },
-        match measured {
-            true => row.accuracy.map(percent).unwrap_or_default(),
-            false => row.score.map(|score| format!("{score:.3}")).unwrap_or_default(),
+        if measured {
+            row.accuracy.map(percent).unwrap_or_default()
+        } else {
+            row.score.map(|score| format!("{score:.3}")).unwrap_or_default()
         },
         table::share(row.incentive),
         table::share(row.dividends),

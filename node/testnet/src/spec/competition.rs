@@ -196,10 +196,14 @@ pub(super) fn read_runner(
     root: &mut Section<'_>,
     is_competition: bool,
 ) -> Settings {
-    let runner = root.read(notes, &RUNNER, |found| match found.is_array() {
-        true => take_command(found),
-        false => split_words(&take::text(found)?).ok_or_else(|| "has an open quote".to_owned()),
+    let runner = root.read(notes, &RUNNER, |found| {
+        if found.is_array() {
+            take_command(found)
+        } else {
+            split_words(&take::text(found)?).ok_or_else(|| "has an open quote".to_owned())
+        }
     });
+
     match (&runner, is_competition) {
         (Some(_), false) => {
             notes.broken(RUNNER.key, "needs a competition".into(), ADD_TABLE.into())

@@ -253,6 +253,7 @@ impl Spec {
     ) -> Result<(Self, Entrants), SpecError> {
         let (document, mut notes) = Notes::parse(file, text)?;
         let mut root = Section::root(&document);
+
         let mut general = root.table(&mut notes, "testnet");
         let mut timing = Timing::read(&mut notes, &mut general);
         let validators =
@@ -261,6 +262,7 @@ impl Spec {
         let netuid = neuron::read_netuid(&mut notes, &mut general);
         let is_strict = neuron::read_strict(&mut notes, &mut general);
         general.finish(&mut notes);
+
         let (services, images) = service::read_all(&mut notes, &mut root);
         let weights = Weights::of(&document);
         let (mut overrides, task, tracks) = read_manifest(&mut notes, &mut root, weights);
@@ -269,6 +271,7 @@ impl Spec {
         let tables = (marking_line.is_some(), contest.is_some(), weights);
         let (mut nodes, mut entrants) = node::read_all(&mut notes, &mut root, &services, tables);
         neuron::apply_implied_tables(&mut notes, &document, &mut overrides);
+
         entrants.package = PackageSource::read(&mut notes, &mut root);
         entrants.events = events::read_all(&mut notes, &mut root, Path::new(file));
         entrants.chain = chain::read(&mut notes, &mut root);
@@ -282,16 +285,20 @@ impl Spec {
         neuron::reject_unused(&mut notes, &document);
         entrants.locate(Path::new(file));
         entrants.tracks.list(tracks, &entrants.events);
+
+        // The schedule depends on the number of tracks and on the overrides, so it follows them.
         let turns = entrants.tracks.all.0.len().max(1) as u64;
         timing.fit(contest.map(|rules| rules.round_ms().saturating_mul(turns)), &overrides);
         let schedule = timing.schedule(&mut notes, &with_limits(&task, &overrides), &overrides);
         let (epoch_ms, phases) = flags.epoch_ms.map_or(schedule, |ms| (ms, Phases::default()));
+
         let assertions = assertions::read(&mut notes, &mut root, &mut entrants.work_assertions);
         let load = load::read(&mut notes, &mut root);
         let mut settings = settings::read(&mut notes, &mut root);
         settings.extend(startup_setting(timing.worker_startup));
         settings.extend(competition::read_runner(&mut notes, &mut root, contest.is_some()));
         root.finish(&mut notes);
+
         check_counts(&mut notes, (validators, miners), &nodes);
         if marking_line.is_none() {
             marking::reject_assertions(&mut notes, &assertions);
@@ -300,11 +307,13 @@ impl Spec {
             return Err(notes.into_problems(file).into());
         }
         check_flags(flags, &nodes, file)?;
+
         let validators = flags.validators.or(validators).unwrap_or(4);
         let miners = flags.miners.or(miners).unwrap_or(5);
         let has_models = contest.is_none() && !weights.is_external();
         let pack = if has_models { models::pack(&task.task_type) } else { None };
         node::fill(&mut nodes, validators, miners, flags.learner, pack);
+
         let mut spec = Self {
             epoch_ms,
             phases,
@@ -455,6 +464,7 @@ fn read_manifest(
 ) -> (Vec<Override>, TaskSpec, Tracks) {
     let mut overrides = Vec::new();
     let mut given: Option<TaskParams> = None;
+
     let mut parent = root.table(notes, "manifest");
     let task_fields = [&fields::TASK[..], &fields::TASK_LIMITS].concat();
     let rules = [&fields::HYPERPARAMETERS[..], &[fields::LIQUID_ALPHA_CONSENSUS_MODE]].concat();
@@ -470,6 +480,7 @@ fn read_manifest(
     }
     let tracks = tracks::read(notes, &mut parent, &mut overrides);
     parent.finish(notes);
+
     let named = |key| {
         overrides.iter().find(|entry| (entry.table, entry.key) == ("task", key))?.value.as_str()
     };

@@ -86,18 +86,15 @@ pub(super) fn reject_unused(notes: &mut Notes, file: &Table) {
                 notes.broken(&format!("{at}{key}"), rule.into(), hint.into());
             }
         };
+
     let weights = Weights::of(file);
     for (index, node) in tables(file, "node").enumerate() {
         let at = format!("node[{index}].");
         let table = node.as_table_like();
         if let Some(role @ ("bootnode" | "observer")) = node.get("role").and_then(Item::as_str) {
             let rule = format!("is for miners and validators, and the role here is {role}");
-            refuse(
-                &at,
-                table,
-                &["neuron", "process", "uid"],
-                (&rule, "Remove it, or change the role."),
-            );
+            let hint = "Remove it, or change the role.";
+            refuse(&at, table, &["neuron", "process", "uid"], (&rule, hint));
         } else if !weights.is_external() {
             refuse(&at, table, &["uid"], NEEDS_EXTERNAL);
         }
@@ -105,6 +102,7 @@ pub(super) fn reject_unused(notes: &mut Notes, file: &Table) {
             refuse(&at, table, &["env", "dir", "options", "wallet", "wallet_hotkey"], NEEDS_NEURON);
         }
     }
+
     if weights == Weights::Neurons {
         return;
     }
@@ -112,16 +110,13 @@ pub(super) fn reject_unused(notes: &mut Notes, file: &Table) {
     let needs_neuron = (NEEDS_NEURON.0, NEEDS_EXTERNAL.1);
     refuse("testnet.", general, &["netuid", "tempo", "block_time", "strict"], needs_neuron);
     refuse("", Some(file), &["env"], needs_neuron);
+
     if weights == Weights::Rounds {
         return refuse("", Some(file), &["reserved"], NEEDS_EXTERNAL);
     }
     for (index, entry) in tables(file, "reserved").enumerate() {
-        refuse(
-            &format!("reserved[{index}]."),
-            entry.as_table_like(),
-            &["hotkey", "coldkey"],
-            needs_neuron,
-        );
+        let at = format!("reserved[{index}].");
+        refuse(&at, entry.as_table_like(), &["hotkey", "coldkey"], needs_neuron);
     }
 }
 

@@ -23,6 +23,8 @@ const STAKE_UNITS: u64 = 1_000;
 /// Stake of the four default validators, in percent. Any three form a quorum, so none can halt the
 /// subnet alone.
 const DEFAULT_SHARES: [u64; 4] = [28, 26, 24, 22];
+/// The stake of a listed validator that names none, unless the testnet has neurons.
+const DEFAULT_STAKE: Rao = Rao::new(100 * Rao::PER_UNIT);
 
 /// The specification of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -141,14 +143,20 @@ pub(super) fn read_all(
         let uid = super::uids::read_uid(notes, &mut table);
         let group =
             read(notes, table, (index, plan.main_words()), services, (is_competition, weights));
+
         for (offset, node) in group.iter().enumerate() {
-            let fixed = uid.map(|uid| (uid + offset, format!("node[{index}].uid")));
-            entrants.uids.fixed.extend(fixed.map(|fixed| (node.name.clone(), fixed)));
-            entrants.tracks.nodes.extend(track.clone().map(|track| (node.name.clone(), track)));
+            if let Some(uid) = uid {
+                let claim = (uid + offset, format!("node[{index}].uid"));
+                entrants.uids.fixed.insert(node.name.clone(), claim);
+            }
+            if let Some(track) = &track {
+                entrants.tracks.nodes.insert(node.name.clone(), track.clone());
+            }
             if !plan.processes.is_empty() {
                 entrants.neurons.nodes.insert(node.name.clone(), Arc::clone(&plan));
             }
         }
+
         if let Some(node) = group.first() {
             if track.is_some() && node.role != Role::Miner {
                 let hint = "Remove it; validators score every track.".into();
@@ -156,9 +164,12 @@ pub(super) fn read_all(
             }
             fields.check(notes, &|key| format!("node[{index}].{key}"), node.role, is_competition);
         }
-        group.iter().for_each(|node| entrants.add(&node.name, &fields));
+        for node in &group {
+            entrants.add(&node.name, &fields);
+        }
         groups.push(group);
     }
+
     super::marking::check_behaviours(notes, &groups, has_marking);
     check_names(notes, &groups);
     (groups.concat(), entrants)
@@ -177,6 +188,7 @@ fn read(
     let draft = NodeFields::read(notes, &mut table, services);
     table.finish(notes);
     let Some((name, role)) = draft.name.clone().zip(draft.role) else { return Vec::new() };
+
     let behaviour = resolve_behaviour(notes, &at, role, &draft);
     check_role(notes, &at, role, &draft);
     if weights.is_external() {
@@ -191,6 +203,7 @@ fn read(
     } else {
         check_urls(notes, &at, role, &draft);
     }
+
     let url = draft.url.map(|url| Model::Url { url, cheap_url: draft.cheap_url });
     let command = neuron.map(<[_]>::to_vec).or(draft.command).map(Model::Command);
     let model = command.or(draft.worker.map(Model::Builtin)).or(url);
@@ -201,9 +214,9 @@ fn read(
         let rule = "a miner of a competition runs no model".to_owned();
         notes.broken(at("").trim_end_matches('.'), rule, hint);
     }
-    let given =
-        if weights == Weights::Neurons { neuron::STAKE } else { Rao::new(100 * Rao::PER_UNIT) };
-    let stake = if role == Role::Validator { draft.stake.unwrap_or(given) } else { Rao::ZERO };
+
+    let default = if weights == Weights::Neurons { neuron::STAKE } else { DEFAULT_STAKE };
+    let stake = if role == Role::Validator { draft.stake.unwrap_or(default) } else { Rao::ZERO };
     let node = NodeSpec { name, role, stake, model, behaviour };
     let Some(count) = draft.count else { return vec![node] };
     (1..=count)
@@ -302,13 +315,9 @@ fn resolve_behaviour(
     let name = behaviour.name();
     if let Some(required) = behaviour.role().filter(|required| *required != role) {
         let required = required.name();
-        let is = role.name();
+        let rule = format!("is for {required}s, and the role here is {}", role.name());
         let hint = format!("Remove it, or set role = \"{required}\".");
-        notes.broken(
-            &at("behaviour"),
-            format!("is for {required}s, and the role here is {is}"),
-            hint,
-        );
+        notes.broken(&at("behaviour"), rule, hint);
     }
     if role == Role::Bootnode && behaviour != Behaviour::Honest {
         let rule = "a bootnode must be honest, because other nodes discover each other through it"
@@ -319,6 +328,7 @@ fn resolve_behaviour(
         let hint = "Add `count = 3` to run one model under three hotkeys.".to_owned();
         notes.broken(&at("behaviour"), "the clone behaviour requires a count".into(), hint);
     }
+
     let no_meaning = || format!("does not apply to the behaviour {name}");
     if let Some(from_epoch) = draft.from_epoch {
         match behaviour.starting(from_epoch) {
@@ -334,6 +344,7 @@ fn resolve_behaviour(
         let rule = "a node cannot be damaged in its first epoch".to_owned();
         notes.broken(&at("from_epoch"), rule, "Write 2 or more.".into());
     }
+
     match (&mut behaviour, draft.equivocates) {
         (Behaviour::Equivocator { twice, .. }, Some(wanted)) => *twice = wanted,
         (_, Some(_)) => {
@@ -378,6 +389,7 @@ pub(super) fn fill(
         let model = model.map(|model| Model::Builtin(model.into()));
         nodes.push(NodeSpec { name: free, role, stake, model, behaviour: Behaviour::Honest });
     };
+
     if !has(nodes, Role::Bootnode) {
         add(nodes, "bootnode".into(), Role::Bootnode, Rao::ZERO, None);
     }

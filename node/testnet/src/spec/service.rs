@@ -171,6 +171,7 @@ pub(super) fn read_all(
         let image = table.read(notes, &IMAGE, take_image);
         images.push(ServiceImage { image, entrypoint: table.read(notes, &ENTRYPOINT, take::text) });
         table.finish(notes);
+
         let lacks_port =
             command.as_ref().is_some_and(|words| !words.iter().any(|word| word.contains("{port}")));
         if lacks_port && port.is_none() && !notes.has_problem(&at("port")) {
@@ -178,33 +179,20 @@ pub(super) fn read_all(
                 "Pass \"{port}\" to the server, or set port to the one that it listens on.".into();
             notes.broken(&at("command"), "does not say which port to listen on".into(), hint);
         }
+
         let Some(name) = name else { continue };
+        let taken = "is already used by another service";
         if services.iter().any(|other| other.name == name) {
-            notes.broken(
-                &at("name"),
-                "is already used by another service".into(),
-                "Choose another name.".into(),
-            );
+            notes.broken(&at("name"), taken.into(), "Choose another name.".into());
         } else if port.is_some() && services.iter().any(|other| other.port == port) {
-            notes.broken(
-                &at("port"),
-                "is already used by another service".into(),
-                "Choose another port.".into(),
-            );
+            notes.broken(&at("port"), taken.into(), "Choose another port.".into());
         } else if index == SERVICES_MAX {
-            notes.broken(
-                &at("name"),
-                format!("is one more than {SERVICES_MAX} services"),
-                "Remove some.".into(),
-            );
+            let rule = format!("is one more than {SERVICES_MAX} services");
+            notes.broken(&at("name"), rule, "Remove some.".into());
         }
-        services.push(ServiceSpec {
-            name,
-            command: command.unwrap_or_default(),
-            port,
-            ready,
-            startup_ms,
-        });
+
+        let command = command.unwrap_or_default();
+        services.push(ServiceSpec { name, command, port, ready, startup_ms });
     }
     (services, images)
 }

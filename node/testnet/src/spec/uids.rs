@@ -102,6 +102,7 @@ impl Uids {
     pub(super) fn assign(&mut self, notes: &mut Notes, spec: &Spec) {
         let names = spec.participants().map(|node| node.name.clone());
         self.by_name = names.zip(self.of_nodes(spec)).collect();
+
         let reserved = self.reserved.iter().filter_map(|entry| entry.uid);
         let mut taken: BTreeSet<_> = self.by_name.values().copied().chain(reserved).collect();
         let burn = spec.external_burn_uid().filter(|uid| taken.insert(*uid));
@@ -109,11 +110,15 @@ impl Uids {
         let mut claims: Vec<_> = self.fixed.values().cloned().collect();
         let listed = self.reserved.len();
         self.reserved.extend(burn.map(|uid| Reserved { uid: Some(uid), ..Reserved::default() }));
+
         let mut names: BTreeSet<_> = spec.nodes.iter().map(|node| node.name.clone()).collect();
         for (index, entry) in self.reserved.iter_mut().enumerate() {
-            let at = |key| match index < listed {
-                true => format!("reserved[{index}].{key}"),
-                false => "payout.burn_uid".into(),
+            let at = |key| {
+                if index < listed {
+                    format!("reserved[{index}].{key}")
+                } else {
+                    "payout.burn_uid".into()
+                }
             };
             let uid = *entry.uid.get_or_insert_with(|| free.next().unwrap_or_default());
             if entry.name.is_empty() {
@@ -126,6 +131,7 @@ impl Uids {
             }
             claims.push((uid, at("uid")));
         }
+
         check_claims(notes, spec, &claims, self.by_name.len());
     }
 

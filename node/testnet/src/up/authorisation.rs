@@ -25,23 +25,26 @@ impl GatewayAuthorisation {
         if let Some(Ok(line)) = self.running.try_join_next() {
             screen.note(&line);
         }
+
         let seen = fleet.seen();
         if self.has_started || units::now_ms() < seen.genesis_ms {
             return;
         }
+
         let gateways = audit_gateways(seen.nodes.iter().map(|node| &node.record));
         let (names, hotkeys): (Vec<&str>, Vec<&str>) =
             gateways.map(|node| (node.name.as_str(), node.hotkey.as_str())).unzip();
-        let validators = (seen.nodes.iter().rev()).filter(|node| {
+        // Reversed, because `max_by_key` returns the last of several equal stakes.
+        let validators = seen.nodes.iter().rev().filter(|node| {
             node.record.role == Role::Validator
                 && node.record.from_genesis
                 && !node.record.behaviour.never_starts()
         });
-        let largest = validators.max_by_key(|node| node.record.stake_rao.0);
-        let Some(validator) = largest.filter(|node| node.status.is_some() && !names.is_empty())
-        else {
+        let Some(validator) = validators.max_by_key(|node| node.record.stake_rao.0) else { return };
+        if validator.status.is_none() || names.is_empty() {
             return;
-        };
+        }
+
         self.has_started = true;
         let name = validator.record.name.clone();
         let names = names.join(", ");
@@ -51,6 +54,7 @@ impl GatewayAuthorisation {
         screen.note(&format!(
             "{name} authorises {names}; miners serve its calls from the next epoch"
         ));
+
         self.running.spawn(async move {
             let why = match command.output().await {
                 Ok(output) if output.status.success() => {

@@ -78,11 +78,15 @@ impl Contest {
         if let Some(Ok(line)) = self.submitting.try_join_next() {
             screen.note(&line);
         }
+
         let seen = fleet.seen();
         if let Some(Ok(Some(boards))) = self.polling.try_join_next() {
-            boards.iter().for_each(|board| self.print_changes(board, &seen, screen));
+            for board in &boards {
+                self.print_changes(board, &seen, screen);
+            }
             self.boards = boards;
         }
+
         let is_due = |entry: &&Entry| {
             let node = seen.node(&entry.node);
             let status = node.and_then(|node| node.status.as_ref());
@@ -105,6 +109,7 @@ impl Contest {
             screen.note(&format!("{} submits {}", entry.node, entry.path.display()));
             self.submitting.spawn(submit(Arc::clone(fleet), entry.clone()));
         }
+
         let newest = seen.newest();
         if !self.polling.is_empty() || self.has_seen(newest) {
             return;

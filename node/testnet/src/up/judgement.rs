@@ -34,7 +34,7 @@ impl Run {
 
         // After a halt that lasts, a scenario is judged on the epochs that it has.
         let is_scenario = !timeline.is_empty() || self.measures(WorkMetric::Halts { ended: false });
-        let halted = work.lasting_halt().filter(|_| is_scenario);
+        let halted = if is_scenario { work.lasting_halt() } else { None };
         let (wanted, assertions) =
             self.assertions_up_to(&work, halted.map_or(asked, |epoch| (epoch - 1).max(1)));
         let asserted = self.assert(&work, &assertions, wanted);
@@ -44,6 +44,7 @@ impl Run {
             && (*end == End::Halted || timeline.is_empty());
         let mut checks = Vec::from_iter(end_failure(end, seen, is_expected));
         let is_complete = checks.is_empty();
+
         // Pay follows accuracy only within a track.
         let is_rated = self.fleet.digits && history.track_pay.is_empty();
         let mut evidence = Evidence::of(seen, wanted, self.batch_size, is_rated);
@@ -59,6 +60,7 @@ impl Run {
         }
         checks.extend(self.contest.iter().flat_map(|contest| contest.failures(seen)));
         checks.extend(self.anchors.iter().filter_map(|anchors| anchors.failure.clone()));
+
         let loading = self.warm_up.as_ref().map_or(0, |warm_up| warm_up.epochs);
         let rounds = work.count_rounds(loading + 1..=wanted);
         // External weights have no rounds, nor has a competition without submissions.

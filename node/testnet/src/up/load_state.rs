@@ -46,12 +46,15 @@ impl LoadState {
                     counted(operations.into(), "operation"),
                     counted(epochs, "epoch")
                 ));
+
                 let layout = fleet.layout.clone();
                 // The load needs nodes that stay reachable, and must not spend a late node's stake.
                 let mut state = fleet.state();
                 state.nodes.retain(|node| !joins_late(events, &node.name));
                 for node in &mut state.nodes {
-                    node.pid = node.pid.filter(|_| is_spared(events, &node.name));
+                    if !is_spared(events, &node.name) {
+                        node.pid = None;
+                    }
                 }
                 let work = move || Load::new(&layout, &state, plan)?.run(plan, |_| {});
                 *self = Self::Running(tokio::task::spawn_blocking(work));

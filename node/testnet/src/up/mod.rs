@@ -111,19 +111,15 @@ pub(crate) async fn run(
     if entrants.chain.is_some() {
         anchors::check_machine()?;
     }
+
     let layout = &options.layout;
-    let foreign = || -> Result<(), UpError> {
-        match layout.is_foreign()? {
-            true => Err(UpError::Foreign { dir: layout.dir().display().to_string() }),
-            false => Ok(()),
-        }
-    };
     // Check before locking, to avoid creating a lock file in an unrelated directory.
     if !layout.lock().exists() {
-        foreign()?;
+        refuse_foreign(layout)?;
     }
     let Some(lock) = Lock::take(layout)? else { return Err(running(layout)?) };
-    foreign()?;
+    refuse_foreign(layout)?;
+
     let mut screen = Screen::new(options.show);
     if State::read(layout)?.is_some() {
         screen.note(&format!(
@@ -148,11 +144,13 @@ pub(crate) async fn run(
             return if has_end { Err(UpError::Interrupted(how)) } else { Ok(None) };
         }
     };
+
     let listener = control::listen(&run.fleet.layout).map_err(|source| UpError::System {
         what: "listen on the control socket".into(),
         source,
     })?;
     let ended = run.supervise(&listener, stop, &mut screen).await;
+
     run.stop_tasks(&mut screen).await;
     let seen = run.fleet.seen().clone();
     run.fleet.history().end_ms = units::now_ms();
@@ -163,6 +161,7 @@ pub(crate) async fn run(
     run.stop_chain(&mut screen).await;
     // Do not leave a stale socket behind.
     let _ = std::fs::remove_file(run.fleet.layout.socket());
+
     let end = ended?;
     match &end {
         End::Stopped(how) => screen.note(&format!("{how}: all nodes stopped")),
@@ -170,6 +169,13 @@ pub(crate) async fn run(
         End::Epochs | End::Halted | End::TimedOut(_) => screen.note("all nodes stopped"),
     }
     run.report(seen, &end, &mut screen).await
+}
+
+fn refuse_foreign(layout: &Layout) -> Result<(), UpError> {
+    if layout.is_foreign()? {
+        return Err(UpError::Foreign { dir: layout.dir().display().to_string() });
+    }
+    Ok(())
 }
 
 struct Run {
@@ -224,6 +230,7 @@ impl Run {
         let mut event_tick = interval(scenario::TICK);
         event_tick.set_missed_tick_behavior(MissedTickBehavior::Skip);
         let mut start = Start::new(&fleet.seen());
+
         loop {
             tokio::select! {
                 _ = tick.tick() => {

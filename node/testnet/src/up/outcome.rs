@@ -104,6 +104,7 @@ impl Run {
         {
             return Some(End::AllExited);
         }
+
         let wanted = self.epochs?;
         let seen = self.fleet.seen();
         let running = || seen.nodes.iter().filter(|node| node.life == Life::Running);
@@ -115,13 +116,15 @@ impl Run {
         if is_complete && !has_events {
             let counts_anchors =
                 self.work_assertions.values().any(|work| work.metric.counts_anchors());
-            let anchors = self.anchors.as_mut().filter(|_| counts_anchors);
-            let waits = anchors.is_some_and(|own| own.is_awaited(wanted));
+            let waits =
+                counts_anchors && self.anchors.as_mut().is_some_and(|own| own.is_awaited(wanted));
             return (!waits).then_some(End::Epochs);
         }
+
         if let Some(sentence) = self.first_weights_failure(&seen) {
             return Some(End::TimedOut(sentence));
         }
+
         let epoch = Duration::from_millis(seen.epoch_ms);
         if self.scenario.as_ref().is_some_and(super::Scenario::has_timer) {
             self.first_done = None;
@@ -143,10 +146,12 @@ impl Run {
                 )));
             }
         }
+
         if let Some(scenario) = &self.scenario {
             drop(seen);
             return scenario.stall();
         }
+
         let since_genesis = units::now_ms().saturating_sub(seen.genesis_ms);
         let limit = (wanted + 2).saturating_mul(2).saturating_mul(seen.epoch_ms) + 60_000;
         if since_genesis > limit {

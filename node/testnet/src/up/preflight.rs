@@ -56,6 +56,7 @@ impl Preflight {
         }
         let mut found = Self::default();
         found.measure_miners(launcher, spec, tracks, screen).await?;
+
         let is_untried = |node: &&NodeSpec| {
             let is_measured = node.role == Role::Miner && launcher.pack().is_some();
             matches!(node.model, Some(Model::Command(_) | Model::Url { .. }))
@@ -69,6 +70,7 @@ impl Preflight {
         if distinct.is_empty() {
             return Ok(found);
         }
+
         screen.note("starting each worker once, to check it");
         let limit = if quick { QUICK_CHECK_TIMEOUT } else { Duration::MAX };
         let Some(mut start) = start_all(launcher, spec, tracks, &distinct, limit, screen).await?
@@ -82,7 +84,9 @@ impl Preflight {
                 start_all(launcher, spec, tracks, &distinct, start.wall / 3, screen).await?;
             start = again.unwrap_or(start);
         }
+
         found.slowest = start.wall;
+        // Only distinct workers were tried, but every node will start its own.
         found.work += start.cpu.saturating_mul(count(all.len())) / count(distinct.len());
         Ok(found)
     }
@@ -107,6 +111,7 @@ impl Preflight {
                 let measured = with_progress(&trials, trials[0].1.measure(pack), screen).await;
                 trials[0].1.stop().await;
                 let measured = measured.map_err(failed)?;
+
                 screen.note(&format!(
                     "{} correctly answers {} {}, ready after {:.1} s",
                     model.name(),
@@ -117,6 +122,7 @@ impl Preflight {
                 self.accuracy.insert(model.clone(), measured.accuracy.ratio());
                 ready.insert(model, measured.ready);
             }
+
             self.work += ready[model];
             self.slowest = self.slowest.max(ready[model]);
         }
@@ -187,6 +193,7 @@ async fn start_all(
         command: node.model.as_ref().map(Model::name).unwrap_or_default(),
         reason: trial::reason(error),
     };
+
     let cpu_before = children_cpu();
     let mut trials = Vec::new();
     for (node, model) in nodes.iter().filter_map(|node| Some((node, node.model.as_ref()?))) {
@@ -197,6 +204,7 @@ async fn start_all(
         let trial = launcher.for_node(tracks, &node.name).start(role, &spec.resolve(model), None);
         trials.push((model.name(), trial.map_err(|error| failed(node, error))?));
     }
+
     let rules = &crate::setup::base_manifest(spec)?.hyperparameters;
     let ready = trials.iter().zip(nodes).map(|((_, trial), node)| async move {
         let time = trial.ready().await.map_err(|error| failed(node, error))?;
@@ -208,6 +216,8 @@ async fn start_all(
         Ok(time)
     });
     let ready = with_progress(&trials, timeout(limit, try_join_all(ready)), screen).await;
+
+    // Every trial is stopped before a timeout or an error is returned.
     join_all(trials.iter().map(|(_, trial)| trial.stop())).await;
     let Ok(times) = ready else { return Ok(None) };
     let wall = times?.into_iter().max().unwrap_or_default();

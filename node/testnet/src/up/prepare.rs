@@ -5,8 +5,10 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use ganglion_base::files::{self, Access};
 use ganglion_base::units;
 use ganglion_config::manifest;
+use ganglion_types::{Manifest, Rao};
 use tokio::task::JoinSet;
 
 use super::anchors::Anchors;
@@ -29,12 +31,14 @@ use crate::ports::Ports;
 use crate::screen::Screen;
 use crate::services::Services;
 use crate::serving::Audit;
-use crate::setup;
-use crate::setup::{Made, NodeRecord, explorer_url};
+use crate::setup::{self, Made, NodeRecord, explorer_url};
 use crate::spec::placeholder::Scope;
 use crate::spec::tracks::{Choice, TrackPlan};
 use crate::spec::{DEFAULT_TEMPO, Entrants, Model, NodeSpec, Role, Spec};
 use crate::trial::Launcher;
+
+/// Maximum number of genesis nodes that a late node gets as bootnodes.
+const FOUNDERS_MAX: usize = 8;
 
 impl Run {
     /// Starts the services, checks the workers and writes all files, but starts no node.
@@ -42,50 +46,63 @@ impl Run {
         options: Options,
         (entrants, launch): (Entrants, Option<Launch>),
         ganglion: PathBuf,
-        mut base: ganglion_types::Manifest,
+        mut base: Manifest,
         screen: &mut Screen,
     ) -> Result<Self, UpError> {
         let Options { layout, mut spec, genesis_in, epochs, .. } = options;
-        entrants.package.iter().try_for_each(|source| source.publish(&spec, &layout, &mut base))?;
+        if let Some(source) = &entrants.package {
+            source.publish(&spec, &layout, &mut base)?;
+        }
+
+        // The services and the chain start first, because they add ports and settings to `spec`.
         let services = Services::start(&mut spec, &layout, screen).await?;
         let chain = start_chain(&mut spec, &entrants, &layout, &ganglion, screen).await?;
+        let scope = Scope { spec: &spec, parts: &entrants };
+
         let launcher = Launcher::before_genesis(ganglion, base.task.clone(), &spec);
         let is_external = spec.has_external_weights();
         let has_pack = launcher.pack().is_some() && !spec.is_competition() && !is_external;
         Box::pin(preflight::check_competition(&spec, &entrants, &base)).await?;
-        let (tried, tracks) = with_later_workers(&spec, &entrants);
+        let (tried, tracks) = with_later_workers(scope);
         let preflight =
             Preflight::run(&launcher, &tried, &tracks, genesis_in.is_some(), screen).await?;
+
         announce(&spec, &layout, epochs.is_some(), screen);
         let mut ports = Ports::default();
-        let made = make_nodes(&layout, (&spec, &entrants), &mut ports, &mut base)?;
-        let scope = Scope { spec: &spec, parts: &entrants };
-        let prepare =
-            |launch| Neurons::prepare(launch, scope, &base.participants, (&layout, &mut ports));
-        let neurons = launch.map(prepare).transpose()?;
-        let wait = plan_genesis(genesis_in, &preflight, (&spec, &base), screen);
+        let made = make_nodes(&layout, scope, &mut ports, &mut base)?;
+        let neurons = launch
+            .map(|launch| {
+                Neurons::prepare(launch, scope, &base.participants, (&layout, &mut ports))
+            })
+            .transpose()?;
+
+        // Genesis is set last, so that the steps above use none of the nodes' time to start.
+        let wait = plan_genesis(genesis_in, &preflight, &spec, &base, screen);
         base.genesis_time = units::now_ms() + u64::try_from(wait.as_millis()).unwrap_or(0);
         let text = manifest::render(&base);
-        write(&layout, &made, &text, (&spec, &entrants))?;
+        write_files(&layout, &made, &text, scope)?;
+
         screen.note(&describe_schedule(&base, wait.as_secs()));
-        neurons.iter().for_each(|_| describe_chain(scope, &base, screen));
-        explorer_url(made.iter().map(|node| &node.record)).inspect(|note| screen.note(note));
-        base_url(&base, &made).inspect(|note| screen.note(note));
+        if neurons.is_some() {
+            describe_chain(scope, &base, screen);
+        }
+        show_urls(&base, &made, screen);
+
         // Release the ports only now, so that no other process could take them during setup.
         drop(ports);
+
         let seen = observation(&base, made, &preflight);
-        if is_external {
-            external::how_to_post(&seen, &layout).inspect(|note| screen.note(note));
+        if is_external && let Some(note) = external::how_to_post(&seen, &layout) {
+            screen.note(&note);
         }
         let mut fleet = Fleet::new(layout, launcher.ganglion, text, has_pack, seen);
         fleet.worker_startup_ms = spec.worker_startup_ms;
         fleet.settings = spec.node_settings();
         fleet.chain = chain.clone();
         fleet.save();
-        let rules = base.hyperparameters.extensions;
-        let burn_uid = rules.burn_uid().map(|uid| uid.get());
-        let ignored_uid = burn_uid.filter(|uid| !entrants.uids.burn_starts_count(*uid));
         let fleet = Arc::new(fleet);
+
+        let rules = base.hyperparameters.extensions;
         Ok(Self {
             scenario: super::Scenario::prepare(&fleet, (&spec, &entrants), &base)?,
             fleet,
@@ -97,9 +114,7 @@ impl Run {
             commands: JoinSet::new(),
             progress: ProgressReporter::new(is_external),
             warm_up: (!has_pack && genesis_in.is_none()).then(WarmUp::default),
-            first_weights: is_external.then(|| {
-                FirstWeights::new(spec.worker_startup_ms, base.epoch_ms).ignoring(ignored_uid)
-            }),
+            first_weights: is_external.then(|| first_weights(scope, &base)),
             neurons,
             reserved: reserved(&base, &entrants),
             first_done: None,
@@ -140,11 +155,14 @@ async fn start_chain(
 fn plan_genesis(
     chosen: Option<Duration>,
     preflight: &Preflight,
-    (spec, base): (&Spec, &ganglion_types::Manifest),
+    spec: &Spec,
+    base: &Manifest,
     screen: &mut Screen,
 ) -> Duration {
     let size = Size::of(spec);
-    size.warning(base).inspect(|warning| screen.warn(warning));
+    if let Some(warning) = size.warning(base) {
+        screen.warn(&warning);
+    }
 
     let advised = preflight.time_to_genesis(spec.nodes.len()) + size.time_to_connect();
     if chosen.is_some_and(|chosen| chosen < size.time_to_connect()) {
@@ -157,34 +175,40 @@ fn plan_genesis(
 }
 
 /// Adds a node for each worker that an event starts, so that those are tried too.
-fn with_later_workers(spec: &Spec, parts: &Entrants) -> (Spec, TrackPlan) {
+fn with_later_workers(Scope { spec, parts }: Scope<'_>) -> (Spec, TrackPlan) {
     let mut tracks = parts.tracks.clone();
-    let mut latest = tracks.nodes.clone();
+    let mut latest_track = tracks.nodes.clone();
     let mut all = spec.clone();
     for event in &parts.events {
         if let Action::Track(track) = &event.action {
             let choice = Choice { track: track.clone(), line: event.line };
-            latest.extend(event.nodes.iter().map(|node| (node.clone(), choice.clone())));
+            for node in &event.nodes {
+                latest_track.insert(node.clone(), choice.clone());
+            }
         }
+
         let Action::Command(words) = &event.action else { continue };
         for node in spec.nodes.iter().filter(|node| event.nodes.contains(&node.name)) {
             let name = format!("{} in the event on line {}", node.name, event.line);
             let model = Some(Model::Command(words.clone()));
-            tracks.nodes.extend(latest.get(&node.name).map(|own| (name.clone(), own.clone())));
+            if let Some(choice) = latest_track.get(&node.name) {
+                tracks.nodes.insert(name.clone(), choice.clone());
+            }
             all.nodes.push(NodeSpec { name, model, ..node.clone() });
         }
     }
+
     tracks.add_scorers(&mut all.nodes);
     (all, tracks)
 }
 
-/// Creates all keys, and enters the nodes in the manifest. Of one that joins late, that has only the
-/// balance which it will stake.
+/// Creates all keys, and enters the nodes in the manifest. A node that joins late gets no uid
+/// there, only an account with the balance that it will stake.
 fn make_nodes(
     layout: &Layout,
-    (spec, parts): (&Spec, &Entrants),
+    Scope { spec, parts }: Scope<'_>,
     ports: &mut Ports,
-    base: &mut ganglion_types::Manifest,
+    base: &mut Manifest,
 ) -> Result<Vec<Made>, UpError> {
     let made = spec.nodes.iter().map(|node| setup::make_node(layout, node, ports));
     let mut made: Vec<Made> = made.collect::<Result<_, _>>()?;
@@ -193,11 +217,12 @@ fn make_nodes(
         node.record.from_genesis = false;
         if let Some(entry) = node.participant.take().filter(|entry| !entry.stake.is_zero()) {
             // One more unit covers fees and the minimum balance.
-            let balance = entry.stake.get().saturating_add(ganglion_types::Rao::PER_UNIT);
-            base.accounts.push((entry.coldkey, ganglion_types::Rao::new(balance)));
+            let balance = entry.stake.get().saturating_add(Rao::PER_UNIT);
+            base.accounts.push((entry.coldkey, Rao::new(balance)));
         }
     }
     base.accounts.sort();
+
     for node in &made {
         if let Some(keys) = &node.participant {
             parts.tracks.place(base, &node.record.name, keys.hotkey);
@@ -221,11 +246,7 @@ fn announce(spec: &Spec, layout: &Layout, has_end: bool, screen: &mut Screen) {
 }
 
 /// Describes the chain that neurons see.
-fn describe_chain(
-    Scope { spec, parts }: Scope<'_>,
-    base: &ganglion_types::Manifest,
-    screen: &mut Screen,
-) {
+fn describe_chain(Scope { spec, parts }: Scope<'_>, base: &Manifest, screen: &mut Screen) {
     let tempo = parts.neurons.tempo.unwrap_or(DEFAULT_TEMPO);
     let block = units::show_ms((spec.epoch_ms / u64::from(tempo)).max(1));
     let burn = spec.external_burn_uid().map_or_else(
@@ -233,11 +254,13 @@ fn describe_chain(
         |uid| format!("uid {uid} is the owner's, and burns"),
     );
     screen.note(&format!("an epoch has {tempo} blocks of {block}; {burn}"));
+
     let emission = base.hyperparameters.emission.get() / u64::from(tempo);
-    let alpha = emission as f64 / ganglion_types::Rao::PER_UNIT as f64;
+    let alpha = emission as f64 / Rao::PER_UNIT as f64;
     screen.note(&format!(
         "the emission is {alpha:.3} alpha per block; subtensor's is 1 before a halving"
     ));
+
     screen.note(if parts.neurons.is_strict {
         "strict: the SDK is only redirected; unlike on subtensor, the weights' rate limit is 0 and \
          commit-reveal is off"
@@ -246,8 +269,15 @@ fn describe_chain(
     });
 }
 
+/// Returns the tracker of the first external weights, from which `--epochs` counts.
+fn first_weights(Scope { spec, parts }: Scope<'_>, base: &Manifest) -> FirstWeights {
+    let burn_uid = base.hyperparameters.extensions.burn_uid().map(|uid| uid.get());
+    let ignored_uid = burn_uid.filter(|uid| !parts.uids.burn_starts_count(*uid));
+    FirstWeights::new(spec.worker_startup_ms, base.epoch_ms).ignoring(ignored_uid)
+}
+
 /// Returns a node view for each reserved uid, so that assertions can measure it.
-fn reserved(base: &ganglion_types::Manifest, parts: &Entrants) -> Vec<NodeView> {
+fn reserved(base: &Manifest, parts: &Entrants) -> Vec<NodeView> {
     let views = parts.uids.reserved.iter().filter_map(|entry| {
         let keys = base.participants.get(entry.uid?)?;
         Some(NodeView::new(NodeRecord::new(&entry.as_node(), keys.hotkey, keys.coldkey)))
@@ -255,11 +285,7 @@ fn reserved(base: &ganglion_types::Manifest, parts: &Entrants) -> Vec<NodeView> 
     views.collect()
 }
 
-fn observation(
-    base: &ganglion_types::Manifest,
-    made: Vec<Made>,
-    preflight: &Preflight,
-) -> Observation {
+fn observation(base: &Manifest, made: Vec<Made>, preflight: &Preflight) -> Observation {
     let nodes = made.into_iter().map(|node| {
         let accuracy = match &node.record.model {
             Some(model) if node.record.role == Role::Miner => {
@@ -279,11 +305,12 @@ fn observation(
     }
 }
 
-fn describe_schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u64) -> String {
+fn describe_schedule(manifest: &Manifest, genesis_in_seconds: u64) -> String {
     let times =
         manifest::round::RoundTimes::of(manifest.epoch_ms, &manifest.phases, &manifest.task);
     let [epoch, answer, scoring] =
         [manifest.epoch_ms, times.answer_ms, times.scoring_ms].map(units::show_seconds);
+
     if manifest.hyperparameters.extensions.external_weights {
         return format!(
             "genesis in {genesis_in_seconds} s; in each epoch of {epoch}, validators publish the weights that were last posted to them"
@@ -305,10 +332,20 @@ fn describe_schedule(manifest: &ganglion_types::Manifest, genesis_in_seconds: u6
     )
 }
 
+fn show_urls(manifest: &Manifest, made: &[Made], screen: &mut Screen) {
+    let explorer = explorer_url(made.iter().map(|node| &node.record));
+    for note in [explorer, base_url(manifest, made)].into_iter().flatten() {
+        screen.note(&note);
+    }
+}
+
 /// Returns an output line with the OpenAI base URL, if the subnet's task has an OpenAI route.
-fn base_url(manifest: &ganglion_types::Manifest, made: &[Made]) -> Option<String> {
+fn base_url(manifest: &Manifest, made: &[Made]) -> Option<String> {
     let task = manifest.task.task_type.as_str();
-    ganglion_openai::Route::ALL.iter().find(|route| route.task() == task)?;
+    if !ganglion_openai::Route::ALL.iter().any(|route| route.task() == task) {
+        return None;
+    }
+
     let observer = made.iter().find(|node| node.record.role == Role::Observer)?;
     let params = manifest.task.params.as_ref().map(ganglion_api::params_json).unwrap_or_default();
     let track = manifest.extensions.tracks.tracks.active().next();
@@ -319,26 +356,23 @@ fn base_url(manifest: &ganglion_types::Manifest, made: &[Made]) -> Option<String
     ))
 }
 
-fn write(
+/// Writes the manifest `text`, and each node's data directory.
+fn write_files(
     layout: &Layout,
     made: &[Made],
     text: &str,
-    (spec, entrants): (&Spec, &Entrants),
+    Scope { spec, parts }: Scope<'_>,
 ) -> Result<(), UpError> {
-    let is_boot = |node: &&NodeRecord| node.role == Role::Bootnode;
-    let bootnodes: Vec<&NodeRecord> =
-        made.iter().map(|node| &node.record).filter(is_boot).collect();
+    files::write_atomic(&layout.manifest(), text.as_bytes(), Access::Shared, true)?;
+
+    let records = made.iter().map(|node| &node.record);
+    let bootnodes: Vec<_> = records.clone().filter(|node| node.role == Role::Bootnode).collect();
     // The bootnodes may be stopped by the time that a late node joins.
-    let founders: Vec<&NodeRecord> =
-        made.iter().map(|node| &node.record).filter(|node| node.from_genesis).take(8).collect();
-    ganglion_base::files::write_atomic(
-        &layout.manifest(),
-        text.as_bytes(),
-        ganglion_base::files::Access::Shared,
-        true,
-    )?;
+    let founders: Vec<_> =
+        records.clone().filter(|node| node.from_genesis).take(FOUNDERS_MAX).collect();
     let has_probes = spec.pack().is_some_and(ganglion_packs::Pack::has_probes);
-    let audit = has_probes.then(|| Audit::new(made.iter().map(|node| &node.record))).transpose()?;
+    let audit = if has_probes { Some(Audit::new(records)?) } else { None };
+
     for node in made {
         // With external weights the model is a neuron, which is not the node's worker.
         let model = match &node.record.model {
@@ -346,16 +380,18 @@ fn write(
             _ => None,
         };
         let record = NodeRecord { model, ..node.record.clone() };
+
         let mut settings = spec.node_settings();
-        if entrants.hosts.contains(&record.name) {
+        if parts.hosts.contains(&record.name) {
             settings.push(("host_leader", "true".into()));
         }
         if let Some(audit) = &audit {
             settings.extend(audit.join(&layout.node(&record.name), record.role)?);
         }
+
         let bootnodes = if record.from_genesis { &bootnodes } else { &founders };
         setup::write_node(layout, &record, bootnodes, text, &settings)?;
-        let track = entrants.tracks.name_of(&record.name).filter(|_| !record.from_genesis);
+        let track = if record.from_genesis { None } else { parts.tracks.name_of(&record.name) };
         ganglion_config::internal::intend_track(&layout.node(&record.name), track)?;
     }
     Ok(())

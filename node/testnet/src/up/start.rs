@@ -115,27 +115,26 @@ impl Start {
         if self.waiting.is_empty() {
             return Ok(());
         }
+
         let answers =
             |name: &&String| fleet.seen().node(name).is_some_and(|node| node.status.is_some());
-        let silent = self.bootnodes.iter().find(|name| !answers(name));
-        match silent {
-            Some(name) if since.elapsed() > Self::WAIT_MAX => {
+        if let Some(name) = self.bootnodes.iter().find(|name| !answers(name)) {
+            if since.elapsed() > Self::WAIT_MAX {
                 let seconds = Self::WAIT_MAX.as_secs();
-                Err(UpError::Silent { name: name.clone(), seconds })
+                return Err(UpError::Silent { name: name.clone(), seconds });
             }
-            Some(_) => Ok(()),
-            None => {
-                let count = self.waiting.len();
-                screen.note(&format!("starting {count} more nodes"));
-                let waiting = std::mem::take(&mut self.waiting);
-                if count < LARGE_FROM {
-                    return launch(fleet, &waiting);
-                }
-                let limit = capacity::connecting_max(capacity::cores()) as usize;
-                self.gradual = Some(Gradual::new(waiting, limit, Instant::now()));
-                Ok(())
-            }
+            return Ok(());
         }
+
+        let count = self.waiting.len();
+        screen.note(&format!("starting {count} more nodes"));
+        let waiting = std::mem::take(&mut self.waiting);
+        if count < LARGE_FROM {
+            return launch(fleet, &waiting);
+        }
+        let limit = capacity::connecting_max(capacity::cores()) as usize;
+        self.gradual = Some(Gradual::new(waiting, limit, Instant::now()));
+        Ok(())
     }
 }
 

@@ -161,6 +161,7 @@ impl Neurons {
                     })??;
                     self.linked_by = self.linked_by.max(epoch);
                 }
+
                 if tasks.is_empty() {
                     self.links = Links::Certified;
                     screen.note(&format!(

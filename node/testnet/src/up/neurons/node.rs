@@ -102,6 +102,7 @@ impl NodeNeurons {
             }
             api
         };
+
         if self.running.endpoint.is_none() && self.running.endpoint_starts < ENDPOINT_STARTS_MAX {
             self.running.endpoint_starts += 1;
             match Endpoint::start(fleet, &self.name, &api, &self.endpoint_options) {
@@ -109,6 +110,7 @@ impl NodeNeurons {
                 Err(error) => self.endpoint_ended(&error.to_string(), fleet, screen),
             }
         }
+
         while let Some(index) = self.next_job() {
             let job = &self.jobs[index];
             let state = match job.spawn(launcher, fleet, &self.name, &api) {
@@ -138,6 +140,7 @@ impl NodeNeurons {
     /// Reports the endpoint's warnings, and the processes that have ended.
     pub(super) fn reap(&mut self, fleet: &Fleet, screen: &mut Screen) {
         if let Some(endpoint) = &mut self.running.endpoint {
+            // Checked before reading, so that an endpoint's last warnings are not missed.
             let ended = endpoint.ended();
             for warning in endpoint.read().unwrap_or_default() {
                 self.warn(&warning, fleet, screen);
@@ -146,6 +149,7 @@ impl NodeNeurons {
                 self.endpoint_ended(&process::how(status), fleet, screen);
             }
         }
+
         for (index, mut state) in std::mem::take(&mut self.running.states).into_iter().enumerate() {
             let status = match &mut state {
                 State::Running(_, child) => child.try_wait().ok().flatten(),

@@ -77,6 +77,7 @@ impl Preparation<'_> {
         for service in &spec.services {
             self.define(&service.name, [SERVICE_PORT], [service.port.unwrap_or(0).to_string()]);
         }
+
         files::create_private_dir(&self.layout.wallets())?;
         let mut aliases = BTreeMap::new();
         let mut homes = Vec::new();
@@ -94,19 +95,21 @@ impl Preparation<'_> {
             }
             self.define(name, UID_FIELDS, [name.clone(), uid.to_string(), hotkey, coldkey]);
         }
+
         for (entry, uid) in parts.uids.reserved.iter().filter_map(|entry| Some((entry, entry.uid?)))
         {
             let given =
                 [entry.hotkey.map(|key| key.to_string()), entry.coldkey.map(|key| key.to_string())];
-            aliases
-                .extend(keys(uid).into_iter().zip(given).filter_map(|(key, to)| Some((key, to?))));
+            for (key, alias) in keys(uid).into_iter().zip(given) {
+                if let Some(alias) = alias {
+                    aliases.insert(key, alias);
+                }
+            }
             let [hotkey, coldkey] = keys(uid).map(|key| aliases.get(&key).cloned().unwrap_or(key));
-            self.define(
-                &entry.name,
-                UID_FIELDS,
-                [entry.name.clone(), uid.to_string(), hotkey, coldkey],
-            );
+            let values = [entry.name.clone(), uid.to_string(), hotkey, coldkey];
+            self.define(&entry.name, UID_FIELDS, values);
         }
+
         files::create_private_dir(&self.layout.aliases().with_file_name(""))?;
         self.write_aliases(&aliases)?;
         homes.into_iter().map(|(name, home, plan)| self.node(name, home, &plan)).collect()

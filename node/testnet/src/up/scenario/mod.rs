@@ -129,8 +129,12 @@ impl Scenario {
             self.record(index, done, count, screen);
         }
         // Faults end first, so that one can follow another on the same node.
-        (0..self.entries.len()).for_each(|index| self.end_if_due(index, &clock, count));
-        (0..self.entries.len()).for_each(|index| self.begin_if_due(index, &clock, count, screen));
+        for index in 0..self.entries.len() {
+            self.end_if_due(index, &clock, count);
+        }
+        for index in 0..self.entries.len() {
+            self.begin_if_due(index, &clock, count, screen);
+        }
 
         if clock.opened.epoch != self.quiet.0 || clock.opened.epoch == 0 || self.has_timer() {
             self.quiet = (clock.opened.epoch, Instant::now());
