@@ -127,7 +127,9 @@ impl State {
         let borrows =
             |caller: &Caller| !self.is_within_share(caller) && self.held[&caller.hotkey].0 > 1;
         let mut old = self.running.values().take_while(|call| now > call.since + LOAN_TIME);
-        old.find(|call| borrows(&call.caller)).inspect(|call| call.evict.notify_one());
+        if let Some(call) = old.find(|call| borrows(&call.caller)) {
+            call.evict.notify_one();
+        }
     }
 
     /// Returns the number of calls beyond the capacity.
@@ -254,6 +256,7 @@ impl Admission {
         {
             return None;
         }
+
         state.last_id += 1;
         let id = state.last_id;
         let evict = Arc::<Notify>::default();
@@ -271,6 +274,7 @@ impl Admission {
         );
         state.held.entry(caller.hotkey).or_insert((0, caller.stake > 0.0)).0 += 1;
         *state.nodes.entry(node).or_default() += 1;
+
         let _gauge = GaugeGuard::new(MINER_ACTIVE);
         Some(Permit {
             admission: self.clone(),
@@ -306,7 +310,9 @@ impl Admission {
         let old = state.running.values_mut().filter(|call| call.since.elapsed() > max_age);
         old.filter(|call| (call.is_wide || !only_wide) && !call.is_in_grace_period())
             .for_each(Running::evict);
-        (0..state.excess()).for_each(|_| state.evict_one(|_, call| !call.is_in_grace_period()));
+        for _ in 0..state.excess() {
+            state.evict_one(|_, call| !call.is_in_grace_period());
+        }
     }
 
     /// Lifts the queue limit that [`Self::evict_waiting`] imposed.

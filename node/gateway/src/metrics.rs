@@ -40,31 +40,34 @@ pub const AUDIT_RESULTS: [&str; 6] =
 
 /// Initialises every series to 0. Call this once, after the recorder is installed.
 pub fn begin() {
-    for (route, result) in
-        ROUTES.into_iter().flat_map(|route| RESULTS.map(|result| (route, result)))
-    {
-        counter!(REQUESTS, "route" => route, "result" => result).increment(0);
+    for route in ROUTES {
+        for result in RESULTS {
+            counter!(REQUESTS, "route" => route, "result" => result).increment(0);
+        }
     }
-    for (source, result) in
-        SOURCES.into_iter().flat_map(|source| ALL_PROBE_RESULTS.map(|result| (source, result)))
-    {
-        counter!(PROBES, "source" => source, "result" => result).increment(0);
+    for source in SOURCES {
+        for result in ALL_PROBE_RESULTS {
+            counter!(PROBES, "source" => source, "result" => result).increment(0);
+        }
     }
-    for (source, result) in
-        SOURCES.into_iter().flat_map(|source| AUDIT_RESULTS.map(|result| (source, result)))
-    {
-        counter!(AUDITED, "source" => source, "result" => result).increment(0);
+    for source in SOURCES {
+        for result in AUDIT_RESULTS {
+            counter!(AUDITED, "source" => source, "result" => result).increment(0);
+        }
     }
-    REASONS.into_iter().for_each(|reason| counter!(FAILURES, "reason" => reason).increment(0));
-    MINER_RESULTS
-        .into_iter()
-        .for_each(|result| counter!(MINER_CALLS, "result" => result).increment(0));
-    ["prompt", "completion"]
-        .into_iter()
-        .for_each(|kind| counter!(TOKENS, "kind" => kind).increment(0));
-    [ACTIVE, QUEUED, MINER_ACTIVE, MINER_CAPACITY]
-        .into_iter()
-        .for_each(|name| gauge!(name).set(0.0));
+
+    for reason in REASONS {
+        counter!(FAILURES, "reason" => reason).increment(0);
+    }
+    for result in MINER_RESULTS {
+        counter!(MINER_CALLS, "result" => result).increment(0);
+    }
+    for kind in ["prompt", "completion"] {
+        counter!(TOKENS, "kind" => kind).increment(0);
+    }
+    for name in [ACTIVE, QUEUED, MINER_ACTIVE, MINER_CAPACITY] {
+        gauge!(name).set(0.0);
+    }
 }
 
 pub(crate) fn miner_failed(failure: Failure) {

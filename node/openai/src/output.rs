@@ -353,11 +353,13 @@ impl Output {
             return Err(OutputError::Malformed);
         }
         self.grow(delta.bytes())?;
+
         let choice = self.choice(delta.index)?;
         choice.content.push_str(&delta.content);
         choice.reasoning.push_str(&delta.reasoning);
         choice.refusal.push_str(&delta.refusal);
         choice.logprobs.extend_from_slice(&delta.logprobs);
+
         for fragment in &delta.tool_calls {
             let count = choice.tool_calls.len();
             match choice.tool_calls.get_mut(fragment.index) {

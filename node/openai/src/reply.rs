@@ -164,21 +164,24 @@ impl Output {
                 _ => self.parse_reply(json, deltas),
             };
         }
-        let mut reply = if self.bytes() == 0 {
-            worker_reply(json)?
+
+        let mut reply;
+        if self.bytes() == 0 {
+            reply = worker_reply(json)?;
         } else {
-            worker_reply(json).unwrap_or_default()
-        };
-        if self.bytes() > 0 {
+            reply = worker_reply(json).unwrap_or_default();
             for choice in reply.choices.iter_mut().flatten() {
                 let index = choice.index;
                 let finish_reason = choice.finish_reason.take();
                 *choice = ReplyChoice { index, finish_reason, ..ReplyChoice::default() };
             }
         }
+
         let usage = reply.usage.take();
         self.add_reply(reply, deltas)?;
-        usage.into_iter().for_each(|usage| self.count_total(&usage));
+        if let Some(usage) = usage {
+            self.count_total(&usage);
+        }
         for choice in self.choices.iter_mut().filter(|choice| choice.finish.is_none()) {
             choice.finish = Some(choice.normalise_finish(Finish::Stop));
         }
@@ -270,6 +273,7 @@ impl Output {
             logprobs: choice.logprobs.map(|logprobs| logprobs.into_list()).unwrap_or_default(),
             ..Delta::default()
         };
+
         let refusal = message.refusal.unwrap_or_default();
         let mut calls = message.tool_calls;
         let reasoning = either(message.reasoning_content, message.reasoning);
@@ -282,10 +286,12 @@ impl Output {
             }
             Route::Completions | Route::Embeddings => calls = None,
         }
+
         if delta.bytes() > 0 {
             self.add(&delta)?;
             deltas.push(delta);
         }
+
         for call in calls.into_iter().flatten() {
             self.choice(index)?;
             self.assemblers.resize_with(self.choices.len(), Assembler::default);

@@ -87,12 +87,16 @@ impl Reader {
             let line = &self.input[self.start..self.start + length];
             let is_return = self.input[self.start + length] == b'\r';
             self.start += length + 1;
+            // CR LF is one line break, even if its two bytes arrive in different chunks.
             if std::mem::replace(&mut self.after_return, is_return) && !is_return && length == 0 {
                 continue;
             }
+
             let line = line.strip_prefix("\u{feff}".as_bytes()).unwrap_or(line);
             if let Some(value) = line.strip_prefix(b"data:") {
-                self.data.iter_mut().for_each(|data| data.push(b'\n'));
+                if let Some(data) = &mut self.data {
+                    data.push(b'\n');
+                }
                 let data = self.data.get_or_insert_default();
                 data.extend_from_slice(value.strip_prefix(b" ").unwrap_or(value));
                 if data.len() > self.limit {
@@ -116,6 +120,7 @@ impl Reader {
                 return Ok(Some(Event { kind: Kind::Error, data: error.to_vec(), is_line: true }));
             }
         }
+
         if self.input.len() - self.start > self.limit { Err(TooLarge) } else { Ok(None) }
     }
 }

@@ -251,8 +251,11 @@ pub(crate) fn rows(all: &[Measurement], params: &Params, proposal: &Params) -> V
         Measurement::Distance(distance) => embeddings::judge(*distance, params).err(),
         Measurement::Failed(reason) => Some(reason.clone()),
     };
-    let mut pools = [Pool::default(); 2];
-    let row = |answer: &Measurement| {
+
+    let mut current_pool = Pool::default();
+    let mut proposed_pool = Pool::default();
+    let mut rows = Vec::new();
+    for answer in all {
         let (kind, worst, window) = match answer {
             Measurement::Text(text) => (
                 if text.is_greedy() { "greedy" } else { "sampled" },
@@ -262,24 +265,17 @@ pub(crate) fn rows(all: &[Measurement], params: &Params, proposal: &Params) -> V
             Measurement::Distance(distance) => ("embedding", *distance, 0.0),
             Measurement::Failed(_) => ("failed", 0.0, 0.0),
         };
-        let rejected_by_proposal = judge(answer, &mut pools[1], proposal).is_some();
+        let rejected_by_proposal = judge(answer, &mut proposed_pool, proposal).is_some();
         let (text, gaps) = match answer {
             Measurement::Text(evidence) => {
                 (evidence.text.clone(), evidence.positions.iter().map(|at| at.gap).collect())
             }
             _ => Default::default(),
         };
-        Row {
-            kind,
-            worst,
-            window,
-            text,
-            gaps,
-            rejected: judge(answer, &mut pools[0], params),
-            rejected_by_proposal,
-        }
-    };
-    all.iter().map(row).collect()
+        let rejected = judge(answer, &mut current_pool, params);
+        rows.push(Row { kind, worst, window, text, gaps, rejected, rejected_by_proposal });
+    }
+    rows
 }
 
 /// Returns the proposed `[task.params]`: the thresholds, and the pins of the reference's model.
@@ -294,9 +290,11 @@ async fn table(plan: &Plan, reference: &Reference, proposal: &Params) -> Map<Str
         chat_template_sha256: template.map(pins::sha256),
         ..proposal.clone()
     });
-    let thresholds: &[&str] = match plan.embeddings {
-        true => &["max_distance"],
-        false => &["max_tokens", "min_p", "token_gap", "window_gap", "sampled_gap", "pooled_gap"],
+
+    let thresholds: &[&str] = if plan.embeddings {
+        &["max_distance"]
+    } else {
+        &["max_tokens", "min_p", "token_gap", "window_gap", "sampled_gap", "pooled_gap"]
     };
     let keys = ["model", "context_length", "parameters", "weights_sha256", "chat_template_sha256"]
         .iter()

@@ -51,19 +51,25 @@ pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind,
     if request.texts().any(|(text, _)| has_special_text(text)) {
         return None;
     }
+
     let lengths = || request.texts().map(|(text, _)| text.len());
     let mut kind = if lengths().sum::<usize>() > SHORT_BYTES { Kind::Long } else { Kind::Short };
     let mut most = Duty::Accept;
     let (bytes, more, least_context) = if request.route == Route::Embeddings {
         let body = serde_json::to_value(&request.body).ok()?;
-        (request.count() <= TEXTS_MAX && body["dimensions"].is_null()).then_some(())?;
+        if request.count() > TEXTS_MAX || !body["dimensions"].is_null() {
+            return None;
+        }
         (lengths().max()?, MESSAGE_TOKENS, EMBEDDINGS_CONTEXT)
     } else {
         let body = request.chat_body()?;
-        body.as_object()?.iter().all(|(name, value)| is_common(name, value)).then_some(())?;
+        if !body.as_object()?.iter().all(|(name, value)| is_common(name, value)) {
+            return None;
+        }
         if THINKING.iter().any(|name| !body[name].is_null()) {
             most = Duty::None;
         }
+
         let messages = body["messages"].as_array()?;
         let mut bytes = lengths().sum();
         if !body["tools"].is_null()
@@ -77,11 +83,15 @@ pub(super) fn classify(request: &Request, context: Option<u64>) -> Option<(Kind,
                 most = Duty::None;
             }
         }
+
         let answer = usize::try_from(body["max_tokens"].as_u64().unwrap_or(1)).ok()?;
         let more = answer.saturating_add(TEMPLATE_TOKENS + MESSAGE_TOKENS * messages.len());
-        has_strict_role_order(messages).then_some(())?;
+        if !has_strict_role_order(messages) {
+            return None;
+        }
         (bytes, more, CHAT_CONTEXT)
     };
+
     let context = context.and_then(|tokens| usize::try_from(tokens).ok());
     let duty = if bytes.saturating_add(more) <= context.unwrap_or(least_context) {
         Duty::Accept

@@ -187,6 +187,7 @@ impl Sampler {
         if query.urgent {
             state.urgent_until = Some(now + KEEP_TIME / 10);
         }
+
         let mut calls = Vec::new();
         let mut sent = Vec::new();
         for kept in state.kept.iter().filter(|kept| query.after.is_some_and(|at| kept.number > at))
@@ -199,15 +200,14 @@ impl Sampler {
             if content.is_some() {
                 sent.push(kept.uid);
             }
-            let miner = miner.clone();
-            let track_version = track_version.clone();
+
             calls.push(Call {
-                miner,
+                miner: miner.clone(),
                 user: *user,
                 kind: *kind,
                 outcome: *outcome,
                 content,
-                track_version,
+                track_version: track_version.clone(),
             });
         }
         Sample { gateway: gateway.to_string(), last: state.last, calls }

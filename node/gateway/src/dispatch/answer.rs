@@ -186,11 +186,12 @@ impl Answer {
             }
             _ => return Err(Failure::Protocol),
         }
-        self.first_output.get_or_insert_with(|| {
+
+        if self.first_output.is_none() {
             lease.answered();
-            Instant::now()
-        });
-        self.held.grow_to(self.output.bytes()).then_some(deltas).ok_or(Failure::Overloaded)
+            self.first_output = Some(Instant::now());
+        }
+        if self.held.grow_to(self.output.bytes()) { Ok(deltas) } else { Err(Failure::Overloaded) }
     }
 
     fn verify(&self, lease: &Lease, receipt: &str) -> Result<Signed, Failure> {

@@ -201,10 +201,12 @@ impl Dispatcher {
             named.is_none_or(|key| key == miner.hotkey)
         });
         search.features = request.optional_features();
+
         let has_cache = || criteria.prefix.is_some_and(|prefix| self.router.has_prefix(prefix));
-        let mut drawn = (named.is_none() && self.sampler.draws(user, body.len(), has_cache))
-            .then(|| self.assign(&mut search, &subnet, (request, body), user))
-            .flatten();
+        let is_drawn = named.is_none() && self.sampler.draws(user, body.len(), has_cache);
+        let mut drawn =
+            if is_drawn { self.assign(&mut search, &subnet, (request, body), user) } else { None };
+
         // `failed` is a sampled attempt that failed, to be recorded if another miner succeeds.
         // `is_at_fault` is set if the named miner failed for a reason other than this gateway's
         // load.
@@ -236,22 +238,26 @@ impl Dispatcher {
                 }
                 Err(failure) => failure,
             };
+
             is_at_fault |= named.is_some() && !lease.is_excused(failure);
             let is_low_incentive = sampled.as_ref().is_some_and(|sampled| sampled.is_low_incentive);
             if let Some(sampled) = sampled {
                 failed = sampled.outcome_of(&lease, failure).map(|outcome| (sampled, outcome));
             }
+
             let may_retry = failure == Failure::Busy && lease.miner.incentive > 0;
-            match is_low_incentive && !may_retry {
+            if is_low_incentive && !may_retry {
                 // Normal routing would skip this miner, so its failure must not count towards
                 // giving up.
-                true => lease.failed(failure),
-                false => search.failed(lease, failure),
+                lease.failed(failure);
+            } else {
+                search.failed(lease, failure);
             }
             if failure == Failure::Overloaded || Instant::now() >= deadline {
                 break CallError::Miner(failure);
             }
         };
+
         match error {
             CallError::Miner(_) if named.is_some() && !is_at_fault => {
                 Err(CallError::Miner(Failure::Overloaded))
@@ -273,7 +279,9 @@ impl Dispatcher {
         let mut sampled =
             self.sampler.assign(subnet, (request, body.len(), hasher.finish()), user)?;
         sampled.track_version = self.track().and_then(|track| track.version.clone());
-        self.node.miners_admit(request).then_some(())?;
+        if !self.node.miners_admit(request) {
+            return None;
+        }
         Some((search.assign(sampled.miner, !sampled.is_low_incentive)?, Box::new(sampled)))
     }
 

@@ -199,10 +199,11 @@ impl Search {
     /// Records a success, and penalises the miners that failed this call, since the request was
     /// servable.
     pub fn succeeded(&self) {
-        self.failures
-            .iter()
-            .filter(|(miner, _)| !self.unsupported.contains(miner))
-            .for_each(|(miner, _)| self.router.penalize(miner));
+        for (miner, _) in
+            self.failures.iter().filter(|(miner, _)| !self.unsupported.contains(miner))
+        {
+            self.router.penalize(miner);
+        }
     }
 
     /// Returns the failure that is most informative for the client.

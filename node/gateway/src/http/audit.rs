@@ -24,6 +24,7 @@ impl Gateway {
                 message,
             ));
         }
+
         let (parts, body) = request.into_parts();
         let token = parts.headers.get(header::AUTHORIZATION);
         let token = token.and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
@@ -39,15 +40,14 @@ impl Gateway {
                 message,
             ));
         }
+
         let mut held = self.0.dispatcher.budget.hold();
         let body = super::body::read(&parts.headers, body, QUERY_BYTES, &mut held).await?;
         let query = serde_json::from_slice(&body).map_err(|_| {
-            ApiError::new(
-                StatusCode::BAD_REQUEST,
-                "invalid_request",
-                "the body is not an audit query",
-            )
+            let message = "the body is not an audit query";
+            ApiError::new(StatusCode::BAD_REQUEST, "invalid_request", message)
         })?;
+
         let sample = self.0.dispatcher.sample(&query);
         Ok(json_response(serde_json::to_vec(&sample).expect("a sample is plain data")))
     }

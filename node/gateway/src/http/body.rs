@@ -34,6 +34,7 @@ pub(super) async fn read(
             message,
         ));
     }
+
     let too_large = || {
         let message = format!(
             "the body is over this subnet's limit of {limit} bytes (max_input_bytes in its manifest)"
@@ -45,6 +46,7 @@ pub(super) async fn read(
     if announced.is_some_and(|bytes| bytes > limit) {
         return Err(too_large());
     }
+
     let late = |_| {
         let message = "the body did not arrive in time";
         ApiError::new(StatusCode::REQUEST_TIMEOUT, "request_timeout", message)
@@ -58,6 +60,7 @@ pub(super) async fn read(
         let next = timeout_at(deadline.min(Instant::now() + PAUSE_MAX), stream.next());
         let Some(chunk) = next.await.map_err(late)? else { return Ok(bytes) };
         let chunk = chunk.map_err(broken)?;
+
         let seen = bytes.len() + chunk.len();
         if seen > limit {
             return Err(too_large());

@@ -47,7 +47,9 @@ impl RequestGuard {
 
     fn completed(&mut self, usage: Usage) {
         self.result = "ok";
-        self.grant.iter_mut().for_each(|grant| grant.usage = usage);
+        if let Some(grant) = &mut self.grant {
+            grant.usage = usage;
+        }
         counter!(TOKENS, "kind" => "prompt").increment(usage.prompt_tokens.into());
         counter!(TOKENS, "kind" => "completion").increment(usage.completion_tokens.into());
     }
@@ -87,43 +89,45 @@ impl Gateway {
         let mut held = dispatcher.budget.hold();
         let mut body =
             super::body::read(&parts.headers, body, subnet.input_limit, &mut held).await?;
+
         let began = Instant::now();
         let is_messages = parts.uri.path() == anthropic::PATH;
         let translated = is_messages.then(|| messages::translate(&mut body, &subnet, &mut held));
         let left_out = translated.transpose()?;
         let mut request = Request::parse(route, &body)?;
-        let missing = || {
+
+        let model = request.model.as_deref().ok_or_else(|| {
             ApiError::new(StatusCode::BAD_REQUEST, "invalid_request", "`model` is required")
                 .at("model")
-        };
-        let model = request.model.as_deref().ok_or_else(missing)?;
+        })?;
         let dispatcher = models::select(dispatcher, model, Some(route))?;
         let subnet = dispatcher.subnet();
+
         if let Some(refusal) = dispatcher.refusal() {
             return Err(ApiError::new(StatusCode::FORBIDDEN, "gateway_not_authorised", refusal));
         }
         if named.is_some_and(|named| subnet.miners.iter().all(|miner| miner.hotkey != named)) {
-            return Err(ApiError::new(
-                StatusCode::NOT_FOUND,
-                "unknown_miner",
-                "that miner is not registered",
-            ));
+            let message = "that miner is not registered";
+            return Err(ApiError::new(StatusCode::NOT_FOUND, "unknown_miner", message));
         }
         if subnet.miners.is_empty() && dispatcher.track_name().is_some() {
             let message = format!("no miner serves the model {:?}", subnet.model);
             return Err(ApiError::new(StatusCode::SERVICE_UNAVAILABLE, "no_miner", message));
         }
+
         let meta = Meta {
             id: id.to_owned(),
             model: subnet.model.clone(),
             created: ganglion_base::units::now_ms() / 1_000,
         };
-        let renderer = match is_messages {
-            true => Renderer::Messages(Messages::new(meta)),
-            false => Renderer::new(&mut request, meta),
+        let renderer = if is_messages {
+            Renderer::Messages(Messages::new(meta))
+        } else {
+            Renderer::new(&mut request, meta)
         };
         let ignored = left_out.as_ref().unwrap_or(request.ignored()).header();
         let stream = request.stream;
+
         let status_wait = STATUS_WAIT_MIN.max(dispatcher.queue_time() + STATUS_MARGIN);
         let mut pending = async move {
             let _held = held;
@@ -133,6 +137,7 @@ impl Gateway {
             Ok::<_, ApiError>(answer)
         }
         .boxed();
+
         // A probe always waits for the outcome, because the validator reads it from the HTTP
         // status.
         let progress = if stream && named.is_none() {
@@ -191,6 +196,7 @@ impl StartedCall {
                 },
             }
         };
+
         match answer.next().await {
             Ok(deltas) if deltas.is_empty() => {
                 self.renderer.end(answer, out);

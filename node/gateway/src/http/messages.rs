@@ -119,6 +119,7 @@ impl Gateway {
             (_, Some(_)) => ("models", None),
             _ => return Err(Self::unknown_url(&path)),
         };
+
         let mut guard = RequestGuard::new(name);
         let value = match (self.admit(&request, route, &client, &mut guard), path.as_str()) {
             (Err(error), _) => Err(error),
@@ -130,13 +131,13 @@ impl Gateway {
             }
             (Ok(_), COUNT_PATH) => self.count_tokens(request).await,
             (Ok(_), _) => {
-                let found = models::get(&self.0.dispatcher, model_name(&path).flatten());
-                found.map(|mut value| {
+                models::get(&self.0.dispatcher, model_name(&path).flatten()).map(|mut value| {
                     describe(&mut value);
                     value
                 })
             }
         };
+
         guard.result = value.as_ref().map_or_else(ApiError::result, |_| "ok");
         Ok(json_response(value?.to_string()))
     }

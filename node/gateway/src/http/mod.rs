@@ -235,6 +235,7 @@ impl Gateway {
                 message,
             ));
         }
+
         let headers = request.headers();
         let secret = key::secret(headers);
         let named =
@@ -243,11 +244,14 @@ impl Gateway {
             let is_proxied = key::is_proxied(headers);
             guard.grant = self.0.keys.admit(secret, client.is_local && !is_proxied)?;
         }
+
         match (route, request.method()) {
             (Some(_), &Method::POST) | (None, &(Method::GET | Method::HEAD)) => {}
             (Some(_), _) => return Err(ApiError::wrong_method("POST")),
             (None, _) => return Err(ApiError::wrong_method("GET, HEAD")),
         }
+
+        // The slot is taken last, so that a refused request never occupies one.
         let slot =
             Arc::clone(&self.0.calls).try_acquire_owned().map_err(|_| ApiError::overloaded())?;
         guard.slot = Some((slot, GaugeGuard::new(ACTIVE)));

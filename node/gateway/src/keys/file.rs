@@ -176,20 +176,22 @@ pub fn create(
     if !(1..=64).contains(&name.len()) || !name.chars().all(is_plain) {
         return Err(KeyFileError::Name);
     }
+
     let mut random = [0; 24];
     getrandom::fill(&mut random).map_err(|error| KeyFileError::System(error.to_string()))?;
     let secret = format!("gk-{}", hex::encode(random));
+
     change(dir, |keys| {
         if keys.iter().any(|key| key.name == name && !key.revoked) {
             return Err(KeyFileError::Exists(name.to_owned()));
         }
         if keys.len() >= KEYS_MAX {
-            let oldest = keys.iter().position(|key| key.revoked);
-            keys.remove(
-                oldest
-                    .ok_or_else(|| KeyFileError::System(format!("there are {KEYS_MAX} already")))?,
-            );
+            let Some(oldest) = keys.iter().position(|key| key.revoked) else {
+                return Err(KeyFileError::System(format!("there are {KEYS_MAX} already")));
+            };
+            keys.remove(oldest);
         }
+
         let hash = super::hash(&secret);
         let created_ms = ganglion_base::units::now_ms();
         keys.push(ApiKey {

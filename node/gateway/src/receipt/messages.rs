@@ -73,7 +73,10 @@ fn apply(message: &mut Value, inputs: &mut Inputs, mut event: Value) -> Option<(
         }
         ("content_block_start", Some(members)) => {
             let blocks = members.get_mut("content")?.as_array_mut()?;
-            (event["index"] == blocks.len()).then(|| blocks.push(event["content_block"].take()))?;
+            if event["index"] != blocks.len() {
+                return None;
+            }
+            blocks.push(event["content_block"].take());
         }
         ("content_block_delta", Some(members)) => {
             let index = usize::try_from(event["index"].as_u64()?).ok()?;

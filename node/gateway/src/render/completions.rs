@@ -93,9 +93,14 @@ fn tool_call_piece(call: &ToolCall, sent: &mut Sent) -> Value {
         json!({"function": {"arguments": call.arguments}})
     };
     sent.tool_calls = sent.tool_calls.max(call.index + 1);
+
     piece["index"] = call.index.into();
-    non_empty(&call.id).into_iter().for_each(|id| piece["id"] = id.into());
-    non_empty(&call.name).into_iter().for_each(|name| piece["function"]["name"] = name.into());
+    if let Some(id) = non_empty(&call.id) {
+        piece["id"] = id.into();
+    }
+    if let Some(name) = non_empty(&call.name) {
+        piece["function"]["name"] = name.into();
+    }
     piece
 }
 
@@ -134,6 +139,7 @@ impl Completions {
             });
             return json!({"content": content.collect::<Value>(), "refusal": null});
         }
+
         let offset = &mut self.sent[index].offset;
         let mut advance =
             |token: &Logprob| std::mem::replace(offset, *offset + token.token.chars().count());

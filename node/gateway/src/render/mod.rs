@@ -106,13 +106,15 @@ fn embeddings(answer: &Answer, model: &str, base64: bool) -> Vec<u8> {
         out.extend(
             format!(r#"{comma}{{"object":"embedding","index":{index},"embedding":"#).bytes(),
         );
-        let written = match base64 {
-            true => serde_json::to_writer(&mut out, vector),
-            false => serde_json::to_writer(&mut out, vector.values()),
+        let written = if base64 {
+            serde_json::to_writer(&mut out, vector)
+        } else {
+            serde_json::to_writer(&mut out, vector.values())
         };
         written.expect("a vector is plain data");
         out.push(b'}');
     }
+
     let tokens = answer.output.usage.prompt_tokens;
     let usage = json!({"prompt_tokens": tokens, "total_tokens": tokens});
     let model = Value::from(model);

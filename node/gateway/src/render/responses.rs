@@ -228,6 +228,7 @@ impl Responses {
         if choice.tool_calls.is_empty() {
             self.open(Item::Message, None, out);
         }
+
         for (index, item) in self.items.clone().into_iter().enumerate() {
             let text = text(item, choice);
             if let Item::Call(call) = item {
@@ -240,22 +241,17 @@ impl Responses {
                     "response.reasoning_text.done"
                 };
                 self.item_event(index, name, json!({"text": text}), out);
-                self.item_event(
-                    index,
-                    "response.content_part.done",
-                    json!({"part": part(item, text)}),
-                    out,
-                );
+                let done = json!({"part": part(item, text)});
+                self.item_event(index, "response.content_part.done", done, out);
             }
+
             let done =
                 json!({"output_index": index, "item": self.finished(item, choice, status(choice))});
             self.event("response.output_item.done", done, out);
         }
-        self.event(
-            &format!("response.{}", status(choice)),
-            json!({"response": self.complete(answer)}),
-            out,
-        );
+
+        let name = format!("response.{}", status(choice));
+        self.event(&name, json!({"response": self.complete(answer)}), out);
     }
 
     pub(super) fn fail(&mut self, answer: Option<&Answer>, error: &ApiError, out: &mut Vec<u8>) {

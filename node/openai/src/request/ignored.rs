@@ -88,11 +88,13 @@ impl Ignored {
             Route::Responses => &[ENVELOPE, SAMPLING, CONVERSATION, RESPONSES],
             Route::Embeddings => return self.add_unknown("", request, &[EMBEDDINGS]),
         };
+
         self.add_unknown("", request, known);
         self.add_unknown("stream_options", &request["stream_options"], &[&["include_usage"]]);
         if route == Route::Completions {
             return;
         }
+
         self.add_unknown("reasoning", &request["reasoning"], &[&["effort", "enabled"]]);
         self.add_unknown("thinking", &request["thinking"], &[&["type"]]);
         let functions = items(&request["tools"]).filter(|tool| tool["type"] == "function");
@@ -104,6 +106,7 @@ impl Ignored {
             }
             return;
         }
+
         let format = &request["response_format"];
         self.add_unknown("response_format", format, &[&["type", "json_schema"]]);
         for tool in functions {

@@ -17,12 +17,12 @@ fn words(text: &str) -> impl Iterator<Item = &str> {
 /// Returns a lower bound on a text's tokens. Very long words count as several, because generative
 /// models have no unknown-word token.
 fn tokens(text: &str) -> usize {
-    let letters = |word: &str| -> usize {
-        word.chars().filter(|c| c.is_alphanumeric()).map(char::len_utf8).sum()
-    };
-    let of = |word: &str| match word.len() < 2 * TOKEN_BYTES_MAX {
-        true => 1,
-        false => (letters(word) / TOKEN_BYTES_MAX).max(1),
+    let of = |word: &str| {
+        if word.len() < 2 * TOKEN_BYTES_MAX {
+            return 1;
+        }
+        let letters: usize = word.chars().filter(|c| c.is_alphanumeric()).map(char::len_utf8).sum();
+        (letters / TOKEN_BYTES_MAX).max(1)
     };
     words(text).map(of).sum()
 }

@@ -140,10 +140,12 @@ impl Request {
         if !value.is_object() {
             return Err(Invalid::whole("the body must be a JSON object"));
         }
+
         let envelope: Envelope = parse_typed(json)?;
         let format = envelope.encoding_format.as_deref();
         let is_known = matches!(format, None | Some("float" | "base64"));
         require(is_known, "encoding_format", "must be float or base64")?;
+
         let mut echo = serde_json::Map::new();
         let mut body = match route {
             Route::Chat => Body::Generation(generation::chat(json, &value)?),
@@ -155,6 +157,7 @@ impl Request {
             Body::Generation(generation) => generation.ignored.scan(route, &value),
             Body::Embed(embed) => embed.ignored.scan(route, &value),
         }
+
         Ok(Self {
             route,
             stream: envelope.stream == Some(true) && route != Route::Embeddings,

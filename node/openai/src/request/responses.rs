@@ -66,20 +66,23 @@ impl<K> Flat<K> {
 /// Flattens namespaces, which chat lacks. A nested function keeps its own name, and is left out if
 /// that name is taken.
 fn flatten(declared: Vec<Flat<String>>) -> Vec<Tool> {
-    let tool = |(kind, function): (String, _)| Tool {
-        function: (kind == FUNCTION).then_some(function),
-        kind,
-    };
     let (groups, plain): (Vec<_>, Vec<_>) =
         declared.into_iter().partition(|tool| tool.kind == NAMESPACE);
     let mut taken: std::collections::HashSet<_> =
         plain.iter().map(|tool| tool.name.clone()).collect();
+
     let members = groups.into_iter().flat_map(|group| group.tools.unwrap_or_default());
-    let members = members.map(|member| match taken.insert(member.name.clone()) {
-        true => member,
-        false => Flat { kind: format!("{NAMESPACE}.{}", member.name), ..member },
+    let members = members.map(|member| {
+        if taken.insert(member.name.clone()) {
+            member
+        } else {
+            Flat { kind: format!("{NAMESPACE}.{}", member.name), ..member }
+        }
     });
-    plain.into_iter().chain(members).map(Flat::split).map(tool).collect()
+
+    let all = plain.into_iter().chain(members).map(Flat::split);
+    all.map(|(kind, function)| Tool { function: (kind == FUNCTION).then_some(function), kind })
+        .collect()
 }
 
 /// Returns the equivalent chat request, and fills `echo` with the fields that the response repeats.
@@ -96,10 +99,11 @@ pub(super) fn translate(
         "include",
         "cannot have logprobs on this route; use /v1/chat/completions",
     )?;
+
     let request: ResponsesRequest = parse_typed(json)?;
-    let is_limit = |tokens| tokens > 0 || tokens == NO_LIMIT;
-    let is_valid = request.max_output_tokens.is_none_or(is_limit);
+    let is_valid = request.max_output_tokens.is_none_or(|tokens| tokens > 0 || tokens == NO_LIMIT);
     require(is_valid, "max_output_tokens", "must be at least 1")?;
+
     let mut chat = Box::<Generation>::default();
     let text = |role, text| Message::new(role, Some(Content::Text(text)));
     let mut messages =
@@ -110,6 +114,7 @@ pub(super) fn translate(
         Value::Array(input) => super::items::translate(input, &mut messages, &mut chat.ignored)?,
         _ => return Err(Invalid::at("input", "must be a string or a list")),
     }
+
     let format = request.text.and_then(|text| text.format).map(Flat::split);
     chat.messages = Some(messages);
     chat.temperature = request.temperature;
@@ -125,6 +130,7 @@ pub(super) fn translate(
         kind,
         json_schema: (kind == FormatKind::JsonSchema).then_some(declared),
     });
+
     chat.read_thinking(value);
     chat.check_messages("input")?;
     chat.check()?;
@@ -177,6 +183,7 @@ fn echoed(request: &Value, chat: &Generation) -> Map<String, Value> {
     {
         choice.entry("mode").or_insert("auto".into());
     }
+
     let mut text = request["text"].as_object().cloned().unwrap_or_default();
     text.retain(|_, value| !value.is_null());
     let format = text.entry("format").or_insert_with(|| json!({"type": "text"}));
@@ -184,6 +191,7 @@ fn echoed(request: &Value, chat: &Generation) -> Map<String, Value> {
         let defaults = [("name", "".into()), ("description", "".into()), ("strict", false.into())];
         with_defaults(format, defaults).into_iter().for_each(|(key, value)| format[key] = value);
     }
+
     let tools = chat.tools.iter().flatten().filter_map(|tool| echoed_tool(request, tool.name()));
     let computed = [
         ("text", text.into()),

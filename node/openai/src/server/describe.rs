@@ -130,13 +130,15 @@ fn quoted(name: &str) -> String {
 }
 
 fn query_value(text: &str) -> String {
-    text.bytes().fold(String::new(), |mut encoded, byte| {
-        let _ = match byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
-            true => encoded.write_char(byte.into()),
-            false => write!(encoded, "%{byte:02X}"),
-        };
-        encoded
-    })
+    let mut encoded = String::new();
+    for byte in text.bytes() {
+        if byte.is_ascii_alphanumeric() || b"-._~".contains(&byte) {
+            encoded.push(byte.into());
+        } else {
+            let _ = write!(encoded, "%{byte:02X}");
+        }
+    }
+    encoded
 }
 
 #[cfg(test)]

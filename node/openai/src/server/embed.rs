@@ -108,18 +108,21 @@ impl Batches {
     async fn native(&self, limit: usize) -> Result<Option<Embedded>, ServerError> {
         let texts: Vec<_> = self.request.texts().map(|(text, _)| text).collect();
         let is_ollama = self.software == Software::Ollama;
-        let (path, mut body) = match is_ollama {
-            true => ("/api/embed", json!({"model": self.model, "input": texts})),
-            false => ("/embed", json!({"inputs": texts})),
+        let (path, mut body) = if is_ollama {
+            ("/api/embed", json!({"model": self.model, "input": texts}))
+        } else {
+            ("/embed", json!({"inputs": texts}))
         };
         body["truncate"] = false.into();
         body["dimensions"] = self.request.dimensions().into();
+
         let body = Some(body.to_string().into_bytes());
         let (head, body) = match self.server.send(&self.server.at_root(path), body).await {
             Err(error) if error.kind == ServerErrorKind::NotFound => return Ok(None),
             response => response?.into_parts(),
         };
         let body = read(body, limit).await?;
+
         if is_ollama {
             return Ok(serde_json::from_slice(&body).ok());
         }

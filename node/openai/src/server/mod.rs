@@ -100,6 +100,7 @@ impl Server {
     /// certificates.
     pub fn new(url: &str, key: Option<&str>) -> Result<Self, String> {
         let uri = check_url(url).map_err(|rule| format!("the URL {rule}"))?;
+
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let tls = rustls::ClientConfig::builder_with_provider(provider);
         let tls = tls.with_safe_default_protocol_versions().map_err(|error| error.to_string())?;
@@ -107,6 +108,7 @@ impl Server {
             Some("https") => tls.with_native_roots().map_err(|error| error.to_string())?,
             _ => tls.with_root_certificates(rustls::RootCertStore::empty()),
         };
+
         let mut tcp = HttpConnector::new();
         tcp.enforce_http(false);
         tcp.set_nodelay(true);
@@ -117,10 +119,13 @@ impl Server {
             .pool_idle_timeout(IDLE_TIMEOUT)
             .http1_max_buf_size(32 << 10)
             .build(connector.https_or_http().enable_http1().wrap_connector(tcp));
+
+        // Accept the URL of a route in place of the base URL.
         let routes = ["/chat/completions", "/completions", "/embeddings"];
         let base = url.trim_end_matches('/');
         let base = routes.iter().find_map(|route| base.strip_suffix(route)).unwrap_or(base);
         let base = if uri.path() == "/" { format!("{base}/v1") } else { base.to_owned() };
+
         let json = HeaderValue::from_static("application/json");
         let headers = Arc::new(HeaderMap::from_iter([(CONTENT_TYPE, json)]));
         let server =
@@ -161,24 +166,29 @@ impl Server {
         url: &str,
         body: Option<Vec<u8>>,
     ) -> Result<Response<Incoming>, ServerError> {
-        let failed = |error: &dyn std::error::Error| {
-            ServerError::of_transport(ServerErrorKind::Failed, error)
-        };
         let method = if body.is_some() { Method::POST } else { Method::GET };
         let mut request = hyper::Request::new(Full::from(body.unwrap_or_default()));
-        *request.uri_mut() = url.parse().map_err(|error| failed(&error))?;
+        *request.uri_mut() = url
+            .parse()
+            .map_err(|error| ServerError::of_transport(ServerErrorKind::Failed, &error))?;
         *request.method_mut() = method;
         *request.headers_mut() = HeaderMap::clone(&self.headers);
+
         let response = match self.client.request(request.clone()).await {
             // Retry once, because the server may have closed a pooled connection just as the
             // request was sent.
             Err(error) if !error.is_connect() => self.client.request(request).await,
             response => response,
         };
-        let response = response.map_err(|error| match error.is_connect() {
-            true => ServerError::of_transport(ServerErrorKind::Unreachable, &error),
-            false => ServerError::of_transport(ServerErrorKind::Disconnected, &error),
+        let response = response.map_err(|error| {
+            let kind = if error.is_connect() {
+                ServerErrorKind::Unreachable
+            } else {
+                ServerErrorKind::Disconnected
+            };
+            ServerError::of_transport(kind, &error)
         })?;
+
         let status = response.status();
         if status.is_success() {
             return Ok(response);

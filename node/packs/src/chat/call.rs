@@ -106,6 +106,7 @@ pub(crate) async fn judge(
     if request.to_input().len() > REQUEST_BYTES_MAX {
         return Err("the request is too long to verify".into());
     }
+
     let body = request.chat_body().ok_or("legacy completions are not verified")?;
     let choice = answer.choices().get(random_below(answer.choices().len()));
     let choice = choice.ok_or("the answer has no choice")?;
@@ -114,13 +115,15 @@ pub(crate) async fn judge(
     }
     let (params, is_pooled) =
         thresholds(&body, params).ok_or("the request allows nearly any token")?;
+
     let evidence = judge::examine(reference, (&request, choice, cut), &params, true).await;
     let evidence = evidence.map_err(|error| format!("the reference cannot verify it: {error}"))?;
     if evidence.positions.is_empty() {
         return Err("the answer has no token that can be verified".into());
     }
-    Ok(match is_pooled {
-        true => evidence.judge(&mut Pool::default(), &params),
-        false => evidence.judge_alone(&params),
+    Ok(if is_pooled {
+        evidence.judge(&mut Pool::default(), &params)
+    } else {
+        evidence.judge_alone(&params)
     })
 }

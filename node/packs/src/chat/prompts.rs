@@ -206,6 +206,7 @@ pub(crate) fn probe(draw: &mut Draw, params: &Params) -> (Value, Option<usize>) 
         _ => Vec::new(),
     };
     messages.push(user(&varied_question(draw)));
+
     let mut request = json!({"messages": messages});
     if let Some(tenths) =
         draw.pick(&[None, None, None, Some(10), Some(9), Some(7), Some(8), Some(0), Some(0)])
@@ -215,6 +216,7 @@ pub(crate) fn probe(draw: &mut Draw, params: &Params) -> (Value, Option<usize>) 
     if draw.below(8) == 0 {
         request["top_p"] = draw.pick(&[0.9, 0.95, 1.0]).into();
     }
+
     let tokens = params.max_tokens + draw.below(params.max_tokens / 2);
     let key = draw.pick(&["max_tokens", "max_completion_tokens"]);
     let fits_long_answer = params.context_length.is_none_or(|all| all > u64::from(tokens) * 8);

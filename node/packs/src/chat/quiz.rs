@@ -8,10 +8,11 @@ use crate::served::draw::Draw;
 
 /// Draws a question and its secret, which lists the right candidate and the wrong ones.
 pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
-    let numbers: Vec<u32> = (100..1_000).collect();
+    let pool: Vec<u32> = (100..1_000).collect();
     let numbers = |draw: &mut Draw, count| {
-        draw.pick_distinct(&numbers, count).iter().map(u32::to_string).collect::<Vec<_>>()
+        draw.pick_distinct(&pool, count).iter().map(u32::to_string).collect::<Vec<_>>()
     };
+
     let (question, mut candidates, right) = match draw.below(4) {
         0 => {
             let names = draw.pick_distinct(&NAMES, 5);
@@ -19,15 +20,8 @@ pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
             let asked = draw.below(5) as usize;
             let facts =
                 names.iter().zip(&codes).map(|(name, code)| format!("{name} has code {code}."));
-            (
-                format!(
-                    "{} What is the code of {}?",
-                    facts.collect::<Vec<_>>().join(" "),
-                    names[asked]
-                ),
-                codes,
-                asked,
-            )
+            let facts = facts.collect::<Vec<_>>().join(" ");
+            (format!("{facts} What is the code of {}?", names[asked]), codes, asked)
         }
         1 => {
             let names = draw.pick_distinct(&NAMES, 4);
@@ -35,8 +29,8 @@ pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
             let asked = draw.below(4) as usize;
             let facts =
                 names.iter().zip(&cities).map(|(name, city)| format!("{name} lives in {city}."));
-            let question =
-                format!("{} Who lives in {}?", facts.collect::<Vec<_>>().join(" "), cities[asked]);
+            let facts = facts.collect::<Vec<_>>().join(" ");
+            let question = format!("{facts} Who lives in {}?", cities[asked]);
             (question, names.into_iter().map(String::from).collect(), asked)
         }
         2 => {
@@ -47,13 +41,12 @@ pub(crate) fn task(draw: &mut Draw) -> (Value, Value) {
         _ => {
             let numbers = numbers(draw, 5);
             let largest = (0..5).max_by_key(|at| &numbers[*at]).unwrap_or(0);
-            (
-                format!("Which is the largest of these numbers: {}?", numbers.join(", ")),
-                numbers,
-                largest,
-            )
+            let question =
+                format!("Which is the largest of these numbers: {}?", numbers.join(", "));
+            (question, numbers, largest)
         }
     };
+
     let system = json!({"role": "system", "content": "Answer in one short sentence."});
     let input = json!({"messages": [system, user(&question)], "temperature": 0, "max_tokens": 24});
     (input, json!({"right": candidates.remove(right), "wrong": candidates}))

@@ -158,17 +158,19 @@ impl Reference {
 
     /// Applies the chat template, with the generation prompt.
     pub(super) async fn render(&self, request: Members) -> Result<Prompt, ServerError> {
-        match self.is_llama() {
-            true => llama::render(self, request).await,
-            false => vllm::render(self, request).await,
+        if self.is_llama() {
+            llama::render(self, request).await
+        } else {
+            vllm::render(self, request).await
         }
     }
 
     /// Tokenises a complete prompt, such as the edited text of a [`Prompt`].
     pub(super) async fn encode(&self, prompt: &str) -> Result<Vec<u32>, ServerError> {
-        match self.is_llama() {
-            true => llama::ids(self, prompt, true).await,
-            false => vllm::ids(self, prompt).await,
+        if self.is_llama() {
+            llama::ids(self, prompt, true).await
+        } else {
+            vllm::ids(self, prompt).await
         }
     }
 
@@ -198,18 +200,20 @@ impl Reference {
 
     /// Loads `context` into the server's prompt cache, which already has its first `seen` tokens.
     pub(super) async fn prefill(&self, context: &[u32], seen: usize) -> Result<(), ServerError> {
-        match self.is_llama() {
-            true => llama::prefill(self, context, seen, self.format().await?.end).await,
-            false => Ok(()),
+        if !self.is_llama() {
+            return Ok(());
         }
+        llama::prefill(self, context, seen, self.format().await?.end).await
     }
 
     /// Returns whether a token is a control token rather than text for the user.
     pub(super) fn is_control(&self, token: &Candidate) -> bool {
-        token.bytes.as_deref().is_some_and(|bytes| match self.is_llama() {
-            true => bytes.is_empty(),
-            false => bytes.starts_with(b"<|") && bytes.ends_with(b">"),
-        })
+        let Some(bytes) = token.bytes.as_deref() else { return false };
+        if self.is_llama() {
+            bytes.is_empty()
+        } else {
+            bytes.starts_with(b"<|") && bytes.ends_with(b">")
+        }
     }
 
     /// Returns whether this token ends an answer. Many models have several end tokens.

@@ -139,10 +139,15 @@ impl Transcript {
 
     /// Matches `token` against the text at `from`, and returns the offset after it.
     pub(super) fn advance(&self, from: usize, token: &[u8]) -> Option<usize> {
-        token.iter().try_fold(from, |at, byte| match self.text.as_bytes().get(at) == Some(byte) {
-            true => Some(at + 1),
-            false => (byte.is_ascii_whitespace() && self.may_have_space(at)).then_some(at),
-        })
+        let mut at = from;
+        for byte in token {
+            if self.text.as_bytes().get(at) == Some(byte) {
+                at += 1;
+            } else if !(byte.is_ascii_whitespace() && self.may_have_space(at)) {
+                return None;
+            }
+        }
+        Some(at)
     }
 
     /// Measures the gap of the token at `range`. Returns `None` if that token is not verified.

@@ -384,6 +384,7 @@ impl Walk<'_> {
         let Some(window_start) = self.window_starts.pop() else { return Ok(false) };
         let context_left = self.context_left();
         let seen = self.state.context.len();
+
         let State {
             mut context,
             steps,
@@ -398,16 +399,19 @@ impl Walk<'_> {
             context.extend(plan.iter().map(|token| token.id));
             offset = plan_end;
         }
+
         let skipped = self.transcript.text.get(offset..window_start).unwrap_or_default();
         let is_near = skipped.len() <= context_left * TOKEN_BYTES_MAX;
         if is_near && !skipped.is_empty() {
             let tokens = self.format.split(self.reference, skipped).await?;
             context.extend(tokens.iter().map(|token| token.id));
         }
+
         self.settled = steps.len();
         self.furthest = None;
         self.window = steps.len() + LEAD_TOKENS..steps.len() + WINDOW_TOKENS;
         self.state = State { context, steps, offset: offset + skipped.len(), ..State::default() };
+
         if !is_near || self.context_left() == 0 {
             return Ok(false);
         }

@@ -27,9 +27,10 @@ async fn tokens_read(subject: &Subject, words: u64) -> Result<u64, ServerError> 
     let text = format!("Count:{}", FILLER.repeat(usize::try_from(words).unwrap_or(0)));
     let messages =
         json!([user(&text), {"role": "assistant", "content": "Yes."}, user("How many?")]);
-    let body = match subject.is_chat {
-        true => json!({"messages": messages, "max_tokens": 1, "temperature": 0}),
-        false => json!({"input": text}),
+    let body = if subject.is_chat {
+        json!({"messages": messages, "max_tokens": 1, "temperature": 0})
+    } else {
+        json!({"input": text})
     };
     Ok(subject.ask(&body).await?.usage.prompt_tokens.into())
 }
@@ -117,6 +118,7 @@ pub(super) async fn speed(
     let answer = async |index| subject.ask(&task(subject, seed, index)).await;
     let mut answers =
         futures::stream::iter(0..tasks).map(answer).buffer_unordered(concurrency as usize);
+
     let allowed = format!("the answer time of {:.1} s", time.as_secs_f64());
     let remedy =
         "Use faster hardware or more parallel slots, and set worker_concurrency to their number.";
@@ -137,6 +139,7 @@ pub(super) async fn speed(
             }
         }
     }
+
     let taken = began.elapsed();
     let message = format!("a round's {tasks} tasks took {:.1} s of {allowed}", taken.as_secs_f64());
     if taken > time.mul_f64(TIME_SHARE) {

@@ -47,17 +47,19 @@ pub(super) async fn model(subject: &Subject) -> Finding {
         let message = format!("the model has {own} parameters, and the subnet's has {pinned}");
         // A somewhat larger count is only a warning, because a conversion may store tied embeddings
         // twice.
-        return match own > pinned && own - pinned < pinned / 3 {
-            true => Finding::warning(message, wrong_model(params)),
-            false => Finding::failed(message, wrong_model(params)),
-        };
+        if own > pinned && own - pinned < pinned / 3 {
+            return Finding::warning(message, wrong_model(params));
+        }
+        return Finding::failed(message, wrong_model(params));
     }
+
     let pinned = params.weights_sha256.as_ref();
     let digests = match pinned {
         Some(_) if subject.is_ollama => subject.ollama_file_digests().await,
         Some(_) => Vec::from_iter(pins::weights_sha256(described).await),
         None => Vec::new(),
     };
+
     let level = subject.ollama_entry["details"]["quantization_level"].as_str();
     let level = level
         .map(|level| format!("; yours are {}", ganglion_worker::printable(level.as_bytes(), 16)));
@@ -110,19 +112,19 @@ fn judge(rows: &[Row], params: &Params, cause: Option<&str>) -> Finding {
         "embedding" => row.worst / fraction(params.max_distance),
         _ => 0.0,
     };
+
     let all = rows.len();
     let nearest = rows.iter().map(share).fold(0.0, f64::max);
     let Some(first) = rejected.first() else {
         let percent = nearest * 100.0;
         let found = format!("{all} answers passed; the worst reached {percent:.0}% of a threshold");
-        return match nearest > BORDERLINE {
-            true => Finding::warning(
-                format!("the weights are borderline: {found}"),
-                QUANTISATION_REMEDY,
-            ),
-            false => Finding::passed(found),
-        };
+        if nearest > BORDERLINE {
+            let message = format!("the weights are borderline: {found}");
+            return Finding::warning(message, QUANTISATION_REMEDY);
+        }
+        return Finding::passed(found);
     };
+
     let found =
         format!("{} of {all} answers were rejected, the first because {first}", rejected.len());
     // Sampled answers of another model often pass; its greedy ones hardly ever do.

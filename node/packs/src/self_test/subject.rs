@@ -69,17 +69,20 @@ pub(crate) async fn first_request(
 ) -> Result<(), Refusal> {
     use ServerErrorKind::{Aborted, Failed, Invalid, NotFound};
     let attempt = async |temperature: u8, min_p| {
-        let body = match is_chat {
-            true => json!({"messages": [user("Hi")], "max_tokens": 1, "temperature": temperature}),
-            false => json!({"input": "Hi"}),
+        let body = if is_chat {
+            json!({"messages": [user("Hi")], "max_tokens": 1, "temperature": temperature})
+        } else {
+            json!({"input": "Hi"})
         };
         ask(model, &request(&body, min_p)?).await
     };
     let Err(error) = attempt(1, min_p).await else { return Ok(()) };
+
     let cause = explain(&error);
     let permanent = |what: &str, remedy| {
         Err(Refusal { message: format!("{what}: {cause}"), remedy, is_permanent: true })
     };
+
     let may_be_options = min_p.is_some() && matches!(error.kind, Invalid | Aborted | Failed);
     // Retry with and without the sampling options, to distinguish a refusal from a transient error.
     if may_be_options && attempt(1, None).await.is_ok() {
@@ -95,6 +98,7 @@ pub(crate) async fn first_request(
             ),
         };
     }
+
     if error.kind == NotFound {
         let what = format!("the server does not serve \"{}\"", printable(model.1.as_bytes(), 80));
         return permanent(
@@ -173,9 +177,10 @@ impl Subject {
 
     /// Picks the suggested fix for this kind of server.
     pub(super) fn remedy(&self, for_ollama: &str, for_others: &str) -> String {
-        match self.is_ollama {
-            true => format!("{for_ollama} in the Modelfile, and run `ollama create` again."),
-            false => for_others.into(),
+        if self.is_ollama {
+            format!("{for_ollama} in the Modelfile, and run `ollama create` again.")
+        } else {
+            for_others.into()
         }
     }
 }

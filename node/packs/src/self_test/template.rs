@@ -123,13 +123,14 @@ pub(super) async fn check(
     reference: Option<&Reference>,
     params: &Value,
 ) -> Finding {
-    let stated = |at: usize| u32::try_from(params[PARAM][at].as_u64()?).ok();
-    let stated = || Some([stated(0)?, stated(1)?, stated(2)?]);
+    let count_at = |at: usize| u32::try_from(params[PARAM][at].as_u64()?).ok();
+    let stated = || Some([count_at(0)?, count_at(1)?, count_at(2)?]);
     let expected = match reference {
         Some(reference) => counts(reference).await.or_else(stated),
         None => stated(),
     };
     let own = if expected.is_some() { counts(&subject.model).await } else { None };
+
     let general = subject.remedy(
         "Write the model's chat template as TEMPLATE, and its default system prompt as SYSTEM,",
         "Use the subnet's model with its own chat template, and start the server without options \
@@ -146,9 +147,11 @@ pub(super) async fn check(
             (None, None) => Finding::skipped("the subnet has no prompt_tokens; give --reference"),
         };
     };
+
     let Some((difference, message)) = compare(own, expected) else {
         return Finding::passed("prompts have as many tokens as on the reference");
     };
+
     let mut remedy = match difference {
         Difference::MissingSystem if subject.is_ollama => {
             subject.remedy("Put the system prompt of the model's chat template as SYSTEM", "")

@@ -14,15 +14,15 @@ pub(super) async fn check(subject: &Subject, params: &Value) -> Finding {
     let Err(error) = subject.ask(&body).await else {
         return Finding::passed("the server accepts requests with tools");
     };
+
     let remedy = subject.remedy(
         "Use llama-server, or write a TEMPLATE that uses .Tools",
         "Start llama-server with --jinja, or vLLM with --enable-auto-tool-choice and --tool-call-parser.",
     );
     let error = explain(&error);
-    match params["require_tools"] == true {
-        true => Finding::failed(format!("the subnet requires tools, but {error}"), remedy),
-        false => {
-            Finding::warning(format!("calls with tools will go to other miners: {error}"), remedy)
-        }
+    if params["require_tools"] == true {
+        Finding::failed(format!("the subnet requires tools, but {error}"), remedy)
+    } else {
+        Finding::warning(format!("calls with tools will go to other miners: {error}"), remedy)
     }
 }

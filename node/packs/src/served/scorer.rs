@@ -208,11 +208,13 @@ impl Scorer {
                 })
             }
         };
+
         match judged {
             Ok(Ok(())) => Ok(Verdict::Passed),
             Ok(Err(reason)) => Ok(Verdict::Rejected(
                 template::with_cause(reason, reference, (request, answer)).await,
             )),
+            // The answer is at fault only if the reference works otherwise.
             Err(error) => match self.health_check(reference).await {
                 Ok(()) => Ok(Verdict::Unreadable(format!("{UNREADABLE}: {error}"))),
                 Err(error) => Err(format!("the reference failed: {error}")),
@@ -232,27 +234,24 @@ impl Scorer {
             self.parse_answer(own.as_deref().unwrap_or(task), response.output.as_deref()?)
         };
         let answers: Vec<_> = call.responses.iter().map(parse).collect();
+
         let mut findings = Findings::default();
         let mut unreadable = Vec::new();
-        for (response, _) in call
-            .responses
-            .iter()
-            .zip(&answers)
-            .filter(|(response, answer)| response.output.is_some() && answer.is_none())
-        {
-            let reason = "its answer is empty or malformed".into();
-            findings.rejected.push(Rejection { uid: response.uid, reason, disqualify: false });
+        for (response, answer) in call.responses.iter().zip(&answers) {
+            if response.output.is_some() && answer.is_none() {
+                let reason = "its answer is empty or malformed".into();
+                findings.rejected.push(Rejection { uid: response.uid, reason, disqualify: false });
+            }
         }
+
         if self.scoring == Scoring::ChatQuiz {
             let is_right = |(_, answer): &(_, Output)| {
                 answer.choices().iter().any(|choice| quiz::is_right(&choice.content, &secret))
             };
-            return (
-                answers.iter().map(|answer| answer.as_ref().is_some_and(is_right).into()).collect(),
-                findings,
-                unreadable,
-            );
+            let scores = answers.iter().map(|answer| answer.as_ref().is_some_and(is_right).into());
+            return (scores.collect(), findings, unreadable);
         }
+
         let scores = self
             .score_sampled(&secret, &call.responses, &answers, &mut findings, &mut unreadable)
             .await;

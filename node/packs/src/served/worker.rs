@@ -70,22 +70,25 @@ async fn wait_for(options: &ServerOptions, hello: &Hello) -> Result<(Server, Des
     let server = options.open()?;
     let began = Instant::now();
     let preferred = model_name(&hello.task, hello.params.as_ref().unwrap_or(&Value::Null));
-    let ask = async || match is_openai(&hello.task) {
-        true => server.describe(options.model.as_deref(), preferred).await,
+    let ask = async || {
+        if is_openai(&hello.task) {
+            return server.describe(options.model.as_deref(), preferred).await;
+        }
         // Any response shows that the server is up.
-        false => match server.check().await {
+        match server.check().await {
             Err(error) if error.kind == ServerErrorKind::Unreachable => Err(error),
             _ => Ok(Description::default()),
-        },
+        }
     };
+
     let mut last_line = String::new();
     loop {
-        let answer = timeout(CONNECT_TIMEOUT * 3, ask()).await;
-        let error =
-            match answer.map_err(|_| format!("{}: the server does not answer", server.url()))? {
-                Ok(described) => return Ok((server, described)),
-                Err(error) => error,
-            };
+        let error = match timeout(CONNECT_TIMEOUT * 3, ask()).await {
+            Ok(Ok(described)) => return Ok((server, described)),
+            Ok(Err(error)) => error,
+            Err(_) => return Err(format!("{}: the server does not answer", server.url())),
+        };
+
         let line = format!("{}: {error}", server.url());
         let is_starting =
             error.kind == ServerErrorKind::Unreachable && began.elapsed() < CONNECT_TIMEOUT;

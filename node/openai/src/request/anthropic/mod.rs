@@ -193,14 +193,17 @@ impl Translation {
         check_size(json)?;
         let json = json.strip_prefix("\u{feff}".as_bytes()).unwrap_or(json);
         let request: MessagesRequest = parse_typed(json)?;
+
         let mut ignored = Ignored::default();
         add_ignored(request.rest, "", &mut ignored);
         let conversation = Conversation::of(request.system, request.messages, ignored)?;
         let mut ignored = conversation.ignored;
+
         let functions = functions(request.tools.unwrap_or_default(), &mut ignored)?;
         let choice = request.tool_choice.as_ref();
         let is_serial = choice.is_some_and(|choice| choice.disable_parallel_tool_use == Some(true));
         let choice = choice.map(|choice| tool_choice(choice, &functions)).transpose()?;
+
         let stop = request.stop_sequences.filter(|all| !all.is_empty());
         let is_few = stop.as_ref().is_none_or(|all| all.len() <= super::generation::STOPS_MAX);
         require(is_few, "stop_sequences", "must be at most 16 strings")?;
@@ -212,6 +215,7 @@ impl Translation {
             add_ignored(rest, "output_config", &mut ignored);
             format
         });
+
         let members = [
             ("model", request.model.into()),
             ("stream", request.stream.into()),
@@ -235,6 +239,7 @@ impl Translation {
                 Declared::JsonSchema { json_schema }
             }),
         };
+
         let chat = serde_json::to_vec(&chat).expect("a request is plain data");
         let text = chat.len().saturating_sub(conversation.image_bytes).div_ceil(BYTES_PER_TOKEN);
         Ok(Self { chat, ignored, estimated_tokens: text + conversation.images * TOKENS_PER_IMAGE })
