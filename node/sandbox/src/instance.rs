@@ -11,7 +11,6 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use tokio::time::{Instant, timeout_at};
 
-use crate::bubblewrap::Watcher;
 use crate::error::{Failure, Reason, quote};
 use crate::process::Process;
 use crate::spec::{Limits, Subnet, Usage};
@@ -89,11 +88,13 @@ impl Instance {
             max_output_bytes: Some(payloads.output),
             max_line_bytes: Some(payloads.line()),
         };
+
         let limit = self.subnet.load_time.unwrap_or(self.limits.time);
         self.send("hello", TrackHello { hello, track, is_first: false }, Instant::now() + limit);
         let info = self.receive().await?.and_then(|info| {
             serde_json::from_str::<WorkerInfo>(info.get()).map_err(|error| quote(error.to_string()))
         });
+
         let why = match info {
             Ok(info) if task.is_empty() || info.tasks.contains(&task) => {
                 if task.is_empty()
@@ -102,12 +103,15 @@ impl Instance {
                     self.subnet.task = named;
                 }
                 self.measure().await?;
-                self.process.watcher.iter().for_each(Watcher::begin_round);
+                if let Some(watcher) = &self.process.watcher {
+                    watcher.begin_round();
+                }
                 return Ok(());
             }
             Ok(_) => format!("the runner does not serve the task {}", quote(task)),
             Err(why) => why,
         };
+
         let reason = Reason::LoadFailed.refined_by(&why);
         Err(self.fail(Failure::new(reason, format!("it failed to load: {why}"))).await)
     }

@@ -151,6 +151,7 @@ impl Endpoint {
         let own = state.by_key(self.chain.options.key).ok_or_else(|| {
             fail(SubtensorError::HotKeyNotRegisteredInSubNet, "run `ganglion register`")
         })?;
+
         let (event, name, value) = match change {
             Change::Weights(uids, values) => {
                 self.set_weights(&state, own, (uids, values), deadline)?;
@@ -166,6 +167,7 @@ impl Endpoint {
                 (event, records::COMMITMENT, commitment_record(fields)?)
             }
         };
+
         let sent = self.set_record(name, value, deadline)?;
         if self.chain.epoch_ms() > AWAITED_EPOCH_MS_MAX {
             return Ok((event, None));
@@ -189,6 +191,7 @@ impl Endpoint {
             let reason = format!("uid {} is not a validator with a permit", own.uid);
             return Err(fail(SubtensorError::NeuronNoValidatorPermit, reason));
         }
+
         let count = lock(&self.activity).read.map_or(0, |(_, count)| count);
         let requested = dense(uids, values, count.max(state.neurons.len()))?;
         let total: f64 = requested.iter().copied().map(f64::from).sum();
@@ -200,36 +203,40 @@ impl Endpoint {
                 "dropped the weight of uid {uid} ({percent:.1} % of the vector): {reason}"
             ));
         };
+
         let mut vector = requested.clone();
         for (uid, value) in (0..=u16::MAX).zip(&mut vector).filter(|(_, value)| **value > 0) {
-            let drop_reason = match uid == own.uid
-                && state.owner().is_none_or(|owner| owner.uid != uid)
-            {
-                true => Some(format!(
+            let is_self = uid == own.uid && state.owner().is_none_or(|owner| owner.uid != uid);
+            let drop_reason = if is_self {
+                Some(format!(
                     "a validator cannot weigh itself. To burn through it, set payout.burn_uid = {uid}"
-                )),
-                false => lock(&self.activity).drop_reason(state, uid),
+                ))
+            } else {
+                lock(&self.activity).drop_reason(state, uid)
             };
             if let Some(reason) = drop_reason {
                 report(uid, &reason);
                 *value = 0;
             }
         }
+
         vector.truncate(state.neurons.len());
         let body = json!({"uids": Vec::from_iter(0..vector.len()), "values": vector, "epoch": state.epoch});
-        let answer =
-            retry(deadline, || self.chain.node.set_weights(&body)).map_err(|error| match error
-                .status()
-            {
-                Some(400..500) => RpcError::Invalid(with_hint(&error)),
-                _ => error.into(),
-            })?;
+        let answer = retry(deadline, || self.chain.node.set_weights(&body));
+        let answer = answer.map_err(|error| match error.status() {
+            Some(400..500) => RpcError::Invalid(with_hint(&error)),
+            _ => error.into(),
+        })?;
         let answer: OwnWeights = node::parse("/v1/weights", answer).map_err(RpcError::from)?;
+
         // The node may drop further weights, because it can be an epoch ahead of this endpoint.
-        answer.dropped.iter().for_each(|entry| report(entry.uid, &entry.reason));
+        for entry in &answer.dropped {
+            report(entry.uid, &entry.reason);
+        }
         if state.owner().is_none() && lock(&self.activity).vector.is_none() {
             self.warn(NO_OWNER);
         }
+
         let head = self.chain.head();
         let Activity { updates, vector, .. } = &mut *lock(&self.activity);
         *vector =
@@ -262,6 +269,7 @@ impl Endpoint {
     ) -> Result<SentRecord, Failure> {
         let Chain { node, options, .. } = &self.chain;
         let status = retry(deadline, || node.get("/v1/status")).map_err(RpcError::from)?;
+
         let state = self.chain.latest();
         let is_pending = |sent: &SentRecord| {
             !sent.is_certified(&state, options.key) && !sent.has_expired(&state)
@@ -278,6 +286,7 @@ impl Endpoint {
                 _ => Err(fail(CommitmentsError::SpaceLimitExceeded, reason)),
             };
         }
+
         let sent =
             SentRecord { name, value, epoch: status["epoch"].as_u64().unwrap_or(state.epoch) };
         if !sent.is_certified(&state, options.key) {
@@ -321,10 +330,11 @@ fn dense(uids: &[u16], values: &[u16], count: usize) -> Result<Vec<u16>, Failure
             fail(SubtensorError::UidVecContainInvalidOne, reason)
         })? = *value;
     }
-    match vector.iter().any(|value| *value > 0) {
-        true => Ok(vector),
-        false => Err(fail(SubtensorError::WeightVecLengthIsLow, "no weight is above 0")),
+
+    if vector.iter().all(|value| *value == 0) {
+        return Err(fail(SubtensorError::WeightVecLengthIsLow, "no weight is above 0"));
     }
+    Ok(vector)
 }
 
 fn axon_record(axon: &AxonInfo, loopback: bool) -> Result<Vec<u8>, Failure> {

@@ -81,11 +81,11 @@ pub(crate) fn encode_axon(axon: &AxonInfo, loopback: bool) -> Result<Vec<u8>, St
         _ => Ipv6Addr::from(axon.ip).into(),
     };
     let ip = check_ip(ip, loopback)?;
-    let rest = match (protocol, placeholder1, placeholder2) == (default_protocol(), 0, 0) {
-        true => String::new(),
-        false => {
-            format!(r#", "protocol": {protocol}, "placeholders": [{placeholder1}, {placeholder2}]"#)
-        }
+
+    let rest = if (protocol, placeholder1, placeholder2) == (default_protocol(), 0, 0) {
+        String::new()
+    } else {
+        format!(r#", "protocol": {protocol}, "placeholders": [{placeholder1}, {placeholder2}]"#)
     };
     Ok(format!(r#"{{"ip": "{ip}", "port": {port}, "version": {version}{rest}}}"#).into_bytes())
 }

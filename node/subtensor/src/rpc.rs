@@ -223,14 +223,16 @@ impl Endpoint {
         let mut started = Vec::new();
         let mut size = 0;
         let mut answer = |request: &Value| {
-            let result = match size > RESPONSE_BYTES_MAX {
-                true => Err(RpcError::Limit("bytes in a response", RESPONSE_BYTES_MAX)),
-                false => self.call(request, session, &mut started),
+            let result = if size > RESPONSE_BYTES_MAX {
+                Err(RpcError::Limit("bytes in a response", RESPONSE_BYTES_MAX))
+            } else {
+                self.call(request, session, &mut started)
             };
             let text = response(&request["id"], result);
             size += text.len();
             text
         };
+
         let text = match serde_json::from_slice(message) {
             Err(_) => response(&Value::Null, Err(RpcError::Parse)),
             Ok(Value::Array(batch)) if batch.len() > BATCH_MAX => {

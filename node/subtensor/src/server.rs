@@ -136,6 +136,7 @@ async fn serve_socket(
     let mut ticks =
         tokio::time::interval(Duration::from_millis(endpoint.chain.block_ms().clamp(10, 50)));
     ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+
     loop {
         let endpoint = endpoint.clone();
         tokio::select! {

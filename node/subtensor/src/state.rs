@@ -203,6 +203,7 @@ impl State {
                 neuron.axon = None;
             }
         }
+
         for row in EpochResult::fetch(node, epoch)?.rows {
             let neuron = state.slot(row.uid);
             if neuron.key.is_none() {
@@ -220,6 +221,7 @@ impl State {
             neuron.active = row.active;
             neuron.permit = row.validator_permit;
         }
+
         for member in get::<Signers>(node, &format!("/v1/epochs/{}/signers", epoch + 1))?.members {
             if let Some(neuron) = member.uid.and_then(|uid| state.neurons.get_mut(usize::from(uid)))
             {

@@ -91,6 +91,7 @@ impl Topic {
     fn poll(&mut self, endpoint: &Endpoint) -> Result<Vec<Value>> {
         let chain = &endpoint.chain;
         let head = chain.head();
+
         let last = match self {
             Self::Heads { next } => {
                 let blocks = (*next).max(head.saturating_sub(HEADERS_MAX))..=head;
@@ -132,6 +133,8 @@ impl Topic {
             Self::Version => vec![endpoint.version()],
             Self::Finished => Vec::new(),
         };
+
+        // Subscriptions that go on have returned above.
         *self = Self::Finished;
         Ok(last)
     }

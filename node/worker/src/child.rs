@@ -53,6 +53,7 @@ impl Child {
         if let Some(dir) = &spec.dir {
             std::fs::create_dir_all(dir)?;
         }
+
         let mut command = child_command(name);
         if let Some(dir) = &program.dir {
             command.current_dir(dir);
@@ -65,6 +66,7 @@ impl Child {
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
         let (group, mut process) = Group::spawn(&mut command)?;
+
         let pipe = || io::Error::other("the child has no pipe");
         let stdin = process.stdin.take().ok_or_else(pipe)?;
         let stdout = process.stdout.take().ok_or_else(pipe)?;

@@ -82,6 +82,7 @@ pub async fn serve(
                 (calls.remove(&task).map(|(id, _)| id), reply)
             }
         };
+
         let (key, value) = match reply {
             // Keep the reply on one line. Raw line breaks in JSON are only white space, so this is
             // safe.
@@ -89,11 +90,8 @@ pub async fn serve(
             Err(error) => ("error", json!(error).to_string()),
         };
         let id = id.as_deref().map_or("null", RawValue::get);
-        output
-            .write_all(
-                format!("{{\"jsonrpc\":\"2.0\",\"id\":{id},\"{key}\":{value}}}\n").as_bytes(),
-            )
-            .await?;
+        let line = format!("{{\"jsonrpc\":\"2.0\",\"id\":{id},\"{key}\":{value}}}\n");
+        output.write_all(line.as_bytes()).await?;
         output.flush().await?;
     }
 }

@@ -112,6 +112,7 @@ impl HealthChecks {
         self.due = Some(now + pause);
         record.took = Some(took);
         self.has_answered = true;
+
         if health.ok {
             self.failures = 0;
             self.culprit = None;
@@ -122,6 +123,7 @@ impl HealthChecks {
             }
             return false;
         }
+
         if self.failures == 0 {
             self.first_failure = now;
         } else if has_overlap {
@@ -131,6 +133,7 @@ impl HealthChecks {
         if self.failures < FAILURE_THRESHOLD {
             return false;
         }
+
         let detail = health.message.map_or(String::new(), |message| format!(": {message}"));
         record.fault = Some(format!("its health check fails{detail}"));
         let restart_after =

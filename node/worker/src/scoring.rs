@@ -120,6 +120,7 @@ impl WorkerHandle {
             (time_left(deadline), Class::Round)
         });
         let result = self.call(Request::Score(call), limit, class, None).await?;
+
         let reply: ScoreReply = read("score", &result)?;
         if reply.scores.len() != expected {
             let what = format!("{} scores for {expected} responses", reply.scores.len());
@@ -130,15 +131,16 @@ impl WorkerHandle {
             let worker = self.link().spec.label();
             tracing::debug!(target: "ganglion::worker::handle", worker, notes, "scored");
         }
+
         // Scorers without these features may use the same field names for something else.
-        let mut findings: Findings = match self.has_feature(SAMPLING) || self.has_feature(PROBES) {
-            true => read("score", &result)?,
-            false => Findings::default(),
-        };
+        let has_findings = self.has_feature(SAMPLING) || self.has_feature(PROBES);
+        let mut findings: Findings =
+            if has_findings { read("score", &result)? } else { Findings::default() };
         let reasons = findings.rejected.iter_mut().map(|rejection| &mut rejection.reason);
-        reasons
-            .chain(&mut findings.void)
-            .for_each(|text| *text = printable(text.as_bytes(), ERROR_CHARS_MAX));
+        for text in reasons.chain(&mut findings.void) {
+            *text = printable(text.as_bytes(), ERROR_CHARS_MAX);
+        }
+
         let scores = reply.scores.iter().map(|score| millionths(score.get())).collect();
         let metrics = measures::of_reply(&result, expected);
         Ok((Scored { scores, findings }, reasons::of_reply(&result, expected), metrics))

@@ -174,6 +174,7 @@ fn dispatch(
     if line_limit.is_none() {
         return Err(RpcError::new(INVALID_REQUEST, "the first call must be hello"));
     }
+
     match method {
         "forward" => {
             raw(&super::protocol::ForwardReply { output: worker.forward(&parse(params)?)? })

@@ -115,6 +115,8 @@ impl Bubblewrap {
         check_kernel()?;
         let bwrap = tool("bwrap", "bubblewrap")?;
         let limits_tmpfs = version::limits_tmpfs(&bwrap).await?;
+
+        // Cloned in a statement of its own, so that the lock is not held during the search.
         let known = self.runner().clone();
         let runner = match known {
             Some(runner) => runner,
@@ -125,6 +127,7 @@ impl Bubblewrap {
             ),
         };
         *self.runner() = Some(Arc::clone(&runner));
+
         let mut command = Command::new(if Path::new(BASH).exists() { BASH } else { "/bin/sh" });
         let script = if has_tcp { LAUNCH.replace(r#""$@""#, TCP_FILES) } else { LAUNCH.into() };
         command.env_clear().args(["-c", &script]).arg(seccomp::printf_format(subnet, has_tcp)?);
@@ -145,6 +148,7 @@ impl Bubblewrap {
             limits_tmpfs,
             &generated,
         )?);
+
         let mut process = Process::spawn(&mut command)?;
         let why = match tokio::time::timeout(SETUP_TIMEOUT, attach(&mut process, limits)).await {
             Ok(Ok(())) => return Ok(process),
@@ -169,9 +173,10 @@ impl Bubblewrap {
 /// Gives [`LAUNCH`] the files that describe the sandbox's user and cores, and returns the options that
 /// mount them.
 fn generate_files(launch: &mut Command, cores: &Cores) -> String {
-    let ids = match geteuid().is_root() {
-        true => format!("{NOBODY}:{NOBODY}"),
-        false => format!("{}:{}", geteuid().as_raw(), getegid().as_raw()),
+    let ids = if geteuid().is_root() {
+        format!("{NOBODY}:{NOBODY}")
+    } else {
+        format!("{}:{}", geteuid().as_raw(), getegid().as_raw())
     };
     let mut files = cores.files();
     files.push(("/etc/passwd", format!("sandbox:x:{ids}::/tmp:/bin/sh")));

@@ -85,9 +85,13 @@ impl Watcher {
             history: Mutex::default(),
             paused: Mutex::default(),
         });
+
+        // Only the gate runs so far. If it cannot be measured, no limit could be enforced.
         if !matches!(&watched.members()[..], [gate] if gate.bytes > 0) {
             return Err(io::Error::other("its processes are not visible"));
         }
+
+        // The thread ends when the watcher is dropped, which disconnects this channel.
         let (stop, stopped) = sync_channel(0);
         let shared = Arc::clone(&watched);
         std::thread::Builder::new().name("sandbox".into()).spawn(move || {
@@ -192,7 +196,9 @@ impl Watched {
     }
 
     fn resume(&self) -> bool {
-        self.paused().take().inspect(|(stopped, _)| self.verify(stopped));
+        if let Some((stopped, _)) = self.paused().take() {
+            self.verify(&stopped);
+        }
         if self.first_failure.get().is_some() {
             return false;
         }
@@ -209,12 +215,16 @@ impl Watched {
         let buffers = sockets.unwrap_or(0) * SOCKET_BYTES;
         let total =
             |members: &[ProcessUsage]| buffers + members.iter().map(|m| m.bytes).sum::<u64>();
+
+        // The naive sum counts shared pages once per process, and dividing them is slow. Unless the
+        // sum may be over the limit or a new peak, the largest process stands for all.
         let naive_sum = total(&members);
         let is_estimate =
             members.len() > 1 && !self.history().needs_precise_sum(naive_sum, memory_bytes);
         if members.len() > 1 && !is_estimate {
             members.iter_mut().for_each(ProcessUsage::divide_shared_pages);
         }
+
         let largest = members.iter().map(|member| member.bytes).max().unwrap_or(0);
         let now = Usage {
             memory_bytes: if is_estimate { largest + buffers } else { total(&members) },
@@ -224,6 +234,7 @@ impl Watched {
         };
         let lower_bound = (now.memory_bytes - largest).max(largest + buffers);
         let memory = self.history().record(now, lower_bound, memory_bytes);
+
         let (reason, limit) = if now.processes > processes {
             (Reason::Processes, format!("{processes} processes and threads"))
         } else if memory > memory_bytes {

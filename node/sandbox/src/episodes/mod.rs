@@ -129,6 +129,7 @@ impl<T: Tasks> Batch for Episodes<T> {
                     played.environment_error.get_or_insert((task, error));
                 }
             }
+
             if self.is_exhausted() {
                 let text = format!("it used up the environment's time of {:?}", self.budget);
                 self.played.problem = Some(("environment_slow", text));

@@ -149,9 +149,10 @@ impl Sandbox {
         if settings.runner.is_empty() {
             return Err(MachineFault::Runner("runner_command is not set".into()));
         }
-        let process = match settings.sandbox_command.is_empty() {
-            true => Box::pin(self.bubblewrap.spawn(settings, submission, limits, subnet)).await?,
-            false => Process::spawn_custom(settings, submission, limits, subnet.cores)?,
+        let process = if settings.sandbox_command.is_empty() {
+            Box::pin(self.bubblewrap.spawn(settings, submission, limits, subnet)).await?
+        } else {
+            Process::spawn_custom(settings, submission, limits, subnet.cores)?
         };
         Ok(Instance::new(process, limits, subnet))
     }
@@ -207,17 +208,20 @@ impl Evaluation {
                     return Ok(());
                 }
             };
+
             match &answer.output {
                 Ok(_) => self.answered += 1,
                 Err(why) => {
                     self.unanswered += 1;
                     if self.first_error.is_none() {
-                        (self.first_error, self.log) = (Some(why.clone()), instance.log().await);
+                        self.log = instance.log().await;
+                        self.first_error = Some(why.clone());
                     }
                 }
             }
             batch.answered(answer).await?;
         }
+
         self.failure = instance.measure().await.err();
         Ok(())
     }

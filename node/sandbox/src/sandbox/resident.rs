@@ -79,15 +79,15 @@ impl Resident {
             Some(resumed) => resumed,
             None => load(sandbox, dir, limits, subnet).await?,
         };
+
         let is_loaded = evaluation.failure.is_none();
-        let asked = match is_loaded {
-            true => evaluation.ask_all(&mut instance, limits, batch).await,
-            false => Ok(()),
-        };
+        let asked =
+            if is_loaded { evaluation.ask_all(&mut instance, limits, batch).await } else { Ok(()) };
         if evaluation.failure.is_some() {
             evaluation.log = instance.log().await;
         }
         evaluation.usage = instance.usage();
+
         if self.may_stay_loaded
             && subnet.keep_loaded
             && asked.is_ok()
@@ -101,6 +101,8 @@ impl Resident {
                 Err(why) => self.unloaded = Some(why),
             }
         }
+
+        // An error of the batch is returned only now, so that the instance is stopped first.
         instance.stop().await;
         asked.map_err(|error| MachineFault::Io(error.to_string()))?;
         Ok((evaluation, is_loaded))

@@ -270,6 +270,7 @@ fn placeholders(p: &mut Pallet<'_>) {
     p.item("SubnetMovingPrice", NET, Some(FixedI128 { bits: 0 }), |v, _| {
         Ok(Some(f::moving_price(v)))
     });
+
     p.empty("SubnetEmissionEnabled SubtokenEnabled", NET, Some(true));
     p.empty(
         "BondsResetOn TransferToggle OwnerCutEnabled OwnerCutAutoLockEnabled",

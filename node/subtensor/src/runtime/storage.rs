@@ -113,10 +113,13 @@ impl Shape {
     /// Decodes a possibly partial key, without checking its hashes.
     fn decode(self, mut bytes: &[u8]) -> Key {
         let mut key = Key::default();
-        self.1.iter().try_for_each(|(hasher, part)| {
-            bytes = bytes.get(hash(hasher, &[]).len()..)?;
-            key.read(*part, &mut bytes)
-        });
+        for (hasher, part) in self.1 {
+            let Some(rest) = bytes.get(hash(hasher, &[]).len()..) else { break };
+            bytes = rest;
+            if key.read(*part, &mut bytes).is_none() {
+                break;
+            }
+        }
         key
     }
 }
@@ -140,10 +143,10 @@ impl Item {
         if !key.netuid.map_or(Ok(true), |netuid| endpoint.has_netuid(netuid))? {
             return Ok(None);
         }
-        Ok(Some(match STATELESS.contains(&self.metadata.name) {
-            true => View { endpoint, block, state: endpoint.chain.latest() },
-            false => View::at(endpoint, block)?,
-        }))
+        if STATELESS.contains(&self.metadata.name) {
+            return Ok(Some(View { endpoint, block, state: endpoint.chain.latest() }));
+        }
+        Ok(Some(View::at(endpoint, block)?))
     }
 }
 
@@ -162,14 +165,16 @@ impl Storage {
         get: impl Fn(&View<'_>, &Key) -> Result<Option<T>> + Send + Sync + 'static,
     ) {
         let hashers: Vec<_> = shape.1.iter().map(|(hasher, _)| hasher.clone()).collect();
-        let ty = match hashers.is_empty() {
-            true => StorageEntryType::Plain(meta_type::<T>()),
-            false => StorageEntryType::Map { hashers, key: shape.0(), value: meta_type::<T>() },
+        let ty = if hashers.is_empty() {
+            StorageEntryType::Plain(meta_type::<T>())
+        } else {
+            StorageEntryType::Map { hashers, key: shape.0(), value: meta_type::<T>() }
         };
         let (modifier, default) = match default {
             Some(value) => (StorageEntryModifier::Default, value.encode()),
             None => (StorageEntryModifier::Optional, vec![0]),
         };
+
         let metadata = StorageEntryMetadata { name, modifier, ty, default, docs: Vec::new() };
         let get: Getter =
             Box::new(move |view, key| Ok(get(view, key)?.map(|value| value.encode())));

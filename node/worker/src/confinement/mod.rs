@@ -92,9 +92,10 @@ impl std::fmt::Display for Enforcement {
 /// Returns how much confinement this process can enforce.
 #[must_use]
 pub fn enforcement() -> Enforcement {
-    match HAS_LAUNCHER.load(Ordering::Relaxed) {
-        true => kernel::enforcement(),
-        false => Enforcement::None("the node is embedded in another program"),
+    if HAS_LAUNCHER.load(Ordering::Relaxed) {
+        kernel::enforcement()
+    } else {
+        Enforcement::None("the node is embedded in another program")
     }
 }
 

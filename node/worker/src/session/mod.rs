@@ -124,14 +124,17 @@ impl Session {
                 self.reconfiguring = true;
                 let has_switched = self.track != self.assignment.borrow().track.name;
                 is_blocked = !has_switched && program.is_some_and(|program| launch.borrow().is(&program));
-                match is_blocked {
-                    true => "a call blocked it, or left it unusable".to_owned(),
-                    false if has_switched => TRACK_CHANGED.to_owned(),
-                    false => "its program is replaced or withdrawn".to_owned(),
+                if is_blocked {
+                    "a call blocked it, or left it unusable".to_owned()
+                } else if has_switched {
+                    TRACK_CHANGED.to_owned()
+                } else {
+                    "its program is replaced or withdrawn".to_owned()
                 }
             }
             reason = self.drive(state) => reason,
         };
+
         let blame = self.blame();
         let in_flight = std::mem::take(&mut self.in_flight);
         self.link.status().in_flight = 0;
@@ -259,6 +262,7 @@ impl Session {
         if self.task.is_empty() {
             self.task = info.tasks.first().cloned().unwrap_or_default();
         }
+
         let mut status = self.link.status();
         status.features = serde_json::from_str(result.get()).unwrap_or_default();
         status.task_mismatch = (!info.tasks.contains(&self.task)).then(|| {
@@ -268,6 +272,7 @@ impl Session {
         if let Some(mismatch) = &status.task_mismatch {
             return Err(mismatch.clone());
         }
+
         status.start_failure = None;
         info.name = printable(info.name.as_bytes(), 64);
         info.version = printable(info.version.as_bytes(), 32);
@@ -464,6 +469,7 @@ impl Session {
             self.on_notification(&method, parsed.params.as_deref());
             return Ok(());
         }
+
         let id = parsed.id.as_ref().map_or("none", |id| id.get());
         let error = parsed.error.map(|error| {
             RpcError::new(error.code, printable(error.message.as_bytes(), QUOTE_CHARS_MAX))
@@ -473,11 +479,13 @@ impl Session {
             let why = error.map_or(String::new(), |error| format!(": {}", error.message));
             return Err(format!("it answered a call that was never made, id {quote}{why}"));
         };
+
         if let Some(pending_check) =
             self.pending_check.take_if(|pending_check| pending_check.id == number)
         {
             return self.on_health(&pending_check, parsed.result.as_deref());
         }
+
         let result = match (parsed.result, error) {
             (_, Some(error)) => Err(error),
             (Some(result), None) => Ok(result),
