@@ -71,30 +71,34 @@ fn weakest(report: &MarkingReport) -> (&'static str, MarkingMeasure, String) {
     let MarkingReport { agreement, coverage, completion, .. } = *report;
     let headroom = |measure: MarkingMeasure| measure.headroom().unwrap_or(f64::INFINITY);
     let is_author = |measure: MarkingMeasure| measure.as_author == measure.standing();
+
     if headroom(agreement) < headroom(coverage) {
         let name = if is_author(agreement) { "Agreement as author" } else { "Agreement as marker" };
         let hint = "Check that its scorer has the same version, model and settings as the other \
                     validators'";
         return (name, agreement, hint.into());
     }
+
     if !is_author(coverage) {
         let hint = "Check in its `ganglion rounds` why other validators' tasks are not marked, and \
                     that it receives the miners' answers";
         return ("Coverage as marker", coverage, hint.into());
     }
+
     // Coverage as author is the product of the completion and the share that others compared.
     let compared_is_higher = u32::from(coverage.as_author.unwrap_or(0)) * u32::from(u16::MAX)
         >= u32::from(completion).pow(2);
-    let hint = match compared_is_higher {
-        true => format!(
+    let hint = if compared_is_higher {
+        format!(
             "Its completion is {}: check that its node stays online, and in `ganglion rounds` \
              that it scores all of its tasks in time",
             show_fraction(completion)
-        ),
-        false => "Check that its make_task has the other validators' version and depends only on \
-                  its parameters, and that its node is well connected. If `ganglion rounds` shows \
-                  miners that ignore it, the subnet needs marking.excuse_unanswered"
-            .into(),
+        )
+    } else {
+        "Check that its make_task has the other validators' version and depends only on its \
+         parameters, and that its node is well connected. If `ganglion rounds` shows miners that \
+         ignore it, the subnet needs marking.excuse_unanswered"
+            .into()
     };
     ("Coverage as author", coverage, hint)
 }

@@ -37,6 +37,7 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
                 .into(),
         ];
     };
+
     let mut sentences = Vec::new();
     if let Some(table) = extensions.competition {
         sentences.push(format!(
@@ -61,12 +62,14 @@ pub fn describe_payout(extensions: &Extensions) -> Vec<String> {
             ));
         }
     }
+
     if let Some(uid) = rules.burn_uid {
         sentences.push(format!("The incentive of uid {uid} is burned, before all else."));
     }
     if rules.burn > 0 {
         sentences.push(format!("{} of the miners' pay is burned.", show_percent(rules.burn)));
     }
+
     if rules.leader {
         sentences.push(describe_shares(&rules));
         sentences.push(describe_challenge(&rules, extensions));
@@ -123,6 +126,7 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
     let mut text = format!(
         "A challenger takes the lead if its weight exceeds the leader's by more than {margin} {how}."
     );
+
     if extensions.competition.is_some() && extensions.rules >= Rules::V4 {
         text = format!(
             "A challenger takes the lead once validators are sure that its mean score on the same \
@@ -139,6 +143,7 @@ fn describe_challenge(rules: &PayoutRules, extensions: &Extensions) -> String {
         text += " Its mean score must also lead by half of the margin in score. A clear result can \
                  end a trial early.";
     }
+
     if rules.margin_decay > 0 {
         let floor = show_percent(rules.margin_floor);
         let age = epochs(rules.margin_decay);

@@ -128,9 +128,10 @@ impl Failure {
         let shown = |part: &str| text::line(&text::redact_urls(part)).into_owned();
         let mut lines = String::new();
         for problem @ Diagnostic { code, sentence, .. } in &self.problems {
-            let sentence = match MULTILINE_CODES.contains(code) {
-                true => sentence.split('\n').map(shown).collect::<Vec<_>>().join("\n"),
-                false => shown(sentence),
+            let sentence = if MULTILINE_CODES.contains(code) {
+                sentence.split('\n').map(shown).collect::<Vec<_>>().join("\n")
+            } else {
+                shown(sentence)
             };
             let hint = shown(&hint_of(problem));
             lines.push_str(&format!("error[{}]: {sentence}\n  help: {hint}\n", code.name()));

@@ -77,8 +77,10 @@ impl TrackChanges {
         if !tracks.follows(&old) {
             return Err(TrackError::Rule("that are retired cannot return; choose a new name"));
         }
-        let broken = tracks.violation().filter(|_| self.is_given());
-        broken.map_or(Ok(()), |rule| Err(TrackError::Rule(rule)))
+        match tracks.violation() {
+            Some(rule) if self.is_given() => Err(TrackError::Rule(rule)),
+            _ => Ok(()),
+        }
     }
 }
 

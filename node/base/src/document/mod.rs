@@ -279,6 +279,7 @@ impl<'d> Section<'d> {
         let path = self.path_of(key);
         let Some(item) = self.item(key) else { return Vec::new() };
         notes.at(path.clone(), item.span());
+
         let found: Vec<ListElement<'d>> = match item {
             Item::ArrayOfTables(list) => {
                 list.iter().map(|entry| (entry.span(), Some(entry as &dyn TableLike))).collect()
@@ -291,6 +292,7 @@ impl<'d> Section<'d> {
                 .collect(),
             _ => vec![(item.span(), None)],
         };
+
         let mut sections = Vec::new();
         for (index, (span, table)) in found.into_iter().enumerate() {
             let path = format!("{path}[{index}]");

@@ -126,6 +126,7 @@ impl Section<'_> {
         for (index, (_, table)) in tables.into_iter().enumerate() {
             read(notes, index, table);
         }
+
         let pieces = std::mem::take(&mut notes.pieces);
         let own = pieces.all.iter().filter(|piece| pieces.lists[piece.list as usize] == path);
         for (index, piece) in (parsed..).zip(own) {
@@ -139,6 +140,8 @@ impl Section<'_> {
                 }
                 Err(problems) => problems.list,
             };
+
+            // A piece is parsed as a document of its own, so its lines count from its start.
             for problem in problems {
                 let line = problem.line + piece.lines as usize;
                 notes.problem(line, &problem.field, problem.found, problem.rule, problem.cure);

@@ -124,6 +124,7 @@ impl Walk<'_> {
                 SKIPPED.iter().any(|pattern| matches_name(pattern, &name.to_string_lossy()))
                     || DOWNLOAD_METADATA.iter().any(|record| path.ends_with(record))
                     || (is_dir && MARKERS.iter().any(|marker| found.path().join(marker).exists()));
+
             let Listing { files, directories, left_out } = &mut self.listing;
             if is_skipped || !(self.is_wanted)(&path, is_dir) {
                 left_out.push(if is_dir { path + "/" } else { path });
@@ -135,6 +136,8 @@ impl Walk<'_> {
                 let prefix = format!("{path}/");
                 directories.push(path);
                 self.enter(&found.path(), &prefix)?;
+
+                // A directory with no selected file is reported once, in place of its entries.
                 if self.listing.files.len() == before {
                     self.listing.left_out.truncate(others);
                     self.listing.left_out.push(prefix);
@@ -142,6 +145,7 @@ impl Walk<'_> {
             } else if found.path().ends_with(&path) {
                 files.push(path);
             } else {
+                // `path` is a lossy conversion, so it differs if the name is not UTF-8.
                 return Err(SelectError::Name(path));
             }
         }

@@ -112,6 +112,7 @@ impl KeyFile {
                     getrandom::fill(bytes)
                         .map_err(|error| KeyError::Entropy { reason: error.to_string() })?;
                 }
+
                 let key = derive_key(password, &salt, memory_kib, passes)
                     .expect("our own costs and salt length are within Argon2's bounds");
                 let ciphertext = XChaCha20Poly1305::new(key.as_slice().into())
@@ -130,6 +131,7 @@ impl KeyFile {
                 }
             }
         };
+
         let address = pair.hotkey().to_string();
         let public = pair.hotkey().to_hex();
         Ok(Self { version: VERSION, kind, address, public, crypto })
@@ -227,6 +229,7 @@ impl KeyFile {
                 if *memory_kib > MEMORY_KIB_MAX || *passes > PASSES_MAX {
                     return Err(format("its key derivation costs more than 512 MiB or 16 passes"));
                 }
+
                 let mut salt_bytes = [0; 16];
                 let mut nonce_bytes = [0; 24];
                 hex::decode_to_slice(salt, &mut salt_bytes)
@@ -235,6 +238,7 @@ impl KeyFile {
                     .map_err(|_| format("its nonce is not 48 hexadecimal digits"))?;
                 let ciphertext = hex::decode(ciphertext)
                     .map_err(|_| format("its ciphertext is not hexadecimal"))?;
+
                 let wrong = || KeyError::WrongPassword { path: path.into() };
                 let nonce = XNonce::from(nonce_bytes);
                 let aad = associated(self.kind, &public);
@@ -248,6 +252,7 @@ impl KeyFile {
                         break;
                     }
                 }
+
                 let opened = Zeroizing::new(opened.ok_or_else(wrong)?);
                 if opened.len() != seed.len() {
                     return Err(wrong());
@@ -255,6 +260,7 @@ impl KeyFile {
                 seed.copy_from_slice(&opened);
             }
         }
+
         let pair = KeyPair::from_seed(&seed);
         if pair.public() != public {
             return Err(KeyError::Mismatch { path: path.into() });

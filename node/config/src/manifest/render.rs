@@ -22,6 +22,7 @@ pub fn render(manifest: &Manifest) -> String {
          nodes need the same values; comments, order and layout do not affect it. Check it with \
          `ganglion subnet show FILE`.",
     );
+
     head(&mut text, manifest);
     phases(&mut text, manifest);
     task(&mut text, manifest);
@@ -36,6 +37,7 @@ pub fn render(manifest: &Manifest) -> String {
     marking(&mut text, manifest);
     extensions(&mut text, manifest);
     registry(&mut text, manifest);
+
     if let Some(succession) = manifest.succession() {
         relaunch::render(&mut text, succession);
         for (participant, member) in manifest.participants.iter().zip(&succession.members) {
@@ -45,6 +47,7 @@ pub fn render(manifest: &Manifest) -> String {
         let accounts = Genesis { participants: Vec::new(), accounts: manifest.accounts.clone() };
         return text + &render_genesis(&accounts);
     }
+
     text.push('\n');
     comment(
         &mut text,
@@ -57,6 +60,7 @@ pub fn render(manifest: &Manifest) -> String {
          with 1/3 of it can halt the subnet, and anyone with more than 2/3 controls it. Use \
          four or more validators, each with less than a third.",
     );
+
     let genesis = Genesis {
         participants: manifest.participants.clone(),
         accounts: manifest.accounts.clone(),

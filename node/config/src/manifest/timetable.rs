@@ -22,6 +22,7 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
     let moment = |name, at_ms, what: &str| Moment { name, at_ms, what: what.into() };
     let outputs = phases.commit_deadline.saturating_add(phases.margin);
     let proposer_timeout = phases.propose.saturating_add(phases.vote);
+
     let rules = manifest.hyperparameters.extensions;
     let [open, deadline, scoring] = match rules.competition {
         None if rules.external_weights => {
@@ -38,6 +39,7 @@ pub fn timetable(manifest: &Manifest) -> Vec<Moment> {
             "miners reveal their outputs, validators score them",
         ],
     };
+
     vec![
         moment("open", 0, open),
         moment("commit_deadline", ms(phases.commit_deadline), deadline),

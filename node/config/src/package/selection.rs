@@ -32,27 +32,30 @@ impl Project {
         let needed = self.requirements.as_ref().map(|file| requirements::local_paths(dir, file));
         let needed = needed.transpose()?.unwrap_or_default();
         let named = self.named_files(dir);
+
         let is_wanted = |path: &str, is_dir: bool| {
             let name = path.rsplit('/').next().unwrap_or_default();
             let any =
                 |patterns: &[String]| patterns.iter().any(|pattern| matches_pattern(pattern, path));
-            match is_dir {
-                _ if name.starts_with('.') || any(&self.exclude) => false,
-                true => !SKIPPED.contains(&name),
-                false => {
-                    any(&self.include)
-                        || named.iter().any(|file| is_within(path, file))
-                        || needed.iter().any(|file| file == path)
-                }
+            if name.starts_with('.') || any(&self.exclude) {
+                false
+            } else if is_dir {
+                !SKIPPED.contains(&name)
+            } else {
+                any(&self.include)
+                    || named.iter().any(|file| is_within(path, file))
+                    || needed.iter().any(|file| file == path)
             }
         };
         let listing = select_files(dir, usize::MAX, &is_wanted).map_err(package_error)?;
+
         let is_packed = |path: &String| listing.files.iter().any(|file| is_within(file, path));
         for (by, paths) in [(FILE_NAME, &named), ("a requirements file", &needed)] {
             let Some(missing) = paths.iter().find(|path| !is_packed(path)) else { continue };
-            let why = match dir.join(missing).exists() {
-                true => "it is excluded, hidden, empty or in a directory that is not packed",
-                false => "it does not exist",
+            let why = if dir.join(missing).exists() {
+                "it is excluded, hidden, empty or in a directory that is not packed"
+            } else {
+                "it does not exist"
             };
             return Err(PackageError::Content(format!("{by} names {missing}, but {why}")));
         }

@@ -215,12 +215,14 @@ impl<'a> Resolver<'a> {
         let flag = [self.args.given(key), self.extra_args.given(key)].concat();
         let env = (self.env)(setting.env).filter(|value| !value.is_empty());
         let file = self.file.iter().find(|(name, ..)| *name == key);
+
         let (values, source) = if !flag.is_empty() {
             (flag, Source::Flag(key))
         } else if let Some(value) = env {
-            let values = match setting.many {
-                true => value.split(',').map(|part| part.trim().to_owned()).collect(),
-                false => vec![value],
+            let values = if setting.many {
+                value.split(',').map(|part| part.trim().to_owned()).collect()
+            } else {
+                vec![value]
             };
             (values, Source::Environment(setting.env))
         } else if let Some((_, line, values)) = file {
@@ -229,6 +231,7 @@ impl<'a> Resolver<'a> {
         } else {
             (default_values(setting), Source::Default)
         };
+
         let shown = Shown {
             key,
             values: values.clone(),
@@ -346,19 +349,22 @@ impl<'a> Resolver<'a> {
     fn worker(&mut self) -> Option<Worker> {
         let builtin = self.single(&WORKER, |text| {
             let plain = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-            match (1..=64).contains(&text.len()) && text.chars().all(plain) {
-                true => Ok(text.to_owned()),
-                false => Err("must be auto or the name of a built-in worker".into()),
+            if (1..=64).contains(&text.len()) && text.chars().all(plain) {
+                Ok(text.to_owned())
+            } else {
+                Err("must be auto or the name of a built-in worker".into())
             }
         });
         let builtin_source = self.shown.last()?.source.clone();
         let builtin_text = self.last_value(&WORKER);
         let words = self.worker_command();
         let command_source = self.source(&WORKER_COMMAND);
+
         let builtin = match builtin?.as_str() {
             "auto" => Worker::Auto,
             name => Worker::Builtin(name.to_owned()),
         };
+
         if words.is_empty() || precedence(&builtin_source) < precedence(&command_source) {
             return Some(builtin);
         }
@@ -507,9 +513,10 @@ pub(super) fn number(text: &str, min: u32, max: u32) -> Result<u32, String> {
 /// Parses a multiaddr for TCP (or QUIC, if built in) over IP or DNS. It must end in a peer id if
 /// and only if `with_peer` is set.
 pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, Violation> {
-    let rule = match with_peer {
-        true => "must look like /ip4/203.0.113.7/tcp/7800/p2p/12D3Koo...",
-        false => "must look like /ip4/203.0.113.7/tcp/7800 or /dns/node.example.org/tcp/7800",
+    let rule = if with_peer {
+        "must look like /ip4/203.0.113.7/tcp/7800/p2p/12D3Koo..."
+    } else {
+        "must look like /ip4/203.0.113.7/tcp/7800 or /dns/node.example.org/tcp/7800"
     };
     let address: Multiaddr = text.parse().map_err(|error| format!("{rule}: {error}"))?;
     let parts: Vec<Protocol<'_>> = address.iter().collect();
@@ -517,6 +524,7 @@ pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, Violation>
         Some((Protocol::P2p(_), rest)) => (rest, true),
         _ => (&parts[..], false),
     };
+
     let fits = match parts {
         [host, Protocol::Tcp(port)] => is_host(host) && (!with_peer || *port != 0),
         [host, Protocol::Udp(port), Protocol::QuicV1] if cfg!(feature = "quic") => {
@@ -526,8 +534,12 @@ pub(super) fn address(text: &str, with_peer: bool) -> Result<Address, Violation>
             return Err(Violation::missing_feature("QUIC", "quic", "a TCP address"));
         }
         _ => false,
-    } && has_peer == with_peer;
-    if fits { Ok(Address(address.to_string())) } else { Err(rule.to_owned().into()) }
+    };
+    if fits && has_peer == with_peer {
+        Ok(Address(address.to_string()))
+    } else {
+        Err(rule.to_owned().into())
+    }
 }
 
 const fn is_host(part: &Protocol<'_>) -> bool {

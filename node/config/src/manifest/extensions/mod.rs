@@ -82,6 +82,7 @@ fn read_table(
         values.hyperparameters.extensions.competition = Some(Competition::DEFAULT);
     }
     let mut keys = declared::read(notes, table, name, values);
+
     let extensions = &mut values.hyperparameters.extensions;
     match name {
         "payout" => {
