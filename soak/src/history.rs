@@ -113,9 +113,10 @@ impl History {
     pub(crate) fn read_payouts(&mut self, cluster: &Cluster, at: usize) -> anyhow::Result<()> {
         let client = cluster.client(at)?;
         let validators = cluster.all(Role::Validator);
-        let first = match self.repaired.contains(&at) {
-            true => client.get::<NodeInfo>("/v1/node")?.first_epoch.max(1),
-            false => 1,
+        let first = if self.repaired.contains(&at) {
+            client.get::<NodeInfo>("/v1/node")?.first_epoch.max(1)
+        } else {
+            1
         };
         for epoch in first..=self.reported.get(&at).copied().unwrap_or(0) {
             let payee = validators[usize::try_from(epoch)? % validators.len()];

@@ -73,9 +73,12 @@ fn sign(subnet: &Subnet, state: &State, spec: &ItemSpec) -> Item {
         }
         ItemSpec::Twice { number, back, seq, hidden } => {
             let epoch = epoch.saturating_sub(back);
-            let [one, other] = [0, 1].map(|choice| match hidden {
-                true => subnet.commit(number, epoch, seq, &row(choice)),
-                false => subnet.weights(number, epoch, seq, &row(choice)),
+            let [one, other] = [0, 1].map(|choice| {
+                if hidden {
+                    subnet.commit(number, epoch, seq, &row(choice))
+                } else {
+                    subnet.weights(number, epoch, seq, &row(choice))
+                }
             });
             subnet.double_items(&one, &other)
         }

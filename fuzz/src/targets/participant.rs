@@ -134,9 +134,10 @@ impl Harness {
             }
             10 => {
                 if let Some((id, from)) = self.asked.pop() {
-                    let response = match u.arbitrary()? {
-                        true => answer(u, self.participant.state().next_epoch().get())?,
-                        false => proto::Response::decode(&bytes(u)?[..]).ok(),
+                    let response = if u.arbitrary::<bool>()? {
+                        answer(u, self.participant.state().next_epoch().get())?
+                    } else {
+                        proto::Response::decode(&bytes(u)?[..]).ok()
                     };
                     self.step(Input::Response { id, from, response });
                 }

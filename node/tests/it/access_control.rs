@@ -374,9 +374,10 @@ impl Connection {
 /// scanning them.
 fn sources(dir: &Path) -> String {
     let paths = std::fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
-    let read = |path: PathBuf| match path.is_dir() {
-        true => sources(&path),
-        false => {
+    let read = |path: PathBuf| {
+        if path.is_dir() {
+            sources(&path)
+        } else {
             let text = std::fs::read_to_string(path).unwrap();
             text.split("mod tests {").next().unwrap().to_owned()
         }

@@ -197,9 +197,8 @@ fn linked_key_takes_registry_uid_and_validates() {
 
 fn contents(dir: &Path) -> Vec<Vec<u8>> {
     let paths = fs::read_dir(dir).unwrap().map(|entry| entry.unwrap().path());
-    let read = |path: std::path::PathBuf| match path.is_dir() {
-        true => contents(&path),
-        false => fs::read(path).into_iter().collect(),
+    let read = |path: std::path::PathBuf| {
+        if path.is_dir() { contents(&path) } else { fs::read(path).into_iter().collect() }
     };
     paths.flat_map(read).collect()
 }

@@ -150,9 +150,10 @@ fn miner(home: &Ganglion, name: &str, prelude: &str) -> (Process, Tree) {
 }
 
 fn assert_clean_or_killed(status: ExitStatus, signal: Signal) {
-    match STOPPING.contains(&signal) {
-        true => assert_eq!(status.code(), Some(0), "{signal:?}"),
-        false => assert_eq!(status.signal(), Some(signal.as_raw())),
+    if STOPPING.contains(&signal) {
+        assert_eq!(status.code(), Some(0), "{signal:?}");
+    } else {
+        assert_eq!(status.signal(), Some(signal.as_raw()));
     }
 }
 

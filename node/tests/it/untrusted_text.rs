@@ -43,9 +43,10 @@ fn every_string_of_a_remote_api_is_shown_as_text() {
                 ureq::Agent::config_builder().http_status_as_error(false).build(),
             );
             let url = format!("http://{address}{uri}");
-            let answer = match body.is_empty() {
-                true => agent.get(url).call(),
-                false => agent.post(url).content_type("application/json").send(body),
+            let answer = if body.is_empty() {
+                agent.get(url).call()
+            } else {
+                agent.post(url).content_type("application/json").send(body)
             };
             answer.unwrap().body_mut().read_json::<Value>().unwrap()
         };

@@ -242,9 +242,10 @@ impl Trial {
         let found = verify(resumed.store.reader(), &self.identity.manifest, &mut |_, _, _| {})?;
         let reader = resumed.store.reader();
         let manifest = &self.identity.manifest;
-        let compared = match found.wrong.is_empty() && unreadable == 0 {
-            true => self.served.unchanged(reader, manifest, ..),
-            false => self.served.gaps(reader, manifest, ..).map(drop),
+        let compared = if found.wrong.is_empty() && unreadable == 0 {
+            self.served.unchanged(reader, manifest, ..)
+        } else {
+            self.served.gaps(reader, manifest, ..).map(drop)
         };
         if let Err(problem) = compared {
             return Ok(Err(problem));

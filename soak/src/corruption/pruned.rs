@@ -176,9 +176,10 @@ impl Trial {
         let after = |problem| format!("after `recover`, {problem}; output: {message}");
         let resumed = identity.start(&self.dir).map_err(after)?;
         self.specimen.verify(&resumed).map_err(after)?;
-        Ok(match self.lost(&resumed, may_lose).map_err(after)? {
-            false => "reported; `recover` restores every result",
-            true => "reported; `recover` drops damaged results that have no items",
+        Ok(if self.lost(&resumed, may_lose).map_err(after)? {
+            "reported; `recover` drops damaged results that have no items"
+        } else {
+            "reported; `recover` restores every result"
         })
     }
 

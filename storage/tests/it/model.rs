@@ -97,9 +97,10 @@ pub(crate) fn compare_log(reader: &Reader) {
     assert_eq!(first, 1);
     let whole_from = reader.complete_from().unwrap();
     for epoch in first..=last {
-        let expected = match epoch < whole_from {
-            true => Logged::Cut(certified(epoch)),
-            false => Logged::Whole(bundle(epoch)),
+        let expected = if epoch < whole_from {
+            Logged::Cut(certified(epoch))
+        } else {
+            Logged::Whole(bundle(epoch))
         };
         assert_eq!(reader.logged(epoch).unwrap(), Some(expected), "record of {epoch}");
     }

@@ -16,9 +16,10 @@ fn publish(contest: &mut Contest, row: &[(u16, u64)], new: &[u16]) {
     let mut items = std::mem::take(&mut contest.reveals);
     for of in 0..4 {
         let subnet = &contest.subnet;
-        let (commit, reveal) = match new.contains(&of) {
-            true => (subnet.commit_scored(of, epoch, &row), subnet.reveal_scored(of, epoch, &row)),
-            false => (subnet.commit(of, epoch, epoch, &row), subnet.reveal(of, epoch, epoch, &row)),
+        let (commit, reveal) = if new.contains(&of) {
+            (subnet.commit_scored(of, epoch, &row), subnet.reveal_scored(of, epoch, &row))
+        } else {
+            (subnet.commit(of, epoch, epoch, &row), subnet.reveal(of, epoch, epoch, &row))
         };
         items.push(commit);
         contest.reveals.push(reveal);

@@ -93,9 +93,10 @@ async fn a_broken_stream_counts_only_if_the_miner_caused_it() {
     ] {
         let fixture = Fixture::new(&[(behaviour, 1)]);
         fixture.sample().await;
-        match is_read {
-            true => drop(fixture.post(Route::Chat, &streamed).await),
-            false => drop(fixture.send(Route::Chat, &streamed, &[]).await),
+        if is_read {
+            drop(fixture.post(Route::Chat, &streamed).await);
+        } else {
+            drop(fixture.send(Route::Chat, &streamed, &[]).await);
         }
         let calls = fixture.sample().await.calls;
         assert_eq!(

@@ -54,9 +54,12 @@ fn export(dir: &Path, rest: &str, target: Target) -> Result<Exported, Failure> {
 }
 
 fn files_with(dir: &Path, text: &str) -> Vec<PathBuf> {
-    let inside = |path: PathBuf| match path.is_dir() {
-        true => files_with(&path, text),
-        false => Vec::from_iter(fs::read_to_string(&path).unwrap().contains(text).then_some(path)),
+    let inside = |path: PathBuf| {
+        if path.is_dir() {
+            files_with(&path, text)
+        } else {
+            Vec::from_iter(fs::read_to_string(&path).unwrap().contains(text).then_some(path))
+        }
     };
     fs::read_dir(dir).unwrap().flat_map(|entry| inside(entry.unwrap().path())).collect()
 }

@@ -17,13 +17,15 @@ const SUBMIT: &str = "POST /v1/ops ";
 /// requests.
 fn failing(world: &World, first: Fault, later: Fault) -> SocketAddr {
     let mut submitted = false;
-    relay(world.address, move |line| match submitted {
-        true => later,
-        false if line.starts_with(SUBMIT) => {
+    relay(world.address, move |line| {
+        if submitted {
+            later
+        } else if line.starts_with(SUBMIT) {
             submitted = true;
             first
+        } else {
+            Fault::None
         }
-        false => Fault::None,
     })
 }
 

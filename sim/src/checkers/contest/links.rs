@@ -91,11 +91,13 @@ fn show(links: &Links) -> Vec<(String, String, u64)> {
 /// the link operations run.
 fn expected(step: &Step, pruned: &Pruned<'_>) -> Links {
     // Maps each participant's key before the epoch to its key when the link operations run.
-    let keys =
-        step.before.participants.iter().filter_map(|(uid, participant)| match step.stays(*uid) {
-            true => Some((&participant.hotkey, &step.after.participants[uid].hotkey)),
-            false => pruned.get(uid).map(|key| (&participant.hotkey, *key)),
-        });
+    let keys = step.before.participants.iter().filter_map(|(uid, participant)| {
+        if step.stays(*uid) {
+            Some((&participant.hotkey, &step.after.participants[uid].hotkey))
+        } else {
+            pruned.get(uid).map(|key| (&participant.hotkey, *key))
+        }
+    });
     let keys: BTreeMap<&Vec<u8>, &Vec<u8>> = keys.collect();
     let mut links = step.before.links.clone();
     for row in links.values_mut() {

@@ -355,9 +355,12 @@ fn weights_and_commits_are_rate_limited() {
     let row = [(2, MAX)];
     for commit_reveal in [false, true] {
         let subnet = rate(commit_reveal);
-        let item_for = |epoch| match commit_reveal {
-            false => subnet.weights(0, epoch, epoch, &row),
-            true => subnet.commit(0, epoch, epoch, &row),
+        let item_for = |epoch| {
+            if commit_reveal {
+                subnet.commit(0, epoch, epoch, &row)
+            } else {
+                subnet.weights(0, epoch, epoch, &row)
+            }
         };
         let mut state = close(&genesis(&subnet), &[item_for(1)]);
         for epoch in 2..=3 {

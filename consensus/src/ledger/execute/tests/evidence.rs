@@ -84,9 +84,10 @@ fn nobody_is_slashed_twice() {
     let executed = run(&state, &pieces);
     let lowest = pieces.iter().map(Item::id).min().unwrap();
     for piece in &pieces {
-        let expected = match piece.id() == lowest {
-            true => Outcome::Applied,
-            false => Outcome::Superseded { by: lowest },
+        let expected = if piece.id() == lowest {
+            Outcome::Applied
+        } else {
+            Outcome::Superseded { by: lowest }
         };
         assert_eq!(outcome(&executed, piece), expected);
     }
@@ -325,9 +326,10 @@ fn two_proofs_of_weight_equivocation_in_one_epoch_are_penalised_once() {
     let lowest = pieces.iter().map(Item::id).min().unwrap();
     let executed = run(&state, &pieces);
     for piece in &pieces {
-        let expected = match piece.id() == lowest {
-            true => Outcome::Applied,
-            false => Outcome::Superseded { by: lowest },
+        let expected = if piece.id() == lowest {
+            Outcome::Applied
+        } else {
+            Outcome::Superseded { by: lowest }
         };
         assert_eq!(outcome(&executed, piece), expected);
     }
