@@ -151,12 +151,11 @@ impl Hosts {
         let Some(authority) = uri.authority().map(|name| name.as_str()).or(header) else {
             return Err(ApiError::bad_request("the request has no Host header"));
         };
+
         let path = uri.path();
         let access = self.access_of(authority, path).ok_or_else(|| {
-            let setting = match self.access.is_public() || ganglion_explorer::handles(path) {
-                true => "explorer_hosts",
-                false => "api_hosts",
-            };
+            let is_explorer = self.access.is_public() || ganglion_explorer::handles(path);
+            let setting = if is_explorer { "explorer_hosts" } else { "api_hosts" };
             let message = format!(
                 "host name not allowed: use the node's IP address or localhost, or add the name to \
                  the setting {setting}"
@@ -167,6 +166,7 @@ impl Hosts {
         {
             return Ok(access);
         }
+
         // A proxy may put our address in `Host` and the public name in `X-Forwarded-Host`. Anyone
         // can forge that header, so it can only reduce access.
         let forwarded = headers.get_all("x-forwarded-host").into_iter();

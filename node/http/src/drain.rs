@@ -59,10 +59,11 @@ async fn drain(mut rest: BodyDataStream) {
 
 /// Gives a request a body that is drained when it is dropped.
 pub(super) fn on_drop(request: Request) -> std::future::Ready<Request> {
-    std::future::ready(request.map(|body| match body.is_end_stream() {
-        true => body,
-        false => Body::from_stream(DrainOnDrop(Some(body.into_data_stream()))),
-    }))
+    if request.body().is_end_stream() {
+        return std::future::ready(request);
+    }
+    let drained = request.map(|body| Body::from_stream(DrainOnDrop(Some(body.into_data_stream()))));
+    std::future::ready(drained)
 }
 
 #[cfg(test)]

@@ -72,6 +72,7 @@ pub(super) async fn check(
     let access = guard.hosts.check(request.uri(), request.headers());
     let host_is_allowed = access.is_ok();
     let is_gateway_host = access == Ok(Access::Gateway);
+
     if is_gateway_host && let Some(gateway) = &guard.gateway {
         return to_gateway(gateway, true, request).await;
     }
@@ -86,6 +87,7 @@ pub(super) async fn check(
     {
         return to_gateway(gateway, host_is_allowed, request).await;
     }
+
     let timer = ganglion_services::metrics::Answering::begin();
     let permitted = access.and_then(|access| {
         if access.needs_key(&route)
@@ -100,6 +102,7 @@ pub(super) async fn check(
         Ok((access, _permit)) => admit(&guard, access, request, next).await,
         Err(error) => error.into_response(),
     };
+
     let status = response.status();
     // A 503 from `/readyz` is a probe result, so it does not count as a rejected request.
     let refused = (status.is_client_error() || status.is_server_error()) && route != "/readyz";
@@ -133,6 +136,7 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
     if matches!(request.uri().path(), "/healthz" | "/readyz" | "/metrics") {
         return next.run(request).await;
     }
+
     let is_task = request.uri().path() == "/v1/tasks";
     let body_bytes = guard.body_limit(request.uri().path());
     let request =
@@ -144,6 +148,7 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
                 return ApiError::new(StatusCode::REQUEST_TIMEOUT, message).into_response();
             }
         };
+
     // A search for anchors waits for a chain's endpoint, which may be rate-limited. A statement may
     // wait for peers.
     let path = request.uri().path();
@@ -159,6 +164,7 @@ async fn admit(guard: &Guard, access: Access, mut request: Request, next: Next) 
     else {
         return ApiError::busy("too many concurrent requests; try again").into_response();
     };
+
     let _call = match connection(&request) {
         Some(connection) if is_task => Some(connection.slot.begin_call()),
         _ => None,

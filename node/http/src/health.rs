@@ -148,6 +148,7 @@ fn reasons_not_ready(
              it read-write; the node resumes within seconds"
         ));
     }
+
     if now.phase == "joining" {
         reasons.push(
             "joining from a snapshot: see /v1/status for progress. No action is needed".into(),
@@ -164,6 +165,7 @@ fn reasons_not_ready(
     if let Some(stranded) = &now.stranded {
         reasons.push(stranded_text(stranded));
     }
+
     // The only participant of a subnet needs no peers.
     let alone = now.state.participants().count() == 1 && now.uid().is_some();
     if connected == 0 && !alone && mismatch.is_none() {
@@ -172,6 +174,7 @@ fn reasons_not_ready(
     if now.uid().is_some() && !now.signing && now.halted.is_none() && now.storage.is_none() {
         reasons.push(not_signing(now));
     }
+
     let unhealthy = problem(notices, "worker_unhealthy");
     match worker {
         WorkerHealth::Failing { reason } if unhealthy.is_none() => reasons.push(format!(
@@ -284,6 +287,7 @@ fn ledger_warnings(now: &Snapshot) -> Vec<String> {
     if now.phase == "joining" || now.behind.is_some() || now.stranded.is_some() {
         return Vec::new();
     }
+
     let mut warnings: Vec<String> = lacks_weights(now).into_iter().collect();
     let members = state.participants().filter(|(_, member)| member.is_member());
     let members: Vec<_> =
@@ -298,6 +302,7 @@ fn ledger_warnings(now: &Snapshot) -> Vec<String> {
             percent(*stake)
         ));
     }
+
     let mut owners: BTreeMap<Coldkey, (usize, u64)> = BTreeMap::new();
     for (_, coldkey, stake) in &members {
         let owner = owners.entry(*coldkey).or_default();
@@ -312,6 +317,7 @@ fn ledger_warnings(now: &Snapshot) -> Vec<String> {
             ));
         }
     }
+
     warnings.extend(marking_warning(now));
     warnings
 }

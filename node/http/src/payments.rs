@@ -50,10 +50,12 @@ impl Payments {
     /// Returns the part of a payment that is for mining. A uid can earn in both roles in the epochs
     /// after it changes its role.
     pub(crate) fn for_mining(self, row: &ResultRow) -> u64 {
-        let validating = match self.are_redistributed() {
-            true => u128::from(after_factor(row)) * u128::from(self.earned) / u128::from(self.left),
-            false => row.validator_emission.into(),
+        let validating = if self.are_redistributed() {
+            u128::from(after_factor(row)) * u128::from(self.earned) / u128::from(self.left)
+        } else {
+            row.validator_emission.into()
         };
+
         if validating > 0
             && row.incentive > 0
             && let Some((shared, claims)) = self.scale
@@ -65,6 +67,7 @@ impl Payments {
             let rest = u64::try_from(rest).unwrap_or(0);
             return if rest > ROUNDING + shared / 1_000_000 { rest } else { 0 };
         }
+
         let mining = u128::from(row.server_emission);
         let part = (u128::from(row.paid.get()) * mining).checked_div(mining + validating);
         // Truncation can make both amounts 0 for a tiny payment; then decide by stake.

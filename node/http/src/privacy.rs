@@ -42,7 +42,9 @@ pub(crate) fn redact_reports(reports: &mut SubmissionReports) {
 }
 
 pub(crate) fn redact_rounds(all: &mut RoundsWithScores) {
-    all.problem.iter_mut().for_each(|problem| problem.message = WITHHELD.into());
+    if let Some(problem) = &mut all.problem {
+        problem.message = WITHHELD.into();
+    }
     for round in &mut all.rounds {
         round.miner_reasons.clear();
         let own = round.report.problems.iter_mut().map(|problem| &mut problem.message);

@@ -125,21 +125,22 @@ impl Server {
         listener: TcpListener,
         shutdown: impl Future<Output = ()> + Send + 'static,
     ) -> io::Result<()> {
-        let hosts_with =
-            |explorer| Hosts::new(&self.context.hosts, explorer).with_gateway(&self.gateway_hosts);
-        let no_explorer = Explorer::default();
-        let hosts = hosts_with(&self.explorer);
-        let gateway_hosts = hosts_with(&no_explorer);
+        let hosts =
+            Hosts::new(&self.context.hosts, &self.explorer).with_gateway(&self.gateway_hosts);
+        let gateway_hosts =
+            Hosts::new(&self.context.hosts, &Explorer::default()).with_gateway(&self.gateway_hosts);
+
         let app = App::new(self.context, self.submissions, self.packages);
         let mut sites = vec![(listener, guarded(&app, self.extra, hosts, self.gateway.clone()))];
-        sites.extend(self.explorer_listener.map(|listener| {
+        if let Some(listener) = self.explorer_listener {
             let hosts = Hosts::public(&self.explorer);
-            (listener, guarded(&app, Router::new(), hosts, self.gateway.clone()))
-        }));
+            sites.push((listener, guarded(&app, Router::new(), hosts, self.gateway.clone())));
+        }
         if let (Some(listener), Some(gateway)) = (self.gateway_listener, self.gateway) {
             sites.push((listener, gateway_only(gateway, gateway_hosts)));
         }
         sites.extend(self.metrics_listener.map(|listener| (listener, monitoring_routes(&app))));
+
         let shutdown = shutdown.shared();
         let served =
             sites.into_iter().map(|(socket, router)| run(socket, router, shutdown.clone()));

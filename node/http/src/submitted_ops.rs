@@ -146,6 +146,7 @@ impl SubmittedOps {
     ) -> Result<bool, ItemId> {
         let mut table = self.table();
         if let Some(known) = table.by_id.get_mut(&item.id()) {
+            // Without a key on both sides, a retry cannot be told from another sender's copy.
             let is_foreign = match (&known.key, &claim.key) {
                 (Some(first), Some(second)) => first != second,
                 _ => claim.exclusive,
@@ -156,6 +157,7 @@ impl SubmittedOps {
             known.key = known.key.take().or(claim.key);
             return Ok(false);
         }
+
         let sequence = Sequence::of(op);
         let nonce = op.nonce;
         if claim.exclusive
@@ -163,6 +165,7 @@ impl SubmittedOps {
         {
             return Err(holder);
         }
+
         let bytes = item.to_bytes().len();
         let epoch = now.state.next_epoch();
         let item = item.clone();

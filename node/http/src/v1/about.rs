@@ -26,13 +26,14 @@ pub(crate) async fn subnet(State(app): Shared) -> Result<Json<SubnetReport>, Api
         let timing = state.timing();
         let schedule = Schedule::new(timing.epoch_ms, &timing.phases);
         let genesis =
-            committees::genesis(app).ok_or_else(|| ApiError::internal(&"invalid manifest"));
+            committees::genesis(app).ok_or_else(|| ApiError::internal(&"invalid manifest"))?;
+
         let mut report = SubnetReport::new(SubnetInfo {
             subnet: state.subnet().to_hex(),
             name: manifest.name.clone(),
             owner: manifest.owner.map(|owner| owner.to_string()),
             genesis_time: manifest.genesis_time,
-            genesis_cut: genesis?.cut.to_hex(),
+            genesis_cut: genesis.cut.to_hex(),
             task: manifest.task.task_type.clone(),
             scorer: manifest.task.scorer.clone(),
             batch_size: manifest.task.batch_size,
@@ -74,6 +75,7 @@ pub(crate) async fn node(
             _ => None,
         });
         let (worker_name, worker_version) = worker.unzip();
+
         let reader = app.reader()?;
         let state = app.context.view.state();
         Ok(Json(NodeInfo {

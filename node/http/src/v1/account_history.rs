@@ -54,11 +54,13 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
     let own = state.participants().filter(|(_, member)| member.coldkey == coldkey);
     let mut sources: Vec<_> = own.map(|(uid, member)| (Some(uid), member.registered_at)).collect();
     sources.extend((state.manifest().owner == Some(coldkey)).then_some((None, Epoch::GENESIS)));
+
     let last = state.epoch().get();
     let count = (ROWS_MAX / sources.len().max(1) as u64).clamp(1, EARNINGS_EPOCHS_MAX);
     let first = contiguous_from(reader, last.saturating_sub(count - 1), state.epoch())?;
     let uids = sources.iter().filter_map(|(uid, _)| uid.map(|uid| uid.get())).collect();
     let rows = result_rows(reader, first..=last, &uids)?;
+
     let mut earnings = Earnings::default();
     earnings.epoch = last;
     for (uid, registered) in sources {
@@ -66,6 +68,7 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
         if from > last {
             continue;
         }
+
         let mut paid = 0_u64;
         for epoch in (from..=last).map(Epoch::new) {
             let amount = match uid {
@@ -77,6 +80,7 @@ fn measure(reader: &Reader, state: &Ledger, coldkey: Coldkey) -> Result<Earnings
             };
             paid = paid.saturating_add(amount);
         }
+
         let Some(before) = cut_time(reader, Epoch::new(from - 1))? else { continue };
         let mut source = EarningsSource::default();
         source.uid = uid.map(|uid| uid.get());
@@ -138,6 +142,7 @@ fn read_page(
     let mut page = AccountHistory::default();
     page.to = to.unwrap_or(u64::MAX).min(last.get());
     page.from = page.to + 1;
+
     let runs = intact_runs(reader, last, page.to.saturating_sub(EPOCHS_MAX)..=page.to)?;
     page.results_from = runs.first().map_or(last.next().get(), |run| *run.start());
     // A page never spans epochs that the node skipped, because they would appear unpaid.
@@ -146,6 +151,7 @@ fn read_page(
     if to.is_some() && page.to > 0 && run.is_none() {
         return Err(not_kept(Epoch::new(page.to)));
     }
+
     let count = (ROWS_MAX / u64::from(now.state.uid_count()).max(1)).clamp(1, EPOCHS_MAX);
     let first = run.map_or(page.from, |run| *run.start()).max(page.to.saturating_sub(count - 1));
     let mut item_bytes = 0;
@@ -164,6 +170,7 @@ fn read_page(
             break;
         }
     }
+
     let earlier = runs.iter().rfind(|run| *run.start() < page.from);
     page.next = earlier.map(|run| (page.from - 1).min(*run.end()));
     Ok(page)
@@ -215,16 +222,18 @@ fn operation(
         }
         _ => (None, None),
     };
-    (signer == coldkey || target == Some(coldkey)).then(|| {
-        let mut shown = AccountOperation::default();
-        shown.epoch = bundle.cut.epoch.get();
-        shown.time = bundle.cut.time;
-        shown.id = item.id().to_hex();
-        shown.operation = op.operation.name().into();
-        shown.signer = signer.to_string();
-        shown.target = target.map(|key| key.to_string());
-        shown.amount_rao = amount.map(|amount| Amount(amount.get()));
-        shown.outcome = outcome_of(now, bundle.cut.epoch, item);
-        shown
-    })
+    if signer != coldkey && target != Some(coldkey) {
+        return None;
+    }
+
+    let mut shown = AccountOperation::default();
+    shown.epoch = bundle.cut.epoch.get();
+    shown.time = bundle.cut.time;
+    shown.id = item.id().to_hex();
+    shown.operation = op.operation.name().into();
+    shown.signer = signer.to_string();
+    shown.target = target.map(|key| key.to_string());
+    shown.amount_rao = amount.map(|amount| Amount(amount.get()));
+    shown.outcome = outcome_of(now, bundle.cut.epoch, item);
+    Some(shown)
 }

@@ -131,6 +131,7 @@ pub(crate) async fn entries(
         entries.map_err(|error| ApiError::internal(&error))
     };
     let entries = app.read(read).await?;
+
     let seen = entries.iter().map(|entry| AnchorEntry {
         number: entry.number,
         time: entry.time,

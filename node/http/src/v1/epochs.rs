@@ -61,6 +61,7 @@ pub(crate) async fn list(
     if !(1..=LIMIT_MAX).contains(&limit) {
         return Err(ApiError::bad_request("`limit` must be 1 to 100"));
     }
+
     app.read(move |app| {
         let now = app.now();
         let last = now.state.epoch().get();
@@ -76,6 +77,7 @@ pub(crate) async fn list(
             }
             None => (last.saturating_sub(limit - 1)..=last).rev().collect(),
         };
+
         let mut summaries = Vec::new();
         for epoch in epochs {
             let decided = load_summary(&reader, &now.state, Epoch::new(epoch))?;
@@ -200,9 +202,10 @@ pub(crate) fn decided(reader: &Reader, state: &Ledger, epoch: Epoch) -> Result<D
                 "epoch {epoch} is not available on this node; it has pruned its log"
             ));
         }
-        let cause = match epoch < last {
-            true => "it joined from a later snapshot".into(),
-            false => format!("its latest epoch is {last}"),
+        let cause = if epoch < last {
+            "it joined from a later snapshot".into()
+        } else {
+            format!("its latest epoch is {last}")
         };
         ApiError::not_found(format!("epoch {epoch} is not available on this node; {cause}"))
     })
@@ -243,18 +246,19 @@ fn summary(
         .iter()
         .flat_map(|certificate| certificate.signatures.iter().map(|signed| signed.0))
         .collect();
-    let stake_of = |hotkey| {
-        let uid = now.state.uid_of(hotkey)?;
-        now.state.participant(uid).map(|member| member.stake.get())
-    };
+
     let mut gaps = EpochGaps::default();
     let signed = match committees::of_epoch(app, &app.reader()?, epoch)? {
         Some(committee) => committee.stake_of_all(&signers),
         None => {
             gaps.signed_stake_is_todays = !signers.is_empty();
-            signers.iter().filter_map(stake_of).fold(0, u64::saturating_add)
+            let members = signers
+                .iter()
+                .filter_map(|hotkey| now.state.participant(now.state.uid_of(hotkey)?));
+            members.map(|member| member.stake.get()).fold(0, u64::saturating_add)
         }
     };
+
     let summary = EpochSummary {
         epoch: epoch.get(),
         cut: id.to_hex(),
@@ -282,6 +286,7 @@ fn detail(now: &Snapshot, summary: EpochSummary, complete: &CompleteEpoch) -> Ep
     for item in &complete.items {
         *item_kinds.entry(item.kind().name().to_owned()).or_insert(0) += 1;
     }
+
     let weights = complete.weights.iter().map(|(uid, row)| WeightsRow {
         uid: uid.get(),
         hotkey: complete.result().row(*uid).map_or_else(String::new, |row| row.hotkey.to_string()),
@@ -304,6 +309,7 @@ fn detail(now: &Snapshot, summary: EpochSummary, complete: &CompleteEpoch) -> Ep
             epoch: evidence.epoch().get(),
         })
     });
+
     EpochDetail {
         summary,
         signed_by: signatures.map(|(signer, _)| signer.to_string()).collect(),

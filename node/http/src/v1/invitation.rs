@@ -101,6 +101,7 @@ fn choose(
         own.insert(1, other);
     }
     own.truncate(OWN_ADDRESSES);
+
     // Assume this node's narrowest scope: home routers assign public IPv6 addresses, but block
     // connections to them.
     let best = own.iter().map(PeerAddress::scope).min();
@@ -108,6 +109,7 @@ fn choose(
         Some(address.scope()) > best || (*is_member && Some(address.scope()) == best)
     });
     peers.sort_by_key(|(address, _)| Reverse(address.scope()));
+
     let is_public_ipv4 =
         |address: &PeerAddress| address.scope() == Scope::Public && !is_ipv6(address);
     // One peer's word can put this node behind NAT, which must not remove the only members.
@@ -115,6 +117,7 @@ fn choose(
     let has_only_private_members = members().next().is_some() && !members().any(is_public_ipv4);
     let is_on_internet =
         (is_behind_nat && !has_only_private_members) || own.iter().any(is_public_ipv4);
+
     let mut all: Vec<_> = own.into_iter().chain(peers.into_iter().map(|peer| peer.0)).collect();
     if all.iter().any(|address| address.scope() > Scope::Loopback) {
         all.retain(|address| address.scope() > Scope::Loopback);

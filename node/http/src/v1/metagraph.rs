@@ -61,14 +61,12 @@ pub(crate) fn rows(
     result: &EpochResult,
     wanted: impl Fn(&Participant) -> bool,
 ) -> Vec<MetagraphRow> {
-    let figures = |uid: Uid, member: &Participant| {
-        result.row(uid).filter(|row| row.hotkey == member.hotkey).copied()
-    };
     let ranks = ranks(state, result);
-    let row = |(uid, member): (Uid, &Participant)| {
-        let figures = figures(uid, member);
-        let incentive = figures.map_or(0, |row| row.incentive);
-        MetagraphRow {
+    let mut rows = Vec::new();
+    for (uid, member) in state.participants().filter(|(_, member)| wanted(member)) {
+        // If the uid has changed hands, the result's row is its former holder's.
+        let figures = result.row(uid).filter(|row| row.hotkey == member.hotkey);
+        rows.push(MetagraphRow {
             uid: uid.get(),
             hotkey: member.hotkey.to_string(),
             coldkey: member.coldkey.to_string(),
@@ -79,7 +77,7 @@ pub(crate) fn rows(
             permit: member.permit,
             active: is_active(state, member),
             consensus: figures.map_or(0, |row| row.consensus),
-            incentive,
+            incentive: figures.map_or(0, |row| row.incentive),
             dividends: figures.map_or(0, |row| row.dividends),
             validator_trust: figures.map_or(0, |row| row.validator_trust),
             paid_rao: Amount(figures.map_or(0, |row| row.paid.get())),
@@ -90,9 +88,9 @@ pub(crate) fn rows(
             immune_until: immune_until(state, member).get(),
             nonce: member.nonce,
             marking: figures.and_then(|row| row.marking).map(Into::into),
-        }
-    };
-    state.participants().filter(|(_, member)| wanted(member)).map(row).collect()
+        });
+    }
+    rows
 }
 
 /// Ranks each miner within its track. Equal miners share a rank.
@@ -113,8 +111,8 @@ fn ranks(state: &Ledger, result: &EpochResult) -> BTreeMap<Uid, u16> {
 fn miner_tracks(state: &Ledger) -> impl Iterator<Item = MinerTrack> {
     state.participants().filter_map(|(uid, _)| {
         let track = TrackState::of_miner(state, uid);
-        let name = track.name().filter(|_| track.contains(uid))?;
-        Some(MinerTrack { uid: uid.get(), track: name.into() })
+        let name = track.name()?;
+        track.contains(uid).then(|| MinerTrack { uid: uid.get(), track: name.into() })
     })
 }
 

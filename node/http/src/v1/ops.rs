@@ -102,6 +102,7 @@ pub(crate) async fn submit(
     if !item.verify() {
         return Err(invalid_signature());
     }
+
     let claim = claim(&headers)?;
     let exclusive = claim.exclusive;
     // Reserve before checking the ledger's rules, so that a sender never mistakes another sender's
@@ -115,6 +116,7 @@ pub(crate) async fn submit(
         })
     })?;
     submitted_ops::spawn_resubmitter(&app);
+
     let accepted = match ledger::admissible(&now.state, &item) {
         // This is a retry, and the operation has used its nonce since the first request.
         Err(_) if exclusive && !is_new => Ok(item.id()),
@@ -131,6 +133,7 @@ pub(crate) async fn submit(
     if accepted.is_err() && is_new {
         app.submitted_ops.release(&item.id());
     }
+
     let response = SubmittedOp { id: accepted?.to_hex(), epoch: now.state.next_epoch().get() };
     Ok((StatusCode::ACCEPTED, Json(response)))
 }
@@ -173,6 +176,7 @@ fn dry_run(state: &Ledger, op: &RegistryOp) -> OpCheck {
         cure: Some(code.hint().into()),
         passes_from_epoch: from.map(Epoch::get),
     };
+
     let preflight = ledger::preflight(state, op);
     // Report an unspendable address even before a missing proof of work, so that the work is not
     // wasted.
@@ -182,6 +186,7 @@ fn dry_run(state: &Ledger, op: &RegistryOp) -> OpCheck {
         let admissible = !matches!(preflight, Preflight::Inadmissible { .. });
         return refused(admissible, ("cannot_sign", Code::RULE_CANNOT_SIGN), problem, None);
     }
+
     match preflight {
         Preflight::Inadmissible { reason, from } => {
             let rule = (reason.name(), ganglion_services::codes::inadmissible(&reason));

@@ -91,6 +91,7 @@ pub(crate) async fn get(
     let id = ItemId::from_hex(&text)
         .ok_or_else(|| ApiError::bad_request("invalid item id: expected 64 hexadecimal digits"))?;
     let (now, item, found) = app.read(move |app| find(app, id, search)).await?;
+
     let status = |state: &str, epoch: Option<Epoch>, outcome: Option<String>| {
         let epoch = epoch.map(Epoch::get);
         Ok(Json(OpStatus { id: id.to_hex(), state: state.into(), epoch, outcome }))
@@ -101,6 +102,7 @@ pub(crate) async fn get(
         _ => Ok(()),
     });
     let absent = if search.since.is_some() { "absent" } else { UNKNOWN };
+
     match (found, open) {
         (Found::Included(epoch, outcome), open) => {
             let outcome = match outcome {
@@ -181,10 +183,13 @@ async fn replayed_outcome(
     if let Some(outcome) = app.replayed.get(epoch, &id) {
         return Ok(outcome);
     }
+
     let replaying = async {
         let permit = app.permit_for(access).acquire_owned().await;
         app.read(move |app| {
+            // The replay outlives a request that times out, and must keep its permit.
             let _permit = permit;
+            // Another request may have replayed the epoch while this one waited.
             if app.replayed.get(epoch, &id).is_none() {
                 let manifest = Arc::clone(app.context.view.state().manifest());
                 let receipts = match audit::receipts(&app.reader()?, manifest, epoch) {

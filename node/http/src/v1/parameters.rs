@@ -22,10 +22,16 @@ use crate::Shared;
 pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
     let state = app.now().state;
     let genesis = Parameters::of(state.manifest());
-    let row = |parameter: &Parameter| {
+
+    let mut rows = Vec::new();
+    for parameter in Parameter::ALL {
+        let declaration = Declaration::of(parameter.number);
+        if declaration.and_then(|declared| declared.get(state.parameters())).is_none() {
+            continue;
+        }
         let value = state.parameters().get(parameter.number).unwrap_or_default();
         let first = genesis.get(parameter.number).unwrap_or_default();
-        ParameterRow {
+        rows.push(ParameterRow {
             number: parameter.number,
             name: parameter.name.into(),
             value: Amount(value),
@@ -33,19 +39,15 @@ pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
             unit: parameters::unit(parameter).into(),
             genesis: parameters::show(parameter, first),
             class: state.deciding_class(parameter.class).name().into(),
-        }
-    };
-    let exists = |parameter: &&Parameter| {
-        Declaration::of(parameter.number)
-            .and_then(|parameter| parameter.get(state.parameters()))
-            .is_some()
-    };
+        });
+    }
     let in_force = InForce {
         epoch: state.next_epoch().get(),
-        parameters: Parameter::ALL.iter().filter(exists).map(row).collect(),
+        parameters: rows,
         task_params: state.task_params().map(params_json),
         task_params_genesis: state.manifest().task.params.as_ref().map(params_json),
     };
+
     let own = app.now().uid().and_then(|uid| state.participant(uid));
     let scorer = app.context.view.worker().filter(|worker| {
         own.is_some_and(|own| own.role == ganglion_types::Role::Validator)
@@ -58,6 +60,7 @@ pub(crate) async fn get(State(app): Shared) -> Json<ParametersReport> {
             .map(Into::into)
             .collect()
     });
+
     let descriptions = descriptions(state.parameters(), &genesis);
     Json(ParametersReport { in_force, descriptions, marking_conflicts })
 }

@@ -59,6 +59,7 @@ pub(crate) async fn get(
     let is_era = query.era == Some(true);
     let is_backward = is_era || query.at.is_some();
     let from = Epoch::new(query.from.unwrap_or(0));
+
     if is_backward && query.from.is_some() {
         return Err(ApiError::bad_request("from cannot be used with at or era"));
     }
@@ -73,6 +74,7 @@ pub(crate) async fn get(
             forward_remedy(&BuildError::TooFar { epoch }, &app.context.view.state(), epoch);
         return Err(error.with_cause(remedy.unwrap_or(&Code::PROOF_TOO_FAR)));
     }
+
     let hotkey: Hotkey = key.parse().map_err(|_| {
         let kind = if is_era { "coldkey" } else { "hotkey" };
         ApiError::bad_request(format!(
@@ -82,6 +84,7 @@ pub(crate) async fn get(
     if !is_backward {
         return app.audit_for(access, move |app| forward(app, from, epoch, hotkey)).await.map(Json);
     }
+
     let at = query.at.map_or(Ok(ProofCut::Latest), |text| text.parse());
     let at = at.map_err(|rule| ApiError::bad_request(format!("invalid at: {rule}")))?;
     let payee = if is_era {

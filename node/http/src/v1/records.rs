@@ -36,6 +36,7 @@ pub(crate) async fn get(
     let Query(selection) = selection?;
     let state = app.context.view.state();
     let only = selection.participant.map(|id| find(&app, &state, &id)).transpose()?;
+
     let mut page = Records::default();
     page.epoch = state.epoch().get();
     page.per_uid = state.hyperparameters().extensions.records_per_uid;

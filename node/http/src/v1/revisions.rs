@@ -29,7 +29,7 @@ use crate::Shared;
 pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
     let state = app.now().state;
     let committee = state.committee_stake().get();
-    let row = |(id, revision): (&u64, &Revision)| row(&state, *id, revision);
+    let rows = state.revisions().iter().map(|(id, revision)| row(&state, *id, revision));
     let pending = Revisions {
         epoch: state.next_epoch().get(),
         owner: state.manifest().owner.map(|owner| owner.to_string()),
@@ -38,8 +38,9 @@ pub(crate) async fn get(State(app): Shared) -> Json<RevisionsReport> {
         committee_rao: Amount(committee),
         needed_rao: Amount(stake_to_certify(committee)),
         approvers: approvers(&state, |_| true),
-        revisions: state.revisions().iter().map(row).collect(),
+        revisions: rows.collect(),
     };
+
     let hotkey_voters = if hotkeys_vote(&state) { hotkey_voters(&state) } else { Vec::new() };
     let proposed_tracks = state.revisions().keys().filter_map(|id| proposed(&state, *id)).collect();
     Json(RevisionsReport {

@@ -71,11 +71,11 @@ fn shares(state: &Ledger, result: &EpochResult) -> Shares {
 fn by_incentive(state: &Ledger, rows: &[ResultRow]) -> (Vec<MinerShare>, u64) {
     let extensions = &state.hyperparameters().extensions;
     let kept = MILLION.saturating_sub(extensions.payout.map_or(0, |rules| rules.burn));
-    let amount = |row: &ResultRow| match extensions.burn_uid() == Some(row.uid) {
-        true => 0,
-        false => u64::from(row.incentive) * u64::from(kept),
-    };
-    let amounts: Vec<u64> = rows.iter().map(amount).collect();
+    let amounts = rows.iter().map(|row| {
+        let is_burned = extensions.burn_uid() == Some(row.uid);
+        if is_burned { 0 } else { u64::from(row.incentive) * u64::from(kept) }
+    });
+    let amounts: Vec<u64> = amounts.collect();
     let total: u64 = rows.iter().map(|row| u64::from(row.incentive) * u64::from(MILLION)).sum();
     let burned = total - amounts.iter().sum::<u64>();
     divide(state, rows, amounts, burned)

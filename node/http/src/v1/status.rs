@@ -56,10 +56,12 @@ fn node(app: &App, access: Access, now: &Snapshot, worker: WorkerHealth) -> Stat
     } else {
         (false, "not in the committee")
     };
+
     // The last line of a scorer that crashed can quote a private submission.
     let shows_log =
         worker == WorkerHealth::Starting && !access.is_public() && private_epochs(&now.state) == 0;
     let loading = if shows_log { app.context.view.worker() } else { None };
+
     Status {
         version: env!("CARGO_PKG_VERSION").into(),
         subnet: now.state.subnet().to_hex(),

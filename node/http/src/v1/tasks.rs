@@ -108,6 +108,7 @@ pub(crate) async fn call(
     }
     let track = find_track(&state, call.track.as_deref())?;
     let input = input(&call.input, input_bytes(&state))?;
+
     if state.hyperparameters().extensions.competition.is_some() {
         let host = app.submission_store.as_ref().filter(|store| store.hosts_leader());
         let hosted =
@@ -118,6 +119,7 @@ pub(crate) async fn call(
         }
         return ask_leader(&*app.context.tasks, input, timeout_ms).await;
     }
+
     if state.hyperparameters().extensions.external_weights {
         let message = "this subnet's miners are reached by its own protocol, not through nodes";
         return Err(ApiError::conflict(message));
@@ -126,6 +128,7 @@ pub(crate) async fn call(
     if let Some(refusal) = ganglion_services::serving::refusal(&state, &me) {
         return Err(ApiError::forbidden(refusal).with_cause(&Code::GATEWAY_NOT_AUTHORISED));
     }
+
     // Report a subnet without miners separately, since a longer timeout would not help.
     let began = Instant::now();
     if track.miners().next().is_none() {
@@ -137,6 +140,7 @@ pub(crate) async fn call(
             "the subnet has no miner to query; register one with `ganglion register`",
         ));
     }
+
     let timeout = Duration::from_millis(timeout_ms);
     let asked = app.context.tasks.ask_in_track(call.track, input, miners, timeout).await;
     let answered = asked.as_ref().is_ok_and(|answers| !answers.answers.is_empty());
@@ -159,11 +163,11 @@ async fn ask_leader(
         task_ended(Task::NoMiners, began.elapsed());
         return Err(ApiError::not_hosted());
     };
+
     let answer = asked.await;
     task_ended(if answer.is_ok() { Task::Answered } else { Task::Unanswered }, began.elapsed());
-    let answer = answer.map_err(|reason| match began.elapsed() >= timeout {
-        true => ApiError::timeout(reason),
-        false => ApiError::busy(reason),
+    let answer = answer.map_err(|reason| {
+        if began.elapsed() >= timeout { ApiError::timeout(reason) } else { ApiError::busy(reason) }
     })?;
     Ok(Json(serde_json::json!({"answers": [answer], "failures": []})).into_response())
 }

@@ -121,6 +121,7 @@ fn entries(state: &Ledger, request: &SetWeights) -> Result<(Entries, Epoch), Api
         }
         _ => return Err(invalid("give either `weights`, or `uids`, `values` and `epoch`")),
     };
+
     if uids.len() != values.len() {
         return Err(invalid(format!("there are {} uids but {} values", uids.len(), values.len())));
     }
@@ -130,10 +131,12 @@ fn entries(state: &Ledger, request: &SetWeights) -> Result<(Entries, Epoch), Api
             state.epoch()
         )));
     }
+
     // An older metagraph may have had more uids, and a miner leaving must not invalidate a vector.
-    let count = match epoch == state.epoch() {
-        true => state.uid_count(),
-        false => u16::try_from(ganglion_types::limits::UIDS).unwrap_or(u16::MAX),
+    let count = if epoch == state.epoch() {
+        state.uid_count()
+    } else {
+        u16::try_from(ganglion_types::limits::UIDS).unwrap_or(u16::MAX)
     };
     if let Some(uid) = uids.iter().find(|uid| **uid >= count) {
         return Err(invalid(format!("unknown uid {uid}: the subnet has {}", state.uid_count())));
@@ -160,6 +163,7 @@ fn vector(
 ) -> Result<(Supplied, Vec<DroppedWeight>), ApiError> {
     let (entries, epoch) = entries(state, request)?;
     let rules = RowRules::to_write(state, signer);
+
     let mut seen = BTreeSet::new();
     let mut dropped = Vec::new();
     let mut hotkeys = Vec::new();
@@ -189,6 +193,7 @@ fn vector(
         entry.reason = reason;
         dropped.push(entry);
     }
+
     // Miners that registered after `epoch` do not count towards the minimum number of entries.
     let known = state
         .participants()
@@ -203,6 +208,7 @@ fn vector(
     if values.is_empty() {
         return Err(invalid("no other participant has a weight above 0"));
     }
+
     let values = scale(&values).unwrap_or_default();
     let vector = Supplied::new(hotkeys.into_iter().zip(values), valid_until(state, request)?);
     vector.row(state, signer).map_err(|rule| invalid(rule.to_string()))?;

@@ -64,12 +64,14 @@ fn resolve(
             "the period starts before the first era, which began with rules 3 at {start}"
         )));
     }
+
     let mut eras = closed_eras(state).to_vec();
     eras.extend(complete_era(state).map(|(era, _)| era));
     let before = eras.iter().rfind(|era| era.time < times.start);
     let first_epoch = before.map_or(oldest.first, |era| era.last + 1);
     let from_ms = before.map_or(oldest.time_before, |era| era.time) + 1;
     eras.retain(|era| times.contains(&era.time));
+
     let period = StatementPeriod {
         subnet: state.subnet().to_hex(),
         from_ms,

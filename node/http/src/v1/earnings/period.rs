@@ -26,6 +26,7 @@ pub(super) fn times(
     let latest = state.chain().time.saturating_add(1);
     let from_ms = from_ms.unwrap_or(earliest);
     let to_ms = to_ms.unwrap_or(latest);
+
     if from_ms.max(to_ms) > latest {
         let message = format!(
             "the period is not over on this node: its last certified epoch is {}, so a period can \

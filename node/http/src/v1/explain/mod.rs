@@ -31,6 +31,8 @@ use super::epochs::{epoch_of, load_complete};
 use crate::epochs::{EffectiveWeights, not_kept, result};
 use crate::{ApiError, App, Shared, committees};
 
+/// The value of a 16-bit share that stands for 100 %.
+const FULL_SHARE: u64 = 65_535;
 /// Maximum number of uids named in one sentence.
 const NAMED_MAX: usize = 3;
 
@@ -206,7 +208,7 @@ impl<'a> Explainer<'a> {
              weight is the highest share that validators with at least {} of the active stake \
              support; any weight above it is clipped. Incentive is a miner's share of the \
              stake-weighted sum of the clipped weights.",
-            percent(u64::from(self.rules.kappa), 65_535)
+            percent(u64::from(self.rules.kappa), FULL_SHARE)
         )];
         let new = 1_000_000_u64.saturating_sub(self.rules.bonds_moving_avg);
         let (times, liquid) = match (self.rules.yuma3_enabled, self.rules.liquid_alpha_enabled) {
@@ -238,10 +240,12 @@ impl<'a> Explainer<'a> {
         if let Some(contest) = &self.contest {
             return contest.division(self.by_merit());
         }
+
         let shared = Rao::new(header.emitted.get().saturating_sub(header.owner_part.get()));
-        let owner = match header.owner_part.is_zero() {
-            true => String::new(),
-            false => format!("; {} units of it went to the owner", header.owner_part),
+        let owner = if header.owner_part.is_zero() {
+            String::new()
+        } else {
+            format!("; {} units of it went to the owner", header.owner_part)
         };
         if !self.by_merit() {
             return format!(
@@ -250,6 +254,7 @@ impl<'a> Explainer<'a> {
                 header.emitted
             );
         }
+
         let mining = self.sum(|row| u64::from(row.incentive));
         let all = mining + self.sum(|row| u64::from(row.dividends));
         format!(
@@ -295,11 +300,9 @@ impl<'a> Explainer<'a> {
         let name = role.map_or("participant", Role::name);
         let hotkey = row.hotkey.to_string();
         let short = hotkey.get(..6).unwrap_or(&hotkey);
-        let paid = match row.paid.is_zero() {
-            true => "earned nothing".into(),
-            false => format!("earned {} units", row.paid),
-        };
-        let mut text = format!("uid {} ({name} {short}..) {paid}.", row.uid);
+        let paid =
+            if row.paid.is_zero() { "nothing".into() } else { format!("{} units", row.paid) };
+        let mut text = format!("uid {} ({name} {short}..) earned {paid}.", row.uid);
         if !row.delegated.is_zero() {
             let kept = Rao::new(row.paid.get().saturating_sub(row.delegated.get()));
             let part = percent(row.delegated.get(), row.paid.get());
@@ -308,6 +311,7 @@ impl<'a> Explainer<'a> {
                 row.delegated
             ));
         }
+
         if role != Some(Role::Validator) || row.incentive > 0 {
             text.push(' ');
             if self.tracks.is_empty() {
@@ -352,7 +356,8 @@ impl<'a> Explainer<'a> {
                     the committee's stake has weights in force, and enough of it agrees on a miner."
                 .into();
         }
-        let kappa = percent(u64::from(self.rules.kappa), 65_535);
+
+        let kappa = percent(u64::from(self.rules.kappa), FULL_SHARE);
         if row.consensus == 0 {
             return format!(
                 "Validators with {} of the active stake gave it weight, but no weight is supported \
@@ -360,6 +365,7 @@ impl<'a> Explainer<'a> {
                 percent(any, all)
             );
         }
+
         let above: Vec<(Uid, u16)> = self
             .stakes
             .keys()
@@ -372,7 +378,7 @@ impl<'a> Explainer<'a> {
         let mut text = format!(
             "Its incentive is {}{of}: validators with {} of the active stake gave it \
              {consensus} or more, which is therefore its consensus weight.",
-            percent(u64::from(row.incentive), 65_535),
+            percent(u64::from(row.incentive), FULL_SHARE),
             percent(gave(row.consensus), all),
         );
         if !above.is_empty() {
@@ -394,13 +400,13 @@ impl<'a> Explainer<'a> {
                     of its weights count, and it is paid nothing for validating."
                 .into();
         }
-        let stake = percent(u64::from(row.stake_weight), 65_535);
+        let stake = percent(u64::from(row.stake_weight), FULL_SHARE);
         if !self.by_merit() {
             return format!("It holds {stake} of the validators' stake.");
         }
         let mut text = format!(
             "Its dividends are {} of the validator rewards, with {stake} of the stake.",
-            percent(u64::from(row.dividends), 65_535)
+            percent(u64::from(row.dividends), FULL_SHARE)
         );
         if !self.permits.contains(&row.uid) {
             text.push_str(
@@ -423,35 +429,36 @@ impl<'a> Explainer<'a> {
             return " It has no weights in effect: its dividends come from bonds of earlier epochs."
                 .into();
         };
-        let trust = percent(u64::from(row.validator_trust), 65_535);
-        let mut text = match vector.epoch == self.result.header.epoch {
-            true if self.factors.is_some() => {
-                format!(" Consensus kept {trust} of the weights from its sheets (validator trust)")
-            }
-            true => format!(" Consensus kept {trust} of its weights (validator trust)"),
-            false => format!(
+
+        let trust = percent(u64::from(row.validator_trust), FULL_SHARE);
+        let mut text = if vector.epoch != self.result.header.epoch {
+            format!(
                 " Its weights are those of epoch {}; consensus kept {trust} of them (validator trust)",
                 vector.epoch
-            ),
+            )
+        } else if self.factors.is_some() {
+            format!(" Consensus kept {trust} of the weights from its sheets (validator trust)")
+        } else {
+            format!(" Consensus kept {trust} of its weights (validator trust)")
         };
-        let cut: Vec<String> = vector
-            .entries
-            .iter()
-            .filter_map(|(target, _)| {
-                let target = Uid::new(*target);
-                let consensus = self.result.row(target)?.consensus;
-                let gave = self.share(row.uid, target);
-                let from_to =
-                    format!("uid {target} from {} to {}", weight(gave), weight(consensus));
-                (gave > consensus).then_some(from_to)
-            })
-            .collect();
-        if !cut.is_empty() {
-            let count = cut.len();
-            text.push_str(&format!(
-                ": they were clipped for {}",
-                list(cut.into_iter().take(NAMED_MAX), count)
-            ));
+
+        let mut clipped = Vec::new();
+        for (target, _) in &vector.entries {
+            let target = Uid::new(*target);
+            let Some(ResultRow { consensus, .. }) = self.result.row(target) else { continue };
+            let gave = self.share(row.uid, target);
+            if gave > *consensus {
+                clipped.push(format!(
+                    "uid {target} from {} to {}",
+                    weight(gave),
+                    weight(*consensus)
+                ));
+            }
+        }
+        if !clipped.is_empty() {
+            let count = clipped.len();
+            let names = list(clipped.into_iter().take(NAMED_MAX), count);
+            text.push_str(&format!(": they were clipped for {names}"));
         }
         text + "."
     }

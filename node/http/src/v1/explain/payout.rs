@@ -50,9 +50,10 @@ impl<'a> Contest<'a> {
         let sum = |part: fn(Payments, &ResultRow) -> u64| {
             Rao::new(rows.iter().map(|row| part(self.payments, row)).fold(0, u64::saturating_add))
         };
-        let owner = match header.owner_part.is_zero() {
-            true => String::new(),
-            false => format!("{} to the owner, ", header.owner_part),
+        let owner = if header.owner_part.is_zero() {
+            String::new()
+        } else {
+            format!("{} to the owner, ", header.owner_part)
         };
         format!(
             "Epoch {} emitted {} units: {owner}{} to miners and {} to validators, by {}. {} units \
@@ -69,12 +70,11 @@ impl<'a> Contest<'a> {
     /// Describes the leader and the challenger.
     pub(super) fn summary(&self) -> Option<String> {
         let standings = self.standings?;
-        let stalled = match standings.counted {
-            true => "",
-            false => {
-                " This epoch did not count for any challenge, because validators with half of the \
-                 stake or more brought no new evaluation."
-            }
+        let stalled = if standings.counted {
+            ""
+        } else {
+            " This epoch did not count for any challenge, because validators with half of the \
+             stake or more brought no new evaluation."
         };
         Some(format!(
             "Leader rule: the miners' part goes to the leader, apart from what [payout] burns or \
@@ -96,6 +96,7 @@ impl<'a> Contest<'a> {
                 self.rules.payout.is_some_and(|rules| rules.burn == 0 && rules.burn_uid.is_some());
             return if row.incentive > 0 && !is_by_uid { burned.into() } else { String::new() };
         };
+
         let uid = row.uid.get();
         let has_tracks = track_results(&self.result.header.extensions).next().is_some();
         let mut text = match standings.leader {
@@ -118,6 +119,7 @@ impl<'a> Contest<'a> {
                 format!(" It is not the leader: uid {} is{pay}.", leader.uid)
             }
         };
+
         if let Some(challenger) = standings.challenger.filter(|rival| rival.uid == uid) {
             let hold = standings.hold;
             let limit = match self.rules.competition {

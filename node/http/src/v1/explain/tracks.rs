@@ -27,8 +27,9 @@ impl Explainer<'_> {
         // Results do not record a miner's track, and the state has only its latest.
         let own = TrackState::of_miner(self.state, row.uid);
         let has_stayed = scored_since(self.state, row.uid) < self.result.header.epoch;
-        let Some(name) = own.name().filter(|_| has_stayed && own.contains(row.uid)) else {
-            return "It has since left the track that it was on.".into();
+        let name = match own.name() {
+            Some(name) if has_stayed && own.contains(row.uid) => name,
+            _ => return "It has since left the track that it was on.".into(),
         };
         let Some(track) = self.tracks.iter().find(|track| track.name == name) else {
             return format!("Its track {name} is retired.");
