@@ -102,6 +102,7 @@ pub fn close(state: &State, mut items: Vec<Item>) -> Commit {
     items.sort_by_key(Item::id);
     let time = state.chain().time + 12_000;
     let executed = execute(state, time, &items).unwrap();
+
     let cut = Cut {
         subnet: *state.subnet(),
         epoch: state.next_epoch(),
@@ -117,6 +118,7 @@ pub fn close(state: &State, mut items: Vec<Item>) -> Commit {
     let id = cut.id();
     let certificate =
         Certificate { epoch: cut.epoch, round: Round::new(0), cut: id, signatures: Vec::new() };
+
     let result = executed.result.clone();
     let receipts = executed.receipts.clone();
     let weights = executed.weights.clone();

@@ -122,7 +122,8 @@ pub fn own_track(view: &View) -> Option<OwnTrack> {
     let unpaid = Unpaid::of(view).map(|(_, text)| text.replacen("this", "This", 1) + ".");
     view.read(|now| {
         let track = track_of(now)?;
-        let rank = last_result(now).filter(|_| track.is_active()).and_then(|result| {
+        let result = if track.is_active() { last_result(now) } else { None };
+        let rank = result.and_then(|result| {
             let own = merit(&now.state, result, now.uid()?);
             let better = track.miners().filter(|uid| merit(&now.state, result, *uid) > own);
             u16::try_from(better.count() + 1).ok()

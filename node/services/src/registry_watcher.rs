@@ -117,11 +117,13 @@ impl RegistryWatcher {
             Ok(registry) => registry,
             Err(error) => return self.failed(error),
         };
+
         // Get the state after the read, which may have lasted into a new epoch.
         let state = self.view.state();
         if let Err(reason) = state.admit_registry_size(&registry) {
             return self.failed(reason.to_string());
         }
+
         counter!(READS, "result" => "read").increment(1);
         gauge!(HEIGHT, "of" => "read").set(registry.height() as f64);
         let digest = registry.digest();
@@ -130,6 +132,7 @@ impl RegistryWatcher {
             digest: Some(digest.to_hex()),
             error: None,
         });
+
         let adopted = state.external().map(|external| external.point);
         if let Some(point) = adopted
             && point.height == registry.height()

@@ -119,6 +119,7 @@ impl TaskClient {
         if running.is_empty() {
             return Err(TaskError::NoMiners);
         }
+
         let mut next_rank = running.len();
         let mut answers = Vec::new();
         let mut failures = Vec::new();
@@ -136,6 +137,7 @@ impl TaskClient {
                 }
             }
         }
+
         if answers.is_empty() {
             let reasons = failures.iter().map(|f| format!("uid {}: {}", f.uid, f.reason));
             return Err(TaskError::NoAnswer {
@@ -203,14 +205,11 @@ impl TaskClient {
                 nonce,
             };
             let request = proto::Request { request: Some(proto::request::Request::Task(call)) };
+
             let left = deadline.saturating_duration_since(Instant::now());
             // Wait slightly past the miner's deadline, so that its error response can arrive.
-            let (is_busy, reason) = match self
-                .network
-                .ask(miner, request, left + ERROR_GRACE)
-                .await
-                .map(|reply| reply.response)
-            {
+            let reply = self.network.ask(miner, request, left + ERROR_GRACE).await;
+            let (is_busy, reason) = match reply.map(|reply| reply.response) {
                 Ok(Some(proto::response::Response::Task(answer))) => return Ok(answer),
                 Ok(_) => (false, "unexpected response type".into()),
                 Err(p2p::RequestError::Refused { code: refused::PENDING, .. })
@@ -250,6 +249,7 @@ impl TaskClient {
         if !bound || !receipt.verify() {
             return Err("the receipt is not valid for this request and answer".into());
         }
+
         let not_json = || "the answer is not JSON".to_owned();
         let output_json = String::from_utf8(answer.output).map_err(|_| not_json())?;
         Ok(TaskAnswer {

@@ -115,6 +115,7 @@ pub fn evm(
             Some(key)
         }
     };
+
     let settings = EvmSettings {
         rpc: config.rpc.clone(),
         chain_id: config.chain_id,

@@ -60,6 +60,7 @@ pub(super) async fn find(
         Ok(Err(error)) if known.is_empty() || !error.is_transient() => return Err(error),
         _ => Searched { found: Vec::new(), complete: false },
     };
+
     if complete {
         return Ok(found);
     }

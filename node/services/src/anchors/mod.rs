@@ -93,7 +93,9 @@ impl Anchors {
 
     /// Limits this node's own witness log to about its latest `entries`; `None` keeps all.
     pub fn keep_entries(&self, entries: Option<u64>) {
-        self.witness.iter().for_each(|witness| witness.own.keep(entries));
+        if let Some(witness) = &self.witness {
+            witness.own.keep(entries);
+        }
     }
 
     /// Queues a command. Returns `false` if the queue is full or the anchoring task has ended.
@@ -235,6 +237,7 @@ pub fn start(
             (anchor, None)
         }
     };
+
     let cuts = StoredCuts(store.clone());
     let (orders, receiver) = mpsc::channel(ORDERS);
     let status = Arc::new(RwLock::new(AnchorStatus::of(anchor.as_ref())));

@@ -215,9 +215,10 @@ impl Task {
             if self.view.read(|now| now.behind.is_some()) {
                 tokio::time::sleep(SYNC_DELAY).await;
             }
-            input = match self.survey_at <= Instant::now() {
-                true => self.survey_until_input().await,
-                false => self.next(self.survey_at).await,
+            input = if self.survey_at <= Instant::now() {
+                self.survey_until_input().await
+            } else {
+                self.next(self.survey_at).await
             };
         }
     }

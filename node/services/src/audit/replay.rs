@@ -199,13 +199,15 @@ impl<'a> Replay<'a> {
         let epoch = self.state.next_epoch();
         let last = Epoch::new(self.reader.certified().map_or(0, |(_, last)| last));
         let bytes = self.reader.bundle(epoch.get())?;
-        let bytes = bytes.ok_or(match epoch > last {
-            true => AuditError::NotHere { epoch, last },
-            false => AuditError::Pruned { epoch, oldest: None },
+        let bytes = bytes.ok_or(if epoch > last {
+            AuditError::NotHere { epoch, last }
+        } else {
+            AuditError::Pruned { epoch, oldest: None }
         })?;
         let bundle = EpochBundle::from_bytes(&bytes, limits::RPC_BYTES)
             .map_err(|source| AuditError::Stored { epoch, source })?;
         self.check(&bundle)?;
+
         let executed = execute(&self.state, bundle.cut.time, &bundle.items)
             .map_err(|source| AuditError::Execute { epoch, source })?;
         let result = executed.result.clone();
@@ -327,12 +329,14 @@ pub fn verdict(reader: &Reader, replayed: &Replayed) -> Result<Verdict, AuditErr
     let recomputed = stages(&replayed.state, &replayed.result);
     let result = StoredResult::read(reader, epoch)?;
     let stored = stored_stages(reader, epoch, &result)?;
+
     let stored_of = |number| stored.iter().find(|stage: &&Stage| stage.number == number);
     // The stored stage is the left operand, so that a difference labels this node's store as
     // "here".
     let difference = recomputed
         .iter()
         .find_map(|stage| stored_of(stage.number).and_then(|own| own.first_difference(stage)));
+
     let certified = roots_in(cut);
     let own = roots_of(&digests(&recomputed)).unwrap_or(replayed.roots);
     let stages = recomputed
@@ -353,6 +357,7 @@ pub fn verdict(reader: &Reader, replayed: &Replayed) -> Result<Verdict, AuditErr
             }
         })
         .collect();
+
     Ok(Verdict {
         epoch,
         cut: cut.id(),
@@ -386,6 +391,7 @@ fn stored_stages(
             }
             found.push(Stage { number: table.number().into(), rows });
         }
+        // The state root omits optional tables at the end while they have no rows.
         let has_rows = |table: Table| {
             found
                 .iter()
@@ -393,6 +399,7 @@ fn stored_stages(
         };
         found.truncate(Table::staged(has_rows).len());
     }
+
     if let Some(header) = &result.header {
         let rows = result.rows.iter().cloned().map(|(uid, row)| (uid.to_be_bytes().to_vec(), row));
         let rows = std::iter::once((Vec::new(), header.clone())).chain(rows).collect();

@@ -20,13 +20,12 @@ pub fn report_bootnodes(notices: &Notices, failures: &[BootnodeFailure], has_pee
         lasting.map(|failure| format!("{}: {}", failure.address, failure.cause)).collect();
     let notice = (!parts.is_empty()).then(|| {
         let causes = join_truncated(&parts, LISTED_MAX, "; ");
-        let (level, remedy) = match has_peers {
-            true => (Level::Info, "The node has other peers; if that one is gone for good, replace it in `bootnodes`."),
-            false => (
-                Level::Warning,
-                "Check this machine's network and name servers, then ask its operator, or run \
-                 `ganglion join` with a fresh invitation.",
-            ),
+        let level = if has_peers { Level::Info } else { Level::Warning };
+        let remedy = if has_peers {
+            "The node has other peers; if that one is gone for good, replace it in `bootnodes`."
+        } else {
+            "Check this machine's network and name servers, then ask its operator, or run \
+             `ganglion join` with a fresh invitation."
         };
         let remedy = hint_for_exhaustion(&causes).unwrap_or(remedy);
         (level, format!("Cannot reach the bootnode {causes}. {remedy}"))

@@ -155,12 +155,14 @@ impl Monitor {
         let grace = (epoch_ms / 4).clamp(GRACE_MS.0, GRACE_MS.1);
         let overdue = now.mono > deadline.saturating_add(grace);
         let syncing = progress.catching_up || self.view.read(|view| is_syncing(view, overdue));
+
         // Dead connections linger, but an overdue node polls its peers constantly, so then require
         // a recent response.
         let silence = if overdue { grace.max(epoch_ms / 4) } else { u64::MAX };
         let answered = self.answered_at.is_some_and(|at| now.mono.saturating_sub(at) <= silence);
         let in_contact = progress.peers > 0 && answered;
         let misconfigured = report_mismatches(&self.view, mismatches, in_contact);
+
         // No epoch is certified without a validator that has a third of the stake, so it cannot
         // fall behind.
         let own = self.tracker.stake_of(&self.me);
@@ -168,6 +170,7 @@ impl Monitor {
         let decides_alone = own >= stake_to_certify(total);
         let is_needed = own >= stake_to_halt(total) && !misconfigured;
         let can_observe = !syncing && (in_contact || decides_alone || is_needed);
+
         let mut presence = None;
         let mut halt = None;
         if can_observe {
@@ -190,12 +193,14 @@ impl Monitor {
             self.tracker.reset();
             self.out_of_contact_at = now.mono;
         }
+
         let current = can_observe && (decides_alone || self.answered_at.is_some());
-        let scoring = self.scorers.scoring(&self.state).filter(|_| current);
+        let scoring = if current { self.scorers.scoring(&self.state) } else { None };
         let notice = |scoring| self.scoring_notice(scoring, presence.as_ref());
         self.view.notices().update("not_scoring", scoring.as_ref().and_then(notice));
         self.view.set_condition(Condition { current, presence, scoring });
         self.view.notices().update("halted", halt);
+
         seat::report(self.view.notices(), &self.state, &self.me, current);
         if !syncing {
             ledger::report(self.view.notices(), &self.state);

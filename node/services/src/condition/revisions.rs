@@ -24,6 +24,8 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
     let mut approved: Vec<(&u64, &Revision)> =
         state.revisions().iter().filter(|(_, revision)| revision.approved_at.is_some()).collect();
     approved.sort_by_key(|(id, revision)| (revision.effective, **id));
+
+    // Each revision is compared with the task params and tracks that the one before it leaves.
     let mut ids = Vec::new();
     let mut parts = Vec::new();
     let mut params = state.task_params();
@@ -37,6 +39,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
         ids.push(id);
         params = Some(&upgrade.former);
     }
+
     for (id, revision) in approved {
         let mut changes: Vec<String> =
             revision.changes.iter().map(|change| parameter_change(state, change)).collect();
@@ -55,6 +58,7 @@ pub(super) fn pending(state: &State, wall: u64) -> Option<(Vec<u64>, String)> {
             ids.push(*id);
         }
     }
+
     let text = format!(
         "Approved {}. Check that this node and its worker suit the new values; `ganglion subnet revisions` \
          shows them all.",

@@ -60,7 +60,7 @@ impl ScoringTracker {
         let members = state.participants().filter(|(_, participant)| participant.is_member());
         let last = members.map(|(uid, _)| {
             let now = LastScores { epoch: state.epoch(), is_seen: scorers.contains(&uid) };
-            (uid, self.0.get(&uid).copied().filter(|_| !now.is_seen).unwrap_or(now))
+            (uid, if now.is_seen { now } else { self.0.get(&uid).copied().unwrap_or(now) })
         });
         self.0 = last.collect();
     }
@@ -168,9 +168,10 @@ pub(super) fn notice(
         sentences.push(own.into());
     }
     let who = if is_own { "To find the cause," } else { "Ask their operators to" };
-    let remedy = match rules.extensions.external_weights {
-        true => "check the program that sets the weights",
-        false => "run `ganglion rounds`, which shows whether the scorer or the miners fail",
+    let remedy = if rules.extensions.external_weights {
+        "check the program that sets the weights"
+    } else {
+        "run `ganglion rounds`, which shows whether the scorer or the miners fail"
     };
     sentences.push(format!("{who} {remedy}."));
     if is_half {

@@ -56,9 +56,10 @@ fn percent(state: &State, support: Rao) -> u128 {
 /// text.
 pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u64>, String)> {
     let voter = voter(state, me)?;
-    let key = match hotkeys_vote(state) {
-        true => format!("--hotkey {me}"),
-        false => format!("--coldkey {}", voter.coldkey),
+    let key = if hotkeys_vote(state) {
+        format!("--hotkey {me}")
+    } else {
+        format!("--coldkey {}", voter.coldkey)
     };
     let open = open_proposals(state, voter);
     let described = open.map(|(id, revision)| {
@@ -69,13 +70,14 @@ pub(super) fn proposals(state: &State, me: &Hotkey, wall: u64) -> Option<(Vec<u6
     });
     let (mut ids, parts): (Vec<u64>, Vec<String>) = described.unzip();
 
-    let mut sentences = Vec::from_iter(ids.first().map(|id| {
-        format!(
+    let mut sentences = Vec::new();
+    if let Some(id) = ids.first() {
+        sentences.push(format!(
             "This validator's vote is wanted: {}. Run `ganglion review`, or if you agree, \
              `ganglion subnet approve {id} {key}`.",
             join_truncated(&parts, LISTED_MAX, "; "),
-        )
-    }));
+        ));
+    }
     if let Some((id, support)) = open_revocation(state, me) {
         ids.push(id);
         sentences.push(format!(

@@ -13,10 +13,11 @@ use crate::view::View;
 
 pub(super) fn write(text: &mut Text, view: &View) {
     let state = view.state();
-    let name = ganglion_base::text::line(&state.manifest().name).replace('\\', "\\\\");
+    let name = ganglion_base::text::line(&state.manifest().name);
+    let name = name.replace('\\', "\\\\").replace('"', "\\\"");
     let subnet = state.subnet().to_hex();
-    let name = name.replace('"', "\\\"");
     text.sample("ganglion_subnet_info", &format!("subnet=\"{subnet}\",name=\"{name}\""), 1.0);
+
     let condition = view.condition();
     text.sample("ganglion_current", "", condition.current.into());
     if let Some(presence) = condition.presence {
@@ -32,6 +33,7 @@ pub(super) fn write(text: &mut Text, view: &View) {
         let share = float64(scoring.stopped_rao.0) / float64(scoring.total_rao.0.max(1));
         text.sample("ganglion_stake_not_scoring_ratio", "", share);
     }
+
     // A worker that is down gets few or no calls, so the counter of failed calls would not reveal
     // it.
     if let Some(worker) = view.worker() {
@@ -42,6 +44,7 @@ pub(super) fn write(text: &mut Text, view: &View) {
     for (code, id) in view.read(|now| crate::condition::votes::newest(&now.state, &now.hotkey)) {
         text.sample("ganglion_vote_newest", &format!("code=\"{code}\""), id.map_or(-1.0, float64));
     }
+
     let notices = view.notices().list();
     let set: BTreeSet<&str> = notices.iter().map(|notice| notice.code.as_str()).collect();
     let all: BTreeSet<&str> = CODES.iter().chain(&set).copied().collect();

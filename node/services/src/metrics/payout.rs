@@ -32,6 +32,7 @@ pub(super) fn count(result: &EpochResult, state: &State) {
 pub(super) fn write(text: &mut Text, state: &State, result: Option<&EpochResult>, me: &Hotkey) {
     let extensions = state.hyperparameters().extensions;
     let Some(rules) = extensions.leader_rule() else { return };
+
     let fraction = |millionths: f64| millionths / 1e6;
     let leader = state.leader();
     let age = leader.map(|reign| state.next_epoch().get().saturating_sub(reign.since.get()));
@@ -40,16 +41,16 @@ pub(super) fn write(text: &mut Text, state: &State, result: Option<&EpochResult>
         Some(challenger) if leader.is_some() => Some(fraction(challenger.lead.into())),
         _ => None,
     };
+
     let own = state.uid_of(me);
     let own_epochs = own.and_then(|uid| {
-        let trial = state
-            .submissions()
-            .get(&uid)
-            .filter(|submission| submission.status == SubmissionStatus::OnTrial);
-        trial
-            .map(|submission| submission.epochs)
-            .or_else(|| Some(TrackState::of_miner(state, uid).streaks().get(&uid)?.epochs))
+        let trial = state.submissions().get(&uid);
+        match trial.filter(|submission| submission.status == SubmissionStatus::OnTrial) {
+            Some(submission) => Some(submission.epochs),
+            None => Some(TrackState::of_miner(state, uid).streaks().get(&uid)?.epochs),
+        }
     });
+
     for (name, value) in [
         ("ganglion_payout_leader_uid", state.leader_uid().map(|uid| uid.get().into())),
         ("ganglion_payout_leader_epochs", age.map(float64)),

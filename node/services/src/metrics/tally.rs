@@ -54,6 +54,8 @@ impl Tally {
                 _ => {}
             }
         }
+
+        // An expiry has no receipt: it shows only as a commit that is gone without a reveal.
         let expired = before
             .commits()
             .filter(|(key, _)| commit.state.commit(key).is_none() && !revealed.contains(key));

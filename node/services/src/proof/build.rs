@@ -236,17 +236,15 @@ fn links(
     while epoch < last {
         epoch = epoch.next();
         let cut: Cut = stored(epoch, reader.cut(epoch.get())?)?;
-        let committee = match included_root == Some(root) {
-            true => None,
-            false => Some(committees.before(epoch, root)?),
-        };
+
+        let is_new = included_root != Some(root);
+        let committee = if is_new { Some(committees.before(epoch, root)?) } else { None };
         included_root = Some(root);
         let needed = epoch == last || cut.next_committee_root != root;
-        let certificate: Option<Certificate> = match needed {
-            true => Some(stored(epoch, reader.certificate(epoch.get())?)?),
-            false => None,
-        };
+        let certificate: Option<Certificate> =
+            if needed { Some(stored(epoch, reader.certificate(epoch.get())?)?) } else { None };
         root = cut.next_committee_root;
+
         bytes += link_bytes([
             Some(cut.to_bytes().len()),
             certificate.as_ref().map(|certificate| certificate.to_bytes().len()),

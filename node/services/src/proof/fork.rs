@@ -63,6 +63,7 @@ pub fn fork(
     if proof.subnet != subnet {
         return Err(ForkError::Subnet);
     }
+
     let last = Epoch::new(reader.applied().map_err(BuildError::from)?.unwrap_or(0));
     let first = Epoch::new(reader.certified().map_or(1, |(first, _)| first));
     let mut committees = Committees { reader, manifest, replay: None };
@@ -76,12 +77,15 @@ pub fn fork(
             continue;
         }
         compared = true;
+
         let own: Cut = stored(epoch, reader.cut(epoch.get()).map_err(BuildError::from)?)?;
         let id = link.cut.id();
         if own.id() == id {
             continue;
         }
         other.get_or_insert(epoch);
+
+        // A different cut proves nothing unless this node's committee for the epoch certified it.
         let Some(certificate) =
             link.certificate.as_ref().filter(|certificate| certificate.cut == id)
         else {
@@ -98,6 +102,7 @@ pub fn fork(
             return Ok(Fork::new(ours, (link.cut.clone(), certificate.clone())));
         }
     }
+
     Err(match (compared, other) {
         (false, _) => ForkError::NotHere { first, last },
         (true, None) => ForkError::Same,

@@ -187,36 +187,30 @@ impl ProofFile {
     /// Converts a proof to a JSON value, with an optional proof of the result's header.
     #[must_use]
     pub fn to_value_with(proof: &EpochProof, header: Option<&HeaderProof>) -> serde_json::Value {
-        let text = |bytes: Vec<u8>| hex(&bytes);
+        let links = proof.links.iter().map(|link| Link {
+            cut: hex(&link.cut.to_bytes()),
+            certificate: link.certificate.as_ref().map(|certificate| hex(&certificate.to_bytes())),
+            committee: link.committee.as_ref().map(|committee| hex(&committee.to_bytes())),
+        });
+
         let file = File {
             schema: SCHEMA.into(),
             subnet: proof.subnet.to_hex(),
             checkpoint: Start {
                 epoch: proof.checkpoint.epoch.get(),
                 cut_id: proof.checkpoint.id().to_hex(),
-                cut: text(proof.checkpoint.to_bytes()),
+                cut: hex(&proof.checkpoint.to_bytes()),
             },
-            links: proof
-                .links
-                .iter()
-                .map(|link| Link {
-                    cut: text(link.cut.to_bytes()),
-                    certificate: link
-                        .certificate
-                        .as_ref()
-                        .map(|certificate| text(certificate.to_bytes())),
-                    committee: link.committee.as_ref().map(|committee| text(committee.to_bytes())),
-                })
-                .collect(),
+            links: links.collect(),
             claim: Claim {
                 epoch: proof.epoch.get(),
                 hotkey: proof.hotkey.to_hex(),
                 row: hex(&proof.row),
-                merkle: text(proof.merkle.to_bytes()),
+                merkle: hex(&proof.merkle.to_bytes()),
             },
             header: header.map(|header| Header {
                 row: hex(&header.row),
-                merkle: text(header.merkle.to_bytes()),
+                merkle: hex(&header.merkle.to_bytes()),
             }),
         };
         serde_json::to_value(file).unwrap_or_default()
@@ -255,14 +249,14 @@ fn json_refusal(error: impl std::fmt::Display) -> Refusal {
 /// Rejects structs that are encoded as JSON arrays, which serde would otherwise accept.
 fn only_objects(file: &serde_json::Value) -> Result<(), Refusal> {
     let links = file["links"].as_array().into_iter().flatten();
-    let parts = [file, &file["checkpoint"], &file["claim"]]
+    let mut parts = [file, &file["checkpoint"], &file["claim"]]
         .into_iter()
         .chain(links)
         .chain(file.get("header"));
-    match parts.into_iter().all(serde_json::Value::is_object) {
-        true => Ok(()),
-        false => Err(Refusal::Json("expected an object, found a list".into())),
+    if !parts.all(serde_json::Value::is_object) {
+        return Err(Refusal::Json("expected an object, found a list".into()));
     }
+    Ok(())
 }
 
 /// A proof file with its hex fields decoded to bytes.
@@ -310,6 +304,7 @@ impl Raw {
                 committee: part("committee", link.committee)?,
             })
         });
+
         Ok(Self {
             subnet: id("subnet", &file.subnet, SubnetId::new)?,
             checkpoint: Checkpoint {

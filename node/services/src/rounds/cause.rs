@@ -70,6 +70,7 @@ pub fn worker_problem(worker: Option<&WorkerHandle>) -> Option<(Cause, String)> 
         let message = format!("the worker is for the wrong task: {mismatch}. Change the worker");
         return Some((Cause::WrongTask, message));
     }
+
     let state = worker.state().borrow().clone();
     let failure = match state {
         WorkerState::Ready(_) => return None,

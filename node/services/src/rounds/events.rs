@@ -207,9 +207,10 @@ fn note_if_void(round: &mut Round, track: TrackState<'_>) {
         return;
     }
 
-    let (cause, why) = match own.iter().any(|miner| miner.answered > 0) {
-        true => (Cause::ScorerFailed, "the scorer returned no scores"),
-        false => (Cause::NoAnswers, "none of its miners answered"),
+    let (cause, why) = if own.iter().any(|miner| miner.answered > 0) {
+        (Cause::ScorerFailed, "the scorer returned no scores")
+    } else {
+        (Cause::NoAnswers, "none of its miners answered")
     };
     round.void_tracks.push(name.into());
     // A job that failed has recorded the true cause.

@@ -90,6 +90,7 @@ impl Round {
             let hotkey = miner.hotkey.to_string();
             (miner.hotkey, MinerOutcome { uid, hotkey, ..MinerOutcome::default() })
         });
+
         Self {
             epoch: state.next_epoch(),
             role,

@@ -57,6 +57,7 @@ fn row(round: &Round, miner: &Hotkey) -> Option<proto::ScoreRow> {
         return None;
     }
     let outcome = round.miners.get(miner)?;
+
     // Answers that make the scorer fail count as 0, even if the round then has no scores at all.
     let score = outcome.score.or(round.unscorable.contains(miner).then_some(0.0));
     let mut row = proto::ScoreRow::default();
@@ -65,6 +66,7 @@ fn row(round: &Round, miner: &Hotkey) -> Option<proto::ScoreRow> {
         row.mean = (score * 1e6).round() as u32;
         row.tasks = tasks;
     }
+
     let reason = |text: &str, count| {
         let mut reason = proto::ScoreReason::default();
         reason.text = text.into();
@@ -74,9 +76,10 @@ fn row(round: &Round, miner: &Hotkey) -> Option<proto::ScoreRow> {
     let reasons = round.reasons.get(miner).into_iter().flatten();
     row.reasons = reasons.map(|stored| reason(&stored.text, stored.count)).collect();
     if score.is_none() && row.reasons.is_empty() {
-        let text = match round.is_weighed {
-            true => "the scorer gave no score yet, and may judge the answers later",
-            false => "this validator's round was void, and changed no average",
+        let text = if round.is_weighed {
+            "the scorer gave no score yet, and may judge the answers later"
+        } else {
+            "this validator's round was void, and changed no average"
         };
         row.reasons.push(reason(text, tasks));
     }

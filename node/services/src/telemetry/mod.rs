@@ -41,6 +41,7 @@ pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
     }
     // Below `warn`, the RPC clients log complete URLs, which contain API keys.
     let filter = EnvFilter::new(format!("{directives},jsonrpsee=warn,soketto=warn,ureq=warn"));
+
     let (writer, guard) = NonBlockingBuilder::default()
         .buffered_lines_limit(LINES_MAX)
         .thread_name("log")
@@ -53,6 +54,7 @@ pub fn log(config: &Config) -> (Withheld, WorkerGuard) {
         // Drop lines that cannot be written. The failure would be reported with `eprintln!`, which
         // panics if standard error is broken, possibly on one of the database's threads.
         .log_internal_errors(false);
+
     // This fails only if a subscriber is already installed.
     let _ = match config.log_format {
         LogFormat::Pretty => lines

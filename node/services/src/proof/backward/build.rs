@@ -103,13 +103,17 @@ impl Sources<'_> {
         if at < epoch {
             return Err(BackwardError::NotReached { epoch, at });
         }
+
         let cut = stored_cut(self.reader, at).map_err(RowsError::from)?;
         let cut = cut.filter(|cut| cut.epoch <= state.epoch()).ok_or(BackwardError::NoCut(at))?;
         let mut result = self.rows(Rows::Result(at), cut.result_root.as_bytes())?;
         let header = find(&result, |_| true).ok_or(BackwardError::Undecodable)?;
+
+        // The trusted cut commits only to the eras that closed before its epoch.
         let eras = closed_eras(state);
         let (eras, _) = eras.split_at(eras.partition_point(|era| era.last < at));
         let era = eras.iter().find(|era| epoch <= era.last);
+
         let mut epoch_leaf = None;
         let claim = match payee {
             Payee::Coldkey(coldkey) => {
@@ -126,6 +130,7 @@ impl Sources<'_> {
                 find(&result, is_own).ok_or(BackwardError::NoRow { epoch, hotkey })?
             }
         };
+
         let encoded: Vec<Vec<u8>> = eras.iter().map(Message::encode_to_vec).collect();
         let era = era.map(Message::encode_to_vec).and_then(|era| find(&encoded, |row| row == era));
         let checkpoint = Checkpoint { epoch: cut.epoch, cut: cut.id() };
