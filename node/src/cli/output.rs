@@ -48,10 +48,10 @@ fn divert_report(file: &OutputFile) {
 /// # Errors
 /// Fails on any other write error, such as a full disk.
 pub fn print(text: &str) -> Result<(), Failure> {
-    match io::stdout().is_terminal() {
-        true => write(&keeping_styles(text, is_table_style, text::lines)),
-        false => write(&text::lines(text)),
+    if io::stdout().is_terminal() {
+        return write(&keeping_styles(text, is_table_style, text::lines));
     }
+    write(&text::lines(text))
 }
 
 fn write(text: &str) -> Result<(), Failure> {

@@ -69,6 +69,7 @@ pub(super) fn key(
             return None;
         }
     };
+
     let prompts = matches!(config.password, PasswordSource::Ask(_)) && file.is_encrypted();
     let service = crate::cli::service::of_node(&config.data_dir);
     if prompts && !service.is_some_and(|service| service.supplies_password()) {
@@ -78,16 +79,18 @@ pub(super) fn key(
              at each start",
         );
     }
-    let pair = match prompts {
-        true => None,
-        false => match KeyFile::load(path, KeyKind::Hotkey, &config.password) {
+    let pair = if prompts {
+        None
+    } else {
+        match KeyFile::load(path, KeyKind::Hotkey, &config.password) {
             Ok(pair) => Some(pair),
             Err(error) => {
                 report.failed(Code::KEY, &error);
                 return None;
             }
-        },
+        }
     };
+
     let hotkey = Hotkey::new(file.public()?);
     let listed = manifest.and_then(|manifest| {
         manifest.participants.iter().position(|listed| listed.hotkey == hotkey)
@@ -150,12 +153,10 @@ fn check_contents(target: &Target, contents: &Contents, report: &mut Report) {
          --dry-run to apply them."
     );
     let before = report.findings.len();
+
     if let Err(error) = &contents.certificates {
-        report.error_with_hint(
-            Code::DAMAGED,
-            format!("the certificate log: {error}"),
-            recover.as_str(),
-        );
+        let message = format!("the certificate log: {error}");
+        report.error_with_hint(Code::DAMAGED, message, recover.as_str());
     }
     match &contents.watermark {
         Err(error) => report.error_with_hint(Code::DAMAGED, format!("the watermark: {error}"), recover.as_str()),
@@ -170,11 +171,10 @@ fn check_contents(target: &Target, contents: &Contents, report: &mut Report) {
         _ => signing_suspension(contents, report),
     }
     for (epoch, _) in &contents.forks {
-        report.error(
-            Code::FORKED,
-            format!("epoch {epoch} has two certified cuts: the node is frozen"),
-        );
+        let message = format!("epoch {epoch} has two certified cuts: the node is frozen");
+        report.error(Code::FORKED, message);
     }
+
     let config = &target.config;
     let epoch = target.certified.unwrap_or_default();
     // A running node reports this as a notice.
@@ -185,17 +185,15 @@ fn check_contents(target: &Target, contents: &Contents, report: &mut Report) {
         report.error_with_hint(Code::NEEDS_CHECKPOINT, cause, Obstacle::REMEDY);
     }
     for path in &contents.set_aside {
-        report.note(
-            "set-aside",
-            format!(
-                "{} was damaged and quarantined; remove it when you no longer need it",
-                path.display()
-            ),
-        );
+        let path = path.display();
+        let note =
+            format!("{path} was damaged and quarantined; remove it when you no longer need it");
+        report.note("set-aside", note);
     }
     for path in &contents.strays {
         report.note("stray", format!("{} was not created by ganglion", path.display()));
     }
+
     if report.findings.len() == before {
         let last = match target.certified {
             Some(epoch) => format!("certified up to epoch {epoch}"),
@@ -236,6 +234,7 @@ fn file_system(dir: &Path, report: &mut Report) {
     let Ok(dir) = dir.canonicalize() else { return };
     let Some(mounts) = ganglion_base::files::read_system("/proc/self/mounts") else { return };
     let Some((kind, options)) = mount_of(&dir, &mounts) else { return };
+
     let options: Vec<&str> = options.split(',').collect();
     if options.contains(&"ro") {
         report.error(

@@ -169,6 +169,7 @@ pub(crate) async fn examine_config(
         }
     };
     report.good("settings", format!("all settings of {} are valid", config.data_dir.display()));
+
     let manifest = files::manifest(&config, &mut report);
     let key = files::key(&config, manifest.as_ref(), &mut report);
     access::check(&config.data_dir, &mut report);
@@ -178,7 +179,9 @@ pub(crate) async fn examine_config(
         files::directory(&config, &mut report);
         return report;
     };
+
     let mut target = Target { config, manifest, key, lock_holder: None, certified: None, online };
+    // This comes first, because it fills in `lock_holder` and `certified` for the checks below.
     files::data(&mut target, &mut report);
     machine::clock(&target, &mut report);
     let is_running = running::node(&target, &mut report);
@@ -186,6 +189,7 @@ pub(crate) async fn examine_config(
     package::confinement(&target, &mut report);
     sandbox::check(&target, &mut report).await;
     network::addresses(&target, is_running, &mut report);
+
     if !is_running {
         files::stake(&target.manifest, &mut report);
         network::ports(&target, &mut report);

@@ -68,6 +68,7 @@ pub(super) fn addresses(target: &Target, is_running: bool, report: &mut Report) 
         );
     }
     api_hosts(config, report);
+
     let listen = endpoints(&config.listen);
     let external = endpoints(&config.external);
     let remote: Vec<Endpoint> = endpoints(&config.bootnodes)
@@ -84,6 +85,7 @@ pub(super) fn addresses(target: &Target, is_running: bool, report: &mut Report) 
         );
         return;
     }
+
     for endpoint in &external {
         if endpoint.ip().is_some_and(|ip| !is_public(ip))
             && remote.iter().any(|remote| remote.ip().is_some_and(is_public))
@@ -94,6 +96,7 @@ pub(super) fn addresses(target: &Target, is_running: bool, report: &mut Report) 
             );
         }
     }
+
     if external.is_empty()
         && !is_running
         && let Some(own) = remote
@@ -208,9 +211,8 @@ enum Probe {
 pub(super) async fn bootnodes(target: &Target, report: &mut Report) {
     let config = &target.config;
     if config.bootnodes.is_empty() {
-        let others = target.manifest.participants.iter();
-        let alone =
-            others.filter(|participant| Some(participant.hotkey) != target.hotkey()).count() == 0;
+        let mut participants = target.manifest.participants.iter();
+        let alone = participants.all(|participant| Some(participant.hotkey) == target.hotkey());
         if !alone && target.certified.is_none() {
             report.warning(
                 Code::NO_BOOTNODES,
@@ -219,6 +221,7 @@ pub(super) async fn bootnodes(target: &Target, report: &mut Report) {
         }
         return;
     }
+
     let own = target.hotkey().map(|hotkey| peer_id(&hotkey).to_base58());
     let mut reached = 0;
     let mut failed = Vec::new();
@@ -253,6 +256,7 @@ pub(super) async fn bootnodes(target: &Target, report: &mut Report) {
             )),
         }
     }
+
     if reached > 0 {
         report.good("bootnodes", format!("{reached} of {} reachable", config.bootnodes.len()));
     }
@@ -269,6 +273,7 @@ async fn probe(target: &Target, address: &Address, endpoint: &Endpoint) -> Probe
     if let Err(reason) = connect(endpoint) {
         return Probe::Unreachable(reason);
     }
+
     let mut secret = [0; 32];
     if getrandom::fill(&mut secret).is_err() {
         return Probe::Unreachable("cannot generate a temporary key".into());
@@ -284,6 +289,7 @@ async fn probe(target: &Target, address: &Address, endpoint: &Endpoint) -> Probe
             return Probe::Unreachable(format!("cannot start the local network stack: {error}"));
         }
     };
+
     let handshake = async {
         // A connection proves only the peer id. `agent` is set once the peer has also identified
         // this subnet.

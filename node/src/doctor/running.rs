@@ -21,6 +21,7 @@ pub(super) fn node(target: &Target, report: &mut Report) -> bool {
     };
     let client = address.and_then(|address| Client::new(&reachable(address).to_string()).ok());
     let response = client.as_ref().map(fetch_status);
+
     match (response, target.lock_holder) {
         (Some(Ok((status, ready))), lock_holder) => {
             let is_running = check_status(target, &status, &ready, lock_holder, report);
@@ -66,13 +67,11 @@ fn check_status(
     let is_announced = http::announced(&target.config.data_dir)
         .is_some_and(|address| api.port() == 0 || reachable(address) == reachable(api));
     if !((own || is_announced) && subnet && lock_holder.is_some()) {
-        report.error(
-            Code::OTHER_NODE,
-            format!(
-                "another node answers at {}: hotkey {}, subnet {}",
-                target.config.api, status.hotkey, status.name
-            ),
+        let message = format!(
+            "another node answers at {api}: hotkey {}, subnet {}",
+            status.hotkey, status.name
         );
+        report.error(Code::OTHER_NODE, message);
         return false;
     }
     if !own {
@@ -82,6 +81,7 @@ fn check_status(
             "Restart the node or its service.",
         );
     }
+
     let epoch = status.epoch;
     let phase = &status.phase;
     if now.current {
@@ -91,14 +91,12 @@ fn check_status(
             .note("running", format!("{epoch} certified, but the subnet may be further; {phase}"));
     }
     if status.version != VERSION {
-        report.warning(
-            Code::VERSION,
-            format!(
-                "the node runs version {}, but this program is version {}",
-                status.version, VERSION
-            ),
-        );
+        let version = &status.version;
+        let message =
+            format!("the node runs version {version}, but this program is version {VERSION}");
+        report.warning(Code::VERSION, message);
     }
+
     if status.is_hidden() {
         report.warning(Code::HIDDEN, "peers cannot connect to this node, and it has no relay");
     } else if let Some(reached) = reached_text(now) {
@@ -121,7 +119,10 @@ fn check_status(
             report.note("peers-unreachable", message);
         }
     }
-    now.notices.iter().for_each(|active| notice(active, report));
+
+    for active in &now.notices {
+        notice(active, report);
+    }
     let is_new = |text: &&String| now.notices.iter().all(|notice| notice.text != **text);
     for reason in ready.reasons.iter().filter(is_new) {
         report.error(Code::NOT_READY, reason.as_str());

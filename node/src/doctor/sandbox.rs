@@ -54,12 +54,14 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
         let note = "no runner: set runner_command before this node validates or hosts the leader";
         return report.note("sandbox", note);
     }
+
     if let Err(fault) = test(config, manifest, &limits_of(competition)).await {
         return report.failed(fault.code(), &fault);
     }
     if let Some(warning) = ganglion_sandbox::internal::tcp_warning() {
         report.note("sandbox", warning);
     }
+
     if competition.keep_loaded {
         let tracks = manifest.extensions.tracks.tracks.active().count().max(1);
         let sizes = vec![competition.max_bytes; tracks * (usize::from(competition.trials) + 1)];
@@ -70,6 +72,7 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
             }
         }
     }
+
     match (settings.sandbox_command.is_empty(), leaves_runner_to_node(config, manifest)) {
         (true, false) => report.good("sandbox", "the runner starts in bubblewrap"),
         (true, true) => report.good("sandbox", "bubblewrap works; the node tests the runner"),

@@ -15,6 +15,7 @@ pub(super) fn check(target: &Target, report: &mut Report) {
     let flag = target.flag();
     let reinstall =
         format!("Run `ganglion service uninstall {flag}`, then `ganglion service install {flag}`.");
+
     if let Some(program) = &program {
         let shown = program.display();
         if !program.metadata().is_ok_and(|meta| meta.mode() & 0o111 != 0) {
@@ -27,6 +28,7 @@ pub(super) fn check(target: &Target, report: &mut Report) {
             report.warning_with_hint(Code::EXECUTABLE_OLD, text, &reinstall);
         }
     }
+
     if let Some(pid) = target.lock_holder {
         let running = pid.and_then(|pid| fs::read_link(format!("/proc/{pid}/exe")).ok());
         let is_deleted = running.is_some_and(|path| path.to_string_lossy().ends_with(" (deleted)"));

@@ -27,27 +27,24 @@ pub(super) async fn check(target: &Target, report: &mut Report) {
         );
         return report.note("worker", note);
     }
+
+    let pack = models::pack_of(&task.task_type, Some(&task.scorer));
+    let is_validator = genesis_role(target) == Some(ganglion_types::Role::Validator);
     if let Some(server) = server_options(&target.config.serving) {
         let command = server.command(&std::env::current_exe().unwrap_or_default(), &task.scorer);
         program(target, &command, report).await;
-        let is_miner = genesis_role(target) != Some(ganglion_types::Role::Validator);
-        if is_miner
-            && models::pack_of(&task.task_type, Some(&task.scorer))
-                .is_some_and(models::Pack::has_probes)
-        {
+        if !is_validator && pack.is_some_and(models::Pack::has_probes) {
             let note = "`ganglion worker self-test` checks that this server would earn as a miner";
             report.note("worker", note);
         }
         return;
     }
-    let needs_url = |pack: &dyn models::Pack| {
-        pack.needs_reference() && genesis_role(target) == Some(ganglion_types::Role::Validator)
-    };
+
     match &target.config.worker {
         Worker::Auto if target.manifest.hyperparameters.extensions.external_weights => {
             report.good("worker", "none is needed: validators' own programs set the weights");
         }
-        Worker::Auto if models::pack_of(&task.task_type, Some(&task.scorer)).is_some_and(needs_url) => report.error_with_hint(
+        Worker::Auto if is_validator && pack.is_some_and(models::Pack::needs_reference) => report.error_with_hint(
             Code::MODEL_SERVER,
             format!("the scorer {} needs a reference model", task.scorer),
             "Set worker_url to a server that runs the subnet's model.",

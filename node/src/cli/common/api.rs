@@ -145,6 +145,7 @@ impl ApiArgs {
             };
             return Ok(client.with_token(token));
         }
+
         if let Some(path) =
             self.data_dir.clone().filter(|dir| matches!(dir.try_exists(), Ok(false)))
         {
@@ -159,6 +160,7 @@ impl ApiArgs {
             })?,
             _ => self.data_dir.as_deref().and_then(http::announced).unwrap_or(config.api),
         };
+
         // An unknown name has always worked if a node answers at the address, so it is an error
         // only if the request would fail anyway.
         let is_unknown = self.is_given() && matches!(config.data_dir.try_exists(), Ok(false));
@@ -169,6 +171,7 @@ impl ApiArgs {
             static CHECKED: Once = Once::new();
             CHECKED.call_once(|| warn_of_other_node(&config.data_dir, reachable(address)));
         }
+
         let token = match &self.api_token_file {
             Some(path) => Some(ApiToken::read(path)?),
             // Read-only requests need no token, so an unreadable token file is not an error.

@@ -28,9 +28,10 @@ pub(crate) fn listing(
     command: &str,
     is_private: bool,
 ) -> String {
-    let included = match is_private {
-        true => "Files, which validators can read, and anyone after a winner's release:",
-        false => "Files, which anyone can download:",
+    let included = if is_private {
+        "Files, which validators can read, and anyone after a winner's release:"
+    } else {
+        "Files, which anyone can download:"
     };
     let mut text = String::new();
     for (heading, names) in [(included, files), ("Left out:", left_out)] {

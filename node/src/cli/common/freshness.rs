@@ -45,7 +45,9 @@ impl Freshness {
 
     /// Writes the warning, if there is one, to standard error.
     pub(crate) fn warn(&self) {
-        self.warning().iter().for_each(|warning| output::note(warning));
+        if let Some(warning) = self.warning() {
+            output::note(&warning);
+        }
     }
 
     /// Prints figures, after the warning.

@@ -124,6 +124,7 @@ fn readable_entry(client: &Client, miner: String) -> String {
     if is_readable {
         return miner;
     }
+
     let mut reigns: Vec<_> = boards(client).flat_map(|board| board.former_leaders).collect();
     reigns.sort_by_key(|reign| std::cmp::Reverse(reign.since));
     for reign in reigns {

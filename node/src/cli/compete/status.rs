@@ -50,13 +50,14 @@ pub(super) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
         miner => super::download::winner(&client, miner)
             .map_or_else(|| participant(global, miner), Ok)?,
     };
+
     let route = format!("/v1/submissions/{miner}/reports");
     let reports: SubmissionReports =
         unless_busy(|| client.get(&route)).map_err(submission_error)?;
-    match global.json {
-        true => output::print_json(&to_json(&reports)),
-        false => output::print(&render(&reports, EpochClock::of(&status))),
+    if global.json {
+        return output::print_json(&to_json(&reports));
     }
+    output::print(&render(&reports, EpochClock::of(&status)))
 }
 
 pub(super) fn to_json(reports: &SubmissionReports) -> Value {
@@ -84,6 +85,7 @@ pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     let is_compared =
         row.scores.as_ref().is_some_and(|scores| scores.certified && scores.lead_ppm.is_some());
     let is_ahead = is_compared && i64::from(row.lead_ppm) > i64::from(row.margin_ppm);
+
     let also = if row.second_trial {
         " These are the figures of its second trial, because it passed the first by less than 25 %."
     } else if let Some(earlier @ 1..) = row.unproven_score_ppm {
@@ -98,6 +100,7 @@ pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
     } else {
         ""
     };
+
     // The margin is also 0 against a perfect leader.
     let has_rival = row.unproven_score_ppm.is_some() && is_compared;
     let unit = if row.lead_in_score { "score" } else { "weight" };
@@ -105,12 +108,13 @@ pub(super) fn status_text(row: &SubmissionDetail, clock: EpochClock) -> String {
         "queued" => {
             let wait = row.longest_wait_epochs.unwrap_or(0);
             let latest = row.epoch.saturating_add(wait);
-            let start = match row.starts == Some(latest) {
-                true => format!("runs from {}", clock.from(latest)),
-                false => format!(
+            let start = if row.starts == Some(latest) {
+                format!("runs from {}", clock.from(latest))
+            } else {
+                format!(
                     "begins within {wait} epochs, by {}, if every epoch counts and the leader stays",
                     clock.end_of(latest)
-                ),
+                )
             };
             format!("It is number {place} in the queue. Its trial {start}.")
         }
@@ -202,6 +206,7 @@ pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
         line(&status_text(row, clock)),
         scores(row),
     );
+
     let mut rows = Rows::new(&[">UID", "VALIDATOR", ">HOLDS", ">ROUNDS", ">SCORE", ">LEADER"]);
     let score =
         |score: Option<i64>| score.map_or("-".into(), |score| format!("{:.4}", score as f64 / 1e6));
@@ -224,6 +229,7 @@ pub(crate) fn render(reports: &SubmissionReports, clock: EpochClock) -> String {
         rows.add(cells.map(Cell::new));
     }
     text.push_str(&rows.render());
+
     let problems: String = reports.validators.iter().map(problems).collect();
     if !problems.is_empty() {
         let _ = write!(text, "\n{problems}");

@@ -112,6 +112,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     let mut sender = Sender::new(global, &send)?;
     // A switch of tracks must not print a second result.
     sender.is_silent = true;
+
     let client = &sender.client;
     let terms = terms(client)?;
     if sender.status.role == "validator" {
@@ -122,6 +123,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     if let Some(name) = &args.track {
         tracks::require_active(&tracks::in_force(client)?, name)?;
     }
+
     let index = upload::index_of(&args.path, terms.max_bytes)?;
     let current = current(&sender, &index, args)?;
     let listed = list_submission(&args.path).map_err(|error| archive_failure(&error))?;
@@ -130,6 +132,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
     output::note(
         listing(&listed.files, &listed.left_out, limit, "--dry-run", is_private).trim_end(),
     );
+
     if args.dry_run {
         if current.is_none() {
             note_replacement(&sender, &index)?;
@@ -139,6 +142,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
         }
         return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty, &listed);
     }
+
     let row = match current {
         Some(row) => {
             output::note("These files are already submitted; resuming.");
@@ -147,6 +151,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
         }
         None => enter(global, args, &sender, &index)?,
     };
+
     if !args.no_wait {
         let place =
             row.place.map_or_else(String::new, |place| format!(" as number {place} in the queue"));
@@ -195,14 +200,19 @@ fn current(
     let stays = args.track.is_none() || args.track == row.track;
     match (row.status.as_str(), stays && is_recorded(index, &row)) {
         ("queued" | "on_trial" | "leading", true) => Ok(Some(row)),
-        ("leading", false) if may_give_up_lead(&sender.client)? => match args.give_up_lead {
-            true => Ok(None),
-            false => Err(Failure::check(
-                Code::RULE_FROZEN,
-format!("cannot submit: this miner's submission leads, and replacing it would end its pay{}", if row.private { " and, if it was made under rules 3, publish it" } else { "" }),
-            )
-            .with_hint("Use a second hotkey to stay paid, or `ganglion submit --give-up-lead`.")),
-        },
+        ("leading", false) if may_give_up_lead(&sender.client)? => {
+            if args.give_up_lead {
+                return Ok(None);
+            }
+            let also =
+                if row.private { " and, if it was made under rules 3, publish it" } else { "" };
+            let message = format!(
+                "cannot submit: this miner's submission leads, and replacing it would end its pay{also}"
+            );
+            Err(Failure::check(Code::RULE_FROZEN, message).with_hint(
+                "Use a second hotkey to stay paid, or `ganglion submit --give-up-lead`.",
+            ))
+        }
         (status @ ("on_trial" | "leading"), false) => {
             let refusal = ExtensionRefusal::Frozen { is_leading: status == "leading" };
             Err(Failure::check(Code::RULE_FROZEN, format!("cannot submit: {refusal}")))
@@ -323,6 +333,7 @@ fn show_plan(
         (false, true) => "submit",
         (false, false) => "register a miner by work, then submit",
     };
+
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/dry-run/1",
@@ -355,6 +366,7 @@ fn wait(
     let route = format!("/v1/submissions/{}/reports", row.uid);
     let mut line = ProgressLine::new();
     let mut answered = Instant::now();
+
     loop {
         match client.get::<SubmissionReports>(&route) {
             Ok(reports) if reports.submission.commitment != row.commitment => {
@@ -377,16 +389,12 @@ fn wait(
             Err(error) if error.is_transient() && answered.elapsed() < UNREACHABLE_MAX => {
                 line.show("the node is not responding; waiting for it");
             }
-            Err(error) => {
+            Err(error) if error.is_transient() => {
                 let hint =
                     "The submission keeps its place. Start the node and repeat this command.";
-                let is_unreachable = error.is_transient();
-                return Err(if is_unreachable {
-                    Failure::from(error).with_hint(hint)
-                } else {
-                    submission_error(error)
-                });
+                return Err(Failure::from(error).with_hint(hint));
             }
+            Err(error) => return Err(submission_error(error)),
         }
         pause(PAUSE);
     }
@@ -426,12 +434,14 @@ fn report(
         record["may_go_offline"] = may_go_offline.into();
         return output::print_json(&record);
     }
+
     let clock = EpochClock::now(client)?;
     let access =
         status::access(row, clock).map(|text| format!("It is {text}.\n")).unwrap_or_default();
-    let advice = match may_go_offline {
-        true => "The node may go offline now.",
-        false => "Keep the node online until over 2/3 of the stake holds it.",
+    let advice = if may_go_offline {
+        "The node may go offline now."
+    } else {
+        "Keep the node online until over 2/3 of the stake holds it."
     };
     output::print(&format!(
         "Submitted {} ({}) as uid {}{}: {}. {advice}\n{}\n{access}Follow it with `ganglion submission status{}`.\n",

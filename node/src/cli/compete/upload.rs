@@ -88,15 +88,18 @@ pub(super) fn index_of(path: &Path, max_bytes: u64) -> Result<SubmissionIndex, F
 pub(super) fn upload(client: &Client, path: &Path, index: &SubmissionIndex) -> Result<(), Failure> {
     let bytes = index.to_bytes();
     let size = index.size();
-    let begin = || unless_busy(|| client.post_bytes::<Holding>("/v1/uploads", &bytes));
-    let is_late = |begun: &Result<_, crate::api::ApiError>| {
-        begun.as_ref().is_err_and(|error| error.status() == Some(504))
+    let mut attempts = 0;
+    let Holding { commitment, held_bytes, .. } = loop {
+        attempts += 1;
+        match unless_busy(|| client.post_bytes("/v1/uploads", &bytes)) {
+            Err(error) if error.status() == Some(504) && attempts < BEGIN_ATTEMPTS => {}
+            begun => break begun?,
+        }
     };
-    let begun = (1..BEGIN_ATTEMPTS).map(|_| begin()).find(|begun| !is_late(begun));
-    let Holding { commitment, held_bytes, .. } = begun.unwrap_or_else(begin)?;
     if held_bytes == size {
         return Ok(());
     }
+
     let changed = || {
         let message = format!("{} changed while it was being submitted", path.display());
         Failure::input(Code::SUBMISSION_FILES, message)

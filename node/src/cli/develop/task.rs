@@ -116,6 +116,7 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
             format!("the task has {bytes} bytes; the limit for an external task is {INPUT_BYTES}");
         return Err(Failure::input(Code::TASK_FORM, message).with_hint("Send a smaller task."));
     }
+
     let call = json!({
         "input": input,
         "miners": args.miners,
@@ -134,6 +135,7 @@ fn call(client: &Client, args: &SubmitArgs, input: &Value) -> Result<Value, Fail
              and `ganglion peers` shows who is connected.",
         )
     })?;
+
     if let Some(submission) = answers["answers"][0]["submission"].as_str() {
         output::note(&format!("answered by the hosted submission, {}", text::line(submission)));
     }
@@ -183,16 +185,12 @@ fn submit_validator_sample(
     {
         return Err(no_sample(number, sample.count as usize));
     }
+
     if !global.json {
         output::print(&format!("sample {}: {}\n", sample.number, abridged(&sample.input)))?;
     }
-    send_sample(
-        global,
-        client,
-        args,
-        &json!({"number": sample.number, "input": sample.input}),
-        None,
-    )
+    let task = json!({"number": sample.number, "input": sample.input});
+    send_sample(global, client, args, &task, None)
 }
 
 fn send_sample(
@@ -240,7 +238,9 @@ fn sample(pack: &dyn Pack, number: Option<usize>) -> Result<(usize, Sample), Fai
 
 fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<(), Failure> {
     let mut headers = vec![">UID", "MINER", "ANSWER"];
-    headers.extend(expected.map(|_| ""));
+    if expected.is_some() {
+        headers.push("");
+    }
     headers.extend([">LATENCY", "SIGNATURE"]);
     let mut rows = Rows::new(&headers);
     for answer in &answers.answers {
@@ -248,14 +248,17 @@ fn show(answers: &TaskAnswers, expected: Option<(&dyn Pack, &Value)>) -> Result<
         let shown = abridged(predicted.as_ref().unwrap_or(&answer.output));
         let mut cells =
             vec![Cell::new(answer.uid), Cell::new(short(&answer.hotkey)), Cell::new(shown)];
-        cells.extend(expected.map(|(_, label)| match predicted.as_ref() == Some(label) {
-            true => Cell::new("right").fg(Color::Green),
-            false => Cell::new("wrong").fg(Color::Red),
-        }));
+        if let Some((_, label)) = expected {
+            let is_right = predicted.as_ref() == Some(label);
+            let (verdict, color) =
+                if is_right { ("right", Color::Green) } else { ("wrong", Color::Red) };
+            cells.push(Cell::new(verdict).fg(color));
+        }
         cells.push(Cell::new(format!("{:.1} ms", answer.latency_ms)));
         cells.push(Cell::new(format!("{}..", answer.signature.get(..16).unwrap_or("none"))));
         rows.add(cells);
     }
+
     for failure in &answers.failures {
         output::note(&format!(
             "uid {} did not answer: {}",

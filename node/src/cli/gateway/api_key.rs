@@ -71,6 +71,7 @@ pub(crate) fn run(global: &Global, args: ApiKeyArgs) -> Result<(), Failure> {
         )
         .with_hint("Name the node with --node or --data-dir, or create it with `ganglion init`."));
     }
+
     match args.command {
         ApiKeyCommand::Create { name, rate, concurrency } => {
             let key = keys::create(&dir, &name, rate, concurrency)?;
@@ -100,21 +101,21 @@ fn list(global: &Global, dir: &Path) -> Result<(), Failure> {
     let usage = keys::usage(dir)?;
     let used = |key: &ApiKey| usage.get(&key.hash).copied().unwrap_or_default();
     if global.json {
-        let row = |key: &ApiKey| {
+        let rows = keys.iter().map(|key| {
             json!({
                 "name": key.name, "created_ms": key.created_ms, "revoked": key.revoked,
                 "rate": key.rate, "concurrency": key.concurrency, "usage": used(key),
             })
-        };
-        return output::print_json(
-            &json!({"schema": "ganglion/api-keys/1", "keys": keys.iter().map(row).collect::<Vec<_>>()}),
-        );
+        });
+        let rows: Vec<_> = rows.collect();
+        return output::print_json(&json!({"schema": "ganglion/api-keys/1", "keys": rows}));
     }
     if keys.is_empty() {
         return output::print(
             "No API keys. The OpenAI routes are open on loopback, and closed elsewhere.\n",
         );
     }
+
     let mut rows = Rows::new(&[
         "NAME",
         "CREATED",

@@ -100,6 +100,7 @@ pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
         return Err(Failure::input(Code::USAGE, format!("{} is empty", file.display()))
             .with_hint("Put the gateway's API key on its first line."));
     }
+
     let server = Server::new(&args.api.url(global)?, key.as_deref())
         .map_err(|rule| Failure::input(Code::USAGE, rule))?;
     let runtime = tokio::runtime::Builder::new_current_thread()
@@ -112,10 +113,12 @@ pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
     let none = || Failure::check(Code::CHAT_FAILED, "this subnet has no chat model");
     let model =
         args.model.as_deref().or(models["data"][0]["id"].as_str()).ok_or_else(none)?.to_owned();
+
     let mut chat = Chat { args, server, model, messages: Vec::new(), json: global.json };
     if let Some(prompt) = &args.prompt {
         return runtime.block_on(chat.ask(prompt));
     }
+
     let is_terminal = std::io::stdin().is_terminal();
     if is_terminal {
         output::note(&format!(
@@ -130,12 +133,10 @@ pub(crate) fn run(global: &Global, args: &ChatArgs) -> Result<(), Failure> {
         }
         let mut line = String::new();
         let read = std::io::stdin().lock().take(TEXT_BYTES as u64).read_line(&mut line);
-        match (
-            read.map_err(|error| {
-                Failure::input(Code::USAGE, format!("cannot read standard input: {error}"))
-            })?,
-            text::trim(&line),
-        ) {
+        let read = read.map_err(|error| {
+            Failure::input(Code::USAGE, format!("cannot read standard input: {error}"))
+        })?;
+        match (read, text::trim(&line)) {
             (0, _) => return output::print(if shows_prompt { "\n" } else { "" }),
             (_, "") => {}
             (_, "/new") => chat.messages.clear(),
@@ -184,23 +185,25 @@ impl Chat<'_> {
             .ask(request, &self.model)
             .await
             .map_err(|error| failed(&self.server, &error))?;
+
         let result = loop {
             let mut deltas = Vec::new();
             let result = response.next(&mut answer, &mut deltas).await;
-            deltas.iter().try_for_each(|delta| output::print(&strip_controls(&delta.content)))?;
+            for delta in &deltas {
+                output::print(&strip_controls(&delta.content))?;
+            }
             if result.is_err() || deltas.is_empty() {
                 break result;
             }
         };
+        // End the line first, so that an error does not continue the partial answer.
         output::print("\n")?;
         result.map_err(|error| failed(&self.server, &error))?;
+
         let choice = answer.choices().first().cloned().unwrap_or_default();
         if std::io::stderr().is_terminal() {
-            let cut = if choice.finish == Some(Finish::Length) {
-                ", cut off at the token limit"
-            } else {
-                ""
-            };
+            let is_cut = choice.finish == Some(Finish::Length);
+            let cut = if is_cut { ", cut off at the token limit" } else { "" };
             output::note(&format!(
                 "({} tokens in {:.1} s{cut})",
                 answer.usage.completion_tokens,

@@ -36,10 +36,10 @@ pub(crate) fn run(global: &Global, args: &ReferenceArgs) -> Result<(), Failure> 
         Page::Settings => settings(),
         Page::Man => man()?,
     };
-    match global.json {
-        true => output::print_json(&json!({"schema": "ganglion/reference/1", "text": page})),
-        false => output::print(&page),
+    if global.json {
+        return output::print_json(&json!({"schema": "ganglion/reference/1", "text": page}));
     }
+    output::print(&page)
 }
 
 /// Returns the command tree at a fixed width, so that the pages do not depend on the terminal.

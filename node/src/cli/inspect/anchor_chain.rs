@@ -112,6 +112,7 @@ impl ChainArgs {
             let message = "the anchor's chain is not specified";
             return Err(Failure::input(Code::CHAIN_UNNAMED, message));
         };
+
         if let Some(warning) = chains::warning(&backend) {
             output::note(warning);
         }

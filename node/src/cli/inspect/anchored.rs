@@ -113,6 +113,7 @@ async fn verify_anchor(
     if payload.subnet() != subnet {
         return Err("the anchor belongs to another subnet".into());
     }
+
     let path = match &claim.path {
         None => None,
         Some(text) => {
@@ -128,6 +129,7 @@ async fn verify_anchor(
             proven.epoch
         ));
     }
+
     let hash = |text: &str, what| {
         let bytes = hex::decode(text.trim_start_matches("0x")).ok();
         bytes.and_then(|bytes| <[u8; 32]>::try_from(bytes).ok()).ok_or_else(|| undecodable(what))
@@ -148,6 +150,7 @@ async fn verify_anchor(
             verified.publisher
         ));
     }
+
     Ok(json!({
         "chain": chain.chain().as_str(),
         "publisher": verified.publisher.to_string(),

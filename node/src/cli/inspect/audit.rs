@@ -109,17 +109,17 @@ pub(crate) fn replay(global: &Global, args: &EpochArgs) -> Result<(), Failure> {
             ReplayReport::from(&verdict(&stopped.reader, &replayed)?)
         }
     };
-    match global.json {
-        true => output::print_json(&json!(report))?,
-        false => output::print(&replay_text(&report))?,
+
+    if global.json {
+        output::print_json(&json!(report))?;
+    } else {
+        output::print(&replay_text(&report))?;
     }
-    match report.holds {
-        true => Ok(()),
-        false => Err(Failure::check(
-            Code::REPLAY_DIFFERS,
-            format!("replay of epoch {} differs from the stored result", report.epoch),
-        )),
+    if !report.holds {
+        let message = format!("replay of epoch {} differs from the stored result", report.epoch);
+        return Err(Failure::check(Code::REPLAY_DIFFERS, message));
     }
+    Ok(())
 }
 
 fn replay_text(report: &ReplayReport) -> String {
@@ -180,10 +180,12 @@ pub(crate) fn diff(global: &Global, args: &DiffArgs) -> Result<(), Failure> {
         None => dump_of(&args.from.api.client(global)?, args.epoch)?,
         Some(dir) => StoppedNode::open(dir)?.stages(args.epoch)?,
     };
-    let (their_cut, theirs) = match Path::new(&args.with).is_file() {
-        true => read_dump(Path::new(&args.with), args.epoch)?,
-        false => dump_of(&Client::new(&args.with)?, args.epoch)?,
+    let (their_cut, theirs) = if Path::new(&args.with).is_file() {
+        read_dump(Path::new(&args.with), args.epoch)?
+    } else {
+        dump_of(&Client::new(&args.with)?, args.epoch)?
     };
+
     let found = audit::first_difference(&ours, &theirs);
     let report = json!({
         "schema": "ganglion/epoch-diff/1",
@@ -197,9 +199,11 @@ pub(crate) fn diff(global: &Global, args: &DiffArgs) -> Result<(), Failure> {
         },
         "difference": found.as_ref().map(RowReport::from),
     });
-    match global.json {
-        true => output::print_json(&report)?,
-        false => output::print(&diff_text(&report, found.as_ref().map(RowReport::from)))?,
+
+    if global.json {
+        output::print_json(&report)?;
+    } else {
+        output::print(&diff_text(&report, found.as_ref().map(RowReport::from)))?;
     }
     match report["equal"].as_bool() {
         Some(true) => Ok(()),

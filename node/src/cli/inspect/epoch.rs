@@ -105,6 +105,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     if global.json {
         return freshness.print_json(value);
     }
+
     let epochs: Vec<EpochListEntry> = client.typed(output::escaped(value))?;
     let mut rows = Rows::new(&[
         ">EPOCH",
@@ -121,10 +122,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
     for entry in &epochs {
         let epoch = &entry.summary;
         let latency = epoch.latency_ms.map_or_else(String::new, |ms| format!("{ms} ms"));
-        let missed = match epoch.missed {
-            true => Cell::new("missed").fg(Color::Red),
-            false => Cell::new(""),
-        };
+        let missed = if epoch.missed { Cell::new("missed").fg(Color::Red) } else { Cell::new("") };
         rows.add([
             Cell::new(epoch.epoch),
             Cell::new(short_hash(&epoch.cut)),
@@ -138,6 +136,7 @@ fn list(global: &Global, args: &ListArgs) -> Result<(), Failure> {
             missed,
         ]);
     }
+
     let last = epochs.iter().map(|entry| entry.summary.epoch).max();
     let oldest = args.from.or(last.map(|last| last.saturating_sub(args.limit - 1))).unwrap_or(0);
     // Nodes of release 0.1.0 lack this route, and keep every result.
@@ -254,6 +253,7 @@ fn detail_text(report: &EpochReport) -> String {
     line("result root", head.result_root.clone());
     line("state root", head.state_root.clone());
     line("time", show_time(head.time));
+
     let latency =
         head.latency_ms.map_or_else(String::new, |ms| format!(", {ms} ms after the deadline"));
     let missed = if head.missed { ", MISSED: too late" } else { "" };
@@ -261,18 +261,20 @@ fn detail_text(report: &EpochReport) -> String {
     let signed = units(head.signed_rao);
     let when = if report.gaps.signed_stake_is_todays { " today" } else { "" };
     line("certificate", format!("{} signers with {signed} units of stake{when}", head.signers));
+
     let kinds: Vec<String> =
         detail.item_kinds.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
-    let kinds = match kinds.is_empty() {
+    let kinds = match kinds.as_slice() {
         _ if !detail.items_kept => format!("{}, no longer kept by this node", head.items),
-        true => "none".into(),
-        false => kinds.join(", "),
+        [] => "none".into(),
+        kinds => kinds.join(", "),
     };
     line("items", format!("{kinds}; named by {} lists", head.lists));
     line("paid out", format!("{} units", units(paid_out(head, &report.payout))));
     for (name, value) in payout::lines(&report.payout, &report.tracks) {
         line(name, value);
     }
+
     if !detail.rows.is_empty() {
         let _ = write!(text, "\n{}", rewards_text(report));
     }

@@ -69,10 +69,12 @@ pub(crate) fn run(global: &Global, args: &LeaderboardArgs) -> Result<(), Failure
 
     let page = Page { board: &board, description, long: args.long };
     let mut text = page.rules(&tracks) + &page.standings();
-    for name in board.tracks.iter().skip(1).filter(|_| args.track.is_none()) {
-        let board =
-            client.typed(output::escaped(client.get_value(&track_path(&tracks, name)?)?))?;
-        text += &Page { board: &board, description: None, long: args.long }.standings();
+    if args.track.is_none() {
+        for name in board.tracks.iter().skip(1) {
+            let board =
+                client.typed(output::escaped(client.get_value(&track_path(&tracks, name)?)?))?;
+            text += &Page { board: &board, description: None, long: args.long }.standings();
+        }
     }
     freshness.at(board.epoch).print(&text)
 }
@@ -140,7 +142,9 @@ impl Page<'_> {
     fn standings(&self) -> String {
         let board = self.board;
         let mut text = String::new();
-        if let Some(track) = board.track.as_ref().filter(|_| board.mode != "proportional") {
+        if let Some(track) = &board.track
+            && board.mode != "proportional"
+        {
             let heading = scoreboard::heading(board, self.description.as_deref());
             text = format!(
                 "\n== Track {} ==\n{}",

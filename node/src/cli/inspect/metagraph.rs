@@ -54,35 +54,28 @@ pub(crate) fn run(global: &Global, args: &MetagraphArgs) -> Result<(), Failure> 
 fn text(report: &MetagraphReport, long: bool) -> String {
     let graph = &report.metagraph;
     let standings = report.payout.standings;
-    let mut headers = vec![">UID", "ROLE", "HOTKEY"];
-    let has_names = !report.names.is_empty();
-    headers.extend(has_names.then_some("SELF-DECLARED NAME"));
-    if long {
-        headers.push("COLDKEY");
-    }
-    headers.extend([">STAKE", "PERMIT", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"]);
     let marked: Vec<_> =
         graph.rows.iter().filter_map(|row| Some((row.uid, row.marking.as_ref()?))).collect();
     let has_factors = !marked.is_empty();
+    let has_names = !report.names.is_empty();
+    let has_tracks = !report.miner_tracks.is_empty();
+    let has_links = !report.links.is_empty();
+
+    let mut headers = vec![">UID", "ROLE", "HOTKEY"];
+    headers.extend(has_names.then_some("SELF-DECLARED NAME"));
+    headers.extend(long.then_some("COLDKEY"));
+    headers.extend([">STAKE", "PERMIT", ">CONSENSUS", ">TRUST", ">INCENTIVE", ">DIVIDENDS"]);
     headers.extend(has_factors.then_some(">FACTOR"));
     headers.extend([">PAID", ">RANK", ">UPDATED"]);
     if long {
         headers.extend([">DELEGATED", ">TAKE", ">IMMUNE UNTIL"]);
     }
-    let has_tracks = !report.miner_tracks.is_empty();
     headers.extend(has_tracks.then_some("TRACK"));
-    headers.extend(standings.map(|_| "STANDING"));
-    let has_links = !report.links.is_empty();
+    headers.extend(standings.is_some().then_some("STANDING"));
     headers.extend(has_links.then_some("LINKED"));
+
     let mut rows = Rows::new(&headers);
     for row in &graph.rows {
-        let standing = standings.map(|all| payout::standing_cell(all, &report.tracks, row.uid));
-        let linked =
-            has_links.then(|| match report.links.iter().find(|link| link.uid == row.uid) {
-                Some(link) if long => Cell::new(&link.hotkey),
-                Some(link) => Cell::new(short(&link.hotkey)),
-                None => Cell::new(""),
-            });
         let mut cells = cells(graph.epoch, row, long, has_factors);
         if has_names {
             let name = report.names.iter().find(|name| name.uid == row.uid);
@@ -92,18 +85,28 @@ fn text(report: &MetagraphReport, long: bool) -> String {
             let miner = report.miner_tracks.iter().find(|miner| miner.uid == row.uid);
             cells.push(Cell::new(miner.map_or("", |miner| &miner.track)));
         }
-        rows.add(cells.into_iter().chain(standing).chain(linked));
+        if let Some(standings) = standings {
+            cells.push(payout::standing_cell(standings, &report.tracks, row.uid));
+        }
+        if has_links {
+            cells.push(match report.links.iter().find(|link| link.uid == row.uid) {
+                Some(link) if long => Cell::new(&link.hotkey),
+                Some(link) => Cell::new(short(&link.hotkey)),
+                None => Cell::new(""),
+            });
+        }
+        rows.add(cells);
     }
+
     let cut = short_hash(&graph.cut);
     let notes = marking::notes(&marked);
     let lines = payout::lines(&report.payout, &report.tracks).into_iter();
-    let lines =
-        lines.map(|(name, value)| format!("{name:12} {value}\n")).collect::<Vec<_>>().concat();
+    let lines: String = lines.map(|(name, value)| format!("{name:12} {value}\n")).collect();
     format!("After epoch {}, cut {cut}\n{lines}\n{}{notes}", graph.epoch, rows.render())
 }
 
 fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<Cell> {
-    let address = |text: &str| if long { text.to_owned() } else { short(text) };
+    let hotkey = if long { row.hotkey.clone() } else { short(&row.hotkey) };
     let is_validator = row.role == "validator";
     let permit = match (row.permit, row.active) {
         (true, true) => "yes",
@@ -113,7 +116,8 @@ fn cells(epoch: u64, row: &MetagraphRow, long: bool, has_factors: bool) -> Vec<C
     };
     let paid = Cell::new(short_units(row.paid_rao));
     let paid = if row.paid_rao.0 > 0 { paid.fg(Color::Green) } else { paid };
-    let mut cells = vec![Cell::new(row.uid), Cell::new(&row.role), Cell::new(address(&row.hotkey))];
+
+    let mut cells = vec![Cell::new(row.uid), Cell::new(&row.role), Cell::new(hotkey)];
     if long {
         cells.push(Cell::new(&row.coldkey));
     }

@@ -43,6 +43,7 @@ fn text(peers: &[Peer], long: bool) -> String {
         headers.push("PEER ID");
     }
     headers.extend(["STATE", ">RTT", ">SCORE", "AGENT", "ADDRESSES"]);
+
     let mut rows = Rows::new(&headers);
     for peer in peers {
         let hotkey = if long { peer.hotkey.clone() } else { short(&peer.hotkey) };
@@ -69,6 +70,7 @@ fn text(peers: &[Peer], long: bool) -> String {
         ]);
         rows.add(cells);
     }
+
     let connected = peers.iter().filter(|peer| peer.connected).count();
     format!("{connected} of {} known peers are connected\n\n{}", peers.len(), rows.render())
 }

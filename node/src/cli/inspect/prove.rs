@@ -177,19 +177,19 @@ fn from_directory(
     let StoppedNode { reader, manifest, .. } = stopped;
     let last = reader.applied().map_err(BuildError::from)?.unwrap_or(0);
     let state = || stored_state(reader, manifest, last).map_err(NodeError::from);
+
     if let (Payee::Hotkey(hotkey), None) = (payee, at) {
         let epoch = Epoch::new(args.epoch);
-        let explain = |error: BuildError| match state()
-            .ok()
-            .and_then(|state| forward_remedy(&error, &state, epoch))
-        {
-            Some(remedy) => Failure::from(error).with_hint(remedy.hint()),
-            None => error.into(),
-        };
-        let proof = build(reader, manifest, Epoch::new(args.from_checkpoint), epoch, hotkey)
-            .map_err(explain)?;
+        let from = Epoch::new(args.from_checkpoint);
+        let proof = build(reader, manifest, from, epoch, hotkey).map_err(|error| {
+            match state().ok().and_then(|state| forward_remedy(&error, &state, epoch)) {
+                Some(remedy) => Failure::from(error).with_hint(remedy.hint()),
+                None => error.into(),
+            }
+        })?;
         return Ok(ProofFile::to_value_with(&proof, HeaderProof::build(reader, epoch)?.as_ref()));
     }
+
     let at = match at.unwrap_or_default() {
         ProofCut::Latest => last,
         ProofCut::Epoch(epoch) => epoch,

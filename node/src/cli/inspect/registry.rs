@@ -150,6 +150,7 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     })?;
     let proven = args.proven.iter().map(|text| hotkey(global, text));
     let proven = proven.collect::<Result<BTreeSet<Hotkey>, Failure>>()?;
+
     let registry = read(args, genesis)?;
     let listed = registry.listed(&proven);
     if let Some(warning) = key_scheme_warning(&registry) {
@@ -158,10 +159,10 @@ fn show(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
     if listed.len() > ganglion_types::limits::EXTERNAL_MEMBERS {
         output::note("A subnet needs registry.max_uids in its manifest to follow over 1024 uids.");
     }
-    match global.json {
-        true => output::print_json(&report(&registry, &listed)),
-        false => output::print(&text(&registry, &listed)),
+    if global.json {
+        return output::print_json(&report(&registry, &listed));
     }
+    output::print(&text(&registry, &listed))
 }
 
 #[cfg(not(feature = "substrate"))]

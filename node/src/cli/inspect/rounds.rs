@@ -71,6 +71,7 @@ fn text(rounds: &RoundsWithScores) -> String {
     if rounds.rounds.is_empty() && rounds.problem.is_none() {
         text.push_str("No rounds yet. Only a miner's or a validator's node takes part in them.\n");
     }
+
     for RoundWithScores { report: round, scores, .. } in &rounds.rounds {
         let running = if round.finished { "" } else { " (running)" };
         let scored = range(scores).map(|range| format!("; scored {range}")).unwrap_or_default();
@@ -79,10 +80,12 @@ fn text(rounds: &RoundsWithScores) -> String {
             let _ = writeln!(text, "  {}: {}.", problem.cause, problem.message);
         }
     }
+
     if let Some(LatestScores { epoch, scores, .. }) = &rounds.latest_scores {
         let table = validators(scores);
         let _ = write!(text, "\nScores in epoch {epoch}, as each validator reports them:\n{table}");
     }
+
     let sent_tasks = |round: &&RoundWithScores| {
         round.report.finished
             && round.report.validator.as_ref().is_some_and(|validator| validator.tasks > 0)

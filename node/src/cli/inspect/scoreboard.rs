@@ -112,6 +112,7 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
     if all.is_empty() {
         return String::new();
     }
+
     let mut metrics: Vec<&MetricValue> = Vec::new();
     for metric in all.iter().take(limit).flat_map(|(.., scores)| &scores.metrics) {
         if metrics.len() < METRICS_SHOWN && metrics.iter().all(|column| column.name != metric.name)
@@ -119,6 +120,7 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
             metrics.push(metric);
         }
     }
+
     let names: Vec<_> = metrics.iter().map(|column| format!(">{}*", column.name)).collect();
     let headers = [">UID", "NAME", "STATUS", ">SCORE", ">AGAINST"].into_iter();
     let mut rows = Rows::new(&headers.chain(names.iter().map(String::as_str)).collect::<Vec<_>>());
@@ -135,6 +137,7 @@ pub(super) fn scores(board: &Leaderboard, limit: usize) -> String {
         let cells = cells.into_iter().chain(metrics.iter().map(|column| own(&column.name)));
         rows.add(cells.map(|cell| Cell::new(cell.as_deref().unwrap_or("-"))));
     }
+
     let mut text = format!("\nScores (the validators' median by stake):\n{}", rows.render());
     if all.len() > limit {
         let _ = writeln!(text, " and {} more; --long shows all", all.len() - limit);

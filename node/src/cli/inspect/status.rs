@@ -42,14 +42,15 @@ pub(crate) fn run(global: &Global, args: &StatusArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     if args.live {
         client.get_text("/healthz")?;
-        return match global.json {
-            true => output::print_json(&json!({"schema": "ganglion/live/1", "live": true})),
-            false => output::print("live\n"),
-        };
+        if global.json {
+            return output::print_json(&json!({"schema": "ganglion/live/1", "live": true}));
+        }
+        return output::print("live\n");
     }
     if args.ready {
         return ready(global, &client.readiness()?);
     }
+
     let value = client.get_value("/v1/status")?;
     if global.json {
         return output::print_json(&value);
@@ -120,9 +121,10 @@ fn epoch(report: &StatusReport) -> String {
     if status.phase == "joining" {
         return "none yet: this node is joining".into();
     }
-    let next = match report.current {
-        true => format!("closing {}", status.closing),
-        false => "NOT CURRENT: the subnet may be further, and all figures are of this epoch".into(),
+    let next = if report.current {
+        format!("closing {}", status.closing)
+    } else {
+        "NOT CURRENT: the subnet may be further, and all figures are of this epoch".into()
     };
     format!("{} certified, cut {}; {next}", status.epoch, short_hash(&status.cut))
 }
@@ -165,7 +167,9 @@ fn stake(report: &StatusReport) -> String {
 }
 
 fn scoring(stake: &Scoring) -> String {
-    let (scores, stopped, total) = (stake.scoring_rao.0, stake.stopped_rao.0, stake.total_rao.0);
+    let scores = stake.scoring_rao.0;
+    let stopped = stake.stopped_rao.0;
+    let total = stake.total_rao.0;
     let unknown = total.saturating_sub(scores).saturating_sub(stopped);
     let parts = [
         (scores, "scored recently"),
@@ -203,18 +207,20 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:10} {}", text::line(&value));
     };
+
     let uid = status.uid.map_or_else(String::new, |uid| format!(" uid {uid}"));
     let role = match status.phase.as_str() {
         "joining" => "role unknown".into(),
         _ => format!("{}{uid}", status.role),
     };
-    line(
-        "subnet",
-        format!("{} ({}), task {}", status.name, short_hash(&status.subnet), status.task),
-    );
+    let subnet = short_hash(&status.subnet);
+    line("subnet", format!("{} ({subnet}), task {}", status.name, status.task));
     line("node", format!("{role}, {}", status.hotkey));
-    report.track.iter().for_each(|own| line("track", track(own)));
+    if let Some(own) = &report.track {
+        line("track", track(own));
+    }
     line("version", status.version.clone());
+
     line("epoch", epoch(report));
     line("phase", phase(status, now_ms()));
     if let Some(join) = &status.joining {
@@ -226,14 +232,14 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
     let signing = if status.signing { "yes" } else { "no" };
     line("signing", format!("{signing}: {}", status.signing_reason));
     line("worker", worker(status));
-    if let Some(round) =
-        rounds.rounds.iter().map(|round| &round.report).find(|round| round.finished)
-    {
+    let mut reports = rounds.rounds.iter().map(|round| &round.report);
+    if let Some(round) = reports.find(|round| round.finished) {
         line("round", format!("{}: {}", round.epoch, round.summary));
     }
     if let Some(latest) = &rounds.latest_scores {
         line("score", super::rounds::score_line(latest));
     }
+
     line("peers", format!("{} connected", status.peers));
     if let Some(reached) = reached_text(report) {
         line("reached", reached);
@@ -255,6 +261,7 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
         let cuts = if cuts.is_empty() { "the stored proof is damaged".into() } else { cuts };
         line("FORKED", format!("epoch {} has two certified cuts: {cuts}", fork.epoch));
     }
+
     // Link-local addresses are never advertised, and a container host has hundreds.
     for address in status.listen.iter().filter(|address| !address.starts_with("/ip6/fe80:")) {
         line("listening", address.clone());

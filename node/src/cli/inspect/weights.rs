@@ -32,12 +32,14 @@ pub(crate) struct WeightsArgs {
 pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     let client = args.api.client(global)?;
     // Only the default epoch needs a staleness warning, because a certified epoch never changes.
-    let freshness = args.epoch.map_or_else(|| Freshness::of(&client), |_| Freshness::default());
+    let freshness =
+        if args.epoch.is_none() { Freshness::of(&client) } else { Freshness::default() };
     let epoch = match args.epoch {
         Some(epoch) => epoch,
         None => client.get::<Status>("/v1/status")?.epoch,
     };
     let freshness = freshness.at(epoch);
+
     let pruned = || {
         let message = format!("the weights of epoch {epoch} are no longer kept by this node");
         Failure::input(Code::WEIGHTS_PRUNED, message)
@@ -50,6 +52,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
     if !detail.items_kept {
         return Err(pruned());
     }
+
     let mut unknown = gaps.weights_unknown;
     unknown.retain(|unknown| args.uid.is_none_or(|uid| uid == *unknown));
     let wanted = |row: &&WeightsRow| args.uid.is_none_or(|uid| row.uid == uid);
@@ -62,6 +65,7 @@ pub(crate) fn run(global: &Global, args: &WeightsArgs) -> Result<(), Failure> {
         }
         return freshness.print_json(value);
     }
+
     if rows.is_empty() && unknown.is_empty() {
         let uid_suffix = args.uid.map_or_else(String::new, |uid| format!(" of uid {uid}"));
         freshness.warn();

@@ -308,6 +308,7 @@ impl Enrollment {
         let price = registration.burn_price_rao.0;
         let headroom = Rao::new(price.saturating_add(price.div_ceil(2)));
         let max_price = self.args.burn.then(|| self.args.max_price.unwrap_or(headroom));
+
         // If registration is closed, skip these steps and let `register` report the error.
         if registration.allowed {
             self.confirm(role, &coldkey, (registration, max_price))?;
@@ -325,12 +326,14 @@ impl Enrollment {
                 wait_for_funds(client, &coldkey, Rao::new(needed).max(min_balance))?;
             }
         }
+
         poll(client, |report| match report.status.genesis_time {
             time if time > now_ms() => {
                 Ok(Step::Waiting(format!("the subnet starts at {}", show_time(time))))
             }
             _ => Ok(Step::Done(())),
         })?;
+
         let mut attempts = 0;
         loop {
             let Err(failure) = self.send_registration(client, (role, &coldkey), max_price) else {
@@ -345,9 +348,11 @@ impl Enrollment {
                 let cause = cause.split_once("]: ").map_or(cause, |(_, message)| message);
                 output::note(&format!("Registering again in the next epoch: {cause}"));
                 let epoch = client.get::<Status>("/v1/status")?.epoch;
-                poll(client, |report| match report.status.epoch > epoch {
-                    true => Ok(Step::Done(())),
-                    false => Ok(Step::Waiting("waiting for the next epoch to register".into())),
+                poll(client, |report| {
+                    if report.status.epoch > epoch {
+                        return Ok(Step::Done(()));
+                    }
+                    Ok(Step::Waiting("waiting for the next epoch to register".into()))
                 })?;
             }
             if let Some(row) = self.member(client)? {

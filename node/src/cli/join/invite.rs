@@ -46,6 +46,7 @@ pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
     let mut invitation: Invitation = report.line.parse().map_err(|error: InvitationError| {
         Failure::environment(Code::NODE_ANSWER, format!("the node sent an {error}"))
     })?;
+
     if !args.addresses.is_empty() {
         let given = args.addresses.iter().map(|address| PeerAddress::at(address, &status.peer_id));
         invitation = given
@@ -58,6 +59,7 @@ pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
     } else if args.checkpoint.is_some() {
         invitation.checkpoint = args.checkpoint;
     }
+
     if let Some(Checkpoint::Cut(epoch, id)) = args.checkpoint
         && let Ok(own) = client.get_value(&format!("/v1/epochs/{epoch}/cut"))
         && own["cut"] != id.to_hex()
@@ -75,6 +77,7 @@ pub(crate) fn run(global: &Global, args: &InviteArgs) -> Result<(), Failure> {
         ),
         _ => {}
     }
+
     if !global.json {
         return output::print(&format!("{invitation}\n"));
     }

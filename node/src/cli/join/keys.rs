@@ -122,6 +122,7 @@ fn create_coldkey(
             ));
         }
     };
+
     let phrase = Phrase::generate(WordCount::Twelve)?;
     let pair = SecretUri::of_phrase(phrase.clone()).pair();
     // Without a terminal, standard error is a log file, which must not hold the phrase.
@@ -133,6 +134,7 @@ fn create_coldkey(
         );
         terminal::ask(&context, "Press Enter when you have written it down.");
     }
+
     let path = global.home().key_file(KeyKind::Coldkey, COLDKEY_NAME)?;
     write(KeyKind::Coldkey, &path, &pair, &password)?;
     if !is_interactive {

@@ -146,12 +146,12 @@ fn find_manifest(
     let own = exists.then(|| manifest::load(&config.manifest)).transpose()?;
     let own = own.map(|own| LocalNode::new(args.config.node.clone(), config, Some(own)));
     if let Some(node) = own.as_ref().filter(|node| node.has_joined(invitation.subnet)) {
-        return if is_managed {
-            Err(managed_elsewhere(invitation))
-        } else {
-            Ok(node.manifest.clone())
-        };
+        if is_managed {
+            return Err(managed_elsewhere(invitation));
+        }
+        return Ok(node.manifest.clone());
     }
+
     let manifest = match given {
         Some(path) => read_manifest(&path, invitation)?,
         None => fetch_manifest(invitation)?,
@@ -235,6 +235,7 @@ fn prepare(
     }
     let role = role(args, &config, manifest)?;
     package::select_worker(args, &config, manifest, role)?;
+
     let config = resolve(global, args)?;
     let coldkey = keys::chosen_coldkey(global, args, &config)?;
     if (args.stake.is_some() || args.burn)
@@ -250,6 +251,7 @@ fn prepare(
             invitation.checkpoint.filter(|new| is_new || config.checkpoint != Some(*new));
         summary::note_subnet(manifest, checkpoint);
     }
+
     let hotkey = keys::hotkey(&config.hotkey, &config.password, is_new)?;
     nodes::require_unused(&local_nodes::others(global, &dir), manifest, &hotkey.hotkey())?;
     let is_listed =
@@ -257,6 +259,7 @@ fn prepare(
     if coldkey.is_some() || (is_new && role.is_some() && !is_listed) {
         keys::coldkey(global, args, &config)?;
     }
+
     files::create_private_dir(&dir)?;
     let lock = lock_settings(&dir)?;
     // Another command may have written the settings while this one waited.
@@ -269,6 +272,7 @@ fn prepare(
     let nodes_lock = local_nodes::lock(global);
     let others = local_nodes::others(global, &dir);
     nodes::require_unused(&others, manifest, &hotkey.hotkey())?;
+
     // Fails if the node is running.
     match Store::init(&dir, *subnet.as_bytes()) {
         Ok(()) | Err(OpenError::AlreadyInitialised { .. }) => {}
@@ -278,10 +282,13 @@ fn prepare(
         let text = manifest::render(manifest);
         files::write_atomic(&dir.join(MANIFEST_NAME), text.as_bytes(), Access::Shared, true)?;
     }
-    role.map(|role| intended_role::write(&dir, role)).transpose()?;
+    if let Some(role) = role {
+        intended_role::write(&dir, role)?;
+    }
     ganglion_config::internal::intend_track(&dir, args.track.as_deref())?;
     ganglion_worker::internal::remember_interpreter(&dir)?;
     crate::cli::service::directory::remember(&config)?;
+
     // After a relaunch, the parent subnet's peers and checkpoint do not apply to the successor.
     if invitation.subnet == subnet {
         use_invitation(args, &config, invitation, &hotkey.hotkey());
@@ -292,8 +299,11 @@ fn prepare(
     nodes::choose_ports(&mut args.config, &config, &others, invitation);
     init::store_settings(global, &args.config, &args.extra)?;
     drop((nodes_lock, lock));
+
     crate::cli::service::offer_key(&args.config, &config);
-    consent.map(|consent| consent.record(&dir)).transpose()?;
+    if let Some(consent) = consent {
+        consent.record(&dir)?;
+    }
     Ok((hotkey, role))
 }
 

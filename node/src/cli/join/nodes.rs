@@ -94,6 +94,7 @@ pub(super) fn choose_ports(
     let listen = |hosts: &[&str], port: u16| -> Vec<String> {
         hosts.iter().map(|host| format!("{host}/tcp/{port}")).collect()
     };
+
     match source(config, "listen") {
         Source::Default => {
             let hosts = if invitation.scope() == Scope::Loopback {
@@ -119,6 +120,7 @@ pub(super) fn choose_ports(
         }
         _ => {}
     }
+
     let api = config.api;
     let port = api.port();
     let needs_api = match source(config, "api") {

@@ -49,17 +49,19 @@ pub(super) fn switch(
     let parent = Arc::new(crate::manifest::load(&config.manifest)?);
     let request = Request { peers: invitation.bootnodes(), ..Request::default() };
     let plan = Plan::check(&config, (&parent, successor), request, false)?;
+
     let question = format!("Move the node {} to this successor, and leave the parent?", node.name);
     if args.yes || !terminal::is_interactive(global) {
         output::note(&plan.summary);
     }
-    if !(args.yes
-        || (terminal::is_interactive(global) && terminal::agrees(&plan.summary, &question)))
-    {
+    let is_confirmed = args.yes
+        || (terminal::is_interactive(global) && terminal::agrees(&plan.summary, &question));
+    if !is_confirmed {
         let message = format!("the node {} was not moved to the successor", node.name);
         return Err(Failure::check(Code::JOIN_UNCONFIRMED, message)
             .with_hint("Add --yes to move it. It then never signs for the parent again."));
     }
+
     let is_running = plan.execute()?;
     if is_running && global.json {
         let subnet = successor.subnet_id().to_hex();

@@ -67,6 +67,7 @@ pub(super) fn ledger_rows(
     let miners = members.iter().filter(|row| row.role == "miner").count();
     members.retain(|row| row.role == "validator" && row.permit && row.stake_rao.0 > 0);
     members.sort_by_key(|row| Reverse(row.stake_rao.0));
+
     let epoch = show_ms(status.epoch_ms);
     let emission = short_units(status.budget_rao);
     let mut schedule =
@@ -84,20 +85,21 @@ pub(super) fn ledger_rows(
         let percent = u128::from(row.stake_rao.0) * 100 / u128::from(total.0.max(1));
         ("", format!("uid {} {} {percent}%", row.uid, short(&row.hotkey)))
     }));
+
     let seats = client.get::<Seats>("/v1/seats").unwrap_or_default();
     if seats.approval {
         rows.push(("", "a new validator needs the committee's approval".into()));
     }
     if seats.stake_threshold_rao.0 > 0 {
-        rows.push((
-            "",
-            format!("a seat needs {} units of stake", units(seats.stake_threshold_rao)),
-        ));
+        let stake = units(seats.stake_threshold_rao);
+        rows.push(("", format!("a seat needs {stake} units of stake")));
     }
+
     let hashes = registration.difficulty;
     let price = units(registration.burn_price_rao);
     let cost = format!("proof of work of about {hashes} hashes, or {price} units with --burn");
     rows.push(("registration", if registration.allowed { cost } else { "closed".into() }));
+
     let tracks = crate::cli::subnet::tracks::in_force(client)?;
     let models = Model::all(&report.info.task, report.info.task_params.as_ref(), &tracks);
     if models.iter().map(Model::rows).ne(Model::all_of(manifest).iter().map(Model::rows)) {

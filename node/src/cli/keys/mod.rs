@@ -139,10 +139,7 @@ struct NewPasswordArgs {
 
 impl NewPasswordArgs {
     fn fresh(&self) -> Result<Password, KeyError> {
-        match self.no_password {
-            true => Ok(Password::none()),
-            false => self.existing.source().fresh(),
-        }
+        if self.no_password { Ok(Password::none()) } else { self.existing.source().fresh() }
     }
 }
 
@@ -289,6 +286,7 @@ fn show(global: &Global, args: &NamedArgs) -> Result<(), Failure> {
     };
     let word = if Path::new(&args.name).exists() { &args.name } else { text::trim(&args.name) };
     let public = word.parse::<Hotkey>().ok();
+
     let mut found = Vec::new();
     for kind in kinds {
         let name = public.and_then(|key| address::local_name(global, kind, key.as_bytes()));
@@ -302,14 +300,16 @@ fn show(global: &Global, args: &NamedArgs) -> Result<(), Failure> {
             Err(error) => return Err(error.into()),
         }
     }
+    // A path names the same file for both kinds.
     found.dedup_by(|a, b| a.path == b.path);
     if !found.is_empty() {
         return print_keys(global, found);
     }
-    let unknown = || KeyError::NoSuchKey { name: word.into(), keys: home.keys() }.into();
+
     Err(match public {
         Some(key) => Failure::input(Code::NO_SUCH_KEY, format!("no key file here has {key}")),
-        None => address::mistyped(word).unwrap_or_else(unknown),
+        None => address::mistyped(word)
+            .unwrap_or_else(|| KeyError::NoSuchKey { name: word.into(), keys: home.keys() }.into()),
     })
 }
 

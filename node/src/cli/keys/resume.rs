@@ -48,6 +48,7 @@ pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
     let hotkey = super::history::hotkey(&config)?;
     let record = Record::read(&config, subnet, &hotkey)?;
     let epoch = args.epoch.unwrap_or(record.open);
+
     let mut risk = format!(
         "if this validator contradicts a vote that it signed in epoch {epoch}, it is slashed and \
          loses its uid"
@@ -68,8 +69,10 @@ pub(super) fn run(global: &Global, args: &ResumeArgs) -> Result<(), Failure> {
         let message = format!("resuming requires --yes: {risk}");
         return Err(Failure::input(Code::RESUME_UNSURE, message));
     }
+
     let (key, mark) = resume_mark(&hotkey, Epoch::new(epoch));
     write_local(&config.data_dir, *subnet.as_bytes(), key, &mark).map_err(NodeError::from)?;
+
     output::note(&format!("Warning: {risk}."));
     if args.epoch.is_none() && record.stored + 1 < epoch {
         output::note(&format!(

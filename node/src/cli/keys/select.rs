@@ -45,6 +45,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
             "Select the node with --node. If a container or unit supplies its key, replace that file instead.",
         ));
     }
+
     let (_, public) =
         address::local_key(global, KeyKind::Hotkey, &config.hotkey.to_string_lossy())?;
     if let PasswordSource::File(_) = config.password {
@@ -52,6 +53,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
             Failure::from(error).with_hint("Give this key's password with --password-file.")
         })?;
     }
+
     let service = service::follow_key(&config)?;
     let _lock = lock_settings(&config.data_dir)?;
     // The stored settings always name the data directory's copy of the manifest.
@@ -61,6 +63,7 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
         files::write_atomic(&copy, text.as_bytes(), Access::Shared, false)?;
     }
     init::store_settings(global, &settings, &ExtraConfigArgs::default())?;
+
     for name in ["GANGLION_HOTKEY", "GANGLION_PASSWORD_FILE"] {
         if std::env::var_os(name).is_some() {
             output::note(&format!("Warning: {name} overrides {FILE_NAME}, so change it too."));

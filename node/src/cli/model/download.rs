@@ -20,6 +20,8 @@ use crate::units::{now_ms, show_bytes, show_ms};
 
 /// Maximum consecutive attempts without progress.
 const ATTEMPTS_MAX: u32 = 3;
+/// Pause after an attempt without progress, multiplied by the number of such attempts.
+const RETRY_PAUSE: Duration = Duration::from_millis(500);
 /// Maximum consecutive waits for a rate limit. Together they outlast Hugging Face's window of 300 s.
 const WAITS_MAX: u32 = 10;
 const WAIT_SECONDS_MAX: u64 = 600;
@@ -108,9 +110,8 @@ fn digest_of(mut file: &File) -> io::Result<String> {
 /// downloaded.
 pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Failure> {
     if target.exists() {
-        if File::open(target).and_then(|file| digest_of(&file)).map_err(file_error(target))?
-            == digest
-        {
+        let found = File::open(target).and_then(|file| digest_of(&file));
+        if found.map_err(file_error(target))? == digest {
             return Ok(false);
         }
         let message =
@@ -118,6 +119,7 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
         return Err(Failure::check(Code::MODEL_DIGEST, message)
             .with_hint("Remove it, or choose another directory with --dir."));
     }
+
     let path = target.with_extension(format!("{digest:.12}.partial"));
     let file = open(&path)?;
     if matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock)) {
@@ -136,17 +138,16 @@ pub(super) fn fetch(url: &str, digest: &str, target: &Path) -> Result<bool, Fail
         suspicion: "",
         line: ProgressLine::new(),
     };
+
     let result = download.download_and_verify(digest);
     if result.is_err() && (download.downloaded == 0 || download.earlier.is_some()) {
         // The next run does not resume this file.
         let _ = fs::remove_file(&download.path);
     }
     result?;
-    download
-        .file
-        .sync_all()
-        .and_then(|()| fs::rename(&download.path, target))
-        .map_err(file_error(target))?;
+
+    download.file.sync_all().map_err(file_error(target))?;
+    fs::rename(&download.path, target).map_err(file_error(target))?;
     for leftover in [path.with_extension(RESTARTED), path] {
         let _ = fs::remove_file(leftover);
     }
@@ -202,6 +203,7 @@ impl Download<'_> {
         let mut furthest = self.downloaded;
         let mut attempts = 0;
         let mut waits = 0;
+
         loop {
             match self.attempt() {
                 Ok(()) => return Ok(()),
@@ -224,7 +226,7 @@ impl Download<'_> {
                     if attempts == ATTEMPTS_MAX {
                         return Err(failed(&why));
                     }
-                    pause(Duration::from_millis(500) * attempts);
+                    pause(RETRY_PAUSE * attempts);
                 }
             }
         }
@@ -318,6 +320,7 @@ impl Download<'_> {
             }
             _ => "",
         };
+
         let chunks = read_ahead(response.into_body().into_reader());
         let began = Instant::now();
         let mut shown = began;

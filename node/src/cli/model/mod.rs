@@ -93,6 +93,7 @@ pub(crate) fn run(
         return Err(Failure::check(Code::MODEL_SOURCE, message)
             .with_hint("Omit --ollama, and use llama-server."));
     }
+
     let dir = args
         .dir
         .clone()
@@ -107,6 +108,7 @@ pub(crate) fn run(
         output::note(&line(&format!("Getting {} from {url}", model.name)));
     }
     let downloaded = in_directory(&dir, || download::fetch(&url, &digest, &file))?;
+
     let command = servers::llama_server(&model, &file);
     let modelfile_path = file.with_extension("Modelfile");
     if args.ollama
@@ -121,6 +123,7 @@ pub(crate) fn run(
             "Warning: {program} is not on the PATH. Install it from {origin} or conda-forge."
         ));
     }
+
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/model/1",

@@ -121,9 +121,10 @@ fn status(anchors: &AnchorStatus) -> String {
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:11} {value}");
     };
+
     line("chain", anchors.chain.clone());
-    let only_read = || "none: this node reads anchors but does not publish them".into();
-    line("publisher", anchors.publisher.clone().unwrap_or_else(only_read));
+    let only_read = "none: this node reads anchors but does not publish them";
+    line("publisher", anchors.publisher.as_deref().unwrap_or(only_read).into());
     let lag = anchors.certified.saturating_sub(anchors.done);
     line("final", format!("up to epoch {} of {}, {lag} behind", anchors.done, anchors.certified));
     if let Some((first, last)) = anchors.queued {
@@ -133,6 +134,7 @@ fn status(anchors: &AnchorStatus) -> String {
     if let (Some(height), Some(finalized)) = (anchors.height, anchors.finalized) {
         line("height", format!("{height}, final {finalized}, at the last periodic check"));
     }
+
     if let Some(balance) = &anchors.balance {
         let price = anchors.price.as_deref().unwrap_or("?");
         line("balance", format!("{balance}; an anchor costs {price} at most"));
@@ -149,6 +151,7 @@ fn status(anchors: &AnchorStatus) -> String {
     if anchors.rate_limited {
         line("endpoint", "rate-limited; requests are spaced".into());
     }
+
     for (name, value) in [
         ("PARKED", &anchors.parked),
         ("failure", &anchors.failure),
@@ -159,6 +162,7 @@ fn status(anchors: &AnchorStatus) -> String {
             line(name, value.clone());
         }
     }
+
     if anchors.parked.is_some() {
         line("help", "Fix the cause, then run `ganglion anchor retry`.".into());
     } else if anchors.over_budget {
@@ -295,6 +299,7 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
         fee_cap_gwei: args.fee_cap,
         final_after: None,
     };
+
     let failed = |error: &dyn std::fmt::Display| {
         Failure::environment(Code::DEPLOY_FAILED, error.to_string())
     };
@@ -305,6 +310,7 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
     let evm = chains::evm(&config, options).map_err(|error| {
         failed(&error).with_hint("Check --rpc, and that --key-file has 64 hexadecimal digits and mode 0600 (`chmod 600`).")
     })?;
+
     let account =
         ganglion_chain::Anchor::publisher(&evm).map(ToString::to_string).unwrap_or_default();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
@@ -322,6 +328,7 @@ fn deploy(global: &Global, args: &DeployArgs) -> Result<(), Failure> {
         _ => failed(&error)
             .with_hint(format!("Check that the account {account} is funded, and --fee-cap.")),
     })?;
+
     let address = format!("0x{}", ganglion_types::hex(&address));
     if global.json {
         return output::print_json(&serde_json::json!({

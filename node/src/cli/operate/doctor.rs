@@ -41,6 +41,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();
     let runtime = runtime.map_err(anyhow::Error::new)?;
+
     let home = global.home();
     let env = super::last_run::environment(&args.config, &home);
     let mut config = crate::config::resolve_with(&args.config, &args.extra, &home, &env);
@@ -53,12 +54,14 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
             ganglion_worker::internal::recall_interpreter(&config.data_dir);
         }
     }
+
     let shared = config.as_ref().ok().and_then(|config| shared_hotkey_warning(global, config));
     let mut report = runtime.block_on(doctor::examine_config(config, !args.offline));
     runtime.shutdown_background();
     if let Some(warning) = shared {
         report.warning(Code::KEY_SHARED, warning);
     }
+
     let errors = report.count(Level::Error);
     let warnings = report.count(Level::Warning);
     if global.json {
@@ -71,6 +74,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     } else {
         output::print(&text(&report))?;
     }
+
     if errors > 0 {
         let message = format!("{errors} of {} findings are errors", report.findings.len());
         return Err(Failure::check(Code::NODE_HINDERED, message));

@@ -85,7 +85,6 @@ pub(crate) fn run(global: &Global, args: &RunArgs) -> Result<(), Failure> {
 fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
     let mut settings = args.config.clone();
     settings.log_format = settings.log_format.or(global.json.then(|| "json".into()));
-    let resolve = || super::config::resolve_with(global, &settings, &args.extra);
     if super::last_run::applies(&settings, &global.home())
         && crate::doctor::is_of_another_user(&settings.data_dir(&global.home())?)
     {
@@ -94,7 +93,9 @@ fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
         return Err(Failure::input(Code::SERVICE_CONFLICT, message)
             .with_hint("Start that service instead."));
     }
-    let mut config = handover::before_run(resolve)?;
+
+    let mut config =
+        handover::before_run(|| super::config::resolve_with(global, &settings, &args.extra))?;
     config.serving.conduct = crate::testnet::serving::conduct(&config.data_dir);
     let behaviour = behaviour(args.behaviour, &config)?;
     let manifest = super::config::load_manifest(&config)?;
@@ -106,6 +107,7 @@ fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
         exit_with_stdin: args.exit_with_stdin,
     };
     let start = Start { config: config.clone(), manifest: manifest.clone(), hotkey, behaviour };
+
     // Save the settings only after startup, which confirms that the manifest is correct.
     let record = async {
         if let Err(failure) = super::last_run::record(&config, &manifest) {
@@ -117,10 +119,10 @@ fn load_and_serve(global: &Global, args: &RunArgs) -> Result<(), Failure> {
         std::future::pending().await
     };
     serve(global, start, options, record).map_err(|failure| {
-        match failure.has_code(Code::WORKER_UNKNOWN) && lacks_package_worker(&config, &manifest) {
-            true => failure.with_hint(PACKAGE_REMEDY),
-            false => failure,
+        if failure.has_code(Code::WORKER_UNKNOWN) && lacks_package_worker(&config, &manifest) {
+            return failure.with_hint(PACKAGE_REMEDY);
         }
+        failure
     })
 }
 
@@ -151,7 +153,9 @@ pub(crate) fn serve(
     failure: impl Future<Output = Failure> + Send,
 ) -> Result<(), Failure> {
     let stop = signals::intercept(STOP_GRACE);
+    // Dropping the guard flushes the log, so it must live until this function returns.
     let (suppressed, _last_lines) = telemetry::log(&config);
+
     if options.init {
         create(&config, &manifest)?;
     }
@@ -164,6 +168,7 @@ pub(crate) fn serve(
     provide_sdk(&config.data_dir);
     recall_interpreter(&config.data_dir);
     crate::cli::service::directory::warn_if_elsewhere(&config);
+
     let runtime = runtime()?;
     runtime.spawn(suppressed.report());
     if behaviour != Behaviour::Honest {
@@ -172,6 +177,7 @@ pub(crate) fn serve(
     if config.serving.conduct != Conduct::Honest {
         tracing::warn!(conduct = ?config.serving.conduct, "this testnet node is configured to cheat users");
     }
+
     let mut report = json!({
         "schema": "ganglion/run/1",
         "data_dir": config.data_dir.to_string_lossy(),
@@ -192,11 +198,14 @@ pub(crate) fn serve(
     let result =
         runtime.block_on(node::run(Start { config, manifest, hotkey, behaviour }, shutdown));
     runtime.shutdown_timeout(Duration::from_millis(300));
+
     match result {
         Err(NodeError::Ended { .. }) if is_drop_requested(&settings) => must_restart = true,
         result => result?,
     }
-    failed.map_or(Ok(()), Err)?;
+    if let Some(failure) = failed {
+        return Err(failure);
+    }
     if must_restart && stop.received().is_none() {
         return Err(handover::restart());
     }

@@ -89,10 +89,10 @@ fn choose<'a>(all: &'a SubnetPackages, start: Option<&str>) -> Result<&'a Packag
     let mut found = all.all().filter(|package| package.digest.starts_with(&start));
     let first =
         found.next().ok_or_else(|| unknown(format!("no package's digest begins with {start}")))?;
-    match found.any(|other| other.digest != first.digest) {
-        true => Err(unknown(format!("several packages have a digest that begins with {start}"))),
-        false => Ok(first),
+    if found.any(|other| other.digest != first.digest) {
+        return Err(unknown(format!("several packages have a digest that begins with {start}")));
     }
+    Ok(first)
 }
 
 /// Downloads the archive's index and verifies it against the package's digest.

@@ -36,19 +36,24 @@ pub(super) fn run(global: &Global, args: &ShowArgs) -> Result<(), Failure> {
         value["schema"] = "ganglion/package/1".into();
         return freshness.print_json(value);
     }
+
     let clock = EpochClock::now(&client)?;
-    let heading = |upgrade: &PackageUpgrade| match upgrade.decided {
-        true => format!(
-            "Upgrade by revision {}, from {}",
-            upgrade.revision,
-            clock.from(upgrade.from_epoch)
-        ),
-        false => format!("Proposed by revision {}, which needs approvals", upgrade.revision),
-    };
-    let current = packages.current.iter().map(|package| ("In force".to_owned(), package));
-    let pending = packages.upcoming.iter().chain(&packages.proposed);
-    let sections = current.chain(pending.map(|upgrade| (heading(upgrade), &upgrade.package)));
+    let mut sections = Vec::new();
+    if let Some(package) = &packages.current {
+        sections.push(("In force".to_owned(), package));
+    }
+    for PackageUpgrade { revision, decided, from_epoch, package, .. } in
+        packages.upcoming.iter().chain(&packages.proposed)
+    {
+        let heading = if *decided {
+            format!("Upgrade by revision {revision}, from {}", clock.from(*from_epoch))
+        } else {
+            format!("Proposed by revision {revision}, which needs approvals")
+        };
+        sections.push((heading, package));
+    }
     let sections = sections
+        .into_iter()
         .map(|(heading, package)| format!("{heading}\n{}{}", contents(package), progress(package)));
     freshness.print(&sections.collect::<Vec<_>>().join("\n"))
 }

@@ -108,6 +108,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
             "Run `ganglion join` or `ganglion init` first, or select the node with --node.",
         ));
     }
+
     let manifest = crate::manifest::load(&config.manifest)?;
     let key = KeyFile::read(&config.hotkey)?;
     let service =
@@ -120,12 +121,14 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     {
         output::note(&format!("The worker will run in {}.", dir.display()));
     }
+
     let mut report = report(&service, !args.print);
     report["unit"] = text.as_str().into();
     if args.print {
         unit.private_files().for_each(|what| output::note(&format!("The unit expects {what}.")));
         return if global.json { output::print_json(&report) } else { output::print(&text) };
     }
+
     require_free(&service, &config)?;
     let password = if key.is_encrypted() {
         config.password.existing(&config.hotkey)?
@@ -134,6 +137,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
     };
     key.open(&config.hotkey, &password)?;
     systemd::require_access()?;
+
     unit.create_directories();
     let installed =
         service.install(&text, unit.variables.private_file().as_deref(), password.bytes());
@@ -145,6 +149,7 @@ fn install(global: &Global, args: &InstallArgs) -> Result<(), Failure> {
         output::note(service.last_lines().trim_end());
         output::note("Warning: the service runs, but its worker fails. Its log above says why.");
     }
+
     if global.json {
         return output::print_json(&report);
     }

@@ -178,6 +178,7 @@ impl<'a> Unit<'a> {
             Some(path) => format!("{}/", absolute_text(path)?.replace('%', "%%")),
             None => "~".into(),
         };
+
         let mut lines = vec![
             format!(
                 "# Written by `ganglion service install`. Change it with `systemctl edit {service}`."
@@ -193,6 +194,7 @@ impl<'a> Unit<'a> {
             format!("User={}", self.account.name),
             format!("WorkingDirectory=-{directory}"),
         ];
+
         if Path::new(NVIDIA_SETUP).exists() {
             lines.push(format!("ExecStartPre=-+{NVIDIA_SETUP} -u -c=0"));
         }
@@ -239,6 +241,7 @@ impl<'a> Unit<'a> {
         } else {
             fixed.extend(["ProtectSystem=strict", "ProtectHome=read-only"]);
         }
+
         let mut lines: Vec<String> = fixed.into_iter().map(String::from).collect();
         for (key, paths) in
             [("ReadWritePaths", self.writable()), ("InaccessiblePaths", self.hidden())]

@@ -67,6 +67,7 @@ pub(super) fn fixed(manifest: &Manifest) -> Vec<(&'static str, String)> {
         ("competition", competition.unwrap_or(ABSENT).into()),
         ("registry", registry.unwrap_or(ABSENT).into()),
     ];
+
     if task.params.is_none() {
         all.push(("task.params", format!("{ABSENT}, nor can a package")));
     }

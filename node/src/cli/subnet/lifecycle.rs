@@ -159,6 +159,7 @@ fn show_span(ms: u64) -> String {
 pub(super) fn show(text: &mut String, current: &Current) {
     let _ = writeln!(text, "\nStaying alive {}:", current.when());
     let rules = current.manifest.hyperparameters.extensions.committee;
+
     let control = match time_to_control(current) {
         Some(ms) => format!("two thirds, which control the subnet, in {}", show_span(ms)),
         None => "never two thirds".into(),
@@ -176,6 +177,7 @@ pub(super) fn show(text: &mut String, current: &Current) {
         Some(None) => writeln!(text, "  Miners never earn a third of the stake."),
         None => Ok(()),
     };
+
     let _ = match u64::from(rules.absence_epochs) {
         0 => writeln!(text, "  Absent validators keep their seats, so losses add up to a halt."),
         epochs => writeln!(
@@ -187,6 +189,7 @@ pub(super) fn show(text: &mut String, current: &Current) {
     if rules.entry_limit && !rules.approval {
         text.push_str("  No new validator can reach a third, but one owner can run several.\n");
     }
+
     for warning in warnings(current) {
         let _ = writeln!(text, "WARNING: {warning}");
     }

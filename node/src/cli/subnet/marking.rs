@@ -34,12 +34,14 @@ pub(super) fn switch_on(manifest: &mut Manifest) -> Result<(), Failure> {
              check` and `worker check` test that with --manifest.",
         );
     }
+
     let service_factors = pack.is_some_and(models::Pack::has_probes);
     let marking = Marking { service_factors, ..Marking::for_batch(task.batch_size) };
     if marking.marks == 0 {
         return Err(Failure::input(Code::USAGE, "--marking needs at least 4 tasks in a batch")
             .with_hint("Raise --batch-size, or omit --marking."));
     }
+
     let max_uids = u16::try_from(marking.uids_max(task.batch_size)).unwrap_or(u16::MAX);
     let rules = &mut manifest.hyperparameters;
     rules.marking = Some(marking);

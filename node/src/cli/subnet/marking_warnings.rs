@@ -48,29 +48,25 @@ pub(super) fn warnings(manifest: &Manifest, members: &Members) -> Vec<String> {
             task.scorer
         )];
     }
+
+    let mut warnings = Vec::from_iter(stake(members));
     let is_noisy = marking.tolerance > EXACT_TOLERANCE;
-    let probes =
-        (pack.is_some_and(models::Pack::has_probes) && !marking.service_factors).then(|| {
-            "probes do not affect weights, so miners can refuse users at no cost. Set \
-             marking.service_factors to true."
-                .into()
-        });
-    let miners = (is_noisy && members.miners < MINERS_MIN).then(|| few_miners(manifest, members));
-    let is_exposed = marking.enforce && !manifest.hyperparameters.extensions.excuse_unanswered;
-    let ignoring = is_exposed.then(|| {
-        "a miner that ignores one validator lowers that validator's factor. Set \
-         marking.excuse_unanswered to true."
-            .into()
-    });
-    let findings = [
-        stake(members),
-        miners,
-        probes,
-        warm_up(members, &marking),
-        unbonding(manifest, &marking),
-        ignoring,
-    ];
-    findings.into_iter().flatten().collect()
+    if is_noisy && members.miners < MINERS_MIN {
+        warnings.push(few_miners(manifest, members));
+    }
+    if pack.is_some_and(models::Pack::has_probes) && !marking.service_factors {
+        let warning = "probes do not affect weights, so miners can refuse users at no cost. Set \
+                       marking.service_factors to true.";
+        warnings.push(warning.into());
+    }
+    warnings.extend(warm_up(members, &marking));
+    warnings.extend(unbonding(manifest, &marking));
+    if marking.enforce && !manifest.hyperparameters.extensions.excuse_unanswered {
+        let warning = "a miner that ignores one validator lowers that validator's factor. Set \
+                       marking.excuse_unanswered to true.";
+        warnings.push(warning.into());
+    }
+    warnings
 }
 
 fn stake(members: &Members) -> Option<String> {

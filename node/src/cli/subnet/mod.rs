@@ -255,6 +255,7 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
         let hint = "Give a coldkey's address. To use this address anyway, add --force.";
         return Err(address::wrong_role(&coldkey.to_string(), KeyKind::Hotkey).with_hint(hint));
     }
+
     let (path, hotkey) = address::local_key(global, KeyKind::Hotkey, &args.hotkey)?;
     let participant = match args.role {
         RoleArg::Validator => {
@@ -268,22 +269,18 @@ fn entry(global: &Global, args: &EntryArgs) -> Result<(), Failure> {
             }
         }
         RoleArg::Miner if args.stake.is_some() => {
-            return Err(Failure::input(
-                Code::MINER_STAKE,
-                "--stake is for validators: a miner has no stake",
-            ));
+            let message = "--stake is for validators: a miner has no stake";
+            return Err(Failure::input(Code::MINER_STAKE, message));
         }
-        RoleArg::Miner => {
-            let hotkey = Hotkey::new(hotkey);
-            GenesisParticipant {
-                hotkey,
-                coldkey,
-                role: Role::Miner,
-                stake: Rao::ZERO,
-                seed_tail: None,
-            }
-        }
+        RoleArg::Miner => GenesisParticipant {
+            hotkey: Hotkey::new(hotkey),
+            coldkey,
+            role: Role::Miner,
+            stake: Rao::ZERO,
+            seed_tail: None,
+        },
     };
+
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/participant/1",

@@ -313,10 +313,10 @@ fn read_participants(path: &Path, tracks: &mut GenesisTracks) -> Result<Genesis,
 }
 
 fn print_manifest(global: &Global, text: &str) -> Result<(), Failure> {
-    match global.json {
-        true => output::print_json(&json!({"schema": "ganglion/manifest-text/1", "text": text})),
-        false => output::print(text),
+    if global.json {
+        return output::print_json(&json!({"schema": "ganglion/manifest-text/1", "text": text}));
     }
+    output::print(text)
 }
 
 fn file_name(name: &str) -> String {

@@ -115,6 +115,7 @@ impl PayoutFlags {
                 "Validators can read private submissions, so new ones need the committee's approval.",
             );
         }
+
         let flags = [
             ("--cores", table.cores > 0),
             ("--private-epochs", table.private_epochs > 0),
@@ -222,14 +223,17 @@ pub(super) fn warnings(current: &Current) -> Vec<String> {
     let Some(rules) = extensions.leader_rule() else {
         let is_idle = extensions.payout.is_some() && extensions.active_payout().is_none();
         let idle = "[payout] has no effect. Set payout.leader to true, or payout.burn above 0.";
-        return is_idle.then(|| idle.to_owned()).into_iter().collect();
+        return if is_idle { vec![idle.to_owned()] } else { Vec::new() };
     };
+
     let fetch = extensions.competition.and_then(|table| short_fetch(current, &table));
-    let samples = match extensions.external_weights {
-        true => long_hold(&rules),
+    let samples = if extensions.external_weights {
+        long_hold(&rules)
+    } else if extensions.competition.is_some() && extensions.rules.number() >= 4 {
         // These trials last until they have enough samples.
-        false if extensions.competition.is_some() && extensions.rules.number() >= 4 => None,
-        false => few_samples(current, &rules),
+        None
+    } else {
+        few_samples(current, &rules)
     };
     [samples, remainder(&rules), fetch].into_iter().flatten().collect()
 }

@@ -132,6 +132,7 @@ impl PeriodFlags {
             return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2"))
                 .with_hint("Use --rules 4."));
         }
+
         let mut values = Parameters::of(manifest);
         values.hyperparameters.extensions.rules = version;
         for (period, given, is_public) in [
@@ -145,6 +146,7 @@ impl PeriodFlags {
                 period.set(ms, &mut values, manifest)?;
             }
         }
+
         let rules = &mut values.hyperparameters;
         if version >= Rules::V2 && is_floodable(rules) {
             rules.min_non_immune_uids = rules.max_allowed_uids / 2;
@@ -165,12 +167,12 @@ impl Period {
         let exact = ms.div_ceil(epoch_ms);
         let epochs =
             if self.is_never(ms) { 0 } else { exact.max((self.floor)(&values.hyperparameters)) };
-        let violation = match self.parameter.set(values, epochs) {
-            true => values
-                .violations(manifest)
-                .into_iter()
-                .find(|violation| violation.field == self.parameter.path()),
-            false => self.parameter.violation(epochs),
+
+        let violation = if self.parameter.set(values, epochs) {
+            let path = self.parameter.path();
+            values.violations(manifest).into_iter().find(|violation| violation.field == path)
+        } else {
+            self.parameter.violation(epochs)
         };
         if let Some(violation) = violation {
             let time = show_ms(ms);
@@ -181,6 +183,7 @@ impl Period {
             return Err(Failure::input(Code::USAGE, message)
                 .with_hint("Use a shorter duration or longer epochs."));
         }
+
         if epochs > exact {
             let time = show_ms(epochs.saturating_mul(epoch_ms));
             output::note(&format!(

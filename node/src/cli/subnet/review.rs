@@ -187,18 +187,15 @@ impl Review<'_> {
             }
             Answer::Approve if matter.stage == Stage::Proposed && !matter.has_voted => {
                 let voter = Voter::new(self.global, &self.args.sign)?;
-                upgrade::warn_voter(&voter, matter.id).map(drop)?;
+                upgrade::warn_voter(&voter, matter.id)?;
                 revise::send_approval(&voter, matter.id)?;
                 self.allow(matter, answer).map(drop)
             }
             Answer::Approve | Answer::Allow => {
                 let is_allowed = self.allow(matter, answer)?;
                 let outcome = if is_allowed { "allowed" } else { "unchanged" };
-                self.report(
-                    matter,
-                    outcome,
-                    &format!("is {outcome} on this node; no vote was sent"),
-                )
+                let text = format!("is {outcome} on this node; no vote was sent");
+                self.report(matter, outcome, &text)
             }
             Answer::Undo => self.undo(matter.id),
         }

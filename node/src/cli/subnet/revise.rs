@@ -23,6 +23,9 @@ use crate::cli::wallet::operation::Summary;
 use crate::cli::{Global, output};
 use crate::parameters;
 
+/// Maximum number of other voters that a note lists.
+const VOTERS_SHOWN: usize = 8;
+
 /// Propose new parameters for the subnet.
 #[derive(Debug, Args)]
 pub(crate) struct ReviseArgs {
@@ -61,6 +64,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     let signer = voter.signer.address();
     let report: ParametersReport = sender.client.get("/v1/parameters")?;
     let now = &report.in_force;
+
     consequences::check_rules(now, &changes)?;
     payout::check_revision(now, &changes)?;
     consequences::check_validators(&report, &changes)?;
@@ -70,27 +74,32 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
     marking::warn_of_revision(now, &changes);
     consequences::note_durations(&report, &changes);
     super::registry::warn_of_revision(&voter.report, &changes);
+
     let params = if args.task_params.is_given() {
         Some(args.task_params.resolve(sender, now, before)?)
     } else {
         None
     };
     let tracks =
-        args.tracks.is_given().then(|| tracks::proposal(&voter, &args.tracks)).transpose()?;
+        if args.tracks.is_given() { Some(tracks::proposal(&voter, &args.tracks)?) } else { None };
+
     let has_leader_rule = payout::has_leader_rule(now);
     let owner_decides = !has_leader_rule
         && (params.is_some() || class(&changes) == ParameterClass::Owner)
         && before.owner.as_deref() == Some(signer.as_str());
-    let delay = match owner_decides && params.is_none() {
-        true if closes_registration(&changes) => OWNER_DELAY,
-        true => before.owner_delay,
-        false => before.revision_delay,
+    let delay = if !owner_decides || params.is_some() {
+        before.revision_delay
+    } else if closes_registration(&changes) {
+        OWNER_DELAY
+    } else {
+        before.owner_delay
     };
     let earliest = before.epoch.saturating_add(delay);
     let effective = args.effective.map_or(earliest, |epoch| epoch.max(earliest));
     if args.effective.is_some_and(|epoch| epoch < earliest) {
         output::note(&format!("Note: epoch {earliest} is the earliest allowed; using it instead."));
     }
+
     let committee = changes.iter().filter_map(|change| Parameter::of(change.parameter));
     let names: Vec<&str> = committee
         .filter(|parameter| parameter.class == ParameterClass::Committee)
@@ -98,6 +107,7 @@ pub(crate) fn revise(global: &Global, args: &ReviseArgs) -> Result<(), Failure> 
         .chain(tracks.is_some().then_some("A change of tracks"))
         .collect();
     output::note(&approval_note(&names, &voter, owner_decides, has_leader_rule));
+
     let effective = Epoch::new(effective);
     let operation = match (params, tracks) {
         (Some(params), _) => Operation::ReviseTaskParams { effective, params },
@@ -172,19 +182,22 @@ fn approval_note(
     if owner_decides {
         return "The owner alone decides this.".into();
     }
+
     let state = &voter.report.pending;
-    let mut text = match names.is_empty() {
-        true if has_leader_rule => {
-            "Under the leader rule the committee decides everything: this revision".to_owned()
-        }
-        true if state.owner.is_none() => "The subnet has no owner, so this revision".to_owned(),
-        true => "Only the owner can decide this alone; your revision".to_owned(),
-        false => format!(
+    let mut text = if !names.is_empty() {
+        format!(
             "{} {} decided by the committee: this revision",
             names.join(", "),
             verb(names.len())
-        ),
+        )
+    } else if has_leader_rule {
+        "Under the leader rule the committee decides everything: this revision".to_owned()
+    } else if state.owner.is_none() {
+        "The subnet has no owner, so this revision".to_owned()
+    } else {
+        "Only the owner can decide this alone; your revision".to_owned()
     };
+
     let (own, others) = voter.stakes();
     let _ = write!(
         text,
@@ -195,7 +208,7 @@ fn approval_note(
     );
     if own < state.needed_rao && !others.is_empty() {
         text.push_str(" Other eligible voters:");
-        for (key, stake) in others.into_iter().take(8) {
+        for (key, stake) in others.into_iter().take(VOTERS_SHOWN) {
             let _ = write!(text, "\n  {} with {} units", line(key), units(stake));
         }
         if may_be_stuck(&voter.report) {
@@ -222,6 +235,7 @@ fn revision_summary(
             json!(null),
         );
     };
+
     let flag = if report.hotkey_voters.is_empty() { "--coldkey" } else { "--hotkey" };
     let text = match revision.decided_at {
         Some(_) => {

@@ -70,12 +70,14 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     if global.json {
         return print(client.get_value("/v1/revisions")?, "ganglion/revisions/1");
     }
+
     let value = client.get_value("/v1/revisions")?;
     // Keep an unescaped copy for comparing task params, which are escaped when rendered.
     let exact: RevisionsReport = client.typed(value.clone())?;
     let report: RevisionsReport = client.typed(output::escaped(value))?;
     let all = &report.pending;
     let clock = EpochClock::now(&client)?;
+
     let mut text = String::new();
     for (revision, row) in all.revisions.iter().zip(&exact.pending.revisions) {
         let changes = match tracks::pending(&client, &exact, row.id)? {
@@ -88,9 +90,10 @@ pub(crate) fn revisions(global: &Global, args: &RevisionsArgs) -> Result<(), Fai
     if all.revisions.is_empty() {
         text.push_str("No revisions are pending.\n");
     }
-    text.extend(
-        report.last_upgrade.iter().map(|last| super::review::last_upgrade(last, clock) + "\n"),
-    );
+    if let Some(last) = &report.last_upgrade {
+        let _ = writeln!(text, "{}", super::review::last_upgrade(last, clock));
+    }
+
     let owner = all.owner.as_ref().map_or_else(
         || "The subnet has no owner".to_owned(),
         |owner| format!("The owner is {owner}"),
@@ -165,6 +168,7 @@ fn describe(
         let _ = writeln!(text, "  effective  from {}", clock.from(revision.effective));
         return;
     }
+
     let _ = writeln!(text, "  effective  epoch {} at the earliest", revision.effective);
     let _ = writeln!(
         text,

@@ -118,6 +118,7 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     for line in lines.lines() {
         let _ = writeln!(text, " {}", line.trim_end());
     }
+
     let certify = committee.to_certify();
     let halt = committee.to_halt();
     let holders = |stake| match committee.fewest_holding(stake) {
@@ -130,6 +131,7 @@ fn show_committee(text: &mut String, manifest: &Manifest, committee: &Committee)
     for warning in warnings(manifest, committee) {
         let _ = writeln!(text, "WARNING: {warning}");
     }
+
     if !manifest.accounts.is_empty() {
         text.push_str("\nBalances at genesis:\n");
         for (coldkey, balance) in &manifest.accounts {
@@ -144,10 +146,7 @@ pub(super) fn warnings(manifest: &Manifest, committee: &Committee) -> Vec<String
     let halt = committee.to_halt();
     let holders = committee.members.iter().filter(|(_, stake)| *stake >= halt);
     let warning = |(uid, stake): &(usize, Rao)| {
-        let power = match *stake >= certify {
-            true => "decides alone",
-            false => "can halt the subnet alone",
-        };
+        let power = if *stake >= certify { "decides alone" } else { "can halt the subnet alone" };
         format!("uid {uid} holds {} of the stake and {power}.", committee.share(*stake))
     };
     let model = Model::all_of(manifest).iter().find_map(Model::warning);

@@ -146,15 +146,15 @@ pub(super) fn show(text: &mut String, manifest: &Manifest) {
 
 fn show_round(text: &mut String, manifest: &Manifest) {
     let task = &manifest.task;
-    let bytes = |bytes: u32| units::show_bytes(bytes.into());
-    let input = bytes(task.input_limit());
-    let output = bytes(task.output_limit());
+    let input = units::show_bytes(task.input_limit().into());
+    let output = units::show_bytes(task.output_limit().into());
     let times = RoundTimes::of(manifest.epoch_ms, &manifest.phases, task);
     let [answer, transfer, scoring] =
         [times.answer_ms, times.transfer_ms, times.scoring_ms].map(units::show_seconds);
-    let how = match task.uses_bundles() {
-        true => "each validator fetches its own answers",
-        false => "every node also receives an entry for every answer",
+    let how = if task.uses_bundles() {
+        "each validator fetches its own answers"
+    } else {
+        "every node also receives an entry for every answer"
     };
     let _ = writeln!(
         text,
@@ -166,6 +166,7 @@ fn show_round(text: &mut String, manifest: &Manifest) {
          Inputs and answers per round, at most:",
         round_format(task),
     );
+
     for (name, validators, miners) in sizes(manifest) {
         let miner = RoundBytes::of(task, validators);
         let validator = RoundBytes::of(task, miners);

@@ -48,6 +48,7 @@ pub(super) fn keep_package(
             .with_hint("Remove that entry, and name the project with --package DIR."));
     }
     proposed.0.extend(entry.map(|entry| (PARAM.to_owned(), entry.clone())));
+
     let package = PackageId::of(current);
     if let Some(upgrade) =
         with_other_package(waiting, package).find(|revision| revision.decided_at.is_some())
@@ -116,6 +117,7 @@ pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
     let current = from_json(&current)?;
     let proposed = from_json(proposed)?;
     output::note(format!("Revision {id}: {}", describe(&current, &proposed)).trim_end());
+
     if let Some(revision) = revision
         && may_undo_upgrade(&current, &proposed)
     {
@@ -125,6 +127,7 @@ pub(super) fn show_to_voter(voter: &Voter<'_>, id: u64) -> Result<(), Failure> {
             revision.proposed_at
         ));
     }
+
     let package = PackageId::of(&proposed);
     if package.is_some() && package != PackageId::of(&current) {
         output::note(&format!(

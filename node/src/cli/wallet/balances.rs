@@ -23,6 +23,7 @@ pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result
         "nonce": account.nonce,
         "unbonding_rao": account.unbonding_rao,
     });
+
     if let Some(hotkey) = hotkey {
         let staked = account.staked(hotkey);
         text.push_str(&format!(" Staked on this hotkey: {} units.", units(staked)));
@@ -45,6 +46,7 @@ pub(crate) fn of(client: &Client, coldkey: &str, hotkey: Option<&str>) -> Result
             text.push_str(&format!(" {amount} units return to the balance after {when}."));
         }
     }
+
     let mut json = Map::new();
     json.insert("account".into(), figures);
     Ok(Summary { text, json })

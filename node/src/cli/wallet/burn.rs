@@ -26,6 +26,7 @@ pub(crate) fn run(
         "A registration costs {} units now; at most {max_price} will be paid.",
         units(registration.burn_price_rao)
     ));
+
     let hotkey = consenter.hotkey;
     let role = Role::from(args.role);
     let operation = |seed_tail, consent| Operation::BurnRegister {
@@ -42,6 +43,7 @@ pub(crate) fn run(
         let consent = consent::signature(&subnet, &signer.coldkey(), &pair);
         Ok(operation(args.seed.tail(role, &pair), consent))
     };
+
     sender.send_sealed(&signer, draft, seal, |sender| {
         let uid = uid_of(&sender.client, &hotkey.to_string())?;
         let Summary { text, mut json } = balances::of(&sender.client, &signer.coldkey, None)?;

@@ -47,10 +47,10 @@ fn extension_text(operation: &ExtensionOp) -> String {
     match operation {
         ExtensionOp::SetRecord { name, value } if name == GATEWAYS_RECORD => {
             let gateways: Vec<_> = gateways_in(value).iter().map(ToString::to_string).collect();
-            match gateways.is_empty() {
-                true => "authorise no gateway".into(),
-                false => format!("authorise the gateways {}", gateways.join(", ")),
+            if gateways.is_empty() {
+                return "authorise no gateway".into();
             }
+            format!("authorise the gateways {}", gateways.join(", "))
         }
         ExtensionOp::SetRecord { name, value } if value.is_empty() => {
             format!("delete the record {name}")
@@ -61,21 +61,11 @@ fn extension_text(operation: &ExtensionOp) -> String {
         ExtensionOp::Submit { commitment, size, .. } => {
             format!("submit {commitment} ({size} bytes)")
         }
-        ExtensionOp::Link(link) if link.revoke => {
-            format!("revoke the link of {}", link.hotkey)
-        }
-        ExtensionOp::Link(link) => {
-            format!("link {} to the signer", link.hotkey)
-        }
-        ExtensionOp::Withdraw { revision } => {
-            format!("withdraw revision {revision}")
-        }
-        ExtensionOp::Revoke { revision } => {
-            format!("vote to undo revision {revision}")
-        }
-        ExtensionOp::Admit { hotkey } => {
-            format!("approve the admission of {hotkey}")
-        }
+        ExtensionOp::Link(link) if link.revoke => format!("revoke the link of {}", link.hotkey),
+        ExtensionOp::Link(link) => format!("link {} to the signer", link.hotkey),
+        ExtensionOp::Withdraw { revision } => format!("withdraw revision {revision}"),
+        ExtensionOp::Revoke { revision } => format!("vote to undo revision {revision}"),
+        ExtensionOp::Admit { hotkey } => format!("approve the admission of {hotkey}"),
         ExtensionOp::Restake { hotkey, on } => {
             format!("{} restaking the pay of {hotkey}", if *on { "start" } else { "stop" })
         }

@@ -126,6 +126,7 @@ fn list(global: &Global, api: &ApiArgs) -> Result<(), Failure> {
     if all.least_stake_millionths == 0 {
         return freshness.print("Miners serve everybody: serving.least_stake is 0.\n");
     }
+
     let mut table = Rows::new(&[">UID", "VALIDATOR", ">STAKE", "SERVED", "GATEWAYS"]);
     for row in &all.validators {
         let gateways: Vec<String> = row.gateways.iter().map(|gateway| short(gateway)).collect();

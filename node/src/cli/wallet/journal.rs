@@ -89,7 +89,9 @@ impl Journal {
     pub(crate) fn record(&self, signed: &Signed) -> Option<Entry> {
         let files = self.files();
         for oldest in &files[..files.len().saturating_sub(FILES_MAX - 1)] {
-            Entry::acquire(oldest).into_iter().for_each(Entry::remove);
+            if let Some(entry) = Entry::acquire(oldest) {
+                entry.remove();
+            }
         }
         let path = self.path(signed, OPEN);
         if let Err(error) =

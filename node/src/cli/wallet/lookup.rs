@@ -109,6 +109,7 @@ fn report(
     entry: Option<Entry>,
 ) -> Result<(), Failure> {
     output::print(&describe(global, op, signed))?;
+
     let id = &op.id;
     let no_effect =
         |code, cause: &str| Failure::check(code, format!("operation {id} had no effect: {cause}"));
@@ -132,7 +133,11 @@ fn report(
             return Err(Failure::check(Code::OUTCOME_UNKNOWN, message).with_hint(hint));
         }
     };
-    entry.into_iter().for_each(Entry::remove);
+
+    // The outcome is final here, so no later command needs the record.
+    if let Some(entry) = entry {
+        entry.remove();
+    }
     verdict
 }
 
@@ -150,6 +155,7 @@ fn describe(global: &Global, op: &OpStatus, signed: Option<&Signed>) -> String {
         });
         return format!("{}\n", text::json(&format!("{record:#}")));
     }
+
     let state = match op.state.as_str() {
         "absent" => "in no cut, and not pending at this node",
         state => state,

@@ -115,6 +115,7 @@ impl Sender<'_> {
                 }
             }
             drop(lock);
+
             waited += u64::from(stall.advanced(&status));
             let full = "the signer has reached its limit of pending operations";
             if let Some(stalled) = stall.problem(&status) {
@@ -155,6 +156,7 @@ impl Sender<'_> {
             );
             return if automatic { Ok(None) } else { Err(Failure::check(Code::CONFLICT, message)) };
         }
+
         let entry = journal.record(&signed);
         let mut tracker = self.tracker(journal, signed, entry);
         match tracker.submit(automatic) {
@@ -167,7 +169,9 @@ impl Sender<'_> {
             Some(error) => {
                 // Remove the entry while the journal is still locked, or another command could
                 // resubmit it.
-                tracker.entry.take().into_iter().for_each(super::journal::Entry::remove);
+                if let Some(entry) = tracker.entry.take() {
+                    entry.remove();
+                }
                 Ok(Some((tracker, Some(Resolution::Refused(error)))))
             }
             None => Ok(Some((tracker, None))),

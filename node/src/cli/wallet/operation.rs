@@ -227,6 +227,7 @@ impl<'a> Sender<'a> {
         {
             return self.report(tracker, &resolution, summarise);
         }
+
         let (op, check) = self.check_draft(signer, draft)?;
         if self.args.dry_run {
             confirm()?;
@@ -240,6 +241,7 @@ impl<'a> Sender<'a> {
                  send with this key at the same time may count as one.",
             );
         }
+
         let pair = key_cache::load(&signer.path, signer.kind, &self.args.password.source())?;
         let operation = seal(&pair, op.operation)?;
         let mut signings = 0;
@@ -378,9 +380,10 @@ impl<'a> Sender<'a> {
                 "check": check,
             }))?;
         } else {
-            let verdict = match check.succeeds {
-                true => format!("it would succeed in epoch {}", check.epoch),
-                false => "it would fail".into(),
+            let verdict = if check.succeeds {
+                format!("it would succeed in epoch {}", check.epoch)
+            } else {
+                "it would fail".into()
             };
             output::print(&format!(
                 "would sign   {description}\nas           {address}\nnonce        {}\n\
@@ -424,10 +427,10 @@ pub(crate) fn after_success<T>(details: Result<T, Failure>) -> Option<T> {
 
 /// Renders a report as text or JSON.
 pub(crate) fn rendered(global: &Global, line: &str, record: &Value) -> String {
-    match global.json {
-        true => format!("{}\n", text::json(&format!("{record:#}"))),
-        false => format!("{}\n", text::line(line.trim_end())),
+    if global.json {
+        return format!("{}\n", text::json(&format!("{record:#}")));
     }
+    format!("{}\n", text::line(line.trim_end()))
 }
 
 fn record(

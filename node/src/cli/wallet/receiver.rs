@@ -68,17 +68,18 @@ impl Receiver {
         if self.has_account {
             return Ok(());
         }
-        let risk = match self.is_local {
-            true => "Its key file is on this machine.",
-            false => {
-                "Its funds are lost unless it is an ed25519 key; Bittensor wallets are sr25519 by \
-                 default and cannot sign here."
-            }
+
+        let risk = if self.is_local {
+            "Its key file is on this machine."
+        } else {
+            "Its funds are lost unless it is an ed25519 key; Bittensor wallets are sr25519 by \
+             default and cannot sign here."
         };
         output::note(&format!(
             "Warning: {} has never been seen: it has no account in this subnet. {risk}",
             self.coldkey
         ));
+
         let interactive = io::stdin().is_terminal() && io::stderr().is_terminal() && !global.json;
         if !interactive || confirm.yes || args.force || args.dry_run || agrees() {
             return Ok(());

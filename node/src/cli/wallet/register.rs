@@ -150,6 +150,7 @@ fn work(
         role: args.role.into(),
         seed_tail: role::draft_tail(args.role.into()),
     };
+
     require_admissible(client, &registration, &draft, args.send.force)?;
     // A local coldkey without an account is normal here, and needs no confirmation.
     if !receiver.is_local {
@@ -158,6 +159,7 @@ fn work(
     if args.send.dry_run {
         return show(global, &registration, &draft);
     }
+
     let pair = key_cache::load(&path, KeyKind::Hotkey, &args.send.password.source())?;
     let draft = Draft { seed_tail: args.seed.tail(draft.role, &pair), ..draft };
     let cores = || std::thread::available_parallelism().map_or(1, NonZeroUsize::get);
@@ -165,6 +167,7 @@ fn work(
     let journal = sender.journal(&public);
     let applicant = Applicant { sender, journal: &journal, pair, draft, threads };
     let (tracker, resolution) = applicant.apply(registration)?;
+
     let id = tracker.signed.id();
     let hotkey = draft.hotkey.to_string();
     let (text, epoch, uid) = match &resolution {
@@ -322,15 +325,17 @@ impl<'a> Applicant<'a> {
             let status: Status = client.get("/v1/status")?;
             let op = self.draft.operation(&found, nonce)?;
             let signed = Signed::new(self.sender.subnet, op, &self.pair, status.closing)?;
+
             let lock = self.journal.lock()?;
             let entry = self.journal.record(&signed);
             let mut tracker = self.sender.tracker(self.journal, signed, entry);
             let refused = tracker.submit(true);
             drop(lock);
-            let resolution = refused.map_or_else(
-                || self.sender.follow(&mut tracker),
-                |error| Ok(Resolution::Refused(error)),
-            );
+            let resolution = match refused {
+                Some(error) => Ok(Resolution::Refused(error)),
+                None => self.sender.follow(&mut tracker),
+            };
+
             // A lagging node may accept work that the next cut makes insufficient. Retrying is safe
             // even if the first operation is pending, because a hotkey can register only once.
             let is_refused = match &resolution {
@@ -345,6 +350,7 @@ impl<'a> Applicant<'a> {
                 Some(Ok(now)) if changed(&now) => registration = now,
                 _ => return Ok((tracker, resolution?)),
             }
+
             tracker.discard();
             require_capacity(&registration)?;
             require_admissible(client, &registration, &self.draft, self.sender.args.force)?;

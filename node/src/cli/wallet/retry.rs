@@ -28,6 +28,7 @@ impl Sender<'_> {
                 && self.args.nonce.is_none_or(|nonce| nonce == earlier.op.nonce)
         })?;
         let Some((signed, entry)) = adopted else { return Ok(None) };
+
         let id = signed.id();
         output::note(&format!(
             "An earlier run of this command ended without learning the outcome of operation {id}; \
@@ -35,6 +36,7 @@ impl Sender<'_> {
         ));
         let mut tracker = self.tracker(journal, signed, Some(entry));
         let resolution = self.follow(&mut tracker)?;
+
         let is_past = matches!(&resolution, Resolution::Decided(decision) if decision.epoch < self.status.closing);
         // If later operations may have overwritten this setting, sign it again.
         let is_outdated =
@@ -44,6 +46,7 @@ impl Sender<'_> {
             tracker.discard();
             return Ok(None);
         }
+
         let age_ms = units::now_ms().saturating_sub(tracker.signed.signed_at_ms);
         if is_past && moves_funds(draft) && age_ms > RETRY_MS_MAX {
             let when = units::show_time(tracker.signed.signed_at_ms);

@@ -42,6 +42,7 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
     let from = hotkey(global, &args.from)?;
     let consenter = Consenter::find(global, &args.to, &args.consent, &args.sign.send.password)?;
     let signer = sender.coldkey(&args.sign.coldkey(global))?;
+
     let to = consenter.hotkey;
     let draft = Operation::RotateHotkey { from, to, consent: consent::PLACEHOLDER };
     let subnet = sender.subnet;
@@ -50,6 +51,7 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         let consent = consent::signature(&subnet, &signer.coldkey(), &pair);
         Ok(Operation::RotateHotkey { from, to, consent })
     };
+
     sender.send_sealed(&signer, draft, seal, |sender| {
         let graph: Metagraph = sender.client.get("/v1/metagraph")?;
         let row = graph.rows.iter().find(|row| row.hotkey == to.to_string());

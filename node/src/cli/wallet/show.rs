@@ -9,7 +9,7 @@ use serde_json::Value;
 use super::describe::percent;
 use super::receiver::hotkey_role;
 use crate::api::account_history::Earnings;
-use crate::api::types::{Account, Waiting};
+use crate::api::types::Account;
 use crate::cli::common::address::coldkey_or_default;
 use crate::cli::common::api::{ApiArgs, Rows, coldkey, short, short_units, units, with_hint};
 use crate::cli::common::clock::EpochClock;
@@ -58,21 +58,23 @@ pub(crate) fn run(global: &Global, args: &WalletArgs) -> Result<(), Failure> {
         return Err(Failure::input(Code::NOT_FOUND, message).with_hint(Code::ADDRESS_ROLE.hint()));
     }
     let mut value = value.map_err(|error| {
-        let hint = match crate::address::can_sign(coldkey.as_bytes()) {
-            true if !freshness.is_current() => {
-                "Wait until `ganglion status` shows that the node is in sync."
-            }
-            true => "Transfer units to this coldkey, or register a hotkey for it.",
-            false => Code::ADDRESS_CANNOT_SIGN.hint(),
+        let hint = if !crate::address::can_sign(coldkey.as_bytes()) {
+            Code::ADDRESS_CANNOT_SIGN.hint()
+        } else if freshness.is_current() {
+            "Transfer units to this coldkey, or register a hotkey for it."
+        } else {
+            "Wait until `ganglion status` shows that the node is in sync."
         };
         with_hint(error, 404, hint)
     })?;
+
     if global.json {
         if let Value::Object(fields) = &mut value {
             fields.insert("schema".into(), "ganglion/wallet/1".into());
         }
         return freshness.print_json(value);
     }
+
     let account: Account = client.typed(output::escaped(value))?;
     let mut text = text(&account, EpochClock::now(&client)?, args.long);
     // Nodes of earlier releases lack these routes.
@@ -180,8 +182,12 @@ fn pending_amounts(
     clock: EpochClock,
     address: &dyn Fn(&str) -> String,
 ) -> Option<Rows> {
+    if account.entering.is_empty() && account.leaving.is_empty() && account.unbonding.is_empty() {
+        return None;
+    }
+
     let mut rows = Rows::new(&[">AMOUNT", "WHAT", "HOTKEY", "WHEN"]);
-    let mut waiting = |what: &str, queue: &[Waiting]| {
+    for (what, queue) in [("enters stake", &account.entering), ("leaves stake", &account.leaving)] {
         for entry in queue {
             rows.add([
                 Cell::new(units(entry.amount_rao)),
@@ -190,9 +196,7 @@ fn pending_amounts(
                 Cell::new(format!("by the end of {}", clock.end_of(entry.moved_by))),
             ]);
         }
-    };
-    waiting("enters stake", &account.entering);
-    waiting("leaves stake", &account.leaving);
+    }
     for entry in &account.unbonding {
         rows.add([
             Cell::new(units(entry.amount_rao)),
@@ -201,8 +205,5 @@ fn pending_amounts(
             Cell::new(format!("at the end of {}", clock.end_of(entry.release_epoch))),
         ]);
     }
-    let any = !(account.entering.is_empty()
-        && account.leaving.is_empty()
-        && account.unbonding.is_empty());
-    any.then_some(rows)
+    Some(rows)
 }

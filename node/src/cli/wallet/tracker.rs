@@ -134,6 +134,7 @@ impl Tracker<'_> {
         if self.accepted && !wait {
             return Ok(Resolution::Accepted);
         }
+
         let mut waiting = PollState {
             wait,
             gap_epochs_max: if own_nonce { EPOCHS_MAX } else { GAP_EPOCHS_MAX },
@@ -151,6 +152,7 @@ impl Tracker<'_> {
                 self.signed.since
             ));
         }
+
         let mut answered = Instant::now();
         loop {
             let limit = if self.accepted { UNREACHABLE_MAX } else { UNCONFIRMED_MAX };
@@ -193,6 +195,7 @@ impl Tracker<'_> {
                 Err(error) => return Err(error),
             }
         }
+
         let op = self.signed.status(self.client)?;
         if let Some(resolution) = executed(&op) {
             return Ok(Some(match resolution {
@@ -210,6 +213,7 @@ impl Tracker<'_> {
                 (true, code) => Err(self.pending(code, &error.to_string())),
             }));
         }
+
         let status: Status = self.client.get("/v1/status")?;
         let advanced = waiting.stall.advanced(&status);
         waiting.send = advanced || op.state != "pending";
@@ -341,7 +345,9 @@ impl Tracker<'_> {
 
     /// Drops an operation that had no effect and will be signed again.
     pub(crate) fn discard(self) {
-        self.entry.into_iter().for_each(Entry::remove);
+        if let Some(entry) = self.entry {
+            entry.remove();
+        }
     }
 }
 
@@ -352,10 +358,10 @@ pub(crate) fn executed(op: &OpStatus) -> Option<Resolution> {
     }
     let epoch = op.epoch?;
     let outcome = op.outcome.clone().unwrap_or_else(|| "unknown".into());
-    Some(match outcome.starts_with(OUTCOME_SUPERSEDED) {
-        true => Resolution::NonceTaken,
-        false => Resolution::Decided(Decision { epoch, outcome }),
-    })
+    if outcome.starts_with(OUTCOME_SUPERSEDED) {
+        return Some(Resolution::NonceTaken);
+    }
+    Some(Resolution::Decided(Decision { epoch, outcome }))
 }
 
 fn is_gap(op: &OpStatus) -> bool {

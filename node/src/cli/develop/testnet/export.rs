@@ -48,10 +48,10 @@ pub(crate) struct ExportArgs {
 }
 
 fn repository(text: &str) -> Result<String, String> {
-    match text.rsplit('/').next().is_some_and(|last| last.contains([':', '@'])) {
-        true => Err("must have no tag, since the subnet id becomes the tag".into()),
-        false => image_name(text),
+    if text.rsplit('/').next().is_some_and(|last| last.contains([':', '@'])) {
+        return Err("must have no tag, since the subnet id becomes the tag".into());
     }
+    image_name(text)
 }
 
 pub(super) fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
@@ -67,6 +67,7 @@ pub(super) fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
         base_image: args.base_image,
     };
     let mut exported = export.write()?;
+
     if args.file.is_none() && std::path::Path::new("testnet.toml").exists() {
         exported
             .warnings
@@ -75,6 +76,7 @@ pub(super) fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
     if !["docker", "podman"].into_iter().any(crate::cli::paths::has_program) {
         exported.warnings.push("this machine has no container engine: install Docker, or copy the directory to a machine with one".into());
     }
+
     let dir = export.dir.display().to_string();
     if global.json {
         let mut report = json!(exported);
@@ -83,10 +85,9 @@ pub(super) fn run(global: &Global, args: ExportArgs) -> Result<(), Failure> {
         report["genesis_ms"] = export.genesis_ms.into();
         return output::print_json(&report);
     }
-    exported
-        .warnings
-        .iter()
-        .for_each(|warning| output::note(&format!("Warning: {}.", line(warning))));
+    for warning in &exported.warnings {
+        output::note(&format!("Warning: {}.", line(warning)));
+    }
     output::print(&format!(
         "subnet      {}\ngenesis     {}\n{}{}{}invitation  {}\n\nStart it:\n  cd {}\n{}",
         exported.subnet,

@@ -44,6 +44,7 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
         learner: false,
     };
     let (spec, parts) = Spec::load_with_entrants(args.file.as_deref(), &flags)?;
+
     if internal::has_neurons(&spec) {
         output::note(
             "Warning: this leaves out the neurons, with their wallets, settings and reserved addresses. Only `ganglion testnet up` runs them.",
@@ -59,6 +60,7 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
     if internal::has_events(&parts) {
         output::note("Warning: this leaves out the events. Only `ganglion testnet up` runs them.");
     }
+
     let bundle = DeploymentBundle {
         spec,
         dir: args.out,
@@ -66,6 +68,7 @@ pub(super) fn run(global: &Global, args: KeysArgs) -> Result<(), Failure> {
         uid: args.uid,
     };
     let written = internal::write_bundle(&bundle, &parts)?;
+
     let dir = bundle.dir.display().to_string();
     if global.json {
         let nodes = written.nodes.iter().map(|(role, name)| json!({"name": name, "role": role}));

@@ -56,6 +56,7 @@ pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure>
         let lines: Vec<_> = lines.collect();
         return output::print_json(&json!({"schema": "ganglion/testnet-logs/1", "lines": lines}));
     }
+
     let render = |log: &Log, line: &str| {
         if global.json {
             return format!("{}\n", text::json(&entry(log, line).to_string()));
@@ -72,6 +73,7 @@ pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure>
         }
         format!("{}\n", text::lines(&(prefix + &process::uncoloured(line))))
     };
+
     let mut text = String::new();
     for log in &logs {
         text.extend(tail(log).iter().map(|line| render(log, line)));
@@ -79,6 +81,7 @@ pub(super) async fn run(global: &Global, args: &LogsArgs) -> Result<(), Failure>
     if !args.follow {
         return output::print(&text);
     }
+
     while print_to_reader(&text)? && timeout(POLL, reader_gone()).await.is_err() {
         text.clear();
         for log in &mut logs {
@@ -102,6 +105,7 @@ fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
                 .with_hint(hint));
         }
     };
+
     let log = |node: &str, process, path: PathBuf| {
         let read = std::fs::metadata(&path).map_or(0, |meta| meta.len());
         Log { node: node.to_owned(), process, path, read }
@@ -109,6 +113,7 @@ fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
     if !args.neuron && args.process.is_none() {
         return Ok(names.into_iter().map(|name| log(name, None, layout.log(name))).collect());
     }
+
     let owner = args.name.as_deref().unwrap_or("the testnet");
     if !names.iter().any(|name| layout.wallets().join(name).is_dir()) {
         let message = format!("{owner} has no neuron");
@@ -116,6 +121,7 @@ fn select(args: &LogsArgs) -> Result<Vec<Log>, Failure> {
             Failure::input(Code::TESTNET_NODE, message).with_hint("Omit --neuron and --process.")
         );
     }
+
     let mut logs = Vec::new();
     let mut processes = BTreeSet::new();
     for node in names {

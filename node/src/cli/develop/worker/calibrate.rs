@@ -80,7 +80,9 @@ fn plan(args: &CalibrateArgs) -> Result<Plan, Failure> {
             .map_err(|error| invalid(format!("--param {}: {}", error.key, error.rule)))?;
     }
     let mut params = params_json(&params);
-    args.max_tokens.into_iter().for_each(|tokens| params["max_tokens"] = tokens.into());
+    if let Some(tokens) = args.max_tokens {
+        params["max_tokens"] = tokens.into();
+    }
     let server = |url: &String, model: &Option<String>| ServerOptions {
         url: url.clone(),
         model: model.clone(),
@@ -158,6 +160,7 @@ fn text(report: &Report) -> String {
             }
         }
     }
+
     let mut text = table.render();
     for reason in found.honest.iter().filter_map(|row| row.rejected.as_deref()).take(5) {
         let reason = ganglion_base::text::line(reason);
@@ -166,6 +169,7 @@ fn text(report: &Report) -> String {
     if !report.problems.is_empty() {
         return text;
     }
+
     text.push_str(
         "\nProposed; in a testnet file the table is [manifest.task.params]:\n\n[task.params]\n",
     );

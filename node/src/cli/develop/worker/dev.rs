@@ -70,7 +70,8 @@ pub(crate) struct DevArgs {
 impl DevArgs {
     /// Creates the arguments that play once in the current directory.
     pub(super) fn once(api: ApiArgs) -> Self {
-        let (dir, command) = (".".into(), Vec::new());
+        let dir = ".".into();
+        let command = Vec::new();
         Self { dir, once: true, strict: false, score_power: None, submission: None, command, api }
     }
 

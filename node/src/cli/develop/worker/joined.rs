@@ -98,6 +98,7 @@ impl Joined {
                 open.extend_from_slice(with);
             }
         };
+
         let own = self.config.competition();
         plan.subnet.clone_from(&self.subnet);
         fill(&mut settings.runner, &own.runner_command);
@@ -107,6 +108,7 @@ impl Joined {
         if let Worker::Command(command) = &self.config.worker {
             fill(&mut plan.validator, command);
         }
+
         let mut sandbox = None;
         let needs_package = plan.validator.is_empty() || settings.runner.is_empty();
         if needs_package && let Some((programs, dir)) = self.install(global, settings).await? {
@@ -116,6 +118,7 @@ impl Joined {
                 sandbox = programs.sandbox;
             }
         }
+
         if crate::models::builtin(&plan.task.scorer).is_ok() {
             fill(&mut plan.validator, std::slice::from_ref(&plan.task.scorer));
         }
@@ -194,6 +197,7 @@ impl Joined {
             return Err(Failure::check(Code::JOIN_UNCONFIRMED, message)
                 .with_hint("Run this command as the node's user."));
         }
+
         // Consent to all upgrades does not cover one that drops confinement. Only the running node
         // can detect that case.
         let is_covered = |client| stored.project.confined || is_allowed_by_node(client, &hex);
@@ -203,6 +207,7 @@ impl Joined {
         {
             return Ok(());
         }
+
         let context = format!(
             "This check installs the subnet's package and starts `{}`.\nThis code runs {}.\nTo read \
              it first, use `ganglion package download`.",

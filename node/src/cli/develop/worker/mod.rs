@@ -215,7 +215,7 @@ async fn check(global: &Global, args: &CheckArgs) -> Result<(), Failure> {
 
     let uses_node =
         api.is_typed() && args.rounds.validator.is_some() && !args.rounds.names_subnet();
-    let node = uses_node.then(|| Joined::find(global, api)).flatten();
+    let node = if uses_node { Joined::find(global, api) } else { None };
     if (api.is_typed() || (api.is_given() && !global.json)) && node.is_none() {
         output::note("Note: this check ignores the node. `ganglion dev -- COMMAND` uses it.");
     }
@@ -333,6 +333,7 @@ async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Resu
     let rate = f64::from(accuracy.total) / started.elapsed().as_secs_f64().max(1e-9);
     let [median, p95] =
         [50, 95].map(|percent| accuracy.latency(percent).unwrap_or_default().as_secs_f64() * 1e3);
+
     if global.json {
         output::print_json(&json!({
             "schema": "ganglion/worker-check/1",
@@ -355,13 +356,9 @@ async fn check_miner(global: &Global, handle: &WorkerHandle, draws: u32) -> Resu
             info.max_concurrency.min(8),
         ))?;
     }
-    match accuracy.first_error {
-        None => Ok(()),
-        Some(error) => Err(failed(
-            &format!("{} {} got no answer", accuracy.unanswered, DEFAULT_PACK.inputs()),
-            &error,
-        )),
-    }
+
+    let Some(error) = accuracy.first_error else { return Ok(()) };
+    Err(failed(&format!("{} {} got no answer", accuracy.unanswered, DEFAULT_PACK.inputs()), &error))
 }
 
 fn heading(info: &WorkerInfo) -> String {
@@ -373,6 +370,7 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
     let mut weighing = Weighing::of(handle);
     let handle = &handle.in_epoch(1);
     let is_live = handle.has_feature(LIVE_DATA);
+
     let draw = || handle.make_tasks([7; 32], 1, 10);
     let tasks = draw().await.map_err(|error| failed("make_task", &error))?;
     if !is_live && tasks != draw().await.map_err(|error| failed("make_task", &error))? {
@@ -380,6 +378,7 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
             format!("make_task returned different tasks for the same seed. {DECLARE_LIVE_DATA}");
         return Err(Failure::check(Code::WORKER_SEED, message));
     }
+
     for task in &tasks {
         let answer = |uid, output| Answer { uid, output, latency_ms: 1, error: None };
         let answers = vec![answer(0, Some(task.secret.clone())), answer(1, None)];
@@ -395,12 +394,14 @@ async fn check_scorer(global: &Global, handle: &WorkerHandle) -> Result<(), Fail
             ));
         }
     }
+
     if let Some(weighing) = &mut weighing {
         weighing::weigh(handle, &Hyperparameters::default(), 1, vec![(weighing, None)]).await;
         if let Some(error) = weighing.errors.first.first() {
             return Err(Failure::check(Code::WORKER_FAILED, format!("weigh: {error}")));
         }
     }
+
     if global.json {
         let schema = "ganglion/scorer-check/1";
         return output::print_json(&json!({"schema": schema, "name": info.name, "ok": true}));

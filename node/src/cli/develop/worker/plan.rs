@@ -134,6 +134,7 @@ impl Plan {
             runner: Vec::new(),
             dir: None,
         };
+
         let mut schedule = (DEFAULT_EPOCH_MS, Phases::default());
         if let Some(manifest) = plan.read_file(args)?.or(joined) {
             plan.competition =
@@ -145,6 +146,8 @@ impl Plan {
             schedule = (manifest.epoch_ms, manifest.phases);
             plan.enforced = true;
         }
+
+        // Flags come last, so that they override the manifest.
         args.flags.apply(&mut task)?;
         let times = RoundTimes::of(schedule.0, &schedule.1, &task);
         let derived = args.flags.schedule(&task, Some(times))?;
@@ -168,13 +171,15 @@ impl Plan {
 
     /// Adds the track to a JSON report, if there is one.
     pub(super) fn with_track(&self, mut report: serde_json::Value) -> serde_json::Value {
-        self.track.iter().for_each(|name| report["track"] = name.as_str().into());
+        if let Some(name) = &self.track {
+            report["track"] = name.as_str().into();
+        }
         report
     }
 
     /// Says which track is checked, if no flag chose it.
     pub(super) fn note_track(&self, args: &RoundArgs) {
-        if let Some(name) = self.track.as_ref().filter(|_| args.track.is_none()) {
+        if let (Some(name), None) = (&self.track, &args.track) {
             output::note(&format!("Checking track {name}; --track selects another."));
         }
     }
@@ -197,23 +202,24 @@ impl Plan {
             }
             return Ok(Some(manifest));
         }
+
         let Some(path) = &args.testnet else { return Ok(None) };
         let (spec, _) = spec::Spec::load_with_entrants(Some(path), &spec::Flags::default())?;
         let count = |role| spec.nodes.iter().filter(|node| node.role == role).count();
         self.validators = at_least_one(count(spec::Role::Validator));
         self.miners = at_least_one(count(spec::Role::Miner));
+
         if self.validator.is_empty() {
-            let validators = spec.nodes.iter().filter(|node| node.role == spec::Role::Validator);
-            self.validator = match validators
-                .filter_map(|node| node.model.as_ref())
-                .map(|model| spec.resolve(model))
-                .next()
-            {
+            let mut validators =
+                spec.nodes.iter().filter(|node| node.role == spec::Role::Validator);
+            let model = validators.find_map(|node| node.model.as_ref());
+            self.validator = match model.map(|model| spec.resolve(model)) {
                 Some(spec::Model::Command(words)) => words,
                 Some(spec::Model::Builtin(name)) => vec![name],
                 Some(spec::Model::Url { .. }) | None => Vec::new(),
             };
         }
+
         let runner = spec.settings.iter().find(|(key, _)| *key == "runner_command");
         let runner = runner.and_then(|(_, line)| config::split_words(line)).unwrap_or_default();
         if let spec::Model::Command(words) = spec.resolve(&spec::Model::Command(runner)) {

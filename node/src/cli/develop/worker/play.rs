@@ -135,10 +135,12 @@ pub(super) async fn make_batch(
     let deadline = Instant::now() + MIN_TIMEOUT.max(Duration::from_millis(plan.times.answer_ms));
     let count = plan.task.batch_size;
     let limits = validator.payloads();
-    let step = match validator.makes_task_ranges() {
-        true => (CALL_BYTES / (limits.input + limits.secret())).max(1),
-        false => usize::MAX,
+    let step = if validator.makes_task_ranges() {
+        (CALL_BYTES / (limits.input + limits.secret())).max(1)
+    } else {
+        usize::MAX
     };
+
     let validator = validator.in_epoch(round.into());
     let mut tasks = Vec::new();
     for start in (0..count).step_by(step) {

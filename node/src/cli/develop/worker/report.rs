@@ -252,6 +252,7 @@ impl Outcome {
             let failed = errors.count;
             add(Code::WORKER_FAILED, format!("weigh failed {failed} of {calls} calls: {first}"));
         }
+
         if !self.live_data
             && let Some(task) = self.first_difference
         {
@@ -261,17 +262,20 @@ impl Outcome {
                 format!("make_task is not deterministic: task {task}: {what}. {DECLARE_LIVE_DATA}"),
             );
         }
+
         if self.needed.is_none() || (plan.enforced && !self.miner_fits(plan)) {
             add(Code::WORKER_SLOW, self.miner_schedule(plan));
         }
         if plan.enforced && !self.scorer_fits(plan) {
             add(Code::WORKER_SLOW, self.scorer_schedule(plan));
         }
+
         let is_zero = !self.scores.is_empty() && self.scores.iter().all(|score| *score == 0);
         if is_zero && !self.may_be_weighed() {
             let reason_suffix = reasons::reason_suffix(&self.reasons);
             let said = self.last_line.as_ref().map(|line| format!("; the validator wrote: {line}"));
-            let (count, said) = (self.scores.len(), said.unwrap_or_default());
+            let said = said.unwrap_or_default();
+            let count = self.scores.len();
             add(Code::WORKER_ZERO, format!("all {count} answers scored 0{reason_suffix}{said}"));
         }
         problems
@@ -309,14 +313,14 @@ impl Outcome {
             let name = format!("{} {}", info.name, info.version);
             line(role, format!("{}, started in {}", name.trim_end(), time(*after)));
         }
-        let rounds = self.rounds;
+
+        let Self { rounds, late, tasks, .. } = self;
         let validators = plan.validators;
         let batch = plan.task.batch_size;
         line("played", format!("{rounds} x {validators} x {batch} (rounds, validators, tasks)"));
         let answered = self.latencies.len();
-        let late = self.late;
         let failed = self.miner_errors.count;
-        line("answers", format!("{answered} of {}; {late} late, {failed} failed", self.tasks));
+        line("answers", format!("{answered} of {tasks}; {late} late, {failed} failed"));
         let mean = self.mean_score(plan).map_or("none".into(), |mean| format!("{mean:.3}"));
         let pending = self.weighing.as_ref().map_or(0, |weighing| weighing.pending);
         let left =
@@ -325,7 +329,10 @@ impl Outcome {
         if let Some(warning) = self.below_least_score(plan) {
             line("warning", warning);
         }
-        reasons::lines(&self.reasons).for_each(|(name, reason)| line(name, reason));
+        for (name, reason) in reasons::lines(&self.reasons) {
+            line(name, reason);
+        }
+
         if let Some([median, high, slowest]) = self.latency().map(|times| times.map(time)) {
             line("latency", format!("{median} median, {high} p95, {slowest} max"));
             let rate = self.throughput();
@@ -339,7 +346,10 @@ impl Outcome {
         let output = size(self.largest_output, plan.task.output_limit());
         line("largest", format!("input {input}, answer {output}"));
         line("make_task", format!("{}, {} per batch", self.kind_of_tasks(), time(self.making)));
-        self.weighing.iter().for_each(|weighing| line("weigh", weighing.text()));
+        if let Some(weighing) = &self.weighing {
+            line("weigh", weighing.text());
+        }
+
         line("schedule", self.miner_schedule(plan));
         if !self.scores.is_empty() || pending > 0 {
             line("", self.scorer_schedule(plan));
@@ -347,6 +357,7 @@ impl Outcome {
         if !plan.enforced {
             line("", "(default times; --testnet FILE or --manifest FILE checks yours)".into());
         }
+
         for (errors, role) in [(&self.miner_errors, "miner"), (&self.scorer_errors, "scorer")] {
             for message in &errors.first {
                 line(&format!("{role} error"), message.clone());
@@ -355,10 +366,8 @@ impl Outcome {
         if let Some(sample) = &self.sample
             && !self.problems(plan).is_empty()
         {
-            text += &format!(
-                "The worst task, with its secret as the scorer gets it:\n{}",
-                sample.text()
-            );
+            text += "The worst task, with its secret as the scorer gets it:\n";
+            text += &sample.text();
         }
         text
     }
@@ -374,14 +383,16 @@ impl Outcome {
                 "errors": errors.first,
             })
         };
+
         let problems = self.problems(plan);
-        let problem =
-            |problem: &Problem| json!({"code": problem.code.name(), "message": problem.message});
+        let listed = problems
+            .iter()
+            .map(|problem| json!({"code": problem.code.name(), "message": problem.message}));
         let latency = self.latency().map(|times| times.map(ms));
         plan.with_track(json!({
             "schema": "ganglion/round-check/1",
             "ok": problems.is_empty(),
-            "problems": problems.iter().map(problem).collect::<Vec<_>>(),
+            "problems": listed.collect::<Vec<_>>(),
             "task": self.task,
             "validator": worker(&self.validator, &self.scorer_errors),
             "miner": worker(&self.miner, &self.miner_errors),

@@ -92,12 +92,13 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
     let has_programs =
         args.rounds.validator.is_some() && (runner.is_some() || !args.command.is_empty());
     let uses_node = !args.rounds.names_subnet() && (!has_programs || *leader);
-    let mut joined = uses_node.then(|| Joined::competition(global, api)).flatten();
+    let mut joined = if uses_node { Joined::competition(global, api) } else { None };
     let manifest = joined.as_ref().map(|node| node.manifest.clone());
     let own_track = joined.as_ref().and_then(Joined::track);
     let mut plan = Plan::with_default(&args.rounds, manifest, own_track)?;
     plan.note_track(&args.rounds);
     let sandbox = sandbox(global, args, &mut plan, joined.as_mut()).await?;
+
     let mut progress = ProgressLine::new();
     let mut outcome = Outcome::default();
     let mut rival = None;
@@ -126,6 +127,7 @@ pub(super) async fn check(global: &Global, path: &Path, args: &CheckArgs) -> Res
         }
     }
     progress.clear();
+
     if global.json {
         let mut report = plan.with_track(outcome.json(&plan));
         report["leader"] = rival.map(|leader| leader.json(&plan)).into();
@@ -281,7 +283,9 @@ impl Round<'_> {
                 scored.await.map_err(|error| failed("the validator's score failed", &error))?;
 
             let reason = reasons::reason_of(&scored, &given, 0);
-            reason.iter().for_each(|reason| outcome.reasons.add(reason));
+            if let Some(reason) = &reason {
+                outcome.reasons.add(reason);
+            }
             let score = scored.scores.first().copied().flatten();
             Sample::keep_worst(&mut outcome.sample, &task, Some(&output), score, reason);
             metrics.iter().for_each(|sample| outcome.metrics.add(sample));
@@ -312,6 +316,7 @@ async fn play_rounds(
     let mut rules = plan.rules;
     rules.extensions.competition = Some(plan.competition);
     weighing::check_features(validator, &rules)?;
+
     let mut subnet = subnet_of(&plan.subnet, &plan.task, &plan.competition);
     subnet.track.clone_from(&plan.track);
     if subnet.task.is_empty() {
@@ -320,7 +325,10 @@ async fn play_rounds(
         subnet.task = named.cloned().unwrap_or_default();
     }
     let limits = limits_of(&plan.competition);
-    all.iter_mut().for_each(|(outcome, _)| outcome.resident = Resident::staying());
+    for (outcome, _) in all.iter_mut() {
+        outcome.resident = Resident::staying();
+    }
+
     for number in 1..=plan.rounds.unwrap_or(1) {
         let tasks = play::make_batch(validator, plan, number, 0).await?;
         episodes::check(validator, None).await?;
@@ -571,9 +579,10 @@ impl Outcome {
             let done = self.answered();
             let all = self.tasks;
             let steps = self.outputs();
-            let _ = match self.episodes.is_empty() {
-                true => writeln!(text, "answered   {done} of {all} tasks"),
-                false => writeln!(text, "finished   {done} of {all} episodes in {steps} steps"),
+            let _ = if self.episodes.is_empty() {
+                writeln!(text, "answered   {done} of {all} tasks")
+            } else {
+                writeln!(text, "finished   {done} of {all} episodes in {steps} steps")
             };
             if plan.competition.load_time_ms == 0 {
                 let _ = writeln!(text, "loading    {}", seconds(load));

@@ -39,6 +39,7 @@ pub(super) fn summary(
         lines.push(format!("epochs     {first} to {last} ({count})"));
         lines.push(format!("last cut   {}", text::line(cut)));
     }
+
     let [emitted, owner, burned] =
         [totals.emitted_rao, totals.owner_rao, totals.burned_pay_rao].map(units);
     lines.push(format!("emitted    {emitted}, of which {owner} to the owner and {burned} burned"));

@@ -53,6 +53,7 @@ impl Statement {
             page.and_then(|page| client.typed::<StatementPage>(page))
                 .map_err(|error| statement_error(error, args.eras))
         };
+
         let mut page = get(args.to.0, None)?;
         let period = page.period.clone();
         let mut sums = Sums::default();
@@ -63,27 +64,24 @@ impl Statement {
             let Some(next) = page.next else { break };
             let before = std::mem::replace(&mut done, next.saturating_sub(period.first_epoch));
             progress.show(&format!("Read {done} of {} epochs", period.epochs));
+            // Ask for the first page's end, because an open end moves with every new epoch.
             page = get(Some(period.to_ms), Some(next))?;
+            // Each page must advance within the period, or a faulty node could page forever.
             if page.period != period || done <= before || done >= period.epochs {
                 return Err(invalid("its pages do not belong to one period"));
             }
         }
+
         let mut totals = sums.totals;
         let mut rows = Vec::from_iter(sums.rows.into_values());
         rows.sort_by_key(|row| Reverse((row.pool_rao, row.mining_rao, row.validating_rao)));
         if period.epochs == 0 {
             totals.pool_unearned_rao = Amount(pool.unwrap_or(0));
         }
-        let divide = |amount| {
+        let pool = pool.map(|amount| {
             Pool::of(amount, &totals, &rows).ok_or_else(|| invalid("its parts exceed the pool"))
-        };
-        Ok(Self {
-            pool: pool.map(divide).transpose()?,
-            period,
-            rounded_to_eras: args.eras,
-            totals,
-            rows,
-        })
+        });
+        Ok(Self { pool: pool.transpose()?, period, rounded_to_eras: args.eras, totals, rows })
     }
 }
 

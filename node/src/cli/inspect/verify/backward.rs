@@ -27,6 +27,7 @@ pub(super) fn verify(bytes: &[u8], trusted: Option<Checkpoint>) -> Result<Verifi
         ],
         "not_checked": NOT_CHECKED,
     });
+
     match proof.verify(cut)? {
         Claim::Payout { epoch, uid, hotkey, row } => {
             report["epoch"] = epoch.get().into();

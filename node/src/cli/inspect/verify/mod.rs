@@ -79,12 +79,10 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     let mut trusted = args.checkpoint.as_deref().map(checkpoint).transpose()?;
     let bytes = read(&args.file)?;
     if quoting_bytes(&bytes) > footprint::BYTES_MAX {
-        return refuse(
-            global,
-            &Refusal::Json("too many characters are not printable ASCII".into()),
-            false,
-        );
+        let refusal = Refusal::Json("too many characters are not printable ASCII".into());
+        return refuse(global, &refusal, false);
     }
+
     let is_backward = BackwardProof::is_in(&bytes);
     // With a trusted publisher, the manifest only names the subnet of a backward proof.
     if let Some(state) = &genesis
@@ -92,19 +90,18 @@ pub(crate) fn run(global: &Global, args: &VerifyArgs) -> Result<(), Failure> {
     {
         trusted = Some(Checkpoint { epoch: Epoch::GENESIS, cut: state.head() });
     }
+
     let verified =
         if is_backward { backward::verify(&bytes, trusted) } else { forward(&bytes, trusted) };
     let Verified { mut report, header, subnet, cut } = match verified {
         Ok(found) if genesis.is_some_and(|state| *state.subnet() != found.subnet) => {
-            return refuse(
-                global,
-                &ProofError::Subnet { epoch: found.cut.epoch }.into(),
-                is_backward,
-            );
+            let error = ProofError::Subnet { epoch: found.cut.epoch };
+            return refuse(global, &error.into(), is_backward);
         }
         Ok(found) => found,
         Err(refusal) => return refuse(global, &refusal, is_backward),
     };
+
     if trusted.is_none() {
         report["not_checked"][0] = PUBLISHER_NOT_CHECKED.into();
         if args.genesis.is_none()
@@ -248,6 +245,7 @@ fn text(report: &Value, header: &ResultExtensions) -> String {
     let mut line = |name: &str, value: String| {
         let _ = writeln!(text, "{name:11} {}", text::line(&value));
     };
+
     if let Some(era) = report.get("era") {
         line("proven", format!("the era of epochs {} to {}", era["first"], era["last"]));
         line("coldkey", string(&report["coldkey"]));
@@ -268,6 +266,7 @@ fn text(report: &Value, header: &ResultExtensions) -> String {
     for (name, value) in super::payout::lines(&(*header).into(), &TrackOutcome::all(header)) {
         line(name, value);
     }
+
     line("subnet", string(&report["subnet"]));
     if report["direction"] != "backward" {
         line("cut", string(&report["cut"]));
@@ -282,6 +281,7 @@ fn text(report: &Value, header: &ResultExtensions) -> String {
         line("transaction", string(&anchor["transaction"]));
         line("since", format!("Unix time {} by the chain's clock", string(&anchor["time"])));
     }
+
     for (name, list) in [("checked", "checked"), ("NOT checked", "not_checked")] {
         for entry in report[list].as_array().into_iter().flatten() {
             line(name, string(entry));

@@ -265,6 +265,7 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         let settings = ConfigArgs { bootnodes, ..args.node.settings() };
         init::store_settings(global, &settings, &ExtraConfigArgs::default())?;
     }
+
     if !config.data_dir.join(FILE_NAME).exists() && config.bootnodes.is_empty() && !peers.is_empty()
     {
         output::note(&format!(
@@ -273,6 +274,7 @@ fn report(global: &Global, args: &RestoreArgs, staged: &Staged) -> Result<(), Fa
         ));
     }
     warn_of_missing_files(&config, header);
+
     if global.json {
         return output::print_json(&json!({
             "schema": "ganglion/restore/1",

@@ -160,6 +160,7 @@ fn value(
     };
     let damage: Vec<String> =
         [log_error, mark_error, applied.problem.clone()].into_iter().flatten().collect();
+
     json!({
         "schema": "ganglion/db-info/1",
         "data_dir": config.data_dir.to_string_lossy(),
@@ -211,15 +212,14 @@ fn text(
     };
     line("data dir", config.data_dir.display().to_string());
     line("subnet", subnet.into());
-    line(
-        "node",
-        match contents.holder {
-            Holder::Nobody => "stopped".into(),
-            Holder::Process(Some(pid)) => format!("running as process {pid}"),
-            Holder::Process(None) => "running".into(),
-        },
-    );
+    let node = match contents.holder {
+        Holder::Nobody => "stopped".into(),
+        Holder::Process(Some(pid)) => format!("running as process {pid}"),
+        Holder::Process(None) => "running".into(),
+    };
+    line("node", node);
     line("formats", format!("tables {}, certificate log {}", applied.schema, log.format));
+
     match &contents.certificates {
         Ok(None) => line("certified", "no epoch yet".into()),
         Ok(Some((first, last, items_from))) => {
@@ -240,6 +240,7 @@ fn text(
         (Some(epoch), None) => line("applied", format!("epoch {epoch}")),
         (None, None) => line("applied", "nothing yet".into()),
     }
+
     match &contents.watermark {
         Ok(Some(mark)) => line(
             "signed",
@@ -252,10 +253,12 @@ fn text(
         Err(error) => line("signed", format!("unknown: {error}")),
     }
     let (standing, stored) = signing_state(contents);
-    line("signing", applied.signing.clone().filter(|_| standing != "retired").unwrap_or(stored));
-    let list =
-        |epochs: Vec<String>| if epochs.is_empty() { "none".into() } else { epochs.join(", ") };
-    line("snapshots", list(contents.snapshots.iter().map(u64::to_string).collect()));
+    let signing =
+        if standing == "retired" { stored } else { applied.signing.clone().unwrap_or(stored) };
+    line("signing", signing);
+
+    let snapshots: Vec<String> = contents.snapshots.iter().map(u64::to_string).collect();
+    line("snapshots", if snapshots.is_empty() { "none".into() } else { snapshots.join(", ") });
     for (epoch, proof) in &contents.forks {
         let proof = if *proof { "the proof is valid" } else { "the proof is damaged" };
         line("FORK", format!("epoch {epoch} has two certified cuts, {proof}: the node is frozen"));
@@ -266,13 +269,16 @@ fn text(
     for path in &contents.strays {
         line("stray", format!("{}: not created by ganglion", path.display()));
     }
+
+    format!("{text}\n{}total {}\n", sizes(contents), show_bytes(total(contents)))
+}
+
+fn sizes(contents: &Contents) -> String {
     let mut rows = Rows::new(&["PART", ">FILES", ">BYTES", ">"]);
     for group in &contents.groups {
         let cells = [group.name.into(), group.files.to_string(), group.bytes.to_string()];
         let [name, files, bytes] = cells.map(Cell::new);
         rows.add([name, files, bytes, Cell::new(show_bytes(group.bytes))]);
     }
-    let _ = write!(text, "\n{}", rows.render());
-    let _ = writeln!(text, "total {}", show_bytes(total(contents)));
-    text
+    rows.render()
 }

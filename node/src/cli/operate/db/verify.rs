@@ -126,15 +126,12 @@ fn report(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result
                  a snapshot or pruning"
             );
         }
-        text.push_str(if faults.is_empty() {
-            "all checks passed\n"
-        } else {
-            "some checks FAILED\n"
-        });
+        text += if faults.is_empty() { "all checks passed\n" } else { "some checks FAILED\n" };
         output::print(&text)?;
     }
-    let Some(first) = faults.first() else { return Ok(()) };
-    for other in faults.iter().skip(1) {
+
+    let Some((first, others)) = faults.split_first() else { return Ok(()) };
+    for other in others {
         output::note(&format!("also: {}", other.sentence));
     }
     Err(Failure::check(first.code, first.sentence.as_str()).with_hint(&first.cure))

@@ -219,6 +219,7 @@ fn check_signing(contents: &Contents, diagnosis: &mut Diagnosis) {
         });
         return;
     }
+
     match &contents.standing {
         Some(SigningStatus::MuteUnknown) => diagnosis.found(
             "the watermark is missing or damaged: the last epoch that this node signed is unknown",
@@ -268,30 +269,29 @@ fn check_forks(
             diagnosis.step(Step::Quarantine(format!("fork-{epoch:020}")));
             continue;
         }
-        let remedy = match proof {
-            true => {
-                "A fork cannot be repaired locally. Keep this directory: it proves who signed both cuts. \
-                 The subnet's governance must restart it as a new subnet (`parent` in its manifest)."
-                    .to_owned()
-            }
-            false => format!(
+
+        let remedy = if *proof {
+            "A fork cannot be repaired locally. Keep this directory: it proves who signed both cuts. \
+             The subnet's governance must restart it as a new subnet (`parent` in its manifest)."
+                .to_owned()
+        } else {
+            format!(
                 "Ask other nodes (`GET /v1/forks`). If none of them knows of a fork of epoch {epoch}, the \
                  file is merely damaged: run `ganglion recover {} --clear-fork {epoch}`.",
                 args.node.flag()
-            ),
+            )
         };
         let kept = if *proof { "the proof is valid" } else { "its proof is damaged" };
         let problem =
             format!("epoch {epoch} has two certified cuts, and {kept}: the node is frozen");
         diagnosis.findings.push(Finding { problem, remedy, unrepairable: Some(Code::FORKED) });
     }
-    match args.clear_fork {
-        Some(epoch) if contents.forks.iter().all(|(forked, _)| *forked != epoch) => {
-            Err(Failure::input(
-                Code::FORK_UNKNOWN,
-                format!("this node has no record of a fork at epoch {epoch}"),
-            ))
-        }
-        _ => Ok(()),
+
+    if let Some(epoch) = args.clear_fork
+        && contents.forks.iter().all(|(forked, _)| *forked != epoch)
+    {
+        let message = format!("this node has no record of a fork at epoch {epoch}");
+        return Err(Failure::input(Code::FORK_UNKNOWN, message));
     }
+    Ok(())
 }

@@ -76,15 +76,14 @@ impl Request {
             {
                 // Still check that the successor can start, because leaving the parent is
                 // irreversible.
-                let broken =
-                    State::genesis(Arc::new(successor.clone())).err().into_iter().flatten();
-                let broken: Vec<_> = broken
-                    .map(|violation| format!("{} {}", violation.field, violation.rule))
-                    .collect();
-                match broken.is_empty() {
-                    true => Ok(false),
-                    false => Err(super::mismatch(&SuccessorError::Differs(broken))),
+                let broken = State::genesis(Arc::new(successor.clone())).err().unwrap_or_default();
+                if broken.is_empty() {
+                    return Ok(false);
                 }
+                let broken = broken
+                    .iter()
+                    .map(|violation| format!("{} {}", violation.field, violation.rule));
+                Err(super::mismatch(&SuccessorError::Differs(broken.collect())))
             }
             Err(error) => Err(super::mismatch(&error)),
         }
@@ -215,15 +214,17 @@ fn leave_parent(
     let dir = &config.data_dir;
     let manifest = Arc::new(manifest::load(&config.manifest)?);
     let parent = Parent::open(dir, &manifest)?;
-    let checked = match request.subnet == successor.subnet_id().to_hex() {
-        true => request.verify(&parent.state, successor),
-        false => Err(Failure::check(Code::SUCCESSOR_MOVE, format!("{SUCCESSOR} was replaced"))),
+    let checked = if request.subnet == successor.subnet_id().to_hex() {
+        request.verify(&parent.state, successor)
+    } else {
+        Err(Failure::check(Code::SUCCESSOR_MOVE, format!("{SUCCESSOR} was replaced")))
     };
     if let Err(failure) = checked {
         write(&dir.join(REJECTED), &failure.render())?;
         withdraw(dir)?;
         return Err(failure);
     }
+
     let subnet = manifest.subnet_id();
     let hotkey = history::hotkey(config)?;
     files::create_private_dir(moving)?;
@@ -232,6 +233,7 @@ fn leave_parent(
     SigningHistory::open(dir, *subnet.as_bytes(), hotkey.as_bytes())
         .and_then(|mut history| history.retire())
         .map_err(NodeError::from)?;
+
     let mut record = Relaunched::read(dir).unwrap_or_default();
     record.at_ms = units::now_ms();
     record.parents.push(subnet.to_hex());
@@ -255,14 +257,14 @@ fn addresses(parent: Parent, successor: &Manifest) -> Vec<String> {
         let member = state.uid_of(&peer.signer).and_then(|uid| state.participant(uid));
         std::cmp::Reverse(member.map(|participant| participant.stake))
     });
+
     let mut all = Vec::new();
     for peer in &peers {
         let Some(id) = ganglion_p2p::peer_id(&peer.signer) else { continue };
-        let with_id = |address: &String| match address.ends_with(&id) {
-            true => address.clone(),
-            false => format!("{address}/p2p/{id}"),
-        };
-        all.extend(peer.addresses.iter().map(with_id).enumerate());
+        for (rank, address) in peer.addresses.iter().enumerate() {
+            let suffix = if address.ends_with(&id) { String::new() } else { format!("/p2p/{id}") };
+            all.push((rank, format!("{address}{suffix}")));
+        }
     }
     all.sort_by_key(|(rank, _)| *rank);
     all.into_iter().map(|(_, address)| address).collect()

@@ -86,6 +86,7 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
             return Err(no_validator_named(&parent));
         }
     }
+
     let genesis_time = args.genesis_time.unwrap_or(state.chain().time);
     let successor =
         state.successor(&without, genesis_time).map_err(|error| relaunch_error(&error))?;
@@ -99,6 +100,7 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
         return Err(Failure::check(Code::NO_SUCCESSOR, message)
             .with_hint("Nodes read at most 64 MiB: this ledger is too large to be relaunched."));
     }
+
     // Accept an identical existing file, so that the command is idempotent. Reading a pipe would block.
     let is_written = args.out.is_file()
         && files::read_text(&args.out, manifest::BYTES_MAX).is_ok_and(|existing| existing == text);
@@ -108,6 +110,7 @@ pub(super) fn relaunch(global: &Global, args: &RelaunchArgs) -> Result<(), Failu
             Failure::from(error).with_hint("Remove that file, or choose another one with --out.")
         })?;
     }
+
     super::safety::note(&successor, "");
     let warnings = parent.warnings(&successor);
     let switch = format!("ganglion subnet switch {} {}", shell_word(&shown), args.node.flag());

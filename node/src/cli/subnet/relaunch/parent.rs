@@ -127,9 +127,8 @@ impl Parent {
     }
 
     pub(super) fn require_halted(&self) -> Result<(), Failure> {
-        self.liveness_evidence().map_or(Ok(()), |liveness_evidence| {
-            Err(Failure::check(Code::NOT_HALTED, liveness_evidence))
-        })
+        let Some(evidence) = self.liveness_evidence() else { return Ok(()) };
+        Err(Failure::check(Code::NOT_HALTED, evidence))
     }
 
     /// Returns warnings where the successor's excluded validators differ from those that this node

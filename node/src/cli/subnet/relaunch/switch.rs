@@ -112,6 +112,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         // Finish an interrupted switch first. It is verified again unless it already passed.
         handover::complete(&config)?;
     }
+
     let (config, current) = args.node.resolve(global)?;
     // A node started by this command re-executes it when switching to a later successor, so `file`
     // may name a former subnet.
@@ -125,6 +126,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
         output::note(&plan.summary);
         is_running = plan.execute()?;
     }
+
     crate::cli::subnet::safety::note(&successor, "");
     let parent =
         successor.succession().map(|succession| handover::parent_dir(&dir, &succession.subnet));
@@ -140,6 +142,7 @@ pub(in crate::cli::subnet) fn run(global: &Global, args: &SwitchArgs) -> Result<
     if is_running || args.no_run || is_service {
         return moved.print(global, is_running);
     }
+
     std::thread::scope(|scope| {
         let (ended, is_over) = std::sync::mpsc::sync_channel::<()>(0);
         scope.spawn(move || {
@@ -168,7 +171,7 @@ struct Moved {
 
 impl Moved {
     fn print(&self, global: &Global, is_running: bool) -> Result<(), Failure> {
-        let invitation = is_running.then(|| invitation(&self.dir)).flatten();
+        let invitation = if is_running { invitation(&self.dir) } else { None };
         let mut text = format!("This node now belongs to the successor {}.\n", self.id);
         if let Some(parent) = &self.parent {
             text += &format!("The parent's data is in {}.\n", parent.display());

@@ -136,10 +136,12 @@ impl Report {
     ) -> Result<(), Failure> {
         let hotkey = self.hotkey;
         let key = self.key;
-        let operation = check.map(|_| match self.revoke {
-            true => format!("revoke the link of {hotkey}"),
-            false => format!("link {hotkey} to the signer"),
-        });
+        let operation = match check {
+            None => None,
+            Some(_) if self.revoke => Some(format!("revoke the link of {hotkey}")),
+            Some(_) => Some(format!("link {hotkey} to the signer")),
+        };
+
         if global.json {
             output::print_json(&json!({
                 "schema": "ganglion/dry-run/1",
@@ -164,13 +166,17 @@ impl Report {
                 ("unlinks", self.replaces.clone()),
                 ("check", Some(verdict)),
             ];
-            let line = |(name, value): (&str, Option<String>)| {
-                Some(format!("{name:<13}{}\n", text::line(&value?)))
-            };
-            let lines: String = fields.into_iter().filter_map(line).collect();
+            let lines: String = fields
+                .into_iter()
+                .filter_map(|(name, value)| Some(format!("{name:<13}{}\n", text::line(&value?))))
+                .collect();
             output::print(&format!("{lines}Nothing was signed.\n"))?;
         }
-        check.filter(|check| !check.succeeds).map_or(Ok(()), |check| Err(refusal(check, clock)))
+
+        match check {
+            Some(check) if !check.succeeds => Err(refusal(check, clock)),
+            _ => Ok(()),
+        }
     }
 }
 
