@@ -17,8 +17,8 @@ use tokio::time::MissedTickBehavior;
 use crate::driver::{Driver, DriverMessage};
 use crate::manifests::{ManifestServer, requested_part};
 use crate::signatures::epochs_of;
-use crate::task_server::Calls;
 pub use crate::task_server::Server;
+use crate::task_server::{Calls, Permit};
 
 /// Log target, which operators name in `log_level`.
 const LOG: &str = "ganglion::bridge";
@@ -191,23 +191,13 @@ fn answer(
 ) {
     use proto::request::Request;
     use proto::response::Response;
-    let respond = |response| {
-        network.respond(token, proto::Response { response: Some(response) });
-    };
-    let admit = || calls.admit(from, server.view.state().uid_of(&from).is_some());
-    // The number of spawned tasks is bounded, because the network limits unanswered requests.
-    let respond_async = |response: BoxFuture<'static, Response>| {
-        let network = network.clone();
-        tokio::spawn(async move {
-            network.respond(token, proto::Response { response: Some(response.await) });
-        });
-    };
 
+    let reply = Reply { network, token };
     match request.request {
-        Some(Request::Blob(request)) => respond(Response::Blob(server.blobs.part(&request))),
+        Some(Request::Blob(request)) => reply.send(Response::Blob(server.blobs.part(&request))),
         Some(Request::Witness(asked)) => {
-            let Some(permit) = admit() else {
-                return respond(refusal(refused::BUSY, "busy; try again"));
+            let Some(permit) = admit(calls, server, from) else {
+                return reply.send(refusal(refused::BUSY, "busy; try again"));
             };
             let anchors = server.anchors.clone();
             let network = network.clone();
@@ -218,46 +208,75 @@ fn answer(
             });
         }
         Some(Request::Task(call)) => {
-            respond_async(Box::pin(calls.clone().serve(server.clone(), from, call)))
+            reply.spawn(Box::pin(calls.clone().serve(server.clone(), from, call)))
         }
-        Some(Request::Sample(asked)) => match admit() {
-            Some(permit) => respond_async(Box::pin(server.clone().sample(asked, permit))),
-            None => respond(refusal(refused::BUSY, "busy; try again")),
+        Some(Request::Sample(asked)) => match admit(calls, server, from) {
+            Some(permit) => reply.spawn(Box::pin(server.clone().sample(asked, permit))),
+            None => reply.send(refusal(refused::BUSY, "busy; try again")),
         },
         Some(Request::Bundle(asked)) => {
             let bundles = server.blobs.bundles.clone();
             let view = server.view.clone();
-            respond_async(Box::pin(async move {
-                let absent = || refusal(refused::NO_BUNDLE, "no such bundle for this peer");
-                bundles.part(from, &asked, &view).await.map_or_else(absent, Response::Bundle)
+            reply.spawn(Box::pin(async move {
+                match bundles.part(from, &asked, &view).await {
+                    Some(part) => Response::Bundle(part),
+                    None => refusal(refused::NO_BUNDLE, "no such bundle for this peer"),
+                }
             }));
         }
         Some(Request::Extension(proto::ExtensionRequest { scores: Some(asked), .. })) => {
-            respond(crate::scores::answer(&server.view, &from, &asked));
+            reply.send(crate::scores::answer(&server.view, &from, &asked));
         }
         Some(Request::Extension(proto::ExtensionRequest { package: Some(asked), .. })) => {
             match server.workers.packages().cloned() {
                 Some(all) => {
-                    respond_async(Box::pin(async move { Response::from(all.answer(asked).await) }))
+                    reply.spawn(Box::pin(async move { Response::from(all.answer(asked).await) }))
                 }
-                None => respond(refusal(refused::UNKNOWN, "the subnet has no package")),
+                None => reply.send(refusal(refused::UNKNOWN, "the subnet has no package")),
             }
         }
         Some(Request::Extension(proto::ExtensionRequest { submission: Some(asked), .. })) => {
             match server.workers.submissions().cloned() {
                 Some(submissions) => {
-                    respond_async(Box::pin(async move {
+                    reply.spawn(Box::pin(async move {
                         Response::from(submissions.answer(from, asked).await)
                     }));
                 }
-                None => respond(refusal(refused::UNKNOWN, "the subnet is not a competition")),
+                None => reply.send(refusal(refused::UNKNOWN, "the subnet is not a competition")),
             }
         }
         _ => {
             if !driver.send(DriverMessage::Request { from, token, request }) {
-                respond(refusal(refused::BUSY, "busy; try again"));
+                reply.send(refusal(refused::BUSY, "busy; try again"));
             }
         }
+    }
+}
+
+/// Takes a permit for one request of `from`, or returns `None` if the node is busy.
+fn admit(calls: &Calls, server: &Server, from: Hotkey) -> Option<Permit> {
+    calls.admit(from, server.view.state().uid_of(&from).is_some())
+}
+
+/// Destination of the response to one request.
+struct Reply<'a> {
+    network: &'a p2p::Handle,
+    token: p2p::ResponseToken,
+}
+
+impl Reply<'_> {
+    fn send(self, response: proto::response::Response) {
+        self.network.respond(self.token, proto::Response { response: Some(response) });
+    }
+
+    /// Sends `response` once it is ready. The number of spawned tasks is bounded, because the
+    /// network limits unanswered requests.
+    fn spawn(self, response: BoxFuture<'static, proto::response::Response>) {
+        let network = self.network.clone();
+        let token = self.token;
+        tokio::spawn(async move {
+            network.respond(token, proto::Response { response: Some(response.await) });
+        });
     }
 }
 

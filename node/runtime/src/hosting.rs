@@ -136,10 +136,10 @@ impl Host {
         let state = self.view.state();
         let sandbox = self.runners.sandbox(&state);
         let target = sandbox.as_ref().ok().and_then(|(_, package)| self.target(&state, *package));
-        let is_current = |running: &Running| {
+        let is_current = self.running.as_ref().is_some_and(|running| {
             Some(&running.target) == target.as_ref() && running.instance.failure().is_none()
-        };
-        if !self.running.as_ref().is_some_and(is_current) {
+        });
+        if !is_current {
             self.stop().await;
             let (sandbox, _) = sandbox?;
             let target =
@@ -224,10 +224,10 @@ impl Host {
         let receipt = Receipt { signer: me, request, output: digest, time: now_ms() };
         let receipt = Item::sign(*state.subnet(), Body::Receipt(receipt), &key);
 
-        let not_json = || "the leader's answer is not JSON".to_owned();
-        let output_json = String::from_utf8(output).map_err(|_| not_json())?;
+        let not_json = "the leader's answer is not JSON";
+        let output_json = String::from_utf8(output).map_err(|_| not_json)?;
         let answer = TaskAnswer {
-            output: serde_json::from_str(&output_json).map_err(|_| not_json())?,
+            output: serde_json::from_str(&output_json).map_err(|_| not_json)?,
             output_json,
             caller: me.to_string(),
             nonce: nonce.to_string(),

@@ -74,13 +74,17 @@ async fn fetch(view: &View, network: &Network) {
     });
     fastrand::shuffle(&mut others);
     others.truncate(DIALS);
-    let each = |(validator, from): (Hotkey, Epoch)| async move {
-        match ask(network, validator, from).await {
-            Ok(rows) => receive_rows(view, &validator, &rows),
-            Err(error) => tracing::debug!(target: LOG, %validator, %error, "no scores were sent"),
-        }
-    };
-    stream::iter([connected, others].concat()).for_each_concurrent(REQUESTS, each).await;
+
+    stream::iter([connected, others].concat())
+        .for_each_concurrent(REQUESTS, |(validator, from)| async move {
+            match ask(network, validator, from).await {
+                Ok(rows) => receive_rows(view, &validator, &rows),
+                Err(error) => {
+                    tracing::debug!(target: LOG, %validator, %error, "no scores were sent")
+                }
+            }
+        })
+        .await;
     update_notice(view);
 }
 
@@ -109,20 +113,22 @@ async fn ask(
 /// Returns the agent string of `validator`. If necessary, connects to it first by sending a status
 /// request, which every release supports.
 async fn agent(network: &Network, validator: Hotkey) -> Result<String, RequestError> {
-    let known =
-        || shared_peers(network).iter().find(|peer| peer.hotkey == validator)?.agent.clone();
-    if let Some(agent) = known() {
+    if let Some(agent) = known_agent(network, validator) {
         return Ok(agent);
     }
     let request = Some(Request::Status(proto::StatusRequest::default()));
     network.ask(validator, proto::Request { request }, TIME).await?;
     // The agent string arrives on a separate stream, possibly after the response.
     loop {
-        if let Some(agent) = known() {
+        if let Some(agent) = known_agent(network, validator) {
             return Ok(agent);
         }
         sleep(TIME / 30).await;
     }
+}
+
+fn known_agent(network: &Network, validator: Hotkey) -> Option<String> {
+    shared_peers(network).iter().find(|peer| peer.hotkey == validator)?.agent.clone()
 }
 
 #[cfg(test)]

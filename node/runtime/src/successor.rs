@@ -60,28 +60,30 @@ pub(crate) async fn watch(view: View, network: p2p::Handle, bootnodes: BTreeSet<
         let best = inquiries.values().filter_map(|inquiry| inquiry.notice.clone()).max();
         view.notices().update("successor", best.map(|(_, text)| (Level::Problem, text)));
 
-        let is_halted = || view.notices().list().iter().any(|notice| notice.code == "halted");
-        if has_advanced || (view.condition().current && !is_halted()) {
+        if has_advanced || (view.condition().current && !is_halted(&view)) {
             continue;
         }
 
-        let last = |peer: &MovedPeer| inquiries.get(&peer.hotkey);
-        let is_due = |peer: &MovedPeer| {
-            last(peer).is_none_or(|last| {
-                last.fetched != Some(peer.invitation.subnet) && last.at.elapsed() >= RETRY
-            })
-        };
         let all = network
             .mismatches()
             .into_iter()
             .filter_map(|mismatch| moved(&state, &network, &mismatch));
         let all = all.filter(|peer| !peer.stake.is_zero() || bootnodes.contains(&peer.hotkey));
-        if let Some(peer) = all.filter(is_due).min_by_key(|peer| last(peer).map(|last| last.at)) {
+        let due = all.filter(|peer| {
+            inquiries.get(&peer.hotkey).is_none_or(|last| {
+                last.fetched != Some(peer.invitation.subnet) && last.at.elapsed() >= RETRY
+            })
+        });
+        if let Some(peer) = due.min_by_key(|peer| inquiries.get(&peer.hotkey).map(|last| last.at)) {
             let hotkey = peer.hotkey;
             let inquiry = tokio::task::spawn_blocking(move || inquire(&state, &peer)).await;
             inquiries.extend(inquiry.map(|inquiry| (hotkey, inquiry)));
         }
     }
+}
+
+fn is_halted(view: &View) -> bool {
+    view.notices().list().iter().any(|notice| notice.code == "halted")
 }
 
 fn moved(state: &State, network: &p2p::Handle, mismatch: &Mismatch) -> Option<MovedPeer> {

@@ -62,14 +62,17 @@ impl KeptAnswers {
 
     /// Returns the bundles of `epoch`, each with its `due`, and deletes all others.
     pub(crate) fn load(&self, epoch: Epoch, spool: &Spool) -> Vec<(u64, Bundle)> {
-        let load = |(of, path): (Epoch, PathBuf)| {
-            let kept = if of == epoch { read(&path, spool) } else { None };
-            if kept.is_none() {
+        let mut bundles = Vec::new();
+        for (of, path) in self.files() {
+            if of == epoch
+                && let Some(kept) = read(&path, spool)
+            {
+                bundles.push(kept);
+            } else {
                 let _ = fs::remove_file(path);
             }
-            kept
-        };
-        self.files().filter_map(load).collect()
+        }
+        bundles
     }
 
     fn files(&self) -> impl Iterator<Item = (Epoch, PathBuf)> {

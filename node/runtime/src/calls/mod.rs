@@ -55,13 +55,13 @@ pub(crate) fn unusable(setting: &'static str) -> impl Fn(String) -> NodeError {
 fn audit_token(config: &Config) -> Result<Option<String>, String> {
     let Some(path) = &config.serving.audit_token_file else { return Ok(None) };
     let token = files::read_secret(path).map_err(|error| error.to_string())?;
-    let too_short = || {
-        format!(
+    if token.len() < TOKEN_CHARS_MIN {
+        return Err(format!(
             "the first line of {} must have at least {TOKEN_CHARS_MIN} characters",
             path.display()
-        )
-    };
-    (token.len() >= TOKEN_CHARS_MIN).then_some(Some(token)).ok_or_else(too_short)
+        ));
+    }
+    Ok(Some(token))
 }
 
 /// Writes the service factors when they have changed.

@@ -95,8 +95,10 @@ async fn generate(server: &Server, task: &str, model: &str) -> Result<(), Server
     let Ok(request) = Request::parse_input(task, input.as_bytes()) else { return Ok(()) };
     let mut output = Output::new(&request, OUTPUT_BYTES);
     let generation = async { server.ask(&request, model).await?.finish(&mut output).await };
-    let timed_out = |_| ServerError::new(ServerErrorKind::Busy, "it does not answer");
-    match timeout(ANSWER_TIME, generation).await.map_err(timed_out)? {
+    let Ok(result) = timeout(ANSWER_TIME, generation).await else {
+        return Err(ServerError::new(ServerErrorKind::Busy, "it does not answer"));
+    };
+    match result {
         Err(error) if error.kind == ServerErrorKind::Invalid => Ok(()),
         result => result.map_err(|error| {
             let message = format!("a request for one token or vector failed: {error}");

@@ -8,7 +8,7 @@ use futures::stream::FuturesUnordered;
 use ganglion_api::types::{TaskAnswer, TaskAnswers};
 use ganglion_gateway::internal::parse_failure;
 use ganglion_gateway::wire::Failure;
-use ganglion_gateway::{Dispatcher, Lease, Miner};
+use ganglion_gateway::{Dispatcher, Miner};
 use ganglion_services::tasks::{MINERS_MAX, TaskClient, TaskError, failure};
 use ganglion_types::{Canonical as _, Item, limits, proto};
 
@@ -25,10 +25,6 @@ pub(crate) async fn ask(
     let wanted = usize::from(miners.clamp(1, MINERS_MAX));
     let deadline = Instant::now() + limit;
     let mut search = dispatcher.search_for_task(miners, limit);
-    let attempt = |lease: Lease| async move {
-        let result = exchange(client, dispatcher, lease.miner, input, deadline).await;
-        (lease, result)
-    };
 
     let mut running = FuturesUnordered::new();
     let mut answers = Vec::new();
@@ -43,7 +39,10 @@ pub(crate) async fn ask(
         tokio::select! {
             biased;
             lease = search.next(), if needs_more => match lease {
-                Ok(lease) => running.push(attempt(lease)),
+                Ok(lease) => running.push(async move {
+                    let result = exchange(client, dispatcher, lease.miner, input, deadline).await;
+                    (lease, result)
+                }),
                 Err(_) => exhausted = true,
             },
             Some((lease, result)) = running.next() => match result {

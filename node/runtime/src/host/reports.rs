@@ -52,8 +52,9 @@ impl NodeHost {
             Report::Certified(certified) => {
                 let epoch = certified.cut.epoch;
                 self.show_certified(*certified);
-                let peers = || self.network.peers().iter().filter(|peer| peer.connected).count();
-                rounds::events::finish(&self.view, epoch, peers);
+                rounds::events::finish(&self.view, epoch, || {
+                    self.network.peers().iter().filter(|peer| peer.connected).count()
+                });
             }
             Report::Scored { miners, void } => self.show_scored(miners, void),
             Report::Voting { active, reason } => self.show_voting(active, reason),

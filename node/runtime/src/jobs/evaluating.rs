@@ -394,14 +394,18 @@ impl JobContext {
                 entries.values().map(|entry| (&entry.submission, entry.report(self.epoch().get())));
             submissions.note_rounds(rounds.collect(), only_codes);
         }
-        let row = |(uid, mut entry): (Uid, Entry)| {
+
+        let mut scores = Scores::new();
+        for (uid, mut entry) in entries {
             if means[&uid] != entry.mean() {
                 entry.scores.fill(Some(means[&uid].into()));
             }
             // The miner may have rotated its hotkey since its turn.
-            Some((self.state.participant(uid)?.hotkey, entry.scores))
-        };
-        Ok(entries.into_iter().filter_map(row).collect())
+            if let Some(miner) = self.state.participant(uid) {
+                scores.push((miner.hotkey, entry.scores));
+            }
+        }
+        Ok(scores)
     }
 }
 

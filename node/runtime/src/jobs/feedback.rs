@@ -56,16 +56,14 @@ fn share(value: u16) -> f64 {
 fn worker_feedback(feedback: &Feedback) -> Option<WorkerFeedback> {
     let own = feedback.field.iter().find(|performance| performance.uid == feedback.uid)?;
 
-    // A miner's score is its consensus weight relative to the highest consensus weight.
     let best = feedback.field.iter().map(|performance| performance.consensus).max().unwrap_or(0);
-    let score = |consensus: u16| (best > 0).then(|| f64::from(consensus) / f64::from(best));
-    let row = |performance: &ganglion_subnet::EpochPerformance| FieldRow {
+    let field = feedback.field.iter().map(|performance| FieldRow {
         uid: performance.uid.get(),
         hotkey: performance.hotkey.to_string(),
-        score: score(performance.consensus),
+        score: score(performance.consensus, best),
         incentive: share(performance.incentive),
         rank: performance.rank.into(),
-    };
+    });
 
     Some(WorkerFeedback {
         epoch: feedback.epoch,
@@ -73,7 +71,12 @@ fn worker_feedback(feedback: &Feedback) -> Option<WorkerFeedback> {
         incentive: share(own.incentive),
         rank: own.rank.into(),
         consensus_weight: share(own.consensus),
-        score: score(own.consensus),
-        field: feedback.field.iter().map(row).collect(),
+        score: score(own.consensus, best),
+        field: field.collect(),
     })
+}
+
+/// A miner's score is its consensus weight relative to `best`, the highest consensus weight.
+fn score(consensus: u16, best: u16) -> Option<f64> {
+    (best > 0).then(|| f64::from(consensus) / f64::from(best))
 }

@@ -73,13 +73,14 @@ struct Contestant {
 
 fn contestants(state: &State, track: TrackState<'_>) -> BTreeMap<Uid, Contestant> {
     let leader = track.leader().and_then(|leader| leader.uid);
-    let contestant = |uid| {
-        let submission = state.submissions().get(&uid)?;
+    let mut contestants = BTreeMap::new();
+    for uid in track.contestants() {
+        let Some(submission) = state.submissions().get(&uid) else { continue };
         let trial =
             (submission.status == SubmissionStatus::OnTrial).then_some((submission.starts, leader));
-        Some((uid, Contestant { submitted_at: submission.submitted_at, trial }))
-    };
-    track.contestants().into_iter().filter_map(contestant).collect()
+        contestants.insert(uid, Contestant { submitted_at: submission.submitted_at, trial });
+    }
+    contestants
 }
 
 /// A submission that has run at least once and is kept for the next round.
@@ -107,17 +108,24 @@ pub(super) struct Loaded {
 /// Returns the uids in `have_run` whose processes can continue without a restart, given the current
 /// contestants `now` of their track.
 fn continuing(have_run: &BTreeMap<Uid, Contestant>, now: &BTreeMap<Uid, Contestant>) -> Vec<Uid> {
-    let is_unchanged = |uid: &Uid| have_run.get(uid) == now.get(uid);
     // A new trial restarts the leader too, so that neither side has seen any earlier task.
-    let has_new_trial =
-        now.iter().any(|(uid, contestant)| contestant.trial.is_some() && !is_unchanged(uid));
-    let continues = |uid: &Uid| match now.get(uid) {
-        Some(Contestant { submitted_at, trial: None }) => {
-            !has_new_trial && *submitted_at == have_run[uid].submitted_at
+    let has_new_trial = now.iter().any(|(uid, contestant)| {
+        contestant.trial.is_some() && have_run.get(uid) != Some(contestant)
+    });
+
+    let mut uids = Vec::new();
+    for (uid, before) in have_run {
+        let continues = match now.get(uid) {
+            Some(Contestant { submitted_at, trial: None }) => {
+                !has_new_trial && *submitted_at == before.submitted_at
+            }
+            current => current == Some(before),
+        };
+        if continues {
+            uids.push(*uid);
         }
-        _ => is_unchanged(uid),
-    };
-    have_run.keys().copied().filter(continues).collect()
+    }
+    uids
 }
 
 impl Loaded {
@@ -172,8 +180,9 @@ impl JobContext {
             return self.view.notices().update(NOTICE, None);
         }
 
-        let size = |uid| Some(self.state.submissions().get(&uid)?.size.min(rules.max_bytes));
-        let sizes: Vec<_> = self.state.contestants().into_iter().filter_map(size).collect();
+        let contestants = self.state.contestants();
+        let rows = contestants.iter().filter_map(|uid| self.state.submissions().get(uid));
+        let sizes: Vec<_> = rows.map(|row| row.size.min(rules.max_bytes)).collect();
         let held = loaded.kept.values().map(|kept| kept.resident.held_bytes()).sum();
         let decision = decide_loading(sandbox, rules, &sizes, held);
         if loaded.is_keeping.replace(decision.is_ok()) != Some(decision.is_ok()) {

@@ -211,7 +211,14 @@ impl JobContext {
     ) {
         let reader =
             &BatchReader::new(batch.inputs, batch.caller.hotkey, &self.network, batch.deadline);
-        let call = |task| async move {
+
+        let mut timing = Timing {
+            window: Duration::from_millis(self.schedule().commit),
+            left: batch.left,
+            ..Timing::default()
+        };
+
+        let calls = stream::iter(0..batch.count).map(|task| async move {
             let started = Instant::now();
             // A validator that is slow to serve an input must not hold a turn meanwhile.
             let input = timeout_at(batch.deadline, batch.blob_input(reader, task)).await;
@@ -223,18 +230,10 @@ impl JobContext {
                 Err(failure) => Ok(Err(failure)),
             };
             (task, answer.unwrap_or(Err(Failure::Late)), fetching, started.elapsed())
-        };
-
-        let mut timing = Timing {
-            window: Duration::from_millis(self.schedule().commit),
-            left: batch.left,
-            ..Timing::default()
-        };
-
+        });
         // One call waits in the worker's queue, and one more for its turn, so that this batch
         // competes for every free slot.
-        let mut calls =
-            stream::iter(0..batch.count).map(call).buffer_unordered(batch.concurrency + 2);
+        let mut calls = calls.buffer_unordered(batch.concurrency + 2);
         while let Some((task, answer, fetching, total)) = calls.next().await {
             timing.fetching += fetching;
             timing.answering += total.saturating_sub(fetching);

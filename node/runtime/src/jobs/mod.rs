@@ -129,7 +129,6 @@ pub async fn run(
 impl JobContext {
     async fn run(self, job: Job) {
         let since = self.view.read(|view| view.suspensions);
-        let after = |ms| Instant::now() + Duration::from_millis(ms);
         let done = match job {
             Job::MakeTasks { job, seed, round, count } => {
                 self.begin_round(job, Draw { seed, round, count, is_own: true }, since).await
@@ -297,6 +296,11 @@ impl JobContext {
         let bytes = u32::try_from(bytes).unwrap_or(u32::MAX).min(CALL_BYTES);
         self.call_bytes.acquire_many(bytes).await.ok()
     }
+}
+
+/// Returns the instant `ms` milliseconds from now.
+fn after(ms: u64) -> Instant {
+    Instant::now() + Duration::from_millis(ms)
 }
 
 fn unready(worker: Option<&WorkerHandle>) -> (Cause, String) {

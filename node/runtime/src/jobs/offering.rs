@@ -57,9 +57,9 @@ impl JobContext {
 
     fn offer(&self, answers: Arc<Bundle>, due: Instant) -> Payload {
         let schedule = self.schedule();
-        let at = |ms: u64| due + Duration::from_millis(ms.saturating_sub(schedule.commit));
-        let audience =
-            Audience::Validators { from: at(schedule.batches), until: at(schedule.score) };
+        let from = due + Duration::from_millis(schedule.batches.saturating_sub(schedule.commit));
+        let until = due + Duration::from_millis(schedule.score.saturating_sub(schedule.commit));
+        let audience = Audience::Validators { from, until };
         self.blobs.bundles.offer(self.epoch(), answers, audience)
     }
 

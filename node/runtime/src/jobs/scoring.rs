@@ -303,7 +303,8 @@ impl JobContext {
         let answered: BTreeSet<_> = answered.map(|response| response.hotkey).collect();
         service.round_scored(|miner| answered.contains(miner));
 
-        let factor = |Response { hotkey, .. }: &Response| {
+        let mut factors = Vec::with_capacity(responses.len());
+        for Response { hotkey, .. } in responses {
             let (factor, reason) = service.factor(hotkey);
             self.report(|round| {
                 round.miner_service(hotkey, factor);
@@ -311,9 +312,9 @@ impl JobContext {
                     round.miner_problem(hotkey, reason);
                 }
             });
-            (*hotkey, factor)
-        };
-        responses.iter().map(factor).collect()
+            factors.push((*hotkey, factor));
+        }
+        factors
     }
 }
 
@@ -410,8 +411,8 @@ impl Scoring {
         miners: &[usize],
         deadline: impl FnOnce() -> Instant,
     ) -> Result<Assessed, ScoreError> {
-        let framed = |miner: &usize| FRAME_BYTES + self.answer_bytes(task, *miner);
-        let bytes: usize = miners.iter().map(framed).sum();
+        let bytes: usize =
+            miners.iter().map(|miner| FRAME_BYTES + self.answer_bytes(task, *miner)).sum();
         let _reserved = self.context.reserve(bytes + self.task_bytes(task)).await;
         let mut answers = Vec::with_capacity(miners.len());
         for miner in miners {

@@ -136,10 +136,11 @@ impl Queue {
     /// The validator to blame if the last round has left the worker busy: the only one with a call
     /// that was cut off, or the one whose call had run longest and for unusually long.
     fn take_suspect(&mut self) -> Option<Validator> {
-        let cut_off = |(validator, account): (&Validator, &mut Account)| {
-            Some((account.cut_off.take()?, *validator))
-        };
-        let all: Vec<_> = self.validators.iter_mut().filter_map(cut_off).collect();
+        let all: Vec<_> = self
+            .validators
+            .iter_mut()
+            .filter_map(|(validator, account)| Some((account.cut_off.take()?, *validator)))
+            .collect();
         let (seconds, validator) = *all.iter().max_by(|one, other| one.0.total_cmp(&other.0))?;
         (all.len() == 1 || seconds > UNUSUAL * self.mean).then_some(validator)
     }
@@ -153,28 +154,30 @@ impl Queue {
             awaited = 0.0;
         }
 
-        let finish = |(validator, account): (&Validator, &Account)| {
-            let calls = self.calls.iter().filter(|call| call.validator == *validator).count() + 1;
-            // While time is short, a share is rounded to the nearest call instead of down.
-            let calls = calls as f64 - if account.share < self.cut_off_share { 0.5 } else { 0.0 };
-            // The lower bound lets stake decide before any call has been timed.
-            (account.used + calls * self.mean.max(1e-3) / account.share, *validator)
-        };
-
         let ready = self.validators.iter().filter(|(_, account)| {
             !account.waiting.is_empty() && awaited <= PRECEDENCE * account.share
         });
         ready
-            .map(finish)
+            .map(|(validator, account)| (self.finish_time(validator, account), *validator))
             .min_by(|one, other| one.0.total_cmp(&other.0))
             .map(|(_, validator)| validator)
     }
 
+    /// Returns the virtual time at which the validator's next call would finish.
+    fn finish_time(&self, validator: &Validator, account: &Account) -> f64 {
+        let calls = self.calls.iter().filter(|call| call.validator == *validator).count() + 1;
+        // While time is short, a share is rounded to the nearest call instead of down.
+        let calls = calls as f64 - if account.share < self.cut_off_share { 0.5 } else { 0.0 };
+        // The lower bound lets stake decide before any call has been timed.
+        account.used + calls * self.mean.max(1e-3) / account.share
+    }
+
     fn is_contended(&self, validator: &Validator) -> bool {
-        let others_wait = |(other, account): (&Validator, &Account)| {
-            other != validator && !account.waiting.is_empty()
-        };
-        self.validators.iter().any(others_wait)
+        let others_wait = self
+            .validators
+            .iter()
+            .any(|(other, account)| other != validator && !account.waiting.is_empty());
+        others_wait
             || self.calls.iter().any(|call| call.validator != *validator && call.started.is_none())
     }
 

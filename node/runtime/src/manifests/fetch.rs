@@ -159,13 +159,16 @@ fn explain(
 ) -> FetchError {
     let dials = p2p::internal::bootnode_failures(network);
     let mismatches = network.mismatches();
-    let reason = |address: &String| {
+
+    let mut reasons = Vec::new();
+    for address in bootnodes {
         let (transport, id) = split(address);
         let mismatch = mismatches
             .iter()
             .find(|mismatch| mismatch.peer_id == id)
             .map(|mismatch| &mismatch.kind);
-        match (mismatch, failed.get(id), dials.iter().find(|dial| dial.address == transport)) {
+        let dial = dials.iter().find(|dial| dial.address == transport);
+        reasons.push(match (mismatch, failed.get(id), dial) {
             (Some(MismatchKind::Subnet(other)), ..) => {
                 format!("{transport} now runs the subnet {other}")
             }
@@ -175,10 +178,10 @@ fn explain(
             (_, Some(error), _) => format!("{transport} {error}"),
             (.., Some(dial)) => format!("{transport} is unreachable: {}", dial.cause),
             _ => format!("{transport} is unreachable, or not a node of this subnet"),
-        }
-    };
+        });
+    }
 
-    let reasons = bootnodes.iter().map(reason).collect::<Vec<_>>().join("; ");
+    let reasons = reasons.join("; ");
     let has_mismatch = failed.values().any(|error| matches!(error, PeerError::Mismatch));
     if has_mismatch { FetchError::Mismatch(reasons) } else { FetchError::Unreachable(reasons) }
 }

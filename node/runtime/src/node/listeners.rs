@@ -50,8 +50,8 @@ fn bind_optional(
     message: &str,
 ) -> Result<Option<TcpListener>, NodeError> {
     let Some(address) = address else { return Ok(None) };
-    let failed = |error| unusable(setting)(format!("cannot listen on {address}: {error}"));
-    let (socket, address) = bind(address).map_err(failed)?;
+    let (socket, address) = bind(address)
+        .map_err(|error| unusable(setting)(format!("cannot listen on {address}: {error}")))?;
     tracing::info!(target: LOG, %address, "{message}");
     Ok(Some(socket))
 }
@@ -95,10 +95,6 @@ impl Listeners {
         shutdown: impl Future<Output = ()> + Send + 'static,
     ) -> Result<tokio::task::JoinHandle<io::Result<()>>, NodeError> {
         let Services { routes, gateway, workers } = services;
-        let share = |socket: &TcpListener| {
-            let shared = socket.try_clone().and_then(tokio::net::TcpListener::from_std);
-            shared.map_err(|source| NodeError::System { what: "cannot serve HTTP", source })
-        };
 
         context.hosts.clone_from(&self.api_hosts);
         let explorer = self.explorer.as_ref().map(share).transpose()?;
@@ -119,4 +115,10 @@ impl Listeners {
         }
         Ok(tokio::spawn(server.serve(share(&self.api)?, shutdown)))
     }
+}
+
+/// Duplicates `socket` for the async runtime.
+fn share(socket: &TcpListener) -> Result<tokio::net::TcpListener, NodeError> {
+    let shared = socket.try_clone().and_then(tokio::net::TcpListener::from_std);
+    shared.map_err(|source| NodeError::System { what: "cannot serve HTTP", source })
 }

@@ -424,14 +424,13 @@ impl Assembly {
 impl Running {
     /// Waits until `shutdown` completes or a task ends unexpectedly.
     async fn wait(&mut self, shutdown: impl Future<Output = ()>) -> Result<(), NodeError> {
-        let text = |error: tokio::task::JoinError| error.to_string();
         let bridge = &mut self.bridge;
         let serving = &mut self.serving;
         let jobs = &mut self.jobs;
         let must_restart = &mut self.must_restart;
         let other = async {
             tokio::select! {
-                result = bridge => ("network", result.unwrap_or_else(text)),
+                result = bridge => ("network", result.unwrap_or_else(|error| error.to_string())),
                 result = serving => ("HTTP server", format!("{result:?}")),
                 Ok(reason) = must_restart => ("sync", reason),
                 result = jobs => ("worker's task", format!("{result:?}")),
@@ -443,16 +442,14 @@ impl Running {
             cause = cause(&mut self.driver_ended, other, DRIVER_EXIT_WAIT) => cause,
         };
 
-        let ended = |task: &'static str, reason: String| Err(NodeError::Ended { task, reason });
         match cause {
             Cause::Driver(result) => {
                 self.driver_done = true;
-                match result {
-                    Some(result) => result,
-                    None => ended("driver", "it panicked".into()),
-                }
+                result.unwrap_or_else(|| {
+                    Err(NodeError::Ended { task: "driver", reason: "it panicked".into() })
+                })
             }
-            Cause::Other(task, reason) => ended(task, reason),
+            Cause::Other(task, reason) => Err(NodeError::Ended { task, reason }),
         }
     }
 

@@ -87,13 +87,10 @@ pub(super) fn network_config(
     let known =
         rows.iter().filter_map(|row| Item::from_bytes(&row.record, limits::ITEM_BYTES).ok());
 
-    let text = |list: &[ganglion_config::settings::Address]| {
-        list.iter().map(|address| address.as_str().to_owned()).collect()
-    };
     Ok(p2p::Config {
-        listen: text(&config.listen),
-        external: text(&config.external),
-        bootnodes: text(&config.bootnodes),
+        listen: address_texts(&config.listen),
+        external: address_texts(&config.external),
+        bootnodes: address_texts(&config.bootnodes),
         known: known.collect(),
         max_peers: usize::try_from(config.max_connections).unwrap_or(64),
         archive: config.archive,
@@ -101,6 +98,10 @@ pub(super) fn network_config(
         relay: config.relay,
         ..p2p::Config::new(hotkey.signing_key().clone(), subnet)
     })
+}
+
+fn address_texts(list: &[ganglion_config::settings::Address]) -> Vec<String> {
+    list.iter().map(|address| address.as_str().to_owned()).collect()
 }
 
 pub(super) async fn start_network(

@@ -207,13 +207,16 @@ impl AllowList {
         }
 
         for given in &self.settings.paths {
-            let refuse = |why: String| format!("{} of `package_paths` {why}", given.display());
-            let path =
-                given.canonicalize().map_err(|error| refuse(format!("is unusable: {error}")))?;
-            let overlaps =
-                |secret: &&PathBuf| secret.starts_with(&path) || path.starts_with(secret);
-            if let Some(secret) = self.secrets.iter().find(overlaps) {
-                return Err(refuse(format!("would expose {}", secret.display())));
+            let name = given.display();
+            let path = given
+                .canonicalize()
+                .map_err(|error| format!("{name} of `package_paths` is unusable: {error}"))?;
+            let exposed = self
+                .secrets
+                .iter()
+                .find(|secret| secret.starts_with(&path) || path.starts_with(secret));
+            if let Some(secret) = exposed {
+                return Err(format!("{name} of `package_paths` would expose {}", secret.display()));
             }
         }
         Ok(())
@@ -246,9 +249,13 @@ impl AllowList {
         write.extend(self.without_secrets(vec!["/dev/shm".into()]));
 
         let mut env = outside_caches(&write);
-        let text = |path: &Path| Some(path.canonicalize().ok()?.to_string_lossy().into_owned());
-        env.extend([("HOME".into(), text(&private[0])), ("TMPDIR".into(), text(&private[1]))]);
-        env.extend(python.map(|python| ("PYTHONUSERBASE".into(), text(&python.user_base))));
+        env.extend([
+            ("HOME".into(), canonical_text(&private[0])),
+            ("TMPDIR".into(), canonical_text(&private[1])),
+        ]);
+        env.extend(
+            python.map(|python| ("PYTHONUSERBASE".into(), canonical_text(&python.user_base))),
+        );
         Ok(Confinement { read, write, env, dir: "/".into() })
     }
 
@@ -298,24 +305,31 @@ impl AllowList {
     }
 }
 
+fn canonical_text(path: &Path) -> Option<String> {
+    Some(path.canonicalize().ok()?.to_string_lossy().into_owned())
+}
+
 /// Returns overrides that unset each cache variable that points outside the writable paths `write`,
 /// so that programs fall back to the private home directory.
 fn outside_caches(write: &[PathBuf]) -> BTreeMap<String, Option<String>> {
-    let is_cache = |name: &str| {
-        name.starts_with("XDG_")
-            || name.contains("CACHE")
-            || ["HF_HOME", "TORCH_HOME", "TMP", "TEMP"].contains(&name)
-    };
-    let is_outside = |path: PathBuf| {
-        let existing = path.ancestors().find_map(|above| above.canonicalize().ok());
-        path.is_absolute()
-            && existing.is_none_or(|path| !write.iter().any(|above| path.starts_with(above)))
-    };
-
     let all = env::vars_os().filter_map(|(name, value)| Some((name.into_string().ok()?, value)));
-    all.filter(|(name, value)| is_cache(name) && is_outside(value.into()))
+    all.filter(|(name, value)| is_cache_variable(name) && is_outside(Path::new(value), write))
         .map(|(name, _)| (name, None))
         .collect()
+}
+
+fn is_cache_variable(name: &str) -> bool {
+    name.starts_with("XDG_")
+        || name.contains("CACHE")
+        || ["HF_HOME", "TORCH_HOME", "TMP", "TEMP"].contains(&name)
+}
+
+/// Whether `path` is absolute and outside all of `write`. A path that does not exist yet is judged
+/// by its nearest existing ancestor.
+fn is_outside(path: &Path, write: &[PathBuf]) -> bool {
+    let existing = path.ancestors().find_map(|above| above.canonicalize().ok());
+    path.is_absolute()
+        && existing.is_none_or(|path| !write.iter().any(|above| path.starts_with(above)))
 }
 
 #[cfg(test)]

@@ -21,19 +21,23 @@ use crate::submissions::{blocking, lock};
 
 /// Copies the fields of `ganglion.toml` into `status`.
 pub(super) fn describe(status: &mut PackageStatus, project: &Project) {
-    let line = |words: &[String]| {
-        let words: Vec<_> = words.iter().map(|word| shell_word(word)).collect();
-        Some(words.join(" ")).filter(|line| !line.is_empty())
-    };
-    let link = |(name, url): &(String, String)| PackageLink::new(name.clone(), url.clone());
-
     status.description.clone_from(&project.description);
-    status.links = project.links.iter().map(link).collect();
-    status.validator = line(&project.validator);
-    status.miner = line(&project.miner);
-    status.runner = line(&project.runner);
+    status.links = project
+        .links
+        .iter()
+        .map(|(name, url)| PackageLink::new(name.clone(), url.clone()))
+        .collect();
+    status.validator = command_line(&project.validator);
+    status.miner = command_line(&project.miner);
+    status.runner = command_line(&project.runner);
     status.requirements.clone_from(&project.requirements);
     status.python = project.python.map(|version| version.to_string());
+}
+
+/// Quotes and joins `words` for a shell. Returns `None` for an empty command.
+fn command_line(words: &[String]) -> Option<String> {
+    let words: Vec<_> = words.iter().map(|word| shell_word(word)).collect();
+    Some(words.join(" ")).filter(|line| !line.is_empty())
 }
 
 fn status(policy: &PolicyInputs<'_>, allowed: &AllowList, id: PackageId) -> PackageStatus {
@@ -54,23 +58,24 @@ fn status(policy: &PolicyInputs<'_>, allowed: &AllowList, id: PackageId) -> Pack
     status
 }
 
+fn upgrade(policy: &PolicyInputs<'_>, allowed: &AllowList, upgrade: &Upgrade) -> PackageUpgrade {
+    let package = status(policy, allowed, upgrade.package);
+    PackageUpgrade::new(package, upgrade.from_epoch, upgrade.revision, upgrade.is_decided)
+}
+
 impl PackageStore for Packages {
     fn status(&self) -> SubnetPackages {
         let state = self.0.view.state();
         let local = lock(&self.0.local);
         let policy = self.policy(&state, &local, None);
         let schedule = &policy.schedule;
-        let status = |id| status(&policy, &self.0.allowed, id);
-        let pending = |upgrade: &Upgrade| {
-            let package = status(upgrade.package);
-            PackageUpgrade::new(package, upgrade.from_epoch, upgrade.revision, upgrade.is_decided)
-        };
+        let allowed = &self.0.allowed;
 
         let mut packages = SubnetPackages::default();
-        packages.current = schedule.current.map(status);
-        packages.upcoming = schedule.upcoming().map(pending);
+        packages.current = schedule.current.map(|id| status(&policy, allowed, id));
+        packages.upcoming = schedule.upcoming().map(|next| upgrade(&policy, allowed, next));
         let others = schedule.upgrades.iter().skip(packages.upcoming.iter().len());
-        packages.proposed = others.map(pending).collect();
+        packages.proposed = others.map(|next| upgrade(&policy, allowed, next)).collect();
         packages
     }
 

@@ -20,7 +20,7 @@ use serde::{Deserialize, Serialize};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{sleep, timeout};
 
-use super::install::{self, Installed};
+use super::install;
 use super::policy::Worker;
 use super::{LOG, Packages};
 use crate::sandbox::check_sandbox;
@@ -103,8 +103,9 @@ impl Packages {
             while tasks.try_join_next().is_some() {}
 
             for (step, id) in due {
-                let work = || tasks.spawn(Box::pin(self.clone().work(step, id)));
-                running.entry((step, id)).or_insert_with(work);
+                running
+                    .entry((step, id))
+                    .or_insert_with(|| tasks.spawn(Box::pin(self.clone().work(step, id))));
             }
 
             self.update_worker_program();
@@ -311,10 +312,10 @@ impl Packages {
             change(persisted);
             (*persisted != before).then(|| serde_json::json!(persisted).to_string())
         };
-        let write = |text: String| {
-            files::write_atomic(&self.persisted_file(), text.as_bytes(), Access::Shared, true)
-        };
-        if let Some(Err(error)) = persisted.map(write) {
+        let Some(text) = persisted else { return };
+        let written =
+            files::write_atomic(&self.persisted_file(), text.as_bytes(), Access::Shared, true);
+        if let Err(error) = written {
             tracing::warn!(target: LOG, %error, "cannot record which packages to keep");
         }
     }
@@ -330,9 +331,8 @@ impl Packages {
         let policy = self.policy(&state, &local, None);
         let current = policy.schedule.current;
         let mined = current.filter(|id| {
-            let has_miner = |ready: &Installed| ready.worker(Role::Miner).is_some();
             matches!(policy.worker, Worker::Package(Role::Miner))
-                && policy.runnable(*id).is_ok_and(has_miner)
+                && policy.runnable(*id).is_ok_and(|ready| ready.worker(Role::Miner).is_some())
         });
         let allowed = current.filter(|id| policy.allows(&id.digest));
         let is_confined = allowed.and_then(|id| policy.declares_confined(&id.digest));

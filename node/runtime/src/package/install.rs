@@ -54,14 +54,6 @@ impl Installed {
     ) -> Result<Self, String> {
         let files = dir.join(FILES);
         let variables = environment.variables();
-        let resolve = |command: &[String]| {
-            let mut words = make_absolute(command, &files).map_err(|error| error.to_string())?;
-            let own = environment.bin.as_ref().zip(words.first()).map(|(bin, name)| bin.join(name));
-            if let Some(own) = own.filter(|own| own.is_file()) {
-                words[0] = absolute_text(&own).map_err(|error| error.to_string())?;
-            }
-            Ok::<_, String>(words)
-        };
 
         let confinement = environment.confinement.clone().map(|mut rules| {
             rules.env.extend(variables.iter().cloned().map(|(name, value)| (name, Some(value))));
@@ -72,22 +64,9 @@ impl Installed {
             Confinement { dir: files.clone(), ..rules }
         });
 
-        let program = |role| {
-            let mut program = Program::new(resolve(project.worker(role))?);
-            match &confinement {
-                _ if program.command.is_empty() => return Ok(None),
-                Some(rules) => program.command = [rules.launcher(), program.command].concat(),
-                None => {
-                    program.env = variables.clone();
-                    program.dir = Some(files.clone());
-                }
-            }
-            Ok::<_, String>(Some(Arc::new(program)))
-        };
-
         let mut sandbox = sandbox.clone();
-        sandbox.runner = resolve(&project.runner)?;
-        sandbox.scorer = resolve(&project.validator)?;
+        sandbox.runner = resolve(&project.runner, &files, environment)?;
+        sandbox.scorer = resolve(&project.validator, &files, environment)?;
         sandbox.confinement.clone_from(&confinement);
         if let Some(rules) = &mut sandbox.confinement {
             // A process left behind by an installer could swap a path inside a writable directory
@@ -102,9 +81,11 @@ impl Installed {
         }
         sandbox.runner_paths.extend(project.runner_paths.iter().map(|path| files.join(path)));
 
+        let validator = resolve(project.worker(Role::Validator), &files, environment)?;
+        let miner = resolve(project.worker(Role::Miner), &files, environment)?;
         Ok(Self {
-            validator: program(Role::Validator)?,
-            miner: program(Role::Miner)?,
+            validator: program(validator, &files, &variables, confinement.as_ref()),
+            miner: program(miner, &files, &variables, confinement.as_ref()),
             sandbox: (!sandbox.runner.is_empty()).then(|| Sandbox::new(sandbox)),
             warning: None,
             variables,
@@ -118,6 +99,40 @@ impl Installed {
             Role::Miner => self.miner.clone(),
         }
     }
+}
+
+/// Makes the paths in `command` absolute, and prefers a program of the virtual environment.
+fn resolve(
+    command: &[String],
+    files: &Path,
+    environment: &Environment,
+) -> Result<Vec<String>, String> {
+    let mut words = make_absolute(command, files).map_err(|error| error.to_string())?;
+    let own = environment.bin.as_ref().zip(words.first()).map(|(bin, name)| bin.join(name));
+    if let Some(own) = own.filter(|own| own.is_file()) {
+        words[0] = absolute_text(&own).map_err(|error| error.to_string())?;
+    }
+    Ok(words)
+}
+
+/// Returns the program that runs `command`, or `None` if the command is empty.
+fn program(
+    command: Vec<String>,
+    files: &Path,
+    variables: &[(String, String)],
+    confinement: Option<&Confinement>,
+) -> Option<Arc<Program>> {
+    let mut program = Program::new(command);
+    match confinement {
+        _ if program.command.is_empty() => return None,
+        // The rules already contain the variables and the directory.
+        Some(rules) => program.command = [rules.launcher(), program.command].concat(),
+        None => {
+            program.env = variables.to_vec();
+            program.dir = Some(files.to_owned());
+        }
+    }
+    Some(Arc::new(program))
 }
 
 pub(super) fn path_entries() -> Vec<PathBuf> {
@@ -172,7 +187,8 @@ pub(super) fn unpack(archive: impl io::Read, size: u64, dir: &Path) -> Result<Pr
 /// could have replaced the file with a link.
 pub(super) fn readme(dir: &Path) -> PackageReadme {
     const BYTES_MAX: u64 = 64 << 10;
-    let read = |name| {
+    let names = ["README.md", "readme.md", "Readme.md", "README.rst", "README.txt", "README"];
+    let found = names.into_iter().find_map(|name| {
         let file = fs::File::open(dir.join(FILES).join(name)).ok()?;
         let truncated = file.metadata().ok()?.len() > BYTES_MAX;
         let mut bytes = Vec::new();
@@ -180,9 +196,8 @@ pub(super) fn readme(dir: &Path) -> PackageReadme {
         let raw = String::from_utf8_lossy(&bytes).replace("\r\n", "\n").replace('\t', "    ");
         let text = text::lines(raw.trim_start_matches('\u{feff}')).into_owned();
         Some(PackageReadme { text: Some(text), truncated })
-    };
-    let names = ["README.md", "readme.md", "Readme.md", "README.rst", "README.txt", "README"];
-    names.into_iter().find_map(read).unwrap_or_default()
+    });
+    found.unwrap_or_default()
 }
 
 pub(super) fn remove_dir(dir: &Path) -> io::Result<()> {

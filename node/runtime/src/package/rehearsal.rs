@@ -121,14 +121,9 @@ fn programs(
     enforcement: Enforcement,
     allowed: AllowList,
 ) -> Rehearsal {
-    let command = |role| {
-        let Some(program) = installed.worker(role) else { return Vec::new() };
-        let Some(dir) = &program.dir else { return program.command.clone() };
-        enter(dir, &program.env, &program.command)
-    };
     Rehearsal {
-        validator: command(Role::Validator),
-        miner: command(Role::Miner),
+        validator: command(&installed, Role::Validator),
+        miner: command(&installed, Role::Miner),
         enforcement,
         sandbox: installed.sandbox,
         warning: installed.warning,
@@ -136,4 +131,10 @@ fn programs(
         confinement: installed.confinement,
         allowed,
     }
+}
+
+fn command(installed: &install::Installed, role: Role) -> Vec<String> {
+    let Some(program) = installed.worker(role) else { return Vec::new() };
+    let Some(dir) = &program.dir else { return program.command.clone() };
+    enter(dir, &program.env, &program.command)
 }

@@ -1,7 +1,7 @@
 //! Reads from the ledger which package is in force, and which ones are to follow.
 
 use ganglion_consensus::internal::last_upgrade;
-use ganglion_consensus::ledger::{Revision, State};
+use ganglion_consensus::ledger::State;
 use ganglion_types::package::PackageId;
 
 /// A pending revision that changes the package.
@@ -33,13 +33,16 @@ impl Schedule {
         let current = super::of(state);
         let revisions =
             state.revisions().iter().filter(|(_, revision)| revision.task_params.is_some());
-        let pending = |(number, revision): (&u64, &Revision)| Pending {
-            is_proposal: revision.approved_at.is_none(),
-            from_epoch: revision.effective.get(),
-            revision: *number,
-            package: revision.task_params.as_ref().and_then(PackageId::of),
-        };
-        let mut pending: Vec<Pending> = revisions.map(pending).collect();
+        let mut pending = Vec::new();
+        for (number, revision) in revisions {
+            pending.push(Pending {
+                is_proposal: revision.approved_at.is_none(),
+                from_epoch: revision.effective.get(),
+                revision: *number,
+                package: revision.task_params.as_ref().and_then(PackageId::of),
+            });
+        }
+
         let approved = pending.iter().filter(|entry| !entry.is_proposal);
         let approved =
             approved.filter_map(|entry| Some((entry.revision, entry.package?))).collect();

@@ -95,20 +95,15 @@ impl Packages {
 
     /// Fetches the package's archive, retrying until it is completely stored.
     pub(super) async fn fetch(&self, id: PackageId) -> Arc<Entry> {
-        let entry = || self.entry(&id.digest).filter(|entry| entry.index.size() == id.size);
-        let held = || entry().map_or(0, |entry| entry.held());
-        let report =
-            |problem| self.note(&id.digest, |progress| progress.transfer_problem = problem);
-
         let mut pause = PAUSE_MIN;
         let mut progressed = Instant::now();
         let mut skipped = BTreeSet::new();
         loop {
             let this = self.clone();
-            let before = held();
+            let before = self.held_bytes(id);
             let mut disk = blocking(move || this.import(id)).await.err();
             for peer in self.sources(&skipped) {
-                if held() == id.size {
+                if self.held_bytes(id) == id.size {
                     break;
                 }
                 match self.fetch_from(peer, id).await {
@@ -121,29 +116,32 @@ impl Packages {
                 }
             }
 
-            if let Some(entry) = entry().filter(|entry| entry.is_complete()) {
-                report(None);
+            if let Some(entry) = self.entry_of(id).filter(|entry| entry.is_complete()) {
+                self.set_transfer_problem(id, None);
                 return entry;
             }
-            if held() > before {
+            if self.held_bytes(id) > before {
                 pause = PAUSE_MIN;
                 progressed = Instant::now();
-                report(None);
+                self.set_transfer_problem(id, None);
                 continue;
             }
 
-            match disk {
-                Some(TransferError::Disk(problem)) => report(Some(problem)),
-                _ if !skipped.is_empty() => report(Some(format!(
+            let problem = match disk {
+                Some(TransferError::Disk(problem)) => Some(problem),
+                _ if !skipped.is_empty() => Some(format!(
                     "{} of its peers sent other bytes and are skipped, and no other has sent it",
                     skipped.len()
-                ))),
-                _ if progressed.elapsed() > STALLED_AFTER => report(Some(
+                )),
+                _ if progressed.elapsed() > STALLED_AFTER => Some(
                     "no peer has sent it. Whoever has the project can supply it with `ganglion \
                      package pack DIR --save` on a node's machine"
                         .into(),
-                )),
-                _ => {}
+                ),
+                _ => None,
+            };
+            if problem.is_some() {
+                self.set_transfer_problem(id, problem);
             }
 
             if skipped.len() >= SKIPPED_MAX {
@@ -152,6 +150,19 @@ impl Packages {
             sleep(pause).await;
             pause = (pause * 2).min(PAUSE_MAX);
         }
+    }
+
+    /// Returns the stored archive, if it has both the digest and the size of `id`.
+    fn entry_of(&self, id: PackageId) -> Option<Arc<Entry>> {
+        self.entry(&id.digest).filter(|entry| entry.index.size() == id.size)
+    }
+
+    fn held_bytes(&self, id: PackageId) -> u64 {
+        self.entry_of(id).map_or(0, |entry| entry.held())
+    }
+
+    fn set_transfer_problem(&self, id: PackageId, problem: Option<String>) {
+        self.note(&id.digest, |progress| progress.transfer_problem = problem);
     }
 
     /// Verifies the archive that an earlier run stored. If that is incomplete, imports the one in

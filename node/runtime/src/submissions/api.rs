@@ -26,9 +26,8 @@ impl SubmissionStore for Submissions {
     fn begin_upload(&self, index: SubmissionIndex) -> BoxFuture<'_, Result<Holding, UploadError>> {
         let this = self.clone();
         Box::pin(blocking(move || {
-            let is_current =
-                |row: &Submission| row.status.is_pending() || row.status.is_evaluated();
-            let recorded = this.own_row().filter(is_current);
+            let recorded =
+                this.own_row().filter(|row| row.status.is_pending() || row.status.is_evaluated());
             let recorded =
                 recorded.filter(|row| index.matches(&row.author, &row.commitment, row.size));
             let name = recorded

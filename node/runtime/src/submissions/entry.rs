@@ -162,8 +162,10 @@ impl Entry {
         let part = self.index.part(number).ok_or(io::ErrorKind::InvalidInput)?;
         let mut bytes = vec![0; (part.end - part.start) as usize];
         File::open(self.dir.join(ARCHIVE))?.read_exact_at(&mut bytes, part.start)?;
-        let damaged = || io::Error::new(io::ErrorKind::InvalidData, "a stored part is damaged");
-        self.index.verifies(number, &bytes).then_some(bytes).ok_or_else(damaged)
+        if !self.index.verifies(number, &bytes) {
+            return Err(io::Error::new(io::ErrorKind::InvalidData, "a stored part is damaged"));
+        }
+        Ok(bytes)
     }
 
     /// Reads and verifies a part, or returns `None` if it is not stored. If the part is damaged, it

@@ -238,12 +238,6 @@ impl Submissions {
 
         let began = Instant::now();
         let mut count = 0;
-        let ask = |number| async move {
-            match self.ask_for(row, choice, Wanted::Part(number)).await? {
-                Content::Part(bytes) => Ok(bytes),
-                _ => Err(RunError::Mismatch),
-            }
-        };
         let stored = |size| {
             metrics::counter!("ganglion_submission_bytes_total", "direction" => "received")
                 .increment(size);
@@ -251,8 +245,20 @@ impl Submissions {
         };
 
         let limits = TransferLimits { window: choice.window, parts_max: RUN_PARTS, time: RUN_TIME };
-        limits.fetch(&entry, ask, stored).await?;
+        limits.fetch(&entry, |number| self.ask_for_part(row, choice, number), stored).await?;
         Ok(began.elapsed() / u32::max(count, 1))
+    }
+
+    async fn ask_for_part(
+        &self,
+        row: &Submission,
+        choice: Choice,
+        number: u32,
+    ) -> Result<Vec<u8>, RunError> {
+        match self.ask_for(row, choice, Wanted::Part(number)).await? {
+            Content::Part(bytes) => Ok(bytes),
+            _ => Err(RunError::Mismatch),
+        }
     }
 
     async fn fetch_index(&self, row: &Submission, choice: Choice) -> Result<Arc<Entry>, RunError> {

@@ -25,16 +25,19 @@ impl Figures {
     /// submission.
     pub(super) fn of(report: &proto::SubmissionReport) -> Option<Self> {
         let details = Details::read(&report.details).unwrap_or_default();
-        let score = |score: i64| score.clamp(0, SCORE_ONE) as f64;
         (report.rounds > 0).then(|| Self {
-            own: score(details.trial_score.unwrap_or(report.score)),
-            leader: score(report.leader_score.unwrap_or(0)),
-            recent: score(details.recent_score.unwrap_or(report.score)),
+            own: clamped(details.trial_score.unwrap_or(report.score)),
+            leader: clamped(report.leader_score.unwrap_or(0)),
+            recent: clamped(details.recent_score.unwrap_or(report.score)),
             is_one_trial: details.trial_score.is_some(),
             metrics: details.metrics,
             has_gaps: details.has_gaps,
         })
     }
+}
+
+fn clamped(score: i64) -> f64 {
+    score.clamp(0, SCORE_ONE) as f64
 }
 
 /// Returns the stake-weighted median: the highest value that validators with over half of the
@@ -59,25 +62,16 @@ fn median(values: impl Iterator<Item = (f64, u64)>, total: u64) -> Option<f64> {
 
 /// Combines reports, each with its validator's stake. `total` is the committee's stake.
 pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians> {
-    let of = |value: &dyn Fn(&Figures) -> Option<f64>| {
-        median(reports.iter().filter_map(|(report, stake)| Some((value(report)?, *stake))), total)
-    };
-
-    let recent = of(&|report| Some(report.recent))? as u32;
-    let score = |value: fn(&Figures) -> f64| {
-        let exact = of(&|report| report.is_one_trial.then(|| value(report)));
-        exact.or_else(|| of(&|report| Some(value(report)))).unwrap_or_default() as u32
-    };
+    let recent = median_of(reports, total, |report| Some(report.recent))? as u32;
 
     let mut metrics: Vec<Measure> = Vec::new();
     for metric in reports.iter().flat_map(|(report, _)| &report.metrics) {
         if metrics.len() < METRICS_MAX && metrics.iter().all(|known| known.name != metric.name) {
-            let is_same = |other: &&Measure| other.is_same_metric(metric);
             // Failed tasks could have had any value, so a report without them counts as the worst.
             let worst =
                 if metric.better == Better::Lower { f64::INFINITY } else { f64::NEG_INFINITY };
-            let value = of(&|report| {
-                let value = report.metrics.iter().find(is_same)?.value;
+            let value = median_of(reports, total, |report| {
+                let value = report.metrics.iter().find(|other| other.is_same_metric(metric))?.value;
                 Some(if report.has_gaps { worst } else { value })
             });
             metrics.extend(value.map(|value| Measure { value, ..metric.clone() }));
@@ -85,13 +79,32 @@ pub(super) fn medians(reports: &[(&Figures, u64)], total: u64) -> Option<Medians
     }
 
     let stake: u128 = reports.iter().map(|(_, stake)| u128::from(*stake)).sum();
+    let own = trial_median(reports, total, |report| report.own);
+    let leader = trial_median(reports, total, |report| report.leader);
     Some(Medians {
-        trial: (score(|report| report.own), score(|report| report.leader)),
+        trial: (own, leader),
         recent,
         metrics_withheld: metrics.iter().any(|metric| metric.value.is_infinite()),
         metrics: metrics.into_iter().filter_map(metric_value).collect(),
         stake_ppm: (stake * 1_000_000 / u128::from(total.max(1))) as u32,
     })
+}
+
+/// Returns the median of `value` over the reports that have it.
+fn median_of(
+    reports: &[(&Figures, u64)],
+    total: u64,
+    value: impl Fn(&Figures) -> Option<f64>,
+) -> Option<f64> {
+    median(reports.iter().filter_map(|(report, stake)| Some((value(report)?, *stake))), total)
+}
+
+/// Returns the median of `score` over the reports that cover exactly one trial, or over all reports
+/// if those have too little stake.
+fn trial_median(reports: &[(&Figures, u64)], total: u64, score: fn(&Figures) -> f64) -> u32 {
+    let exact = median_of(reports, total, |report| report.is_one_trial.then(|| score(report)));
+    exact.or_else(|| median_of(reports, total, |report| Some(score(report)))).unwrap_or_default()
+        as u32
 }
 
 #[cfg(test)]

@@ -56,9 +56,8 @@ impl Submissions {
         }
 
         // A winner must not hide its archive behind a new row that has the wrong size.
-        let rank =
-            |(is_author, row): &(bool, &Submission)| (self.0.store.of(row).is_none(), !is_author);
-        let Some((is_author, row)) = rows.min_by_key(rank) else {
+        let best = rows.min_by_key(|(is_author, row)| (self.0.store.of(row).is_none(), !is_author));
+        let Some((is_author, row)) = best else {
             return response;
         };
         response.held = self.0.store.held(row);
@@ -172,15 +171,14 @@ pub(super) fn request(
 }
 
 fn fill(report: &mut ValidatorReport, held: u64, sent: &proto::SubmissionReport) {
-    let text = |text: &str| Some(bounded(text)).filter(|text| !text.is_empty());
     let was_evaluated = sent.rounds > 0;
     report.held_bytes = held;
     report.rounds = sent.rounds;
-    report.transfer_problem = text(&sent.transfer_problem);
+    report.transfer_problem = problem_text(&sent.transfer_problem);
     report.last_epoch = was_evaluated.then_some(sent.last_epoch);
     report.score_ppm = was_evaluated.then_some(sent.score);
     report.leader_score_ppm = sent.leader_score;
-    report.problem = text(&sent.problem);
+    report.problem = problem_text(&sent.problem);
     report.problem_epoch = report.problem.is_some().then_some(sent.problem_epoch);
     let details = Details::read(&sent.details).unwrap_or_default();
     report.problem_code = details.problem_code;
@@ -190,4 +188,8 @@ fn fill(report: &mut ValidatorReport, held: u64, sent: &proto::SubmissionReport)
         report.reasons =
             reasons.into_iter().map(|(text, count)| ScoreReason::new(text, count)).collect();
     }
+}
+
+fn problem_text(text: &str) -> Option<String> {
+    Some(bounded(text)).filter(|text| !text.is_empty())
 }

@@ -135,10 +135,13 @@ impl Report {
     /// Replaces each evaluation error message with its code, or with `failed` for reports that
     /// release 0.2.0 stored without codes.
     fn keep_only_codes(&mut self) {
-        let code = |code: &Option<String>| code.clone().unwrap_or_else(|| "failed".into());
-        self.problem.iter_mut().for_each(|(_, text)| *text = code(&self.problem_code));
+        if let Some((_, text)) = &mut self.problem {
+            *text = self.problem_code.as_deref().unwrap_or("failed").into();
+        }
         for round in &mut self.unrevealed {
-            round.problem.iter_mut().for_each(|text| *text = code(&round.problem_code));
+            if let Some(text) = &mut round.problem {
+                *text = round.problem_code.as_deref().unwrap_or("failed").into();
+            }
         }
     }
 

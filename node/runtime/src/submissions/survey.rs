@@ -154,7 +154,7 @@ impl Survey {
     }
 
     fn medians(&mut self, state: &State) -> Arc<Reported> {
-        let compute = || {
+        let cached = self.medians.get_or_insert_with(|| {
             let validators = validators(state);
             let total = state.committee_stake().get();
             let all = self.responses.iter().filter_map(|(id, responses)| {
@@ -164,8 +164,8 @@ impl Survey {
                 Some((*id, medians(&reports.collect::<Vec<_>>(), total)?))
             });
             Arc::new(all.collect())
-        };
-        Arc::clone(self.medians.get_or_insert_with(compute))
+        });
+        Arc::clone(cached)
     }
 }
 
@@ -215,8 +215,11 @@ impl Submissions {
         let validators = validators(state);
         let epoch = state.epoch().get();
         lock(&self.0.survey).prune(&subjects, &validators, epoch);
-        let ask = |(validator, _)| self.survey_validator(validator, &subjects, epoch);
-        stream::iter(validators).for_each_concurrent(VALIDATORS_AT_ONCE, ask).await;
+        stream::iter(validators)
+            .for_each_concurrent(VALIDATORS_AT_ONCE, |(validator, _)| {
+                self.survey_validator(validator, &subjects, epoch)
+            })
+            .await;
     }
 
     /// Requests one validator's reports, until a request fails.
@@ -230,9 +233,10 @@ impl Submissions {
             .map(|subject| (subject.id, subject.request.clone()))
             .collect();
 
-        let ask =
-            |(id, request)| async move { (id, self.send(validator, request, REPORT_TIME).await) };
-        let mut responses = stream::iter(due).map(ask).buffered(REQUESTS_AT_ONCE);
+        let asking = stream::iter(due).map(|(id, request)| async move {
+            (id, self.send(validator, request, REPORT_TIME).await)
+        });
+        let mut responses = asking.buffered(REQUESTS_AT_ONCE);
         while let Some((id, Ok(response))) = responses.next().await {
             let figures = match &response.content {
                 Some(Content::Report(report)) => Figures::of(report),

@@ -7,9 +7,9 @@ use std::time::Duration;
 use ganglion_p2p::internal::idle_pause;
 use ganglion_persist::internal::StoreAccess as _;
 use ganglion_services::notices::Level;
-use ganglion_storage::StoreError;
 use ganglion_storage::certificate_log::SEGMENT_EPOCHS;
 use ganglion_storage::internal::{check_file, checked_files, runs};
+use ganglion_storage::{Reader, StoreError};
 
 use super::Upkeep;
 
@@ -45,21 +45,9 @@ impl Upkeep {
     /// Reads up to the first damage, updates the notice, and returns the number of bytes.
     async fn read_history(&self) -> Option<u64> {
         let dir = self.dir.clone();
-        let list = move |reader: &_| {
-            let files =
-                checked_files(&dir).map_err(|source| StoreError::Io { path: dir, source })?;
-            let mut parts: Vec<Part> = files.into_iter().map(Part::File).collect();
-            // A node that restarts often must not always read the same files.
-            fastrand::shuffle(&mut parts);
-            for run in runs(reader) {
-                let ends = run.start().next_multiple_of(SEGMENT_EPOCHS)..=*run.end();
-                parts.extend(ends.step_by(SEGMENT_EPOCHS as usize).map(Part::Epoch));
-            }
-            Ok(parts)
-        };
 
         let mut total = 0;
-        for part in self.with(list).await? {
+        for part in self.with(move |reader| list_parts(dir, reader)).await? {
             let (bytes, damage) = self.check(part.clone()).await?;
             for _ in total / BURST_BYTES..(total + bytes) / BURST_BYTES {
                 idle_pause().await;
@@ -109,4 +97,17 @@ impl Upkeep {
             self.node_flag
         )
     }
+}
+
+/// Lists the parts to check: the files in random order, then the epochs.
+fn list_parts(dir: PathBuf, reader: &Reader) -> Result<Vec<Part>, StoreError> {
+    let files = checked_files(&dir).map_err(|source| StoreError::Io { path: dir, source })?;
+    let mut parts: Vec<Part> = files.into_iter().map(Part::File).collect();
+    // A node that restarts often must not always read the same files.
+    fastrand::shuffle(&mut parts);
+    for run in runs(reader) {
+        let ends = run.start().next_multiple_of(SEGMENT_EPOCHS)..=*run.end();
+        parts.extend(ends.step_by(SEGMENT_EPOCHS as usize).map(Part::Epoch));
+    }
+    Ok(parts)
 }

@@ -16,12 +16,11 @@ impl Workers {
             }
         };
         loop {
-            let text = |fault: String| {
-                format!("The worker cannot serve: {}. {hint}", fault.trim_end_matches('.'))
-            };
             let fault = self.running().and_then(ganglion_worker::WorkerHandle::fault);
-            view.notices()
-                .update("worker_unhealthy", fault.map(|fault| (Level::Problem, text(fault))));
+            let text = fault.map(|fault| {
+                format!("The worker cannot serve: {}. {hint}", fault.trim_end_matches('.'))
+            });
+            view.notices().update("worker_unhealthy", text.map(|text| (Level::Problem, text)));
             idle_pause().await;
         }
     }

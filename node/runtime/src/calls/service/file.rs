@@ -8,8 +8,8 @@ use std::sync::Arc;
 use ganglion_base::files::{self, Access};
 use ganglion_consensus::ledger::State;
 use ganglion_gateway::audit::Evidence;
-use ganglion_types::Uid;
 use ganglion_types::internal::TrackId;
+use ganglion_types::{Hotkey, Uid};
 use serde::{Deserialize, Serialize};
 
 use super::{FACTOR_MIN, ProbeFailure, Record, Service, Source, tracks};
@@ -96,7 +96,7 @@ impl FactorFile {
             };
 
             // Sources are numbered by position, and the list of gateways may have changed.
-            let source = |(at, (factor, grace)): (usize, (f64, f64))| {
+            let sources = miner.sources.into_iter().filter_map(|(at, (factor, grace))| {
                 let url = stored.gateways.get(at)?;
                 let source = Source {
                     factor: factor.clamp(FACTOR_MIN, 1.0),
@@ -104,9 +104,9 @@ impl FactorFile {
                     reason: "before this validator restarted".into(),
                 };
                 Some((self.gateways.iter().position(|gateway| gateway == url)?, source))
-            };
+            });
             let record = Record {
-                sources: miner.sources.into_iter().filter_map(source).collect(),
+                sources: sources.collect(),
                 failures: miner.failures,
                 evidence: miner.evidence,
                 has_ever_answered: true,
@@ -128,27 +128,12 @@ impl FactorFile {
         // The lock keeps a switch from coming between the state and the records.
         let followed = service.state();
         let Some(state) = followed.clone() else { return };
-        let miner = |hotkey: &_, track: TrackId, record: &Record| {
-            if !record.has_ever_answered {
-                return None;
-            }
-            let uid = state.uid_of(hotkey)?;
-            let sources =
-                record.sources.iter().map(|(at, source)| (*at, (source.factor, source.grace)));
-            Some(StoredMiner {
-                hotkey: ToString::to_string(hotkey),
-                uid: uid.get(),
-                registered_at: state.participant(uid)?.registered_at.get(),
-                track: NonZeroU8::new(track.0),
-                sources: sources.collect(),
-                failures: record.failures.clone(),
-                evidence: record.evidence.clone(),
-            })
-        };
         let mut miners = Vec::new();
         for (hotkey, record) in &*service.records() {
-            miners.extend(miner(hotkey, tracks::of(&state, hotkey).id, record));
-            miners.extend(record.former.iter().filter_map(|(id, old)| miner(hotkey, *id, old)));
+            miners.extend(stored_miner(&state, hotkey, tracks::of(&state, hotkey).id, record));
+            for (track, former) in &record.former {
+                miners.extend(stored_miner(&state, hotkey, *track, former));
+            }
         }
         drop(followed);
 
@@ -159,4 +144,27 @@ impl FactorFile {
             tracing::warn!(target: LOG, %error, "cannot save the service factors; a restart would lose their latest changes");
         }
     }
+}
+
+/// Returns the stored form of `record`, unless the miner has never answered or has lost its uid.
+fn stored_miner(
+    state: &State,
+    hotkey: &Hotkey,
+    track: TrackId,
+    record: &Record,
+) -> Option<StoredMiner> {
+    if !record.has_ever_answered {
+        return None;
+    }
+    let uid = state.uid_of(hotkey)?;
+    let sources = record.sources.iter().map(|(at, source)| (*at, (source.factor, source.grace)));
+    Some(StoredMiner {
+        hotkey: hotkey.to_string(),
+        uid: uid.get(),
+        registered_at: state.participant(uid)?.registered_at.get(),
+        track: NonZeroU8::new(track.0),
+        sources: sources.collect(),
+        failures: record.failures.clone(),
+        evidence: record.evidence.clone(),
+    })
 }

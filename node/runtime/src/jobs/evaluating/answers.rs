@@ -85,8 +85,10 @@ impl Round<'_> {
             return Err(Stop::failed(failure.reason.code(), failure.message));
         }
 
-        let unanswered = |why| format!("it left {} tasks unanswered: {why}", run.unanswered);
-        let problem = run.first_error.map(unanswered).or(exchange.dropped);
+        let problem = match run.first_error {
+            Some(why) => Some(format!("it left {} tasks unanswered: {why}", run.unanswered)),
+            None => exchange.dropped,
+        };
         entry.problem = problem.map(|text| Problem::new("unanswered", text));
 
         let answers = exchange.answers.finish();

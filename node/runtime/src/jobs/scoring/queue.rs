@@ -14,7 +14,7 @@ use ganglion_services::view::View;
 use ganglion_subnet::internal::triage::{
     Action, Bar, Batch, BatchResult, Call, Clock, Entrant, Fault, Outcome, Records, Triage,
 };
-use ganglion_subnet::{InputExtension, Response, Schedule};
+use ganglion_subnet::{InputExtension, Schedule};
 use ganglion_types::marking::AUTHORS;
 use ganglion_worker::internal::Assessed;
 use ganglion_worker::{WorkerError, WorkerHandle};
@@ -200,11 +200,15 @@ async fn store(file: PathBuf, mut records: watch::Receiver<Records>) {
     while records.changed().await.is_ok() {
         let bytes = serde_json::to_vec(&*records.borrow_and_update()).unwrap_or_default();
         let file = file.clone();
-        let write = move || {
-            file.parent().filter(|dir| !dir.exists()).map(files::create_private_dir).transpose()?;
+        let written = spawn_blocking(move || {
+            if let Some(dir) = file.parent()
+                && !dir.exists()
+            {
+                files::create_private_dir(dir)?;
+            }
             files::write_atomic(&file, &bytes, Access::Private, true)
-        };
-        if let Ok(Err(error)) = spawn_blocking(write).await {
+        });
+        if let Ok(Err(error)) = written.await {
             tracing::warn!(target: LOG, %error, "cannot store the records of scorer failures");
         }
     }
@@ -244,7 +248,7 @@ impl Host {
     }
 
     fn open(&mut self, (scoring, reply): Request) {
-        let entrant = |(miner, response): (usize, &Response)| {
+        let miners = scoring.responses.iter().enumerate().map(|(miner, response)| {
             let member = scoring.context.state.participant(response.uid);
             let tasks = 0..scoring.inputs.index.count();
             Entrant {
@@ -252,16 +256,20 @@ impl Host {
                 registered_at: member.map_or(0, |member| member.registered_at.get()),
                 sizes: tasks.map(|task| scoring.answer_bytes(task, miner)).collect(),
             }
-        };
+        });
 
         let line = self.worker.payloads().line();
-        let capacity = |task| line.saturating_sub(4_096 + scoring.task_bytes(task));
+        let tasks = scoring.tasks.iter().map(|&task| {
+            let capacity = line.saturating_sub(4_096 + scoring.task_bytes(task));
+            (task, capacity)
+        });
+
         let batch = Batch {
             is_own: scoring.is_own,
             judges_later: scoring.context.weigher().is_some(),
             deadline: self.millis(scoring.deadline),
-            tasks: scoring.tasks.iter().map(|task| (*task, capacity(*task))).collect(),
-            miners: scoring.responses.iter().enumerate().map(entrant).collect(),
+            tasks: tasks.collect(),
+            miners: miners.collect(),
         };
 
         let id = self.triage.open(self.clock(), batch);

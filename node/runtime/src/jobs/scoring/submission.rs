@@ -15,16 +15,16 @@ impl Scoring {
         self.tally().result =
             BatchResult { unfinished, miners: vec![Status::Scored], has_failed: false };
         let has_crashed = &AtomicBool::new(false);
-        let score = |task| async move {
-            match self.score_with_retries(task, has_crashed).await {
-                Ok(()) => {}
-                Err(error) if error.is_late() => return,
-                Err(error) => self.record_error(0, &error),
-            }
-            self.tally().result.unfinished.remove(&task);
-        };
         let calls = stream::iter(self.tasks.clone());
-        let calls = calls.for_each_concurrent(slots(&self.worker, concurrency), score);
+        let calls =
+            calls.for_each_concurrent(slots(&self.worker, concurrency), |task| async move {
+                match self.score_with_retries(task, has_crashed).await {
+                    Ok(()) => {}
+                    Err(error) if error.is_late() => return,
+                    Err(error) => self.record_error(0, &error),
+                }
+                self.tally().result.unfinished.remove(&task);
+            });
         // A timeout needs no handling, because the tally records the unfinished tasks.
         let _ = timeout_at(self.deadline, calls).await;
         std::mem::take(&mut *self.tally())
@@ -36,18 +36,11 @@ impl Scoring {
         task: usize,
         has_crashed: &AtomicBool,
     ) -> Result<(), ScoreError> {
-        let call = || async move {
-            if !has_crashed.load(Ordering::Relaxed) {
-                self.record(task, &[0], self.assess(task, &[0], || self.deadline).await?);
-            }
-            Ok::<(), ScoreError>(())
-        };
-
         let shared = self.context.scorer_lock.read().await;
-        let mut result = call().await;
+        let mut result = self.score_once(task, has_crashed).await;
         let is_refused = result.as_ref().is_err_and(|error| !error.is_late() && !error.is_crash());
         if is_refused && self.tally().failing.is_empty() {
-            result = call().await;
+            result = self.score_once(task, has_crashed).await;
         }
         drop(shared);
 
@@ -61,8 +54,15 @@ impl Scoring {
 
         // A crash fails every call in flight, so only a lone call identifies its cause.
         let _exclusive = self.context.scorer_lock.write().await;
-        let result = call().await;
+        let result = self.score_once(task, has_crashed).await;
         has_crashed.fetch_or(result.as_ref().is_err_and(ScoreError::is_crash), Ordering::Relaxed);
         result
+    }
+
+    async fn score_once(&self, task: usize, has_crashed: &AtomicBool) -> Result<(), ScoreError> {
+        if !has_crashed.load(Ordering::Relaxed) {
+            self.record(task, &[0], self.assess(task, &[0], || self.deadline).await?);
+        }
+        Ok(())
     }
 }

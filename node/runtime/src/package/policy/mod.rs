@@ -256,11 +256,10 @@ impl PolicyInputs<'_> {
     }
 
     pub(super) fn upgrade_needs_consent(&self) -> Notice {
-        let lacks = |id: &PackageId| {
+        let id = self.schedule.decided().find(|id| {
             (self.needs_confirmation(*id) && !self.is_arriving(*id))
                 || (self.runs_package() && !self.allows(&id.digest))
-        };
-        let id = self.schedule.decided().find(lacks)?;
+        })?;
 
         let (level, effect) = self.effect(id);
         let then = if self.needs_confirmation(id) {
