@@ -57,17 +57,19 @@ pub enum MismatchKind {
 impl MismatchKind {
     /// Parses an `identify` protocol version that differs from this node's.
     fn of(protocol: &str) -> Self {
-        let parsed = || {
-            let names = protocol.strip_prefix("/ganglion/")?.strip_suffix("/id")?;
-            let (version, subnet) = names.split_once('/')?;
-            Some((version.parse().ok()?, SubnetId::from_hex(subnet)?))
-        };
-        match parsed() {
+        match version_and_subnet(protocol) {
             Some((PROTOCOL_VERSION, subnet)) => Self::Subnet(subnet),
             Some((version, _)) => Self::Version(version),
             None => Self::Program,
         }
     }
+}
+
+/// Reads the name of Ganglion's identify protocol. Returns `None` for any other name.
+fn version_and_subnet(protocol: &str) -> Option<(u32, SubnetId)> {
+    let names = protocol.strip_prefix("/ganglion/")?.strip_suffix("/id")?;
+    let (version, subnet) = names.split_once('/')?;
+    Some((version.parse().ok()?, SubnetId::from_hex(subnet)?))
 }
 
 /// A bootnode's address that could not be dialed.
@@ -226,12 +228,12 @@ impl Service {
 
     /// See [`crate::handle::unconnectable`].
     pub(crate) fn unconnectable(&self) -> Vec<Hotkey> {
-        let is_unconnectable = |id: &&PeerId| match self.peers.get(id) {
+        let ids = self.registered.iter().filter(|id| match self.peers.get(id) {
             Some(peer) if peer.connected.is_some() => false,
             Some(peer) if peer.record.is_some() || !peer.hints.is_empty() => peer.is_unconnectable,
             _ => self.peers.is_partner(id),
-        };
-        self.registered.iter().filter(is_unconnectable).filter_map(identity::hotkey_of).collect()
+        });
+        ids.filter_map(identity::hotkey_of).collect()
     }
 
     /// Disconnects peers of other subnets, and drops outcomes that no longer matter.

@@ -58,15 +58,20 @@ pub(crate) fn is_list_of(signer: &Hotkey, topic: Topic, bytes: &[u8]) -> bool {
 impl Service {
     /// Returns whether one of two nodes is a member, to which the other announces a connection.
     fn are_connected(&self, author: (&PeerId, &Hotkey), receiver: &PeerId) -> bool {
-        let announces = |peer: &PeerId, member: &Hotkey| {
-            self.subscriptions_of(peer).is_some_and(|all| all.reaches(member))
-        };
         let (id, hotkey) = author;
         if self.preferred.contains(id) {
-            return announces(receiver, hotkey);
+            return self.announces_link(receiver, hotkey);
         }
         self.preferred.contains(receiver)
-            && self.peers.get(receiver).is_some_and(|member| announces(id, &member.hotkey))
+            && self
+                .peers
+                .get(receiver)
+                .is_some_and(|member| self.announces_link(id, &member.hotkey))
+    }
+
+    /// Whether `peer` has announced that it reaches `member`.
+    fn announces_link(&self, peer: &PeerId, member: &Hotkey) -> bool {
+        self.subscriptions_of(peer).is_some_and(|all| all.reaches(member))
     }
 
     /// Returns the signer of tasks, if it is a member to which this node has no connection.

@@ -95,11 +95,10 @@ impl SharedBudget {
     /// Acquires `bytes` for the frame `id`. If the budget is exhausted, evicts the frames that have
     /// stalled longest, so that a stalling peer cannot block active ones.
     async fn take(&self, id: u64, bytes: u32) -> Option<OwnedSemaphorePermit> {
-        let free = || Arc::clone(&self.free);
-        let permit = match free().try_acquire_many_owned(bytes) {
+        let permit = match Arc::clone(&self.free).try_acquire_many_owned(bytes) {
             Ok(permit) => permit,
             Err(_) if self.evict_stalled(id, bytes) => {
-                free().acquire_many_owned(bytes).await.ok()?
+                Arc::clone(&self.free).acquire_many_owned(bytes).await.ok()?
             }
             Err(_) => return None,
         };
@@ -141,8 +140,11 @@ pub(crate) struct FrameBudget {
 impl FrameBudget {
     /// Creates a budget whose quota fits two frames of `largest` bytes.
     pub(crate) fn new(shared: Arc<SharedBudget>, largest: usize) -> Self {
-        let semaphore = |bytes| Arc::new(Semaphore::new(bytes));
-        Self { reserved: semaphore(RESERVED_BYTES), quota: semaphore(2 * largest), shared }
+        Self {
+            reserved: Arc::new(Semaphore::new(RESERVED_BYTES)),
+            quota: Arc::new(Semaphore::new(2 * largest)),
+            shared,
+        }
     }
 
     /// Registers a new frame. `end` aborts its read on eviction.
@@ -162,11 +164,10 @@ struct Reading<'a> {
 impl Reading<'_> {
     async fn take(&self, bytes: usize) -> Option<Permits> {
         let bytes = u32::try_from(bytes).ok()?;
-        let take = |budget: &Arc<Semaphore>| Arc::clone(budget).try_acquire_many_owned(bytes).ok();
-        if let Some(reserved) = take(&self.budget.reserved) {
+        if let Ok(reserved) = Arc::clone(&self.budget.reserved).try_acquire_many_owned(bytes) {
             return Some(vec![reserved]);
         }
-        let quota = take(&self.budget.quota)?;
+        let quota = Arc::clone(&self.budget.quota).try_acquire_many_owned(bytes).ok()?;
         Some(vec![quota, self.budget.shared.take(self.id, bytes).await?])
     }
 
@@ -211,10 +212,9 @@ pub(crate) struct Codec {
 
 impl Codec {
     pub(crate) fn new() -> Self {
-        let shared = || SharedBudget::new(SHARED_BYTES);
         Self {
-            requests: FrameBudget::new(shared(), REQUEST_BYTES),
-            responses: FrameBudget::new(shared(), RESPONSE_BYTES),
+            requests: FrameBudget::new(SharedBudget::new(SHARED_BYTES), REQUEST_BYTES),
+            responses: FrameBudget::new(SharedBudget::new(SHARED_BYTES), RESPONSE_BYTES),
             connected: false,
         }
     }
@@ -228,12 +228,9 @@ impl Clone for Codec {
         let (requests, responses) = if self.connected {
             (self.requests.clone(), self.responses.clone())
         } else {
-            let per_connection = |budget: &FrameBudget, largest| {
-                FrameBudget::new(Arc::clone(&budget.shared), largest)
-            };
             (
-                per_connection(&self.requests, REQUEST_BYTES),
-                per_connection(&self.responses, RESPONSE_BYTES),
+                FrameBudget::new(Arc::clone(&self.requests.shared), REQUEST_BYTES),
+                FrameBudget::new(Arc::clone(&self.responses.shared), RESPONSE_BYTES),
             )
         };
         Self { requests, responses, connected: true }

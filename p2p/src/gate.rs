@@ -197,12 +197,13 @@ impl Gate {
     fn check_budget(&self, peer: &PeerId, role: Endpoint) -> Result<(), Refusal> {
         let new = self.partners.contains(peer) && !self.connected.contains_key(peer);
         let spare = if role.is_dialer() { 2 * SPARE_CONNECTIONS } else { SPARE_CONNECTIONS };
-        let full = || self.connected_partners().count() >= PARTNER_PEERS_MAX + spare;
-        if new && !self.preferred.contains(peer) && full() {
-            Err(Refusal::Partners)
-        } else {
-            Ok(())
+        if new
+            && !self.preferred.contains(peer)
+            && self.connected_partners().count() >= PARTNER_PEERS_MAX + spare
+        {
+            return Err(Refusal::Partners);
         }
+        Ok(())
     }
 
     pub(crate) fn expire_bans(&mut self, now: Instant) {

@@ -150,7 +150,6 @@ fn message_id(message: &Message) -> MessageId {
 
 /// Returns the peer scoring parameters, which the crate documentation summarizes.
 fn score_params(topics: &Topics) -> PeerScoreParams {
-    let decay = |per_second: f64| per_second.powf(DECAY_INTERVAL.as_secs_f64());
     let topic_params = TopicScoreParams {
         topic_weight: 1.0,
         // P1: up to 1 point for five minutes in the mesh.
@@ -188,6 +187,11 @@ fn score_params(topics: &Topics) -> PeerScoreParams {
         retain_score: Duration::from_secs(600),
         ..PeerScoreParams::default()
     }
+}
+
+/// Converts a decay factor per second to one per `DECAY_INTERVAL`.
+fn decay(per_second: f64) -> f64 {
+    per_second.powf(DECAY_INTERVAL.as_secs_f64())
 }
 
 /// Returns the points that each of `peers` loses for sharing one address.

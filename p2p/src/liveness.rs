@@ -62,8 +62,9 @@ fn duplicates(connected: &Connected) -> Vec<ConnectionId> {
     let Some(newest) = direct_links(connected).nth(1).and(direct_links(connected).last()) else {
         return Vec::new();
     };
-    let is_live = |link: &&Link| link.pings.answered >= Some(newest.since + SETTLED_AFTER);
-    let Some(kept) = direct_links(connected).find(is_live) else { return Vec::new() };
+    let live = direct_links(connected)
+        .find(|link| link.pings.answered >= Some(newest.since + SETTLED_AFTER));
+    let Some(kept) = live else { return Vec::new() };
     let others = direct_links(connected).filter(|link| link.id != kept.id && !link.is_replacement);
     others.map(|link| link.id).collect()
 }
@@ -161,8 +162,6 @@ impl Service {
             return;
         }
 
-        let is_relayed =
-            |other: &Connected| other.links().any(|link| link.transport == TransportKind::Relay);
         let may_carry_circuit =
             connected.relays && self.peers.connected().any(|(_, _, other)| is_relayed(other));
         let is_in_use = may_carry_circuit
@@ -180,6 +179,10 @@ impl Service {
             }
         }
     }
+}
+
+fn is_relayed(connected: &Connected) -> bool {
+    connected.links().any(|link| link.transport == TransportKind::Relay)
 }
 
 #[cfg(test)]

@@ -52,10 +52,10 @@ impl Service {
         if !self.has_room_for_participants() {
             return;
         }
-        let is_missing = |id: &&PeerId| {
+        let missing = self.registered.iter().filter(|id| {
             **id != self.peer_id && self.peers.get(id).is_none_or(|peer| peer.record.is_none())
-        };
-        let missing = self.registered.iter().filter(is_missing).filter_map(identity::hotkey_of);
+        });
+        let missing = missing.filter_map(identity::hotkey_of);
         let missing = fastrand::choose_multiple(missing, limits::RESPONSE_PEERS);
         let able = self.peers.connected().filter(|(.., peer)| peer.announces(SERVES_LEAN));
         let source = able.max_by_key(|(id, ..)| (self.preferred.contains(id), fastrand::u32(..)));
@@ -70,11 +70,11 @@ impl Service {
     }
 
     pub(crate) fn serve_named_records(&self, hotkeys: &[Vec<u8>]) -> proto::Response {
-        let record = |bytes: &Vec<u8>| {
+        let records = hotkeys.iter().take(limits::RESPONSE_PEERS).filter_map(|bytes| {
             let peer = self.peers.get(&identity::peer_of(&Hotkey::from_slice(bytes)?)?)?;
             Some(peer.record.as_ref()?.item.to_proto())
-        };
-        let records = hotkeys.iter().take(limits::RESPONSE_PEERS).filter_map(record).collect();
+        });
+        let records = records.collect();
         proto::Response { response: Some(response::Response::Peers(proto::Peers { records })) }
     }
 }

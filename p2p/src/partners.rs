@@ -12,7 +12,7 @@ use libp2p::{Multiaddr, PeerId};
 use ganglion_types::Hotkey;
 
 use crate::nat::Reach;
-use crate::peers::{Connected, Peer};
+use crate::peers::Peer;
 use crate::service::{GRACE_PERIOD, Service};
 use crate::{identity, metrics};
 
@@ -132,15 +132,19 @@ impl Service {
     /// Disconnects idle partners over the budget. A new connection is not counted until its first
     /// transfer or the end of its grace period.
     pub(crate) fn trim_partners(&mut self, now: Instant) {
-        let counts = |connected: &Connected| {
-            connected.last_transfer.is_some()
-                || now.saturating_duration_since(connected.since) > GRACE_PERIOD
-        };
         let candidates = self.peers.partners().filter_map(|(id, peer)| {
-            let connected = peer.connected.as_ref().filter(|connected| counts(connected))?;
-            let recent = |at| now.saturating_duration_since(at) < IN_USE_TIME;
+            let connected = peer.connected.as_ref()?;
+            if connected.last_transfer.is_none()
+                && now.saturating_duration_since(connected.since) <= GRACE_PERIOD
+            {
+                return None;
+            }
+
+            let has_recent_transfer = connected
+                .last_transfer
+                .is_some_and(|at| now.saturating_duration_since(at) < IN_USE_TIME);
             Some(Candidate {
-                in_use: connected.last_transfer.is_some_and(recent)
+                in_use: has_recent_transfer
                     || self.outbound.has_request_to(id)
                     || self.inbound.has_request_from(id)
                     || self.uploads.is_serving(id)

@@ -213,16 +213,17 @@ pub(crate) struct Outbound {
 impl Outbound {
     /// Returns whether another request of `kind` may be sent to `peer`.
     pub(crate) fn has_capacity(&self, peer: &PeerId, class: Class, kind: &str) -> bool {
-        let count = |filter: &dyn Fn(&OutboundRequest) -> bool| {
-            self.requests.values().filter(|request| filter(request)).count()
-        };
         // Stalling peers can hold every shared slot of their class until the timeout.
-        let is_first = count(&|request| request.peer == *peer && request.kind == kind) == 0;
-        let work = count(&|request| request.class == class && is_work(request.kind));
-        let has_shared_slot = count(&|request| request.class == class) < OUTBOUND_MAX
+        let is_first = self.count(|request| request.peer == *peer && request.kind == kind) == 0;
+        let work = self.count(|request| request.class == class && is_work(request.kind));
+        let has_shared_slot = self.count(|request| request.class == class) < OUTBOUND_MAX
             && (!is_work(kind) || work < OUTBOUND_WORK_MAX);
-        count(&|request| request.peer == *peer) < OUTBOUND_PEER_MAX
+        self.count(|request| request.peer == *peer) < OUTBOUND_PEER_MAX
             && (has_shared_slot || (is_first && class.has_uid()))
+    }
+
+    fn count(&self, filter: impl Fn(&OutboundRequest) -> bool) -> usize {
+        self.requests.values().filter(|request| filter(request)).count()
     }
 
     /// Returns whether a request to `peer` is in flight.
@@ -240,10 +241,8 @@ impl Outbound {
 
     /// Removes and returns the requests that libp2p has neither completed nor failed in time.
     pub(crate) fn take_lost(&mut self, now: Instant) -> Vec<OutboundRequest> {
-        let is_lost =
-            |request: &OutboundRequest| now.saturating_duration_since(request.since) >= LOST_AFTER;
         self.requests
-            .extract_if(|_, request| is_lost(request))
+            .extract_if(|_, request| now.saturating_duration_since(request.since) >= LOST_AFTER)
             .map(|(_, request)| request)
             .collect()
     }

@@ -72,17 +72,18 @@ impl ResolvingTransport {
             Some((file.modified().ok()?, file.len()))
         });
         self.resolver.take_if(|(read, _)| *read != versions);
-        let create = || match Resolver::system(DummyTransport::new()) {
-            Ok(resolver) => (versions, Box::new(resolver)),
-            // Names in `/etc/hosts` still resolve. The next dial reads the files again.
-            Err(error) => {
-                tracing::debug!(%error, "cannot read the system's name servers");
-                let config = dns::ResolverConfig::default();
-                let options = dns::ResolverOpts::default();
-                ([None; 2], Box::new(Resolver::custom(DummyTransport::new(), config, options)))
-            }
-        };
-        &mut self.resolver.get_or_insert_with(create).1
+        let (_, resolver) =
+            self.resolver.get_or_insert_with(|| match Resolver::system(DummyTransport::new()) {
+                Ok(resolver) => (versions, Box::new(resolver)),
+                // Names in `/etc/hosts` still resolve. The next dial reads the files again.
+                Err(error) => {
+                    tracing::debug!(%error, "cannot read the system's name servers");
+                    let config = dns::ResolverConfig::default();
+                    let options = dns::ResolverOpts::default();
+                    ([None; 2], Box::new(Resolver::custom(DummyTransport::new(), config, options)))
+                }
+            });
+        resolver
     }
 }
 

@@ -147,12 +147,10 @@ impl<Id: Copy + Eq + Hash> ResponseBudget<Id> {
     /// Releases timed-out responses and returns their sources. libp2p has dropped them by then, but
     /// does not report that while their connection is stuck closing.
     pub(crate) fn expire(&mut self, now: Instant) -> Vec<Source> {
-        let expired =
-            |response: &InFlightResponse| now.saturating_duration_since(response.since) >= TIMEOUT;
         let ids: Vec<Id> = self
             .in_flight
             .iter()
-            .filter(|(_, response)| expired(response))
+            .filter(|(_, response)| now.saturating_duration_since(response.since) >= TIMEOUT)
             .map(|(id, _)| *id)
             .collect();
         ids.into_iter().filter_map(|id| self.end(id, false, now)).collect()

@@ -348,10 +348,9 @@ impl Service {
         let deadline = tokio::time::Instant::now() + LISTEN_TIMEOUT;
         while let Some((_, address)) = open.first() {
             let address = address.clone();
-            let timed_out = || std::io::Error::from(std::io::ErrorKind::TimedOut);
             let event = tokio::time::timeout_at(deadline, self.swarm.select_next_some())
                 .await
-                .map_err(|_| config::listen_error(&address, timed_out()))?;
+                .map_err(|_| config::listen_error(&address, std::io::ErrorKind::TimedOut.into()))?;
             match &event {
                 SwarmEvent::NewListenAddr { listener_id, .. } => {
                     open.retain(|(id, _)| id != listener_id);

@@ -120,9 +120,9 @@ impl Service {
 
     /// Requests missing reservations and gives up useless ones. Runs once per second.
     pub(crate) fn maintain_slots(&mut self, now: Instant) {
-        let peers = &self.peers;
-        let is_connected = |id: &PeerId| peers.get(id).is_some_and(|peer| peer.connected.is_some());
-        self.slots.refused.retain(|id, until| *until > now && is_connected(id));
+        self.slots.refused.retain(|id, until| {
+            *until > now && self.peers.get(id).is_some_and(|peer| peer.connected.is_some())
+        });
         let needs_relay = self.nat.needs_relay(now);
         let accepted = self.slots.held.iter().filter(|(_, slot)| slot.accepted);
         let accepted: Vec<_> = accepted.map(|(listener, slot)| (*listener, slot.relay)).collect();

@@ -23,11 +23,13 @@ impl Service {
         let unchanged = last.iter().filter(|peer| !renewed.contains(&peer.hotkey));
         let unchanged: HashMap<Hotkey, &PeerInfo> =
             unchanged.map(|peer| (peer.hotkey, peer)).collect();
-        let info = |(id, peer): (&PeerId, &Peer)| {
+
+        let mut peers = Vec::new();
+        for (id, peer) in self.peers.iter() {
             // The addresses change when a record arrives or expires.
-            self.peer_info(id, peer, peer.record.as_ref().and(unchanged.get(&peer.hotkey).copied()))
-        };
-        let mut peers: Vec<PeerInfo> = self.peers.iter().map(info).collect();
+            let last = peer.record.as_ref().and(unchanged.get(&peer.hotkey).copied());
+            peers.push(self.peer_info(id, peer, last));
+        }
         peers.sort_unstable_by_key(|peer| (!peer.connected, peer.hotkey));
         self.publish_snapshot(Some(peers));
     }
@@ -56,8 +58,9 @@ impl Service {
             }
             let peers = Arc::make_mut(&mut snapshot.peers);
             for (hotkey, score, rtt) in measured {
-                let key = |peer: &PeerInfo| (!peer.connected, peer.hotkey);
-                if let Ok(at) = peers.binary_search_by_key(&(false, hotkey), key) {
+                let found = peers
+                    .binary_search_by_key(&(false, hotkey), |peer| (!peer.connected, peer.hotkey));
+                if let Ok(at) = found {
                     peers[at].score = score;
                     peers[at].rtt = rtt;
                 }
@@ -98,13 +101,15 @@ impl Service {
     /// disconnected peer is the one that gossipsub retains, and the others' are filled in later.
     fn peer_info(&self, id: &PeerId, peer: &Peer, last: Option<&PeerInfo>) -> PeerInfo {
         let connected = peer.connected.as_ref();
-        let addresses = || peer.known_addresses(true).iter().map(ToString::to_string).collect();
         let has_left = connected.is_none() && peer.is_proven();
         let score = if has_left { self.swarm.behaviour().gossip.peer_score(id) } else { None };
         PeerInfo {
             hotkey: peer.hotkey,
             peer_id: last.map_or_else(|| id.to_base58(), |last| last.peer_id.clone()),
-            addresses: last.map_or_else(addresses, |last| last.addresses.clone()),
+            addresses: match last {
+                Some(last) => last.addresses.clone(),
+                None => peer.known_addresses(true).iter().map(ToString::to_string).collect(),
+            },
             connected: connected.is_some(),
             direction: connected.map(|connected| connected.direction),
             relayed: connected

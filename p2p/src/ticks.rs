@@ -100,20 +100,12 @@ impl Ticks {
 
     /// Records a tick, and schedules the next.
     pub(crate) fn tick(&mut self, now: Instant) -> Due {
-        let is_due = |at: &mut Instant, period| {
-            let is_due = now >= *at;
-            if is_due {
-                *at = now + period;
-            }
-            is_due
-        };
-
         let due = Due {
             is_idle: !self.is_fast(now) && self.idle_until.is_some_and(|until| now < until),
-            maintenance: is_due(&mut self.maintenance, MAINTENANCE_INTERVAL),
+            maintenance: take_due(&mut self.maintenance, now, MAINTENANCE_INTERVAL),
             // A tick that was late must not make the next round miss its tick.
-            pings: is_due(&mut self.pings, PING_INTERVAL - FAST_INTERVAL),
-            sweep: is_due(&mut self.sweep, SWEEP_INTERVAL),
+            pings: take_due(&mut self.pings, now, PING_INTERVAL - FAST_INTERVAL),
+            sweep: take_due(&mut self.sweep, now, SWEEP_INTERVAL),
         };
 
         if due.maintenance && !due.is_idle {
@@ -126,6 +118,15 @@ impl Ticks {
         };
         due
     }
+}
+
+/// Returns whether `at` has come, and if so moves it to `period` after `now`.
+fn take_due(at: &mut Instant, now: Instant, period: Duration) -> bool {
+    let is_due = now >= *at;
+    if is_due {
+        *at = now + period;
+    }
+    is_due
 }
 
 #[cfg(test)]

@@ -259,8 +259,11 @@ impl Call {
         poll_fn(|context| {
             while !bytes.is_empty() {
                 let state = &mut *self.channel.state();
-                let open = |slot: &&mut CallState| !slot.closed_by_peer && !state.closed;
-                let slot = state.calls.get_mut(&self.id).filter(open).ok_or(CallError::Closed)?;
+                let slot = state.calls.get_mut(&self.id).ok_or(CallError::Closed)?;
+                if slot.closed_by_peer || state.closed {
+                    return Poll::Ready(Err(CallError::Closed));
+                }
+
                 let congested = state.out.len() >= BACKLOG_BYTES;
                 if congested || slot.credit == 0 {
                     state.congested |= congested;

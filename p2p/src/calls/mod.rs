@@ -113,9 +113,10 @@ impl Channels {
     }
 
     fn serve(self: &Arc<Self>, from: Hotkey, stream: Stream) {
-        let served =
-            |channels: &Vec<(_, bool)>| channels.iter().filter(|(_, serves)| *serves).count();
-        if lock(&self.live).get(&from).map_or(0, served) < CHANNELS_PEER_MAX {
+        let served = lock(&self.live)
+            .get(&from)
+            .map_or(0, |channels| channels.iter().filter(|(_, serves)| *serves).count());
+        if served < CHANNELS_PEER_MAX {
             self.attach(from, stream, true);
         }
     }

@@ -39,15 +39,16 @@ pub enum Reachable {
 
 impl Reachable {
     pub(crate) fn contains(&self, peer: &PeerId) -> bool {
-        let is_among = |keys: &BTreeSet<Hotkey>| {
-            identity::hotkey_of(peer).is_some_and(|key| keys.contains(&key))
-        };
         match self {
             Self::All => true,
-            Self::Except(keys) => !is_among(keys),
-            Self::Only(keys) => is_among(keys),
+            Self::Except(keys) => !is_among(peer, keys),
+            Self::Only(keys) => is_among(peer, keys),
         }
     }
+}
+
+fn is_among(peer: &PeerId, keys: &BTreeSet<Hotkey>) -> bool {
+    identity::hotkey_of(peer).is_some_and(|key| keys.contains(&key))
 }
 
 /// The faults of one node's network. The default has none.

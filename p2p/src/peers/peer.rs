@@ -41,10 +41,9 @@ impl TransportKind {
     pub(crate) const ALL: [Self; 3] = [Self::Tcp, Self::Quic, Self::Relay];
 
     pub(crate) fn of(endpoint: &ConnectedPoint) -> Self {
-        let quic = |part: Protocol<'_>| part == Protocol::QuicV1;
         if endpoint.is_relayed() {
             Self::Relay
-        } else if endpoint.get_remote_address().iter().any(quic) {
+        } else if endpoint.get_remote_address().iter().any(|part| part == Protocol::QuicV1) {
             Self::Quic
         } else {
             Self::Tcp
