@@ -240,7 +240,6 @@ impl<M: Medium> Embedded<M> {
         clock: impl Fn() -> u64 + Send + Sync + 'static,
     ) -> io::Result<Self> {
         let hotkey = sign::hotkey_of(&key);
-        let damaged = |text: &'static str| io::Error::new(io::ErrorKind::InvalidData, text);
 
         let length = u64::try_from(ENTRY_BYTES).unwrap_or(u64::MAX);
         let size = medium.size()?;
@@ -306,8 +305,9 @@ impl<M: Medium> Embedded<M> {
     }
 
     fn append(&self, prepared: &Prepared) -> Result<(), AnchorError> {
-        let refused = || AnchorError::Refused(Reason::new("not an entry of this log"));
-        let entry = Entry::from_bytes(&prepared.bytes).ok_or_else(refused)?;
+        let Some(entry) = Entry::from_bytes(&prepared.bytes) else {
+            return Err(AnchorError::Refused(Reason::new("not an entry of this log")));
+        };
         let mut log = self.log();
         if log.last.as_ref() == Some(&entry) {
             return Ok(());
@@ -334,6 +334,56 @@ impl<M: Medium> Embedded<M> {
         Ok(())
     }
 
+    fn find_entries(
+        &self,
+        subnet: SubnetId,
+        epochs: &RangeInclusive<Epoch>,
+    ) -> io::Result<Vec<Found>> {
+        let log = self.log();
+        let mut found = Vec::new();
+        let mut number = log.lower_bound(*epochs.start())?;
+        while number < log.entries && found.len() < limits::FOUND {
+            let Some(entry) = log.read(number)? else { break };
+            if entry.payload.first() > *epochs.end() || subnet != self.subnet {
+                break;
+            }
+            found.push(Found {
+                payload: entry.payload,
+                publisher: self.publisher.clone(),
+                point: point(&entry),
+                finality: Finality::Final,
+            });
+            number = number.saturating_add(1);
+        }
+        found.reverse();
+        Ok(found)
+    }
+
+    fn verify_entry(
+        &self,
+        payload: &AnchorPayload,
+        at: &ChainPoint,
+    ) -> Result<Verified, AnchorError> {
+        let log = self.log();
+        let entry = log.read(at.height).map_err(io_error)?;
+        let entry = entry.ok_or_else(|| mismatch("there is no such entry"))?;
+        if point(&entry) != *at {
+            return Err(mismatch("the log has a different entry at this position"));
+        }
+        if entry.payload != *payload {
+            return Err(mismatch("the entry contains a different anchor"));
+        }
+        Ok(Verified {
+            publisher: self.publisher.clone(),
+            finality: Finality::Final,
+            time: Some(entry.time / 1_000),
+            checked: vec!["the entry is at the stated position and is signed by the witness"],
+            not_checked: vec![
+                "that the witness showed others the same log: compare an entry that you kept",
+            ],
+        })
+    }
+
     fn status_of(
         &self,
         payload: &AnchorPayload,
@@ -342,8 +392,9 @@ impl<M: Medium> Embedded<M> {
         let log = self.log();
         let number = log.lower_bound(payload.last()).map_err(io_error)?;
         if number < log.entries {
-            let damaged = || AnchorError::Mismatch(Reason::new("the log is damaged"));
-            let entry = log.read(number).map_err(io_error)?.ok_or_else(damaged)?;
+            let Some(entry) = log.read(number).map_err(io_error)? else {
+                return Err(mismatch("the log is damaged"));
+            };
             if entry.payload == *payload {
                 return Ok(Status::Final(point(&entry)));
             }
@@ -354,6 +405,10 @@ impl<M: Medium> Embedded<M> {
         let dead = attempts.iter().all(|attempt| attempt.nonce < log.entries);
         Ok(if dead && !attempts.is_empty() { Status::Dead } else { Status::Absent })
     }
+}
+
+fn damaged(text: &'static str) -> io::Error {
+    io::Error::new(io::ErrorKind::InvalidData, text)
 }
 
 /// Reads a log while a node writes it.
@@ -383,8 +438,7 @@ impl<M: Medium> Reader<M> {
         let mut entries = Vec::new();
         let mut number = from.max(log.first);
         while number < log.entries && entries.len() < max.min(limits::ENTRIES) {
-            let damaged = || io::Error::new(io::ErrorKind::InvalidData, "an entry is damaged");
-            entries.push(log.read(number)?.ok_or_else(damaged)?);
+            entries.push(log.read(number)?.ok_or_else(|| damaged("an entry is damaged"))?);
             number = number.saturating_add(1);
         }
         Ok(entries)
@@ -399,6 +453,10 @@ impl<M: Medium> Reader<M> {
 
 fn io_error(error: io::Error) -> AnchorError {
     AnchorError::Unreachable(Reason::new(format!("cannot access the anchor log: {error}")))
+}
+
+fn mismatch(text: &str) -> AnchorError {
+    AnchorError::Mismatch(Reason::new(text))
 }
 
 fn point(entry: &Entry) -> ChainPoint {
@@ -438,27 +496,7 @@ impl<M: Medium> Anchor for Embedded<M> {
     }
 
     fn find(&self, subnet: SubnetId, epochs: RangeInclusive<Epoch>) -> Answer<'_, Vec<Found>> {
-        let found = || {
-            let log = self.log();
-            let mut found = Vec::new();
-            let mut number = log.lower_bound(*epochs.start())?;
-            while number < log.entries && found.len() < limits::FOUND {
-                let Some(entry) = log.read(number)? else { break };
-                if entry.payload.first() > *epochs.end() || subnet != self.subnet {
-                    break;
-                }
-                found.push(Found {
-                    payload: entry.payload,
-                    publisher: self.publisher.clone(),
-                    point: point(&entry),
-                    finality: Finality::Final,
-                });
-                number = number.saturating_add(1);
-            }
-            found.reverse();
-            Ok(found)
-        };
-        let found = found().map_err(io_error);
+        let found = self.find_entries(subnet, &epochs).map_err(io_error);
         Box::pin(std::future::ready(found))
     }
 
@@ -467,28 +505,7 @@ impl<M: Medium> Anchor for Embedded<M> {
         payload: &'a AnchorPayload,
         at: &'a ChainPoint,
     ) -> Answer<'a, Verified> {
-        let mismatch = |text: &str| AnchorError::Mismatch(Reason::new(text));
-        let verify = || {
-            let log = self.log();
-            let entry = log.read(at.height).map_err(io_error)?;
-            let entry = entry.ok_or_else(|| mismatch("there is no such entry"))?;
-            if point(&entry) != *at {
-                return Err(mismatch("the log has a different entry at this position"));
-            }
-            if entry.payload != *payload {
-                return Err(mismatch("the entry contains a different anchor"));
-            }
-            Ok(Verified {
-                publisher: self.publisher.clone(),
-                finality: Finality::Final,
-                time: Some(entry.time / 1_000),
-                checked: vec!["the entry is at the stated position and is signed by the witness"],
-                not_checked: vec![
-                    "that the witness showed others the same log: compare an entry that you kept",
-                ],
-            })
-        };
-        Box::pin(std::future::ready(verify()))
+        Box::pin(std::future::ready(self.verify_entry(payload, at)))
     }
 
     fn survey(&self) -> Answer<'_, Survey> {

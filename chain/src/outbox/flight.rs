@@ -104,11 +104,10 @@ impl Flight {
     pub(super) fn records(&self) -> Vec<Record> {
         let payload = self.payload;
         let by = self.by.clone();
-        let prepared = |prepared: &Prepared| Record::Prepared {
-            payload: self.payload,
-            prepared: prepared.clone(),
-        };
-        let mut records: Vec<Record> = self.attempts.iter().map(prepared).collect();
+        let mut records = Vec::new();
+        for prepared in &self.attempts {
+            records.push(Record::Prepared { payload, prepared: prepared.clone() });
+        }
         match self.standing {
             TxStatus::Included(point) => records.push(Record::Included { payload, point, by }),
             TxStatus::Final(point) => records.push(Record::Settled { payload, point, by }),

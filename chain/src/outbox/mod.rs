@@ -333,27 +333,25 @@ impl<M: Medium> Outbox<M> {
     /// Returns the most overdue request for this node's anchors, or else the time when one is
     /// due.
     fn next_for_flights(&self, now: u64) -> (Option<Request>, Option<u64>) {
-        let (oldest, newest) = self.polled_ends();
-        let is_polled = |flight: &&Flight| {
-            let end = [oldest, newest].contains(&Some(flight.last()));
-            !flight.is_final() && (!flight.is_included() || flight.needs_recheck || end)
+        let unsent = if self.parked.is_some() {
+            None
+        } else {
+            self.flights.iter().find(|flight| needs_sending(flight))
         };
-        let needs_sending = |flight: &&Flight| {
-            flight.by.is_none() && (flight.replace || flight.standing == TxStatus::Absent)
-        };
-
-        let unsent =
-            if self.parked.is_some() { None } else { self.flights.iter().find(needs_sending) };
         if let Some(flight) = unsent
             && now >= self.not_before
         {
             return (Some(self.send_request(flight)), None);
         }
 
+        let (oldest, newest) = self.polled_ends();
+        let polled = self.own_flights().filter(|flight| {
+            let end = [oldest, newest].contains(&Some(flight.last()));
+            !flight.is_final() && (!flight.is_included() || flight.needs_recheck || end)
+        });
         // After a restart all are due. Check the anchor that is not included first, because it
         // blocks the next one.
-        let urgency = |flight: &&Flight| (flight.check_at, flight.is_included());
-        let due = self.own_flights().filter(is_polled).min_by_key(urgency);
+        let due = polled.min_by_key(|flight| (flight.check_at, flight.is_included()));
         match due {
             Some(flight) if flight.check_at <= now => {
                 let attempts = flight.attempts.clone();
@@ -486,6 +484,10 @@ impl<M: Medium> Outbox<M> {
     pub const fn needs_funds(&self) -> bool {
         self.needs_funds
     }
+}
+
+fn needs_sending(flight: &Flight) -> bool {
+    flight.by.is_none() && (flight.replace || flight.standing == TxStatus::Absent)
 }
 
 #[cfg(test)]

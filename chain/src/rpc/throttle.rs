@@ -79,7 +79,6 @@ impl State {
     /// Records a refusal and returns the delay before the retry. `before` counts the request's
     /// earlier refusals.
     fn refuse(&mut self, before: u32, retry_after: Option<Duration>) -> Duration {
-        let widen = |time: Duration| time.saturating_add(time / 4).clamp(SPACING, SPACING_MAX);
         self.accepted = 0;
         if before == 0 {
             self.spacing = widen(self.spacing);
@@ -89,6 +88,11 @@ impl State {
         let jitter = Duration::from_millis(if before == 0 { 0 } else { fastrand::u64(..500) });
         pause.max(retry_after.unwrap_or_default().min(PAUSE_MAX)).saturating_add(jitter)
     }
+}
+
+/// Lengthens `time` by a quarter, within the bounds of the spacing.
+fn widen(time: Duration) -> Duration {
+    time.saturating_add(time / 4).clamp(SPACING, SPACING_MAX)
 }
 
 impl Throttle {

@@ -10,23 +10,26 @@ use crate::outbox::record::{Reader, Writer};
 const VERSION: u8 = 1;
 
 pub(super) fn to_bytes(contents: &Contents) -> Vec<u8> {
-    let count = |items: usize| u16::try_from(items).unwrap_or(u16::MAX).to_be_bytes();
     let mut out = Writer(Vec::new());
     out.byte(VERSION).fixed(contents.subnet.as_bytes()).fixed(&contents.log_blocks.to_be_bytes());
     out.byte(u8::from(contents.heads_seen.is_some()));
     for block_ref in contents.heads_seen.into_iter().flat_map(<[BlockRef; 2]>::from) {
         out.fixed(&block_ref.height.to_be_bytes()).fixed(&block_ref.hash);
     }
-    out.fixed(&count(contents.searched.len()));
+    out.fixed(&count_bytes(contents.searched.len()));
     for (first, last) in &contents.searched {
         out.fixed(&first.to_be_bytes()).fixed(&last.to_be_bytes());
     }
-    out.fixed(&count(contents.entries.len()));
+    out.fixed(&count_bytes(contents.entries.len()));
     for entry in &contents.entries {
         out.anchor(&entry.payload, &entry.point, Some(&entry.publisher));
         out.byte(u8::from(entry.succeeded)).fixed(&entry.fee.to_be_bytes());
     }
     [merkle::leaf(&out.0).as_bytes().as_slice(), &out.0].concat()
+}
+
+fn count_bytes(items: usize) -> [u8; 2] {
+    u16::try_from(items).unwrap_or(u16::MAX).to_be_bytes()
 }
 
 /// Decodes an index file. Returns `None` if it is damaged or has another version.

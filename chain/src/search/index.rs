@@ -76,8 +76,9 @@ impl Index {
         let Some(medium) = &mut self.medium else { return };
         let entries = u32::try_from(self.contents.entries.len()).unwrap_or(u32::MAX);
         let pause = SAVE_PAUSE.saturating_mul(entries);
-        let fresh = |(at, saved): &(Instant, _)| at.elapsed() < pause || *saved == self.contents;
-        if self.saved.as_ref().is_some_and(fresh) {
+        if let Some((at, saved)) = &self.saved
+            && (at.elapsed() < pause || *saved == self.contents)
+        {
             return;
         }
         let written = medium.replace(&file::to_bytes(&self.contents));

@@ -98,11 +98,12 @@ impl<'a> Reader<'a> {
     ) -> Result<bool, AnchorError> {
         while !done(index) {
             let gaps = index.gaps(blocks);
-            let height = match ascending {
+            let height = if ascending {
                 // Ascend in groups of four and read each group in descending order, which saves
                 // hash lookups.
-                true => gaps.first().map(|gap| (gap.start() | 3).min(*gap.end())),
-                false => gaps.last().map(|gap| *gap.end()),
+                gaps.first().map(|gap| (gap.start() | 3).min(*gap.end()))
+            } else {
+                gaps.last().map(|gap| *gap.end())
             };
             let Some(height) = height else { break };
             let Some(found) = self.read(height).await? else { return Ok(false) };

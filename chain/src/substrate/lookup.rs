@@ -127,10 +127,12 @@ impl Substrate {
         };
         let alive = |attempt: &&Prepared| is_alive(attempt, finalized.height, settled);
         let alive: Vec<&Prepared> = attempts.iter().filter(alive).collect();
-        Ok(match alive.is_empty() {
-            true => Status::Dead,
-            false if chain.pool_contains(&alive).await => Status::Pending,
-            false => Status::Absent,
+        Ok(if alive.is_empty() {
+            Status::Dead
+        } else if chain.pool_contains(&alive).await {
+            Status::Pending
+        } else {
+            Status::Absent
         })
     }
 
