@@ -144,11 +144,13 @@ impl RunningEpoch {
         let outputs = &mut self.handler.outputs;
         outputs.push(Output::CancelAll);
         // Peers may still need this node's votes from the previous round, but not older ones.
-        let recent = |output: &&Output| match output {
-            Output::Send(message) => message.round().is_some_and(|at| at.next() >= round),
-            _ => false,
-        };
-        outputs.extend(before.iter().filter(recent).cloned());
+        for output in before {
+            if let Output::Send(message) = output
+                && message.round().is_some_and(|at| at.next() >= round)
+            {
+                outputs.push(output.clone());
+            }
+        }
         outputs.extend(since.iter().cloned());
         if self.handler.decision.is_some() {
             return Ok(());
@@ -456,16 +458,15 @@ impl RunningEpoch {
 
     pub(super) fn watermark(&self) -> Watermark {
         let state = self.state.driver.round_state();
-        let locked = state.locked.as_ref().map(|lock| (lock.round, &lock.value));
-        let valid = state.valid.as_ref().map(|polka| (polka.round, &polka.value));
-        let named =
-            |(round, cut): (bft::Round, &SharedCut)| (convert::round_from_bft(round), cut.cut_id());
+
+        let locked = state.locked.as_ref();
+        let valid = state.valid.as_ref();
         Watermark {
             epoch: self.handler.epoch,
             round: self.round(),
             step: self.step_name(),
-            locked: locked.map(named),
-            valid: valid.map(named),
+            locked: locked.map(|lock| (convert::round_from_bft(lock.round), lock.value.cut_id())),
+            valid: valid.map(|polka| (convert::round_from_bft(polka.round), polka.value.cut_id())),
         }
     }
 }

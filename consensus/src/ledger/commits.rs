@@ -47,8 +47,9 @@ impl State {
 
     /// The open commits of a uid, by mechanism and epoch.
     pub fn commits_of(&self, uid: Uid) -> impl Iterator<Item = (&CommitKey, &Commit)> {
-        let at = |mechid, epoch| CommitKey { uid, mechid, epoch };
-        self.commits.range(at(0, Epoch::GENESIS)..=at(u16::MAX, Epoch::new(u64::MAX)))
+        let first = CommitKey { uid, mechid: 0, epoch: Epoch::GENESIS };
+        let last = CommitKey { uid, mechid: u16::MAX, epoch: Epoch::new(u64::MAX) };
+        self.commits.range(first..=last)
     }
 
     /// The epoch of a uid's newest weight vector or open commit, or of its registration if it has

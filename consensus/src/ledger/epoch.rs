@@ -137,9 +137,8 @@ pub(super) fn close(
     };
     pay(state, &header, payments);
 
-    let earned = |values: &[i64]| values.iter().any(|value| *value != 0);
-    let merit = earned(&output.raw_incentive) || earned(&output.raw_dividends);
-    let basis = if merit { Basis::Dividends } else { Basis::Stake };
+    let has_merit = output.raw_incentive.iter().chain(&output.raw_dividends).any(|raw| *raw != 0);
+    let basis = if has_merit { Basis::Dividends } else { Basis::Stake };
     let payout = Payout { basis, shared: Rao::new(shared), shares };
     Ok(ClosedEpoch { result: EpochResult { header, rows }, payout })
 }
@@ -159,15 +158,10 @@ pub(super) fn run_yuma(
 ) -> Result<EpochOutput, YumaError> {
     let rules = state.hyperparameters();
     let block = state.next_epoch().get();
-    let slots = state.slots.iter();
-    // A vacant uid counts as registered in the current block, so Yuma masks all weights for it.
-    let field = |read: fn(&Participant) -> u64, vacant: u64| -> Vec<u64> {
-        slots.clone().map(|slot| slot.as_ref().map_or(vacant, read)).collect()
-    };
     let permits = state.permits();
     let commits = rules.commit_reveal_weights_enabled.then(|| oldest_commits(state));
 
-    let mut stake = field(Participant::stake_weight, 0);
+    let mut stake = per_uid(state, Participant::stake_weight, 0);
     // Yuma sees no stake on an unseated validator, so that it does not return the permit.
     for (uid, stake) in (0..=u16::MAX).map(Uid::new).zip(&mut stake) {
         if state.is_unseated(uid) || track.is_some_and(|track| track.is_skipped_by(uid)) {
@@ -175,7 +169,9 @@ pub(super) fn run_yuma(
         }
     }
 
-    let mut last_update = field(|participant| participant.last_update.get(), block);
+    // A vacant uid counts as registered in the current block, so Yuma masks all weights for it.
+    let registered_at = per_uid(state, |participant| participant.registered_at.get(), block);
+    let mut last_update = per_uid(state, |participant| participant.last_update.get(), block);
     for uid in abstainers(state) {
         if let Some(epoch) = last_update.get_mut(uid.index()) {
             *epoch = 0;
@@ -194,7 +190,7 @@ pub(super) fn run_yuma(
         current_block: block,
         last_mechanism_step_block: state.chain.last_mechanism_step.get(),
         last_update: &last_update,
-        block_at_registration: &field(|participant| participant.registered_at.get(), block),
+        block_at_registration: &registered_at,
         stake: &stake,
         stake_frac: None,
         owner_uid: state.owner_uid().filter(|uid| !state.is_unseated(*uid)).map(Uid::get),
@@ -223,6 +219,11 @@ pub(super) fn run_yuma(
     yuma::run_with_burn_uid(&input, mode, stored, rules.extensions.burn_uid().map(Uid::get))
 }
 
+/// Returns one value per uid: `read` of its participant, or `vacant` if it has none.
+fn per_uid(state: &State, read: fn(&Participant) -> u64, vacant: u64) -> Vec<u64> {
+    state.slots.iter().map(|slot| slot.as_ref().map_or(vacant, read)).collect()
+}
+
 /// The epoch of each uid's oldest open commit; `u64::MAX` without one.
 fn oldest_commits(state: &State) -> Vec<u64> {
     let mut epochs = vec![u64::MAX; state.slots.len()];
@@ -235,18 +236,18 @@ fn oldest_commits(state: &State) -> Vec<u64> {
 }
 
 fn claims(state: &State, output: &EpochOutput, forfeits: &BTreeSet<Uid>) -> Vec<Share> {
-    // Yuma's shares are never negative.
-    let share = |values: &[i64], uid: Uid| {
-        values.get(uid.index()).and_then(|raw| u64::try_from(*raw).ok()).unwrap_or(0)
-    };
-
     let claims = state.participants().map(|(uid, _)| {
         let forfeited = forfeits.contains(&uid);
-        let mining = share(&output.raw_incentive, uid);
-        let validating = if forfeited { 0 } else { share(&output.raw_validator_share, uid) };
+        let mining = raw_share(&output.raw_incentive, uid);
+        let validating = if forfeited { 0 } else { raw_share(&output.raw_validator_share, uid) };
         Share { uid, mining, validating, forfeited }
     });
     claims.collect()
+}
+
+fn raw_share(values: &[i64], uid: Uid) -> u64 {
+    // Yuma's shares are never negative.
+    values.get(uid.index()).and_then(|raw| u64::try_from(*raw).ok()).unwrap_or(0)
 }
 
 /// Stores the permits assigned by Yuma or by the external registry. If that would leave no
@@ -335,13 +336,6 @@ impl Payment {
 /// Credits or restakes the payments, credits the subnet owner's part, and updates the emitted and
 /// burned totals. The supply stays below 2^62, so no balance can overflow.
 fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
-    let credit = |state: &mut State, coldkey, amount: Rao| {
-        // Even a credit of zero would open an account.
-        if !amount.is_zero() {
-            state.credit(coldkey, amount);
-        }
-    };
-
     for payment in &payments {
         if let Some(participant) = state.participant(payment.uid)
             && state.restakes(payment.uid)
@@ -368,4 +362,11 @@ fn pay(state: &mut State, header: &ResultHeader, payments: Vec<Payment>) {
     state.chain.emitted = Rao::new(emitted);
     let burned = state.chain.burned.get().saturating_add(header.extensions.burned_pay.get());
     state.chain.burned = Rao::new(burned);
+}
+
+fn credit(state: &mut State, coldkey: Coldkey, amount: Rao) {
+    // Even a credit of zero would open an account.
+    if !amount.is_zero() {
+        state.credit(coldkey, amount);
+    }
 }

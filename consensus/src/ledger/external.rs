@@ -61,15 +61,16 @@ impl State {
     /// win.
     pub(super) fn external_permits(&self) -> Option<Vec<bool>> {
         let external = self.external.as_ref()?;
-        let qualifies = |(uid, participant): &(Uid, &Participant)| {
-            external.permits.contains(uid)
+        let mut ranked = Vec::new();
+        for (uid, participant) in self.participants() {
+            if external.permits.contains(&uid)
                 && participant.stake_weight() > 0
                 && !self.was_slashed(&participant.hotkey)
-                && !self.is_unseated(*uid)
-        };
-        let permitted = self.participants().filter(qualifies);
-        let mut ranked: Vec<(Reverse<u64>, Uid)> =
-            permitted.map(|(uid, member)| (Reverse(member.stake.get()), uid)).collect();
+                && !self.is_unseated(uid)
+            {
+                ranked.push((Reverse(participant.stake.get()), uid));
+            }
+        }
         ranked.sort_unstable();
 
         let mut permits = vec![false; self.slots.len()];
@@ -86,21 +87,18 @@ impl State {
     /// With links enabled, the first snapshot must keep members with over 2/3 of the current stake.
     /// Otherwise the first validator to link its hotkey would become the entire committee.
     pub(super) fn keeps_committee(&self, registry: &ExternalRegistry) -> bool {
-        let member = |member: &ExternalMember| {
+        let mut remaining = BTreeSet::new();
+        for member in self.acting_members(registry) {
             let known = self.uid_of(&member.hotkey).and_then(|uid| self.participant(uid));
-            member.permit
+            if member.permit
                 && !member.stake.is_zero()
                 && known.is_some_and(|participant| participant.role == Role::Validator)
                 && !self.was_slashed(&member.hotkey)
                 && self.is_present_as(&member.hotkey, member.uid)
-        };
-
-        let remaining: BTreeSet<Hotkey> = self
-            .acting_members(registry)
-            .into_iter()
-            .filter(member)
-            .map(|member| member.hotkey)
-            .collect();
+            {
+                remaining.insert(member.hotkey);
+            }
+        }
         if self.external.is_some() || !self.hyperparameters().extensions.links {
             return !remaining.is_empty();
         }
@@ -242,14 +240,13 @@ impl<'a> Observed<'a> {
         let stakes: BTreeMap<Hotkey, u64> =
             committee.into_iter().map(|member| (member.hotkey, member.stake.get())).collect();
 
-        let candidate = |(point, members): (&ExternalPoint, &BTreeSet<Hotkey>)| {
+        let candidates = self.observers.iter().filter_map(|(point, members)| {
             let stake = stake_of(members.iter().filter_map(|hotkey| stakes.get(hotkey).copied()));
             let registry = *self.snapshots.get(&point.digest)?;
             let is_agreed = stake.saturating_mul(3) > total && registry.point() == *point;
             let rank = (point.height, stake, Reverse(point.digest));
             (is_agreed && state.keeps_committee(registry)).then_some((rank, registry))
-        };
-        let candidates = self.observers.iter().filter_map(candidate);
+        });
         candidates.max_by_key(|(rank, _)| *rank).map(|(_, registry)| registry)
     }
 }

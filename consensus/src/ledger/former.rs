@@ -37,9 +37,8 @@ impl State {
     /// Whether `hotkey` or its successor was slashed.
     #[must_use]
     pub fn was_slashed(&self, hotkey: &Hotkey) -> bool {
-        let slashed =
-            |name| self.former.get(&name).is_some_and(|former| former.successor.is_none());
-        self.successors(hotkey).any(slashed)
+        let mut records = self.successors(hotkey).filter_map(|name| self.former.get(&name));
+        records.any(|former| former.successor.is_none())
     }
 
     /// The epoch at whose end a former hotkey's record is removed. By then its last signatures are

@@ -23,39 +23,49 @@ impl HotkeyChanges {
     #[must_use]
     pub fn between(before: &State, after: &State, items: &[Item]) -> Self {
         let snapshot = adopted(before, after, items);
-        let successor = |uid: Uid, old: &Participant| {
-            let new = after.participant(uid);
-            if !after.follows() {
-                return new
-                    .filter(|new| new.registered_at == old.registered_at)
-                    .map(|new| new.hotkey);
-            }
-
-            if after.uid_of(&old.hotkey).is_some() {
-                return Some(old.hotkey);
-            }
-            let new = new.filter(|new| new.coldkey == old.coldkey)?;
-            // Genesis uids are unrelated to the chain's, so the first snapshot has no swaps.
-            let since = before.external()?.point.height;
-            let is_swap = before.uid_of(&new.hotkey).is_none()
-                && !snapshot.is_some_and(|snapshot| registered_since(snapshot, uid, since));
-            is_swap.then_some(new.hotkey)
-        };
-
-        let all = before.participants().map(|(uid, old)| (old.hotkey, successor(uid, old)));
+        let all = before
+            .participants()
+            .map(|(uid, old)| (old.hotkey, next_hotkey(before, after, snapshot, uid, old)));
         Self { successors: all.filter(|(old, new)| Some(*old) != *new).collect() }
     }
 
     /// Moves each entry to its participant's new hotkey, and removes those of participants that left.
     /// Returns whether `entries` changed.
     pub fn apply<V>(&self, entries: &mut BTreeMap<Hotkey, V>) -> bool {
-        let removed = |(old, new): (&Hotkey, &Option<Hotkey>)| Some((*new, entries.remove(old)?));
-        let removed: Vec<(Option<Hotkey>, V)> =
-            self.successors.iter().filter_map(removed).collect();
+        let removed: Vec<(Option<Hotkey>, V)> = self
+            .successors
+            .iter()
+            .filter_map(|(old, new)| Some((*new, entries.remove(old)?)))
+            .collect();
         let changed = !removed.is_empty();
         entries.extend(removed.into_iter().filter_map(|(new, value)| Some((new?, value))));
         changed
     }
+}
+
+/// Returns the hotkey that `old`, the holder of `uid` in `before`, has in `after`, or `None` if it
+/// has left.
+fn next_hotkey(
+    before: &State,
+    after: &State,
+    snapshot: Option<&ExternalRegistry>,
+    uid: Uid,
+    old: &Participant,
+) -> Option<Hotkey> {
+    let new = after.participant(uid);
+    if !after.follows() {
+        return new.filter(|new| new.registered_at == old.registered_at).map(|new| new.hotkey);
+    }
+
+    if after.uid_of(&old.hotkey).is_some() {
+        return Some(old.hotkey);
+    }
+    let new = new.filter(|new| new.coldkey == old.coldkey)?;
+    // Genesis uids are unrelated to the chain's, so the first snapshot has no swaps.
+    let since = before.external()?.point.height;
+    let is_swap = before.uid_of(&new.hotkey).is_none()
+        && !snapshot.is_some_and(|snapshot| registered_since(snapshot, uid, since));
+    is_swap.then_some(new.hotkey)
 }
 
 /// The snapshot that `after` has adopted since `before`, if one of `items` provides it.

@@ -35,8 +35,10 @@ impl State {
     /// The linked wallet hotkey of each uid that has a link.
     #[must_use]
     pub fn linked_hotkeys(&self) -> BTreeMap<Uid, Hotkey> {
-        let linked = |(hotkey, link): (&Hotkey, &Link)| Some((self.uid_of(&link.key?)?, *hotkey));
-        self.links.iter().filter_map(linked).collect()
+        self.links
+            .iter()
+            .filter_map(|(hotkey, link)| Some((self.uid_of(&link.key?)?, *hotkey)))
+            .collect()
     }
 
     /// The key that represents `hotkey` in the ledger: its linked key, or else the hotkey itself.
@@ -205,10 +207,10 @@ impl State {
 
     /// Removes links that have ended and may change again in the epoch after the one being closed.
     pub(super) fn remove_ended_links(&mut self) {
-        let links = std::mem::take(&mut self.links);
+        let mut links = std::mem::take(&mut self.links);
         let next = self.next_epoch().next();
-        let stays = |link: &Link| link.key.is_some() || next < self.link_unlocks(link);
-        self.links = links.into_iter().filter(|(_, link)| stays(link)).collect();
+        links.retain(|_, link| link.key.is_some() || next < self.link_unlocks(link));
+        self.links = links;
     }
 
     /// The members of a snapshot, with each linked hotkey replaced by its node key.
@@ -217,10 +219,9 @@ impl State {
     /// acted, for another member is omitted, so that it cannot displace that member.
     pub(super) fn acting_members(&self, registry: &ExternalRegistry) -> Vec<ExternalMember> {
         let members = registry.members();
-        let key_of = |member: &ExternalMember| self.links.get(&member.hotkey)?.key;
+        let linked = members.iter().filter_map(|member| self.links.get(&member.hotkey)?.key);
         let replaced = self.former.iter().filter(|(_, former)| former.successor.is_some());
-        let taken: BTreeSet<Hotkey> =
-            members.iter().filter_map(key_of).chain(replaced.map(|(key, _)| *key)).collect();
+        let taken: BTreeSet<Hotkey> = linked.chain(replaced.map(|(key, _)| *key)).collect();
         let free = members.iter().filter(|member| !taken.contains(&member.hotkey));
         free.map(|member| ExternalMember { hotkey: self.acting_key(&member.hotkey), ..*member })
             .collect()

@@ -164,17 +164,16 @@ impl ResultRow {
     #[must_use]
     pub fn from_bytes(bytes: &[u8]) -> Option<Self> {
         let proto = proto::ResultRow::decode(bytes).ok()?;
-        let narrow = |value: u32| u16::try_from(value).ok();
         let row = Self {
-            uid: Uid::new(narrow(proto.uid)?),
+            uid: Uid::new(proto.uid.try_into().ok()?),
             hotkey: Hotkey::from_slice(&proto.hotkey)?,
             coldkey: Coldkey::from_slice(&proto.coldkey)?,
             paid: Rao::new(proto.paid),
-            consensus: narrow(proto.consensus)?,
-            incentive: narrow(proto.incentive)?,
-            dividends: narrow(proto.dividends)?,
-            validator_trust: narrow(proto.validator_trust)?,
-            stake_weight: narrow(proto.stake_weight)?,
+            consensus: proto.consensus.try_into().ok()?,
+            incentive: proto.incentive.try_into().ok()?,
+            dividends: proto.dividends.try_into().ok()?,
+            validator_trust: proto.validator_trust.try_into().ok()?,
+            stake_weight: proto.stake_weight.try_into().ok()?,
             validator_permit: proto.validator_permit,
             active: proto.active,
             server_emission: proto.server_emission,

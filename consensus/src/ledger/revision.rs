@@ -129,14 +129,15 @@ impl State {
 
     /// The pending revisions that keep a coldkey from proposing another; empty if it may.
     pub(super) fn blocking_revisions(&self, by: &Coldkey) -> Vec<&Revision> {
-        let own = || self.revisions.values().filter(|revision| revision.proposer == *by);
+        let own: Vec<&Revision> =
+            self.revisions.values().filter(|revision| revision.proposer == *by).collect();
         let is_owner = self.manifest.owner == Some(*by);
         // Under version 2, an approved revision does not block its proposer for the whole notice.
-        let blocks =
-            |revision: &&Revision| revision.approved_at.is_none() || self.rules() < Rules::V2;
-        match own().find(blocks) {
-            Some(open) if !is_owner => vec![open],
-            _ if own().count() >= OWNER_REVISIONS_MAX => own().collect(),
+        let blocking =
+            own.iter().find(|revision| revision.approved_at.is_none() || self.rules() < Rules::V2);
+        match blocking {
+            Some(open) if !is_owner => vec![*open],
+            _ if own.len() >= OWNER_REVISIONS_MAX => own,
             _ => Vec::new(),
         }
     }

@@ -28,11 +28,11 @@ impl State {
 
         let rules = self.hyperparameters();
         let uids = (0..rules.max_allowed_uids).map(Uid::new);
-        let is_vacant = |uid: &Uid| {
+        let vacant = uids.filter(|uid| {
             self.participant(*uid).is_none() && Some(*uid) != rules.extensions.burn_uid()
-        };
+        });
         let candidates = self.pruning_candidates();
-        let free = uids.filter(is_vacant).count().saturating_add(candidates.idle());
+        let free = vacant.count().saturating_add(candidates.idle());
 
         let reserve = usize::from((rules.max_allowed_uids / RESERVE_DIVISOR).max(1));
         let of_free = part(reserve.saturating_sub(free), reserve);
@@ -59,18 +59,20 @@ impl State {
             return (self.chain.difficulty, self.chain.burn_price);
         }
 
-        let scale = |top: u128| {
-            let scaled = top.saturating_mul(scarcity.saturating_pow(2)) / (FULL * FULL);
-            u64::try_from(scaled).unwrap_or(u64::MAX)
-        };
         let rules = self.hyperparameters();
-        let work = scale(u128::from(rules.min_difficulty).saturating_mul(WORK_FACTOR));
-        let burn = Rao::new(scale(self.supply() / BURN_DIVISOR));
+        let work = scale(u128::from(rules.min_difficulty).saturating_mul(WORK_FACTOR), scarcity);
+        let burn = Rao::new(scale(self.supply() / BURN_DIVISOR, scarcity));
         (
             self.chain.difficulty.max(work).min(rules.max_difficulty),
             self.chain.burn_price.max(burn).min(rules.max_burn),
         )
     }
+}
+
+/// Scales the price `top`, which applies at full scarcity, by the square of `scarcity`.
+fn scale(top: u128, scarcity: u128) -> u64 {
+    let scaled = top.saturating_mul(scarcity.saturating_pow(2)) / (FULL * FULL);
+    u64::try_from(scaled).unwrap_or(u64::MAX)
 }
 
 /// `count / whole` as a part of [`FULL`], at most all of it.

@@ -11,7 +11,7 @@ use ganglion_types::{Coldkey, Epoch, Hotkey, Rao, Uid};
 
 use super::receipt::ExtensionRefusal;
 use super::stake::sum;
-use super::state::{Participant, State};
+use super::state::State;
 
 /// The maximum number of epochs after the one being closed for which a heartbeat may be valid. This
 /// limits how long it can be replayed.
@@ -65,8 +65,8 @@ impl State {
         if rules.absence_epochs == 0 || self.participant(uid)?.stake_weight() == 0 {
             return None;
         }
-        let next = |at: Epoch| Epoch::new(at.get().saturating_add(rules.heartbeat_interval()));
-        Some(self.last_present(uid).map_or(Epoch::GENESIS, next))
+        let Some(at) = self.last_present(uid) else { return Some(Epoch::GENESIS) };
+        Some(Epoch::new(at.get().saturating_add(rules.heartbeat_interval())))
     }
 
     /// The epoch at whose end a uid loses its permit unless a heartbeat is included by then; `None`
@@ -74,8 +74,11 @@ impl State {
     #[must_use]
     pub fn absent_from(&self, uid: Uid) -> Option<Epoch> {
         let period = u64::from(self.hyperparameters().extensions.committee.absence_epochs);
-        let end = |at: Epoch| Epoch::new(at.get().saturating_add(period));
-        (period > 0).then(|| self.last_present(uid).map_or(Epoch::GENESIS, end))
+        if period == 0 {
+            return None;
+        }
+        let Some(at) = self.last_present(uid) else { return Some(Epoch::GENESIS) };
+        Some(Epoch::new(at.get().saturating_add(period)))
     }
 
     fn is_overdue(&self, uid: Uid) -> bool {
@@ -154,8 +157,8 @@ impl State {
     /// Whether a uid is still held by a validator that had stake at genesis.
     #[must_use]
     pub fn is_founder(&self, uid: Uid) -> bool {
-        let is_of_genesis = |participant: &Participant| participant.registered_at == Epoch::GENESIS;
-        self.participant(uid).is_some_and(is_of_genesis) && self.manifest.has_founder(uid)
+        self.participant(uid).is_some_and(|participant| participant.registered_at == Epoch::GENESIS)
+            && self.manifest.has_founder(uid)
     }
 
     /// Whether a uid may receive stake under `committee.approval`. Founders and uids that already

@@ -203,12 +203,11 @@ impl Pool {
     /// Selects the weight vectors and commits, then the reveals. Neither limit can be exceeded:
     /// permits are bounded by the committee size, and each has one commit per epoch and mechanism.
     fn weights(&self) -> impl Iterator<Item = ItemId> {
-        let of_kind = |reveals: bool| {
-            let all = self.weights.iter();
-            all.filter(move |(key, _)| (key.kind == Kind::WeightReveal) == reveals)
-                .map(|(_, (_, id))| *id)
-        };
-        of_kind(false).take(limits::COMMITTEE).chain(of_kind(true).take(limits::LIST_REVEALS))
+        let rows = self.weights.iter().filter(|(key, _)| key.kind != Kind::WeightReveal);
+        let reveals = self.weights.iter().filter(|(key, _)| key.kind == Kind::WeightReveal);
+        rows.take(limits::COMMITTEE)
+            .chain(reveals.take(limits::LIST_REVEALS))
+            .map(|(_, (_, id))| *id)
     }
 
     fn evidence(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> Vec<ItemId> {

@@ -225,29 +225,29 @@ fn by_priority<'a>(items: impl IntoIterator<Item = &'a Item>) -> Vec<&'a Item> {
     let counts: BTreeSet<ItemId> =
         versions.values().filter_map(|ids| ids.first().map(|first| first.1)).collect();
 
-    let priority = |item: &Item| {
+    let mut ordered = BTreeMap::new();
+    for item in items {
         let id = item.id();
-        let (rank, epoch) = match item.body() {
-            Body::Evidence(evidence) if evidence.slashes() => (0, Epoch::GENESIS),
-            Body::WeightCommit(_) => (1, Epoch::GENESIS),
-            Body::RegistryOp(RegistryOp { operation, .. })
-                if matches!(
-                    operation.inner(),
-                    Operation::ReviseTaskParams { .. }
-                        | Operation::Extension(ExtensionOp::ReviseTracks { .. })
-                ) =>
-            {
-                (5, Epoch::GENESIS)
-            }
-            Body::RegistryOp(_) => (2, Epoch::GENESIS),
-            Body::WeightReveal(reveal) => (3, reveal.epoch),
-            Body::Weights(row) => (3, row.epoch),
-            _ => (4, Epoch::GENESIS),
-        };
-        (VersionKey::of(item).is_some() && !counts.contains(&id), rank, epoch, id)
-    };
-    let ordered: BTreeMap<_, _> = items.into_iter().map(|item| (priority(item), item)).collect();
+        let is_superseded = VersionKey::of(item).is_some() && !counts.contains(&id);
+        ordered.insert((is_superseded, rank(item), id), item);
+    }
     ordered.into_values().collect()
+}
+
+/// Orders items by kind, and weights also by epoch. The lowest rank has the highest priority.
+fn rank(item: &Item) -> (u8, Epoch) {
+    match item.body() {
+        Body::Evidence(evidence) if evidence.slashes() => (0, Epoch::GENESIS),
+        Body::WeightCommit(_) => (1, Epoch::GENESIS),
+        Body::RegistryOp(RegistryOp { operation, .. }) => match operation.inner() {
+            Operation::ReviseTaskParams { .. }
+            | Operation::Extension(ExtensionOp::ReviseTracks { .. }) => (5, Epoch::GENESIS),
+            _ => (2, Epoch::GENESIS),
+        },
+        Body::WeightReveal(reveal) => (3, reveal.epoch),
+        Body::Weights(row) => (3, row.epoch),
+        _ => (4, Epoch::GENESIS),
+    }
 }
 
 #[cfg(test)]

@@ -16,7 +16,7 @@ use ganglion_types::{Cut, Digest, ids, merkle, sign};
 
 use super::execute::Roots;
 use super::result::EpochResult;
-use super::rows::{Table, leaf};
+use super::rows::{Table, leaf, show_value};
 use super::state::State;
 
 /// The stage number of the epoch's result. State tables use their table numbers, which are all
@@ -95,13 +95,11 @@ pub fn show_key(number: u32, key: &[u8]) -> String {
 
 impl fmt::Display for StageDifference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let show = |value: &Option<Vec<u8>>| match value {
-            Some(bytes) => format!("0x{}", ids::hex(bytes)),
-            None => "no such row".into(),
-        };
         let name = stage_name(self.number);
         let key = show_key(self.number, &self.key);
-        write!(f, "{name}, {key}: {} here, {} there", show(&self.ours), show(&self.theirs))
+        let ours = show_value(self.ours.as_deref());
+        let theirs = show_value(self.theirs.as_deref());
+        write!(f, "{name}, {key}: {ours} here, {theirs} there")
     }
 }
 
@@ -129,29 +127,29 @@ impl Stage {
     pub fn first_difference(&self, theirs: &Self) -> Option<StageDifference> {
         let mut ours = self.rows.iter().peekable();
         let mut others = theirs.rows.iter().peekable();
-        let differ = |key: &[u8], ours: Option<&Vec<u8>>, theirs: Option<&Vec<u8>>| {
-            let ours = ours.cloned();
-            let theirs = theirs.cloned();
-            Some(StageDifference { number: self.number, key: key.to_vec(), ours, theirs })
-        };
-
-        loop {
-            match (ours.peek(), others.peek()) {
+        let (key, our, their) = loop {
+            match (ours.peek().copied(), others.peek().copied()) {
                 (None, None) => return None,
                 (Some((key, our)), Some((other, their))) if key == other => {
                     if our != their {
-                        return differ(key, Some(our), Some(their));
+                        break (key, Some(our), Some(their));
                     }
                     ours.next();
                     others.next();
                 }
-                (Some((key, our)), other) if other.is_none_or(|(other, _)| key < other) => {
-                    return differ(key, Some(our), None);
+                (Some((key, our)), Some((other, _))) if key < other => {
+                    break (key, Some(our), None);
                 }
-                (_, Some((key, their))) => return differ(key, None, Some(their)),
-                (Some((key, our)), None) => return differ(key, Some(our), None),
+                (_, Some((key, their))) => break (key, None, Some(their)),
+                (Some((key, our)), None) => break (key, Some(our), None),
             }
-        }
+        };
+        Some(StageDifference {
+            number: self.number,
+            key: key.clone(),
+            ours: our.cloned(),
+            theirs: their.cloned(),
+        })
     }
 }
 

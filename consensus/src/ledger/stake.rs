@@ -15,7 +15,6 @@ use ganglion_types::internal::{Rules, inject};
 use ganglion_types::sign::tagged_hash;
 use ganglion_types::{Coldkey, Digest, Epoch, Hotkey, Rao, Uid};
 
-use super::former::Former;
 use super::state::{Participant, State};
 
 /// Under `rules = 2`, the number of unbonding amounts from which release epochs are rounded up.
@@ -173,13 +172,18 @@ impl State {
             add(&mut staked, *hotkey, *amount);
         }
 
-        let inherited =
-            |(name, former): (&Hotkey, &Former)| Some((*name, *staked.get(&former.successor?)?));
-        let inherited: Vec<(Hotkey, Rao)> = self.former.iter().filter_map(inherited).collect();
-        for (name, amount) in inherited {
+        for (name, amount) in self.of_successors(&staked) {
             add(&mut staked, name, amount);
         }
         staked
+    }
+
+    /// Pairs each former hotkey with its successor's entry in `values`, if there is one.
+    fn of_successors<V: Copy>(&self, values: &BTreeMap<Hotkey, V>) -> Vec<(Hotkey, V)> {
+        self.former
+            .iter()
+            .filter_map(|(name, former)| Some((*name, *values.get(&former.successor?)?)))
+            .collect()
     }
 
     /// The priority of each participant's hotkey operations, given the amounts
@@ -188,14 +192,14 @@ impl State {
     pub fn priorities(&self, at_stake: &BTreeMap<Hotkey, Rao>) -> BTreeMap<Hotkey, Priority> {
         let committee = self.committee_stake().get();
         let dust = Rao::new(committee.checked_div(DUST_DIVISOR).unwrap_or(0));
-        let priority = |(_, participant): (Uid, &Participant)| {
+        let priorities = self.participants().map(|(_, participant)| {
             let staked =
                 at_stake.get(&participant.hotkey).copied().filter(|staked| *staked >= dust);
             let parts: [&[u8]; 2] = [self.head.as_bytes(), participant.hotkey.as_bytes()];
             let tie_breaker = tagged_hash("ganglion/hotkey-turn", &parts);
             (participant.hotkey, (staked.unwrap_or_default(), Reverse(tie_breaker)))
-        };
-        self.participants().map(priority).collect()
+        });
+        priorities.collect()
     }
 
     /// Whether agreement evidence from `epoch` would slash anything of `hotkey` or its successor:
@@ -223,10 +227,7 @@ impl State {
         let mut from: BTreeMap<Hotkey, Epoch> = liable.collect();
         from.extend(self.unbonding.keys().map(|(_, hotkey, _)| (*hotkey, Epoch::GENESIS)));
 
-        let inherited =
-            |(name, former): (&Hotkey, &Former)| Some((*name, *from.get(&former.successor?)?));
-        let inherited: Vec<(Hotkey, Epoch)> = self.former.iter().filter_map(inherited).collect();
-        for (name, epoch) in inherited {
+        for (name, epoch) in self.of_successors(&from) {
             let first = from.entry(name).or_insert(epoch);
             *first = epoch.min(*first);
         }

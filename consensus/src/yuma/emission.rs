@@ -22,13 +22,12 @@ pub(super) fn pay(
     stake: &[Q],
     rao: u64,
 ) -> Payment {
-    let nonzero = |values: &[Q]| values.iter().any(|value| *value != 0);
     let earned = total(incentive).saturating_add(total(dividends));
     let (validator_share, sum) = if earned != 0 {
         (dividends, earned)
     } else {
         // Stake is already normalised and is not divided again.
-        (if nonzero(active_stake) { active_stake } else { stake }, ONE)
+        (if active_stake.iter().any(|stake| *stake != 0) { active_stake } else { stake }, ONE)
     };
 
     let divisor = Divisor::new(sum);

@@ -161,11 +161,7 @@ impl Step {
     /// not vectorise.
     #[inline(always)]
     fn next_term(&self, term: Q, a: Q) -> Q {
-        let product = |x: u64, y: u64, shift: u32| {
-            let wide = u128::from(x).wrapping_mul(y.into()).wrapping_shr(shift);
-            u64::try_from(wide & u128::from(u64::MAX)).unwrap_or(0)
-        };
-        product(product(term, a, 32), self.long_multiplier, 64)
+        shifted_product(shifted_product(term, a, 32), self.long_multiplier, 64)
             .wrapping_shr(self.shift.wrapping_sub(32))
     }
 
@@ -182,6 +178,13 @@ impl Step {
         let rest = widening(high, self.remainder).wrapping_add(value & ((1 << 30) - 1));
         widening(high, self.quotient).wrapping_add(self.divide_narrow(rest))
     }
+}
+
+/// Returns the low 64 bits of `x * y >> shift`.
+#[inline(always)]
+fn shifted_product(x: u64, y: u64, shift: u32) -> u64 {
+    let wide = u128::from(x).wrapping_mul(y.into()).wrapping_shr(shift);
+    u64::try_from(wide & u128::from(u64::MAX)).unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -6,8 +6,7 @@ use super::input::{EpochInput, YumaError};
 /// Whether each uid has set weights within the activity cutoff.
 pub(super) fn activity(input: &EpochInput<'_>) -> Vec<bool> {
     let cutoff = input.parameters.activity_cutoff;
-    let active = |updated: &u64| updated.saturating_add(cutoff) >= input.current_block;
-    input.last_update.iter().map(active).collect()
+    input.last_update.iter().map(|at| at.saturating_add(cutoff) >= input.current_block).collect()
 }
 
 /// Each uid's share of the total stake weight. Stakes below the threshold count as zero, except the

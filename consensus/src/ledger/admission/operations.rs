@@ -159,12 +159,11 @@ fn admit_operation_rules(state: &State, op: &RegistryOp) -> Result<(), Inadmissi
 
 /// Checks an operation on revisions that a participant's hotkey signed.
 fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<(), Inadmissible> {
-    let refuse = |refusal| Err(Inadmissible::Extension(refusal));
     if !state.follows() {
-        return refuse(ExtensionRefusal::ColdkeyOnly);
+        return Err(Inadmissible::Extension(ExtensionRefusal::ColdkeyOnly));
     }
     if !hotkeys_vote(state) {
-        return refuse(ExtensionRefusal::NoHotkeyVotes);
+        return Err(Inadmissible::Extension(ExtensionRefusal::NoHotkeyVotes));
     }
 
     let signer = state.uid_of(hotkey).and_then(|uid| state.participant(uid));
@@ -181,7 +180,7 @@ fn admit_by_hotkey(state: &State, hotkey: &Hotkey, inner: &Operation) -> Result<
         }
         Operation::Extension(ExtensionOp::Revoke { .. }) => admit_revoke(state),
         Operation::Approve { .. } => Ok(()),
-        _ => refuse(ExtensionRefusal::ColdkeyOnly),
+        _ => Err(Inadmissible::Extension(ExtensionRefusal::ColdkeyOnly)),
     }
 }
 

@@ -79,9 +79,9 @@ pub(super) fn compare(
         }
     }
 
-    let tallies = || trial.tallies.iter();
-    trial.epochs = median(state, tallies().map(|(uid, tally)| (*uid, tally.epochs))).unwrap_or(0);
-    let lead = median(state, tallies().map(|(uid, tally)| (*uid, tally.mean())));
+    let epochs = median(state, trial.tallies.iter().map(|(uid, tally)| (*uid, tally.epochs)));
+    let lead = median(state, trial.tallies.iter().map(|(uid, tally)| (*uid, tally.mean())));
+    trial.epochs = epochs.unwrap_or(0);
     trial.lead = lead.unwrap_or(0);
     trial.scores = lead.is_some().then(|| TrialScores { lead, ..mean_scores(state, trial) });
 }

@@ -67,35 +67,37 @@ pub struct Contender {
 
 impl Standings {
     pub(in crate::ledger) fn to_proto(self) -> proto::Standings {
-        let contender = |contender: Contender| {
-            message!(Contender {
-                uid: contender.uid.get().into(),
-                epochs: contender.epochs,
-                lead: contender.lead
-            })
-        };
         message!(Standings {
             counted: self.counted,
             margin: self.margin,
             hold: self.hold.into(),
-            leader: self.leader.map(contender),
-            challenger: self.challenger.map(contender),
+            leader: self.leader.map(contender_to_proto),
+            challenger: self.challenger.map(contender_to_proto),
         })
     }
 
     pub(in crate::ledger) fn from_proto(proto: proto::Standings) -> Option<Self> {
-        let contender = |contender: proto::Contender| {
-            let uid = Uid::new(contender.uid.try_into().ok()?);
-            Some(Contender { uid, epochs: contender.epochs, lead: contender.lead })
-        };
         Some(Self {
             counted: proto.counted,
             margin: proto.margin,
             hold: proto.hold.try_into().ok()?,
-            leader: proto.leader.and_then(contender),
-            challenger: proto.challenger.and_then(contender),
+            leader: proto.leader.and_then(read_contender),
+            challenger: proto.challenger.and_then(read_contender),
         })
     }
+}
+
+fn contender_to_proto(contender: Contender) -> proto::Contender {
+    message!(Contender {
+        uid: contender.uid.get().into(),
+        epochs: contender.epochs,
+        lead: contender.lead
+    })
+}
+
+fn read_contender(proto: proto::Contender) -> Option<Contender> {
+    let uid = Uid::new(proto.uid.try_into().ok()?);
+    Some(Contender { uid, epochs: proto.epochs, lead: proto.lead })
 }
 
 impl ResultExtensions {

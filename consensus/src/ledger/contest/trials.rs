@@ -126,24 +126,30 @@ impl Tally {
 
 /// The lead of `challenger` in a weight vector, before the cap.
 fn compare(row: &[(u16, u16)], challenger: Uid, leader: Option<Uid>) -> i32 {
-    let weight = |uid: Uid| {
-        let at = row.binary_search_by_key(&uid.get(), |(target, _)| *target).ok();
-        at.and_then(|at| row.get(at)).map_or(0, |(_, weight)| *weight)
-    };
-    match (weight(challenger), leader.map_or(0, weight)) {
+    match (weight_of(row, challenger), leader.map_or(0, |leader| weight_of(row, leader))) {
         (0, _) => i32::MIN,
         (challenger, leader) => relative(challenger, leader, challenger.min(leader)),
     }
 }
 
+fn weight_of(row: &[(u16, u16)], uid: Uid) -> u16 {
+    let at = row.binary_search_by_key(&uid.get(), |(target, _)| *target).ok();
+    at.and_then(|at| row.get(at)).map_or(0, |(_, weight)| *weight)
+}
+
 pub(super) fn mean_scores(state: &State, trial: &Submission) -> TrialScores {
-    let mean = |sum: fn(&Tally) -> u64| {
-        let means = trial.tallies.iter().filter_map(|(uid, tally)| {
-            Some((*uid, u32::try_from(sum(tally).checked_div(tally.epochs.into())?).ok()?))
-        });
-        median(state, means).unwrap_or(0)
-    };
-    TrialScores { own: mean(|tally| tally.own), leader: mean(|tally| tally.leader), lead: None }
+    TrialScores {
+        own: median_of_means(state, trial, |tally| tally.own),
+        leader: median_of_means(state, trial, |tally| tally.leader),
+        lead: None,
+    }
+}
+
+fn median_of_means(state: &State, trial: &Submission, sum: fn(&Tally) -> u64) -> u32 {
+    let means = trial.tallies.iter().filter_map(|(uid, tally)| {
+        Some((*uid, u32::try_from(sum(tally).checked_div(tally.epochs.into())?).ok()?))
+    });
+    median(state, means).unwrap_or(0)
 }
 
 /// Moves the leader's recent score an eighth of the way to this epoch's median.
@@ -182,27 +188,8 @@ impl State {
     /// Under `rules = 2`, discards all comparisons if a revision since `before` has changed what is
     /// measured. Evaluations of this epoch, which are revealed in the next, do not count either.
     pub(in crate::ledger) fn restart_revised_trials(&mut self, track: TrackId, before: &Self) {
-        let limits = |state: &Self| {
-            let competition = state.hyperparameters().extensions.competition?;
-            let sizes =
-                (competition.max_bytes, competition.memory_bytes, competition.scratch_bytes);
-            let times = (
-                competition.time_limit_ms,
-                competition.load_time_ms,
-                competition.environment_time_ms,
-            );
-            Some((
-                sizes,
-                times,
-                competition.processes,
-                competition.cores,
-                competition.max_steps,
-                competition.keep_loaded,
-            ))
-        };
-
         let is_same = self.rules() == before.rules()
-            && limits(self) == limits(before)
+            && has_same_limits(self, before)
             && self.track(track).params() == before.track(track).params();
         inject!(
             RuleBug::TrackRevisionRestartsAll,
@@ -227,4 +214,21 @@ impl State {
             }
         }
     }
+}
+
+/// Whether submissions run under the same limits in both states.
+fn has_same_limits(one: &State, other: &State) -> bool {
+    let one = one.hyperparameters().extensions.competition;
+    let other = other.hyperparameters().extensions.competition;
+    let (Some(one), Some(other)) = (one, other) else { return one.is_none() && other.is_none() };
+    one.max_bytes == other.max_bytes
+        && one.memory_bytes == other.memory_bytes
+        && one.scratch_bytes == other.scratch_bytes
+        && one.time_limit_ms == other.time_limit_ms
+        && one.load_time_ms == other.load_time_ms
+        && one.environment_time_ms == other.environment_time_ms
+        && one.processes == other.processes
+        && one.cores == other.cores
+        && one.max_steps == other.max_steps
+        && one.keep_loaded == other.keep_loaded
 }

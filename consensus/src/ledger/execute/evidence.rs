@@ -72,14 +72,11 @@ impl Execution {
     /// If not, removing those members would hand the subnet to validators with negligible stake. In
     /// that case the evidence also cannot have been certified without the offenders' votes.
     fn can_remove_members(&self, offender_uids: &BTreeSet<Uid>) -> bool {
-        let stake_of = |is_offender: bool| {
-            let members =
-                self.state.participants().filter(|(_, participant)| participant.is_member());
-            let members = members.filter(|(uid, _)| offender_uids.contains(uid) == is_offender);
-            sum(members.map(|(_, member)| member.stake))
-        };
-        let rest = stake_of(false);
-        !rest.is_zero() && rest >= stake_of(true)
+        let members = self.state.participants().filter(|(_, participant)| participant.is_member());
+        let (offenders, others): (Vec<_>, Vec<_>) =
+            members.partition(|(uid, _)| offender_uids.contains(uid));
+        let rest = sum(others.iter().map(|(_, member)| member.stake));
+        !rest.is_zero() && rest >= sum(offenders.iter().map(|(_, member)| member.stake))
     }
 
     /// Slashes an offender and ends its membership. With `keep`, the committee cannot spare the
@@ -87,8 +84,8 @@ impl Execution {
     fn penalize_offender(&mut self, hotkey: Hotkey, hotkeys: &BTreeSet<Hotkey>, keep: bool) {
         let fraction = self.state.hyperparameters().slash_fraction;
         let registered = self.state.uid_of(&hotkey);
-        let member = |uid| self.state.participant(uid).is_some_and(Participant::is_member);
-        let stays = keep && registered.is_some_and(member);
+        let participant = registered.and_then(|uid| self.state.participant(uid));
+        let stays = keep && participant.is_some_and(Participant::is_member);
 
         let staked = registered.map_or(0, |uid| self.slash_stake(uid, fraction, stays));
         // External stake only counts for less until the next snapshot. Nothing leaves the supply.

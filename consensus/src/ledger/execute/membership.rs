@@ -74,11 +74,10 @@ impl Execution {
         self.state.uids.remove(from);
         self.state.uids.insert(*to, uid);
 
-        let waiting = std::mem::take(&mut self.state.entering);
-        let moved = |((hotkey, coldkey), amount)| {
-            ((if hotkey == *from { *to } else { hotkey }, coldkey), amount)
-        };
-        self.state.entering = waiting.into_iter().map(moved).collect();
+        for ((hotkey, coldkey), amount) in std::mem::take(&mut self.state.entering) {
+            let hotkey = if hotkey == *from { *to } else { hotkey };
+            self.state.entering.insert((hotkey, coldkey), amount);
+        }
 
         // The successor stays liable, so that rotating is no escape from slashing.
         self.state.pass_on_liability(from, *to);

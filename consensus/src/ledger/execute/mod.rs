@@ -91,19 +91,20 @@ impl Terms {
 
 impl fmt::Display for Terms {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let show = |f: &mut fmt::Formatter<'_>, when, supply: &Supply| {
-            write!(
-                f,
-                "{when} balances {}, stakes {}, entering {}, unbonding {}",
-                supply.balances, supply.stakes, supply.entering, supply.unbonding
-            )
-        };
-        show(f, "before", &self.before)?;
+        write_supply(f, "before", &self.before)?;
         let [emitted, burned, slashed] =
             [self.emitted, self.burned, self.slashed].map(|amount| amount.get());
         write!(f, "; emitted {emitted}, burned {burned}, slashed {slashed}; ")?;
-        show(f, "after", &self.after)
+        write_supply(f, "after", &self.after)
     }
+}
+
+fn write_supply(f: &mut fmt::Formatter<'_>, when: &str, supply: &Supply) -> fmt::Result {
+    write!(
+        f,
+        "{when} balances {}, stakes {}, entering {}, unbonding {}",
+        supply.balances, supply.stakes, supply.entering, supply.unbonding
+    )
 }
 
 /// The three roots by which a cut commits to its execution.
@@ -333,37 +334,35 @@ impl<'a> Inputs<'a> {
         let items: BTreeMap<ItemId, &Item> = items.iter().map(|item| (item.id(), item)).collect();
 
         for (id, item) in items {
-            let refuse = |reason| ExecuteError::Inadmissible { item: id, reason };
-            admissible(state, item).map_err(refuse)?;
-            let member = |hotkey: &Hotkey| {
-                let missing = refuse(Inadmissible::NotRegistered { hotkey: *hotkey });
-                state.uid_of(hotkey).ok_or(missing)
-            };
-
-            match item.body() {
-                Body::Weights(body) => {
-                    let key = (member(&body.signer)?, body.mechid);
-                    let rows = inputs.weights.entry(key).or_default();
-                    rows.insert((Reverse(body.seq), id), body);
-                }
-                Body::WeightCommit(body) => {
-                    let key = (member(&body.signer)?, body.mechid);
-                    let commits = inputs.commits.entry(key).or_default();
-                    commits.insert((Reverse(body.seq), id), body);
-                }
-                Body::WeightReveal(body) => {
-                    let key = (body.epoch, member(&body.signer)?, body.mechid);
-                    let reveals = inputs.reveals.entry(key).or_default();
-                    reveals.insert((Reverse(body.seq), id), body);
-                }
-                Body::Evidence(body) => {
-                    inputs.evidence.insert(id, body);
-                }
-                Body::RegistryOp(op) => inputs.operation(state, id, op),
-                _ => return Err(refuse(Inadmissible::Kind { kind: item.kind() })),
-            }
+            inputs
+                .add(state, id, item)
+                .map_err(|reason| ExecuteError::Inadmissible { item: id, reason })?;
         }
         Ok(inputs)
+    }
+
+    fn add(&mut self, state: &State, id: ItemId, item: &'a Item) -> Result<(), Inadmissible> {
+        admissible(state, item)?;
+        match item.body() {
+            Body::Weights(body) => {
+                let key = (signer_uid(state, &body.signer)?, body.mechid);
+                self.weights.entry(key).or_default().insert((Reverse(body.seq), id), body);
+            }
+            Body::WeightCommit(body) => {
+                let key = (signer_uid(state, &body.signer)?, body.mechid);
+                self.commits.entry(key).or_default().insert((Reverse(body.seq), id), body);
+            }
+            Body::WeightReveal(body) => {
+                let key = (body.epoch, signer_uid(state, &body.signer)?, body.mechid);
+                self.reveals.entry(key).or_default().insert((Reverse(body.seq), id), body);
+            }
+            Body::Evidence(body) => {
+                self.evidence.insert(id, body);
+            }
+            Body::RegistryOp(op) => self.operation(state, id, op),
+            _ => return Err(Inadmissible::Kind { kind: item.kind() }),
+        }
+        Ok(())
     }
 
     fn operation(&mut self, state: &State, id: ItemId, op: &'a RegistryOp) {
@@ -391,6 +390,10 @@ impl<'a> Inputs<'a> {
             queue.insert((op.nonce, id), &op.operation);
         }
     }
+}
+
+fn signer_uid(state: &State, hotkey: &Hotkey) -> Result<Uid, Inadmissible> {
+    state.uid_of(hotkey).ok_or(Inadmissible::NotRegistered { hotkey: *hotkey })
 }
 
 struct Execution {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use ganglion_types::internal::{Rules, Tracks, inject};
 use ganglion_types::package::PackageId;
-use ganglion_types::{Change, Coldkey, Epoch, TaskParams};
+use ganglion_types::{Change, Coldkey, Epoch, Rao, TaskParams};
 
 use super::super::receipt::{ExtensionRefusal, Failure};
 use super::super::revision::{REVISIONS_MAX, Revision, lapses_at};
@@ -68,20 +68,22 @@ impl Execution {
 
         let open =
             self.state.revisions.iter().filter(|(_, revision)| revision.approved_at.is_none());
-        // An owner without stake could otherwise be kept out by members with next to none.
-        let rank = |revision: &Revision| {
-            let is_owners = self.state.manifest.owner == Some(revision.proposer);
-            (is_owners && self.state.rules() >= Rules::V3, self.state.support(revision))
-        };
-        let weakest = open.map(|(number, revision)| (rank(revision), Reverse(*number))).min();
+        let weakest =
+            open.map(|(number, revision)| (self.revision_rank(revision), Reverse(*number))).min();
 
         match weakest {
-            Some((lowest, Reverse(number))) if lowest < rank(proposed) => {
+            Some((lowest, Reverse(number))) if lowest < self.revision_rank(proposed) => {
                 self.state.revisions.remove(&number);
                 Ok(())
             }
             _ => Err(Failure::Revisions { max: REVISIONS_MAX }),
         }
+    }
+
+    fn revision_rank(&self, revision: &Revision) -> (bool, Rao) {
+        // An owner without stake could otherwise be kept out by members with next to none.
+        let is_owners = self.state.manifest.owner == Some(revision.proposer);
+        (is_owners && self.state.rules() >= Rules::V3, self.state.support(revision))
     }
 
     pub(super) fn approve(&mut self, by: &Coldkey, number: u64) -> Result<(), Failure> {

@@ -175,13 +175,16 @@ impl Execution {
     /// Whether `uid` is a committee member, and no member would have stake once `amount` of its
     /// stake and all queued amounts have left.
     fn is_last_stake(&self, uid: Uid, amount: Rao) -> bool {
-        let stays = |(other, participant): (Uid, &Participant)| {
+        if !self.state.participant(uid).is_some_and(Participant::is_member) {
+            return false;
+        }
+        let mut members =
+            self.state.participants().filter(|(_, participant)| participant.is_member());
+        members.all(|(other, member)| {
             let leaves = self.state.leaving_of(other).get();
             let leaves = if other == uid { leaves.saturating_add(amount.get()) } else { leaves };
-            participant.is_member() && participant.stake.get() > leaves
-        };
-        let member = self.state.participant(uid).is_some_and(Participant::is_member);
-        member && !self.state.participants().any(stays)
+            member.stake.get() <= leaves
+        })
     }
 
     fn check_admitted(&self, uid: Uid, hotkey: &Hotkey) -> Result<(), Failure> {

@@ -34,23 +34,29 @@ pub(in crate::ledger) fn assess(state: &State) -> BTreeMap<Uid, Assessment> {
         Thresholds { min_standard: MIN_COVERAGE, tolerance: rules.slack },
     );
 
-    let factor = |uid: &Uid| Some(agreement.get(uid)?.factor().min(coverage.get(uid)?.factor()));
-    let failing = committee.active.iter().filter(|(uid, _)| factor(uid) == Some(0));
+    let factors: BTreeMap<Uid, u16> = agreement
+        .iter()
+        .filter_map(|(uid, measure)| {
+            Some((*uid, measure.factor().min(coverage.get(uid)?.factor())))
+        })
+        .collect();
+    let failing = committee.active.iter().filter(|(uid, _)| factors.get(uid) == Some(&0));
     let is_suspended =
         total(failing.map(|(_, stake)| *stake)).saturating_mul(2) >= committee.stake();
 
-    let assessment = |uid: Uid| {
+    let assessments = factors.into_iter().filter_map(|(uid, factor)| {
         let status = committee.status(uid, &rules, is_suspended);
         let counts = matches!(status, MarkingStatus::Observed | MarkingStatus::Enforced);
-        Some(Assessment {
+        let assessment = Assessment {
             status,
-            factor: if counts { factor(&uid)? } else { ONE },
+            factor: if counts { factor } else { ONE },
             completion: committee.completion(uid),
             agreement: *agreement.get(&uid)?,
             coverage: *coverage.get(&uid)?,
-        })
-    };
-    agreement.keys().filter_map(|uid| Some((*uid, assessment(*uid)?))).collect()
+        };
+        Some((uid, assessment))
+    });
+    assessments.collect()
 }
 
 /// Multiplies each validating share by its applied factor, then scales all of them back to their
@@ -60,11 +66,12 @@ pub(in crate::ledger) fn withhold(shares: &mut [Share], assessments: &BTreeMap<U
         return;
     }
 
-    let factor =
-        |share: &Share| assessments.get(&share.uid).map_or(ONE, Assessment::applied_factor);
-    // Shares are at most 2^32, so the products fit in `u64`.
-    let claims: Vec<u64> =
-        shares.iter().map(|share| share.validating.saturating_mul(factor(share).into())).collect();
+    let mut claims = Vec::with_capacity(shares.len());
+    for share in shares.iter() {
+        let factor = assessments.get(&share.uid).map_or(ONE, Assessment::applied_factor);
+        // Shares are at most 2^32, so the product fits in `u64`.
+        claims.push(share.validating.saturating_mul(factor.into()));
+    }
     if claims.iter().all(|claim| *claim == 0) {
         return;
     }
@@ -103,15 +110,21 @@ impl Committee<'_> {
     }
 
     fn medians(&self, uid: Uid, value: fn(&PairSums) -> Option<u16>) -> Sides {
-        let pair = |author, marker| value(self.state.marking_record(author)?.pairs.get(&marker)?);
-        let over_partners = |value: &dyn Fn(Uid) -> Option<u16>| {
-            // A partner without comparisons counts in the validator's favour.
-            let rank = |partner| value(partner).map_or(u32::MAX, u32::from);
-            let partners = self.active.iter().filter(|(partner, _)| **partner != uid);
-            let ranked = partners.map(|(partner, stake)| (rank(*partner), *stake));
-            u16::try_from(median(ranked.collect())?).ok()
-        };
-        (over_partners(&|marker| pair(uid, marker)), over_partners(&|author| pair(author, uid)))
+        let as_author = self.median_over_partners(uid, |marker| value(self.pair(uid, marker)?));
+        let as_marker = self.median_over_partners(uid, |author| value(self.pair(author, uid)?));
+        (as_author, as_marker)
+    }
+
+    fn median_over_partners(&self, uid: Uid, value: impl Fn(Uid) -> Option<u16>) -> Option<u16> {
+        let partners = self.active.iter().filter(|(partner, _)| **partner != uid);
+        // A partner without comparisons counts in the validator's favour.
+        let ranked =
+            partners.map(|(partner, stake)| (value(*partner).map_or(u32::MAX, u32::from), *stake));
+        u16::try_from(median(ranked.collect())?).ok()
+    }
+
+    fn pair(&self, author: Uid, marker: Uid) -> Option<&PairSums> {
+        self.state.marking_record(author)?.pairs.get(&marker)
     }
 
     /// Computes one measure (agreement or coverage) for each committee member.
@@ -128,8 +141,9 @@ impl Committee<'_> {
             })
             .collect();
 
-        let standing = |uid| measures.get(uid).and_then(Measure::standing).unwrap_or(0);
-        let standings = self.active.iter().map(|(uid, stake)| (standing(uid), *stake));
+        let standings = self.active.iter().map(|(uid, stake)| {
+            (measures.get(uid).and_then(Measure::standing).unwrap_or(0), *stake)
+        });
         let minimum = fraction(thresholds.min_standard.into(), MILLION.into()).unwrap_or(0);
         let standard = median(standings.collect()).unwrap_or(0).max(minimum);
         let floor = scaled(standard, MILLION.saturating_sub(thresholds.tolerance), MILLION);

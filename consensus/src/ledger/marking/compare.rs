@@ -122,17 +122,18 @@ fn update_average(average: u16, share: u16) -> u16 {
 
 impl PairSums {
     fn decay_and_add(&mut self, added: &Self) {
-        let next = |sum: u64, added: u64| {
-            sum.saturating_sub(sum.div_ceil(PAIR_DECAY_DIVISOR)).saturating_add(added)
-        };
-        let due = next(self.due, added.due);
+        let due = decayed(self.due).saturating_add(added.due);
         *self = Self {
             due,
-            done: next(self.done, added.done).min(due),
-            miss: next(self.miss, added.miss),
-            chance: next(self.chance, added.chance),
+            done: decayed(self.done).saturating_add(added.done).min(due),
+            miss: decayed(self.miss).saturating_add(added.miss),
+            chance: decayed(self.chance).saturating_add(added.chance),
         };
     }
+}
+
+fn decayed(sum: u64) -> u64 {
+    sum.saturating_sub(sum.div_ceil(PAIR_DECAY_DIVISOR))
 }
 
 /// Lines of scores, and the miner of each of their columns.
@@ -238,11 +239,11 @@ impl Comparison<'_> {
         let unclaimed = pair.map(|(uid, _)| self.unclaimed.as_ref()?.get(&uid));
         let [Some(by_author), Some(by_marker)] = unclaimed else { return Vec::new() };
         let miners = self.importance.by_miner.keys().zip(by_author.iter().zip(by_marker));
-        let excuse = |(miner, (author, marker)): (&Uid, (&u64, &u64))| Excuse {
+        let excuses = miners.map(|(miner, (author, marker))| Excuse {
             columns: pair.map(|(_, sheet)| sheet.miners.binary_search(miner).ok()),
             unclaimed: [*author, *marker],
-        };
-        miners.map(excuse).collect()
+        });
+        excuses.collect()
     }
 
     /// The coverage credit for one mark, in units of 1/65535. Covering two thirds of the expected

@@ -18,10 +18,14 @@ pub(super) struct Importance {
 impl Importance {
     pub(super) fn of(state: &State) -> Self {
         let miners =
-            || state.participants().filter(|(_, participant)| participant.role == Role::Miner);
-        let is_paid = miners().any(|(uid, _)| state.merit(uid) > 0);
-        let by_miner: BTreeMap<Uid, u64> =
-            miners().map(|(uid, _)| (uid, if is_paid { state.merit(uid) } else { 1 })).collect();
+            state.participants().filter(|(_, participant)| participant.role == Role::Miner);
+        let mut by_miner: BTreeMap<Uid, u64> =
+            miners.map(|(uid, _)| (uid, state.merit(uid))).collect();
+        if by_miner.values().all(|merit| *merit == 0) {
+            for importance in by_miner.values_mut() {
+                *importance = 1;
+            }
+        }
         Self { total: total(by_miner.values().copied()), by_miner }
     }
 
@@ -44,12 +48,12 @@ impl Importance {
     pub(super) fn unclaimed(&self, weights: &[(u16, u16)]) -> Vec<u64> {
         inject!(RuleBug::ClaimedMinerExcused, weights = &[]);
         let all = total(weights.iter().map(|(_, weight)| (*weight).into()));
-        let unclaimed = |(miner, importance): (&Uid, &u64)| {
+        let unclaimed = self.by_miner.iter().map(|(miner, importance)| {
             let at = weights.binary_search_by_key(&miner.get(), |(uid, _)| *uid).ok();
             let weight = at.and_then(|at| weights.get(at)).map_or(0, |(_, weight)| *weight);
             let claimed = self.total.saturating_mul(weight.into()).checked_div(all).unwrap_or(0);
             importance.saturating_sub(claimed.try_into().unwrap_or(u64::MAX))
-        };
-        self.by_miner.iter().map(unclaimed).collect()
+        });
+        unclaimed.collect()
     }
 }

@@ -117,8 +117,11 @@ fn owed_part(state: &State, median: u64) -> u128 {
 /// The number of whole tasks owed to each member that is below the median stake.
 pub(super) fn whole_tasks(state: &State) -> BTreeMap<Uid, usize> {
     let median = median_stake(state);
-    let whole = |uid| usize::try_from(owed_tasks(state, uid, median)? / TASK).ok();
-    state.active_members().filter_map(|(uid, _)| Some((uid, whole(uid)?))).collect()
+    let whole = state.active_members().filter_map(|(uid, _)| {
+        let tasks = owed_tasks(state, uid, median)? / TASK;
+        Some((uid, usize::try_from(tasks).ok()?))
+    });
+    whole.collect()
 }
 
 fn owed_tasks(state: &State, validator: Uid, median: u64) -> Option<u128> {

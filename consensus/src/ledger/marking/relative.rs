@@ -11,6 +11,7 @@ pub fn relative_weights(
     limit: u16,
 ) -> Vec<(u16, u16)> {
     let largest = averages.clone().map(|(_, average)| average).max().unwrap_or(0);
-    let scale = |average: u64| average.saturating_mul(ONE).checked_div(largest).unwrap_or(0);
-    average::weights(averages.map(|(uid, average)| (uid, scale(average))), score_power, limit)
+    let scaled = averages
+        .map(|(uid, average)| (uid, average.saturating_mul(ONE).checked_div(largest).unwrap_or(0)));
+    average::weights(scaled, score_power, limit)
 }

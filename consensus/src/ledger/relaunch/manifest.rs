@@ -1,6 +1,6 @@
 //! Derives a successor's manifest from the parent's last state.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ganglion_types::internal::{GenesisTracks, TrackId, inject};
 use ganglion_types::manifest::{
@@ -37,10 +37,10 @@ impl State {
 
         let mut state = self.mutable_copy();
         for hotkey in without {
-            let staked = |uid: &Uid| {
-                self.participant(*uid).is_some_and(|participant| !participant.stake.is_zero())
-            };
-            let uid = self.uid_of(hotkey).filter(staked).ok_or(RelaunchError::NoStake(*hotkey))?;
+            let uid = self.uid_of(hotkey).ok_or(RelaunchError::NoStake(*hotkey))?;
+            if self.participant(uid).is_none_or(|participant| participant.stake.is_zero()) {
+                return Err(RelaunchError::NoStake(*hotkey));
+            }
             inject!(RuleBug::RelaunchKeepsStake, continue);
             state.unbond_all(uid);
         }
@@ -138,14 +138,8 @@ impl State {
     }
 
     fn carried_amounts(&self) -> Vec<CarriedAmount> {
-        let on_uid = |kind, (uid, coldkey): &(Uid, Coldkey), amount: &Rao| {
-            Some(CarriedAmount::new(kind, self.participant(*uid)?.hotkey, *coldkey, *amount))
-        };
-        let delegated = self.delegations.iter();
-        let delegated =
-            delegated.filter_map(|(key, amount)| on_uid(AmountKind::Delegated, key, amount));
-        let leaving = self.leaving.iter();
-        let leaving = leaving.filter_map(|(key, amount)| on_uid(AmountKind::Leaving, key, amount));
+        let delegated = self.amounts_on_uids(AmountKind::Delegated, &self.delegations);
+        let leaving = self.amounts_on_uids(AmountKind::Leaving, &self.leaving);
         let entering = self.entering.iter().map(|((hotkey, coldkey), amount)| {
             CarriedAmount::new(AmountKind::Entering, *hotkey, *coldkey, *amount)
         });
@@ -164,19 +158,23 @@ impl State {
         all
     }
 
+    fn amounts_on_uids(
+        &self,
+        kind: AmountKind,
+        amounts: &BTreeMap<(Uid, Coldkey), Rao>,
+    ) -> impl Iterator<Item = CarriedAmount> {
+        amounts.iter().filter_map(move |((uid, coldkey), amount)| {
+            Some(CarriedAmount::new(kind, self.participant(*uid)?.hotkey, *coldkey, *amount))
+        })
+    }
+
     /// Rebases the epochs in the carried rows to the successor's genesis, and drops the data that
     /// depends on the parent's weights.
     fn restart_epochs(&mut self) {
-        let restart = |reign: &Reign| Reign {
-            since: FIRST,
-            until: reign.until.map(|_| FIRST),
-            entry: reign.entry.map(|entry| WinningEntry { submitted_at: Epoch::GENESIS, ..entry }),
-            ..*reign
-        };
         for lead in self.leads_mut() {
             *lead = Lead {
-                leader: lead.leader.as_ref().map(restart),
-                former: lead.former.iter().map(restart).collect(),
+                leader: lead.leader.as_ref().map(restarted),
+                former: lead.former.iter().map(restarted).collect(),
                 ..Lead::default()
             };
         }
@@ -212,5 +210,14 @@ impl State {
         let rows = self.rows().into_iter();
         let rows = rows.filter(|((table, key), _)| CarriedRow::is_allowed(*table, key));
         rows.map(|((table, key), value)| CarriedRow::new(table, key, value)).collect()
+    }
+}
+
+fn restarted(reign: &Reign) -> Reign {
+    Reign {
+        since: FIRST,
+        until: reign.until.map(|_| FIRST),
+        entry: reign.entry.map(|entry| WinningEntry { submitted_at: Epoch::GENESIS, ..entry }),
+        ..*reign
     }
 }

@@ -88,10 +88,12 @@ impl State {
 }
 
 fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
-    let queue =
-        |manifest: &Manifest| manifest.succession().map(|succession| succession.queue.clone());
-    let age = |manifest: &Manifest| manifest.age_at(Epoch::GENESIS);
-    let is_founder_alike = |(uid, _)| given.has_founder(uid) == expected.has_founder(uid);
+    let has_same_queue = given.succession().map(|succession| &succession.queue)
+        == expected.succession().map(|succession| &succession.queue);
+    let has_same_age = given.age_at(Epoch::GENESIS) == expected.age_at(Epoch::GENESIS);
+    let has_same_founders = given
+        .participants_by_uid()
+        .all(|(uid, _)| given.has_founder(uid) == expected.has_founder(uid));
 
     let ours = Parameters::of(expected);
     let theirs = Parameters::of(given);
@@ -107,9 +109,9 @@ fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
         ("owner", given.owner == expected.owner),
         ("[task]", given.task == expected.task),
         ("[registry]", given.registry == expected.registry),
-        ("the order of the queued submissions", queue(given) == queue(expected)),
-        ("the age, from which halvings are counted,", age(given) == age(expected)),
-        ("the list of the founders", given.participants_by_uid().all(is_founder_alike)),
+        ("the order of the queued submissions", has_same_queue),
+        ("the age, from which halvings are counted,", has_same_age),
+        ("the list of the founders", has_same_founders),
     ];
     let fields = fields.into_iter().filter(|(_, is_equal)| !is_equal);
     fields.map(|(field, _)| format!("{field} differs")).chain(parameters).collect()
@@ -118,8 +120,9 @@ fn field_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
 /// Describes the differences between two manifests' genesis states: account totals first, then
 /// rows.
 fn ledger_differences(given: &Manifest, expected: &Manifest) -> Vec<String> {
-    let genesis = |manifest: &Manifest| State::genesis(Arc::new(manifest.clone()));
-    let (theirs, ours) = match (genesis(given), genesis(expected)) {
+    let theirs = State::genesis(Arc::new(given.clone()));
+    let ours = State::genesis(Arc::new(expected.clone()));
+    let (theirs, ours) = match (theirs, ours) {
         (Ok(theirs), Ok(ours)) => (theirs, ours),
         (Err(broken), _) | (_, Err(broken)) => {
             return broken

@@ -3,7 +3,6 @@
 use ganglion_types::{Digest, merkle};
 
 use super::super::state::State;
-use super::Table;
 
 /// Name and Merkle root of each table.
 type Digests = Vec<(&'static str, Digest)>;
@@ -49,14 +48,14 @@ impl State {
     }
 
     fn hash_tables(&self) -> Digests {
-        let digest = |table: Table| {
+        let digests = self.staged_tables().into_iter().map(|table| {
             let root = merkle::root_with(self.table(table), |(key, value), bytes| {
                 write_key(&key, bytes);
                 value.write(bytes);
             });
             (table.name(), root)
-        };
-        self.staged_tables().into_iter().map(digest).collect()
+        });
+        digests.collect()
     }
 }
 

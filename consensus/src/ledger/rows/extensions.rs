@@ -258,12 +258,13 @@ impl State {
             return Err(ExtensionKey::OpenEra.error("does not continue consecutive eras"));
         }
 
-        let is_excess = |uid| self.records(uid).count() > usize::from(Extensions::RECORDS_MAX);
-        match self.records.keys().find(|(uid, _)| is_vacant(uid) || is_excess(*uid)) {
-            Some((uid, name)) => Err(ExtensionKey::Record(*uid, name.clone())
-                .error("belongs to a vacant uid, or to one with too many records")),
-            None => Ok(()),
+        for (uid, name) in self.records.keys() {
+            if is_vacant(uid) || self.records(*uid).count() > usize::from(Extensions::RECORDS_MAX) {
+                let rule = "belongs to a vacant uid, or to one with too many records";
+                return Err(ExtensionKey::Record(*uid, name.clone()).error(rule));
+            }
         }
+        Ok(())
     }
 }
 

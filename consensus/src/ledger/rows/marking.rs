@@ -25,13 +25,14 @@ impl Value for MarkingRecord {
     /// Repeated, unordered or unpaired entries re-encode to different bytes, so `from_bytes`
     /// refuses them.
     fn from_proto(proto: proto::MarkingRow) -> Option<Self> {
-        let uid = |uid: u32| uid.try_into().ok().map(Uid::new);
         let averages = proto.miners.into_iter().zip(proto.averages).map(|(miner, value)| {
-            (1..=average::ONE).contains(&value.into()).then_some((uid(miner)?, value))
+            let miner = Uid::new(miner.try_into().ok()?);
+            (1..=average::ONE).contains(&value.into()).then_some((miner, value))
         });
         let pairs = proto.pairs.into_iter().map(|pair| {
             let proto::MarkingPair { marker, due, done, miss, chance } = pair;
-            (done <= due).then_some((uid(marker)?, PairSums { due, done, miss, chance }))
+            let marker = Uid::new(marker.try_into().ok()?);
+            (done <= due).then_some((marker, PairSums { due, done, miss, chance }))
         });
         Some(Self {
             since: Epoch::new(proto.since),

@@ -201,13 +201,19 @@ pub struct RowDifference {
 
 impl fmt::Display for RowDifference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let show = |value: &Option<Vec<u8>>| match value {
-            Some(bytes) => format!("0x{}", ids::hex(bytes)),
-            None => "no such row".into(),
-        };
         let table = self.table.name();
         let key = self.table.show_key(&self.key);
-        write!(f, "{table}, {key}: {} here, {} there", show(&self.ours), show(&self.theirs))
+        let ours = show_value(self.ours.as_deref());
+        let theirs = show_value(self.theirs.as_deref());
+        write!(f, "{table}, {key}: {ours} here, {theirs} there")
+    }
+}
+
+/// Formats one side of a row that differs.
+pub(super) fn show_value(value: Option<&[u8]>) -> String {
+    match value {
+        Some(bytes) => format!("0x{}", ids::hex(bytes)),
+        None => "no such row".into(),
     }
 }
 
@@ -405,10 +411,10 @@ impl State {
     /// The entire state as rows, by table number and key. The values are canonical protobuf.
     #[must_use]
     pub fn rows(&self) -> BTreeMap<RowKey, Vec<u8>> {
-        let stored = |table: Table| {
+        let rows = Table::ALL.into_iter().flat_map(|table| {
             self.table(table).map(move |(key, value)| ((table.number(), key), value.to_bytes()))
-        };
-        Table::ALL.into_iter().flat_map(stored).collect()
+        });
+        rows.collect()
     }
 
     /// The changes that turn the stored rows of `previous` into those of this state: table number,

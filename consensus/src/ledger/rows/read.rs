@@ -184,15 +184,15 @@ impl State {
     /// Checks that the state has task params if and only if the manifest has them.
     fn check_task_params(&self) -> Result<(), StateError> {
         const UNEXPECTED: &str = "has task params, but the manifest has none";
-        let row =
-            |rule| StateError::Row { table: Table::Parameters, key: TASK_PARAMS.to_vec(), rule };
+
         let proposed = self.revisions.iter().find(|(_, revision)| revision.task_params.is_some());
-        match (&self.manifest.task.params, &self.task_params, proposed) {
-            (Some(_), None, _) => Err(row("is missing")),
-            (None, Some(_), _) => Err(row(UNEXPECTED)),
-            (None, None, Some((id, _))) => Err(row_error(Table::Revisions, id, UNEXPECTED)),
-            _ => Ok(()),
-        }
+        let rule = match (&self.manifest.task.params, &self.task_params, proposed) {
+            (Some(_), None, _) => "is missing",
+            (None, Some(_), _) => UNEXPECTED,
+            (None, None, Some((id, _))) => return Err(row_error(Table::Revisions, id, UNEXPECTED)),
+            _ => return Ok(()),
+        };
+        Err(StateError::Row { table: Table::Parameters, key: TASK_PARAMS.to_vec(), rule })
     }
 
     /// Checks that a state after genesis stores the consensus if and only if the manifest has a
@@ -234,20 +234,19 @@ impl State {
 
     fn check_commits(&self) -> Result<(), StateError> {
         for (key, commit) in self.commits() {
-            let invalid = |rule| Err(row_error(Table::Commits, key, rule));
-            if self.participant(key.uid).is_none() {
-                return invalid("belongs to no participant");
-            }
-            if key.epoch > self.epoch() {
-                return invalid("is for a future epoch");
-            }
-            if commit.seed_epoch >= key.epoch {
-                return invalid("follows an element of the same or a later epoch");
-            }
             let open = self.commits_of(key.uid).filter(|(other, _)| other.mechid == key.mechid);
-            if open.count() > limits::OPEN_COMMITS {
-                return invalid("exceeds the limit of open commits for its uid");
-            }
+            let rule = if self.participant(key.uid).is_none() {
+                "belongs to no participant"
+            } else if key.epoch > self.epoch() {
+                "is for a future epoch"
+            } else if commit.seed_epoch >= key.epoch {
+                "follows an element of the same or a later epoch"
+            } else if open.count() > limits::OPEN_COMMITS {
+                "exceeds the limit of open commits for its uid"
+            } else {
+                continue;
+            };
+            return Err(row_error(Table::Commits, key, rule));
         }
         Ok(())
     }

@@ -178,10 +178,10 @@ impl Value for SparseRow {
         if proto.uids.is_empty() || proto.uids.len() != proto.values.len() {
             return None;
         }
-        let narrow = |value: &u32| u16::try_from(*value).ok();
+
         let entries = proto.uids.iter().zip(&proto.values);
         let row: Self = entries
-            .map(|(uid, value)| Some((narrow(uid)?, narrow(value)?)))
+            .map(|(uid, value)| Some((u16::try_from(*uid).ok()?, u16::try_from(*value).ok()?)))
             .collect::<Option<_>>()?;
         row.is_sorted_by(|a, b| a.0 < b.0).then_some(row)
     }
@@ -315,9 +315,9 @@ impl Value for External {
     fn from_proto(proto: proto::ExternalRow) -> Option<Self> {
         let block = Digest::from_slice(&proto.block)?;
         let digest = Digest::from_slice(&proto.digest)?;
-        let uid = |uid: &u32| u16::try_from(*uid).ok().map(Uid::new);
+        let permits = proto.permits.iter().map(|uid| u16::try_from(*uid).ok().map(Uid::new));
         // Repeated or unordered uids re-encode differently, so `from_bytes` refuses them.
-        let permits = proto.permits.iter().map(uid).collect::<Option<_>>()?;
+        let permits = permits.collect::<Option<_>>()?;
         Some(Self { point: ExternalPoint { height: proto.height, block, digest }, permits })
     }
 }
