@@ -269,23 +269,23 @@ impl<H: Host> Runner<H> {
 /// While a node may not sign, the store counts the heights that begin, so a log reset cannot be
 /// skipped and ends the group.
 fn group(effects: &[Effect], was_signing: bool) -> Vec<&Commit> {
-    let is_harmless = |effect: &&Effect| match effect {
-        Effect::Commit(_)
-        | Effect::Report(_)
-        | Effect::SetTimer(..)
-        | Effect::CancelTimer(_)
-        | Effect::CancelEngineTimers
-        | Effect::Ask(..)
-        | Effect::Work(_) => true,
-        Effect::ResetLog(_) => was_signing,
-        _ => {
-            inject!(RuleBug::GroupSpansVotes, return true);
-            false
+    let mut commits = Vec::new();
+    for effect in effects {
+        match effect {
+            Effect::Commit(commit) => commits.push(&**commit),
+            Effect::Report(_)
+            | Effect::SetTimer(..)
+            | Effect::CancelTimer(_)
+            | Effect::CancelEngineTimers
+            | Effect::Ask(..)
+            | Effect::Work(_) => {}
+            Effect::ResetLog(_) if was_signing => {}
+            Effect::ResetLog(_) => break,
+            _ => {
+                inject!(RuleBug::GroupSpansVotes, continue);
+                break;
+            }
         }
-    };
-    let commits = effects.iter().take_while(is_harmless).filter_map(|effect| match effect {
-        Effect::Commit(commit) => Some(&**commit),
-        _ => None,
-    });
-    commits.collect()
+    }
+    commits
 }

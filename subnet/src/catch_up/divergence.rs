@@ -473,11 +473,11 @@ impl Inquiry {
             return None;
         }
 
-        let differs = |stage: &&StageDigest| {
+        let differing = theirs.into_iter().find(|stage| {
             let ours = self.ours.digests.iter().find(|own| own.number == stage.number);
             ours.is_none_or(|own| own.digest != stage.digest)
-        };
-        theirs.iter().find(differs).filter(|stage| stage.rows <= ROWS).copied()
+        });
+        differing.filter(|stage| stage.rows <= ROWS)
     }
 
     fn difference(&self, theirs: &Stage) -> Option<StageDifference> {

@@ -39,10 +39,9 @@ impl Following {
             return;
         }
 
-        let serves = |peer: &Hotkey| ctx.serves_lean(peer);
-        let mut peers: Vec<Hotkey> = ctx.members().filter(serves).collect();
+        let mut peers: Vec<Hotkey> = ctx.members().filter(|peer| ctx.serves_lean(peer)).collect();
         if peers.is_empty() {
-            peers = ctx.connected().iter().copied().filter(serves).collect();
+            peers = ctx.connected().iter().copied().filter(|peer| ctx.serves_lean(peer)).collect();
         }
         // Consecutive uids start at different peers, which spreads the pushes evenly.
         let offset = ctx.own_entry().map_or(0, |(uid, _)| usize::from(uid.get()));

@@ -47,7 +47,6 @@ impl Challenge {
     }
 
     pub(crate) fn send(self, ctx: &mut Context, peer: Hotkey) {
-        let page = |from: Epoch| proto::CutsRequest { from: from.get(), max: COUNT };
         let request = match self.source {
             Source::Next => Request::Cuts(page(ctx.closing())),
             Source::Newest => Request::Cuts(page(self.claimed)),
@@ -59,6 +58,10 @@ impl Challenge {
         };
         ctx.ask_once(peer, RequestKind::Proof(self), request);
     }
+}
+
+fn page(from: Epoch) -> proto::CutsRequest {
+    proto::CutsRequest { from: from.get(), max: COUNT }
 }
 
 /// What a peer's cuts show.

@@ -222,10 +222,10 @@ impl SyncState {
     /// delivery: otherwise a stream of new peers could keep this node from ever participating.
     #[must_use]
     pub fn is_behind(&self, epoch: Epoch) -> bool {
-        let counts = |(peer, claim): (&Hotkey, &PeerClaim)| {
-            claim.turn.1 <= self.delivered_position && !self.failed_peers.contains(peer)
-        };
-        self.fetching.is_some() && self.candidate_peers(epoch).any(counts)
+        self.fetching.is_some()
+            && self.candidate_peers(epoch).any(|(peer, claim)| {
+                claim.turn.1 <= self.delivered_position && !self.failed_peers.contains(peer)
+            })
     }
 
     pub(crate) fn set_signature_cache(&mut self, cache: Arc<dyn SignatureCache>) {
@@ -466,20 +466,19 @@ pub(crate) fn is_authentic(
     let names_cut = certificate.cut == cut.id();
     inject!(Bug::CutUnbound, names_cut = true);
 
-    let is_certified = || {
-        inject!(Bug::CertificateUnverified, return true);
-        if is_checked {
-            verify_signers(certificate, ctx.committee()).is_ok()
-        } else {
-            verify_certificate(certificate, &ctx.subnet(), cut.epoch, ctx.committee()).is_ok()
-        }
-    };
-
-    let is_valid = cut.subnet == ctx.subnet()
+    cut.subnet == ctx.subnet()
         && cut.prev == ctx.state().head()
         && names_cut
         && certificate.epoch == cut.epoch
-        && is_certified();
-    let is_signed = |item: &Item| *item.subnet() == ctx.subnet() && (is_checked || item.verify());
-    is_valid && items.iter().all(is_signed)
+        && is_certified(ctx, cut.epoch, certificate, is_checked)
+        && items.iter().all(|item| *item.subnet() == ctx.subnet() && (is_checked || item.verify()))
+}
+
+fn is_certified(ctx: &Context, epoch: Epoch, certificate: &Certificate, is_checked: bool) -> bool {
+    inject!(Bug::CertificateUnverified, return true);
+    if is_checked {
+        verify_signers(certificate, ctx.committee()).is_ok()
+    } else {
+        verify_certificate(certificate, &ctx.subnet(), epoch, ctx.committee()).is_ok()
+    }
 }

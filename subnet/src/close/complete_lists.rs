@@ -52,15 +52,16 @@ impl Close {
     /// or else its second. The body of the first may have been lost with the member's disk.
     pub(super) fn complete(&self) -> Vec<List> {
         inject!(Bug::MemberCitedTwice, return self.joined.values().cloned().collect());
-        let second_of = |member: &Hotkey| {
-            let mut complete = self.second.iter().filter_map(|id| self.joined(id));
-            complete.find(|list| list.header().signer == *member)
-        };
-        let first = self.first.iter();
-        first
-            .filter_map(|(member, id)| self.joined(id).or_else(|| second_of(member)))
-            .cloned()
-            .collect()
+        let complete = self
+            .first
+            .iter()
+            .filter_map(|(member, id)| self.joined(id).or_else(|| self.complete_second(member)));
+        complete.cloned().collect()
+    }
+
+    fn complete_second(&self, member: &Hotkey) -> Option<&List> {
+        let mut complete = self.second.iter().filter_map(|id| self.joined(id));
+        complete.find(|list| list.header().signer == *member)
     }
 
     /// Returns an inclusion list with its body, or `None` if either part is missing or they do not

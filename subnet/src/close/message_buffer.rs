@@ -147,10 +147,11 @@ impl MessageBuffer {
     /// could form a newer polka, to a missing proposal of the newest polka's cut (on which a member
     /// may be locked), and to any polka certificate.
     fn is_still_needed(&self, message: &AgreementMessage) -> bool {
-        let newer = |round: Round| self.polka.is_none_or(|(newest, _)| round > newest);
         match message {
             AgreementMessage::Vote(vote) => {
-                vote.vote_type == VoteType::Prevote && vote.cut.is_some() && newer(vote.round)
+                vote.vote_type == VoteType::Prevote
+                    && vote.cut.is_some()
+                    && self.polka.is_none_or(|(newest, _)| vote.round > newest)
             }
             // The engine counts only the first prevote of an equivocating member, so it may lack a
             // polka that this buffer knows. It skips known or useless certificates before verifying
@@ -277,9 +278,9 @@ fn newest_polka<'a>(
         }
     }
 
-    let is_polka =
-        |signers: &BTreeSet<Hotkey>| committee.is_quorum(committee.stake_of_all(signers));
-    let newest = prevoted.into_iter().rev().find(|(_, signers)| is_polka(signers));
+    let newest = prevoted
+        .into_iter()
+        .rfind(|(_, signers)| committee.is_quorum(committee.stake_of_all(signers)));
     newest.map(|(polka, _)| polka)
 }
 

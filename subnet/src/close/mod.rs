@@ -217,8 +217,9 @@ impl Close {
     /// Looks up an item that a list or cut may refer to: in the pool, among the fetched items, or
     /// among the list headers.
     pub(crate) fn item<'a>(&'a self, pool: &'a Pool, id: &ItemId) -> Option<&'a Item> {
-        let listed = || self.lists.get(id).map(|(_, item)| item);
-        pool.get(id).or_else(|| self.fetched.get(id)).or_else(listed)
+        pool.get(id)
+            .or_else(|| self.fetched.get(id))
+            .or_else(|| self.lists.get(id).map(|(_, item)| item))
     }
 
     /// Returns whether there is neither a list nor a pending proposal to act on.

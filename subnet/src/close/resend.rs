@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_types::internal::{distance, inject};
-use ganglion_types::{AgreementMessage, Canonical, Hotkey, VoteType, proto};
+use ganglion_types::{AgreementMessage, Canonical, CutId, Hotkey, Round, VoteType, proto};
 
 use super::{Close, RESENT_MESSAGES};
 use crate::context::Context;
@@ -20,13 +20,6 @@ impl Close {
     /// cannot act on yet. The others have opened their next window, and their statuses let this
     /// node fetch the epoch.
     pub(crate) fn watch_for_decision(&mut self, ctx: &mut Context, message: &AgreementMessage) {
-        let precommit = |message: &AgreementMessage| match message {
-            AgreementMessage::Vote(vote) if vote.vote_type == VoteType::Precommit => {
-                Some(((vote.round, vote.cut?), vote.signer))
-            }
-            _ => None,
-        };
-
         if self.ask_decision_at.is_some() {
             return;
         }
@@ -88,6 +81,16 @@ impl Close {
                 ctx.push(peer, messages.clone());
             }
         }
+    }
+}
+
+/// Returns the round and cut of a precommit for a cut, and its signer.
+fn precommit(message: &AgreementMessage) -> Option<((Round, CutId), Hotkey)> {
+    match message {
+        AgreementMessage::Vote(vote) if vote.vote_type == VoteType::Precommit => {
+            Some(((vote.round, vote.cut?), vote.signer))
+        }
+        _ => None,
     }
 }
 

@@ -122,9 +122,9 @@ impl Context {
 
     /// Whether the connected members and this node have more than 2/3 of stake.
     pub(crate) fn reaches_quorum(&self) -> bool {
-        let is_reached =
-            |peer: &Hotkey| self.connected().contains(peer) || self.me() == Some(*peer);
-        self.committee().is_quorum(self.stake_where(is_reached))
+        let reached =
+            self.stake_where(|peer| self.connected().contains(peer) || self.me() == Some(*peer));
+        self.committee().is_quorum(reached)
     }
 
     /// Sums the stake of some members. It builds no set, because a miner needs it in every step.

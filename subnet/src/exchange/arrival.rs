@@ -1,6 +1,6 @@
 //! Checks arriving items against the state, cheapest check first.
 
-use ganglion_consensus::ledger::admissible;
+use ganglion_consensus::ledger::{Participant, admissible};
 use ganglion_types::{Body, Canonical as _, EpochBundle, Hotkey, Item, Role, proto};
 
 use super::intake::{self, PeerRates, Rejection};
@@ -123,26 +123,20 @@ fn check_epoch(ctx: &Context, item: &Item) -> Result<(), Rejection> {
 
 /// Checks that the signer may send this kind of item. Uses only cheap lookups.
 fn check_signer(ctx: &Context, item: &Item) -> Result<(), Rejection> {
-    let member =
-        |hotkey: &Hotkey| ctx.state().uid_of(hotkey).and_then(|uid| ctx.state().participant(uid));
     let may = match item.body() {
-        Body::Weights(body) => member(&body.signer).is_some_and(|member| member.permit),
-        Body::WeightCommit(body) => member(&body.signer).is_some_and(|member| member.permit),
-        Body::WeightReveal(body) => member(&body.signer).is_some(),
-        Body::TaskBatch(body) => member(&body.signer).is_some_and(|member| member.permit),
-        Body::TaskSeed(body) => member(&body.signer).is_some_and(|member| member.permit),
-        Body::OutputCommit(body) => {
-            member(&body.signer).is_some_and(|member| member.role == Role::Miner)
+        Body::Weights(_) | Body::WeightCommit(_) | Body::TaskBatch(_) | Body::TaskSeed(_) => {
+            signer_of(ctx, item).is_some_and(|signer| signer.permit)
         }
-        Body::OutputBatch(body) => {
-            member(&body.signer).is_some_and(|member| member.role == Role::Miner)
+        Body::WeightReveal(_) => signer_of(ctx, item).is_some(),
+        Body::OutputCommit(_) | Body::OutputBatch(_) => {
+            signer_of(ctx, item).is_some_and(|signer| signer.role == Role::Miner)
         }
         Body::InclusionList(body) => ctx.is_member(&body.signer),
         Body::RegistryOp(op) if op.operation.is_of_registry() => {
             ctx.is_member(&Hotkey::new(op.signer))
         }
         Body::RegistryOp(op) if op.operation.is_of_hotkey() || op.operation.is_heartbeat() => {
-            member(&Hotkey::new(op.signer)).is_some()
+            signer_of(ctx, item).is_some()
         }
         // Anyone may register or submit evidence. The admissibility check decides whether a
         // particular operation is allowed.
@@ -150,6 +144,11 @@ fn check_signer(ctx: &Context, item: &Item) -> Result<(), Rejection> {
         Body::PeerRecord(_) | Body::Receipt(_) => false,
     };
     if may { Ok(()) } else { Err(Rejection::NotPermitted) }
+}
+
+fn signer_of<'a>(ctx: &'a Context, item: &Item) -> Option<&'a Participant> {
+    let uid = ctx.state().uid_of(&Hotkey::new(*item.body().signer()))?;
+    ctx.state().participant(uid)
 }
 
 fn check_capacity(pool: &Pool, round: &Round, item: &Item) -> Result<(), Rejection> {

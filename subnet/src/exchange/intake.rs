@@ -225,22 +225,24 @@ pub fn check_form(
 /// only payload in its list. Inline payloads and bundles must be within the manifest's size limits.
 #[must_use]
 pub fn fits_round_format(body: &Body, task: &TaskSpec) -> bool {
-    let fits = |list: &[Payload], limit: u32| {
-        list.iter().all(|payload| match payload {
-            Payload::Inline(bytes) => u32::try_from(bytes.len()).is_ok_and(|size| size <= limit),
-            Payload::Blob { .. } => !task.uses_bundles(),
-            Payload::Bundle { size, .. } => {
-                task.uses_bundles() && list.len() == 1 && *size <= task.batch_bytes(limit)
-            }
-        })
-    };
     match body {
-        Body::TaskBatch(batch) => fits(&batch.inputs, task.input_limit()),
-        Body::OutputBatch(batch) => {
-            batch.batches.iter().all(|answers| fits(&answers.outputs, task.output_limit()))
-        }
+        Body::TaskBatch(batch) => payloads_fit(&batch.inputs, task, task.input_limit()),
+        Body::OutputBatch(batch) => batch
+            .batches
+            .iter()
+            .all(|answers| payloads_fit(&answers.outputs, task, task.output_limit())),
         _ => true,
     }
+}
+
+fn payloads_fit(list: &[Payload], task: &TaskSpec, limit: u32) -> bool {
+    list.iter().all(|payload| match payload {
+        Payload::Inline(bytes) => u32::try_from(bytes.len()).is_ok_and(|size| size <= limit),
+        Payload::Blob { .. } => !task.uses_bundles(),
+        Payload::Bundle { size, .. } => {
+            task.uses_bundles() && list.len() == 1 && *size <= task.batch_bytes(limit)
+        }
+    })
 }
 
 /// Returns the gossip topic for items of this kind, or `None` if they are sent only inside other
@@ -291,8 +293,10 @@ impl PeerRates {
                 return false;
             }
         }
-        let full = || TokenBucket::new(Self::BURST, Self::PER_SECOND, Duration::from_secs(1));
-        self.buckets.entry(peer).or_insert_with(full).take(1, now)
+        let bucket = self.buckets.entry(peer).or_insert_with(|| {
+            TokenBucket::new(Self::BURST, Self::PER_SECOND, Duration::from_secs(1))
+        });
+        bucket.take(1, now)
     }
 
     /// Forgets a peer that left.

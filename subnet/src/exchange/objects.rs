@@ -119,18 +119,15 @@ impl<'a> LocalObjects<'a> {
 
     /// Iterates over the ids of the objects in a section, in storage order.
     pub(super) fn ids(&self, section: Section) -> Box<dyn Iterator<Item = &Id> + '_> {
-        let shows = |kind: Kind, signer: &[u8; 32]| {
-            self.author.is_none_or(|author| is_kept_when_lean(kind) || author.as_bytes() == signer)
-        };
         match section {
             Section::Pool => {
                 let all = self.pool.ids().zip(self.pool.iter());
-                let shown = all.filter(move |(_, item)| shows(item.kind(), item.body().signer()));
+                let shown = all.filter(|(_, item)| self.shows(item.kind(), item.body().signer()));
                 Box::new(shown.map(|(id, _)| id.as_bytes()))
             }
             Section::Round => {
                 let all = self.round.signed_ids();
-                let shown = all.filter(move |(kind, signer, _)| shows(*kind, signer.as_bytes()));
+                let shown = all.filter(|(kind, signer, _)| self.shows(*kind, signer.as_bytes()));
                 Box::new(shown.map(|(_, _, id)| id.as_bytes()))
             }
             Section::Agreement if self.is_whole() => {
@@ -138,6 +135,10 @@ impl<'a> LocalObjects<'a> {
             }
             Section::Agreement => Box::new(std::iter::empty()),
         }
+    }
+
+    fn shows(&self, kind: Kind, signer: &[u8; 32]) -> bool {
+        self.author.is_none_or(|author| is_kept_when_lean(kind) || author.as_bytes() == signer)
     }
 
     /// Returns the kind of the round item with this id, if a copy was kept.

@@ -239,8 +239,8 @@ impl Pool {
 
     fn rank(&self, item: &Item, holdings: &mut Holdings) -> Rank {
         let Some(account) = account_of(item) else { return holdings.rank_by_stake(item) };
-        let earlier = |queue: &BTreeSet<_>| queue.range(..(nonce(item), item.id())).count();
-        let position = self.queues.get(&account).map_or(0, earlier);
+        let queue = self.queues.get(&account);
+        let position = queue.map_or(0, |queue| queue.range(..(nonce(item), item.id())).count());
         inject!(RuleBug::RichestFirst, position = 0);
         let Holdings { turns, drawn, .. } = holdings;
         Rank {
@@ -262,11 +262,11 @@ impl Pool {
 
     fn remove(&mut self, id: &ItemId) {
         let Some(item) = self.items.remove(id) else { return };
-        let lower = |count: &mut usize| *count = count.saturating_sub(1);
+
         for holder in holders(&item) {
-            self.held.entry(holder).and_modify(lower);
+            self.held.entry(holder).and_modify(|count| *count = count.saturating_sub(1));
         }
-        self.parts.entry(Part::of(&item)).and_modify(lower);
+        self.parts.entry(Part::of(&item)).and_modify(|count| *count = count.saturating_sub(1));
         if let Some(queue) = account_of(&item).and_then(|account| self.queues.get_mut(&account)) {
             queue.remove(&(nonce(&item), *id));
         }
@@ -346,15 +346,15 @@ impl Holdings {
 
     fn rank_by_stake(&self, item: &Item) -> Rank {
         let signer = *item.body().signer();
-        let by_key =
-            |held: Option<&Rao>| (held.copied().unwrap_or_default(), Reverse(Digest::new(signer)));
+        let tie_breaker = Reverse(Digest::new(signer));
         let hotkey = Hotkey::new(signer);
         let stake = match Part::of(item) {
             Part::Tenancies => {
-                let known = |(_, _, key)| self.standings.get(&Hotkey::new(key)).copied();
-                holders(item).filter_map(known).max().unwrap_or(by_key(None))
+                let known =
+                    holders(item).filter_map(|(_, _, key)| self.standings.get(&Hotkey::new(key)));
+                known.max().copied().unwrap_or((Rao::ZERO, tie_breaker))
             }
-            _ => by_key(self.at_stake.get(&hotkey)),
+            _ => (self.at_stake.get(&hotkey).copied().unwrap_or_default(), tie_breaker),
         };
         let is_urgent = match item.body() {
             Body::Evidence(evidence) => evidence.slashes(),

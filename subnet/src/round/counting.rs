@@ -43,16 +43,16 @@ impl Connectivity {
 impl Validator {
     /// Returns whether the round that has just been scored counts, at least provisionally.
     pub(super) fn admit_round(&mut self, env: &RoundEnv<'_>, asked: &[(u16, Hotkey)]) -> bool {
-        let miners = || asked.iter().map(|(_, miner)| *miner);
+        let mut miners = asked.iter().map(|(_, miner)| *miner);
         let is_heard = |miner: &Hotkey| env.round.absence(miner).is_none();
-        inject!(RuleBug::MinersVoidRounds, return self.scores.counts(miners().filter(is_heard)));
+        inject!(RuleBug::MinersVoidRounds, return self.scores.counts(miners.filter(is_heard)));
         inject!(
             RuleBug::WithheldBundleVoids,
-            return miners()
+            return miners
                 .all(|miner| env.round.absence(&miner) != Some(crate::Absence::NotFetched))
         );
 
-        if miners().all(|miner| is_heard(&miner) || !self.scores.has_weight(&miner)) {
+        if miners.all(|miner| is_heard(&miner) || !self.scores.has_weight(&miner)) {
             return true;
         }
         let counts = self.connectivity.is_in_step(env.ctx);

@@ -26,16 +26,11 @@ impl Validator {
         env: &mut RoundEnv<'_>,
         scores: &[(Hotkey, Vec<Option<i64>>)],
     ) {
-        let row = |uid| {
-            let hotkey = env.ctx.state().participant(uid)?.hotkey;
-            let (_, row) = scores.iter().find(|(of, row)| *of == hotkey && !row.is_empty())?;
-            Some((uid, hotkey, row.as_slice()))
-        };
-
         let mut rows = Vec::new();
         self.new_tracks.clear();
         for track in TrackState::active(env.ctx.state()) {
-            let own: Option<Vec<_>> = track.contestants().into_iter().map(row).collect();
+            let own: Option<Vec<_>> =
+                track.contestants().into_iter().map(|uid| row_of(env.ctx, scores, uid)).collect();
             if let Some(own) = own.filter(|own| !own.is_empty()) {
                 rows.extend(own);
                 self.new_tracks.insert(track.id);
@@ -56,8 +51,9 @@ impl Validator {
             let average = average::fold(0, score.unsigned_abs(), MILLION);
             let submission = env.ctx.state().submissions().get(&uid);
             let content = submission.map_or(Digest::ZERO, |submission| submission.commitment);
-            let leaf = |(task, score)| score_leaf(&ItemId::default(), task, uid, &content, score);
-            env.round.scored.extend((0..tasks).zip(each).map(leaf));
+            for (task, score) in (0..tasks).zip(each) {
+                env.round.scored.push(score_leaf(&ItemId::default(), task, uid, &content, score));
+            }
             miners.push(MinerScore { hotkey, tasks, score, average });
             means.insert(uid, u32::try_from(score).unwrap_or(0));
         }
@@ -85,13 +81,25 @@ impl Validator {
     }
 }
 
+/// Returns the miner at `uid` with its scores, unless it has none.
+fn row_of<'a>(
+    ctx: &Context,
+    scores: &'a [(Hotkey, Vec<Option<i64>>)],
+    uid: Uid,
+) -> Option<(Uid, Hotkey, &'a [Option<i64>])> {
+    let hotkey = ctx.state().participant(uid)?.hotkey;
+    let (_, row) = scores.iter().find(|(of, row)| *of == hotkey && !row.is_empty())?;
+    Some((uid, hotkey, row))
+}
+
 /// Starts the job that runs and scores the submissions on the tasks that job `made` generated.
 pub(super) fn evaluate(env: &mut RoundEnv<'_>, made: JobId) {
     if env.round.scoring.is_some() {
         return;
     }
-    let response = |(uid, hotkey)| Response { hotkey, uid, outputs: Vec::new(), latency_ms: 0 };
-    let responses = contestants(env.ctx).map(response).collect();
+    let responses = contestants(env.ctx)
+        .map(|(uid, hotkey)| Response { hotkey, uid, outputs: Vec::new(), latency_ms: 0 })
+        .collect();
     let job = env.ctx.new_job();
     env.round.scoring = Some(job);
     let due = env.ctx.window_time(env.ctx.schedule().weights);

@@ -139,9 +139,8 @@ impl Validator {
 
     /// Whether no miner is paid once all members with expired scores have withdrawn.
     fn can_outvote(&self, state: &State, own: Uid) -> bool {
-        let is_expired = |uid| self.activity.is_expired(uid);
         let rest = stake_of(state, |uid| {
-            is_active(state, uid) && has_weights(state, uid) && !is_expired(uid)
+            is_active(state, uid) && has_weights(state, uid) && !self.activity.is_expired(uid)
         });
         let rules = state.hyperparameters();
         if rules.extensions.rules >= Rules::V4 {
@@ -150,7 +149,7 @@ impl Validator {
 
         // Older rules count a withdrawal in the median. A member that flagged but did not withdraw
         // could then tip it, so allow for false flags of a third of the stake.
-        let active = stake_of(state, |uid| is_active(state, uid) || is_expired(uid));
+        let active = stake_of(state, |uid| is_active(state, uid) || self.activity.is_expired(uid));
         let others = active.saturating_sub(stake_of(state, |uid| uid == own));
         let opposed = rest.saturating_add(active / 3).min(others);
         opposed.saturating_mul(u16::MAX.into()) < active.saturating_mul(rules.kappa.into())

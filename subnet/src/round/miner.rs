@@ -177,8 +177,8 @@ fn commit_answers(env: &mut RoundEnv<'_>) {
     }
     let Some(signer) = env.ctx.me() else { return };
     env.ctx.report_round(RoundEvent::Committed { dropped: env.round.unanswered() });
-    let stake = |validator: &Hotkey| env.ctx.committee().stake_of(validator).unwrap_or(0);
-    let dropped = env.round.fit_answers(stake);
+    let committee = env.ctx.committee();
+    let dropped = env.round.fit_answers(|validator| committee.stake_of(validator).unwrap_or(0));
     if dropped > 0 {
         env.ctx.report(Report::Odd(format!("{dropped}{DROPPED}")));
     }

@@ -35,7 +35,8 @@ impl Validator {
         // An answer that the scorer left out is no gap, but a sheet cannot tell the two apart.
         let unscored = (!ctx.is_marking()).then_some(0);
 
-        let score = |response: &Response| {
+        let mut owed_scores = BTreeMap::new();
+        for response in responses {
             let miner = response.hotkey;
             let each = response.outputs.iter().enumerate().map(|(task, output)| {
                 if output.is_empty() {
@@ -48,8 +49,8 @@ impl Validator {
                 u64::try_from(self.marking.with_service(&miner, score)).ok()
             });
             let score = owed.score(response.uid, Prefix::of(each), self.scores.get(&miner));
-            (miner, i64::try_from(score).unwrap_or(0))
-        };
-        responses.iter().map(score).collect()
+            owed_scores.insert(miner, i64::try_from(score).unwrap_or(0));
+        }
+        owed_scores
     }
 }

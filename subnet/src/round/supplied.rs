@@ -54,11 +54,10 @@ impl Supplied {
     /// The ledger rule that the weights cannot be made to meet.
     pub fn row(&self, state: &State, signer: Uid) -> Result<Vec<(u16, u16)>, Inadmissible> {
         let rules = RowRules::to_write(state, signer);
-        let entry = |(hotkey, value): (&Hotkey, &u64)| {
+        let values = self.values.iter().filter_map(|(hotkey, value)| {
             let uid = state.uid_of(hotkey).filter(|uid| *uid != rules.signer)?;
             Some((uid.get(), *value))
-        };
-        let values = self.values.iter().filter_map(entry);
+        });
         let row = fitted(average::weights(values, 1, rules.limit), &rules);
         if row.is_empty() { Ok(row) } else { rules.admit(&row).map(|()| row) }
     }
@@ -83,11 +82,11 @@ impl Supplied {
         let [since, valid_until] =
             [since, valid_until].map(|bytes| Epoch::new(u64::from_be_bytes(*bytes)));
         let (rows, []) = rest.as_chunks::<40>() else { return None };
-        let entry = |row: &[u8; 40]| {
+        let mut values = Vec::with_capacity(rows.len());
+        for row in rows {
             let (hotkey, value) = row.split_last_chunk()?;
-            Some((Hotkey::from_slice(hotkey)?, u64::from_be_bytes(*value)))
-        };
-        let values: Vec<_> = rows.iter().map(entry).collect::<Option<_>>()?;
+            values.push((Hotkey::from_slice(hotkey)?, u64::from_be_bytes(*value)));
+        }
         Some(Self { since, ..Self::new(values, valid_until) })
     }
 }
@@ -96,14 +95,12 @@ impl Validator {
     /// Restores the vector that was stored under [`LOCAL_SUPPLIED`]. Hotkeys may have been rotated
     /// in epochs that the node skipped.
     pub(crate) fn restore_supplied(&mut self, bytes: &[u8], state: &State) {
-        let current = |(hotkey, value): (Hotkey, u64)| {
+        self.supplied = Supplied::from_bytes(bytes);
+        let Some(supplied) = &mut self.supplied else { return };
+        for (hotkey, value) in std::mem::take(&mut supplied.values) {
             let holder = state.uid_behind(&hotkey).and_then(|uid| state.participant(uid));
-            (holder.map_or(hotkey, |holder| holder.hotkey), value)
-        };
-        self.supplied = Supplied::from_bytes(bytes).map(|stored| Supplied {
-            values: stored.values.into_iter().map(current).collect(),
-            ..stored
-        });
+            supplied.values.insert(holder.map_or(hotkey, |holder| holder.hotkey), value);
+        }
     }
 
     pub(crate) fn on_extension(&mut self, env: &mut RoundEnv<'_>, input: InputExtension) {
@@ -228,10 +225,10 @@ impl Validator {
 
         let row = vector.row(env.ctx.state(), uid);
         let row = self.admissible_or_empty(env.ctx, row);
-        let leaf = |(uid, value): &(u16, u16)| {
+        let leaves = row.iter().map(|(uid, value)| {
             score_leaf(&ItemId::default(), 0, Uid::new(*uid), &Digest::ZERO, (*value).into())
-        };
-        env.round.scored = if is_new { row.iter().map(leaf).collect() } else { Vec::new() };
+        });
+        env.round.scored = if is_new { leaves.collect() } else { Vec::new() };
         row
     }
 

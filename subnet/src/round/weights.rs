@@ -57,7 +57,6 @@ impl Validator {
         let is_external = state.hyperparameters().extensions.external_weights;
         let is_supplied = is_external || (self.supplied.is_some() && !env.ctx.is_marking());
         let is_new = self.has_new_scores || is_external || env.ctx.is_competition();
-        let freshness = |is_new| if is_new { Freshness::Scored } else { Freshness::Repeated };
 
         let row = if is_supplied && !copies(env.ctx) {
             self.supplied_row(env, uid)
@@ -172,6 +171,10 @@ impl Validator {
         };
         fitted(row, rules)
     }
+}
+
+const fn freshness(is_new: bool) -> Freshness {
+    if is_new { Freshness::Scored } else { Freshness::Repeated }
 }
 
 /// Whether the leader rule takes repeated weights for a new evaluation. Without commit-reveal there

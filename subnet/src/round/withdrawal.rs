@@ -32,13 +32,14 @@ pub(super) fn withdrawal(ctx: &Context, signer: Uid) -> Option<Content> {
 
 /// Whether enough stake abstains for `signer` to withdraw its weights.
 pub(super) fn should_withdraw(state: &State, signer: Uid, silent_epochs: u64) -> bool {
-    let members = || state.participants().filter(|(_, participant)| participant.is_member());
-    if !members().any(|(uid, _)| pays_a_miner(state, uid)) {
+    let members: Vec<_> =
+        state.participants().filter(|(_, participant)| participant.is_member()).collect();
+    if !members.iter().any(|(uid, _)| pays_a_miner(state, *uid)) {
         return false;
     }
 
     let lag = state.hyperparameters().weights_rate_limit.saturating_add(WEIGHTS_LAG);
-    let abstaining = members().filter(|(uid, member)| {
+    let abstaining = members.into_iter().filter(|(uid, member)| {
         let is_stale = member.last_update.get().saturating_add(lag) < state.next_epoch().get();
         *uid == signer || is_stale || !pays_a_miner(state, *uid)
     });

@@ -108,9 +108,9 @@ fn published_scores(ctx: &Context) -> BTreeMap<Uid, u8> {
     for (miner, average) in records.flat_map(|record| &record.averages) {
         all.entry(*miner).or_default().push(*average);
     }
-    let median = |(miner, mut averages): (Uid, Vec<u32>)| {
+    let medians = all.into_iter().filter_map(|(miner, mut averages)| {
         averages.sort_unstable();
         Some((miner, quantize((averages.get(averages.len() / 2)? / 1_000).into())))
-    };
-    all.into_iter().filter_map(median).collect()
+    });
+    medians.collect()
 }

@@ -199,12 +199,17 @@ impl MarkingRound {
             .collect();
         falsify(ctx, own.as_mut(), &mut marks);
 
-        let batches = || own.iter().chain(marks.iter().map(|(_, batch)| batch));
-        let mut miners = ctx.miners();
-        miners.retain(|(miner, _)| batches().any(|batch| batch.has(Uid::new(*miner))));
-        let factor = |miner| self.service.get(miner).map_or(TOP_SCORE, |factor| quantize(*factor));
-        let service: Vec<u8> = miners.iter().map(|(_, miner)| factor(miner)).collect();
-        let miners: Vec<Uid> = miners.into_iter().map(|(miner, _)| Uid::new(miner)).collect();
+        let mut miners = Vec::new();
+        let mut service = Vec::new();
+        for (uid, hotkey) in ctx.miners() {
+            let uid = Uid::new(uid);
+            let mut batches = own.iter().chain(marks.iter().map(|(_, batch)| batch));
+            if batches.any(|batch| batch.has(uid)) {
+                miners.push(uid);
+                service
+                    .push(self.service.get(&hotkey).map_or(TOP_SCORE, |factor| quantize(*factor)));
+            }
+        }
 
         let marks = marks.iter().filter_map(|(author, batch)| {
             Some(Marks { author: *author, seed: batch.seed, lines: batch.lines(&miners)? })

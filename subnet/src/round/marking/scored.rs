@@ -40,19 +40,15 @@ impl ScoredBatch {
         let scores: BTreeMap<_, _> = scores.iter().map(|(miner, each)| (miner, each)).collect();
         let answer_counts = is_shared.then(|| answer_counts(responses));
 
-        let column = |response: &Response| {
-            let scores = scores.get(&response.hotkey)?;
-            let score = |task: &usize| {
-                let output = response.outputs.get(*task).filter(|output| !output.is_empty())?;
-                let shared =
-                    answer_counts.as_ref().and_then(|all| all.get(&(*task, output.digest())));
-                (*scores.get(*task)?)?.checked_div(shared.copied().unwrap_or(1)).map(quantize)
-            };
-            let scores = tasks.iter().map(|task| score(task).unwrap_or(NO_SCORE)).collect();
-            Some((response.uid, (tag(&seed, &root(&response.hotkey)?), scores)))
-        };
-
-        let columns = responses.iter().filter_map(column).collect();
+        let mut columns = BTreeMap::new();
+        for response in responses {
+            let Some(scores) = scores.get(&response.hotkey) else { continue };
+            let Some(root) = root(&response.hotkey) else { continue };
+            let column = tasks.iter().map(|task| {
+                cell(response, scores, answer_counts.as_ref(), *task).unwrap_or(NO_SCORE)
+            });
+            columns.insert(response.uid, (tag(&seed, &root), column.collect()));
+        }
         Self { seed, tasks, columns }
     }
 
@@ -77,13 +73,29 @@ impl ScoredBatch {
     /// Returns the sheet lines with one column for each of `miners`, or `None` if the batch has no
     /// answers.
     pub(super) fn lines(&self, miners: &[Uid]) -> Option<Lines> {
-        let line = |line| miners.iter().map(move |miner| self.score(miner, line));
-        let tag = |miner| self.columns.get(miner).map_or_else(Tag::default, |(tag, _)| *tag);
-        (!self.columns.is_empty()).then(|| Lines {
-            scores: (0..self.tasks.len()).flat_map(line).collect(),
-            tags: miners.iter().map(tag).collect(),
-        })
+        if self.columns.is_empty() {
+            return None;
+        }
+        let scores = (0..self.tasks.len())
+            .flat_map(|line| miners.iter().map(move |miner| self.score(miner, line)));
+        let tags = miners
+            .iter()
+            .map(|miner| self.columns.get(miner).map_or_else(Tag::default, |(tag, _)| *tag));
+        Some(Lines { scores: scores.collect(), tags: tags.collect() })
     }
+}
+
+/// Returns the quantized score of a miner's answer to `task`. With `answer_counts`, the miners that
+/// gave the same answer share it.
+fn cell(
+    response: &Response,
+    scores: &[Option<i64>],
+    answer_counts: Option<&BTreeMap<(usize, Digest), i64>>,
+    task: usize,
+) -> Option<u8> {
+    let output = response.outputs.get(task).filter(|output| !output.is_empty())?;
+    let shared = answer_counts.and_then(|all| all.get(&(task, output.digest())));
+    (*scores.get(task)?)?.checked_div(shared.copied().unwrap_or(1)).map(quantize)
 }
 
 #[cfg(test)]

@@ -61,15 +61,18 @@ impl Scores {
             return;
         }
 
-        let current = |(hotkey, average): (Hotkey, Average)| {
-            let miner = state.participant(state.uid_behind(&hotkey)?)?;
+        for (hotkey, average) in std::mem::take(&mut self.averages) {
+            let Some(miner) = state.uid_behind(&hotkey).and_then(|uid| state.participant(uid))
+            else {
+                continue;
+            };
             // An external registry also resets `registered_at` when a hotkey moves to another uid.
             let registered_again =
                 stored_at != Epoch::GENESIS && miner.registered_at > stored_at && !state.follows();
-            (!registered_again).then_some((miner.hotkey, average))
-        };
-        self.averages =
-            std::mem::take(&mut self.averages).into_iter().filter_map(current).collect();
+            if !registered_again {
+                self.averages.insert(miner.hotkey, average);
+            }
+        }
         self.forget_switched(state);
         self.epoch = state.epoch();
     }

@@ -334,17 +334,19 @@ impl Plan {
         self.is_overrun = !unfinished.is_empty() && self.failed.is_none();
         self.is_open = false;
 
-        let status = |(miner, entrant)| {
-            let lacks = |task| !unfinished.contains(&task) && self.result(task, miner).is_none();
-            match records.get(entrant).bar {
+        let mut miners = Vec::with_capacity(self.batch.miners.len());
+        for (miner, entrant) in self.batch.miners.iter().enumerate() {
+            let lacks_result = self
+                .tasks()
+                .any(|task| !unfinished.contains(&task) && self.result(task, miner).is_none());
+            miners.push(match records.get(entrant).bar {
                 Some(bar) if self.opened.epoch < bar.until => Status::Barred(bar),
-                _ if self.tasks().any(lacks) && self.slow.contains(&miner) => Status::Slow,
-                _ if self.tasks().any(lacks) => Status::Waiting,
+                _ if lacks_result && self.slow.contains(&miner) => Status::Slow,
+                _ if lacks_result => Status::Waiting,
                 _ if self.refused.contains(&miner) => Status::Refused,
                 _ => Status::Scored,
-            }
-        };
-        let miners = self.batch.miners.iter().enumerate().map(status).collect();
+            });
+        }
 
         if self.batch.is_own {
             self.update_records(records);

@@ -177,22 +177,15 @@ impl Search {
     }
 
     pub(super) fn step(&self, plan: &Plan, records: &Records, clock: Clock) -> Step {
-        let replay = |miner, least_ms: u64| Step::Replay {
-            part: Part { miners: vec![miner], ..self.part },
-            limit_ms: least_ms.max(clock.scoring_ms),
-        };
-        let try_next =
-            |miner: Option<&usize>, end| miner.map_or(Step::End(end), |miner| replay(*miner, 0));
-
         if let Some(end) = self.end {
             return Step::End(end);
         }
         match (self.suspects.front(), self.control) {
             (Some(&suspect), Some(control)) => {
                 if self.controls.is_empty() || self.is_confirmed(suspect, plan, records, clock) {
-                    replay(control.miner, 0)
+                    self.replay(control.miner, clock.scoring_ms)
                 } else {
-                    replay(suspect.miner, self.stall_ms(suspect))
+                    self.replay(suspect.miner, self.stall_ms(suspect).max(clock.scoring_ms))
                 }
             }
             (Some(suspect), None) => {
@@ -201,16 +194,29 @@ impl Search {
                     if has_room { self.untried.front().or(self.others.front()) } else { None };
                 // Without a control nobody is barred, but a chance failure must not demote either.
                 let is_due = suspect.failures == 1 && self.is_suspicious();
-                try_next(next.or(is_due.then_some(&suspect.miner)), End::Undecided)
+                self.try_next(next.or(is_due.then_some(&suspect.miner)), End::Undecided, clock)
             }
-            (None, _) if self.has_culprit => try_next(self.untried.front(), End::Explained),
+            (None, _) if self.has_culprit => {
+                self.try_next(self.untried.front(), End::Explained, clock)
+            }
             (None, _) if !self.slowest.is_empty() => {
                 let miners = self.sample(plan).iter().map(|answer| answer.miner).collect();
                 Step::Replay { part: Part { miners, ..self.part }, limit_ms: clock.scoring_ms }
             }
-            (None, _) if self.fault.is_none() => try_next(self.untried.front(), End::SlowScorer),
-            (None, _) => try_next(self.untried.front(), End::NotRepeated),
+            (None, _) if self.fault.is_none() => {
+                self.try_next(self.untried.front(), End::SlowScorer, clock)
+            }
+            (None, _) => self.try_next(self.untried.front(), End::NotRepeated, clock),
         }
+    }
+
+    fn replay(&self, miner: usize, limit_ms: u64) -> Step {
+        Step::Replay { part: Part { miners: vec![miner], ..self.part }, limit_ms }
+    }
+
+    /// Replays the answer of `miner`, or ends the search with `end` if no miner is left.
+    fn try_next(&self, miner: Option<&usize>, end: End, clock: Clock) -> Step {
+        miner.map_or(Step::End(end), |miner| self.replay(*miner, clock.scoring_ms))
     }
 
     /// Takes the outcome of the last step. Returns a bar, if one follows.
