@@ -62,12 +62,12 @@ impl Rows {
             Self::Pay(first) => request.era_pay = first,
             Self::Result(epoch) => request.result_rows = epoch,
             Self::Epochs { first, end } => {
-                let page = |from| {
+                let pages = (first..end).step_by(PAGE_EPOCHS as usize).map(|from| {
                     let max = u32::try_from(end - from).unwrap_or(u32::MAX).min(PAGE_EPOCHS);
                     request.epoch_rows = Some(Box::new(proto::CutsRequest { from, max }));
                     Request::Extension(request.clone())
-                };
-                return (first..end).step_by(PAGE_EPOCHS as usize).map(page).collect();
+                });
+                return pages.collect();
             }
         }
         vec![Request::Extension(request)]

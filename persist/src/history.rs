@@ -3,7 +3,6 @@
 use std::ops::Range;
 
 use ganglion_storage::{Recovered as Found, Store, StoreError};
-use ganglion_types::{Canonical as _, Cut, limits};
 
 use crate::restart::is_fresh;
 
@@ -58,12 +57,12 @@ pub(crate) fn prune(
         }
     }
 
-    let root = |epoch| {
-        let cut =
-            Cut::from_bytes(&store.reader().cut(epoch).ok()??, limits::AGREEMENT_BYTES).ok()?;
-        Some(*cut.next_committee_root.as_bytes())
-    };
-    let roots: Vec<_> = (stored.end.saturating_sub(2)..stored.end).filter_map(root).collect();
+    let mut roots = Vec::new();
+    for epoch in stored.end.saturating_sub(2)..stored.end {
+        if let Ok(Some(cut)) = crate::eras::stored_cut(store.reader(), epoch) {
+            roots.push(*cut.next_committee_root.as_bytes());
+        }
+    }
     store.prune_committees(&roots)?;
 
     // Keep the snapshots that a rebuild can start from: those after which the log has all items.

@@ -39,14 +39,14 @@ impl Milestone {
     /// Decodes the milestones of a response, up to the first whose parts do not fit together.
     pub fn decode_all(response: proto::Cuts) -> impl Iterator<Item = Self> {
         let mut cuts = response.cuts.into_iter().take(limits::RESPONSE_CUTS);
-        let decode = move || {
+        let milestones = std::iter::from_fn(move || {
             let cut = Cut::from_proto(cuts.next()?.cut?).ok()?;
             let second = cuts.next()?;
             let committee = read_committee(&second.committee?)?;
             let next = Cut::from_proto(second.cut?).ok()?;
             Self::new(cut, committee, next, Certificate::from_proto(second.certificate?).ok()?)
-        };
-        std::iter::from_fn(decode).fuse()
+        });
+        milestones.fuse()
     }
 
     /// Checks that the parts fit together, but not the signatures.
@@ -110,8 +110,10 @@ pub(crate) fn store<'a>(
     reader: &Reader,
     milestones: impl IntoIterator<Item = &'a Milestone>,
 ) -> Result<(), StoreError> {
-    let record = |milestone: &Milestone| (milestone.epoch(), milestone.to_proto().encode_to_vec());
-    milestone_file(reader).put(milestones.into_iter().map(record))?;
+    let records = milestones
+        .into_iter()
+        .map(|milestone| (milestone.epoch(), milestone.to_proto().encode_to_vec()));
+    milestone_file(reader).put(records)?;
     milestone_file(reader).limit(MILESTONES_BYTES_MAX)
 }
 

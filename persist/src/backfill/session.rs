@@ -46,14 +46,16 @@ pub(super) struct Session<'a, W, S> {
 /// The epochs of a gap from which a peer is asked. It may have gaps of its own, or have pruned.
 fn probes(gap: &RangeInclusive<u64>) -> Vec<u64> {
     let (first, last) = gap.clone().into_inner();
-    let steps =
-        || (0..u64::BITS).map(|power| (1 << power) - 1).take_while(|step| *step <= last - first);
-    let mut near_end: Vec<u64> = steps().take_while(|step| *step < PAGE).collect();
+    let steps: Vec<u64> = (0..u64::BITS)
+        .map(|power| (1 << power) - 1)
+        .take_while(|step| *step <= last - first)
+        .collect();
+    let mut near_end: Vec<u64> = steps.iter().copied().take_while(|step| *step < PAGE).collect();
     near_end.push((last - first).min(PAGE - 1));
 
-    let from_end = near_end.into_iter().rev().chain(steps()).map(|step| last - step);
+    let from_end = near_end.iter().rev().chain(&steps).map(|step| last - step);
     let mut epochs = Vec::new();
-    for epoch in from_end.chain(steps().map(|step| first + step)) {
+    for epoch in from_end.chain(steps.iter().map(|step| first + step)) {
         if !epochs.contains(&epoch) {
             epochs.push(epoch);
         }

@@ -176,13 +176,10 @@ impl<S: Surroundings> Joiner<'_, S> {
     pub(crate) async fn fetch(&self, can_jump: bool) -> Result<Option<Fetched>, JoinError> {
         tracing::info!(checkpoint = %self.checkpoint, "joining by a snapshot, trusting this cut");
         let genesis = State::genesis(Arc::clone(self.manifest)).map_err(|_| JoinError::Manifest)?;
-        let begin = |targets| {
-            CheckpointChain::from(self.checkpoint, &genesis, targets).ok_or(JoinError::Manifest)
-        };
-        let mut chain = begin(BTreeSet::new())?;
+        let mut chain = self.new_chain(&genesis)?;
         // A second chain serves offers for epochs that `chain` has already passed, so that a peer
         // cannot reset the progress of `chain` by making such an offer.
-        let mut second_chain = begin(BTreeSet::new())?;
+        let mut second_chain = self.new_chain(&genesis)?;
 
         let mut backoff = Backoff::default();
         let mut progress = Progress::default();
@@ -195,9 +192,10 @@ impl<S: Surroundings> Joiner<'_, S> {
             let mut peers = self.offers(&asked, chunks_time_limit).await;
             let targets = peers.epochs();
             let is_offered = !targets.is_empty();
-            let is_far =
-                |epoch: &Epoch| epoch.get() - self.checkpoint.epoch().get() > NEARBY_EPOCHS;
-            if can_jump && targets.first().is_some_and(is_far) {
+            if can_jump
+                && let Some(nearest) = targets.first()
+                && nearest.get() - self.checkpoint.epoch().get() > NEARBY_EPOCHS
+            {
                 return Ok(None);
             }
 
@@ -205,7 +203,7 @@ impl<S: Surroundings> Joiner<'_, S> {
                 targets.into_iter().partition(|target| chain.can_reach(*target));
             chain.set_targets(ahead);
             if !passed.iter().all(|target| second_chain.can_reach(*target)) {
-                second_chain = begin(BTreeSet::new())?;
+                second_chain = self.new_chain(&genesis)?;
             }
             second_chain.set_targets(passed);
 
@@ -244,13 +242,17 @@ impl<S: Surroundings> Joiner<'_, S> {
         }
     }
 
+    fn new_chain(&self, genesis: &State) -> Result<CheckpointChain, JoinError> {
+        CheckpointChain::from(self.checkpoint, genesis, BTreeSet::new()).ok_or(JoinError::Manifest)
+    }
+
     /// Asks all peers for their snapshots concurrently. After the first offer, it waits at most
     /// `OFFER_GRACE` for the others.
     async fn offers(&self, asked: &BTreeSet<Hotkey>, chunks_time_limit: Duration) -> Offers {
-        let request = || Request::Snapshots(proto::SnapshotsRequest {});
-        let answers = asked
-            .iter()
-            .map(|peer| async move { (*peer, ask(self.world, *peer, request()).await) });
+        let answers = asked.iter().map(|peer| async move {
+            let request = Request::Snapshots(proto::SnapshotsRequest {});
+            (*peer, ask(self.world, *peer, request).await)
+        });
         let mut answers: FuturesUnordered<_> = answers.collect();
         let mut peers = Offers { chunks_time_limit, ..Offers::default() };
         let mut grace = pin!(Fuse::terminated());

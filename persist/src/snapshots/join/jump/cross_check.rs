@@ -50,13 +50,13 @@ impl<S: Surroundings> CrossCheck<'_, S> {
         ahead: &Ahead,
     ) -> Result<usize, JumpError> {
         inject!(RuleBug::JumpUncompared, return Ok(0));
-        let compare = |peer: Hotkey| async move {
+        let comparisons = self.peers.iter().copied().map(|peer| async move {
             let epoch = self.epoch.min(*ahead.get(&peer)?);
             let theirs = fetch(self.world, peer, epoch, 1).await?.pop()?.id;
             // A last cut among bridged epochs objects too: the snapshot may be ahead of the truth.
             Some((peer, epoch, history.id(epoch) == Some(theirs)))
-        };
-        let answers = join_all(self.peers.iter().copied().map(compare)).await;
+        });
+        let answers = join_all(comparisons).await;
 
         let mut confirming = Vec::new();
         let mut objecting = Vec::new();

@@ -129,10 +129,10 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
     }
 
     pub(super) async fn cuts_of(&self, peers: &[Hotkey], epoch: Epoch) -> BTreeMap<Hotkey, CutId> {
-        let cut = |peer: Hotkey| async move {
+        let cuts = peers.iter().copied().map(|peer| async move {
             Some((peer, fetch(self.world, peer, epoch, 1).await?.pop()?.id))
-        };
-        join_all(peers.iter().copied().map(cut)).await.into_iter().flatten().collect()
+        });
+        join_all(cuts).await.into_iter().flatten().collect()
     }
 
     async fn reach_checkpoint(

@@ -216,13 +216,13 @@ impl<S: Surroundings, A: AnchorSource> Jumper<'_, S, A> {
 
     /// The statuses of the connected peers, except those whose history contradicts the checkpoint.
     async fn statuses(&self) -> BTreeMap<Hotkey, proto::Status> {
-        let status = |peer| async move {
+        let requests = self.world.connected().into_iter().map(|peer| async move {
             match ask(self.world, peer, Request::Status(proto::StatusRequest::default())).await {
                 Ok(Response::Status(status)) => Some((peer, status)),
                 _ => None,
             }
-        };
-        let answers = join_all(self.world.connected().into_iter().map(status)).await;
+        });
+        let answers = join_all(requests).await;
         let mut statuses: BTreeMap<Hotkey, proto::Status> = answers.into_iter().flatten().collect();
 
         inject!(RuleBug::JumpIgnoresCheckpoint, return statuses);
@@ -375,8 +375,10 @@ async fn all_offers(
     peers: &[Hotkey],
     chunks_time_limit: Duration,
 ) -> Offers {
-    let request = || Request::Snapshots(proto::SnapshotsRequest {});
-    let answers = join_all(peers.iter().map(|peer| ask(joiner.world, *peer, request()))).await;
+    let requests = peers
+        .iter()
+        .map(|peer| ask(joiner.world, *peer, Request::Snapshots(proto::SnapshotsRequest {})));
+    let answers = join_all(requests).await;
     let mut offers = Offers { chunks_time_limit, ..Offers::default() };
     for (peer, answer) in peers.iter().zip(answers) {
         joiner.record_offers(&mut offers, *peer, answer);

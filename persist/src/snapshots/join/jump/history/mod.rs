@@ -318,10 +318,9 @@ impl History {
         for peer in peers {
             let chain = fetch(world, *peer, to, BRIDGE_CUTS + 1).await;
             let mut chain = chain.unwrap_or_default().into_iter();
-            let fits = |cut: &Cut| {
-                cut.subnet == self.subnet && (cut.prev == self.head || to != self.epoch.next())
-            };
-            if let Some(target) = chain.next().filter(|target| fits(&target.cut))
+            if let Some(target) = chain.next()
+                && target.cut.subnet == self.subnet
+                && (target.cut.prev == self.head || to != self.epoch.next())
                 && let Some(quorum) = chain.find_map(|descendant| descendant.quorum_of(&trusted))
             {
                 self.bridged_by = Some(quorum);
