@@ -63,8 +63,8 @@ pub trait Backend: fmt::Debug + Send + Sync {
 /// Encodes a batch. Each operation is the key length (u32) and the key, followed by 0 for a
 /// removal, or by 1, the value length (u32) and the value.
 pub(crate) fn encode_operations(batch: &[Operation]) -> Vec<u8> {
-    let size = |(key, value): &Operation| 9 + key.len() + value.as_ref().map_or(0, Vec::len);
-    let mut out = Vec::with_capacity(batch.iter().map(size).sum());
+    let sizes = batch.iter().map(|(key, value)| 9 + key.len() + value.as_ref().map_or(0, Vec::len));
+    let mut out = Vec::with_capacity(sizes.sum());
     for (key, value) in batch {
         out.extend_from_slice(&len_u32(key));
         out.extend_from_slice(key);

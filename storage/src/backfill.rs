@@ -190,8 +190,9 @@ impl Backfill {
             return Ok(None);
         }
         index.open.take_if(|(open, _)| *open != name);
-        let open = || (name, RecordFile::new(&self.paths, &name.path()));
-        let found = index.open.get_or_insert_with(open).1.get(key)?;
+        let (_, file) =
+            index.open.get_or_insert_with(|| (name, RecordFile::new(&self.paths, &name.path())));
+        let found = file.get(key)?;
 
         let damage = Damage::Record { epoch: key, offset: 0 };
         found.map(Some).ok_or(StoreError::Damaged { part: Part::CertificateLog, damage })
@@ -215,10 +216,6 @@ impl Backfill {
 
     /// Stores at most 4,096 verified records, ascending by epoch.
     pub fn put(&self, records: &[(u64, Logged)]) -> Result<(), StoreError> {
-        let kind_of = |record: &Logged| match record {
-            Logged::Whole(_) => Kind::Items,
-            Logged::Cut(_) => Kind::Cuts,
-        };
         for run in
             records.chunk_by(|one, next| one.0 + 1 == next.0 && kind_of(&one.1) == kind_of(&next.1))
         {
@@ -327,5 +324,12 @@ impl Backfill {
             remove_if_exists(disk.as_ref(), &dir.join(name.path())).map_err(StoreError::io(dir))?;
         }
         disk.sync_dir(&dir.join(BACKFILL_DIR)).map_err(StoreError::io(dir))
+    }
+}
+
+const fn kind_of(record: &Logged) -> Kind {
+    match record {
+        Logged::Whole(_) => Kind::Items,
+        Logged::Cut(_) => Kind::Cuts,
     }
 }

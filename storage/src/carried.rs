@@ -69,22 +69,22 @@ pub(crate) fn count_held(
 /// Durably appends records to a directory's log of `epoch`, and returns the `last_record` of a
 /// watermark that vouches for the log.
 pub(crate) fn extend(paths: &Paths, epoch: u64, records: &[Record<'_>]) -> Result<u64, OpenError> {
-    let found = open(paths, epoch)?;
-    let write = || {
-        let mut log = match found {
-            Some((log, _)) => log,
-            None => AgreementLog::reset(paths.disk.as_ref(), &paths.dir, &paths.subnet, epoch)?,
-        };
-        for (kind, payload) in records {
-            log.append(*kind, payload)?;
-        }
-        if log.last_record() == 0 {
-            log.append(MARKER, &[])?;
-        }
-        log.sync()?;
-        Ok(log.last_record())
+    let log = match open(paths, epoch)? {
+        Some((log, _)) => Ok(log),
+        None => AgreementLog::reset(paths.disk.as_ref(), &paths.dir, &paths.subnet, epoch),
     };
-    write().map_err(|error| from_store(&paths.dir, error))
+    log.and_then(|log| append_and_sync(log, records)).map_err(|error| from_store(&paths.dir, error))
+}
+
+fn append_and_sync(mut log: AgreementLog, records: &[Record<'_>]) -> Result<u64, StoreError> {
+    for (kind, payload) in records {
+        log.append(*kind, payload)?;
+    }
+    if log.last_record() == 0 {
+        log.append(MARKER, &[])?;
+    }
+    log.sync()?;
+    Ok(log.last_record())
 }
 
 /// Sets the flag `ahead` of a directory's watermark, if it has one. With `keeps_log`, an intact log

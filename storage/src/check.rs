@@ -98,16 +98,19 @@ impl<'a> Kind<'a> {
     fn of(name: &'a Path) -> Option<Self> {
         let text =
             name.to_str().filter(|text| !text.ends_with(".new") && !text.contains(".corrupt-"))?;
-        let number = |text: &str, suffix: &str| text.strip_suffix(suffix)?.parse().ok();
 
         match text.split_once('/') {
             Some((RESULTS_DIR, _)) => first_epoch_of(name).map(Self::Results),
-            Some(("snapshots", file)) => number(file, ".snapshot").map(Self::Snapshot),
+            Some(("snapshots", file)) => {
+                file.strip_suffix(".snapshot")?.parse().ok().map(Self::Snapshot)
+            }
             Some((BACKFILL_DIR, _)) => Some(Self::Records),
             Some(_) => None,
             None if [MILESTONES, ERAS].contains(&text) => Some(Self::Records),
             None => match text.split_once('-')? {
-                ("certificates", rest) => number(rest, ".log").map(Self::Segment),
+                ("certificates", rest) => {
+                    rest.strip_suffix(".log")?.parse().ok().map(Self::Segment)
+                }
                 ("local", value) if !value.contains('.') => Some(Self::Local(value)),
                 ("fork", _) => Some(Self::Fork),
                 _ => None,

@@ -159,25 +159,30 @@ impl Database {
         engine: Engine,
         fill: impl FnOnce(Arc<dyn Backend>) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
-        let paths = &self.paths;
-        let dir = &self.paths.dir;
-        let open = || engine.open(paths, engine.next()).map_err(|error| reopen_error(dir, error));
-        let write = || {
-            engine.remove_next(paths).map_err(StoreError::io(dir))?;
-            let next = open()?;
-            fill(Arc::clone(&next))?;
-            next.flush()?;
-
-            let written = digest(next.as_ref())?;
-            drop(next);
-            if digest(open()?.as_ref())? == written {
-                return Ok(());
-            }
-            let source = io::Error::other("the data read back differs from the data written");
-            Err(StoreError::Io { path: dir.join(engine.next()), source })
-        };
         // If the removal fails too, the next opening repeats it.
-        write().inspect_err(|_| drop(engine.remove_next(paths)))
+        self.write_next(engine, fill).inspect_err(|_| drop(engine.remove_next(&self.paths)))
+    }
+
+    fn write_next(
+        &self,
+        engine: Engine,
+        fill: impl FnOnce(Arc<dyn Backend>) -> Result<(), StoreError>,
+    ) -> Result<(), StoreError> {
+        let paths = &self.paths;
+        let dir = &paths.dir;
+        engine.remove_next(paths).map_err(StoreError::io(dir))?;
+        let next = engine.open(paths, engine.next()).map_err(|error| reopen_error(dir, error))?;
+        fill(Arc::clone(&next))?;
+        next.flush()?;
+
+        let written = digest(next.as_ref())?;
+        drop(next);
+        let next = engine.open(paths, engine.next()).map_err(|error| reopen_error(dir, error))?;
+        if digest(next.as_ref())? == written {
+            return Ok(());
+        }
+        let source = io::Error::other("the data read back differs from the data written");
+        Err(StoreError::Io { path: dir.join(engine.next()), source })
     }
 
     /// Replaces this database with the one written by `prepare`. Readers block until it is open.
@@ -277,8 +282,9 @@ impl Store {
         let database = self.database.as_ref();
         let Some(engine) = database.engine else { return Ok(Ok(())) };
         let before = database.bytes(engine)?;
-        let copy = |next: Arc<dyn Backend>| Ok(copy_rows(database, next.as_ref(), ALL_ROWS)?);
-        if let Err(error) = database.prepare(engine, copy) {
+        let copied =
+            database.prepare(engine, |next| Ok(copy_rows(database, next.as_ref(), ALL_ROWS)?));
+        if let Err(error) = copied {
             self.rewrite_at = before.saturating_add(engine.min_rewrite_bytes());
             return Ok(Err(error));
         }

@@ -210,12 +210,12 @@ impl FrameFile {
 /// Classifies an unexpected header. It belongs to a newer format only if its own hash is valid, and
 /// is damaged otherwise.
 fn classify_header(found: &[u8], identity: Identity<'_>) -> Opened {
-    let newer = || {
-        let (covered, digest) = found.split_last_chunk::<32>()?;
-        let mut fields = Fields::new(covered);
-        let ours = fields.array::<8>().as_ref() == Some(identity.magic)
-            && hash(&HEADER_CONTEXT, &[covered]) == *digest;
-        fields.u32().filter(|format| ours && *format > FORMAT)
-    };
-    newer().map_or(Opened::BadHeader, Opened::Newer)
+    let Some((covered, digest)) = found.split_last_chunk::<32>() else { return Opened::BadHeader };
+    let mut fields = Fields::new(covered);
+    let ours = fields.array::<8>().as_ref() == Some(identity.magic)
+        && hash(&HEADER_CONTEXT, &[covered]) == *digest;
+    match fields.u32() {
+        Some(format) if ours && format > FORMAT => Opened::Newer(format),
+        _ => Opened::BadHeader,
+    }
 }

@@ -139,16 +139,11 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         return Some("unfinished");
     }
 
-    let numbered = |prefix: &str, suffix: &str| {
-        let digits = name.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(suffix));
-        digits
-            .is_some_and(|digits| !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit()))
-    };
-    if numbered("certificates-", ".log") {
+    if is_numbered(name, "certificates-", ".log") {
         Some("certificate log")
-    } else if numbered("agreement-", ".log") {
+    } else if is_numbered(name, "agreement-", ".log") {
         Some("agreement log")
-    } else if numbered("fork-", "") {
+    } else if is_numbered(name, "fork-", "") {
         Some("forks")
     } else if name.starts_with("local-") {
         Some("local")
@@ -156,6 +151,11 @@ pub(crate) fn kind_of(name: &str) -> Option<&'static str> {
         // The data of a relaunched subnet stays with the node, like its log.
         is_parent_dir(name).then_some("log")
     }
+}
+
+fn is_numbered(name: &str, prefix: &str, suffix: &str) -> bool {
+    let digits = name.strip_prefix(prefix).and_then(|rest| rest.strip_suffix(suffix));
+    digits.is_some_and(|digits| !digits.is_empty() && digits.bytes().all(|b| b.is_ascii_digit()))
 }
 
 fn is_parent_dir(name: &str) -> bool {

@@ -15,6 +15,7 @@ use crate::{
     codec::{Context, Fields, hash},
     disk::{DiskFile, remove_if_exists},
     error::{Damage, OpenError, Part},
+    open::from_store,
     store::Paths,
 };
 
@@ -235,7 +236,7 @@ mod single_log {
         }
 
         let mut new = CertificateLog::create(disk, dir, &paths.subnet).map_err(io)?;
-        let in_new = |error| crate::open::from_store(dir, error);
+
         let mut last = None;
         while let Some(record) = old.next(last).map_err(io)? {
             // The first record of a node that joined from a snapshot has no items, and an
@@ -243,7 +244,7 @@ mod single_log {
             let joined = last.is_none() && record.epoch > 1;
             let logged =
                 if joined { Logged::Cut(record.payload) } else { Logged::Whole(record.payload) };
-            new.append(record.epoch, &logged).map_err(in_new)?;
+            new.append(record.epoch, &logged).map_err(|error| from_store(dir, error))?;
             last = Some(record.epoch);
         }
 
@@ -254,7 +255,7 @@ mod single_log {
             return Err(OpenError::damaged(dir, Part::CertificateLog, damage));
         }
 
-        new.sync().map_err(in_new)?;
+        new.sync().map_err(|error| from_store(dir, error))?;
         disk.sync_dir(dir).map_err(io)?;
         drop(new);
 

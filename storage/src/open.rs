@@ -169,13 +169,8 @@ fn init(paths: &Paths) -> Result<(), OpenError> {
     let dir = &paths.dir;
     let disk = paths.disk.as_ref();
     let parts = ExistingParts::detect(paths).map_err(OpenError::io(dir))?;
-    let has_epochs = || match open_log(paths, OpenOptions::default()) {
-        Ok(log) => Ok(log.last().is_some()),
-        Err(error @ OpenError::Io { .. }) => Err(error),
-        // Never replace a log that is damaged, or belongs to another subnet or a newer release.
-        Err(_) => Ok(true),
-    };
-    if parts.was_used() || (parts.certificates && has_epochs()?) {
+
+    if parts.was_used() || (parts.certificates && log_has_epochs(paths)?) {
         return Err(OpenError::AlreadyInitialised { dir: dir.clone() });
     }
 
@@ -185,6 +180,15 @@ fn init(paths: &Paths) -> Result<(), OpenError> {
     WatermarkFile::create(disk, &watermark, &Watermark::default())
         .map_err(OpenError::io(&watermark))?;
     Ok(())
+}
+
+fn log_has_epochs(paths: &Paths) -> Result<bool, OpenError> {
+    match open_log(paths, OpenOptions::default()) {
+        Ok(log) => Ok(log.last().is_some()),
+        Err(error @ OpenError::Io { .. }) => Err(error),
+        // Never replace a log that is damaged, or belongs to another subnet or a newer release.
+        Err(_) => Ok(true),
+    }
 }
 
 fn open(
@@ -396,9 +400,11 @@ pub(crate) fn open_tables(paths: &Paths, tables: &Tables) -> Result<(u32, Option
     // The interrupted step may change the applied epoch, so it is finished before that is read.
     tables.redo_journal().map_err(to_open_error)?;
     let applied = tables.get(&META, &MetaKey::Applied).map_err(to_open_error)?;
-    let damaged = || OpenError::damaged(dir, Part::State, Damage::Row { table: META.name });
-    let applied = applied.map(|bytes| bytes.try_into().map(u64::from_be_bytes));
-    Ok((found, applied.transpose().map_err(|_| damaged())?))
+    let Some(applied) = applied else { return Ok((found, None)) };
+    let applied = applied
+        .try_into()
+        .map_err(|_| OpenError::damaged(dir, Part::State, Damage::Row { table: META.name }))?;
+    Ok((found, Some(u64::from_be_bytes(applied))))
 }
 
 pub(crate) type SigningState = (SigningStatus, Option<AgreementLog>, Option<u64>);

@@ -211,24 +211,29 @@ impl Repair {
     /// # Errors
     /// Returns any I/O error.
     pub fn end_repair(&self) -> Result<Option<PathBuf>, OpenError> {
+        if !Self::has_repair(&self.dir) {
+            return Ok(None);
+        }
+        self.swap_in_repaired_log().map_err(OpenError::io(&self.dir))
+    }
+
+    fn swap_in_repaired_log(&self) -> io::Result<Option<PathBuf>> {
         let repaired = self.dir.join(REPAIRED);
-        let end = || {
-            // Segment 0 is moved into place first. Until then, every segment in the data directory
-            // is old.
-            let is_old = Self::log_files(&repaired)?.first().is_some_and(|path| is_first(path));
-            let quarantined = if is_old { self.quarantine_log()? } else { None };
-            self.install_log(&repaired)?;
-            Ok(quarantined)
-        };
-        if Self::has_repair(&self.dir) { end().map_err(OpenError::io(&self.dir)) } else { Ok(None) }
+        // Segment 0 is moved into place first. Until then, every segment in the data directory is
+        // old.
+        let is_old = Self::log_files(&repaired)?.first().is_some_and(|path| is_first(path));
+        let quarantined = if is_old { self.quarantine_log()? } else { None };
+        self.install_log(&repaired)?;
+        Ok(quarantined)
     }
 
     fn log_files(dir: &Path) -> io::Result<Vec<PathBuf>> {
-        let is_log = |path: &PathBuf| {
+        let mut paths = RealDisk.list(dir)?;
+        paths.retain(|path| {
             let name = path.file_name().and_then(|name| name.to_str()).unwrap_or_default();
             name.starts_with("certificates-") && name.ends_with(".log")
-        };
-        Ok(RealDisk.list(dir)?.into_iter().filter(is_log).collect())
+        });
+        Ok(paths)
     }
 
     fn quarantine_log(&self) -> io::Result<Option<PathBuf>> {

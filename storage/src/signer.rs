@@ -60,10 +60,9 @@ pub(crate) fn preview(
     paths: &Paths,
     hotkey: &[u8; 32],
 ) -> Result<Option<(Paths, TempCopy)>, OpenError> {
-    let in_dir = || OpenError::io(&paths.dir);
-    let is_active = match read(paths).map_err(in_dir())? {
+    let is_active = match read(paths).map_err(OpenError::io(&paths.dir))? {
         Some(before) => before == *hotkey,
-        None => !has_watermark(paths, &owner_suffix(hotkey)).map_err(in_dir())?,
+        None => !has_watermark(paths, &owner_suffix(hotkey)).map_err(OpenError::io(&paths.dir))?,
     };
     if is_active {
         return Ok(None);
@@ -71,10 +70,11 @@ pub(crate) fn preview(
 
     let copy = TempCopy::empty()?;
     let copy_paths = Paths::new(Arc::new(RealDisk), &copy.dir, paths.subnet);
-    let wanted = |name: &String| name == "signer" || is_protection_file(base_name(name));
-    for name in names(paths).map_err(in_dir())?.iter().filter(|name| wanted(name)) {
-        std::fs::copy(paths.dir.join(name), copy.dir.join(name))
-            .map_err(OpenError::no_copy(&copy.dir))?;
+    for name in &names(paths).map_err(OpenError::io(&paths.dir))? {
+        if name == "signer" || is_protection_file(base_name(name)) {
+            std::fs::copy(paths.dir.join(name), copy.dir.join(name))
+                .map_err(OpenError::no_copy(&copy.dir))?;
+        }
     }
     switch_signer(&copy_paths, hotkey).map_err(OpenError::no_copy(&copy.dir))?;
     Ok(Some((copy_paths, copy)))
@@ -137,8 +137,8 @@ fn active_files(paths: &Paths) -> io::Result<BTreeSet<String>> {
 }
 
 fn names(paths: &Paths) -> io::Result<Vec<String>> {
-    let name = |path: PathBuf| Some(path.file_name()?.to_str()?.to_owned());
-    Ok(paths.disk.list(&paths.dir)?.into_iter().filter_map(name).collect())
+    let files = paths.disk.list(&paths.dir)?;
+    Ok(files.iter().filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect())
 }
 
 /// Creates an initial archived watermark for a key that has none, since it never signed here.

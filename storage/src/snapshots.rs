@@ -16,7 +16,7 @@ use std::{
 
 use crate::{
     codec::{Context, Fields, hash, len_u32},
-    disk::{Disk, RealDisk, parent, remove_if_exists},
+    disk::{Disk, DiskFile, RealDisk, parent, remove_if_exists},
     error::StoreError,
     partial::{self, Partial, Piece},
 };
@@ -230,23 +230,19 @@ impl SnapshotFiles {
             Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
             other => other?,
         };
-        let read = |offset: usize, length: usize| -> io::Result<Option<Vec<u8>>> {
-            let mut bytes = vec![0; length];
-            let read = file.read_at(offset as u64, &mut bytes)?;
-            Ok((read == length).then_some(bytes))
-        };
 
-        let Some(count) = read(0, FIXED_BYTES)?.and_then(|fixed| count_of(&fixed)) else {
+        let fixed = read_exact(file.as_ref(), 0, FIXED_BYTES)?;
+        let Some(count) = fixed.and_then(|fixed| count_of(&fixed)) else {
             return Ok(None);
         };
-        let head = read(0, Layout::head(count))?;
+        let head = read_exact(file.as_ref(), 0, Layout::head(count))?;
         let Some(layout) = head.and_then(|head| Layout::read(&head)) else { return Ok(None) };
 
         let Some((length, digest)) = layout.parts.get(part).copied() else { return Ok(None) };
         if length > PART_BYTES_MAX {
             return Ok(None);
         }
-        let bytes = read(layout.offset(part), length)?;
+        let bytes = read_exact(file.as_ref(), layout.offset(part), length)?;
         Ok(bytes.filter(|bytes| hash(&PART_CONTEXT, &[bytes]) == digest))
     }
 
@@ -266,6 +262,13 @@ impl SnapshotFiles {
         file.read_at(0, &mut bytes).map_err(StoreError::io(&path))?;
         Ok(decode(&bytes))
     }
+}
+
+/// Reads `length` bytes at `offset`. Returns `None` if the file ends before them.
+fn read_exact(file: &dyn DiskFile, offset: usize, length: usize) -> io::Result<Option<Vec<u8>>> {
+    let mut bytes = vec![0; length];
+    let read = file.read_at(offset as u64, &mut bytes)?;
+    Ok((read == length).then_some(bytes))
 }
 
 #[cfg(test)]

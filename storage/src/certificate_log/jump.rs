@@ -69,10 +69,10 @@ impl CertificateReader {
     /// The runs of epochs between jumps, oldest first.
     pub(crate) fn runs(&self) -> Vec<RangeInclusive<u64>> {
         let segments = self.0.segments.read().unwrap_or_else(PoisonError::into_inner);
-        let run = |segments: &[Segment]| {
-            let (first, _) = segments.first()?.range?;
-            Some(first..=last_epoch(segments)?)
-        };
-        segments.chunk_by(|left, right| left.jumps == right.jumps).filter_map(run).collect()
+        let runs = segments.chunk_by(|left, right| left.jumps == right.jumps).filter_map(|run| {
+            let (first, _) = run.first()?.range?;
+            Some(first..=last_epoch(run)?)
+        });
+        runs.collect()
     }
 }

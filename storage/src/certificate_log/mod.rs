@@ -35,7 +35,7 @@ mod tests;
 use std::{
     io,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError, RwLock},
+    sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock},
 };
 
 pub use compact::{Compacted, Compactor};
@@ -203,13 +203,8 @@ impl Shared {
             opened => opened?,
         };
         let failed = |source| StoreError::Io { path: path_of(&self.dir, ordinal), source };
-        let header_at = |offset, at| {
-            let header = file.record_at(offset).map_err(failed);
-            header.map(|header| header.filter(|header| header.epoch == at))
-        };
 
-        let offset_cache = || self.offset_cache.lock().unwrap_or_else(PoisonError::into_inner);
-        let (cached_first, mut offsets) = std::mem::take(&mut *offset_cache());
+        let (cached_first, mut offsets) = std::mem::take(&mut *self.cached_offsets());
         let nearest = if cached_first == first {
             (first..=epoch).zip(offsets.iter().copied()).last()
         } else {
@@ -217,29 +212,41 @@ impl Shared {
         };
         // A record's hash covers its file header and offset, so a stale offset into a replaced file
         // fails verification.
-        let found = nearest.and_then(|(at, offset)| Some((offset, header_at(offset, at).ok()??)));
+        let found =
+            nearest.and_then(|(at, offset)| Some((offset, header_at(&file, offset, at).ok()??)));
         let (mut offset, mut header) = match found {
             Some(found) => found,
             None => {
                 let start = HEADER_BYTES as u64;
                 offsets = vec![start];
-                (start, header_at(start, first)?.ok_or_else(|| damaged_record(first, start))?)
+                let header = header_at(&file, start, first).map_err(failed)?;
+                (start, header.ok_or_else(|| damaged_record(first, start))?)
             }
         };
 
         while header.epoch < epoch {
             let at = header.epoch + 1;
             offset = header.next_offset(offset);
-            header = header_at(offset, at)?.ok_or_else(|| damaged_record(at, offset))?;
+            let next = header_at(&file, offset, at).map_err(failed)?;
+            header = next.ok_or_else(|| damaged_record(at, offset))?;
             offsets.push(offset);
         }
-        *offset_cache() = (first, offsets);
+        *self.cached_offsets() = (first, offsets);
 
         read(&file, offset, &header)
             .map_err(failed)?
             .ok_or_else(|| damaged_record(epoch, offset))
             .map(Some)
     }
+
+    fn cached_offsets(&self) -> MutexGuard<'_, (u64, Vec<u64>)> {
+        self.offset_cache.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Returns the header of the record at `offset`, if that is a valid record of `epoch`.
+fn header_at(file: &SegmentFile, offset: u64, epoch: u64) -> io::Result<Option<RecordHeader>> {
+    Ok(file.record_at(offset)?.filter(|header| header.epoch == epoch))
 }
 
 fn damaged_record(epoch: u64, offset: u64) -> StoreError {
@@ -486,12 +493,11 @@ impl CertificateReader {
     /// The first epoch that compaction has not reached. It precedes [`Self::whole_from`] while the
     /// epochs before a jump still have their items.
     pub(crate) fn uncompacted_from(&self) -> Option<u64> {
-        let with_items = |segment: &Segment| {
+        let segments = self.0.segments.read().unwrap_or_else(PoisonError::into_inner);
+        let first = segments.iter().find_map(|segment| {
             let (first, last) = segment.range?;
             Some(segment.last_cut.map_or(first, |cut| cut + 1)).filter(|from| *from <= last)
-        };
-        let segments = self.0.segments.read().unwrap_or_else(PoisonError::into_inner);
-        let first = segments.iter().find_map(with_items);
+        });
         drop(segments);
         first.or_else(|| self.whole_from())
     }

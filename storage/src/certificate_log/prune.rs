@@ -83,26 +83,29 @@ pub fn prune_log(reader: &Reader, before: u64) -> Result<usize, StoreError> {
     // Readers must stop using segment 0 before it is replaced.
     shared.change(|segments| drop(segments.drain(..count)));
 
-    let write_marker = || {
-        inject!(RuleBug::PrunedWithoutMarker, return Ok(()));
-        write_atomic(disk.as_ref(), &path, &marker, |_| Ok(())).map(drop)
-    };
-    let delete = || {
-        // The marker must be durable first, or the missing segments would look like damage.
-        write_marker()?;
-        disk.sync_dir(dir)?;
-        // This includes the segments that an interrupted run left behind.
-        for ordinal in ordinals(disk.as_ref(), dir)? {
-            if (1..kept.ordinal).contains(&ordinal) {
-                remove_if_exists(disk.as_ref(), &path_of(dir, ordinal))?;
-            }
-        }
-        disk.sync_dir(dir)
-    };
-    delete().map_err(StoreError::io(&path))?;
+    // The marker must be durable first, or the missing segments would look like damage.
+    write_marker(disk.as_ref(), &path, &marker).map_err(StoreError::io(&path))?;
+    disk.sync_dir(dir).map_err(StoreError::io(&path))?;
+    delete_segments(disk.as_ref(), dir, kept.ordinal).map_err(StoreError::io(&path))?;
 
     reader.backfill.remove_before(kept.range.map_or(0, |(first, _)| first))?;
     Ok(count)
+}
+
+fn write_marker(disk: &dyn Disk, path: &Path, marker: &[u8]) -> io::Result<()> {
+    inject!(RuleBug::PrunedWithoutMarker, return Ok(()));
+    write_atomic(disk, path, marker, |_| Ok(())).map(drop)
+}
+
+/// Deletes the segments between the marker and `kept`, including those that an interrupted run
+/// left behind.
+fn delete_segments(disk: &dyn Disk, dir: &Path, kept: u64) -> io::Result<()> {
+    for ordinal in ordinals(disk, dir)? {
+        if (1..kept).contains(&ordinal) {
+            remove_if_exists(disk, &path_of(dir, ordinal))?;
+        }
+    }
+    disk.sync_dir(dir)
 }
 
 /// Deletes the files in `backfill/` whose epochs the log has gained since a repair moved them there.

@@ -112,12 +112,11 @@ pub(super) fn scan(
     subnet: &[u8; 32],
     skimmed: Option<u64>,
 ) -> Result<ScanResult, OpenError> {
-    let read_start = || Start::read(disk, dir, subnet).map_err(OpenError::io(dir));
     loop {
-        let start = read_start()?;
+        let start = Start::read(disk, dir, subnet).map_err(OpenError::io(dir))?;
         let scanned = scan_from(start, disk, dir, subnet, skimmed);
         // A running node may delete segments while another process inspects its log.
-        if scanned.is_ok() || read_start()? == start {
+        if scanned.is_ok() || Start::read(disk, dir, subnet).map_err(OpenError::io(dir))? == start {
             return scanned;
         }
     }
@@ -138,22 +137,26 @@ fn scan_from(
         return Err(damaged(Damage::Missing));
     }
 
-    let open = |ordinal| SegmentFile::open(disk, dir, subnet, ordinal);
     let old = start.ordinal..end.saturating_sub(RECENT_SEGMENTS);
     let skimmed = if old.is_empty() { None } else { skimmed };
-    let skimmed = skimmed.and_then(|epochs| skim(|ordinal| open(ordinal).ok(), old, epochs));
+    let skimmed = skimmed.and_then(|epochs| {
+        skim(|ordinal| SegmentFile::open(disk, dir, subnet, ordinal).ok(), old, epochs)
+    });
     let (mut segments, mut link) = skimmed.unwrap_or((Vec::new(), start.link));
     let rest = start.ordinal + segments.len() as u64..end;
 
     // Open one file at a time: there may be more segments than file descriptors.
-    let size = |ordinal| open(ordinal)?.file.size().map_err(OpenError::io(&path_of(dir, ordinal)));
-    let sizes: Vec<u64> = rest.clone().map(size).collect::<Result<_, _>>()?;
+    let mut sizes = Vec::new();
+    for ordinal in rest.clone() {
+        let segment = SegmentFile::open(disk, dir, subnet, ordinal)?;
+        sizes.push(segment.file.size().map_err(OpenError::io(&path_of(dir, ordinal)))?);
+    }
     let total = sizes.iter().sum::<u64>();
 
     let mut before = 0;
     let mut found = None;
     for (ordinal, size) in rest.zip(&sizes) {
-        let file = open(ordinal)?;
+        let file = SegmentFile::open(disk, dir, subnet, ordinal)?;
         if file.header.link != link {
             return Err(damaged(Damage::Header));
         }

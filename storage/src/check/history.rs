@@ -6,6 +6,7 @@ use std::{
     ops::RangeInclusive,
     path::{Path, PathBuf},
     sync::Arc,
+    time::SystemTime,
 };
 
 use super::{CheckedFile, Content, Kind};
@@ -124,16 +125,18 @@ impl Expected {
 
 /// Copies the database between two writes, which gives what a killed process would leave.
 fn quiet_copy(dir: &Path) -> Result<TempCopy, OpenError> {
-    let modified =
-        || [dir, &dir.join("db")].map(|path| path.metadata().and_then(|meta| meta.modified()).ok());
     for _ in 0..COPY_ATTEMPTS {
-        let before = modified();
+        let before = modification_times(dir);
         let copy = TempCopy::of(dir);
-        if modified() == before {
+        if modification_times(dir) == before {
             return copy;
         }
     }
     Err(OpenError::io(dir)(io::Error::other("it changes too fast to be copied")))
+}
+
+fn modification_times(dir: &Path) -> [Option<SystemTime>; 2] {
+    [dir, &dir.join("db")].map(|path| path.metadata().and_then(|meta| meta.modified()).ok())
 }
 
 /// Finds what `files`, a history's files at one moment, lack besides their own damage.
@@ -141,24 +144,27 @@ fn quiet_copy(dir: &Path) -> Result<TempCopy, OpenError> {
 pub fn check_history(files: &BTreeMap<PathBuf, CheckedFile>, expected: &Expected) -> Vec<Missing> {
     let mut missing = Vec::new();
     let log = follow_log(files, expected, &mut missing);
-    let epochs = || log.iter().flat_map(|outline| &outline.epochs).cloned().flatten();
+    let epochs = log.iter().flat_map(|outline| &outline.epochs).cloned().flatten();
 
-    let before_first = epochs().next().unwrap_or(0).saturating_sub(1);
+    let before_first = epochs.clone().next().unwrap_or(0).saturating_sub(1);
     let start = log.iter().rev().find_map(|outline| outline.last_cut).unwrap_or(before_first);
     let (last_lost, filled) = crate::backfill::outline(files.keys());
     let start = start.max(last_lost);
     let last = log.iter().rev().find_map(|outline| outline.range).map_or(0, |(_, last)| last);
-    let has_cut =
-        |epoch| filled.range_of(epoch).is_some() || epochs().any(|logged| logged == epoch);
+
     let is_usable = |file: &CheckedFile| match file.content {
-        Content::Snapshot(epoch) => (start..=last).contains(&epoch) && has_cut(epoch),
+        Content::Snapshot(epoch) => {
+            (start..=last).contains(&epoch)
+                && (filled.range_of(epoch).is_some()
+                    || epochs.clone().any(|logged| logged == epoch))
+        }
         _ => false,
     };
     if start > 0 && !files.values().any(is_usable) {
         missing.push(Missing::Snapshot(start));
     }
 
-    missing.extend(missing_results(files, expected, epochs()));
+    missing.extend(missing_results(files, expected, epochs));
     missing
 }
 
@@ -190,25 +196,23 @@ fn follow_log<'a>(
         _ => None,
     });
     let segments: BTreeMap<u64, &CheckedFile> = segments.collect();
-    let outline = |ordinal: u64| match &segments.get(&ordinal).copied()?.content {
-        Content::Segment(outline) => Some(outline),
-        _ => None,
-    };
 
     let (first, link) = match segments.get(&0).map(|file| &file.content) {
         Some(Content::Marker(first, link)) => (*first, *link),
         _ => (0, [0; 32]),
     };
-    if !segments.contains_key(&first) || outline(first).is_some_and(|first| first.link != link) {
+    if segments.get(&first).is_none_or(|file| outline_of(file).is_some_and(|own| own.link != link))
+    {
         missing.push(Missing::Segment(first));
     }
     if first > 0 && !files.contains_key(Path::new(MILESTONES)) {
         missing.push(Missing::Milestones);
     }
 
-    let kept = || segments.range(first..).map(|(ordinal, file)| (*ordinal, *file));
-    for ((ordinal, file), (next, _)) in kept().zip(kept().skip(1)) {
-        let pair = outline(ordinal).zip(outline(next));
+    let kept: Vec<(u64, &CheckedFile)> =
+        segments.range(first..).map(|(ordinal, file)| (*ordinal, *file)).collect();
+    for (&(ordinal, file), &(next, next_file)) in kept.iter().zip(kept.iter().skip(1)) {
+        let pair = outline_of(file).zip(outline_of(next_file));
         if file.damage.is_some() {
             continue;
         } else if next != ordinal + 1 {
@@ -218,13 +222,20 @@ fn follow_log<'a>(
         }
     }
 
-    let log: Vec<&Outline> = kept().filter_map(|(ordinal, _)| outline(ordinal)).collect();
+    let log: Vec<&Outline> = kept.iter().filter_map(|(_, file)| outline_of(file)).collect();
     let last = log.iter().rev().find_map(|outline| outline.range).map_or(0, |(_, last)| last);
     let durable = expected.applied.max(expected.decided);
-    if last < durable && kept().next_back().is_some_and(|(_, file)| file.damage.is_none()) {
+    if last < durable && kept.last().is_some_and(|(_, file)| file.damage.is_none()) {
         missing.push(Missing::LogEnd(durable));
     }
     log
+}
+
+fn outline_of(file: &CheckedFile) -> Option<&Outline> {
+    match &file.content {
+        Content::Segment(outline) => Some(outline),
+        _ => None,
+    }
 }
 
 fn missing_results(

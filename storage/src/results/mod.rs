@@ -148,22 +148,28 @@ impl ResultFiles {
             _ => (self.path(first), None),
         };
 
-        let find = || {
-            // Files are not kept open between calls: there may be more files than descriptors.
-            let file = match open.map_or_else(|| self.0.disk.open_to_read(&path), Ok) {
-                Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-                opened => opened?,
-            };
-            let offset = |index: &mut Index| Ok(index.offsets.get(&epoch).copied());
-            let Some(offset) = self.with_index(&slot, file.as_ref(), offset)? else {
-                return Ok(None);
-            };
-            let head = Head::read(file.as_ref(), &self.0.subnet, offset)?;
-            Ok(head.filter(|head| head.epoch == epoch).map(|head| (file, head)))
-        };
-
-        let found = find().map_err(StoreError::io(&path))?;
+        let found = self.find_head(&slot, &path, open, epoch).map_err(StoreError::io(&path))?;
         Ok(found.map(|(file, head)| Stored { file, first, path, head }))
+    }
+
+    /// Reads the head of the record of `epoch` from the file at `path`, which may be `open`.
+    fn find_head(
+        &self,
+        slot: &Slot,
+        path: &Path,
+        open: Option<Arc<dyn DiskFile>>,
+        epoch: u64,
+    ) -> io::Result<Option<(Arc<dyn DiskFile>, Head)>> {
+        // Files are not kept open between calls: there may be more files than descriptors.
+        let file = match open.map_or_else(|| self.0.disk.open_to_read(path), Ok) {
+            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
+            opened => opened?,
+        };
+        let offset =
+            self.with_index(slot, file.as_ref(), |index| Ok(index.offsets.get(&epoch).copied()))?;
+        let Some(offset) = offset else { return Ok(None) };
+        let head = Head::read(file.as_ref(), &self.0.subnet, offset)?;
+        Ok(head.filter(|head| head.epoch == epoch).map(|head| (file, head)))
     }
 }
 

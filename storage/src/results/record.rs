@@ -56,10 +56,10 @@ impl Record {
         rows.sort_by_key(|(uid, _)| *uid);
         rows.dedup_by_key(|(uid, _)| *uid);
 
-        let sizes = || rows.iter().map(|(_, row)| row.len()).chain([next_committee.len()]);
-        let total: usize = sizes().map(|bytes| bytes + ROW_HEADER_BYTES).sum();
-        for (bytes, max) in [(sizes().max().unwrap_or(0), VALUE_BYTES_MAX), (total, BODY_BYTES_MAX)]
-        {
+        let sizes = rows.iter().map(|(_, row)| row.len()).chain([next_committee.len()]);
+        let largest = sizes.clone().max().unwrap_or(0);
+        let total: usize = sizes.map(|bytes| bytes + ROW_HEADER_BYTES).sum();
+        for (bytes, max) in [(largest, VALUE_BYTES_MAX), (total, BODY_BYTES_MAX)] {
             if bytes > max {
                 return Err(StoreError::TooLarge { what: "results", bytes, max });
             }
@@ -69,14 +69,9 @@ impl Record {
         let mut head = u32::try_from(rows.len()).unwrap_or(u32::MAX).to_be_bytes().to_vec();
         head.extend_from_slice(&length.to_be_bytes());
         head.extend_from_slice(&prefix_check);
-        let mut describe = |first: u16, block: &[u8]| {
-            head.extend_from_slice(&first.to_be_bytes());
-            head.extend_from_slice(&len_u32(block));
-            head.extend_from_slice(&check(&BLOCK_CONTEXT, &[block]));
-        };
 
         let mut body = next_committee;
-        describe(0, &body);
+        describe_block(&mut head, 0, &body);
         body.reserve(total);
         let mut block = None;
         for (index, (uid, row)) in rows.iter().enumerate() {
@@ -85,7 +80,7 @@ impl Record {
             body.extend_from_slice(&len_u32(row));
             body.extend_from_slice(row);
             if body.len() - start >= BLOCK_BYTES || index + 1 == rows.len() {
-                describe(first, body.get(start..).unwrap_or_default());
+                describe_block(&mut head, first, body.get(start..).unwrap_or_default());
                 block = None;
             }
         }
@@ -110,6 +105,13 @@ impl Record {
         out.extend_from_slice(&self.body);
         out
     }
+}
+
+/// Appends the entry of `block`, whose first uid is `first`, to a record's head.
+fn describe_block(head: &mut Vec<u8>, first: u16, block: &[u8]) {
+    head.extend_from_slice(&first.to_be_bytes());
+    head.extend_from_slice(&len_u32(block));
+    head.extend_from_slice(&check(&BLOCK_CONTEXT, &[block]));
 }
 
 /// Checksum of a record's head. It covers the offset, so bytes inside a row cannot be mistaken for

@@ -4,7 +4,7 @@ use std::{io, sync::Arc};
 
 use ganglion_types::internal::inject;
 
-use super::{Record, ResultFiles, Slot, index::Index, lock, record::MAGIC};
+use super::{Record, ResultFiles, Slot, lock, record::MAGIC};
 use crate::{
     disk::{DiskFile, parent, remove_if_exists},
     error::StoreError,
@@ -55,7 +55,7 @@ impl ResultWriter {
         let subnet = &files.0.subnet;
         let file = file.as_ref();
 
-        let append = |index: &mut Index| {
+        let written = files.with_index(slot, file, |index| {
             if let Some(offset) = index.offsets.get(&record.epoch) {
                 let expected = record.encode(subnet, *offset);
                 let mut found = vec![0; expected.len()];
@@ -80,8 +80,8 @@ impl ResultWriter {
             index.offsets.insert(record.epoch, index.end);
             index.end += bytes.len() as u64;
             Ok(())
-        };
-        files.with_index(slot, file, append).map_err(StoreError::io(&files.path(*first)))
+        });
+        written.map_err(StoreError::io(&files.path(*first)))
     }
 
     /// Like [`Self::put`], but a record without rows does not replace intact results.
@@ -138,9 +138,13 @@ impl ResultWriter {
 
         // The file may have been written with a larger number of epochs per file.
         let Some((_, slot)) = self.files.file_of(first) else { return false };
-        let ends = |index: &mut Index| Ok(index.offsets.range(epoch..).next().is_none());
-        let file = self.files.0.disk.open_to_read(&self.files.path(first));
-        file.and_then(|file| self.files.with_index(&slot, file.as_ref(), ends)).unwrap_or(false)
+        let Ok(file) = self.files.0.disk.open_to_read(&self.files.path(first)) else {
+            return false;
+        };
+        let ends = self.files.with_index(&slot, file.as_ref(), |index| {
+            Ok(index.offsets.range(epoch..).next().is_none())
+        });
+        ends.unwrap_or(false)
     }
 
     /// Deletes a file without syncing the directory. If a power loss restores the file, retention
