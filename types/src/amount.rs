@@ -90,8 +90,8 @@ impl std::str::FromStr for Rao {
     /// Parses a decimal number of units with at most nine decimal places.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let (units, fraction) = text.split_once('.').unwrap_or((text, ""));
-        let digits = |part: &str| part.bytes().all(|byte| byte.is_ascii_digit());
-        if units.is_empty() || !digits(units) || !digits(fraction) || text.ends_with('.') {
+        let is_numeric = units.bytes().chain(fraction.bytes()).all(|byte| byte.is_ascii_digit());
+        if units.is_empty() || !is_numeric || text.ends_with('.') {
             return Err(AmountError::Form);
         }
         if fraction.len() > 9 {

@@ -50,13 +50,12 @@ impl Canonical for Cut {
     type Proto = proto::Cut;
 
     fn to_proto(&self) -> proto::Cut {
-        let ids = |ids: &[ItemId]| ids.iter().map(|id| id.as_bytes().to_vec()).collect();
         proto::Cut {
             subnet: self.subnet.as_bytes().to_vec(),
             epoch: self.epoch.get(),
             prev: self.prev.as_bytes().to_vec(),
-            lists: ids(&self.lists),
-            items: ids(&self.items),
+            lists: self.lists.iter().map(|id| id.as_bytes().to_vec()).collect(),
+            items: self.items.iter().map(|id| id.as_bytes().to_vec()).collect(),
             time: self.time,
             registry: self.registry.as_bytes().to_vec(),
             result_root: self.result_root.as_bytes().to_vec(),

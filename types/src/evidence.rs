@@ -102,8 +102,9 @@ impl Evidence {
     /// Creates evidence from two votes, given in either order; `None` if they do not conflict.
     #[must_use]
     pub fn of_votes(one: &Vote, other: &Vote) -> Option<Self> {
-        let slot = |vote: &Vote| (vote.signer, vote.vote_type, vote.epoch, vote.round);
-        if slot(one) != slot(other) {
+        if (one.signer, one.vote_type, one.epoch, one.round)
+            != (other.signer, other.vote_type, other.epoch, other.round)
+        {
             return None;
         }
         let (first, second) = in_order(one, other, |vote| vote.to_body().encode_to_vec())?;
@@ -119,8 +120,7 @@ impl Evidence {
     /// Creates evidence from two proposals, given in either order; `None` if they do not conflict.
     #[must_use]
     pub fn of_proposals(one: &ProposalHead, other: &ProposalHead) -> Option<Self> {
-        let slot = |head: &ProposalHead| (head.signer, head.epoch, head.round);
-        if slot(one) != slot(other) {
+        if (one.signer, one.epoch, one.round) != (other.signer, other.epoch, other.round) {
             return None;
         }
         let (first, second) = in_order(one, other, |head| head.to_body().encode_to_vec())?;
@@ -289,19 +289,18 @@ impl Canonical for Evidence {
 
     fn to_proto(&self) -> proto::Evidence {
         use proto::evidence::Proof as Wire;
-        let bytes = |signature: &Signature| signature.as_bytes().to_vec();
         let proof = match &self.proof {
             Proof::Votes(first, second) => Wire::Votes(proto::VotePair {
                 first: Some(first.to_body()),
-                first_signature: bytes(&first.signature),
+                first_signature: first.signature.as_bytes().to_vec(),
                 second: Some(second.to_body()),
-                second_signature: bytes(&second.signature),
+                second_signature: second.signature.as_bytes().to_vec(),
             }),
             Proof::Proposals(first, second) => Wire::Proposals(proto::ProposalPair {
                 first: Some(first.to_body()),
-                first_signature: bytes(&first.signature),
+                first_signature: first.signature.as_bytes().to_vec(),
                 second: Some(second.to_body()),
-                second_signature: bytes(&second.signature),
+                second_signature: second.signature.as_bytes().to_vec(),
             }),
             Proof::Items(first, second) => Wire::Items(proto::ItemPair {
                 first: Some(first.to_proto()),

@@ -367,12 +367,15 @@ impl Item {
     /// about 45 us per signature.
     #[must_use]
     pub fn verify(&self) -> bool {
-        let signed = || sign::verify(self.body.signer(), self.id.as_bytes(), &self.signature);
         match &self.body {
             Body::Evidence(evidence) => evidence.verify(&self.subnet),
-            Body::RegistryOp(op) => signed() && op.has_consent(&self.subnet),
-            _ => signed(),
+            Body::RegistryOp(op) => self.has_valid_signature() && op.has_consent(&self.subnet),
+            _ => self.has_valid_signature(),
         }
+    }
+
+    fn has_valid_signature(&self) -> bool {
+        sign::verify(self.body.signer(), self.id.as_bytes(), &self.signature)
     }
 
     /// Returns the protobuf message without its body.

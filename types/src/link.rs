@@ -74,13 +74,12 @@ impl LinkOp {
             return false;
         }
         let statement = Self::statement(subnet, &self.hotkey, key, self.revoke, valid_until);
-        let verify = || {
-            let public = schnorrkel::PublicKey::from_bytes(self.hotkey.as_bytes())?;
-            let signature = schnorrkel::Signature::from_bytes(self.signature.as_bytes())?;
-            public.verify_simple(SIGNING_CONTEXT, statement.as_bytes(), &signature)
-        };
         inject!(RuleBug::LinkUnverified, return true);
-        verify().is_ok()
+
+        let public = schnorrkel::PublicKey::from_bytes(self.hotkey.as_bytes());
+        let signature = schnorrkel::Signature::from_bytes(self.signature.as_bytes());
+        let (Ok(public), Ok(signature)) = (public, signature) else { return false };
+        public.verify_simple(SIGNING_CONTEXT, statement.as_bytes(), &signature).is_ok()
     }
 }
 

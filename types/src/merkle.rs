@@ -131,15 +131,15 @@ pub fn root_with<T>(
     mut write: impl FnMut(T, &mut Vec<u8>),
 ) -> Digest {
     let mut preimage = Vec::new();
-    let digest = |leaf| {
+    let digests = leaves.into_iter().map(|leaf| {
         preimage.clear();
         preimage.reserve(256);
         preimage.push(0);
         write(leaf, &mut preimage);
         // blake3 hashes the chunks of a long leaf in parallel if it gets the leaf in one piece.
         Digest::new(blake3::hash(&preimage).into())
-    };
-    root_above(leaves.into_iter().map(digest).collect())
+    });
+    root_above(digests.collect())
 }
 
 fn root_above(mut level: Vec<Digest>) -> Digest {

@@ -355,7 +355,7 @@ impl Canonical for RegistryOp {
 impl Operation {
     pub(crate) fn to_proto(&self) -> proto::registry_op::Op {
         use proto::registry_op::Op;
-        let bytes = |hotkey: &Hotkey| hotkey.as_bytes().to_vec();
+
         match self {
             Self::Register { coldkey, role, seed_tail, prev, pow_nonce } => {
                 Op::Register(proto::Register {
@@ -428,7 +428,7 @@ impl Operation {
 
     pub(crate) fn from_proto(op: proto::registry_op::Op) -> Result<Self, DecodeError> {
         use proto::registry_op::Op;
-        let hotkey = |field, bytes: &[u8]| codec::hash32(field, bytes, Hotkey::new);
+
         Ok(match op {
             Op::Register(op) => Self::Register {
                 coldkey: codec::hash32("coldkey", &op.coldkey, Coldkey::new)?,
@@ -496,6 +496,14 @@ impl Operation {
             }
         })
     }
+}
+
+fn hotkey(field: &'static str, bytes: &[u8]) -> Result<Hotkey, DecodeError> {
+    codec::hash32(field, bytes, Hotkey::new)
+}
+
+fn bytes(hotkey: &Hotkey) -> Vec<u8> {
+    hotkey.as_bytes().to_vec()
 }
 
 fn optional_bytes(digest: Option<&Digest>) -> Vec<u8> {

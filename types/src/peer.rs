@@ -37,8 +37,8 @@ impl Canonical for PeerRecord {
         if !(1..=limits::PEER_ADDRESSES).contains(&proto.addresses.len()) {
             return Err(DecodeError::field("addresses", "must be 1 to 8"));
         }
-        let fits = |text: &String| !text.is_empty() && text.len() <= limits::ADDRESS_BYTES;
-        if !proto.addresses.iter().all(fits) {
+        if proto.addresses.iter().any(|text| text.is_empty() || text.len() > limits::ADDRESS_BYTES)
+        {
             return Err(DecodeError::field("addresses", "must be 1 to 256 bytes each"));
         }
         Ok(Self {

@@ -37,24 +37,32 @@ pub fn preimage_hash(subnet: &SubnetId, kind: Kind, body: &[u8]) -> [u8; 32] {
 /// Signs a preimage hash.
 #[must_use]
 pub fn sign(key: &SigningKey, hash: &[u8; 32]) -> Signature {
-    let sign = || Signature::new(key.sign(&message(hash)).to_bytes());
     #[cfg(feature = "simulation")]
-    let sign = || crate::memo::signature(hotkey_of(key).as_bytes(), hash, sign);
-    sign()
+    return crate::memo::signature(hotkey_of(key).as_bytes(), hash, || sign_uncached(key, hash));
+    #[cfg(not(feature = "simulation"))]
+    sign_uncached(key, hash)
+}
+
+fn sign_uncached(key: &SigningKey, hash: &[u8; 32]) -> Signature {
+    Signature::new(key.sign(&message(hash)).to_bytes())
 }
 
 /// Whether `signature` is a valid signature of a preimage hash by `signer`. Always `false` for a
 /// small-order or malformed key.
 #[must_use]
 pub fn verify(signer: &[u8; 32], hash: &[u8; 32], signature: &Signature) -> bool {
-    let is_valid = || {
-        let Ok(key) = VerifyingKey::from_bytes(signer) else { return false };
-        let signature = ed25519_dalek::Signature::from_bytes(signature.as_bytes());
-        key.verify_strict(&message(hash), &signature).is_ok()
-    };
     #[cfg(feature = "simulation")]
-    let is_valid = || crate::memo::verdict(signer, hash, signature, is_valid);
-    is_valid()
+    return crate::memo::verdict(signer, hash, signature, || {
+        verify_uncached(signer, hash, signature)
+    });
+    #[cfg(not(feature = "simulation"))]
+    verify_uncached(signer, hash, signature)
+}
+
+fn verify_uncached(signer: &[u8; 32], hash: &[u8; 32], signature: &Signature) -> bool {
+    let Ok(key) = VerifyingKey::from_bytes(signer) else { return false };
+    let signature = ed25519_dalek::Signature::from_bytes(signature.as_bytes());
+    key.verify_strict(&message(hash), &signature).is_ok()
 }
 
 /// Whether a key may be registered: it must encode a curve point that is not of small order.

@@ -251,8 +251,8 @@ pub fn commitment(
     score_root: &Digest,
     salt: &Digest,
 ) -> Digest {
-    let entry = |(uid, value): &(u16, u16)| [uid.to_be_bytes(), value.to_be_bytes()];
-    let row: Vec<[[u8; 2]; 2]> = row.iter().map(entry).collect();
+    let row: Vec<[[u8; 2]; 2]> =
+        row.iter().map(|(uid, value)| [uid.to_be_bytes(), value.to_be_bytes()]).collect();
     let parts: [&[u8]; 7] = [
         subnet.as_bytes(),
         &scope.epoch.get().to_be_bytes(),

@@ -230,11 +230,6 @@ impl Hyperparameters {
     /// values are checked separately, by [`Manifest::violations`].
     pub fn from_proto(proto: proto::Hyperparameters) -> Result<Self, DecodeError> {
         let narrow = codec::u16_field;
-        let mode = |number: u32| {
-            ConsensusMode::from_number(number.into())
-                .ok_or(DecodeError::field("liquid_alpha_consensus_mode", "must be 0, 1 or 2"))
-        };
-        let max_uids = |uids| narrow("registry_max_uids", uids);
 
         Ok(Self {
             emission: Rao::new(proto.emission),
@@ -271,12 +266,23 @@ impl Hyperparameters {
             unbonding_epochs: proto.unbonding_epochs,
             slash_fraction: narrow("slash_fraction", proto.slash_fraction)?,
             revision_delay: proto.revision_delay,
-            liquid_alpha_consensus_mode: proto.liquid_alpha_consensus_mode.map(mode).transpose()?,
-            registry_max_uids: proto.registry_max_uids.map(max_uids).transpose()?,
+            liquid_alpha_consensus_mode: proto
+                .liquid_alpha_consensus_mode
+                .map(consensus_mode)
+                .transpose()?,
+            registry_max_uids: proto
+                .registry_max_uids
+                .map(|uids| narrow("registry_max_uids", uids))
+                .transpose()?,
             marking: proto.marking.map(Marking::from_proto).transpose()?,
             extensions: Extensions::from_proto(proto.extensions.unwrap_or_default())?,
         })
     }
+}
+
+fn consensus_mode(number: u32) -> Result<ConsensusMode, DecodeError> {
+    ConsensusMode::from_number(number.into())
+        .ok_or(DecodeError::field("liquid_alpha_consensus_mode", "must be 0, 1 or 2"))
 }
 
 #[cfg(test)]

@@ -56,11 +56,10 @@ impl Manifest {
         self.check_tracks(found);
     }
     fn check_head(&self, found: &mut Vec<Violation>) {
-        let printable = |c: char| c.is_ascii_graphic() || c == ' ';
         let rule = "must be 1 to 64 printable ASCII characters";
         if self.name.is_empty() {
             reject(found, "name", rule, "give the subnet a name");
-        } else if !self.name.chars().all(printable) {
+        } else if !self.name.chars().all(|c| c.is_ascii_graphic() || c == ' ') {
             reject(found, "name", rule, "use only ASCII letters, digits, punctuation and spaces");
         } else if self.name.len() > 64 {
             reject(found, "name", rule, "shorten it to at most 64 characters");
@@ -101,10 +100,7 @@ impl Manifest {
     }
     fn check_task(&self, found: &mut Vec<Violation>) {
         let task = &self.task;
-        let is_name = |text: &str| {
-            let fits = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
-            (1..=64).contains(&text.len()) && text.chars().all(fits)
-        };
+
         let hint = "use a short lowercase name with hyphens, such as my-task";
         if !is_name(&task.task_type) {
             reject(found, "task.type", "must be 1 to 64 characters from a-z, 0-9 and -", hint);
@@ -190,7 +186,7 @@ impl Manifest {
         ] {
             let is_valid = epochs <= 100_000 || h.extensions.rules >= Rules::V2;
             let rule = "must be at most 100000 epochs with rules = 1";
-            check(is_valid, field, rule, "lower it, or use rules = 2");
+            check(is_valid, field, rule, "lower it, or use rules = 4");
         }
     }
     fn check_participants(&self, found: &mut Vec<Violation>) {
@@ -268,6 +264,11 @@ impl Manifest {
             reject(found, "supply", rule, "lower the genesis stakes and balances");
         }
     }
+}
+
+fn is_name(text: &str) -> bool {
+    (1..=64).contains(&text.len())
+        && text.chars().all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-')
 }
 
 pub(super) fn reject(found: &mut Vec<Violation>, field: &str, rule: &str, hint: &str) {

@@ -146,10 +146,11 @@ impl AmountKind {
 impl Succession {
     /// The entering and unbonding amounts, which are neither balance nor stake.
     pub fn in_transit(&self) -> impl Iterator<Item = Rao> {
-        let counts = |kind| matches!(kind, AmountKind::Entering | AmountKind::Unbonding(_));
         self.amounts
             .iter()
-            .filter(move |carried| counts(carried.kind))
+            .filter(|carried| {
+                matches!(carried.kind, AmountKind::Entering | AmountKind::Unbonding(_))
+            })
             .map(|carried| carried.amount)
     }
 

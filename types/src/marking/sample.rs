@@ -43,11 +43,10 @@ impl Sample {
         marks: u16,
         batch_size: u32,
     ) -> Vec<Selection> {
-        let rank = |uid: &Uid| {
-            tagged_hash("ganglion/mark-author", &[self.key.as_bytes(), &uid.get().to_be_bytes()])
-        };
         let mut authors: Vec<Uid> = candidates.collect();
-        authors.sort_by_cached_key(rank);
+        authors.sort_by_cached_key(|uid| {
+            tagged_hash("ganglion/mark-author", &[self.key.as_bytes(), &uid.get().to_be_bytes()])
+        });
 
         let shares: [u16; AUTHORS] = [marks.div_ceil(2), marks / 2];
         let shares = authors.into_iter().zip(shares).filter(|(_, count)| *count > 0);

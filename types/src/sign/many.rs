@@ -37,25 +37,31 @@ pub fn verify_all(signer: &[u8; 32], signed: &[([u8; 32], Signature)]) -> bool {
     let Some(key) = key else { return false };
     let negated = Multiples::<6>::of(-key);
 
-    // R must be the canonical encoding of [s]B - [k]A, and not of small order.
-    let expected = |hash: &[u8; 32], signature: &Signature| {
-        let ([r, s], _) = signature.as_bytes().as_chunks::<32>() else { return None };
-        let s = Option::from(Scalar::from_canonical_bytes(*s))?;
-        let k = Sha512::new().chain_update(r).chain_update(signer).chain_update(message(hash));
-        let k = Scalar::from_bytes_mod_order_wide(&k.finalize().into());
-        let point = negated.add_to(BASE.add_to(EdwardsPoint::identity(), &s)?, &k)?;
-        (!point.is_small_order()).then_some(point)
-    };
-
     signed.chunks(CHUNK).all(|chunk| {
         let mut points = [EdwardsPoint::identity(); CHUNK];
         for (point, (hash, signature)) in points.iter_mut().zip(chunk) {
-            let Some(found) = expected(hash, signature) else { return false };
+            let Some(found) = expected_r(&negated, signer, hash, signature) else { return false };
             *point = found;
         }
         let mut pairs = chunk.iter().zip(EdwardsPoint::compress_batch(&points));
         pairs.all(|((_, signature), r)| signature.as_bytes().starts_with(r.as_bytes()))
     })
+}
+
+/// Returns `[s]B - [k]A`, where `negated` holds the multiples of -A. The signature's R must be the
+/// canonical encoding of this point, which must not be of small order.
+fn expected_r(
+    negated: &Multiples<6>,
+    signer: &[u8; 32],
+    hash: &[u8; 32],
+    signature: &Signature,
+) -> Option<EdwardsPoint> {
+    let ([r, s], _) = signature.as_bytes().as_chunks::<32>() else { return None };
+    let s = Option::from(Scalar::from_canonical_bytes(*s))?;
+    let k = Sha512::new().chain_update(r).chain_update(signer).chain_update(message(hash));
+    let k = Scalar::from_bytes_mod_order_wide(&k.finalize().into());
+    let point = negated.add_to(BASE.add_to(EdwardsPoint::identity(), &s)?, &k)?;
+    (!point.is_small_order()).then_some(point)
 }
 
 /// Multiples of a point P for scalars in signed digits of `BITS` bits, at most 8. Row `i` contains
