@@ -362,14 +362,16 @@ fn last_decided(
 ) -> Result<Option<Decided>, RestartError> {
     let Some(before) = epoch.get().checked_sub(1) else { return Ok(None) };
     let stored = |source| RestartError::Stored { epoch: epoch.get(), source };
-    let cut =
-        reader.cut(epoch.get())?.map(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES));
-    let cut = cut.transpose().map_err(stored)?;
-    let previous =
-        reader.cut(before)?.map(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES));
-    let previous = previous.transpose().map_err(stored)?;
+    let cut_of = |epoch: u64| -> Result<Option<Cut>, RestartError> {
+        let bytes = reader.cut(epoch)?;
+        let cut = bytes.map(|bytes| Cut::from_bytes(&bytes, limits::AGREEMENT_BYTES));
+        cut.transpose().map_err(stored)
+    };
+
     // A node that joined from a snapshot lacks the cut before the snapshot's.
-    let (Some(cut), Some(previous)) = (cut, previous) else { return Ok(None) };
+    let (Some(cut), Some(previous)) = (cut_of(epoch.get())?, cut_of(before)?) else {
+        return Ok(None);
+    };
     let root = previous.next_committee_root;
     let certificate = reader.certificate(epoch.get())?.unwrap_or_default();
     let certificate =

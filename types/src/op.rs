@@ -368,7 +368,7 @@ impl Operation {
             }
             Self::BurnRegister { hotkey, role, seed_tail, max_price, consent } => {
                 Op::BurnRegister(proto::BurnRegister {
-                    hotkey: bytes(hotkey),
+                    hotkey: hotkey_bytes(hotkey),
                     role: role.number(),
                     seed_tail: optional_bytes(seed_tail.as_ref()),
                     max_price: max_price.get(),
@@ -382,11 +382,11 @@ impl Operation {
                 seed_tail: optional_bytes(seed_tail.as_ref()),
             }),
             Self::SetTake { hotkey, take } => {
-                Op::SetTake(proto::SetTake { hotkey: bytes(hotkey), take: (*take).into() })
+                Op::SetTake(proto::SetTake { hotkey: hotkey_bytes(hotkey), take: (*take).into() })
             }
             Self::RotateHotkey { from, to, consent } => Op::RotateHotkey(proto::RotateHotkey {
-                from: bytes(from),
-                to: bytes(to),
+                from: hotkey_bytes(from),
+                to: hotkey_bytes(to),
                 consent: consent.as_bytes().to_vec(),
             }),
             Self::Revise { effective, changes } => Op::Revise(proto::Revise {
@@ -409,17 +409,18 @@ impl Operation {
                 Op::ProvideRegistry(proto::ProvideRegistry { registry: Some(registry.to_proto()) })
             }
             Self::Stake { hotkey, amount } => {
-                Op::Stake(proto::Stake { hotkey: bytes(hotkey), amount: amount.get() })
+                Op::Stake(proto::Stake { hotkey: hotkey_bytes(hotkey), amount: amount.get() })
             }
             Self::Unstake { hotkey, amount } => {
-                Op::Unstake(proto::Unstake { hotkey: bytes(hotkey), amount: amount.get() })
+                Op::Unstake(proto::Unstake { hotkey: hotkey_bytes(hotkey), amount: amount.get() })
             }
             Self::Delegate { hotkey, amount } => {
-                Op::Delegate(proto::Delegate { hotkey: bytes(hotkey), amount: amount.get() })
+                Op::Delegate(proto::Delegate { hotkey: hotkey_bytes(hotkey), amount: amount.get() })
             }
-            Self::Undelegate { hotkey, amount } => {
-                Op::Undelegate(proto::Undelegate { hotkey: bytes(hotkey), amount: amount.get() })
-            }
+            Self::Undelegate { hotkey, amount } => Op::Undelegate(proto::Undelegate {
+                hotkey: hotkey_bytes(hotkey),
+                amount: amount.get(),
+            }),
             Self::Transfer { to, amount } => {
                 Op::Transfer(proto::Transfer { to: to.as_bytes().to_vec(), amount: amount.get() })
             }
@@ -437,18 +438,20 @@ impl Operation {
                 prev: codec::hash32("prev", &op.prev, CutId::new)?,
                 pow_nonce: op.pow_nonce,
             },
-            Op::Stake(op) => {
-                Self::Stake { hotkey: hotkey("hotkey", &op.hotkey)?, amount: amount(op.amount)? }
-            }
-            Op::Unstake(op) => {
-                Self::Unstake { hotkey: hotkey("hotkey", &op.hotkey)?, amount: amount(op.amount)? }
-            }
+            Op::Stake(op) => Self::Stake {
+                hotkey: read_hotkey("hotkey", &op.hotkey)?,
+                amount: amount(op.amount)?,
+            },
+            Op::Unstake(op) => Self::Unstake {
+                hotkey: read_hotkey("hotkey", &op.hotkey)?,
+                amount: amount(op.amount)?,
+            },
             Op::Transfer(op) => Self::Transfer {
                 to: codec::hash32("to", &op.to, Coldkey::new)?,
                 amount: amount(op.amount)?,
             },
             Op::BurnRegister(op) => Self::BurnRegister {
-                hotkey: hotkey("hotkey", &op.hotkey)?,
+                hotkey: read_hotkey("hotkey", &op.hotkey)?,
                 role: Role::from_number(op.role)?,
                 seed_tail: optional_digest(&op.seed_tail)?,
                 max_price: Rao::new(op.max_price),
@@ -460,20 +463,21 @@ impl Operation {
                 role: Role::from_number(op.role)?,
                 seed_tail: optional_digest(&op.seed_tail)?,
             },
-            Op::Delegate(op) => {
-                Self::Delegate { hotkey: hotkey("hotkey", &op.hotkey)?, amount: amount(op.amount)? }
-            }
+            Op::Delegate(op) => Self::Delegate {
+                hotkey: read_hotkey("hotkey", &op.hotkey)?,
+                amount: amount(op.amount)?,
+            },
             Op::Undelegate(op) => Self::Undelegate {
-                hotkey: hotkey("hotkey", &op.hotkey)?,
+                hotkey: read_hotkey("hotkey", &op.hotkey)?,
                 amount: amount(op.amount)?,
             },
             Op::SetTake(op) => Self::SetTake {
-                hotkey: hotkey("hotkey", &op.hotkey)?,
+                hotkey: read_hotkey("hotkey", &op.hotkey)?,
                 take: codec::u16_field("take", op.take)?,
             },
             Op::RotateHotkey(op) => Self::RotateHotkey {
-                from: hotkey("from", &op.from)?,
-                to: hotkey("to", &op.to)?,
+                from: read_hotkey("from", &op.from)?,
+                to: read_hotkey("to", &op.to)?,
                 consent: consent(&op.consent)?,
             },
             Op::Revise(op) => {
@@ -498,11 +502,11 @@ impl Operation {
     }
 }
 
-fn hotkey(field: &'static str, bytes: &[u8]) -> Result<Hotkey, DecodeError> {
+fn read_hotkey(field: &'static str, bytes: &[u8]) -> Result<Hotkey, DecodeError> {
     codec::hash32(field, bytes, Hotkey::new)
 }
 
-fn bytes(hotkey: &Hotkey) -> Vec<u8> {
+fn hotkey_bytes(hotkey: &Hotkey) -> Vec<u8> {
     hotkey.as_bytes().to_vec()
 }
 

@@ -110,7 +110,7 @@ pub(super) fn close(
         state.consensus = Some(output.consensus.clone());
     }
     state.chain.last_mechanism_step = state.next_epoch();
-    // Permits change only now, so that the steps above see this epoch's committee.
+    // The next permits are stored only now, so that the steps above still use the current ones.
     let permits = state.external_permits().unwrap_or(output.new_validator_permit.clone());
     grant_permits(state, &permits);
 

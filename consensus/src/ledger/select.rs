@@ -48,7 +48,6 @@ pub fn select(state: &State, candidates: &[Item]) -> Vec<ItemId> {
     let mut chosen = pool.evidence(&at_stake);
     chosen.extend(pool.weights());
 
-    // Each group is capped, and accounts get what is left of the limit on operations.
     let mut operations = pool.registrations();
     operations.extend(pool.registry(state));
     operations.extend(pool.heartbeats(state));

@@ -112,11 +112,12 @@ pub(super) fn scan(
     subnet: &[u8; 32],
     skimmed: Option<u64>,
 ) -> Result<ScanResult, OpenError> {
+    let read_start = || Start::read(disk, dir, subnet).map_err(OpenError::io(dir));
     loop {
-        let start = Start::read(disk, dir, subnet).map_err(OpenError::io(dir))?;
+        let start = read_start()?;
         let scanned = scan_from(start, disk, dir, subnet, skimmed);
         // A running node may delete segments while another process inspects its log.
-        if scanned.is_ok() || Start::read(disk, dir, subnet).map_err(OpenError::io(dir))? == start {
+        if scanned.is_ok() || read_start()? == start {
             return scanned;
         }
     }

@@ -201,8 +201,8 @@ fn follow_log<'a>(
         Some(Content::Marker(first, link)) => (*first, *link),
         _ => (0, [0; 32]),
     };
-    if segments.get(&first).is_none_or(|file| outline_of(file).is_some_and(|own| own.link != link))
-    {
+    let file = segments.get(&first).copied();
+    if file.is_none() || file.and_then(outline_of).is_some_and(|own| own.link != link) {
         missing.push(Missing::Segment(first));
     }
     if first > 0 && !files.contains_key(Path::new(MILESTONES)) {

@@ -110,7 +110,7 @@ impl Participant {
     }
 
     fn check_submitted(&mut self, item: &Item) -> Result<ItemId, String> {
-        // The mark raises the item's rank, which decides whether a full pool takes it.
+        // Favour the item before the check, because its rank decides whether a full pool takes it.
         let id = item.id();
         self.pool.favour(id);
         match self.check_item(None, item.clone()) {

@@ -16,7 +16,8 @@ impl Execution {
     pub(super) fn churn(&mut self) {
         self.state.refund_excess();
 
-        // Both directions use this one capacity, so entering stake does not let more leave.
+        // Each direction may move this much. It is computed once, so that entering stake does not
+        // let more leave.
         let capacity = self.state.churn_capacity().get();
         inject!(Bug::ChurnUnbounded, capacity = u64::MAX);
         for ((hotkey, coldkey), amount) in pro_rata(&self.state.entering, capacity) {

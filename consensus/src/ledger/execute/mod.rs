@@ -208,8 +208,9 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
     run.apply_registry_observations(state, &inputs);
     run.remove_slashed_members();
 
-    // Step 11: stake enters and leaves. Operations only queue the amounts, so that they share the
-    // churn limit pro rata, whatever their order. Merging follows all steps that start unbonding.
+    // Step 11: stake enters and leaves. Staking and unstaking only queue their amounts, so that
+    // these share the churn limit pro rata, whatever their order. Merging follows all steps that
+    // start unbonding.
     run.churn();
     run.state.merge_unbonding(state);
 
@@ -224,8 +225,8 @@ pub fn execute(state: &State, time: u64, items: &[Item]) -> Result<Executed, Exe
         run.state.advance_queue(track);
     }
 
-    // Step 14: the next epoch's prices. So far, `next_epoch()` has meant the epoch being closed.
-    // Scarcity depends on which uids can be pruned in the one after it, so the counter moves first.
+    // Step 14: scarcity raises the next epoch's prices. So far, `next_epoch()` has meant the epoch
+    // being closed. Scarcity depends on the one after it, so the counter moves first.
     run.state.chain.epoch = run.epoch;
     run.state.price_scarcity();
 

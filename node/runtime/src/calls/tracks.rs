@@ -38,8 +38,8 @@ pub(super) fn divide(state: &State, whole: &Subnet) -> Vec<Arc<Track>> {
         });
 
         let mut subnet = whole.clone();
-        subnet.model =
-            if meanings.count() > 1 { track.name().unwrap_or(model) } else { model }.into();
+        let name = if meanings.count() > 1 { track.name().unwrap_or(model) } else { model };
+        subnet.model = name.into();
         subnet.context_length = params["context_length"].as_u64();
         subnet.miners.retain(|miner| track.contains(Uid::new(miner.uid)));
         Arc::new(Track {

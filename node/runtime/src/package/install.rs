@@ -122,9 +122,12 @@ fn program(
     variables: &[(String, String)],
     confinement: Option<&Confinement>,
 ) -> Option<Arc<Program>> {
+    if command.is_empty() {
+        return None;
+    }
+
     let mut program = Program::new(command);
     match confinement {
-        _ if program.command.is_empty() => return None,
         // The rules already contain the variables and the directory.
         Some(rules) => program.command = [rules.launcher(), program.command].concat(),
         None => {

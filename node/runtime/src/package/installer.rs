@@ -244,10 +244,11 @@ pub(super) async fn run(what: &str, mut command: Command) -> Result<(), String> 
 
     let output = [stdout, b"\n".to_vec(), stderr].concat();
     let lines = output.split(|byte| *byte == b'\n').filter(|line| !line.trim_ascii().is_empty());
+    let last: Vec<&[u8]> = lines.rev().take(QUOTED_LINES).collect();
     let mut quoted = String::new();
-    for line in lines.rev().take(QUOTED_LINES) {
+    for line in last.into_iter().rev() {
         let line = text::redact_urls(&String::from_utf8_lossy(line)).into_owned();
-        quoted = format!("\n  {}{quoted}", printable(line.as_bytes(), LINE_CHARS));
+        quoted += &format!("\n  {}", printable(line.as_bytes(), LINE_CHARS));
     }
     Err(format!("{what}:{quoted}"))
 }

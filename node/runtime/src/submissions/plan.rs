@@ -83,8 +83,8 @@ impl Submissions {
             let this = self.clone();
             let jobs = blocking(move || this.plan()).await;
 
-            // A task keeps the steps that it began with, so it must restart when they change.
             while tasks.try_join_next().is_some() {}
+            // A task keeps the steps that it began with, so it must restart when they change.
             running.retain(|key, (steps, task)| {
                 let is_current = jobs.get(key).is_some_and(|job| job.steps == *steps);
                 if !is_current {

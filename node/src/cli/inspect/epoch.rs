@@ -264,10 +264,12 @@ fn detail_text(report: &EpochReport) -> String {
 
     let kinds: Vec<String> =
         detail.item_kinds.iter().map(|(kind, count)| format!("{count} {kind}")).collect();
-    let kinds = match kinds.as_slice() {
-        _ if !detail.items_kept => format!("{}, no longer kept by this node", head.items),
-        [] => "none".into(),
-        kinds => kinds.join(", "),
+    let kinds = if !detail.items_kept {
+        format!("{}, no longer kept by this node", head.items)
+    } else if kinds.is_empty() {
+        "none".into()
+    } else {
+        kinds.join(", ")
     };
     line("items", format!("{kinds}; named by {} lists", head.lists));
     line("paid out", format!("{} units", units(paid_out(head, &report.payout))));

@@ -206,8 +206,8 @@ impl MarkingRound {
             let mut batches = own.iter().chain(marks.iter().map(|(_, batch)| batch));
             if batches.any(|batch| batch.has(uid)) {
                 miners.push(uid);
-                service
-                    .push(self.service.get(&hotkey).map_or(TOP_SCORE, |factor| quantize(*factor)));
+                let factor = self.service.get(&hotkey);
+                service.push(factor.map_or(TOP_SCORE, |factor| quantize(*factor)));
             }
         }
 

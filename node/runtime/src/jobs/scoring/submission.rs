@@ -15,9 +15,9 @@ impl Scoring {
         self.tally().result =
             BatchResult { unfinished, miners: vec![Status::Scored], has_failed: false };
         let has_crashed = &AtomicBool::new(false);
-        let calls = stream::iter(self.tasks.clone());
+        let tasks = stream::iter(self.tasks.clone());
         let calls =
-            calls.for_each_concurrent(slots(&self.worker, concurrency), |task| async move {
+            tasks.for_each_concurrent(slots(&self.worker, concurrency), |task| async move {
                 match self.score_with_retries(task, has_crashed).await {
                     Ok(()) => {}
                     Err(error) if error.is_late() => return,

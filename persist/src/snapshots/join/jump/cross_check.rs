@@ -68,8 +68,7 @@ impl<S: Surroundings> CrossCheck<'_, S> {
             }
         }
 
-        // Any number of peers can object, so only the first are asked for proof. Bootnodes and
-        // former members come first.
+        // Any number of peers can object, so only the first are asked for proof.
         let mut is_bypassed = false;
         for group in objecting.chunks(PROOFS_AT_ONCE).take(PROOFS_MAX / PROOFS_AT_ONCE) {
             let proofs = join_all(group.iter().map(|peer| self.ask_for_proof(*peer, history)));
