@@ -2,6 +2,7 @@
 
 use ganglion_storage::Reader;
 use ganglion_types::internal::asks_for_rows;
+use ganglion_types::internal::refused::NOT_SERVED;
 use ganglion_types::limits;
 use ganglion_types::proto::{self, request::Request, response::Response};
 use prost::Message as _;
@@ -41,6 +42,6 @@ pub fn stored_answer(reader: &Reader, request: proto::Request) -> Response {
             milestones::serve(reader, &asked)
         }
         Some(Request::Extension(asked)) if asks_for_rows(&asked) => eras::serve(reader, &asked),
-        _ => Response::Refused(proto::Refused { code: 1, reason: "not stored".into() }),
+        _ => Response::Refused(proto::Refused { code: NOT_SERVED, reason: "not stored".into() }),
     }
 }

@@ -31,11 +31,11 @@ const SAMPLE_TIMEOUT: Duration = Duration::from_secs(3);
 /// Node-level error codes in peer responses. Codes below 16 belong to the network layer.
 pub mod refused {
     /// A local failure, for which the peer is not blamed. This code is never sent.
-    pub const OWN: u32 = 0;
+    pub const OWN: u32 = ganglion_types::internal::refused::LOCAL_FAILURE;
     /// The node runs no worker.
     pub const NO_WORKER: u32 = 16;
     /// The node is at capacity.
-    pub const BUSY: u32 = 17;
+    pub const BUSY: u32 = ganglion_types::internal::refused::BUSY;
     /// The request was accepted and failed.
     pub const FAILED: u32 = 18;
     /// The node does not have what was requested.

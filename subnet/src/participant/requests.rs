@@ -1,6 +1,7 @@
 //! Answers peers' requests from memory or forwards them to the store, and routes their responses.
 
 use ganglion_types::internal::asks_for_rows;
+use ganglion_types::internal::refused::{FROZEN, LOCAL_FAILURE, NOT_SERVED, PRUNED};
 use ganglion_types::proto::ExtensionRequest as Extension;
 use ganglion_types::{Hotkey, proto};
 
@@ -8,10 +9,6 @@ use super::Participant;
 use crate::context::RequestKind;
 use crate::effect::Effect;
 use crate::input::{AnswerToken, AskId};
-
-/// The refusal code for a request that failed locally. Peers never send it (`docs/spec/network.md`,
-/// section 5).
-const LOCAL_FAILURE: u32 = 0;
 
 impl Participant {
     pub(super) fn on_request(&mut self, from: Hotkey, token: AnswerToken, request: proto::Request) {
@@ -70,7 +67,7 @@ impl Participant {
                 return self.answer_from_store(token, Request::Extension(asked));
             }
             Some(Request::Trade(trade)) => self.on_reconciliation_request(from, trade),
-            _ => Response::Refused(proto::Refused { code: 1, reason: "not answered here".into() }),
+            _ => refusal(NOT_SERVED, "not answered here"),
         };
 
         let response = proto::Response { response: Some(answer) };
@@ -103,7 +100,7 @@ impl Participant {
             Some(Request::Push(_)) => {
                 Response::Pushed(proto::Pushed { status: Some(self.status()) })
             }
-            _ => Response::Refused(proto::Refused { code: 21, reason: "frozen: two cuts".into() }),
+            _ => refusal(FROZEN, "frozen: two cuts"),
         };
         self.ctx.send(Effect::Answer(token, proto::Response { response: Some(answer) }));
     }
@@ -183,6 +180,9 @@ impl Participant {
 }
 
 fn unavailable_response() -> proto::response::Response {
-    let reason = "that epoch is not kept in memory here".into();
-    proto::response::Response::Refused(proto::Refused { code: 20, reason })
+    refusal(PRUNED, "that epoch is not kept in memory here")
+}
+
+fn refusal(code: u32, reason: &str) -> proto::response::Response {
+    proto::response::Response::Refused(proto::Refused { code, reason: reason.into() })
 }

@@ -29,6 +29,7 @@ use ganglion_services::view::View;
 use ganglion_storage::{OpenError, Repair, Store, StoreError};
 use ganglion_subnet::runner::Stopped;
 use ganglion_subnet::{Input, Participant};
+use ganglion_types::internal::refused::NOT_SERVED;
 use ganglion_types::{Hotkey, Manifest, SubnetId, proto};
 
 use super::{
@@ -351,7 +352,8 @@ fn decline(rest: &Rest, message: DriverMessage) {
     match message {
         DriverMessage::Gossip { token, .. } => rest.network.verdict(token, p2p::Verdict::Ignore),
         DriverMessage::Request { token, .. } => {
-            let refused = proto::Refused { code: 1, reason: "the disk takes no writes".into() };
+            let reason = "the disk takes no writes".into();
+            let refused = proto::Refused { code: NOT_SERVED, reason };
             let response = proto::response::Response::Refused(refused);
             rest.network.respond(token, proto::Response { response: Some(response) });
         }

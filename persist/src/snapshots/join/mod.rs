@@ -31,7 +31,7 @@ use futures::stream::{FuturesUnordered, StreamExt as _};
 use ganglion_consensus::chain::ChainError;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::{SnapshotFiles, StoreError};
-use ganglion_types::internal::inject;
+use ganglion_types::internal::{inject, refused};
 use ganglion_types::{
     Canonical as _, CutId, DecodeError, Epoch, Hotkey, Manifest, Snapshot, limits,
     proto::{self, request::Request, response::Response},
@@ -486,7 +486,7 @@ impl Backoff {
 /// The refusal with which a node answers requests while it is still joining.
 #[must_use]
 pub fn not_yet() -> proto::Refused {
-    proto::Refused { code: 17, reason: "joining; try later".into() }
+    proto::Refused { code: refused::BUSY, reason: "joining; try later".into() }
 }
 
 async fn ask(
