@@ -84,6 +84,7 @@ mod identity;
 pub mod internal;
 mod libp2p_metrics;
 mod liveness;
+mod lock;
 mod metrics;
 mod muxer;
 mod nat;

@@ -2,11 +2,12 @@
 
 use std::collections::HashSet;
 use std::num::NonZeroU32;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use libp2p::{Multiaddr, PeerId, relay};
 
+use crate::lock::lock;
 use crate::metrics;
 use crate::service::Service;
 
@@ -42,10 +43,6 @@ pub(crate) struct Relaying {
     /// Peers of the peer table that may open no circuit now. libp2p's own limit also counts refused
     /// requests, so a node that redials an absent peer would soon reach nobody.
     exhausted: Arc<Mutex<HashSet<PeerId>>>,
-}
-
-fn lock(peers: &Mutex<HashSet<PeerId>>) -> MutexGuard<'_, HashSet<PeerId>> {
-    peers.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Relaying {

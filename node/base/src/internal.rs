@@ -1,5 +1,7 @@
 //! Items that only Ganglion's own crates use. They are unsupported and may change in any release.
 
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
 pub use crate::document::named::named_tables;
 pub use crate::exhaustion::hint_for_exhaustion;
 pub use crate::output_file::OutputFile;
@@ -18,6 +20,18 @@ pub const SUBTENSOR_WARNING_PREFIX: &str = "subtensor: warning: ";
 #[expect(clippy::disallowed_methods, reason = "callers poll a condition")]
 pub fn pause(duration: std::time::Duration) {
     std::thread::sleep(duration);
+}
+
+/// Locks a mutex, even if a thread has panicked while holding it. Use it only where no update can
+/// be left half done.
+pub fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Returns `count` followed by `noun`, with an "s" appended unless the count is 1.
+pub fn counted(count: impl std::fmt::Display, noun: &str) -> String {
+    let count = count.to_string();
+    format!("{count} {noun}{}", if count == "1" { "" } else { "s" })
 }
 
 /// Estimates the extra bytes of memory that a parser's error takes if it quotes all of `text`. It

@@ -34,6 +34,4 @@ pub use http::{
 pub use node::{Link, Miner, Node, Subnet};
 pub use routing::Lease;
 
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
-}
+use ganglion_base::internal::lock;

@@ -35,7 +35,4 @@ pub mod internal {
     pub use crate::wire::extrinsic::reencode_extrinsic;
 }
 
-/// Locks a mutex, ignoring poisoning. No update under these locks can be left half done.
-fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
-}
+use ganglion_base::internal::lock;

@@ -31,7 +31,7 @@ pub(crate) struct Round {
     pub(crate) tasks: u32,
     /// 0 in a void round.
     pub(crate) scored_tasks: u32,
-    /// Whether the round was void because too few miners answered.
+    /// Whether the round was void.
     pub(crate) lacked_answers: bool,
     pub(crate) miners: BTreeMap<NodeIndex, Answers>,
 }

@@ -40,7 +40,8 @@ mod network;
 pub mod observe;
 mod package;
 pub mod paths;
-mod plural;
+#[cfg(test)]
+mod plural_tests;
 pub mod ports;
 pub mod problems;
 pub mod process;

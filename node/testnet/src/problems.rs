@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use ganglion_api::rounds::{RoundReport, Rounds};
+use ganglion_base::internal::counted;
 use serde::{Deserialize, Serialize};
 
 use super::behaviour::Behaviour;
 use super::observe::{NodeView, Observation};
-use super::plural::counted;
 use super::spec::Role;
 
 /// Maximum number of causes kept per node. This exceeds the number of causes that nodes define.

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 use ganglion_api::types::{EpochDetail, MetagraphRow, ResultRow, Status};
+use ganglion_base::internal::counted;
 
 use super::live::LiveFaults;
 use super::observe::{Life, NodeView, Observation};
-use super::plural::counted;
 use super::spec::Role;
 use super::{burn, folded, problems, report};
 
@@ -345,7 +345,7 @@ pub(crate) fn sentence_with(seen: &Observation, detail: &EpochDetail, earned: &s
         all => {
             let done =
                 detail.operations.iter().filter(|operation| operation.outcome == "done").count();
-            format!(" Of {}, {done} succeeded.", counted(all as u64, "operation"))
+            format!(" Of {}, {done} succeeded.", counted(all, "operation"))
         }
     };
     format!("Epoch {}: {earned}; {who}.{operations}", summary.epoch)

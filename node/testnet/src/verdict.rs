@@ -4,9 +4,10 @@ mod scenario;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use ganglion_base::internal::counted;
+
 use super::behaviour::Behaviour;
 use super::observe::{Life, Observation};
-use super::plural::counted;
 use super::spec::{Model, Role};
 #[allow(deprecated, reason = "released name")]
 pub use crate::compat::Held;

@@ -1,7 +1,7 @@
 //! Tests stall detection for the driver thread.
 
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use ganglion::driver::{self, Clock, Driver};
 use ganglion::host::{NodeHost, Parts, Rest};
@@ -9,22 +9,14 @@ use ganglion::keys::KeyPair;
 use ganglion::metrics::DriverMetrics;
 use ganglion::node::{Resumed, resume};
 use ganglion::view::View;
-use ganglion_base::internal::pause;
 use ganglion_consensus::ledger::State;
 use ganglion_p2p as p2p;
 use ganglion_storage::Store;
 use ganglion_types::Hyperparameters;
 use tokio::sync::mpsc;
 
+use crate::polling::until;
 use crate::world;
-
-fn until(what: &str, holds: impl Fn() -> bool) {
-    let end = Instant::now() + Duration::from_secs(60);
-    while !holds() {
-        assert!(Instant::now() < end, "timed out waiting for {what}");
-        pause(Duration::from_millis(20));
-    }
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn view_reports_stalled_driver() {

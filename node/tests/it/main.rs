@@ -59,6 +59,7 @@ mod paths;
 mod payments;
 mod payout_manifest;
 mod periods;
+mod polling;
 mod process;
 mod proof;
 mod reference;

@@ -6,11 +6,11 @@ use std::os::unix::process::{CommandExt as _, ExitStatusExt as _};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::{Receiver, sync_channel};
 use std::sync::{Arc, Once};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use ganglion_base::internal::pause;
 use rustix::process::{Pid, Signal, kill_process};
 
+use crate::polling::until;
 use crate::process::{Node, subnet_of_two};
 use crate::run::Ganglion;
 
@@ -117,14 +117,6 @@ fn reset_ignored_signals() {
             }
         }
     });
-}
-
-fn until(what: &str, mut holds: impl FnMut() -> bool) {
-    let end = Instant::now() + TIMEOUT;
-    while !holds() {
-        assert!(Instant::now() < end, "timed out waiting until {what}");
-        pause(Duration::from_millis(10));
-    }
 }
 
 /// Runs `test` for all signals in parallel, with a name for its files.

@@ -9,7 +9,7 @@ mod channel;
 mod frame;
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use bytes::BytesMut;
@@ -23,6 +23,7 @@ use self::channel::Channel;
 pub use self::channel::{CALL_WINDOW, CHANNEL_CALLS_MAX, Call};
 pub use self::frame::CALL_HEAD_BYTES;
 use crate::handle::{Command, Handle};
+use crate::lock::lock;
 
 /// Channels that one peer may have open to this node.
 pub const CHANNELS_PEER_MAX: usize = 8;
@@ -84,10 +85,6 @@ pub(crate) struct Channels {
     /// The channel for new calls to each peer. The inner lock is held while a channel opens, so
     /// that concurrent callers share it.
     cache: Mutex<HashMap<Hotkey, Arc<tokio::sync::Mutex<Option<CachedChannel>>>>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn is_usable((channel, until): &CachedChannel) -> bool {

@@ -9,7 +9,7 @@
 use std::io;
 use std::num::NonZeroU64;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -20,6 +20,7 @@ use tokio::net::TcpStream;
 use tokio::sync::{Semaphore, mpsc};
 use tokio::time::{Instant, sleep_until, timeout};
 
+use crate::lock::lock;
 use crate::timeouts::WRITE_TIME;
 
 /// Size of one read, and of the pipe.
@@ -54,10 +55,6 @@ impl Lane {
         self.busy_until = Some(end);
         (bytes, end)
     }
-}
-
-fn lock(lane: &Mutex<Lane>) -> MutexGuard<'_, Lane> {
-    lane.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A node's link, which all of its connections share.

@@ -22,9 +22,10 @@ mod upload;
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
 pub(crate) use entry::{AppendError, Entry, Unpacked, require_space};
+pub(crate) use ganglion_base::internal::lock;
 use ganglion_base::units::show_bytes;
 use ganglion_consensus::ledger::Submission;
 use ganglion_p2p::Handle as Network;
@@ -205,10 +206,6 @@ impl Submissions {
             }
         }
     }
-}
-
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Runs disk work off the async threads.

@@ -321,8 +321,8 @@ impl Round {
 fn miner_summary(mined: &MinerRound) -> String {
     let MinerRound { batches, tasks, answered, late, too_large, failed, bundles, fetched_by } =
         mined;
-    let validators = if *batches == 1 { "validator" } else { "validators" };
-    let mut text = format!("{answered} of {tasks} tasks from {batches} {validators} answered");
+    let validators = ganglion_base::internal::counted(batches, "validator");
+    let mut text = format!("{answered} of {tasks} tasks from {validators} answered");
     for (count, what) in [(late, "late"), (too_large, "too large"), (failed, "failed")] {
         if *count > 0 {
             let _ = write!(text, ", {count} {what}");

@@ -14,6 +14,7 @@ use ganglion_api::types::{
 };
 use ganglion_api::{ApiError, ApiToken, Client};
 use ganglion_base::diagnostics::{Code, Diagnose, Fault};
+use ganglion_base::internal::counted;
 use ganglion_base::internal::pause;
 use ganglion_config::keys::{KeyError, KeyFile, KeyKind, Password};
 use ganglion_types::{Canonical as _, Coldkey, CutId, Rao, SubnetId};
@@ -21,7 +22,6 @@ use ganglion_types::{Canonical as _, Coldkey, CutId, Rao, SubnetId};
 use self::generator::{Generator, LedgerView, Member, Random, Wallet};
 pub use self::report::{Counts, Report};
 use super::layout::Layout;
-use super::plural::counted;
 use super::setup::{NodeRecord, State};
 use super::spec::Role;
 
@@ -168,7 +168,7 @@ impl Load {
             let sent = self.send(plan.operations)?;
             let epoch = self.generator.ledger.epoch;
             let accepted = self.open.len() - before;
-            let sent = counted(sent.into(), "operation");
+            let sent = counted(sent, "operation");
             note(&format!("load: {sent} sent in epoch {epoch}, {accepted} accepted"));
             self.next_epoch()?;
             self.collect_outcomes()?;

@@ -5,11 +5,11 @@
 
 use std::time::Duration;
 
+use ganglion_base::internal::counted;
 use ganglion_base::units::show_seconds;
 use ganglion_config::manifest::round::RoundTimes;
 use ganglion_types::{Manifest, Phases};
 
-use crate::plural::counted;
 use crate::process::LARGE_FROM;
 use crate::spec::{Role, Spec};
 

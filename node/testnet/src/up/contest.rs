@@ -10,12 +10,12 @@ use ganglion_api::Client;
 use ganglion_api::competition::{Leaderboard, show_percent};
 use ganglion_api::internal::show_true_lead;
 use ganglion_api::types::EpochDetail;
+use ganglion_base::internal::counted;
 use ganglion_base::units;
 use tokio::task::JoinSet;
 
 use crate::fleet::Fleet;
 use crate::observe::{Life, Observation};
-use crate::plural::counted;
 use crate::process;
 use crate::screen::Screen;
 use crate::spec::{Entry, Role};
@@ -179,7 +179,7 @@ impl Contest {
             text += &format!(
                 "challenger: {name}, {} of {}{lead}\n",
                 challenger.epochs,
-                counted(challenger.hold.into(), "epoch")
+                counted(challenger.hold, "epoch")
             );
         }
         text

@@ -4,12 +4,12 @@ use std::io;
 
 use ganglion_base::diagnostics::{Code, Diagnose, Diagnostic, Fault};
 use ganglion_base::files::{FileError, shell_word};
+use ganglion_base::internal::counted;
 use ganglion_base::units;
 use ganglion_sandbox::MachineFault;
 use ganglion_worker::WorkerError;
 
 use crate::layout::Layout;
-use crate::plural::counted;
 use crate::setup::{SetupError, State};
 use crate::spec::SpecError;
 use crate::trial;
@@ -196,7 +196,7 @@ pub(super) fn running(layout: &Layout) -> Result<UpError, UpError> {
                 "process {}, since {}, with {}: {}",
                 state.pid,
                 units::show_time(state.started_ms),
-                counted(names.len() as u64, "node"),
+                counted(names.len(), "node"),
                 names.join(", ")
             )
         }

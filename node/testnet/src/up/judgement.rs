@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use ganglion_base::internal::counted;
+
 use super::neurons::Neurons;
 use super::outcome::load_failure;
 use super::{End, Run, Scenario};
 use crate::assertions::{Assertion, WorkMetric};
 use crate::measure::{self, Outcome, Work};
 use crate::observe::{Life, NodeView, Observation};
-use crate::plural::counted;
 use crate::report::{Case, Report};
 use crate::summary::Summary;
 use crate::timeline::Entry;

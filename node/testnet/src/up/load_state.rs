@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use ganglion_base::internal::counted;
 use tokio::task::JoinHandle;
 
 use crate::events::{Event, is_spared, joins_late};
 use crate::fleet::Fleet;
 use crate::load::{Load, LoadError, Plan, Report};
-use crate::plural::counted;
 use crate::screen::Screen;
 
 /// The state of the load generator.
@@ -43,7 +43,7 @@ impl LoadState {
                 let each = if epochs == 1 { "in " } else { "in each of " };
                 screen.note(&format!(
                     "load: {} {each}{}, seed {seed}",
-                    counted(operations.into(), "operation"),
+                    counted(operations, "operation"),
                     counted(epochs, "epoch")
                 ));
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use ganglion_base::internal::counted;
 use ganglion_base::units;
 use ganglion_worker as worker;
 use tokio::time::Instant;
@@ -11,7 +12,6 @@ use super::neurons::Neurons;
 use super::{End, Run, UpError};
 use crate::load;
 use crate::observe::{Life, NodeView, Observation};
-use crate::plural::counted;
 use crate::screen::Screen;
 use crate::summary::Summary;
 

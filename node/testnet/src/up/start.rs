@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use ganglion_base::internal::counted;
 use ganglion_base::units::now_ms;
 use tokio::time::Instant;
 
 use super::{Run, UpError, capacity};
 use crate::fleet::Fleet;
 use crate::observe::{Life, NodeView, Observation};
-use crate::plural::counted;
 use crate::process::LARGE_FROM;
 use crate::screen::Screen;
 use crate::spec::Role;
@@ -86,7 +86,7 @@ impl Gradual {
         let line = format!("{connected} of {total} nodes are connected");
         match total - connected - self.connecting.len() - self.waiting.len() {
             0 => line,
-            slow => format!("{line}; stopped waiting for {}", counted(slow as u64, "node")),
+            slow => format!("{line}; stopped waiting for {}", counted(slow, "node")),
         }
     }
 }

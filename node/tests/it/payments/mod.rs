@@ -6,11 +6,10 @@ mod parallel;
 mod relay;
 
 use std::net::SocketAddr;
-use std::time::{Duration, Instant};
 
-use ganglion_base::internal::pause;
 use ganglion_types::{Hyperparameters, Rao};
 
+use crate::polling::until;
 use crate::run::{CommandOutput, Ganglion};
 use crate::world::{World, coldkey};
 
@@ -32,14 +31,6 @@ fn run(home: &Ganglion, api: SocketAddr, args: &[&str]) -> CommandOutput {
 fn transfer(home: &Ganglion, api: SocketAddr, amount: &str, more: &[&str]) -> CommandOutput {
     let to = coldkey(2).to_string();
     run(home, api, &[&["transfer", amount, "--to", &to, "--coldkey", "c1"], more].concat())
-}
-
-fn until(what: &str, holds: impl Fn() -> bool) {
-    let end = Instant::now() + Duration::from_secs(120);
-    while !holds() {
-        assert!(Instant::now() < end, "timed out waiting for {what}");
-        pause(Duration::from_millis(20));
-    }
 }
 
 /// Runs `count` commands concurrently. Closes the first epoch once `pooled` operations are pending,
