@@ -36,6 +36,7 @@ fn a_late_empty_founder_waits_if_it_is_told_to_and_otherwise_warns() {
     fs::remove_dir_all(data_dir(&home, "h0")).unwrap();
     let own = init_node(&home, "h0", &["--wait-if-empty"]);
     home.ok(&["db", "import", "--node", "h0", "export"]);
+    assert!(!data_dir(&home, "h0").join("local-retention").exists(), "the import is kept whole");
     Node::run(&home, "h0", &own.api, &[]).until_logged("started empty");
 
     fs::remove_dir_all(data_dir(&home, "h0")).unwrap();

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use ganglion_persist::archive::{self, ArchiveError, Moved};
-use ganglion_persist::internal::{creation_time, cut_in_archive};
+use ganglion_persist::internal::cut_in_archive;
 use ganglion_storage::OpenError;
 use ganglion_types::Manifest;
 use serde_json::json;
@@ -108,8 +108,8 @@ pub(super) fn import(global: &Global, args: &ImportArgs) -> Result<(), Failure> 
     let checkpoints = [config.checkpoint, args.checkpoint].into_iter().flatten();
     let checkpoints: Vec<_> = checkpoints.filter(|found| *found != Checkpoint::Genesis).collect();
     let mut stream = open_checked(&args.file, &config.data_dir, &manifest, &checkpoints)?;
-    // The first start can no longer tell that the directory is new.
-    creation_time(&mut store, &found, crate::units::now_ms()).map_err(NodeError::from)?;
+
+    // The directory gets no retention mark, which would make its node prune what is imported.
     let mut meter = Meter::new();
     let moved =
         archive::import(&mut store, &found, &manifest, &mut stream, trusted, &mut |done, all| {
