@@ -306,7 +306,7 @@ pub enum ExtensionRefusal {
     )]
     NoRestaking,
     /// The operation needs a higher version of the rules.
-    #[error("the operation needs rules = 2, which the subnet does not have")]
+    #[error("the operation needs rules = 2 or later, which the subnet does not have")]
     OldRules,
     /// Another coldkey proposed the revision.
     #[error("only the revision's proposer can withdraw it")]
@@ -322,7 +322,7 @@ pub enum ExtensionRefusal {
     /// A hotkey signed an operation on revisions in a subnet with an external registry and `rules = 1`.
     #[error(
         "node keys cannot vote under rules = 1, and the chain's sr25519 coldkeys cannot sign: \
-         with such coldkeys, the subnet needs a new launch with rules = 2"
+         with such coldkeys, the subnet needs a new launch with rules = 2 or later"
     )]
     NoHotkeyVotes,
     /// The ledger has the maximum number of accounts and positions.

@@ -218,7 +218,7 @@ fn low_stake_warning(now: &Snapshot, condition: &Condition) -> Option<String> {
     };
     let percent = presence.percent();
     let missing = missing_text(presence);
-    Some(format!("only {percent} % of the stake is online: {risk}. Missing are {missing}"))
+    Some(format!("only {percent} % of the stake is online: {risk}. Missing: {missing}"))
 }
 
 fn missed_warning(now: &Snapshot) -> Option<String> {

@@ -105,7 +105,8 @@ pub(crate) fn note_usage(message: &str) {
 /// Returns whether tables use this ANSI style: reset, bold, or one of the 16 foreground colours.
 fn is_table_style(style: &str) -> bool {
     let colour = style.strip_prefix("38;5;").and_then(|number| number.parse::<u8>().ok());
-    matches!(style, "0" | "1" | "39") || colour.is_some_and(|number| number < 16)
+    // With `NO_COLOR`, tables write each colour as the empty style, which is also a reset.
+    matches!(style, "" | "0" | "1" | "39") || colour.is_some_and(|number| number < 16)
 }
 
 /// Applies `clean` to all of `text` but the sequences `ESC [ STYLE m` whose style is allowed.
@@ -170,6 +171,12 @@ mod tests {
         assert!(table.contains('\u{1b}'));
         assert_eq!(shown(&table), table);
         assert_eq!(shown("\u{1b}[8m\u{1b}[2Jm\u{1b}]0;"), r"\u{1b}[8m\u{1b}[2Jm\u{1b}]0;");
+    }
+
+    #[test]
+    fn keeps_the_empty_style_of_a_table_without_colours() {
+        let cell = "\u{1b}[m 0.0015 \u{1b}[m";
+        assert_eq!(keeping_styles(cell, is_table_style, text::lines), cell);
     }
 
     #[test]

@@ -32,7 +32,13 @@ pub(super) fn manifest(config: &Config, report: &mut Report) -> Option<Manifest>
             let count = manifest.participants.len();
             let name = &manifest.name;
             let short = id.get(..8).unwrap_or(&id);
-            report.good("manifest", format!("subnet {name} ({short}), {count} uids at genesis"));
+            report.good(
+                "manifest",
+                format!(
+                    "subnet {name} ({short}), {} at genesis",
+                    ganglion_base::internal::counted(count, "uid")
+                ),
+            );
             Some(manifest)
         }
         Err(error) => {

@@ -118,7 +118,8 @@ async fn program(target: &Target, command: &[String], report: &mut Report) {
             WorkerState::Ready(info) => {
                 let on =
                     handle.track().map_or_else(String::new, |name| format!(" on track {name}"));
-                report.good("worker", format!("{} {} answers{on}", info.name, info.version));
+                let name = format!("{} {}", info.name, info.version);
+                report.good("worker", format!("{} answers{on}", name.trim_end()));
                 None
             }
             WorkerState::BackOff { reason, .. } => Some(reason.clone()),

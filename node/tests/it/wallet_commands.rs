@@ -448,7 +448,9 @@ fn committee_parameters_need_stake_approval() {
     );
     assert!(proposed.err.contains(&format!("{} with 50 units", coldkey(0))), "{proposed:?}");
     assert!(
-        proposed.out.contains("Revision 1 is pending: approved by 30 of the 66.666666667 units")
+        proposed
+            .out
+            .contains("it has the votes of 30 units of stake, and needs more than 66.666666666")
     );
     assert!(proposed.out.contains("`ganglion subnet approve 1 --coldkey NAME`"), "{proposed:?}");
     let listed = json(&ganglion, &world, &["subnet", "revisions"]);

@@ -152,13 +152,13 @@ declare! {
         unit: Epochs, bounds: bounds!("0" to "1000000", "at most 100000 with rules = 1"),
         default: "14",
         about: "How long a new participant is replaced only if no other participant can be; \
-            with rules = 3, not at all.",
+            from rules = 3 on, not at all.",
         origin: "immunity_period 5000 blocks, / 360 rounded up",
     }
     25 "min_non_immune_uids" Owner Registration => field!(hyperparameters.min_non_immune_uids) {
         unit: Number("participants"), bounds: bounds!("0" to "4096"), default: "10",
         about: "If at most this many participants are non-immune, the lowest-ranked immune one is \
-            replaced instead. No effect with rules = 3.",
+            replaced instead. No effect from rules = 3 on.",
         origin: "min_non_immune_uids 10",
     }
     26 "min_burn" Owner Registration => field!(hyperparameters.min_burn) {
@@ -293,7 +293,8 @@ declare! {
     }
     123 "payout.hold" Committee Payout => payout!(hold) {
         unit: Epochs, bounds: bounds!("1" to "10000"), default: "48",
-        about: "Counted epochs for which a challenger must be ahead by the margin.",
+        about: "Counted epochs for which a challenger must be ahead by the margin. Under rules = 4, \
+            a submission's trial can be shorter or much longer.",
     }
     124 "payout.margin_floor" Committee Payout => payout!(margin_floor) {
         unit: Decimal, bounds: bounds!("0.01" to "0.5", "at most margin"), default: "0.01",
@@ -362,7 +363,7 @@ declare! {
     148 "competition.cores" Committee Competition => competition!(cores) {
         unit: Number("cores"), bounds: bounds!("0" to "1024"), default: "0",
         about: "Processor cores that a running submission sees and can use; 0 is no limit. Another \
-            value needs rules = 2.",
+            value needs rules = 2 or later.",
         since: Rules::V2,
     }
     149 "competition.load_time" Committee Competition => competition!(load_time_ms) {
@@ -408,13 +409,13 @@ declare! {
     165 "committee.voting_epochs" Committee Committee => extension!(committee.voting_epochs) {
         unit: Epochs, bounds: bounds!("2" to "1000000"), default: "1000",
         about: "Time that the committee has to approve a proposed revision. Another value than the \
-            default needs rules = 2.",
+            default needs rules = 2 or later.",
         since: Rules::V2,
     }
     166 "rewards.era_epochs" Committee Rewards => extension!(rewards.era_epochs) {
         unit: Epochs, bounds: bounds!("2" to "4096"), default: "4096",
-        about: "Length of an era, whose pay every node keeps as totals. Eras need rules = 3. Use \
-            fewer epochs only in tests.",
+        about: "Length of an era, whose pay every node keeps as totals. Eras need rules = 3 or \
+            later. Use fewer epochs only in tests.",
         since: Rules::V3,
     }
     170 "serving.least_stake" Committee Serving => extension!(least_stake) {

@@ -25,7 +25,7 @@ pub(super) const PRUNE_LOG: Setting = setting!(
     "\"auto\"",
     "Whether cuts and certificates older than `history_epochs` and than unbonding are deleted, \
      except for milestones. auto is true in a data directory that was created while its subnet had \
-     rules 3. An archive never prunes, and release 0.3.0 cannot open a pruned directory."
+     rules 3 or later. An archive never prunes, and release 0.3.0 cannot open a pruned directory."
 );
 
 pub(super) const REQUIRE_CHECKPOINT: Setting = setting!(

@@ -254,7 +254,8 @@ pub(super) const ARCHIVE: Setting = setting!(
     "word",
     "true or false",
     "\"false\"",
-    "Whether to keep the items of every epoch and advertise this to peers."
+    "Whether to keep the items of every epoch and advertise this to peers. An archive also fetches \
+     the cuts and results of epochs that it skipped."
 );
 pub(super) const SNAPSHOT_EVERY: Setting = setting!(
     "snapshot_every",

@@ -27,7 +27,8 @@ const PUBLIC_EPOCHS_MAX: u64 = 1_024;
 pub(crate) struct ProofQuery {
     /// Epoch of the checkpoint, 0 if not given.
     from: Option<u64>,
-    /// Proves backwards from this cut instead: `latest`, `anchored` or an epoch. Needs rules 3.
+    /// Proves backwards from this cut instead: `latest`, `anchored` or an epoch. Needs rules 3
+    /// or later.
     at: Option<String>,
     /// Proves a coldkey's pay in the epoch's era, backwards. The path then has the coldkey.
     era: Option<bool>,

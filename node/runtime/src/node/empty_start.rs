@@ -24,9 +24,12 @@ pub(super) fn guard(
         return Ok(());
     }
 
-    let waits = mark_empty(store, waits_if_empty(config))?;
+    let is_set = waits_if_empty(config);
+    let waits = mark_empty(store, is_set)?;
+
+    // A founder's first start has the setting and still does not wait, so it needs no advice.
     let mut founders = manifest.participants.iter().filter(|entry| entry.role == Role::Validator);
-    if !waits && founders.any(|founder| founder.hotkey == me) {
+    if !waits && !is_set && founders.any(|founder| founder.hotkey == me) {
         tracing::warn!(
             target: LOG,
             "this validator starts with a new data directory, over ten minutes after genesis. If \

@@ -9,7 +9,9 @@ use crate::view::View;
 /// Sets or clears the notices `other_subnet` and `wrong_peer_id`. Returns whether the node is
 /// isolated because a bootnode belongs to another subnet.
 pub fn report(view: &View, mismatches: &[Mismatch], in_contact: bool) -> bool {
-    let own = *view.state().subnet();
+    let state = view.state();
+    let own = *state.subnet();
+    let parent = state.manifest().succession().map(|succession| succession.subnet);
     let notice = |wrong_id: bool| {
         let found = mismatches.iter();
         let found =
@@ -22,7 +24,10 @@ pub fn report(view: &View, mismatches: &[Mismatch], in_contact: bool) -> bool {
         let first = found.max_by_key(|mismatch| mismatch.bootnode.is_some())?;
         let is_cause = first.bootnode.is_some() && !in_contact;
         let level = if is_cause { Level::Problem } else { Level::Warning };
-        Some((level, format!("{}. {}", describe(first, &own), remedy(first, in_contact))))
+        Some((
+            level,
+            format!("{}. {}", describe(first, &own), remedy(&first.kind, parent, in_contact)),
+        ))
     };
     // Peers that have moved to a successor subnet are not misconfigured.
     let other_subnet = if view.notices().is_set("successor") { None } else { notice(false) };
@@ -57,8 +62,13 @@ pub fn describe(mismatch: &Mismatch, own: &SubnetId) -> String {
     }
 }
 
-const fn remedy(mismatch: &Mismatch, in_contact: bool) -> &'static str {
-    match mismatch.kind {
+/// `parent` is the subnet from which this one was relaunched.
+fn remedy(kind: &MismatchKind, parent: Option<SubnetId>, in_contact: bool) -> &'static str {
+    match *kind {
+        MismatchKind::Subnet(theirs) if Some(theirs) == parent => {
+            "That is the subnet from before the relaunch. Ask its operator to run `ganglion subnet \
+             switch`."
+        }
         MismatchKind::Subnet(_) if !in_contact => {
             "Compare the id with the one that the subnet's founder published: if this node's is wrong, \
              set up a new node with `ganglion join`; otherwise correct `bootnodes`."
@@ -67,5 +77,19 @@ const fn remedy(mismatch: &Mismatch, in_contact: bool) -> &'static str {
         _ => {
             "Ask its operator for the address that `ganglion status` shows there, and correct `bootnodes`."
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_peer_of_the_parent_subnet_is_told_to_switch() {
+        let parent = SubnetId::new([1; 32]);
+        let kind = MismatchKind::Subnet(parent);
+
+        assert!(remedy(&kind, Some(parent), false).contains("ganglion subnet switch"));
+        assert!(remedy(&kind, None, false).contains("ganglion join"));
     }
 }

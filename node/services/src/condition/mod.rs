@@ -301,8 +301,8 @@ fn halt_text(state: &State, presence: Option<&Presence>, in_contact: bool) -> St
          gone for good, `ganglion subnet relaunch` continues the subnet without them";
     match presence.filter(|presence| !presence.can_certify()) {
         Some(presence) => format!(
-            "{halted}: this node hears {} % of the stake, more than two thirds are needed, and missing \
-             are {}. {} their operators to start their nodes, or for a fresh invitation if they have later \
+            "{halted}: this node hears {} % of the stake, and more than two thirds are needed. Missing: \
+             {}. {} their operators to start their nodes, or for a fresh invitation if they have later \
              epochs; {relaunch}.",
             presence.percent(),
             missing_text(presence),

@@ -107,6 +107,7 @@ pub(super) fn admissions(state: &State, me: &Hotkey) -> Option<String> {
     let (uid, candidate) = newest_candidate(state, coldkey)?;
     let more = match candidates(state, coldkey).count() - 1 {
         0 => String::new(),
+        1 => ", and so does one more".into(),
         count => format!(", and so do {count} more"),
     };
     Some(format!(

@@ -24,11 +24,7 @@ impl Meter {
         let seconds = self.began.elapsed().as_secs_f64().max(0.001);
         #[expect(clippy::cast_precision_loss, reason = "only displayed")]
         let rate = done as f64 / seconds;
-        let left = total.saturating_sub(done);
-        #[expect(clippy::cast_precision_loss, reason = "only displayed")]
-        let seconds_left = if rate > 0.0 { left as f64 / rate } else { 0.0 };
-        self.line
-            .show(&format!("{label}: {done} of {total}, {rate:.0}/s, {seconds_left:.0} s left"));
+        self.line.show(&progress_text(label, done, total, rate));
     }
 
     /// Resets the rate measurement for a new phase of work.
@@ -39,5 +35,26 @@ impl Meter {
 
     pub(in crate::cli) fn end(mut self) {
         self.line.clear();
+    }
+}
+
+fn progress_text(label: &str, done: u64, total: u64, rate: f64) -> String {
+    // There is no rate to estimate from yet.
+    if done == 0 {
+        return format!("{label}: 0 of {total}");
+    }
+    #[expect(clippy::cast_precision_loss, reason = "only displayed")]
+    let seconds_left = total.saturating_sub(done) as f64 / rate;
+    format!("{label}: {done} of {total}, {rate:.0}/s, {seconds_left:.0} s left")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn estimates_the_time_only_once_work_is_done() {
+        assert_eq!(progress_text("epochs", 0, 36, 0.0), "epochs: 0 of 36");
+        assert_eq!(progress_text("epochs", 6, 36, 3.0), "epochs: 6 of 36, 3/s, 10 s left");
     }
 }

@@ -204,8 +204,11 @@ fn current(
             if args.give_up_lead {
                 return Ok(None);
             }
-            let also =
-                if row.private { " and, if it was made under rules 3, publish it" } else { "" };
+            let also = if row.private {
+                " and, if it was made under rules 3 or later, publish it"
+            } else {
+                ""
+            };
             let message = format!(
                 "cannot submit: this miner's submission leads, and replacing it would end its pay{also}"
             );
@@ -238,7 +241,7 @@ fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), 
     output::note(match old.status.as_str() {
         "queued" => "This replaces your queued submission, and goes to the back of the queue.",
         "leading" if old.private => {
-            "This ends your lead, which publishes a winner made under rules 3. The new files go to the back of the queue."
+            "This ends your lead, which publishes a winner made under rules 3 or later. The new files go to the back of the queue."
         }
         "leading" => "This ends your lead, and goes to the back of the queue.",
         _ if is_recorded(index, &old) => "These files have had their trial; entering them again.",

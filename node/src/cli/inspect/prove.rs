@@ -30,7 +30,7 @@ pub(crate) struct ProveArgs {
     /// Start from this epoch's cut, whose id the verifier must trust; 0 is genesis
     #[arg(long, value_name = "EPOCH", default_value_t = 0, conflicts_with_all = ["anchor_rpc", "anchor_publisher"])]
     from_checkpoint: u64,
-    /// Prove backwards from a later cut: `latest`, `anchored` or an epoch. Needs rules 3
+    /// Prove backwards from a later cut: `latest`, `anchored` or an epoch. Needs rules 3 or later
     #[arg(long, value_name = "CUT", conflicts_with = "from_checkpoint")]
     at: Option<ProofCut>,
     /// Prove a coldkey's pay in the whole era of the epoch, by default with --at latest

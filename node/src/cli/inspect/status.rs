@@ -6,6 +6,7 @@ use clap::Args;
 use ganglion_api::competition::show_percent;
 use ganglion_api::condition::{NoticeLevel, Scoring, StatusReport};
 use ganglion_api::internal::OwnTrack;
+use ganglion_base::internal::counted;
 use ganglion_base::text;
 use ganglion_services::condition::missing_text;
 use ganglion_services::internal::{reached_text, unreachable_text};
@@ -147,6 +148,14 @@ fn phase(status: &Status, now: u64) -> String {
     format!("{}{voting}{timing}; epochs of {}", status.phase, show_ms(status.epoch_ms))
 }
 
+fn signing(status: &Status) -> String {
+    match (status.signing, status.signing_reason.as_str()) {
+        (true, "signing") => "yes".into(),
+        (true, reason) => format!("yes: {reason}"),
+        (false, reason) => format!("no: {reason}"),
+    }
+}
+
 fn stake(report: &StatusReport) -> String {
     let status = &report.status;
     if status.phase == "joining" {
@@ -174,7 +183,7 @@ fn scoring(stake: &Scoring) -> String {
     let parts = [
         (scores, "scored recently"),
         (stopped, "has stopped"),
-        (unknown, "is yet to be seen scoring"),
+        (unknown, "has not been seen scoring yet"),
     ];
     let parts = parts.into_iter().filter(|(rao, _)| *rao > 0).map(|(rao, what)| {
         format!("{} % of the stake {what}", u128::from(rao) * 100 / u128::from(total.max(1)))
@@ -182,8 +191,8 @@ fn scoring(stake: &Scoring) -> String {
     parts.collect::<Vec<_>>().join(", ")
 }
 
-/// Returns the node's notices, followed by any readiness reasons and warnings that do not duplicate
-/// a notice.
+/// Returns the node's notices with their codes, which the manual uses, followed by any readiness
+/// reasons and warnings that do not duplicate a notice.
 fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)> {
     let notices = report.notices.iter().map(|notice| {
         let label = match notice.level {
@@ -191,7 +200,7 @@ fn findings(report: &StatusReport, ready: &Ready) -> Vec<(&'static str, String)>
             NoticeLevel::Warning => "warning",
             NoticeLevel::Info => "notice",
         };
-        (label, notice.text.clone())
+        (label, format!("{} [{}]", notice.text, notice.code))
     });
     let reasons = ready.reasons.iter().map(|reason| ("NOT READY", reason.clone()));
     let warnings = ready.warnings.iter().map(|warning| ("warning", warning.clone()));
@@ -229,8 +238,7 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
     if let Some(sync) = &status.sync {
         line("behind", sync_text(sync));
     }
-    let signing = if status.signing { "yes" } else { "no" };
-    line("signing", format!("{signing}: {}", status.signing_reason));
+    line("signing", signing(status));
     line("worker", worker(status));
     let mut reports = rounds.rounds.iter().map(|round| &round.report);
     if let Some(round) = reports.find(|round| round.finished) {
@@ -255,7 +263,7 @@ fn text(report: &StatusReport, ready: &Ready, rounds: &RoundsWithScores) -> Stri
     if let Some(stake) = &report.scoring {
         line("scoring", scoring(stake));
     }
-    line("missed", format!("{} epochs since it started", status.missed));
+    line("missed", format!("{} since it started", counted(status.missed, "epoch")));
     for fork in &status.forks {
         let cuts = fork.cuts.join(" and ");
         let cuts = if cuts.is_empty() { "the stored proof is damaged".into() } else { cuts };

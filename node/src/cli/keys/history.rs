@@ -239,7 +239,7 @@ fn report(
     let is_complete =
         watermark.epoch == 0 || export_log(history).map_err(NodeError::from)?.is_some();
     let meaning = if is_complete {
-        "The node goes on as after a restart."
+        "The node continues as after a restart."
     } else {
         warn_of_lost_votes(watermark.epoch, &format!(" {}", node.flag()));
         "The node resumes signing after that epoch."
@@ -256,7 +256,7 @@ fn report(
         }));
     }
     output::print(&format!(
-        "signed up to epoch {}, round {}; item numbers below {} are used. {meaning}\n",
-        watermark.epoch, watermark.round, watermark.item_seq_reserved
+        "The key may have signed up to epoch {}, round {}. {meaning}\n",
+        watermark.epoch, watermark.round
     ))
 }

@@ -73,7 +73,6 @@ pub(super) fn run(global: &Global, args: &UseArgs) -> Result<(), Failure> {
     if global.json {
         return output::print_json(&json!({"schema": "ganglion/key-use/1", "hotkey": hotkey}));
     }
-    let how =
-        service.map(|service| format!(": sudo systemctl restart {service}")).unwrap_or_default();
+    let how = service.map_or(".".into(), |service| format!(": sudo systemctl restart {service}"));
     output::print(&format!("The node uses {hotkey} from its next start. Restart it{how}\n"))
 }

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_base::internal::counted;
 use serde_json::json;
 
 use crate::cli::common::local_nodes::shared_hotkey_warning;
@@ -76,7 +77,7 @@ pub(crate) fn run(global: &Global, args: &DoctorArgs) -> Result<(), Failure> {
     }
 
     if errors > 0 {
-        let message = format!("{errors} of {} findings are errors", report.findings.len());
+        let message = format!("the checks found {}", counted(errors, "error"));
         return Err(Failure::check(Code::NODE_HINDERED, message));
     }
     if args.strict && warnings > 0 {

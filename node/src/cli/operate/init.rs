@@ -32,7 +32,7 @@ pub(super) const WORKER_SETTINGS: [&str; 4] =
 /// Create a node's data directory.
 #[derive(Debug, Args)]
 #[command(after_help = "\
-For those who have the manifest as a file, such as a subnet's founders; others use `ganglion join`.
+For those who have the manifest as a file. With an invitation, use `ganglion join` or `founder`.
 Checks the manifest and the hotkey, copies the manifest, and writes node.toml with the settings
 given. The node's role is the one assigned to its hotkey by the manifest or a later registration.
 Relative paths, also those in commands, are stored as absolute paths. A --worker-command that needs

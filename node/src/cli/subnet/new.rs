@@ -245,7 +245,7 @@ pub(super) fn build(
             Code::USAGE,
             "with --open, anybody could read private submissions",
         )
-        .with_hint("Omit --open, or add --public --rules 3 for a stake threshold."));
+        .with_hint("Omit --open, or add --public --rules 4 for a stake threshold."));
     }
     Ok(manifest)
 }

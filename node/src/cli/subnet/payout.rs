@@ -62,13 +62,13 @@ pub(super) struct PayoutFlags {
     /// Time for one submission to load and to answer all tasks of a round [default: 10s]
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "has_competition")]
     time_limit: Option<u64>,
-    /// Separate time for a submission to load; needs --rules 2
+    /// Separate time for a submission to load; needs --rules 2 or later
     #[arg(long, value_name = "DURATION", value_parser = units::parse_ms, requires = "has_competition")]
     load_time: Option<u64>,
     /// Let submissions stay loaded between rounds
     #[arg(long, requires = "load_time")]
     keep_loaded: bool,
-    /// Make each task an episode of at most this many actions; needs --rules 2
+    /// Make each task an episode of at most this many actions; needs --rules 2 or later
     #[arg(long, value_name = "N", requires = "has_competition")]
     max_steps: Option<u32>,
     /// The environment's time for one submission's episodes in a round [default: the time limit]
@@ -77,11 +77,12 @@ pub(super) struct PayoutFlags {
     /// Largest packed submission [default: 256MiB]
     #[arg(long, value_name = "SIZE", value_parser = units::parse_size, requires = "has_competition")]
     max_submission_bytes: Option<u64>,
-    /// Cores that a submission sees and can use, or 0 for all; needs --rules 2 [then by default: 1]
+    /// Cores that a submission sees and can use, or 0 for all; needs --rules 2 or later [then by
+    /// default: 1]
     #[arg(long, value_name = "N", requires = "has_competition")]
     cores: Option<u16>,
-    /// Keep submissions private until one has led for this many epochs; needs --rules 2, and implies
-    /// --approval unless there is a stake threshold
+    /// Keep submissions private until one has led for this many epochs; needs --rules 2 or later, and
+    /// implies --approval unless there is a stake threshold
     #[arg(long, value_name = "EPOCHS", requires = "has_competition")]
     private_epochs: Option<u32>,
     /// Expected hashes for a submission to an empty queue [default: 10000000]
@@ -123,8 +124,8 @@ impl PayoutFlags {
             ("--max-steps", table.max_steps > 0),
         ];
         if let Some((flag, _)) = flags.into_iter().find(|&(_, is_set)| is_set && !is_known) {
-            return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2"))
-                .with_hint("Use --rules 2."));
+            return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2 or later"))
+                .with_hint("Use --rules 4."));
         }
         Ok(())
     }

@@ -79,14 +79,14 @@ pub(super) struct PeriodFlags {
     /// also --approval and a stake threshold of 1 %
     #[arg(long)]
     pub(super) public: bool,
-    /// Version of the ledger's rules. Release 0.3.0 knows 1 and 2 [default: 1, with --public 2,
-    /// with --track 4]
+    /// Version of the ledger's rules. Use 4; release 0.4.0 knows only 1 to 3 [default: 1, with
+    /// --public 2, with --track 4]
     #[arg(long, value_name = "VERSION", value_parser = parse_rules)]
     rules: Option<Rules>,
     /// Time from a revision's approval to its effect [with --public: 2d]
     #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
     notice: Option<u64>,
-    /// Time to vote on a revision; needs --rules 2 [with --public: 7d]
+    /// Time to vote on a revision; needs --rules 2 or later [with --public: 7d]
     #[arg(long, value_name = "DURATION", value_parser = parse_ms)]
     voting: Option<u64>,
     /// Time for which withdrawn stake stays locked [with --public: 2d]
@@ -129,7 +129,7 @@ impl PeriodFlags {
         let version = self.rules.unwrap_or(if self.public { Rules::V2 } else { Rules::V1 });
         if version < Rules::V2 && (self.public || self.voting.is_some()) {
             let flag = if self.public { "--public" } else { "--voting" };
-            return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2"))
+            return Err(Failure::input(Code::USAGE, format!("{flag} needs rules = 2 or later"))
                 .with_hint("Use --rules 4."));
         }
 

@@ -250,7 +250,7 @@ impl Review<'_> {
             let open = after.revocable.iter().find(|row| row.id == id);
             let (outcome, text) = match (open, last) {
                 (Some(row), _) => {
-                    let support = matters::support(row.support_rao, &after);
+                    let support = super::revisions::support(row.support_rao, &after);
                     let others = format!("Others vote with `ganglion review --undo {id}`.");
                     ("pending", format!("That {support}. {others}"))
                 }

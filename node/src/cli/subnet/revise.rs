@@ -11,6 +11,7 @@ use ganglion_consensus::ledger::OWNER_DELAY;
 use ganglion_types::{Change, Epoch, ExtensionOp, Operation, Parameter, ParameterClass};
 use serde_json::json;
 
+use super::revisions::support;
 use super::task_params::TaskParamsArgs;
 use super::voter::{NEEDS_NEW_LAUNCH, Voter, VoterArgs, may_be_stuck};
 use super::{consequences, marking, payout, tracks};
@@ -248,11 +249,10 @@ fn revision_summary(
             )
         }
         None => format!(
-            "Revision {} is pending: approved by {} of the {} units it needs. Others can approve it with \
+            "Revision {} is pending: it {}. Others can approve it with \
              `ganglion review` or `ganglion subnet approve {} {flag} NAME`, until the end of {}.",
             revision.id,
-            units(revision.support_rao),
-            units(report.pending.needed_rao),
+            support(revision.support_rao, report),
             revision.id,
             clock.end_of(revision.lapses_at)
         ),

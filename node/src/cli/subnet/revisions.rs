@@ -11,7 +11,7 @@ use super::fields::with_duration;
 use super::voter::{NEEDS_NEW_LAUNCH, may_be_stuck};
 use super::{consequences, task_params, tracks};
 use crate::api::Client;
-use crate::api::types::{InForce, RevisionRow};
+use crate::api::types::{Amount, InForce, RevisionRow};
 use crate::cli::common::api::{ApiArgs, Rows, short, units};
 use crate::cli::common::clock::EpochClock;
 use crate::cli::common::freshness::Freshness;
@@ -170,12 +170,7 @@ fn describe(
     }
 
     let _ = writeln!(text, "  effective  epoch {} at the earliest", revision.effective);
-    let _ = writeln!(
-        text,
-        "  approved   with {} of the {} units it needs",
-        units(revision.support_rao),
-        units(report.pending.needed_rao)
-    );
+    let _ = writeln!(text, "  pending    it {}", support(revision.support_rao, report));
     let approvals: Vec<_> = if report.hotkey_voters.is_empty() {
         revision.approvals.iter().map(|by| (&by.coldkey, by.stake_rao)).collect()
     } else {
@@ -186,4 +181,14 @@ fn describe(
         let _ = writeln!(text, "             {key} with {} units", units(stake));
     }
     let _ = writeln!(text, "  expires    at the end of {}", clock.end_of(revision.lapses_at));
+}
+
+/// Compares the stake of some votes with what decides.
+pub(super) fn support(stake: Amount, report: &RevisionsReport) -> String {
+    let two_thirds = Amount(report.pending.needed_rao.0.saturating_sub(1));
+    format!(
+        "has the votes of {} units of stake, and needs more than {}",
+        units(stake),
+        units(two_thirds)
+    )
 }

@@ -14,11 +14,12 @@ use crate::keys::KeyKind;
 /// Why a subnet that follows a chain under `rules = 1` may be unable to pass a revision.
 pub(super) const NEEDS_NEW_LAUNCH: &str = "Under rules = 1 only coldkeys vote, and the chain's \
     sr25519 coldkeys cannot sign. With such coldkeys the committee cannot revise this subnet: it \
-    needs a new launch with `ganglion subnet new --rules 2`.";
+    needs a new launch with `ganglion subnet new --rules 4`.";
 
 #[derive(Debug, Args)]
 pub(super) struct VoterArgs {
     /// Node key that signs instead of a coldkey, in a subnet that follows a chain under rules = 2
+    /// or later
     #[arg(long, value_name = "NAME", conflicts_with = "coldkey")]
     hotkey: Option<String>,
     #[command(flatten)]
@@ -96,7 +97,8 @@ fn no_hotkey_votes(report: &RevisionsReport) -> Failure {
                        sr25519, the subnet needs a new launch to be revised";
         return Failure::check(Code::RULE_NO_HOTKEY_VOTES, message);
     }
-    let message = "cannot vote with a hotkey: that needs a subnet with [registry] and rules = 2";
+    let message =
+        "cannot vote with a hotkey: that needs a subnet with [registry] and rules = 2 or later";
     Failure::check(Code::RULE_COLDKEY_ONLY, message)
 }
 

@@ -70,8 +70,8 @@ pub(crate) fn run(global: &Global, args: &RotateArgs) -> Result<(), Failure> {
         let mut text = format!("{uid} now belongs to {to}. {next}");
         if is_validator && !has_key {
             text.push_str(&format!(
-                " That node registers a new task-seed chain by itself. A 0.1.0 node needs `ganglion \
-                 serve --hotkey {} --role validator`.",
+                " That node registers a new task-seed chain by itself. Only with release 0.1.0, \
+                 run `ganglion serve --hotkey {} --role validator`.",
                 args.to
             ));
         }

@@ -380,7 +380,7 @@ pub(crate) fn is_unexecuted(op: &OpStatus) -> bool {
 /// Describes the current epoch's window, for a progress line.
 pub(crate) fn window(status: &Status) -> String {
     match status.deadline_in_ms {
-        0 => format!("epoch {}: the window has closed, {}", status.closing, status.phase),
+        0 => format!("epoch {}: the window has closed (phase {})", status.closing, status.phase),
         ms => {
             let left = Duration::from_millis(ms).as_secs_f64();
             format!("epoch {}: the window closes in {left:.1} s", status.closing)

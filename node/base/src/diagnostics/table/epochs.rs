@@ -49,7 +49,7 @@ area! { EPOCHS "Epochs, proofs and snapshots"
          shows how far the node has anchored.";
     PROOF_NO_PAY "proof-no-pay" "The coldkey was not paid in that era."
         "List the coldkeys that were paid with `ganglion earnings --eras`.";
-    NO_ERA "no-era" "Only epochs under rules 3 belong to eras."
+    NO_ERA "no-era" "Only epochs under rules 3 or later belong to eras."
         "Run the command without --at, --era or --eras, on a node that has kept those epochs.";
     ERA_OPEN "era-open" "The era has not closed yet."
         "Wait for the epoch after the next multiple of `rewards.era_epochs`, or prove single epochs without --era.";

@@ -32,5 +32,5 @@ area! { JOINING "Joining"
     EXECUTABLE_OLD "executable-old" "A node runs another executable than the installed one."
         "Restart the node or its service.";
     RESTORE_REFUSED "restore-refused" "A restore would replace data, or could make a validator sign epochs again."
-        "Add --wait-for-peer if any other node is left. Otherwise add --yes.";
+        "Add --wait-for-peer. If every node has lost its data, restore them all that way, then run `ganglion keys history resume --yes` on one validator.";
 }

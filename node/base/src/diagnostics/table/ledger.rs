@@ -183,7 +183,7 @@ area! { RULES "Ledger rules"
     RULE_NOT_LINKED "rule-not-linked" "The hotkey has no link to revoke."
         "Check --wallet and --wallet-hotkey.";
     RULE_LINK_TOO_SOON "rule-link-too-soon" "The link changed too recently."
-        "Wait for the epoch that the message names. A link changes at most once in unbonding_epochs, or four times under rules = 2.";
+        "Wait for the epoch that the message names. A link changes at most once in unbonding_epochs, or four times from rules = 2 on.";
     RULE_LINK_UNREGISTERED "rule-link-unregistered" "The node's key has no uid, and the link cannot give it one."
         "Run `ganglion register`. Beside a chain, wait until `ganglion registry status` shows an adopted snapshot.";
     RULE_NOT_ON_CHAIN "rule-not-on-chain" "The wallet's hotkey is not in the adopted snapshot of the chain's registry."
@@ -205,7 +205,7 @@ area! { RULES "Ledger rules"
     RULE_NO_RESTAKING "rule-no-restaking" "The subnet has no automatic restaking."
         "Run `ganglion stake` instead, or propose `rewards.restaking=true`.";
     RULE_OLD_RULES "rule-old-rules" "The operation needs a higher version of the subnet's rules."
-        "Run `ganglion subnet revise rules=2` once every node is upgraded; the committee must approve it.";
+        "Run `ganglion subnet revise rules=4` once every node is upgraded; the committee must approve it.";
     RULE_NOT_PROPOSER "rule-not-proposer" "Another key proposed the revision."
         "Select its proposer with --coldkey or --hotkey; `ganglion subnet revisions` names it.";
     RULE_REVISION_FINAL "rule-revision-final" "The revision can no longer be withdrawn."
@@ -223,8 +223,8 @@ area! { RULES "Ledger rules"
     RULE_COLDKEY_ONLY "rule-coldkey-only" "Hotkeys vote on revisions only in a subnet that follows a chain."
         "Sign with --coldkey instead of --hotkey.";
     RULE_NO_HOTKEY_VOTES "rule-no-hotkey-votes" "Node keys cannot vote on revisions under rules = 1."
-        "Create a new subnet with `ganglion subnet new --rules 2`. If ed25519 \
-         coldkeys have over 2/3 of the stake, they can pass `ganglion subnet revise rules=2` instead.";
+        "Create a new subnet with `ganglion subnet new --rules 4`. If ed25519 \
+         coldkeys have over 2/3 of the stake, they can pass `ganglion subnet revise rules=4` instead.";
     RULE_NOT_OWNED "rule-not-owned" "The hotkey belongs to another coldkey."
         "Select its owner with --coldkey, or delegate to it with `ganglion delegate`.";
     RULE_BALANCE "rule-balance" "The balance is smaller than the amount."
@@ -258,7 +258,7 @@ area! { RULES "Ledger rules"
     RULE_RULES "rule-rules" "The revised parameters would violate a manifest rule."
         "Check names, units and current values with `ganglion subnet parameters`.";
     RULE_OWN_REVISIONS "rule-own-revisions" "The proposer has the maximum number of pending revisions."
-        "List the pending revisions with `ganglion subnet revisions`. Under rules = 2, `ganglion subnet withdraw` removes one.";
+        "List the pending revisions with `ganglion subnet revisions`. From rules = 2 on, `ganglion subnet withdraw` removes one.";
     RULE_REVISIONS "rule-revisions"
         "The list of pending revisions is full, and none has less support than this one."
         "List the pending revisions with `ganglion subnet revisions`.";

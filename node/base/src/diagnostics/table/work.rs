@@ -19,8 +19,8 @@ area! { WORKERS "Workers and tasks"
     WORKER_SEED "worker-seed" "The worker generates different tasks from the same seed."
         "Derive all randomness from the seed: other validators audit tasks by regenerating them.";
     WORKER_FEATURE "worker-feature" "The worker has a feature that the subnet's rules exclude."
-        "Use `weigh` in a subnet without [marking] and [competition], and `live_data` in a subnet \
-         without [marking]; see docs/spec/worker.md.";
+        "Use `weigh` in a subnet without [marking], [competition] and tracks, and `live_data` in a \
+         subnet without [marking]; see docs/spec/worker.md.";
     WORKER_SCORE "worker-score" "The worker scores the correct answer no higher than a missing one."
         "Score the correct answer above 0 and above a missing answer.";
     WORKER_SLOW "worker-slow" "A worker does not finish its part of a round in time."

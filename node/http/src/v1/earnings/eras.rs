@@ -56,12 +56,15 @@ fn resolve(
     let times = period::times(state, selection.from_ms, selection.to_ms)?;
     let refuse = |message: String| ApiError::gone(message).with_cause(&Code::NO_ERA);
     let oldest = first_era(state).ok_or_else(|| {
-        refuse("this subnet has no eras: they start with its first epoch under rules 3".into())
+        refuse(
+            "this subnet has no eras: they start with its first epoch under rules 3 or later"
+                .into(),
+        )
     })?;
     if oldest.first > 1 && times.start <= oldest.time_before {
         let start = show_time(oldest.time_before + 1);
         return Err(refuse(format!(
-            "the period starts before the first era, which began with rules 3 at {start}"
+            "the period starts before the first era, which began at {start}"
         )));
     }
 

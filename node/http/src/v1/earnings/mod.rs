@@ -37,7 +37,8 @@ pub(crate) struct Selection {
     pool_rao: Option<u64>,
     /// The previous page's `next`. It requires `to_ms`.
     page: Option<u64>,
-    /// Counts the whole eras that end in the period, which works at any age. Needs rules 3.
+    /// Counts the whole eras that end in the period, which works at any age. Needs rules 3 or
+    /// later.
     eras: Option<bool>,
 }
 

@@ -25,7 +25,7 @@ const METRICS: &[Metric] = &[
     gauge("ganglion_payout_leader_epochs", EPOCHS, "Age of its lead").since(LEADER),
     gauge("ganglion_payout_margin_ratio", Unit::Ratio, "Lead that a challenger must exceed")
         .since(LEADER),
-    gauge("ganglion_payout_hold_epochs", EPOCHS, "Counted epochs that a challenger needs")
+    gauge("ganglion_payout_hold_epochs", EPOCHS, "The parameter payout.hold, in counted epochs")
         .since(RULE),
     gauge("ganglion_payout_challenger_uid", UID, "Uid of the foremost challenger")
         .since(CHALLENGER),

@@ -327,7 +327,7 @@ pub(super) const REWARDS: Section = Section {
         counter(
             "ganglion_rounds_void_total",
             Unit::Of("rounds"),
-            "Rounds in which no average score changed: too few miners answered, or the scorer returned no score",
+            "Rounds in which no average score changed: no answer got a score, the scorer declared the round void, or this validator was cut off. Rounds without registered miners do not count",
         )
         .note("See [spec/tasks.md](spec/tasks.md#4-scores)."),
     ],

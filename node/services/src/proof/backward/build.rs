@@ -26,7 +26,7 @@ pub enum Payee {
 #[derive(Debug, thiserror::Error)]
 #[allow(missing_docs, reason = "the messages describe the variants")]
 pub enum BackwardError {
-    #[error("epoch {0} is in no era, because it was not executed under rules 3")]
+    #[error("epoch {0} is in no era, because it was executed before rules 3")]
     NoEra(u64),
     #[error("epoch {0} is not among the certified epochs")]
     NoEpoch(u64),

@@ -100,7 +100,7 @@ Examples:
     AddMiner(AddArgs),
     /// Keep a running testnet busy with random operations, signed with its own keys
     #[command(after_help = "\
-Sends all thirteen kinds of operation, including some that must fail, and counts the outcomes at
+Sends thirteen kinds of operation, including some that must fail, and counts the outcomes at
 the end. The subnet checks its invariants in every epoch. A [load] table in a testnet file does the
 same from the first epoch on and gives a verdict; see examples/load.toml.
 

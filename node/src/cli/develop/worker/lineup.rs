@@ -206,8 +206,8 @@ impl Lineup {
                 return failure;
             }
             failure.with_hint(
-                "Correct the code. It has only the files in `include`, and the libraries in \
-                 `requirements`, of ganglion.toml.",
+                "Correct the code or its params. It has only the files in `include`, and the \
+                 libraries in `requirements`, of ganglion.toml.",
             )
         })
     }

@@ -40,7 +40,8 @@ pub(crate) struct EarningsArgs {
     /// Prize to divide, in any currency: an equal part per epoch, split by the miners' pay
     #[arg(long, value_name = "AMOUNT")]
     pool: Option<Rao>,
-    /// Round the period to whole eras, whose totals every node has at any age. Needs rules 3
+    /// Round the period to whole eras, whose totals every node has at any age. Needs rules 3 or
+    /// later
     #[arg(long)]
     eras: bool,
     /// Print one line of CSV per coldkey, and the summary on standard error

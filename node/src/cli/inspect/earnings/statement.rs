@@ -64,7 +64,7 @@ impl Statement {
             let Some(next) = page.next else { break };
             let before = std::mem::replace(&mut done, next.saturating_sub(period.first_epoch));
             progress.show(&format!("Read {done} of {} epochs", period.epochs));
-            // Ask for the first page's end, because an open end moves with every new epoch.
+            // Keep the period's end from the first page: an open end moves with every epoch.
             page = get(Some(period.to_ms), Some(next))?;
             // Each page must advance within the period, or a faulty node could page forever.
             if page.period != period || done <= before || done >= period.epochs {
@@ -153,7 +153,7 @@ fn statement_error(error: ApiError, with_eras: bool) -> Failure {
     match error.status() {
         Some(409) => Failure::input(Code::PERIOD_OPEN, error.to_string()),
         Some(410) if !with_eras => {
-            let hint = format!("{} Under rules 3, --eras works on any node.", error.hint());
+            let hint = format!("{} From rules 3 on, --eras works on any node.", error.hint());
             with_hint(error, 410, &hint)
         }
         Some(422) => Failure::input(Code::PERIOD_BEFORE_RELAUNCH, error.to_string()),

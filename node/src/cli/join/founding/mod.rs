@@ -241,8 +241,8 @@ fn own_hotkey(
 
 fn not_a_founder() -> Failure {
     Failure::input(Code::LAUNCH_CONFLICT, "this node's hotkey is not a founder's").with_hint(
-        "If you are a founder, put your key files back, or name the key with --hotkey. Others use \
-         `ganglion join`.",
+        "If you are a founder, put your key files back, or name the key with --hotkey. Others, and \
+         founders that have rotated their hotkey, use `ganglion join`.",
     )
 }
 
@@ -380,7 +380,8 @@ impl Enrollment {
     pub(super) fn found(&self, client: &Client) -> Result<(), Failure> {
         if client.get::<Status>("/v1/status").is_ok_and(|status| status.epoch == 0) {
             output::note(
-                "Until epoch 1, the log may report a halt or missing consent. That is normal.",
+                "Until this node has its first epoch, its log may report a halt or missing consent. \
+                 That is normal.",
             );
         }
 

@@ -161,8 +161,10 @@ impl Report {
         if global.json {
             return output::print_json_line(&json!(self));
         }
+        let last =
+            if self.damage.is_empty() { "The last epoch is" } else { "It was checked up to epoch" };
         output::print(&format!(
-            "Backed up {} files, {}. The last epoch is {}. Keep a copy of your keys as well.\n",
+            "Backed up {} files, {}. {last} {}. Keep a copy of your keys as well.\n",
             self.files,
             show_bytes(self.bytes),
             self.epoch

@@ -233,7 +233,7 @@ fn text(
         Err(error) => line("certified", format!("DAMAGED: {error}")),
     }
     for gap in &log.gaps {
-        line("skipped", format!("epochs {} to {}, absent or damaged", gap.start(), gap.end()));
+        line("skipped", format!("epochs {} to {}, after a jump or damage", gap.start(), gap.end()));
     }
     match (applied.epoch, &applied.problem) {
         (_, Some(problem)) => line("applied", format!("unknown: {problem}")),

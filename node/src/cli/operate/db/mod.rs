@@ -25,7 +25,8 @@ Examples:
     #[command(after_help = "\
 Reads everything: the chain and each payload of the certificate log, certificates against their
 committees, items and their signatures, results and the state against their cuts,
-snapshots, agreement log and watermark. Exits with code 1 and a hint if a check fails.
+snapshots, milestones, eras, local values, agreement log and watermark. Exits with code 1 and a hint
+if a check fails.
 
 Example:
   ganglion db verify --node v1")]

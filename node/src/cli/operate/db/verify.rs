@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use clap::Args;
+use ganglion_base::internal::counted;
 use ganglion_persist::verify::{Verified, Walk, verify};
 use ganglion_storage::internal::backfill;
 use ganglion_storage::{OpenError, Recovered, SigningStatus};
@@ -109,20 +110,20 @@ fn report(global: &Global, verified: &Verified, faults: &[Diagnostic]) -> Result
         }))?;
     } else {
         let mut text = format!(
-            "{} epochs, {} of them with their items ({}); {} certificates, {} result rows, {} rows of state, {} snapshots\n",
-            verified.epochs,
+            "checked {}, {} with items ({}); {}, {}, {} of state, {}\n",
+            counted(verified.epochs, "epoch"),
             verified.whole,
             verified.items,
-            verified.certificates,
-            verified.results,
-            verified.state_rows,
-            verified.snapshots
+            counted(verified.certificates, "certificate"),
+            counted(verified.results, "result row"),
+            counted(verified.state_rows, "row"),
+            counted(verified.snapshots, "snapshot")
         );
         if verified.committee_unknown > 0 {
-            let count = verified.committee_unknown;
+            let count = counted(verified.committee_unknown, "certificate");
             let _ = writeln!(
                 text,
-                "{count} certificates are from a committee unknown to this node, as is normal after \
+                "{count} came from a committee unknown to this node, as is normal after \
                  a snapshot or pruning"
             );
         }

@@ -12,12 +12,13 @@ use ganglion_types::{Digest, Hotkey, TaskParams};
 use serde_json::{Value, json};
 
 use super::super::diff::{self, Diff};
+use super::super::revisions::support;
 use super::super::task_params::from_json;
 use super::super::{propose, revisions, tracks};
 use super::unknown;
 use crate::api::Client;
-use crate::api::types::{Amount, InForce, Metagraph, RevisionRow};
-use crate::cli::common::api::{short, units};
+use crate::api::types::{InForce, Metagraph, RevisionRow};
+use crate::cli::common::api::short;
 use crate::cli::common::clock::EpochClock;
 use crate::cli::exit::Failure;
 use crate::cli::inspect::seats::approved;
@@ -145,16 +146,6 @@ impl Matters {
         let candidates = Vec::from_iter(self.waiting());
         json!({"schema": "ganglion/review/1", "revisions": revisions, "candidates": candidates})
     }
-}
-
-/// Compares the stake of some votes with what decides.
-pub(super) fn support(stake: Amount, report: &RevisionsReport) -> String {
-    let two_thirds = Amount(report.pending.needed_rao.0.saturating_sub(1));
-    format!(
-        "has votes with {} units, of the more than {} it needs",
-        units(stake),
-        units(two_thirds)
-    )
 }
 
 fn heading(row: &RevisionRow, report: &RevisionsReport, clock: EpochClock) -> String {
