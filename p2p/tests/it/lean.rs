@@ -132,6 +132,15 @@ async fn a_third_of_a_large_committee_may_be_down_without_any_carrier() {
     for node in others.iter().chain([&first, &second, &miner]) {
         assign(node, &members, &[hotkey(100)]);
     }
+
+    // The miner rightly carries until the running members reach each other. Their 210 connections
+    // cost far more processor time than the claim, so each member's are awaited separately.
+    for node in others.iter().chain([&first, &second]) {
+        let running = members[..21].iter().filter(|member| **member != node.hotkey());
+        let reaches_all = |peers: &[PeerInfo]| running.clone().all(|key| is_connected(peers, key));
+        node.wait_for_peers("the other running members", reaches_all).await;
+    }
+
     let is_settled = |_: &[PeerInfo]| {
         let now = neighbours(&miner.handle);
         now.full.len() == 21 && !now.is_carrier
