@@ -167,7 +167,7 @@ pub enum OpenError {
 fn hint(part: Part) -> &'static str {
     match part {
         Part::State => {
-            "move it out of the data directory and it is rebuilt from the certificate log"
+            "stop the node and run `ganglion recover`: the state is rebuilt from the certificate log"
         }
         Part::CertificateLog => {
             "stop the node and run `ganglion recover`: it keeps every intact record, and the others come from peers"

@@ -31,7 +31,7 @@ pub(crate) struct Round {
     pub(crate) tasks: u32,
     /// 0 in a void round.
     pub(crate) scored_tasks: u32,
-    /// Whether the round was void.
+    /// Whether the round had the cause `no_answers`.
     pub(crate) lacked_answers: bool,
     pub(crate) miners: BTreeMap<NodeIndex, Answers>,
 }

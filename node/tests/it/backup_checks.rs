@@ -226,13 +226,14 @@ fn a_new_directory_gets_the_retention_mark_and_an_existing_one_does_not() {
     {
         run(&format!("init --manifest s.toml --hotkey h3 --node {name}"));
         run(&format!("{import} --node {name}"));
-        assert!(is_marked(name), "{import}");
+        // The mark would make the node prune the epochs that were just imported.
+        assert_eq!(is_marked(name), !import.starts_with("db"), "{import}");
     }
 
     run("restore backup --wait-for-peer --node old");
     run("keys history import history --node old");
     run("db import epochs --node old");
-    run("backup --node a --out backup --force");
+    run("backup --node c --out backup --force");
     run("restore backup --wait-for-peer --node new");
     assert_eq!(["old", "new"].map(is_marked), [false, true]);
 }

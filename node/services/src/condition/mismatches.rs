@@ -66,8 +66,8 @@ pub fn describe(mismatch: &Mismatch, own: &SubnetId) -> String {
 fn remedy(kind: &MismatchKind, parent: Option<SubnetId>, in_contact: bool) -> &'static str {
     match *kind {
         MismatchKind::Subnet(theirs) if Some(theirs) == parent => {
-            "That is the subnet from before the relaunch. Ask its operator to run `ganglion subnet \
-             switch`."
+            "That is the subnet from before the relaunch. Its operator moves the node with \
+             `ganglion join` and an invitation to this one."
         }
         MismatchKind::Subnet(_) if !in_contact => {
             "Compare the id with the one that the subnet's founder published: if this node's is wrong, \
@@ -85,11 +85,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_peer_of_the_parent_subnet_is_told_to_switch() {
+    fn a_peer_of_the_parent_subnet_is_told_to_follow() {
         let parent = SubnetId::new([1; 32]);
         let kind = MismatchKind::Subnet(parent);
 
-        assert!(remedy(&kind, Some(parent), false).contains("ganglion subnet switch"));
-        assert!(remedy(&kind, None, false).contains("ganglion join"));
+        assert!(remedy(&kind, Some(parent), false).contains("before the relaunch"));
+        assert!(remedy(&kind, None, false).contains("Compare the id"));
     }
 }

@@ -1,4 +1,4 @@
-//! Finds the validators that have stopped scoring (`docs/OPERATING.md`, "Stake that scores").
+//! Finds the validators that have stopped scoring (`docs/operating/subnet-health.md`).
 //!
 //! Only certified cuts and task batches are read, so a lean miner knows as much as a validator.
 

@@ -17,7 +17,7 @@ so that the first failure registers as an increase. Other label values appear wi
 This page is generated from the table in `node/services/src/metrics/table`, and a test checks that it is current.
 Regenerate it with `GANGLION_REFERENCE=1 cargo test --workspace --lib --test it -- reference`.
 
-[OPERATING.md](OPERATING.md#monitoring) explains monitoring. Scrape configurations, alerts with runbooks, and dashboards are in `deploy/`.
+[Monitoring](operating/monitoring.md) explains how to use them. Scrape configurations, alerts with runbooks, and dashboards are in `deploy/`.
 ";
 
 /// Renders `docs/METRICS.md`.

@@ -13,7 +13,7 @@ use ganglion_services::internal::{reached_text, unreachable_text};
 use serde_json::json;
 
 use crate::api::rounds::RoundsWithScores;
-use crate::api::types::{JoinStatus, Ready, Status, SyncStatus};
+use crate::api::types::{Amount, JoinStatus, Ready, Status, SyncStatus};
 use crate::cli::common::api::{ApiArgs, short_hash, short_units};
 use crate::cli::exit::Failure;
 use crate::cli::{Global, output};
@@ -168,9 +168,9 @@ fn stake(report: &StatusReport) -> String {
         None => "online unknown".into(),
     };
     format!(
-        "{} units in the committee, {online}; {} needed to certify, {} offline halts it",
+        "{} units in the committee, {online}; over {} needed to certify, {} offline halts it",
         short_units(status.stake_total_rao),
-        short_units(status.stake_to_certify_rao),
+        short_units(Amount(status.stake_to_certify_rao.0.saturating_sub(1))),
         short_units(status.stake_to_halt_rao),
     )
 }

@@ -316,13 +316,17 @@ fn show(global: &Global, args: &NamedArgs) -> Result<(), Failure> {
 fn list(global: &Global) -> Result<(), Failure> {
     let home = global.home();
     let mut keys = Vec::new();
+    let mut has_unreadable = false;
     for kind in [KeyKind::Hotkey, KeyKind::Coldkey] {
         for name in home.key_names(kind)? {
             let read = home.read_key(kind, &name).map_err(Failure::from);
             match read.and_then(|(path, file)| KeyInfo::new(&name, &path, &file)) {
                 Ok(key) => keys.push(key),
                 // One damaged file must not hide the others.
-                Err(failure) => output::note(failure.render().trim_end()),
+                Err(failure) => {
+                    has_unreadable = true;
+                    output::note(failure.render().trim_end());
+                }
             }
         }
     }
@@ -330,7 +334,7 @@ fn list(global: &Global) -> Result<(), Failure> {
         let keys: Vec<Value> = keys.iter().map(KeyInfo::json).collect();
         return output::print_json(&json!({"schema": "ganglion/keys/1", "keys": keys}));
     }
-    if keys.is_empty() {
+    if keys.is_empty() && !has_unreadable {
         output::note(&format!("No keys in {}.", home.keys().display()));
         output::note("  help: Create one with `ganglion keys new --name NAME`.");
     }

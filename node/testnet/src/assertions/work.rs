@@ -11,7 +11,7 @@ use crate::spec::field;
 const CODE: Field = field!(
     "code",
     "word",
-    "a cause that `ganglion rounds` reports, or a notice of docs/OPERATING.md",
+    "a cause that `ganglion rounds` reports, or a notice of docs/operating/notices.md",
     "",
     "Only problems or notices with this code."
 );

@@ -156,5 +156,5 @@ area! { TESTNETS "Testnets"
     HANDOUT_OWNER "handout-owner" "The owner of a file cannot be changed."
         "Run the command as root, or omit --uid and run the nodes as your own user.";
     EXPORT_UNSUPPORTED "export-unsupported" "A part of the testnet file cannot run in containers."
-        "Correct the part that the message names, or run the file with `ganglion testnet up`; see docs/DEPLOYING.md.";
+        "Correct the part that the message names, or run the file with `ganglion testnet up`; see docs/deploying/export-a-testnet.md.";
 }

@@ -158,14 +158,14 @@ pub(super) const AGREEMENT: Section = Section {
             "Share of the committee's stake that this node hears from now; at 2/3 or less no epoch can be certified",
         )
         .since(Since::Where("while known"))
-        .note("Absent after a start, while syncing and while cut off. See [OPERATING.md](OPERATING.md#stake-online)."),
+        .note("Absent after a start, while syncing and while cut off. See [Stake online](operating/subnet-health.md#stake-online)."),
         gauge(
             "ganglion_stake_not_scoring_ratio",
             Unit::Ratio,
             "Share of the committee's stake that has stopped scoring; from 1/2 on, pay does not follow work",
         )
         .since(Since::Where("while known"))
-        .note("Absent while the node is not current, or there is nothing to score. See [OPERATING.md](OPERATING.md#stake-that-scores)."),
+        .note("Absent while the node is not current, or there is nothing to score. See [Stake that scores](operating/subnet-health.md#stake-that-scores)."),
         gauge(
             "ganglion_validator_missing_ratio",
             Unit::Ratio,

@@ -241,8 +241,8 @@ fn own_hotkey(
 
 fn not_a_founder() -> Failure {
     Failure::input(Code::LAUNCH_CONFLICT, "this node's hotkey is not a founder's").with_hint(
-        "If you are a founder, put your key files back, or name the key with --hotkey. Others, and \
-         founders that have rotated their hotkey, use `ganglion join`.",
+        "If you are a founder, put your key files back until `ganglion keys list` shows them, or name \
+         the key with --hotkey. Others, and founders that have rotated their hotkey, use `ganglion join`.",
     )
 }
 

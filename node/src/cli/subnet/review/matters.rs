@@ -109,7 +109,12 @@ impl Matters {
 
     pub(super) fn revision(&self, id: u64) -> Result<&Matter, Failure> {
         let found = self.revisions.iter().find(|matter| matter.id == id);
-        found.ok_or_else(|| unknown(format!("revision {id} is not pending, and cannot be undone")))
+        found.ok_or_else(|| {
+            unknown(format!("revision {id} is not pending, and cannot be undone")).with_hint(
+                "`ganglion review` lists what is open. Correct an older upgrade with a new one: see \
+                 docs/guides/repair-an-upgrade.md.",
+            )
+        })
     }
 
     fn waiting(&self) -> impl Iterator<Item = &SeatRow> {
@@ -157,7 +162,7 @@ fn heading(row: &RevisionRow, report: &RevisionsReport, clock: EpochClock) -> St
         );
     }
     format!(
-        "Revision {id} is proposed by {}, and {}.",
+        "Revision {id} is proposed by {}. It {}.",
         short(&row.proposer),
         support(row.support_rao, report)
     )
