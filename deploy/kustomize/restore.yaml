@@ -1,4 +1,4 @@
-# A node's new volume, and an idle pod in which to restore it: see "Restore in a container" in docs/DEPLOYING.md.
+# A node's new volume, and an idle pod in which to restore it: see "Restore in a container" in docs/deploying/containers.md.
 #
 # * If the node's StatefulSet still exists, first scale it to 0 and delete the lost volume's claim.
 # * Name your build of deploy/join as the image. For another pod than ganglion-0, change the claim's name twice.

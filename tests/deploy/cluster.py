@@ -1,6 +1,6 @@
 """Runs both templates' exports, and the overlays `join` and `testnet`, on a real cluster.
 
-Pods are backed up and restored as in docs/DEPLOYING.md. Grafana is not started.
+Pods are backed up and restored as in docs/deploying/containers.md. Grafana is not started.
 
 Usage: DEBIAN_ROOT=DIR isolation.py python3 cluster.py GANGLION    or .ci/run cluster
 """

@@ -1,4 +1,4 @@
-"""Boots Debian 13 without a network, and follows docs/DEPLOYING.md and docs/RECOVERY.md there.
+"""Boots Debian 13 without a network, and follows docs/DEPLOYING.md there.
 
 Founders run the shipped unit. A miner with numpy and a competition's validator join, and install
 services. They must earn after a reboot, a backup, a move and a relaunch.
