@@ -83,6 +83,8 @@ step_sim() {
     run cargo run "${SIM[@]}" -- --seeds "0..${GANGLION_CI_SEEDS:-120}"
     # A linked participant rotates its key and is pruned in one epoch.
     run cargo run "${SIM[@]}" -- --seed 375
+    # A subnet is relaunched while a vote to revoke is open.
+    run cargo run "${SIM[@]}" -- --seed 441
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode equivocators
     run cargo run "${SIM[@]}" -- --seeds 0..40 --mode amnesia
     run cargo run "${SIM[@]}" -- --seeds 200..240 --long-absences

@@ -13,6 +13,7 @@ use ganglion_types::{
 
 use super::super::contest::{Lead, Reign, SubmissionStatus, WinningEntry};
 use super::super::eras::Eras;
+use super::super::revocation::Revocations;
 use super::super::state::State;
 use super::RelaunchError;
 
@@ -188,6 +189,9 @@ impl State {
             submission.starts = None;
             submission.decided_at = submission.decided_at.map(|_| FIRST);
         }
+
+        // These rows name the parent's revisions and epochs, which a successor does not have.
+        self.revocations = Revocations::default();
 
         // Each member gets a full absence period, and a validator without a permit needs a
         // heartbeat.

@@ -92,6 +92,23 @@ fn over_two_thirds_cancel_an_upgrade_until_its_last_pending_epoch() {
 }
 
 #[test]
+fn a_successor_has_neither_the_votes_to_revoke_nor_the_last_upgrade() {
+    let mut net = Net::upgrading();
+    net.revoke(&[1], 1);
+
+    // While the upgrade is pending, and once it is in force.
+    for epoch in [5, 12] {
+        let params = net.open(epoch);
+        assert!(!net.state.revocations.votes.is_empty());
+
+        let manifest = net.state.successor(&BTreeSet::new(), 1).unwrap();
+        let successor = State::genesis(std::sync::Arc::new(manifest)).unwrap();
+        assert_eq!(successor.revocations, Default::default());
+        assert_eq!(successor.task_params(), Some(&params));
+    }
+}
+
+#[test]
 fn parameters_cannot_be_cancelled_once_validators_rely_on_them() {
     for (epoch, expected, kappa) in [(9, Outcome::Applied, 32_767), (10, TOO_LATE, 40_000)] {
         let mut net = Net::new(Rules::V4);
