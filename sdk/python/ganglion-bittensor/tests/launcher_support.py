@@ -53,6 +53,7 @@ class Net:
         words = ["testnet", "up", "testnet.toml", "--genesis-in=2s"]
         up = self._start(*words, cwd=directory, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
         assert any(line.startswith("genesis:") for line in up.stderr), "the testnet did not start"
+        self._wait_for_api()
         changes = [["deregister", "--hotkey=gone"]]
         for name in ("validator", "miner"):
             file = directory / name / "hotkeys/default"
@@ -64,6 +65,14 @@ class Net:
         for change in [self._start(*words, *self.node) for words in changes]:
             assert change.wait(90) == 0
         self.url = self.endpoint()
+
+    def _wait_for_api(self):
+        """Genesis comes by the clock, even if the node has not written its API token yet."""
+        command = [self.binary, "status", "--live", *self.node]
+        deadline = time.monotonic() + 90
+        while subprocess.run(command, capture_output=True, check=False).returncode != 0:
+            assert time.monotonic() < deadline, "the validator's API does not answer"
+            time.sleep(0.1)
 
     def _start(self, *words, **options):
         process = subprocess.Popen([self.binary, *words], text=True, **options)
