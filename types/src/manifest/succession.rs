@@ -125,8 +125,9 @@ impl CarriedRow {
     /// Whether a manifest may carry a row with this table and key: an optional row of the chain table, or a former hotkey.
     #[must_use]
     pub const fn is_allowed(table: u8, key: &[u8]) -> bool {
-        // The manifest has fields of its own for the tracks and their miners.
-        matches!((table, key), (1, [3..=9 | 13..=u8::MAX, ..]) | (11, _))
+        // The manifest has fields of its own for the tracks and their miners (10 to 12). The last
+        // upgrade and the votes to revoke (14 and 15) name revisions of the parent.
+        matches!((table, key), (1, [3..=9 | 13, ..]) | (11, _))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use ganglion_types::internal::Rules;
+use ganglion_types::manifest::CarriedRow;
 use ganglion_types::{Canonical as _, ExtensionOp, Operation, TaskParams};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
@@ -106,6 +107,22 @@ fn a_successor_has_neither_the_votes_to_revoke_nor_the_last_upgrade() {
         assert_eq!(successor.revocations, Default::default());
         assert_eq!(successor.task_params(), Some(&params));
     }
+}
+
+#[test]
+fn a_manifest_cannot_carry_an_upgrade_to_undo() {
+    const UPGRADE: (u8, &[u8]) = (1, &[14]);
+    let mut net = Net::upgrading();
+    net.open(12);
+    let value = net.state.rows().remove(&(UPGRADE.0, UPGRADE.1.to_vec())).unwrap();
+
+    let mut manifest = net.state.successor(&BTreeSet::new(), 1).unwrap();
+    let rows = &mut std::sync::Arc::make_mut(manifest.extensions.succession.as_mut().unwrap()).rows;
+    rows.push(CarriedRow::new(UPGRADE.0, UPGRADE.1.to_vec(), value));
+    rows.sort();
+
+    let violations = State::genesis(std::sync::Arc::new(manifest)).unwrap_err();
+    assert_eq!(violations[0].field, "relaunch.row", "{violations:?}");
 }
 
 #[test]
