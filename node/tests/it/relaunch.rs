@@ -9,12 +9,16 @@ use ganglion::manifest;
 use ganglion_consensus::ledger::State;
 use ganglion_storage::internal::{read_local, write_local};
 use ganglion_subnet::supplied::{LOCAL_SUPPLIED, Supplied};
+use ganglion_types::internal::Rules;
 use ganglion_types::manifest::{AmountKind, CarriedAmount, CarriedRow};
-use ganglion_types::{Digest, Epoch, Hyperparameters, Manifest, Rao, RegistrySource, Role, Uid};
+use ganglion_types::{
+    Digest, Epoch, ExtensionOp, Hyperparameters, Manifest, Operation, ParamValue, Rao,
+    RegistrySource, Role, TaskParams, Uid,
+};
 
 use crate::process::{Node, free_port};
 use crate::run::Ganglion;
-use crate::world::{self, coldkey, hot, hotkey, secret, write_history};
+use crate::world::{self, coldkey, hot, hotkey, secret, write_history, write_history_with};
 
 fn parent() -> Manifest {
     let manifest = world::manifest(&[50, 30, 20], 2, Hyperparameters::default());
@@ -23,6 +27,12 @@ fn parent() -> Manifest {
 
 /// Returns a stopped node of validator 0 that has certified some epochs.
 fn node(home: &Ganglion, name: &str, manifest: &Manifest, epochs: u64) -> PathBuf {
+    let dir = empty_node(home, name, manifest);
+    write_history(&dir, manifest, epochs, false);
+    dir
+}
+
+fn empty_node(home: &Ganglion, name: &str, manifest: &Manifest) -> PathBuf {
     let file = home.file("parent.toml", &manifest::render(manifest), 0o600);
     let seed = home.file("seed", &secret(&hot(0)), 0o600);
     let import = ["keys", "import", "--name", "h0", "--mnemonic-file", &seed];
@@ -30,9 +40,7 @@ fn node(home: &Ganglion, name: &str, manifest: &Manifest, epochs: u64) -> PathBu
     let ports = ["--listen", "/ip4/127.0.0.1/tcp/0", "--api", "127.0.0.1:0"];
     let init = ["init", "--manifest", &file, "--hotkey", "h0", "--node", name];
     home.ok(&[&init[..], &ports].concat());
-    let dir = home.path(&format!("home/nodes/{name}"));
-    write_history(&dir, manifest, epochs, false);
-    dir
+    home.path(&format!("home/nodes/{name}"))
 }
 
 /// Writes the successor without uid 1, and returns its path and id.
@@ -72,6 +80,33 @@ fn two_operators_write_the_same_successor_and_bad_arguments_are_refused() {
         (&["--without", "2"], 2, "choose another one with --out"),
     ] {
         assert_fails(&home, &[&command[..], more].concat(), code, &[part]);
+    }
+}
+
+#[test]
+fn the_report_says_that_an_upgrade_stays_in_force() {
+    let params = |name: &str| TaskParams([("model".into(), ParamValue::Text(name.into()))].into());
+    let mut rules = Hyperparameters { revision_delay: 2, ..Hyperparameters::default() };
+    rules.extensions.rules = Rules::V4;
+    let base = world::manifest(&[80, 10, 10], 2, rules);
+    let mut manifest =
+        Manifest { genesis_time: 1_700_000_000_000, owner: Some(coldkey(0)), ..base };
+    manifest.task.params = Some(params("first"));
+    let operations = [
+        (1, Operation::ReviseTaskParams { effective: Epoch::GENESIS, params: params("second") }),
+        (4, Operation::Extension(ExtensionOp::Revoke { revision: 1 })),
+    ];
+
+    let home = Ganglion::new();
+    for (name, epochs, change) in [
+        ("open", 3, "Revision 1 can no longer be undone."),
+        ("decided", 4, "The decided return from revision 1 is dropped"),
+    ] {
+        let dir = empty_node(&home, name, &manifest);
+        write_history_with(&dir, &manifest, epochs, false, &operations);
+        let (file, _) = relaunch(&home, name);
+        let report = home.ok(&["subnet", "verify-successor", &file, "--node", name]);
+        assert!(report.contains(change), "{report}");
     }
 }
 

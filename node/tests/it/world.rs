@@ -189,6 +189,17 @@ impl Chain {
 /// Writes `epochs` certified epochs to a data directory. With `corrupt`, the last one has a corrupt
 /// bonds row.
 pub(crate) fn write_history(dir: &Path, manifest: &Manifest, epochs: u64, corrupt: bool) {
+    write_history_with(dir, manifest, epochs, corrupt, &[]);
+}
+
+/// Like [`write_history`], with operations of coldkey 0, each in the epoch beside it.
+pub(crate) fn write_history_with(
+    dir: &Path,
+    manifest: &Manifest,
+    epochs: u64,
+    corrupt: bool,
+    operations: &[(u64, Operation)],
+) {
     let state = State::genesis(Arc::new(manifest.clone())).unwrap();
     let (mut store, _) = Store::open(dir, *state.subnet().as_bytes()).unwrap();
     let rows = state.rows().into_iter();
@@ -199,6 +210,12 @@ pub(crate) fn write_history(dir: &Path, manifest: &Manifest, epochs: u64, corrup
     for epoch in 1..=epochs {
         let weights = weights(&chain.view.now().state, 0, &[(3, u16::MAX), (4, 9_000)]);
         chain.pool.push(weights);
+        for (nonce, (_, operation)) in (0..).zip(operations).filter(|(_, (at, _))| *at == epoch) {
+            let (key, operation) = (cold(0), operation.clone());
+            let signer = key.verifying_key().to_bytes();
+            let op = RegistryOp { signer, nonce, valid_until: Epoch::new(epoch), operation };
+            chain.pool.push(Item::sign(manifest.subnet_id(), Body::RegistryOp(op), &key));
+        }
         chain.corrupt = corrupt && epoch == epochs;
         chain.close();
     }

@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use ganglion_consensus::internal::TrackState;
+use ganglion_consensus::internal::{TrackState, last_upgrade};
 use ganglion_consensus::ledger::State;
 use ganglion_types::manifest::Succession;
 use ganglion_types::{Hotkey, Manifest, Rao};
@@ -135,6 +135,15 @@ impl Report<'_> {
             changes.push(format!(
                 "Revision {number} is not yet in force, and must be proposed again."
             ));
+        }
+        if let Some(upgrade) = last_upgrade(parent) {
+            let number = upgrade.revision;
+            changes.push(match upgrade.returns_at {
+                Some(_) => format!(
+                    "The decided return from revision {number} is dropped, so its code and params stay in force."
+                ),
+                None => format!("Revision {number} can no longer be undone."),
+            });
         }
         if self.successor.genesis_time > units::now_ms() {
             let time = units::show_time(self.successor.genesis_time);
