@@ -59,6 +59,13 @@ fn submission_stays_downloadable_after_miner_stops() {
     assert_fails(&home, &["submit", "model.bin", "--node", "v"], "rule-not-miner");
     assert_fails(&home, &["submit", "model.bin", "--hotkey", "m"], "submission-node");
     assert_fails(&home, &["submission", "status"], "no-submission");
+    let dry_run = || home.run(&["submit", "model.bin", "--dry-run"]);
+    assert!(!dry_run().err.contains("Warning"));
+    let (coldkey, aside) = (home.path("home/keys/coldkeys/c.json"), home.path("c.json"));
+    std::fs::rename(&coldkey, &aside).unwrap();
+    let warned = dry_run();
+    assert!(warned.code == 0 && warned.err.contains("no coldkey was chosen"), "{warned:?}");
+    std::fs::rename(&aside, &coldkey).unwrap();
     assert!(miner.get("/v1/status").unwrap()["uid"].is_null(), "nothing was signed");
 
     let first = home.run(&["submit", "model.bin", "--json"]);

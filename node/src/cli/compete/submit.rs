@@ -139,6 +139,7 @@ pub(crate) fn run(global: &Global, args: &SubmitArgs) -> Result<(), Failure> {
             if let Some(name) = &args.track {
                 output::note(&format!("The miner would move to track {name}, unless it is there."));
             }
+            warn_of_missing_keys(global, args, &sender)?;
         }
         return show_plan(global, &sender, (&index, current.is_some()), terms.difficulty, &listed);
     }
@@ -247,6 +248,29 @@ fn note_replacement(sender: &Sender<'_>, index: &SubmissionIndex) -> Result<(), 
         _ if is_recorded(index, &old) => "These files have had their trial; entering them again.",
         _ => return Ok(()),
     });
+    Ok(())
+}
+
+/// Prints what would stop `enter` for want of a key. A dry run also serves to list files on a
+/// machine without keys, so it does not fail.
+fn warn_of_missing_keys(
+    global: &Global,
+    args: &SubmitArgs,
+    sender: &Sender<'_>,
+) -> Result<(), Failure> {
+    let hotkey = own_hotkey(sender)?;
+    let name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
+    let mut missing = key_file(global, name, &hotkey).err();
+    if sender.status.uid.is_none() && args.coldkey.is_none() {
+        missing = missing.or_else(|| default_coldkey(global, &hotkey).err());
+    }
+
+    if let Some(failure) = missing {
+        output::note(&format!(
+            "Warning: without --dry-run this fails.\n{}",
+            failure.render().trim_end()
+        ));
+    }
     Ok(())
 }
 
