@@ -143,6 +143,8 @@ def develop_as_miner(miner: Person) -> None:
     series = json.loads(rows["yours"]["worst_task"]["input"])
     expect_equal("it uses the revised params", len(series), NEW_LENGTH)
     expect_equal("the downloaded code cannot read the hotkey", result.read_text(), "denied")
+    noted = miner.cli.attempt("dev", "--once").stderr
+    expect("it says which validator scores", "Edits to the validator have no effect" in noted)
     miner.cli.call("dev", "--once", "--", "python3", "miner.py")
     expect_equal("named as the miner's own command, it can", result.read_text(), "read")
 

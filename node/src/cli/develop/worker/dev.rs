@@ -195,6 +195,12 @@ impl Session<'_> {
         // These files came from the package, so they stay confined as it is.
         let has_project = self.dir.join(ganglion_config::package::FILE_NAME).exists();
         let project = has_project.then(|| ProjectFile::read(&self.dir)).transpose()?;
+        if has_project {
+            output::note(
+                "Only the miner runs from this directory. Edits to the validator have no effect.",
+            );
+        }
+
         let miner = project.map(|project| project.miner).filter(|miner| !miner.is_empty());
         let command =
             programs.zip(miner).map(|(it, miner)| it.confined_command_in(&self.dir, &miner));
