@@ -31,6 +31,8 @@ class Link:
     def __init__(self, target: int, stack: ExitStack) -> None:
         self.target = target
         self.listener = stack.enter_context(socket.create_server((HOST, 0)))
+        # Closing alone leaves `_accept` waiting, and it could take the next link's connections.
+        stack.callback(self.listener.shutdown, socket.SHUT_RDWR)
         self.port: int = self.listener.getsockname()[1]
         self.is_down = False
         self.cuts_next_upload = False
