@@ -430,10 +430,15 @@ step_params() { workloads params; }
 step_small() { workloads small; }
 step_transfer() { workloads transfer; }
 
-step_crowd() {
+# Competitions, whose entries run in a sandbox. As one step, they would take over an hour.
+contests() {
     need bwrap bubblewrap
-    workloads crowd
+    workloads "$1"
 }
+
+step_crowd() { contests crowd; }
+step_agents() { contests agents; }
+step_leaders() { contests leaders; }
 
 # distilgpt2 and SmolLM2-135M-Instruct, submitted as downloaded, each load once per trial.
 step_large_models() {

@@ -190,14 +190,14 @@ def server_outages(context: Context) -> Figures:
 SCENARIOS = [
     Scenario(
         "bad-agents",
-        "crowd",
+        "agents",
         "with episodes, a better entry leads in time behind nine that misbehave",
         partial(crowded, AGENTS, 0, 0, episodes=True),
         600,
     ),
     Scenario(
         "server-outages",
-        "crowd",
+        "agents",
         "the leader is paid while a model server fails, alone or because of an entry",
         server_outages,
         600,
@@ -225,10 +225,10 @@ SCENARIOS = [
     ),
     Scenario(
         "bad-agents-4",
-        "crowd",
+        "agents",
         "bad-agents under rules 4",
         partial(crowded, AGENTS, 0, 0, episodes=True, rules=4),
-        600,
+        900,
     ),
     Scenario(
         "scorer-outages",

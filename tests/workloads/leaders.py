@@ -226,21 +226,21 @@ FAULTS = [
 SCENARIOS = [
     Scenario(
         "track-leaders",
-        "crowd",
+        "leaders",
         "two leaders are paid, and a win in one track restarts no trial or process in the other",
         separate_leaders,
         900,
     ),
     Scenario(
         "track-scorer-fails",
-        "crowd",
+        "leaders",
         "a track is scored and paid while the other's make_task or score fails",
         partial(failing_track, FAULTS),
         600,
     ),
     Scenario(
         "track-server-fails",
-        "crowd",
+        "leaders",
         "with episodes, a track is scored and paid while the other's model server is down",
         partial(failing_track, ["inf"], episodes=True),
     ),
