@@ -21,7 +21,7 @@ use super::recording::Recorder;
 use super::{archive_failure, is_recorded, status, submission_error, terms, upload};
 use crate::api::Client;
 use crate::api::types::InForce;
-use crate::cli::common::address::{local_key, local_name};
+use crate::cli::common::address::{coldkey, local_key, local_name};
 use crate::cli::common::api::ApiArgs;
 use crate::cli::common::archive::{LISTED_MAX, listing};
 use crate::cli::common::clock::EpochClock;
@@ -261,8 +261,9 @@ fn warn_of_missing_keys(
     let hotkey = own_hotkey(sender)?;
     let name = args.hotkey.as_ref().unwrap_or(&sender.status.hotkey);
     let mut missing = key_file(global, name, &hotkey).err();
-    if sender.status.uid.is_none() && args.coldkey.is_none() {
-        missing = missing.or_else(|| default_coldkey(global, &hotkey).err());
+    if missing.is_none() && sender.status.uid.is_none() {
+        let chosen = args.coldkey.clone().map_or_else(|| default_coldkey(global, &hotkey), Ok);
+        missing = chosen.and_then(|name| coldkey(global, &name)).err();
     }
 
     if let Some(failure) = missing {
