@@ -297,7 +297,7 @@ fn successor_manifest_round_trips() {
         ),
         ("value = \"\"", "value = \"0g\"", "pairs of hexadecimal digits"),
         ("uid = 9", "uid = 2", "ascending uids"),
-        ("table = 11", "table = 2", "only optional rows"),
+        ("table = 11", "table = 2", "only rows that carry over"),
     ] {
         let problems = manifest::parse("s.toml", &text.replace(from, to)).unwrap_err().list;
         assert!(problems.iter().any(|problem| problem.to_string().contains(part)), "{problems:?}");

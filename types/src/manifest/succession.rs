@@ -127,7 +127,7 @@ impl CarriedRow {
     pub const fn is_allowed(table: u8, key: &[u8]) -> bool {
         // The manifest has fields of its own for the tracks and their miners (10 to 12). The last
         // upgrade and the votes to revoke (14 and 15) name revisions of the parent.
-        matches!((table, key), (1, [3..=9 | 13, ..]) | (11, _))
+        matches!((table, key), (1, [3..=9 | 13 | 16..=u8::MAX, ..]) | (11, _))
     }
 }
 
@@ -308,5 +308,16 @@ impl Manifest {
         let in_transit = self.succession().into_iter().flat_map(Succession::in_transit);
         let all = stakes.chain(balances).chain(in_transit);
         all.fold(0, |sum: u128, amount| sum.saturating_add(amount.get().into()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::CarriedRow;
+
+    #[test]
+    fn unassigned_keys_of_the_chain_table_are_allowed() {
+        let refused = (0..=u8::MAX).filter(|&key| !CarriedRow::is_allowed(1, &[key]));
+        assert_eq!(refused.collect::<Vec<_>>(), [0, 1, 2, 10, 11, 12, 14, 15]);
     }
 }

@@ -51,7 +51,7 @@ impl Manifest {
                 self.covers_amounts(succession),
                 "must belong to participants whose stake covers what is delegated to them",
             ),
-            ("relaunch.row", has_rows, "must list only optional rows, each once"),
+            ("relaunch.row", has_rows, "must list only rows that carry over, each once"),
             (
                 "relaunch.queue",
                 queue.iter().collect::<BTreeSet<_>>().len() == queue.len(),
