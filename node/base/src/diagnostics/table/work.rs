@@ -101,7 +101,7 @@ area! { TESTNETS "Testnets"
         "Choose an empty or new directory with --dir.";
     TESTNET_SERVICE "testnet-service" "A service of the testnet did not get ready."
         "Run its command in a terminal; check that it listens on its port, or raise its startup_timeout.";
-    TESTNET_ANVIL "testnet-anvil" "A testnet with [chain] needs the program anvil."
+    TESTNET_ANVIL "testnet-anvil" "A testnet with `[chain]` needs the program anvil."
         "Install Foundry (https://getfoundry.sh), or run `npm install --global @foundry-rs/anvil@1.7.1`, and put \
          anvil on PATH.";
     TESTNET_CHAIN "testnet-chain" "The chain of a testnet did not start."
