@@ -42,6 +42,34 @@ fn witness_log_stays_chained_across_restart() {
     assert!(metrics.contains("ganglion_anchor_lag_epochs "), "{metrics}");
 }
 
+/// A worker program may ask to be killed when the thread that started it ends.
+#[cfg(target_os = "linux")]
+#[test]
+fn finding_anchors_ends_no_worker_thread() {
+    let home = Ganglion::new();
+    subnet_of_two(&home, "2s");
+    let (_, api) = Node::init(&home, "v", "v", &[]);
+    let node = Node::run(&home, "v", &api, &[]);
+    node.until("an anchored epoch", |node| node.anchored() >= 1);
+
+    // Threads are listed by age, and the runtime starts its workers first.
+    let workers = || {
+        let threads = std::fs::read_dir(format!("/proc/{}/task", node.id())).unwrap();
+        let threads = threads.flatten().map(|thread| thread.path()).filter(|thread| {
+            std::fs::read_to_string(thread.join("comm")).is_ok_and(|name| name.starts_with("tokio"))
+        });
+        threads.take(2).collect::<Vec<_>>()
+    };
+    let before = workers();
+    assert_eq!(before.len(), 2);
+
+    for _ in 0..100 {
+        node.get("/v1/anchors/find/1").unwrap();
+    }
+    node.until_epoch(node.epoch().unwrap() + 2);
+    assert_eq!(workers(), before);
+}
+
 /// The witness continues its log from an older entry, as after restoring a backup.
 #[test]
 fn peer_proves_rewritten_witness_log() {

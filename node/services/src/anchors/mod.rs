@@ -111,8 +111,11 @@ impl Anchors {
     pub async fn find(&self, epoch: Epoch) -> Result<Vec<Judged>, AnchorError> {
         let mut found =
             lookup::find(self.anchor.as_ref(), &self.settled, self.subnet, epoch).await?;
-        if let Some(logs) = self.witness_logs() {
-            let others = tokio::task::block_in_place(|| logs.covering(epoch));
+        if let Some(logs) = self.witness_logs().cloned() {
+            // With `block_in_place`, this thread could end afterwards, and with it any worker
+            // that it started with `bwrap --die-with-parent`.
+            let others = tokio::task::spawn_blocking(move || logs.covering(epoch)).await;
+            let others = others.unwrap_or_else(|error| Err(std::io::Error::other(error)));
             let others = others.map_err(|error| {
                 AnchorError::Unreachable(Reason::new(format!(
                     "cannot read the copy of a witness log: {error}"
