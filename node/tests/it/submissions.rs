@@ -66,8 +66,11 @@ fn submission_stays_downloadable_after_miner_stops() {
     let warned = dry_run();
     assert!(warned.code == 0 && warned.err.contains("no coldkey was chosen"), "{warned:?}");
     std::fs::rename(&aside, &coldkey).unwrap();
-    let warned = home.run(&["submit", "model.bin", "--dry-run", "--coldkey", "absent"]);
-    assert!(warned.code == 0 && warned.err.contains("--dry-run this fails"), "{warned:?}");
+    let status = miner.get("/v1/status").unwrap();
+    for wrong in ["absent", status["hotkey"].as_str().unwrap()] {
+        let warned = home.run(&["submit", "model.bin", "--dry-run", "--coldkey", wrong]);
+        assert!(warned.code == 0 && warned.err.contains("--dry-run this fails"), "{warned:?}");
+    }
     assert!(miner.get("/v1/status").unwrap()["uid"].is_null(), "nothing was signed");
 
     let first = home.run(&["submit", "model.bin", "--json"]);

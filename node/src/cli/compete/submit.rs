@@ -30,7 +30,7 @@ use crate::cli::common::progress::ProgressLine;
 use crate::cli::keys::PasswordArgs;
 use crate::cli::subnet::tracks;
 use crate::cli::wallet::operation::{SendArgs, Sender, unless_busy};
-use crate::cli::wallet::receiver::ConfirmArgs;
+use crate::cli::wallet::receiver::{ConfirmArgs, Receiver};
 use crate::cli::wallet::register::NewMiner;
 use crate::cli::wallet::track;
 use crate::cli::wallet::tracker::PAUSE;
@@ -263,7 +263,9 @@ fn warn_of_missing_keys(
     let mut missing = key_file(global, name, &hotkey).err();
     if missing.is_none() && sender.status.uid.is_none() {
         let chosen = args.coldkey.clone().map_or_else(|| default_coldkey(global, &hotkey), Ok);
-        missing = chosen.and_then(|name| coldkey(global, &name)).err();
+        let key = chosen.and_then(|name| coldkey(global, &name));
+        let node = (&sender.client, sender.args);
+        missing = key.and_then(|key| Receiver::check(global, node, "coldkey", key)).err();
     }
 
     if let Some(failure) = missing {
