@@ -141,9 +141,9 @@ impl Simulation {
                 self.kill(at, crash);
                 self.nodes[at].lose_tables();
             }
-            Fault::TornWrite => self.nodes[at].disk.cut_power_at(operations + soon),
-            Fault::DiskError if soon.is_multiple_of(2) => self.nodes[at].disk.fail_write(soon / 4),
-            Fault::DiskError => self.nodes[at].disk.fail_sync(soon / 4),
+            Fault::TornWrite => self.arm_disk(at).cut_power_at(operations + soon),
+            Fault::DiskError if soon.is_multiple_of(2) => self.arm_disk(at).fail_write(soon / 4),
+            Fault::DiskError => self.arm_disk(at).fail_sync(soon / 4),
             Fault::AllDown => {
                 for at in 0..self.nodes.len() {
                     let crash = self.crash();
@@ -274,8 +274,16 @@ impl Simulation {
             self.checkers
                 .report("store", format!("the store of node {at} refuses a write: {error}"));
         }
+        if self.armed_disks.remove(&at) {
+            self.disk_failed_at = self.now;
+        }
         let crash = self.crash_after_disk_error(at);
         self.kill(at, crash);
+    }
+
+    fn arm_disk(&mut self, at: usize) -> &FaultyDisk {
+        self.armed_disks.insert(at);
+        &self.nodes[at].disk
     }
 
     /// Retires a node whose participant halted. For an honest node this is a violation.

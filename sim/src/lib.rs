@@ -223,6 +223,11 @@ fn check_liveness(sim: &mut Simulation, mut goal: u64) -> Option<bool> {
         if sim.exceeds_fault_bound() {
             return None;
         }
+        // A disk fault strikes at a later write, so the last fault may have come only now.
+        if !advanced && sim.disk_failed_at > since {
+            sim.check_jumps();
+            continue;
+        }
         if !advanced {
             let facts = sim.describe_nodes();
             sim.checkers.report("liveness", format!("no epoch after {base} in time: {facts}"));

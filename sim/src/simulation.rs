@@ -139,6 +139,10 @@ pub struct Simulation {
     pub(crate) counts: Counts,
     /// Whether the run is in its fault phase.
     pub(crate) has_faults: bool,
+    /// The nodes with an injected disk fault that waits for a later write.
+    pub(crate) armed_disks: BTreeSet<usize>,
+    /// When such a fault last stopped a node, or 0.
+    pub(crate) disk_failed_at: u64,
     /// Whether the Byzantine stake has ever reached a third.
     pub(crate) is_over_bound: bool,
     /// Messages sent to only some nodes that an honest node has already forwarded to all.
@@ -201,6 +205,8 @@ impl Simulation {
             trace: Trace::new(now, with_lines),
             counts: Counts::default(),
             has_faults: true,
+            armed_disks: BTreeSet::new(),
+            disk_failed_at: 0,
             is_over_bound: false,
             relayed: BTreeSet::new(),
             proved: BTreeSet::new(),
