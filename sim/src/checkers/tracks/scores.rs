@@ -226,6 +226,13 @@ impl Scores {
         if validator.windows[&epoch] > 1 {
             return Ok(());
         }
+
+        // A silence ends the scores. The validator may then sign its last weights again, flagged as
+        // expired (`docs/spec/tasks.md`, "Stale scores").
+        if seq >> 62 == 3 && round.values().all(|(score, _)| *score == 0) {
+            return Ok(());
+        }
+
         let layout = &self.settings[&epoch].layout;
         let vector = format!("epoch {epoch}: the weights {row:?} of {}", wire::short(by));
 
