@@ -236,6 +236,7 @@ impl Simulation {
 
     pub(crate) fn end(&mut self, at: usize, crash: Crash) {
         self.fail_open_requests(at);
+        self.armed_disks.remove(&at);
         let hotkey = self.nodes[at].hotkey;
         let node = &mut self.nodes[at];
         node.end();

@@ -210,7 +210,7 @@ fn check_liveness(sim: &mut Simulation, mut goal: u64) -> Option<bool> {
     sim.check_jumps();
     // Allow for clocks that run up to 5 % slow.
     let within = PROGRESS_WITHIN * EPOCH_MS * 21 / 20;
-    let to_join = sim.now + JOIN_WITHIN * EPOCH_MS;
+    let mut to_join = sim.now + JOIN_WITHIN * EPOCH_MS;
     let mut base = sim.checkers.last();
     let mut is_fair = false;
     loop {
@@ -226,6 +226,7 @@ fn check_liveness(sim: &mut Simulation, mut goal: u64) -> Option<bool> {
         // A disk fault strikes at a later write, so the last fault may have come only now.
         if !advanced && sim.disk_failed_at > since {
             sim.check_jumps();
+            to_join = sim.now + JOIN_WITHIN * EPOCH_MS;
             continue;
         }
         if !advanced {

@@ -4,6 +4,7 @@
 //! * No average is higher than the rounds since its miner's last switch can explain.
 //! * After a round that counts, the weights flag the tracks that are unscored, stale or silent. They
 //!   give nothing to an expired track or below `least_score`, and every other track its share.
+//!   Weights that are flagged as expired after a silence are exempt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -229,7 +230,8 @@ impl Scores {
 
         // A silence ends the scores. The validator may then sign its last weights again, flagged as
         // expired (`docs/spec/tasks.md`, "Stale scores").
-        if seq >> 62 == 3 && round.values().all(|(score, _)| *score == 0) {
+        let is_silent = validator.process.paid.values().all(|paid| paid + SILENT_EPOCHS < epoch);
+        if seq >> 62 == 3 && is_silent {
             return Ok(());
         }
 
