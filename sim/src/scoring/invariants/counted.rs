@@ -10,6 +10,8 @@ use crate::scoring::plan::{HALF, Plan, TASKS};
 
 /// The rounding error of an average, as a share of the largest one.
 const TOLERANCE: f64 = 0.01;
+/// Two silent rounds that are this many epochs apart end the averages.
+const SILENT_EPOCHS: u64 = 8;
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Average {
@@ -32,12 +34,15 @@ pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
     let larger = plan.stakes.iter().filter(|stake| **stake > plan.stakes[validator]);
     let is_small = larger.sum::<u64>() >= HALF;
     let mut averages = vec![Average::default(); plan.miners.len()];
+    let mut silence: Option<(u64, u64)> = None;
     for epoch in 1..plan.epochs {
         let is_revised = rules(epoch.saturating_sub(2)) != rules(epoch + 1);
         let is_certain = !history.disturbed.contains(&epoch) && !is_revised;
-        // With marking, the averages start from 0 after a withdrawal, and when it is switched on.
+        // With marking, the averages start from 0 after a withdrawal or a long silence, and when it
+        // is switched on.
+        let is_silent = silence.is_some_and(|(first, last)| last - first >= SILENT_EPOCHS);
         let is_blank = history.weights(validator, epoch).iter().all(|weight| *weight == 0);
-        if rules(epoch).marking.is_some() && (is_blank || is_revised) {
+        if rules(epoch).marking.is_some() && (is_blank || is_silent || is_revised) {
             averages.iter_mut().for_each(|average| average.low = 0.0);
         }
 
@@ -47,12 +52,15 @@ pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
         if is_cut_off && scores.any(|(average, score)| average.low > 0.0 && score.tasks == 0) {
             continue;
         }
+        let has_scores = round.iter().any(|score| score.mean > 0.0);
+        silence = (!has_scores).then(|| (silence.map_or(epoch, |(first, _)| first), epoch));
+
         for (average, score) in averages.iter_mut().zip(round) {
             // A small validator may divide by fewer tasks than it set.
             let high = if is_small && score.tasks < TASKS { score.best } else { score.mean };
             average.fold(Average { low: score.mean, high }, alpha, is_certain);
         }
-        if is_certain && round.iter().any(|score| score.mean > 0.0) {
+        if is_certain && has_scores {
             let in_force = epoch + u64::from(rules(epoch).commit_reveal_weights_enabled);
             let weights = history.weights(validator, in_force);
             require(agree(&weights, &averages, plan.manifest.task.score_power), || {
