@@ -390,7 +390,7 @@ impl Plan {
                 // A newcomer that is cut short keeps its place, unless it had all of the queue's time.
                 let had_turn = is_complete || (Some(group) == front && *group == self.reached);
                 if had_turn && *group > Group::Proving {
-                    record.queued_at = epoch.saturating_add(1);
+                    record.queued_at = record.queued_at.max(epoch.saturating_add(1));
                 }
             });
         }

@@ -89,8 +89,8 @@ impl Record {
         self.attempts = if earns { SLOW_ATTEMPTS } else { self.attempts.saturating_sub(1) };
     }
 
-    fn reset(&mut self, epoch: u64) {
-        *self = Self { rounds: 0, queued_at: epoch, shares_calls: false, ..*self };
+    fn reset(&mut self, queued_at: u64) {
+        *self = Self { rounds: 0, queued_at, shares_calls: false, ..*self };
     }
 }
 
@@ -236,7 +236,10 @@ impl Records {
         let epochs = cost.saturating_mul(PAUSE_FACTOR).min(BAR_MAX);
         self.paused_until = self.paused_until.max(epoch.saturating_add(1)).saturating_add(epochs);
         self.paused_rounds = self.paused_rounds.max(self.get(miner).rounds.saturating_mul(2));
-        self.update(miner, |record| record.reset(epoch));
+
+        // It queues behind those that join during its pause, which would otherwise wait for it twice.
+        let end = self.paused_until;
+        self.update(miner, |record| record.reset(end));
     }
 
     /// Moves the suspects of a search without a verdict behind the clean miners.

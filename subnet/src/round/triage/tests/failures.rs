@@ -185,3 +185,21 @@ fn an_answer_that_crashes_only_sometimes_is_barred() {
         assert_eq!(world.barred, [1].into(), "{load_ms}");
     }
 }
+
+#[test]
+fn a_newcomer_waits_only_once_for_a_hotkey_that_cannot_be_barred() {
+    for joins in START..40 {
+        let world = world(3, 5_000).run(60, |epoch, uid, task| match (uid, task) {
+            (1, _) if epoch < START => Absent,
+            (2, _) if epoch < joins => Absent,
+            (1, 1) => Crashes,
+            (_, 1) => Garbage,
+            _ => Good,
+        });
+        let first = (joins..60).find(|epoch| world.missed(2, *epoch..=*epoch) == 0).unwrap();
+        assert!(
+            world.barred.is_empty() && first <= joins + 9,
+            "joins in {joins}, scored in {first}"
+        );
+    }
+}
