@@ -6,8 +6,8 @@
 
 use std::collections::BTreeSet;
 
-use ganglion_types::Hotkey;
 use ganglion_types::internal::inject;
+use ganglion_types::{Hotkey, Kind};
 
 use super::event::{RoundEvent, VoidReason};
 use super::scores::Scores;
@@ -33,11 +33,14 @@ impl Connectivity {
     /// Whether the validator opened its window with the committee, and has not lost a third of the
     /// stake since. Members that it only ever reached through other peers are not lost.
     fn is_in_step(&self, ctx: &Context) -> bool {
-        let committee = ctx.committee();
-        let lost = committee.stake_of_all(self.members.difference(ctx.connected()));
         ctx.witnessed_last_close()
-            && committee.is_quorum(committee.total_stake().saturating_sub(lost))
+            && has_quorum_without(ctx, self.members.difference(ctx.connected()))
     }
+}
+
+fn has_quorum_without<'a>(ctx: &Context, lost: impl IntoIterator<Item = &'a Hotkey>) -> bool {
+    let committee = ctx.committee();
+    committee.is_quorum(committee.total_stake().saturating_sub(committee.stake_of_all(lost)))
 }
 
 impl Validator {
@@ -60,6 +63,23 @@ impl Validator {
         counts
     }
 
+    /// Takes a provisional round back before it enters a sheet, if members with a third of the stake
+    /// have sent tasks but no seed. The ledger keeps a sheet's scores, so the lists would come too late.
+    pub(super) fn check_task_seeds(&mut self, env: &mut RoundEnv<'_>) {
+        if !env.ctx.is_marking() || self.connectivity.before_round.is_none() {
+            return;
+        }
+        let authors = env.round.signers_of(Kind::TaskBatch);
+        let heard = env.round.signers_of(Kind::TaskSeed);
+        if has_quorum_without(env.ctx, authors.difference(&heard)) {
+            return;
+        }
+
+        self.marking.discard_lines();
+        self.new_tracks.clear();
+        self.revert_unconfirmed(env.ctx);
+    }
+
     /// Confirms a provisional round if a quorum's lists or votes have arrived in time. Later ones
     /// only show that a partition has healed.
     pub(crate) fn confirm_round(
@@ -77,7 +97,7 @@ impl Validator {
         }
     }
 
-    /// Takes back a round that is still provisional when its epoch ends.
+    /// Takes back a round that is still provisional.
     pub(super) fn revert_unconfirmed(&mut self, ctx: &mut Context) {
         if let Some(scores) = self.connectivity.before_round.take() {
             self.scores = scores;

@@ -228,6 +228,11 @@ impl Round {
         self.seen.iter().map(|((kind, signer), id)| (*kind, signer, id))
     }
 
+    /// The signers of this round's items of one kind.
+    pub(crate) fn signers_of(&self, kind: Kind) -> BTreeSet<Hotkey> {
+        self.seen.keys().filter(|(seen, _)| *seen == kind).map(|(_, signer)| *signer).collect()
+    }
+
     /// Whether a validator has published tasks and no miner has committed to answers.
     pub(crate) fn is_unanswered(&self) -> bool {
         let has = |kind| self.seen.keys().any(|(seen, _)| *seen == kind);

@@ -31,6 +31,7 @@ impl Validator {
         }
         let Some(task_preimage) = self.seed_chains.seed_element(env.ctx) else { return };
 
+        self.check_task_seeds(env);
         let weights = self.own_weights(env, uid).or_else(|| {
             env.round.scored.clear();
             self.current.evaluated = None;

@@ -1,7 +1,7 @@
 //! Cross-marking, tested on complete subnets.
 
 use ganglion_consensus::ledger::{Assessment, MarkingStatus};
-use ganglion_subnet::{Behaviour, Channel, MarkOutcome, Rejection, RoundEvent};
+use ganglion_subnet::{Behaviour, Channel, MarkOutcome, Rejection, RoundEvent, VoidReason};
 use ganglion_types::{
     Body, Canonical as _, Change, Digest, Epoch, Item, Manifest, Marking, Operation, TaskSeed, Uid,
 };
@@ -152,4 +152,31 @@ fn a_subnet_without_marking_neither_sends_nor_forwards_seeds() {
     cluster.inject(0, signer, Channel::Tasks, item.to_bytes());
     paid(&mut cluster, 3);
     assert_eq!(cluster.host(0).rejected.get(&Rejection::Inadmissible), Some(&1));
+}
+
+/// Validator 0's weight for the last miner.
+fn last_weight(cluster: &Cluster) -> u16 {
+    cluster.state(0).weights(Uid::new(0)).last().unwrap().1
+}
+
+#[test]
+fn a_sheet_does_not_penalise_miners_that_an_unnoticed_partition_hides() {
+    // The others have no quorum, so the cut waits for validator 0 and contains its commit.
+    let mut manifest = manifest(&[34, 33, 33], 2);
+    manifest.hyperparameters.commit_reveal_weights_enabled = true;
+    manifest.hyperparameters.marking = Some(Marking::for_batch(manifest.task.batch_size));
+    let mut cluster = Cluster::new(3, manifest, &[100, 100], 0);
+    paid(&mut cluster, 4);
+    let before = last_weight(&cluster);
+
+    // The partition begins when the tasks are out, before the last miner's answers are.
+    let links = [(0, 1), (0, 2), (0, 4), (3, 1), (3, 2), (3, 4)];
+    cluster.run_until(EPOCH_MS / 4, |_| false);
+    links.into_iter().for_each(|(a, b)| cluster.partition(a, b, true));
+    cluster.run_until(3 * EPOCH_MS, |_| false);
+    links.into_iter().for_each(|(a, b)| cluster.partition(a, b, false));
+
+    paid(&mut cluster, 6);
+    assert!(cluster.host(0).round_events.contains(&RoundEvent::Void(VoidReason::FewAnswers)));
+    assert_eq!(last_weight(&cluster), before);
 }

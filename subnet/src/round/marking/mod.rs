@@ -167,6 +167,11 @@ impl MarkingRound {
         self.own = Some(scored(env, seed, tasks, responses, scores));
     }
 
+    /// Leaves the scores of the validator's own tasks out of its sheet, as in a void round.
+    pub(super) fn discard_lines(&mut self) {
+        self.own = None;
+    }
+
     pub(crate) fn on_service_factors(
         &mut self,
         env: &RoundEnv<'_>,
