@@ -70,6 +70,7 @@ fn submission_stays_downloadable_after_miner_stops() {
     for wrong in ["absent", status["hotkey"].as_str().unwrap()] {
         let warned = home.run(&["submit", "model.bin", "--dry-run", "--coldkey", wrong]);
         assert!(warned.code == 0 && warned.err.contains("--dry-run this fails"), "{warned:?}");
+        assert!(!warned.err.contains("add --force"), "`submit` has no such flag: {warned:?}");
     }
     assert!(miner.get("/v1/status").unwrap()["uid"].is_null(), "nothing was signed");
 

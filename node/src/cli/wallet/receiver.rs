@@ -50,7 +50,8 @@ impl Receiver {
         {
             let message = format!("the {what} {coldkey} is not a coldkey: it is {role}");
             if !args.force {
-                let hint = "Give a coldkey's address. To use this address anyway, add --force.";
+                let hint = "Give a coldkey's address. To use this address anyway, run `transfer` \
+                            or `register` with --force.";
                 return Err(Failure::input(Code::ADDRESS_ROLE, message).with_hint(hint));
             }
             output::note(&format!("Warning: {message}."));
