@@ -13,6 +13,10 @@ use super::event::{RoundEvent, VoidReason};
 use super::scores::Scores;
 use super::{RoundEnv, Validator};
 use crate::context::Context;
+use crate::effect::Report;
+
+/// Missing seeds void at most one round in this many epochs, because members can withhold them.
+const SEED_CHECK_EPOCHS: u64 = 16;
 
 /// The evidence of one round on whether this validator is cut off.
 #[derive(Debug, Default)]
@@ -66,16 +70,28 @@ impl Validator {
     /// Takes a provisional round back before it enters a sheet, if members with a third of the stake
     /// have sent tasks but no seed. The ledger keeps a sheet's scores, so the lists would come too late.
     pub(super) fn check_task_seeds(&mut self, env: &mut RoundEnv<'_>) {
-        if !env.ctx.is_marking() || self.connectivity.before_round.is_none() {
+        let epoch = env.ctx.closing().get();
+        let is_provisional = self.connectivity.before_round.is_some();
+        if !env.ctx.is_marking() || !is_provisional || epoch < self.next_seed_check {
             return;
         }
-        let authors = env.round.signers_of(Kind::TaskBatch);
         let heard = env.round.signers_of(Kind::TaskSeed);
-        if has_quorum_without(env.ctx, authors.difference(&heard)) {
+        let unheard = &env.round.signers_of(Kind::TaskBatch) - &heard;
+        if has_quorum_without(env.ctx, &unheard) {
             return;
         }
 
+        let uids = unheard.iter().filter_map(|member| env.ctx.state().uid_of(member));
+        let uids: Vec<_> = uids.map(|uid| uid.to_string()).collect();
+        env.ctx.report(Report::Odd(format!(
+            "the round is void: answers are missing, and no task seed came from validator uids {}. \
+             Either this node is cut off, or they are",
+            uids.join(", ")
+        )));
+
+        self.next_seed_check = epoch.saturating_add(SEED_CHECK_EPOCHS);
         self.marking.discard_lines();
+        self.has_new_scores = false;
         self.new_tracks.clear();
         self.revert_unconfirmed(env.ctx);
     }

@@ -87,6 +87,6 @@ pub enum VoidReason {
     NoAnswers,
     /// The scorer gave no score.
     NoScores,
-    /// Answers are missing, and the validator was cut off from the committee.
+    /// Answers are missing, and the validator had just started or did not hear from the committee.
     FewAnswers,
 }

@@ -67,6 +67,10 @@ pub(crate) struct Validator {
     is_deferring: bool,
     activity: Activity,
     connectivity: Connectivity,
+    /// The first epoch in which missing task seeds may void a round again.
+    next_seed_check: u64,
+    /// With marking: whether a silence has ended, and no sheet has reset the ledger's averages yet.
+    owes_reset: bool,
     marking: MarkingRound,
     current: RoundWeights,
 }
@@ -104,6 +108,8 @@ impl Validator {
             is_deferring: false,
             activity: Activity::default(),
             connectivity: Connectivity::default(),
+            next_seed_check: 0,
+            owes_reset: false,
             marking: MarkingRound::default(),
             current: RoundWeights::default(),
         }

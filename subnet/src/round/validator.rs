@@ -135,7 +135,7 @@ impl Validator {
         let scored = self.score_tracks(env.ctx, &responses, scores);
         let is_scored = !scored.tracks.is_empty();
         if scored.means.iter().any(|(_, _, score)| *score > 0) {
-            self.marking.set_reset(self.scores.is_silent());
+            self.owes_reset |= env.ctx.is_marking() && self.scores.is_silent();
             self.scores.end_silence();
         } else if is_scored {
             // A scorer that returns no scores gives no information about the miners.

@@ -72,8 +72,9 @@ impl Validator {
         } else if sees_only_silence(env) || (self.is_stale(state) && !copies(env.ctx)) {
             return None;
         } else if env.ctx.is_marking() {
-            let sheet = self.marking.finish_sheet(env, uid)?;
+            let mut sheet = self.marking.finish_sheet(env, uid)?;
             let is_new = sheet.own.is_some();
+            sheet.reset = is_new && std::mem::take(&mut self.owes_reset);
             return Some((Content::Sheet(sheet), freshness(is_new)));
         } else if counts_every_vector(state) && env.round.scored.is_empty() {
             return None;

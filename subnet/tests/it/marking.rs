@@ -3,7 +3,8 @@
 use ganglion_consensus::ledger::{Assessment, MarkingStatus};
 use ganglion_subnet::{Behaviour, Channel, MarkOutcome, Rejection, RoundEvent, VoidReason};
 use ganglion_types::{
-    Body, Canonical as _, Change, Digest, Epoch, Item, Manifest, Marking, Operation, TaskSeed, Uid,
+    Body, Canonical as _, Change, Digest, Epoch, Item, Manifest, Marking, Operation, Payload,
+    TaskBatch, TaskSeed, Uid,
 };
 
 use crate::cluster::{Cluster, EPOCH_MS, key, manifest};
@@ -154,20 +155,33 @@ fn a_subnet_without_marking_neither_sends_nor_forwards_seeds() {
     assert_eq!(cluster.host(0).rejected.get(&Rejection::Inadmissible), Some(&1));
 }
 
-/// Validator 0's weight for the last miner.
-fn last_weight(cluster: &Cluster) -> u16 {
-    cluster.state(0).weights(Uid::new(0)).last().unwrap().1
+/// Four epochs of validators with these stakes, and two equal miners.
+fn two_miners(stakes: &[u64]) -> Cluster {
+    let mut manifest = manifest(stakes, 2);
+    manifest.hyperparameters.commit_reveal_weights_enabled = true;
+    manifest.hyperparameters.marking = Some(Marking::for_batch(manifest.task.batch_size));
+    let mut cluster = Cluster::new(3, manifest, &[100, 100], 0);
+    paid(&mut cluster, 4);
+    cluster
+}
+
+/// Validator 0's weight for a miner.
+fn weight(cluster: &Cluster, miner: u16) -> u16 {
+    let weights = cluster.state(0).weights(Uid::new(0));
+    weights.iter().find(|(uid, _)| *uid == miner).map_or(0, |(_, weight)| *weight)
+}
+
+/// The number of rounds that validator 0 has taken back.
+fn void_rounds(cluster: &Cluster) -> usize {
+    let void = RoundEvent::Void(VoidReason::FewAnswers);
+    cluster.host(0).round_events.iter().filter(|event| **event == void).count()
 }
 
 #[test]
 fn a_sheet_does_not_penalise_miners_that_an_unnoticed_partition_hides() {
     // The others have no quorum, so the cut waits for validator 0 and contains its commit.
-    let mut manifest = manifest(&[34, 33, 33], 2);
-    manifest.hyperparameters.commit_reveal_weights_enabled = true;
-    manifest.hyperparameters.marking = Some(Marking::for_batch(manifest.task.batch_size));
-    let mut cluster = Cluster::new(3, manifest, &[100, 100], 0);
-    paid(&mut cluster, 4);
-    let before = last_weight(&cluster);
+    let mut cluster = two_miners(&[34, 33, 33]);
+    let before = weight(&cluster, 4);
 
     // The partition begins when the tasks are out, before the last miner's answers are.
     let links = [(0, 1), (0, 2), (0, 4), (3, 1), (3, 2), (3, 4)];
@@ -177,6 +191,48 @@ fn a_sheet_does_not_penalise_miners_that_an_unnoticed_partition_hides() {
     links.into_iter().for_each(|(a, b)| cluster.partition(a, b, false));
 
     paid(&mut cluster, 6);
-    assert!(cluster.host(0).round_events.contains(&RoundEvent::Void(VoidReason::FewAnswers)));
-    assert_eq!(last_weight(&cluster), before);
+    assert_eq!((void_rounds(&cluster), weight(&cluster, 4)), (1, before));
+}
+
+#[test]
+fn withheld_seeds_void_no_round_below_a_third_of_the_stake_and_few_above() {
+    for (stakes, most) in [([67, 33], 0), ([60, 40], 2)] {
+        let mut cluster = two_miners(&stakes);
+        cluster.workers.without_tasks = [1].into();
+        cluster.kill(3);
+        for epoch in 6..26 {
+            paid(&mut cluster, epoch - 1);
+            let signer = cluster.nodes[1].hotkey;
+            let tasks = Body::TaskBatch(TaskBatch {
+                signer,
+                mechid: 0,
+                epoch: Epoch::new(epoch),
+                seq: 0,
+                round: 0,
+                task: "numbers".into(),
+                inputs: vec![Payload::Inline(vec![1])],
+            });
+            let item = Item::sign(cluster.manifest.subnet_id(), tasks, &key(2));
+            cluster.inject(0, signer, Channel::Tasks, item.to_bytes());
+        }
+        assert_eq!(void_rounds(&cluster), most, "{stakes:?}");
+        assert!(weight(&cluster, 3) < weight(&cluster, 2) / 8, "{stakes:?}");
+        assert_eq!(cluster.host(0).odd.iter().filter(|note| note.contains("seed")).count(), most);
+    }
+}
+
+#[test]
+fn a_miner_that_left_stays_unpaid_if_the_round_that_ends_a_silence_misses_its_sheet() {
+    // The miner returns after the averages are suspended, before the validators have withdrawn.
+    let mut cluster = two_miners(&[60, 40]);
+    cluster.kill(2);
+    cluster.kill(3);
+    paid(&mut cluster, 13);
+
+    cluster.start(3);
+    cluster.workers.scores_late = true;
+    paid(&mut cluster, 15);
+    cluster.workers.scores_late = false;
+    paid(&mut cluster, 18);
+    assert_eq!([2, 3].map(|miner| weight(&cluster, miner)), [0, ONE]);
 }

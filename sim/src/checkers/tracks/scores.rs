@@ -164,7 +164,10 @@ impl Scores {
                     validator.count(setting, miners, self.alpha)?;
                 }
             }
-            RoundStep::CutOff => validator.process.paid.clear(),
+            RoundStep::CutOff => {
+                validator.process.paid.clear();
+                validator.process.counted = None;
+            }
         }
         Ok(())
     }
@@ -231,7 +234,7 @@ impl Scores {
         // A silence ends the scores. The validator may then sign its last weights again, flagged as
         // expired (`docs/spec/tasks.md`, "Stale scores").
         let is_silent = validator.process.paid.values().all(|paid| paid + SILENT_EPOCHS < epoch);
-        if seq >> 62 == 3 && is_silent {
+        if seq >> 62 == 3 && is_silent && round.values().all(|(score, _)| *score == 0) {
             return Ok(());
         }
 

@@ -38,17 +38,10 @@ pub(crate) struct MarkingRound {
     own: Option<ScoredBatch>,
     /// Each miner's service factor in millionths.
     service: BTreeMap<Hotkey, i64>,
-    /// Whether this round ends a silence that had suspended the averages.
-    reset: bool,
     targets: Vec<Target>,
 }
 
 impl MarkingRound {
-    /// Records whether this round ends a silence that had suspended the averages.
-    pub(super) const fn set_reset(&mut self, reset: bool) {
-        self.reset = reset;
-    }
-
     /// Selects the tasks to mark, if marking is on.
     pub(super) fn start_marking(&mut self, ctx: &mut Context, element: &Digest) {
         if !ctx.is_marking() {
@@ -227,7 +220,7 @@ impl MarkingRound {
                 service
             },
             marks: marks.collect(),
-            reset: self.reset,
+            reset: false,
             miners,
         }
     }

@@ -28,6 +28,8 @@ pub(crate) struct Workers {
     pub(crate) without_tasks: BTreeSet<usize>,
     /// Validators whose worker gives no scores.
     pub(crate) without_scores: BTreeSet<usize>,
+    /// Whether scores arrive just after the weights are due.
+    pub(crate) scores_late: bool,
     /// By miner and validator: answers to its own tasks that the validator cannot score.
     pub(crate) unscored: BTreeSet<(usize, usize)>,
     /// Validators whose worker ignores their own seed.
@@ -145,14 +147,15 @@ impl Cluster {
                     responses.iter().map(|response| (response.hotkey, score(response, rights)));
                 (50, Input::Scored { job, scores: scores.collect() })
             }
-            Job::Score { job, made, mut responses, .. } => {
+            Job::Score { job, made, mut responses, deadline_ms } => {
                 responses.retain(|miner| !self.workers.unscored.contains(&(miner.uid.index(), at)));
                 self.workers.scored.0 +=
                     responses.iter().fold(0, |sum, response| sum + response.outputs.len());
                 let rights = self.nodes[at].made.get(&made).cloned().unwrap_or_default();
                 let scores =
                     responses.iter().map(|response| (response.hotkey, score(response, &rights)));
-                (50, Input::Scored { job, scores: scores.collect() })
+                let after = if self.workers.scores_late { deadline_ms + 1 } else { 50 };
+                (after, Input::Scored { job, scores: scores.collect() })
             }
             Job::Feedback(_) => return,
         };

@@ -329,7 +329,7 @@ pub(super) const REWARDS: Section = Section {
             Unit::Of("rounds"),
             "Rounds in which no average score changed: no answer got a score, the scorer declared the round void, or this validator was cut off. Rounds without registered miners do not count",
         )
-        .note("See [spec/tasks.md](spec/tasks.md#4-scores)."),
+        .note("A round that is [taken back](spec/tasks.md#4-scores) after it was scored shows only in `ganglion rounds`."),
     ],
 };
 
