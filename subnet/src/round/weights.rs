@@ -74,7 +74,11 @@ impl Validator {
         } else if env.ctx.is_marking() {
             let mut sheet = self.marking.finish_sheet(env, uid)?;
             let is_new = sheet.own.is_some();
-            sheet.reset = is_new && std::mem::take(&mut self.owes_reset);
+            // A sheet without lines would renew the weights from before the silence.
+            if self.owes_reset && !is_new {
+                return None;
+            }
+            sheet.reset = std::mem::take(&mut self.owes_reset);
             return Some((Content::Sheet(sheet), freshness(is_new)));
         } else if counts_every_vector(state) && env.round.scored.is_empty() {
             return None;

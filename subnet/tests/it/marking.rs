@@ -231,8 +231,10 @@ fn a_miner_that_left_stays_unpaid_if_the_round_that_ends_a_silence_misses_its_sh
 
     cluster.start(3);
     cluster.workers.scores_late = true;
-    paid(&mut cluster, 15);
+    paid(&mut cluster, 17);
+    let renewed = cluster.state(0).participant(Uid::new(0)).unwrap().last_update;
+    assert!(renewed.get() < 14, "the weights from before the silence are not renewed");
     cluster.workers.scores_late = false;
-    paid(&mut cluster, 18);
+    paid(&mut cluster, 20);
     assert_eq!([2, 3].map(|miner| weight(&cluster, miner)), [0, ONE]);
 }

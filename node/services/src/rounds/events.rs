@@ -140,8 +140,9 @@ fn void(round: &mut Round, reason: VoidReason) {
         ),
         VoidReason::FewAnswers => (
             Cause::NoAnswers,
-            "the round is void: answers are missing, but this node had just started or was cut off \
-             from the committee. If this recurs, check its connections to the other validators",
+            "the round is void: answers are missing, but this node had just started or did not hear \
+             from the committee. If this recurs, check its log and its connections to the other \
+             validators",
         ),
         // The scoring job has already recorded the cause, unless the scorer replied without a
         // score.

@@ -12,6 +12,8 @@ use crate::scoring::plan::{HALF, Plan, TASKS};
 const TOLERANCE: f64 = 0.01;
 /// Two silent rounds that are this many epochs apart end the averages.
 const SILENT_EPOCHS: u64 = 8;
+/// Missing task seeds keep at most one round in this many epochs out of a sheet.
+const SEED_CHECK_EPOCHS: u64 = 16;
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Average {
@@ -47,7 +49,10 @@ pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
         }
 
         let Some(round) = history.rounds.get(&(validator, epoch)) else { continue };
-        let is_cut_off = history.cut_off.contains(&(validator, epoch));
+        let recent = (validator, epoch.saturating_sub(SEED_CHECK_EPOCHS - 1))..(validator, epoch);
+        let may_count =
+            rules(epoch).marking.is_some() && history.cut_off.range(recent).next().is_some();
+        let is_cut_off = history.cut_off.contains(&(validator, epoch)) && !may_count;
         let mut scores = averages.iter().zip(round);
         if is_cut_off && scores.any(|(average, score)| average.low > 0.0 && score.tasks == 0) {
             continue;
