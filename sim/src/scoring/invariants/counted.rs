@@ -19,6 +19,8 @@ const SEED_CHECK_EPOCHS: u64 = 16;
 struct Average {
     low: f64,
     high: f64,
+    /// Whether a silence makes it count as 0, until its miner scores again.
+    is_suspended: bool,
 }
 
 impl Average {
@@ -27,6 +29,7 @@ impl Average {
         let high = self.high + alpha * (score.high - self.high);
         self.low = if is_certain { low } else { low.min(self.low) };
         self.high = if is_certain { high } else { high.max(self.high) };
+        self.is_suspended &= !(is_certain && score.low > 0.0);
     }
 }
 
@@ -47,6 +50,7 @@ pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
         if rules(epoch).marking.is_some() && (is_blank || is_silent || is_revised) {
             averages.iter_mut().for_each(|average| average.low = 0.0);
         }
+        averages.iter_mut().for_each(|average| average.is_suspended |= is_silent);
 
         let Some(round) = history.rounds.get(&(validator, epoch)) else { continue };
         let recent = (validator, epoch.saturating_sub(SEED_CHECK_EPOCHS - 1))..(validator, epoch);
@@ -63,7 +67,7 @@ pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
         for (average, score) in averages.iter_mut().zip(round) {
             // A small validator may divide by fewer tasks than it set.
             let high = if is_small && score.tasks < TASKS { score.best } else { score.mean };
-            average.fold(Average { low: score.mean, high }, alpha, is_certain);
+            average.fold(Average { low: score.mean, high, is_suspended: false }, alpha, is_certain);
         }
         if is_certain && has_scores {
             let in_force = epoch + u64::from(rules(epoch).commit_reveal_weights_enabled);
@@ -81,7 +85,8 @@ fn agree(weights: &[u16], averages: &[Average], power: u32) -> bool {
     let (mut least, mut most) = (0.0, f64::INFINITY);
     for (weight, average) in weights.iter().zip(averages) {
         let share = (f64::from(*weight) / f64::from(u16::MAX)).powf(1.0 / f64::from(power));
-        least = (average.low / (share + TOLERANCE)).max(least);
+        let low = if average.is_suspended { 0.0 } else { average.low };
+        least = (low / (share + TOLERANCE)).max(least);
         if share > TOLERANCE {
             most = (average.high / (share - TOLERANCE)).min(most);
         }
