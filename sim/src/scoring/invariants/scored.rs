@@ -2,7 +2,7 @@
 
 use super::{Check, require};
 use crate::scoring::history::History;
-use crate::scoring::plan::{Incident, Plan};
+use crate::scoring::plan::{Incident, Plan, TASKS};
 use crate::scoring::scorer::{BACK_OFF_MS, PATIENCE_MS};
 use crate::scoring::strategy::{Answer, Miner};
 
@@ -17,11 +17,11 @@ pub(super) fn check(plan: &Plan, history: &History, at: usize) -> Check {
     validator.check_bars()?;
     validator.check_excuses()?;
     for (miner, _) in plan.miners.iter().enumerate().filter(|(_, miner)| miner.is_honest()) {
-        if plan.miners[miner].joins == 0 {
+        if let Some(since) = validator.new_since(miner) {
+            validator.check_newcomer(miner, since)?;
+        } else {
             validator.check_equal_turns(miner)?;
             validator.check_lost_rounds(miner)?;
-        } else {
-            validator.check_newcomer(miner)?;
         }
     }
     Ok(())
@@ -82,9 +82,26 @@ impl Validator<'_> {
         })
     }
 
-    /// A newcomer waits for a search and a pause for each hostile hotkey ahead of it.
-    fn check_newcomer(&self, miner: usize) -> Check {
+    /// The epoch from which a miner is a newcomer. A founder is one only if the scorer failed
+    /// from its start, and finished no round for it before the first bar.
+    fn new_since(&self, miner: usize) -> Option<u64> {
         let joins = self.plan.miners[miner].joins;
+        if joins > 0 {
+            return Some(joins);
+        }
+        let defect = self.plan.scorers[self.at].defect.as_ref()?;
+        let is_finished = |epoch| self.history.score(self.at, epoch, miner).tasks == TASKS;
+        let has_no_record = defect.epochs.start == 0 && !(1..=self.first_bar()?).any(is_finished);
+        has_no_record.then_some(defect.epochs.end)
+    }
+
+    fn first_bar(&self) -> Option<u64> {
+        let bars = self.history.bars.iter().filter(|(validator, ..)| *validator == self.at);
+        bars.map(|(_, epoch, _)| *epoch).min()
+    }
+
+    /// A newcomer waits for a search and a pause for each hostile hotkey ahead of it.
+    fn check_newcomer(&self, miner: usize, joins: u64) -> Check {
         let ahead = self.attackers().filter(|attacker| attacker.joins <= joins).count() as u64;
         let search = self.search_epochs();
         let allowed = 2 + self.searches() * search + ahead * (4 * search + 1);
@@ -109,8 +126,7 @@ impl Validator<'_> {
     /// One for each attacker that can have earned a clean record before the first bar, one for all
     /// the others, and one for each restart, which loses the answers under suspicion.
     fn searches(&self) -> u64 {
-        let bars = self.history.bars.iter().filter(|(validator, ..)| *validator == self.at);
-        let alert = bars.map(|(_, epoch, _)| *epoch).min().unwrap_or(u64::MAX);
+        let alert = self.first_bar().unwrap_or(u64::MAX);
         let is_clean = |miner: usize| {
             let has_earned = |epoch| self.history.score(self.at, epoch, miner).mean > 0.0;
             self.plan.miners[miner].joins == 0 || (1..=alert.min(self.plan.epochs)).any(has_earned)
