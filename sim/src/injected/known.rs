@@ -193,7 +193,7 @@ pub(super) const fn of_rule_bug(bug: RuleBug) -> u64 {
         RuleBug::TrackLowLeaderPaid => 1000000073,
         RuleBug::TrackRevived => 1000000008,
         RuleBug::TrackLostInRelaunch => 1000000005,
-        RuleBug::RevokedByThird => 1000000379,
+        RuleBug::RevokedByThird => 1000000449,
         RuleBug::ReturnToGenesis => 1000000089,
         _ => 0,
     }
