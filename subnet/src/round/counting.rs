@@ -76,7 +76,8 @@ impl Validator {
             return;
         }
         let heard = env.round.signers_of(Kind::TaskSeed);
-        let unheard = &env.round.signers_of(Kind::TaskBatch) - &heard;
+        let mut unheard = env.round.signers_of(Kind::TaskBatch);
+        unheard.retain(|author| !heard.contains(author));
         if has_quorum_without(env.ctx, &unheard) {
             return;
         }
