@@ -223,18 +223,36 @@ fn withheld_seeds_void_no_round_below_a_third_of_the_stake_and_few_above() {
 
 #[test]
 fn a_miner_that_left_stays_unpaid_if_the_round_that_ends_a_silence_misses_its_sheet() {
-    // The miner returns after the averages are suspended, before the validators have withdrawn.
-    let mut cluster = two_miners(&[60, 40]);
-    cluster.kill(2);
-    cluster.kill(3);
-    paid(&mut cluster, 13);
-
-    cluster.start(3);
-    cluster.workers.scores_late = true;
+    let mut cluster = with_late_scores_after_a_silence();
     paid(&mut cluster, 17);
     let renewed = cluster.state(0).participant(Uid::new(0)).unwrap().last_update;
     assert!(renewed.get() < 14, "the weights from before the silence are not renewed");
     cluster.workers.scores_late = false;
     paid(&mut cluster, 20);
     assert_eq!([2, 3].map(|miner| weight(&cluster, miner)), [0, ONE]);
+}
+
+#[test]
+fn an_owed_reset_does_not_keep_the_old_weights_from_lapsing() {
+    let mut cluster = with_late_scores_after_a_silence();
+    let lapsed = 16 + cluster.manifest.hyperparameters.activity_cutoff;
+    for epoch in lapsed..lapsed + 4 {
+        assert_eq!(paid(&mut cluster, epoch)[2], 0, "epoch {epoch}");
+    }
+
+    cluster.workers.scores_late = false;
+    let paid = paid(&mut cluster, lapsed + 8);
+    assert_eq!(paid.iter().map(|paid| *paid > 0).collect::<Vec<_>>(), [true, true, false, true]);
+}
+
+/// Both miners fall silent. Miner 3 returns after the averages are suspended, before the validators
+/// have withdrawn, and every round from then on misses its sheet.
+fn with_late_scores_after_a_silence() -> Cluster {
+    let mut cluster = two_miners(&[60, 40]);
+    cluster.kill(2);
+    cluster.kill(3);
+    paid(&mut cluster, 13);
+    cluster.start(3);
+    cluster.workers.scores_late = true;
+    cluster
 }
