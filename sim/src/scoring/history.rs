@@ -36,8 +36,12 @@ pub(super) struct History {
     pub(super) epochs: BTreeMap<u64, Certified>,
     /// The rounds in which the scorer gave any score.
     pub(super) rounds: BTreeMap<(usize, u64), Vec<Score>>,
-    /// The rounds in which the validator was cut off.
-    pub(super) cut_off: BTreeSet<(usize, u64)>,
+    /// Those of them in which the scorer failed.
+    pub(super) failed: BTreeSet<(usize, u64)>,
+    /// The rounds in which the validator was cut off, and whether it lost its connections.
+    pub(super) cut_off: BTreeMap<(usize, u64), bool>,
+    /// The rounds in which the validator was restarted.
+    pub(super) restarts: BTreeSet<(usize, u64)>,
     /// The rounds that did not age the scores, because of a search.
     pub(super) excused: BTreeSet<(usize, u64)>,
     /// The epochs around an incident, in which any validator may lose its round.

@@ -29,6 +29,7 @@ pub(super) enum Event {
     Scored {
         epoch: u64,
         scores: Scores,
+        has_failed: bool,
     },
     Barred {
         uid: u16,
@@ -215,7 +216,9 @@ impl<'a> Host<'a> {
         let mut scores = kept.scores.clone();
         result.apply(&mut scores);
         let scores: Scores = kept.responses.iter().map(|it| it.hotkey).zip(scores).collect();
-        let own = kept.own_epoch.map(|epoch| Event::Scored { epoch, scores: scores.clone() });
+        let has_failed = result.has_failed;
+        let own =
+            kept.own_epoch.map(|epoch| Event::Scored { epoch, scores: scores.clone(), has_failed });
         let done = Event::Done(Box::new(Input::Scored { job: kept.job, scores }));
         own.into_iter().chain([done]).collect()
     }

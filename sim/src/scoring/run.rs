@@ -138,7 +138,10 @@ impl<'a> Run<'a> {
         for event in self.hosts[at].advance(&mut self.network.random) {
             match event {
                 Event::Done(input) => inputs.push(*input),
-                Event::Scored { epoch, scores } => self.history.add_round(at, epoch, &scores),
+                Event::Scored { epoch, scores, has_failed } => {
+                    self.history.add_round(at, epoch, &scores);
+                    self.history.failed.extend(has_failed.then_some((at, epoch)));
+                }
                 Event::Barred { uid } => {
                     let is_barred = |hotkey| state.uid_of(hotkey) == Some(Uid::new(uid));
                     let miner = self.history.hotkeys.iter().position(is_barred);
@@ -182,6 +185,7 @@ impl<'a> Run<'a> {
             Some(Step::Reveal(reader, item)) => self.send(reader, &item),
             Some(Step::Restart { validator, down_ms }) => {
                 self.network.restart(validator, down_ms);
+                self.history.restarts.insert((validator, self.opened));
                 let restarted = self.hosts[validator].restart(self.network.now + down_ms);
                 restarted.map_err(|error| format!("the records cannot be stored: {error}"))?;
             }
@@ -195,7 +199,7 @@ impl<'a> Run<'a> {
         if let Some((validator, Incident::CutOff { is_noticed })) = self.incident() {
             self.disturb(2 * schedule.epoch);
             self.network.cut_off(validator, 2 * schedule.epoch, is_noticed);
-            self.history.cut_off.insert((validator, self.opened));
+            self.history.cut_off.insert((validator, self.opened), is_noticed);
         }
         for reader in 0..self.hosts.len() {
             let mut replies = self.miners.replies(state, reader);

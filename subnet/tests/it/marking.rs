@@ -233,15 +233,16 @@ fn a_miner_that_left_stays_unpaid_if_the_round_that_ends_a_silence_misses_its_sh
 }
 
 #[test]
-fn an_owed_reset_does_not_keep_the_old_weights_from_lapsing() {
+fn validators_that_owe_a_reset_still_end_their_stale_weights() {
     let mut cluster = with_late_scores_after_a_silence();
-    let lapsed = 16 + cluster.manifest.hyperparameters.activity_cutoff;
-    for epoch in lapsed..lapsed + 4 {
-        assert_eq!(paid(&mut cluster, epoch)[2], 0, "epoch {epoch}");
+    assert!(paid(&mut cluster, 17)[2] > 0, "the old weights are in force");
+    let stale = 16 + cluster.manifest.hyperparameters.activity_cutoff;
+    for epoch in stale..stale + 4 {
+        assert_eq!(paid(&mut cluster, epoch)[2..], [0, 0], "epoch {epoch}");
     }
 
     cluster.workers.scores_late = false;
-    let paid = paid(&mut cluster, lapsed + 8);
+    let paid = paid(&mut cluster, stale + 8);
     assert_eq!(paid.iter().map(|paid| *paid > 0).collect::<Vec<_>>(), [true, true, false, true]);
 }
 

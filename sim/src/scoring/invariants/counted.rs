@@ -53,10 +53,9 @@ pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
         averages.iter_mut().for_each(|average| average.is_suspended |= is_silent);
 
         let Some(round) = history.rounds.get(&(validator, epoch)) else { continue };
-        let recent = (validator, epoch.saturating_sub(SEED_CHECK_EPOCHS - 1))..(validator, epoch);
         let may_count =
-            rules(epoch).marking.is_some() && history.cut_off.range(recent).next().is_some();
-        let is_cut_off = history.cut_off.contains(&(validator, epoch)) && !may_count;
+            rules(epoch).marking.is_some() && is_seed_check_spent(history, validator, epoch);
+        let is_cut_off = history.cut_off.contains_key(&(validator, epoch)) && !may_count;
         let mut scores = averages.iter().zip(round);
         if is_cut_off && scores.any(|(average, score)| average.low > 0.0 && score.tasks == 0) {
             continue;
@@ -78,6 +77,15 @@ pub(super) fn check(plan: &Plan, history: &History, validator: usize) -> Check {
         }
     }
     Ok(())
+}
+
+/// Whether only missing seeds could show that this round was cut off, and they may have voided a
+/// recent one. A restart forgets that.
+fn is_seed_check_spent(history: &History, validator: usize, epoch: u64) -> bool {
+    let is_unnoticed = |epoch| history.cut_off.get(&(validator, epoch)) == Some(&false);
+    let recent = (epoch.saturating_sub(SEED_CHECK_EPOCHS - 1)..epoch).rev();
+    let mut since_start = recent.take_while(|at| !history.restarts.contains(&(validator, *at)));
+    is_unnoticed(epoch) && since_start.any(is_unnoticed)
 }
 
 /// Whether one scale puts every weight within the bounds of its average.

@@ -6,6 +6,9 @@ use crate::scoring::plan::{Incident, Plan, TASKS};
 use crate::scoring::scorer::{BACK_OFF_MS, PATIENCE_MS};
 use crate::scoring::strategy::{Answer, Miner};
 
+/// The rounds with a score that make a record clean after a bar.
+const CLEAN_ROUNDS: usize = 32;
+
 struct Validator<'a> {
     plan: &'a Plan,
     history: &'a History,
@@ -17,11 +20,14 @@ pub(super) fn check(plan: &Plan, history: &History, at: usize) -> Check {
     validator.check_bars()?;
     validator.check_excuses()?;
     for (miner, _) in plan.miners.iter().enumerate().filter(|(_, miner)| miner.is_honest()) {
+        let mut clean_from = Some(0);
         if let Some(since) = validator.new_since(miner) {
             validator.check_newcomer(miner, since)?;
-        } else {
-            validator.check_equal_turns(miner)?;
-            validator.check_lost_rounds(miner)?;
+            clean_from = validator.credited(miner).nth(CLEAN_ROUNDS - 1).map(|epoch| epoch + 1);
+        }
+        if let Some(from) = clean_from {
+            validator.check_equal_turns(miner, from)?;
+            validator.check_lost_rounds(miner, from)?;
         }
     }
     Ok(())
@@ -51,9 +57,9 @@ impl Validator<'_> {
         })
     }
 
-    /// No rival is scored on more tasks than an honest founder.
-    fn check_equal_turns(&self, miner: usize) -> Check {
-        self.sound_epochs().try_for_each(|epoch| {
+    /// No rival is scored on more tasks than an honest miner with a clean record.
+    fn check_equal_turns(&self, miner: usize, from: u64) -> Check {
+        self.sound_epochs().filter(|epoch| *epoch >= from).try_for_each(|epoch| {
             let score = |miner| self.history.score(self.at, epoch, miner);
             let is_ahead = |rival: &usize| {
                 score(*rival).mean > 0.0 && score(*rival).tasks > score(miner).tasks
@@ -65,9 +71,9 @@ impl Validator<'_> {
 
     /// Each hotkey with a clean record costs one search. All others together take at most a quarter
     /// of the rounds.
-    fn check_lost_rounds(&self, miner: usize) -> Check {
+    fn check_lost_rounds(&self, miner: usize, from: u64) -> Check {
         let is_lost = |epoch: &u64| self.history.score(self.at, *epoch, miner).tasks == 0;
-        let epochs: Vec<u64> = self.sound_epochs().collect();
+        let epochs: Vec<u64> = self.sound_epochs().filter(|epoch| *epoch >= from).collect();
         let gaps = epochs.split(|epoch| !is_lost(epoch));
         let longest = gaps.max_by_key(|gap| gap.len()).unwrap_or_default();
         let allowed = self.searches() * self.search_epochs();
@@ -83,16 +89,25 @@ impl Validator<'_> {
     }
 
     /// The epoch from which a miner is a newcomer. A founder is one only if the scorer failed
-    /// from its start, and finished no round for it before the first bar.
+    /// from its start, and it earned no record before the first bar.
     fn new_since(&self, miner: usize) -> Option<u64> {
         let joins = self.plan.miners[miner].joins;
         if joins > 0 {
             return Some(joins);
         }
         let defect = self.plan.scorers[self.at].defect.as_ref()?;
-        let is_finished = |epoch| self.history.score(self.at, epoch, miner).tasks == TASKS;
-        let has_no_record = defect.epochs.start == 0 && !(1..=self.first_bar()?).any(is_finished);
-        has_no_record.then_some(defect.epochs.end)
+        let first_bar = self.first_bar()?;
+        let has_record = self.credited(miner).next().is_some_and(|epoch| epoch <= first_bar);
+        (defect.epochs.start == 0 && !has_record).then_some(defect.epochs.end)
+    }
+
+    /// The rounds that add to a miner's record: it scored, and no failure cut its scoring short.
+    fn credited(&self, miner: usize) -> impl Iterator<Item = u64> {
+        (1..=self.plan.epochs).filter(move |epoch| {
+            let score = self.history.score(self.at, *epoch, miner);
+            let has_failed = self.history.failed.contains(&(self.at, *epoch));
+            score.mean > 0.0 && (score.tasks == TASKS || !has_failed)
+        })
     }
 
     fn first_bar(&self) -> Option<u64> {
