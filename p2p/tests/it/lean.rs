@@ -123,24 +123,28 @@ async fn miners_dial_few_peers_and_reach_a_member_that_strangers_have_filled() {
 async fn a_third_of_a_large_committee_may_be_down_without_any_carrier() {
     let first = Node::start(config(1, &[])).await;
     let second = Node::start(config(2, &[first.address()])).await;
-    let miner = Node::start(config(100, &[first.address(), second.address()])).await;
     let mut others = Vec::new();
     for seed in 3..=21 {
         others.push(Node::start(config(seed, &[first.address()])).await);
     }
     let members: Vec<Hotkey> = (1..=30).map(hotkey).collect();
-    for node in others.iter().chain([&first, &second, &miner]) {
+    for node in others.iter().chain([&first, &second]) {
         assign(node, &members, &[hotkey(100)]);
     }
 
-    // The miner rightly carries until the running members reach each other. Their 210 connections
-    // cost far more processor time than the claim, so each member's are awaited separately.
+    // The members' 210 connections cost far more processor time than the claim, so each member's
+    // are awaited separately.
     for node in others.iter().chain([&first, &second]) {
         let running = members[..21].iter().filter(|member| **member != node.hotkey());
         let reaches_all = |peers: &[PeerInfo]| running.clone().all(|key| is_connected(peers, key));
         node.wait_for_peers("the other running members", reaches_all).await;
     }
 
+    // The miner starts when the announcements are final, because it can miss one that changes while
+    // it connects (`docs/spec/network.md`, "Limitations").
+    let miner = Node::start(config(100, &[first.address(), second.address()])).await;
+    assign(&miner, &members, &[hotkey(100)]);
+    miner.wait_subscribed(21).await;
     let is_settled = |_: &[PeerInfo]| {
         let now = neighbours(&miner.handle);
         now.full.len() == 21 && !now.is_carrier
