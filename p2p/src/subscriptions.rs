@@ -1,7 +1,7 @@
 //! What a node subscribes to, and what its peers' subscriptions say about them.
 //!
 //! Besides choosing messages, subscriptions announce which committee members a node is connected
-//! to. Gossipsub keeps them current on every connection, and older releases ignore those that they
+//! to. Gossipsub sends each change to every peer once, and older releases ignore those that they
 //! do not know.
 
 use std::collections::BTreeSet;
