@@ -12,7 +12,7 @@ pub enum Rules {
     V2,
     /// The behaviour of release 0.4.0.
     V3,
-    /// The corrections since release 0.4.0.
+    /// The behaviour of release 0.5.0.
     V4,
 }
 
