@@ -1,1 +1,0 @@
-"""Studies of the cross-marking rule. Start them with study.py."""
