@@ -74,20 +74,14 @@ GROUPS: dict[str, list[tuple[str, str]]] = {
         ("values", "snapshot import --node snapshot state.snapshot --checkpoint $CHECKPOINT"),
         ("values", "db verify --node snapshot"),
     ],
-    "backup": [
-        ("values", "restore v.backup --node restored --yes"),
-        ("values", "snapshot list --node restored"),
-        ("values", "api-key list --node restored"),
-        ("values", f"epoch replay {EPOCHS} --dir home/nodes/restored"),
-        *(("values", f"{line} --dir home/nodes/restored") for line in BACKWARD_PROOFS.values()),
-        ("values", "db verify --node restored"),
-    ],
     "tools": [
         ("values", "config show --node v"),
         ("values", "explain"),
         ("values", "worker list"),
         ("fields", "worker check digits-majority --draws 1"),
         ("fields", "worker check digits-scorer --scorer"),
+        ("fields", "create project"),
+        ("fields", "founder --coldkey c"),
         ("fields", "testnet keys --out net --validators 1 --miners 1"),
     ],
     "testnet": [

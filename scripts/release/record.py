@@ -65,7 +65,7 @@ def create_subnet(home: Home) -> None:
     entries += f'[[account]]\ncoldkey = "{owner}"\nbalance = 1000\n'
     home.write("entries.toml", entries)
     options = f"--epoch-length 2s --genesis-in 5s --participants entries.toml --owner {owner}"
-    options += " --rules 3 --marking --batch-size 4 --max-output-bytes 4096 --param model=first"
+    options += " --rules 4 --marking --batch-size 4 --max-output-bytes 4096 --param model=first"
     home.write_manifest(f"{options} {extensions.OPTIONS}", RULES | MARKING | ERAS)
     for name in ("v", MARKER, "m"):
         init(home, name)
@@ -137,10 +137,8 @@ def live(home: Home) -> None:
 
 
 def export(home: Home) -> None:
-    """Writes every kind of file that the stopped validator can export."""
+    """Writes what the stopped validator can export, except a backup, which would be large."""
     require(home.json("db info --node v")["epochs"]["first"] > 1, "the log is not pruned")
-    # The backup of a stopped node names no peers, so a test dials no port that it does not own.
-    home.run("backup --node v --out v.backup")
     home.run("db export --node v --out v.archive")
     home.run(f"snapshot export --node v --epoch {SNAPSHOT_EPOCH} --out state.snapshot")
     home.write("proof.json", home.run(PROVE))

@@ -1,17 +1,19 @@
 #!/usr/bin/env python3
-"""Record the features that the subnet of record.py does not have, in four short subnets.
+"""Record the features that the subnet of record.py does not have, in short subnets.
 
-Usage: record_small.py BINARY OUT_DIR (see node/tests/fixtures/release/README.md).
+Usage: record_small.py BINARY OUT_DIR [NAME...] (see node/tests/fixtures/release/README.md).
 
 Each gives NAME.tar.gz, and NAME.json with commands for the stopped nodes and with other facts.
 """
 
 import json
+import re
 import shutil
 import sys
 import tempfile
 import time
-from contextlib import AbstractContextManager
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -32,7 +34,10 @@ DISTANT_EPOCH = 900
 COMPACTED_AT = 84
 # Long enough for a validator to start and to send its list.
 TURN_SECONDS = 15
+# Of the 12 comparisons that the challenger of the launched subnet needs to win.
+COMPARISONS = 9
 CHANGING = {"epoch", "epochs", "cut", "counted", "stake_rao", "burned_pay_rao", "score_to_beat"}
+CHANGING |= {"paid_rao", "lacks_majority", "support_rao", "needed_rao", "committee_rao"}
 
 
 def create(
@@ -53,19 +58,31 @@ def create(
     home.run(f"init --node v --hotkey v --manifest subnet.toml {settings}")
 
 
-def write_project(home: Home, name: str) -> str:
+def write_project(home: Home, name: str, other: str = 'runner = "sh worker.sh"') -> str:
     """Returns the digest of the project's package."""
     home.write(f"{name}/worker.sh", Path(__file__).with_name("worker.sh").read_text())
-    programs = 'validator = "sh worker.sh"\nrunner = "sh worker.sh"\n'
+    programs = f'validator = "sh worker.sh"\n{other}\n'
     home.write(f"{name}/ganglion.toml", f'description = "{name}"\n{programs}')
     return str(home.json(f"package pack {name}")["digest"])
+
+
+@contextmanager
+def joined(home: Home, name: str, options: str) -> Iterator[None]:
+    """Runs a miner that joins by the invitation of `v`."""
+    line = f"join {home.get('/v1/invitation')['line']} --node {name} {options} --coldkey c --yes"
+    line += f" --quiet --no-password --listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:{free_port()}"
+    with home.start(line) as miner:
+        try:
+            yield
+        finally:
+            miner.terminate()
 
 
 def competition(home: Home) -> dict[str, Any]:
     """An invited miner leads with a private submission. An upgrade is pending, without consent."""
     first, _ = write_project(home, "first"), write_project(home, "second")
     options = "--competition --package first --batch-size 1 --hold 2 --time-limit 500ms"
-    options += " --rules 3"
+    options += " --rules 4"
     rules = {"epoch_length": '"3s"', "trials": 1, "fetch_epochs": 1, "work": 1000}
     rules["competition.private_epochs"] = DISTANT_EPOCH
     create(home, options, rules, "--package-worker validator --sandbox-command env")
@@ -74,16 +91,11 @@ def competition(home: Home) -> dict[str, Any]:
     with home.start(f"{RUN} --listen {home.listen}"):
         home.wait_for_epoch(1)
         invitation = home.get("/v1/invitation")["line"]
-        line = f"join {invitation} --node m --submit submission --name entrant --coldkey c --yes"
-        line += " --quiet --no-password --listen /ip4/127.0.0.1/tcp/0"
-        with home.start(f"{line} --api 127.0.0.1:{free_port()}") as miner:
-            try:
-                extensions.operate(home)
-                home.run(f"subnet revise --package second --effective {DISTANT_EPOCH} {SIGN}")
-                wait_for("a leader", lambda: home.get("/v1/competition")["leader"], 180)
-                home.wait_for_epoch(home.epoch() + 3)
-            finally:
-                miner.terminate()
+        with joined(home, "m", "--submit submission --name entrant"):
+            extensions.operate(home)
+            home.run(f"subnet revise --package second --effective {DISTANT_EPOCH} {SIGN}")
+            wait_for("a leader", lambda: home.get("/v1/competition")["leader"], 180)
+            home.wait_for_epoch(home.epoch() + 3)
         require(home.get("/v1/competition")["leader"]["private"], "the submission is public")
         routes = ["/v1/package", "/v1/links", "/v1/gateways", "/v1/records", "/v1/competition"]
         facts = observe(home, routes)
@@ -93,11 +105,11 @@ def competition(home: Home) -> dict[str, Any]:
 
 
 def successor(home: Home) -> dict[str, Any]:
-    """A subnet with external weights adopts rules 3, is relaunched, and is supplied a vector."""
+    """A subnet with external weights adopts rules 4, is relaunched, and is supplied a vector."""
     create(home, "--external-weights --epoch-length 2s --burn-uid 0", {})
     with home.start(RUN):
         home.wait_for_epoch(1)
-        home.run(f"subnet revise rules=3 {SIGN}")
+        home.run(f"subnet revise rules=4 {SIGN}")
         effective = home.epoch() + RULES["revision_delay"]
         extensions.operate(home)
         home.wait_for_epoch(effective + 1)
@@ -127,7 +139,7 @@ def wait_until_synced(home: Home, api: Api) -> None:
 
 def jump(home: Home) -> dict[str, Any]:
     """Two nodes return after their next epoch is pruned. `idle` jumps, and `waiting` may not."""
-    options = "--rules 3 --external-weights --epoch-length 2s --owner c"
+    options = "--rules 4 --external-weights --epoch-length 2s --owner c"
     create(home, options, {"unbonding_epochs": 16, "rewards.era_epochs": 8})
     home.run("keys new --name waiting --no-password")
     settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0"
@@ -154,7 +166,7 @@ def jump(home: Home) -> dict[str, Any]:
 
 def move(home: Home) -> dict[str, Any]:
     """`v` exports its signing history after it has voted in an epoch that needs all validators."""
-    create(home, "--rules 3 --external-weights --epoch-length 2s", {}, validators="v w x")
+    create(home, "--rules 4 --external-weights --epoch-length 2s", {}, validators="v w x")
     settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0"
     for name in ("w", "x"):
         home.run(f"init --node {name} --hotkey {name} {settings}")
@@ -177,6 +189,195 @@ def move(home: Home) -> dict[str, Any]:
     return facts
 
 
+def revise(home: Home, change: str) -> int:
+    """Returns the number of the new revision."""
+    return int(re.findall(r"Revision (\d+)", home.run(f"subnet revise {change} {SIGN}"))[0])
+
+
+def wait_for_upgrade(home: Home) -> None:
+    wait_for("the upgrade", lambda: home.get("/v1/revisions").get("last_upgrade"), 240)
+
+
+def tracks(home: Home) -> dict[str, Any]:
+    """Tracks are revised and get leaders, revisions are revoked, and a miner is barred."""
+    digest = write_project(home, "first", 'miner = "sh worker.sh 0.5"')
+    options = "--rules 4 --package first --batch-size 1 --epoch-length 3s --param level=1"
+    options += " --track a=0.5 --track b=0.3 --track old=0.2"
+    options += " --track-least-score b=0.01 --track-param b:level=2"
+    create(home, options, {"revision_delay": 4}, "--package-worker validator")
+    home.run(f"package allow {digest} --node v")
+    records = home.path / "home/nodes/v/scorer-records/1.json"
+
+    def has_leaders() -> bool:
+        return all(one["leader_uid"] for one in home.get("/v1/tracks")["tracks"][:2])
+
+    def has_bar() -> bool:
+        return any(one["bar"] for one in json.loads(records.read_text())["miners"].values())
+
+    with home.start(f"{RUN} --listen {home.listen}"):
+        home.wait_for_epoch(1)
+        mine = f"--mine --once --allow-code {digest}"
+        with joined(home, "a", f"{mine} --hotkey a"):
+            home.run("set-track old --hotkey idle --node v")
+            with joined(home, "b", f"{mine} --hotkey b --track b"):
+                revise(home, "--track a=0.7 --track old=0")
+                returned = revise(home, "--param level=3")
+                wait_for_upgrade(home)
+                home.run(f"review --undo {returned} {SIGN}")
+                cancelled = revise(home, f"immunity_period=20 --effective {DISTANT_EPOCH}")
+                home.run(f"review --undo {cancelled} {SIGN}")
+                shared = observe(home, [])["routes"]
+                revise(home, "payout.leader=true payout.hold=2")
+                revise(home, f"--track a=0.6 --track b=0.4 --effective {DISTANT_EPOCH}")
+                wait_for("the leaders", has_leaders, 120)
+                crash = "--hotkey crasher --track b --worker-command 'sh first/worker.sh -1'"
+                with joined(home, "crasher", crash):
+                    wait_for("a bar", has_bar, 120)
+                    home.wait_for_epoch(home.epoch() + 2)
+                    facts = observe(home, ["/v1/tracks", "/v1/revisions"])
+    facts["routes"] |= shared
+    for name in ("packages", "nodes/a", "nodes/crasher"):
+        shutil.rmtree(home.path / "home" / name)
+    home.run("backup --node v --out v.backup")
+    return facts | {"records": json.loads(records.read_text())}
+
+
+def damage(home: Home, name: str, cut: str) -> None:
+    """Flips a bit in the log record of the cut that follows `cut`."""
+    segment = home.path / "home/nodes" / name / "certificates-00000000.log"
+    data = bytearray(segment.read_bytes())
+    data[data.rindex(bytes.fromhex(cut))] ^= 1
+    segment.write_bytes(data)
+
+
+def repair(home: Home) -> dict[str, Any]:
+    """`archive` fills the gap before its snapshot, and `idle` fetches an epoch lost to damage."""
+    create(home, "--rules 4 --external-weights --epoch-length 2s", {"rewards.era_epochs": 8})
+    home.run("keys new --name archive --no-password")
+    settings = "--manifest subnet.toml --listen /ip4/127.0.0.1/tcp/0 --snapshot-every 8"
+    home.run(f"init --node idle --hotkey idle {settings}")
+    home.run(f"init --node archive --hotkey archive {settings} --archive true")
+    nodes, damaged = home.path / "home/nodes", 5
+    idle, archive = Api(free_port()), Api(free_port())
+    with home.start(f"{RUN} --listen {home.listen}"), follow(home, "idle", idle):
+        home.wait_for_epoch(1)
+        home.run(f"set-weights {home.address('idle')}=1 --node v")
+        home.wait_for_epoch(11)
+        wait_until_synced(home, idle)
+        before = home.get(f"/v1/epochs/{damaged}/cut")["prev"]
+
+    checkpoint = home.json("snapshot list --node v")[-1]["checkpoint"]
+    home.run("snapshot export --node v --epoch 8 --out state.snapshot")
+    home.run(f"snapshot import --node archive state.snapshot --checkpoint {checkpoint}")
+    damage(home, "idle", before)
+    require(home.json("backup --node idle --out damaged.backup")["damage"], "no damage is found")
+    home.run("recover --node idle")
+    shutil.copytree(nodes / "idle", nodes / "unfilled")
+
+    routes = [f"/v1/epochs/{at}/{part}" for at in (1, damaged) for part in ("cut", "payouts")]
+
+    def is_filled() -> bool:
+        files = ("idle/backfill/*.items", "archive/backfill/*.cuts", "archive/backfill/*.rows")
+        return all(any(nodes.glob(one)) for one in files) and all(map(archive.get, routes))
+
+    validator = home.start(f"{RUN} --listen {home.listen}")
+    with validator, follow(home, "idle", idle), follow(home, "archive", archive):
+        wait_for("the gaps to be filled", is_filled, 120, retry=(RequestError,))
+        facts = observe(home, [])
+        facts["routes"] |= {route: values(archive.get(route)) for route in routes}
+        wait_until_synced(home, idle)
+        wait_until_synced(home, archive)
+    home.run("backup --node archive --out archive.backup")
+    return facts | {"damaged": damaged}
+
+
+def edit(home: Home, name: str, changes: dict[str, object]) -> None:
+    """Gives other values to fields of a TOML file."""
+    text = (home.path / name).read_text()
+    for key, value in changes.items():
+        text, count = re.subn(rf"(?m)^{key} = .*", f"{key} = {json.dumps(value)}", text)
+        require(count, f"{name} has no field {key}")
+    home.write(name, text)
+
+
+def create_project(home: Home) -> None:
+    """Writes the project `number`, which needs no Python. `created` is the unchanged template."""
+    home.run("create --competition number")
+    shutil.copytree(home.path / "number", home.path / "created")
+    for file in home.path.glob("number/*.py"):
+        file.unlink()
+    write_project(home, "number")
+    for name, score in {"baseline": 0.25, "better": 0.75, "useless": 0}.items():
+        home.write(f"number/{name}.txt", str(score))
+    testnet = home.path / "number/testnet.toml"
+    text = testnet.read_text().replace('.py"', '.txt"')
+    testnet.write_text(f'{text}\n[testnet]\nepoch_length = "4s"\n')
+    worker = ["sh", "worker.sh"]
+    changes = {"runner": worker, "command": worker, "batch_size": 1, "trials": 1}
+    edit(home, "number/testnet.toml", changes | {"time_limit": "700ms"})
+    changes = {"notice": "72s", "hold": 2, "submission_work": 1000, "fetch_epochs": 1}
+    edit(home, "number/launch.toml", changes)
+
+
+def found(home: Home) -> dict[str, Any]:
+    """Launches the project with the founders `v` and `w`, and copies their unstarted nodes."""
+    home.write("password", "public test password\n")
+    for name in ("c", "d"):
+        home.run(f"keys new --role coldkey --name {name} {PASSWORD}")
+    line = home.json("founder --hotkey w --coldkey d")["line"]
+    options = "--yes --no-run --sandbox-command env --snapshot-every 8"
+    launcher = f"launch {line} --project number --address {home.listen} --coldkey c"
+    invitation = home.json(f"{launcher} --node v --hotkey v {options}")["invitation"]
+    shutil.copytree(home.path / "home/nodes/v", home.path / "home/nodes/unstarted-v")
+    options += f" --allow-code {home.json('package pack number')['digest']}"
+    with home.start(RUN):
+        wait_for("the launcher", lambda: home.get("/v1/status"), 60, retry=(RequestError,))
+        options += " --listen /ip4/127.0.0.1/tcp/0"
+        home.run(f"founder {invitation} --node w --hotkey w {options}")
+    shutil.copytree(home.path / "home/nodes/w", home.path / "home/nodes/unstarted-w")
+    return {"founder": line, "invitation": invitation}
+
+
+def launch(home: Home) -> dict[str, Any]:
+    """A launched competition stops during a trial, after one vote to undo its upgrade."""
+    create_project(home)
+    facts = found(home)
+    second = Api(free_port())
+
+    def is_under_way() -> bool:
+        trials = home.get("/v1/competition")["challengers"]
+        return any(one["epochs"] >= COMPARISONS for one in trials)
+
+    with home.start(RUN), follow(home, "w", second):
+        home.wait_for_epoch(1)
+        edit(home, "number/ganglion.toml", {"description": "upgraded"})
+        home.run(f"propose number --yes {SIGN}")
+        wait_until_synced(home, second)
+        home.run(f"review --approve 1 --node w --api {second.address} --coldkey d {PASSWORD}")
+        home.run(f"package allow {home.json('package pack number')['digest']} --node w")
+        for name in ("leader", "challenger"):  # A public subnet's proof of work takes too long.
+            home.run(f"keys new --name {name} --no-password")
+            home.run(f"register --burn --hotkey {name} {SIGN}")
+        with joined(home, "leader", "--hotkey leader --submit number/baseline.txt"):
+            wait_for("a leader", lambda: home.get("/v1/competition")["leader"], 240)
+        wait_for_upgrade(home)
+        with joined(home, "challenger", "--hotkey challenger --submit number/better.txt"):
+            home.run(f"review --undo 1 {SIGN}")
+            wait_for("the trial", is_under_way, 240)
+        wait_until_synced(home, second)
+    for name in ("leader", "challenger"):
+        shutil.rmtree(home.path / "home/nodes" / name)
+
+    # `v` is no quorum, so its answers stay exactly the same until `w` starts.
+    with home.start(RUN):
+        home.wait_for_epoch(1)
+        facts |= observe(home, [])
+        require(is_under_way(), "the trial has ended: record again")
+        for route in ("/v1/competition", "/v1/revisions"):
+            facts["routes"][route] = values(home.get(route))
+    return facts
+
+
 def lasting(value: Any) -> Any:
     """The value, with only the types of the fields that change while the subnet runs."""
     if isinstance(value, dict):
@@ -192,25 +393,49 @@ def observe(home: Home, routes: list[str]) -> dict[str, Any]:
     return {"epoch": epoch, "routes": answers | {payouts: values(home.get(payouts))}}
 
 
+def remove_bulk(home: Home) -> None:
+    """Removes the large files that a node writes again when it starts."""
+    for ballast in home.path.glob("home/nodes/*/ballast"):
+        ballast.unlink()
+    for sdk in home.path.glob("home/nodes/*/packages/sdk"):
+        shutil.rmtree(sdk)
+
+
+# Each subnet, and its own commands for the stopped nodes.
+SUBNETS: dict[Callable[[Home], dict[str, Any]], list[str]] = {
+    competition: ["db verify --node m", "package pack first"],
+    successor: ["subnet id subnet.toml"],
+    jump: ["db verify --node idle", "db verify --node waiting", "snapshot list --node idle"],
+    move: ["db verify --node w", "db verify --node restored"],
+    tracks: ["db verify --node b", "subnet show subnet.toml"],
+    repair: [f"db verify --node {name}" for name in ("idle", "unfilled", "archive")],
+    launch: [
+        "db verify --node w",
+        "subnet show number/subnet.toml",
+        "package pack number",
+        "package pack created",
+    ],
+}
+
+
 def main() -> None:
-    if len(sys.argv) != 3:
+    known = {record.__name__: record for record in SUBNETS}
+    names = sys.argv[3:] or list(known)
+    if len(sys.argv) < 3 or not known.keys() >= set(names):
         sys.exit(__doc__)
-    binary, out = (Path(argument).resolve() for argument in sys.argv[1:])
-    for record, commands in (
-        (competition, ["db verify --node m", "package pack first"]),
-        (successor, ["subnet id subnet.toml"]),
-        (jump, ["db verify --node idle", "db verify --node waiting", "snapshot list --node idle"]),
-        (move, ["db verify --node w", "db verify --node restored"]),
-    ):
+    binary, out = (Path(argument).resolve() for argument in sys.argv[1:3])
+    for name in names:
         with tempfile.TemporaryDirectory() as directory:
             home = Home(binary, Path(directory), past=True)
-            facts = record(home)
-            pack(home.path, out / f"{record.__name__}.tar.gz")
-            commands += ["subnet id home/nodes/v/subnet.toml", "db verify --node v"]
-            commands += ["snapshot list --node v"]
+            facts = known[name](home)
+            if name != "competition":
+                remove_bulk(home)
+            pack(home.path, out / f"{name}.tar.gz")
+            commands = [*SUBNETS[known[name]], "subnet id home/nodes/v/subnet.toml"]
+            commands += ["db verify --node v", "snapshot list --node v"]
             commands += [f"epoch replay {facts['epoch']} --dir home/nodes/v"]
             facts["stopped"] = record_steps(home, [("values", line) for line in commands])
-            save(out / f"{record.__name__}.json", facts)
+            save(out / f"{name}.json", facts)
 
 
 if __name__ == "__main__":

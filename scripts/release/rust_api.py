@@ -80,7 +80,7 @@ class Writer:
         self.check([outer, function["generics"]], ", ".join(declared), body, self_type)
 
     def constant(self, path: str, type_: Json, outer: Json, self_type: str) -> None:
-        # The length of an array is not checked. rust_api.rs pins that of `SETTINGS`.
+        # The length of an array is not checked. node/tests/api/main.rs pins that of `SETTINGS`.
         render = self.renderer(self_type)
         text = f"[{render.loose(type_['array']['type'])}; _]" if "array" in type_ else None
         self.check([outer], "", f"let _: &{text or render.loose(type_)} = &{path};", self_type)
