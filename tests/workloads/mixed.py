@@ -7,6 +7,7 @@ import json
 import re
 from dataclasses import replace
 from functools import partial
+from itertools import product
 from pathlib import Path
 
 from tests.harness.api import Json
@@ -24,6 +25,7 @@ RELEASES = {
     "aa083e49": "GANGLION_RELEASE_AA083E49",
     "244c934f": "GANGLION_RELEASE_244C934F",
     "db92085a": "GANGLION_RELEASE_DB92085A",
+    "df9ba83b": "GANGLION_RELEASE_DF9BA83B",
 }
 EPOCHS = 5
 # Of 65535. The digits scorer gives identical scores everywhere.
@@ -34,6 +36,8 @@ WEIGHT_SHARE_MIN = 0.45
 # By then, bonds no longer show which validators started first.
 DIVIDEND_EPOCHS = range(30, 40)
 DIVIDEND_GAP_MAX = 0.01
+# Each has a miner of each version. The first is the default track.
+TRACKS = ("a", "b")
 
 
 def participants(version: str) -> list[Json]:
@@ -42,6 +46,19 @@ def participants(version: str) -> list[Json]:
         {"name": f"{version}-validator", "role": "validator", "stake": "100", "count": 2},
         {"name": f"{version}-miner", "role": "miner", "worker": "digits-centroid"},
     ]
+
+
+def with_second_track(nodes: list[Json]) -> list[Json]:
+    miner = nodes[-1]
+    return [*nodes, miner | {"name": f"{miner['name']}-{TRACKS[1]}", "track": TRACKS[1]}]
+
+
+def miners_by_track(net: Workload) -> dict[str | None, list[Node]]:
+    """The key of the default track, and of a subnet without tracks, is None."""
+    found: dict[str | None, list[Node]] = {}
+    for miner in net.role("miner"):
+        found.setdefault(miner.name.partition("-miner-")[2] or None, []).append(miner)
+    return found
 
 
 def require_equal_roots(net: Workload, last: int) -> None:
@@ -62,26 +79,30 @@ def require_equal_roots(net: Workload, last: int) -> None:
 
 
 def require_even_weights(net: Workload, epoch: int) -> float:
-    """Both miners run one model, so each validator must weigh them about equally."""
+    """All miners run one model, so each validator must weigh them about equally."""
     rows = net.role("validator")[0].get(f"/v1/epochs/{epoch}")["weights"]
     weights = {row["hotkey"]: dict(row["weights"]) for row in rows}
     shares = []
+    tracks = len(miners_by_track(net))
     for validator in net.role("validator"):
         row = weights.get(validator.hotkey, {})
+        # The tracks have equal shares.
+        track_weight = max(sum(row.values()), 1) / tracks
         for miner in net.role("miner"):
-            shares.append(row.get(miner.get("/v1/status")["uid"], 0) / max(sum(row.values()), 1))
+            shares.append(row.get(miner.get("/v1/status")["uid"], 0) / track_weight)
             message = f"{validator.name} gives {miner.name} too little weight: {row}"
             require(shares[-1] >= WEIGHT_SHARE_MIN, message, validator.name, miner.name)
     return float(min(shares))
 
 
 def require_tasks_cross(net: Workload, binaries: list[Path]) -> int:
-    """Asks both miners through a node of each version, with the command line of each version."""
-    miners = {miner.hotkey for miner in net.role("miner")}
+    """Asks all miners through a node of each version, with the command line of each version."""
     answers = 0
-    for name in ("old-validator-1", "new-validator-1"):
-        for binary in binaries:
-            options = ["--sample", "0", "--miners", "2", "--json"]
+    for track, nodes in miners_by_track(net).items():
+        miners = {miner.hotkey for miner in nodes}
+        options = ["--sample", "0", "--miners", "2", "--json"]
+        options += ["--track", track] if track else []
+        for name, binary in product(("old-validator-1", "new-validator-1"), binaries):
             reply = json.loads(net.nodes[name].cli("task", "submit", *options, binary=binary))
             answered = {answer["hotkey"] for answer in reply["answers"]}
             require(answered == miners, f"not every miner answered {name}: {reply}", name)
@@ -158,7 +179,7 @@ def mixed(release: str, spec: Spec, context: Context) -> Figures:
             "lowest_weight_share": round(require_even_weights(net, last), 3),
             "external_answers": require_tasks_cross(net, [context.release, context.binary]),
         }
-        if release == "db92085a" and spec is PLAIN:
+        if release in ("db92085a", "df9ba83b") and spec is PLAIN:
             figures["dividend_gap"] = round(require_equal_dividends(net, first), 5)
         require_versions(net, release)
         return figures
@@ -191,10 +212,19 @@ RULES_2 = RulesSpec(**vars(EXTENDED), rules=2)
 # Eras close within the compared epochs too.
 SHORT_ERAS = {"rewards": EXTENDED.extensions["rewards"] | {"era_epochs": 2}}
 RULES_3 = replace(RULES_2, rules=3, extensions=EXTENDED.extensions | SHORT_ERAS)
+RULES_4 = replace(RULES_3, rules=4)
+TRACKED = replace(
+    RULES_4,
+    nodes=with_second_track(PLAIN.nodes),
+    manual=with_second_track(PLAIN.manual),
+    extensions=RULES_4.extensions | {f"manifest.tracks.{name}": {"share": 0.5} for name in TRACKS},
+)
 SCENARIOS = [
     *(scenario(f"mixed-{release}", release, PLAIN) for release in RELEASES),
     scenario("mixed-marking", "3beb3b8f", MARKED, ", with marking and round format 2"),
     scenario("mixed-extended", "aa083e49", EXTENDED, ", with marking and optional ledger rules"),
     scenario("mixed-rules-2", "244c934f", RULES_2, ", with marking, optional rules and rules = 2"),
     scenario("mixed-rules-3", "db92085a", RULES_3, ", with marking, optional rules and rules = 3"),
+    scenario("mixed-rules-4", "df9ba83b", RULES_4, ", with marking, optional rules and rules = 4"),
+    scenario("mixed-tracks", "df9ba83b", TRACKED, ", with the same rules and two tracks"),
 ]
