@@ -104,14 +104,8 @@ class Testnet:
         if self._process is not None:
             raise TestnetError("the testnet is already running")
         self._scratch = Path(tempfile.mkdtemp(prefix="ganglion-"))
-        with open(self._scratch / "output", "wb") as output:
-            self._process = subprocess.Popen(
-                [self._binary, "testnet", "up", f"--dir={self.dir}", *self._arguments],
-                stdin=subprocess.DEVNULL,
-                stdout=output,
-                stderr=output,
-                env={**os.environ, "PATH": _search_path()},
-            )
+        command = [self._binary, "testnet", "up", f"--dir={self.dir}", *self._arguments]
+        self._process = self._spawn(command)
         self._finalizer = weakref.finalize(self, _shut_down, self._process, self._scratch)
         try:
             self._wait(self._is_ready, self._timeout, "become ready")
@@ -157,6 +151,13 @@ class Testnet:
     def log(self, node: str) -> str:
         """Returns the last 64 MiB of a node's log, which includes what its worker printed."""
         return read_tail(self._node_dir(node) / "log", 64 << 20)
+
+    def _spawn(self, command: list[str]) -> "subprocess.Popen[bytes]":
+        env = {**os.environ, "PATH": _search_path()}
+        with open(self._scratch / "output", "wb") as output:
+            return subprocess.Popen(
+                command, stdin=subprocess.DEVNULL, stdout=output, stderr=output, env=env
+            )
 
     def _node_dir(self, node: str | None) -> Path:
         if self._process is None:
