@@ -10,7 +10,8 @@ from pathlib import Path
 
 from tests.harness.api import Api, free_port
 from tests.harness.checks import CheckError, NoResponse
-from tests.harness.processes import Process, environment, memory_bytes, run
+from tests.harness.node import LocalNode
+from tests.harness.processes import environment, memory_bytes, run
 
 MIB = 1 << 20
 
@@ -113,11 +114,10 @@ def observer(
 ) -> Iterator[Node]:
     """Runs an observer. The node may not be listening yet when it is yielded."""
     home, port = hotkey(binary, data_dir), free_port()
-    command: list[str | Path] = [binary, "run", "--init", "--exit-with-stdin", *flags]
-    command += ["--data-dir", data_dir, "--manifest", manifest, "--api", f"127.0.0.1:{port}"]
-    command += ["--listen", "/ip4/127.0.0.1/tcp/0"]
     env = environment(GANGLION_HOME=home, **variables)
-    with Process(command, home / "log", env=env, stdin=subprocess.PIPE) as process:
+    node = LocalNode(binary, data_dir, home / "log", port, env=env)
+    addresses = ["--api", node.address, "--listen", "/ip4/127.0.0.1/tcp/0"]
+    with node.run("--init", "--manifest", manifest, *addresses, *flags) as process:
         yield Node(process.pid, port)
 
 

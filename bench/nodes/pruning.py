@@ -4,7 +4,6 @@ import json
 import select
 import socket
 import socketserver
-import threading
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
@@ -12,6 +11,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
 
+from tests.harness.api import in_thread
 from tests.harness.checks import require, wait_for
 from tests.harness.processes import run
 
@@ -56,14 +56,10 @@ def counting(bootnode: str) -> Iterator[Relay]:
                     relay.sent += len(data) if side is peer else 0
                     other[side].sendall(data)
 
-    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
+    with in_thread(socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler)) as server:
         server.daemon_threads = True
-        threading.Thread(target=server.serve_forever, daemon=True).start()
         relay.address = bootnode.replace(f"/{port}/", f"/{server.server_address[1]}/")
-        try:
-            yield relay
-        finally:
-            server.shutdown()
+        yield relay
 
 
 def measure_return(setup: Setup, size: Size, peer: Node) -> Figures:

@@ -23,7 +23,7 @@ def dev(world: World) -> None:
         def has_ended() -> bool:
             return watching.text.count(WATCHING) >= number
 
-        wait_for(f"table {number}", has_ended, WAIT_SECONDS, pause=0.02, alive=[watching])
+        wait_for(f"table {number}", has_ended, WAIT_SECONDS, pause=0.02, alive=[watching.process])
         rows = re.findall(r"^\s*(\w+) +(\d\.\d+) .*%", watching.text.split(WATCHING)[-2], re.M)
         return {name: float(score) for name, score in rows}
 

@@ -191,7 +191,7 @@ def late(world: World) -> None:
     require(not manifest.exists(), "the manifest was written without an answer")
 
     writing = author.type(*words)
-    wait_for("the manifest", manifest.exists, WAIT_SECONDS, pause=0.005, alive=[writing])
+    wait_for("the manifest", manifest.exists, WAIT_SECONDS, pause=0.005, alive=[writing.process])
     writing.kill()
     figure(f"killed after the manifest; node.toml exists: {(author.data / 'node.toml').exists()}")
     written = manifest.read_bytes()

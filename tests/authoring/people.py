@@ -11,13 +11,13 @@ import termios
 import threading
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
-from functools import partial
 from pathlib import Path
 from typing import Any
 
 from tests.harness.api import Api
 from tests.harness.checks import CheckError, require, until, wait_for
-from tests.harness.processes import Cli, Word, run, stop
+from tests.harness.processes import Cli, Process, Word, run, stop
+from tests.harness.script import add_host
 
 WAIT_SECONDS = 300
 FIRST_UID = 20_000
@@ -39,7 +39,6 @@ ANSWERS = {
 }
 
 Answers = dict[str, str | None]
-ip = partial(run, "ip")
 
 
 class Terminal:
@@ -50,9 +49,8 @@ class Terminal:
         self.asked: list[str] = []
         self.keyboard, screen = pty.openpty()
         termios.tcsetwinsize(screen, (50, 200))
-        log.touch()
         streams: dict[str, Any] = {"stdin": screen, "stdout": screen, "stderr": screen}
-        self.process = subprocess.Popen(["setsid", "--ctty", *command], **streams)
+        self.process = Process(["setsid", "--ctty", *command], log, **streams)
         os.close(screen)
         self.reader = threading.Thread(target=self._converse, daemon=True)
         self.reader.start()
@@ -75,15 +73,11 @@ class Terminal:
     def text(self) -> str:
         return re.sub(r"\x1b\[[0-9;?]*[a-zA-Z]", "", self.log.read_text(errors="replace"))
 
-    def require_running(self, goal: str) -> None:
-        code = self.process.poll()
-        require(code is None, f"{self.log.stem} exited before {goal}, with {code}")
-
     def find(self, pattern: str) -> str:
         """Waits until the running command has printed `pattern`, and returns the match."""
         search = re.compile(pattern, re.M).search
-        goal = f"`{pattern}` in {self.log.name}"
-        return wait_for(goal, lambda: search(self.text), WAIT_SECONDS, pause=0.1, alive=[self])[0]
+        goal, alive = f"`{pattern}` in {self.log.name}", [self.process]
+        return wait_for(goal, lambda: search(self.text), WAIT_SECONDS, pause=0.1, alive=alive)[0]
 
     def wait(self, seconds: float = WAIT_SECONDS) -> int:
         try:
@@ -119,13 +113,7 @@ class Person:
         self.terminals: list[Terminal] = []
         self.home.mkdir(0o700)
         os.chown(self.home, self.uid, self.uid)
-
-        ip("netns", "add", name)
-        ip("link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", name)
-        ip("link", "set", name, "master", "switch", "up")
-        ip("-n", name, "address", "add", f"{self.address}/24", "dev", "eth0")
-        for device in ("lo", "eth0"):
-            ip("-n", name, "link", "set", device, "up")
+        add_host(name, self.address)
 
     def shell(self) -> list[Word]:
         """Returns the words that run a program as this person."""
@@ -201,7 +189,7 @@ class World:
         self.people: list[Person] = []
         for directory in ("/run", SHARED):
             run("mount", "-t", "tmpfs", "none", directory)
-        ip("link", "add", "switch", "up", "type", "bridge")
+        run("ip", "link", "add", "switch", "up", "type", "bridge")
         # An ordinary user may be unable to reach the original.
         (root / "bin").mkdir()
         shutil.copy(binary, root / "bin/ganglion")

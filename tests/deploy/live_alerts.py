@@ -22,6 +22,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from tests.harness import REPOSITORY
 from tests.harness.api import Api, free_port
 from tests.harness.checks import CheckError, require, until
+from tests.harness.node import LocalNode
 from tests.harness.processes import Cli, Process, environment, stop
 from tests.harness.script import binary_argument, workspace
 
@@ -63,7 +64,7 @@ class Lab:
     """The nodes and the Prometheus that watches them."""
 
     def __init__(self, binary: Path, home: Path, nodes: tuple[str, ...] = NODES) -> None:
-        self.home = home
+        self.binary, self.home = binary, home
         env = environment(GANGLION_HOME=home, GANGLION_SNAPSHOT_EVERY="4")
         self.cli = Cli(binary, cwd=home, env=env)
         self.api, self.p2p, self.metrics = ({name: free_port() for name in nodes} for _ in range(3))
@@ -80,9 +81,10 @@ class Lab:
         )
 
     def start(self, name: str, *flags: str) -> None:
-        log = self.home / f"{name}.log"
-        self.processes[name] = self.cli.spawn(log, "run", "--node", name, *flags)
-        self.until(f"{name} runs", lambda: bool(self.status(name)["listen"]))
+        data, log = self.home / "nodes" / name, self.home / f"{name}.log"
+        node = LocalNode(self.binary, data, log, self.api[name], **self.cli.options)
+        self.processes[name] = node.start("run", "--node", name, *flags)
+        node.wait_until_listening()
 
     def stop(self, *names: str) -> None:
         stop(*[self.processes.pop(name) for name in names], seconds=15)

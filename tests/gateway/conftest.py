@@ -18,6 +18,8 @@ pytest.register_assert_rewrite("network", "wire")
 import network  # noqa: E402
 import openai_schema  # noqa: E402
 
+from tests.harness.processes import log_tails  # noqa: E402
+
 FIGURES = []
 
 
@@ -34,7 +36,7 @@ def pytest_configure(config):
 def pytest_runtest_makereport(call):
     report = yield
     if report.failed and call.when == "call":
-        report.sections += [("testnet log", net.log_tails()) for net in network.RUNNING[-1:]]
+        report.sections += [("logs", log_tails(net.directory)) for net in network.RUNNING[-1:]]
     return report
 
 
@@ -79,11 +81,10 @@ def server():
 
 @pytest.fixture(scope="session")
 def scripted_net(tmp_path_factory, server):
-    """A chat subnet whose model server the test controls. No time limit ends a call there."""
+    """A chat subnet whose model server the test controls."""
     with network.chat_network(
         tmp_path_factory.mktemp("scripted"),
         [server.url],
         task={"max_input_bytes": 1 << 20, "max_output_bytes": 1 << 20},
-        settings={"gateway_stall_timeout": "10m"},
     ) as net:
         yield net

@@ -1,22 +1,23 @@
 """Runs testnets with a gateway, and scripted model servers."""
 
 import contextlib
-import http.client
 import sys
-import threading
 import time
 
 import upstream
 from wire import CHAT, EMBEDDINGS, MODEL, TIMEOUT, Gateway
 
 from tests.harness import checks, testnet
-from tests.harness.checks import NoResponse
-from tests.harness.processes import attempt, find_binary, tail
+from tests.harness.api import in_thread
+from tests.harness.processes import attempt, find_binary, log_tails, logs
 
 SCRIPTED_SERVICE = {
     "name": "model",
     "command": [sys.executable, "-I", "-S", upstream.__file__, "--port", "{port}"],
 }
+# These outlast the watchdog, so they neither fail a slow call nor end one that a test expects
+# something else to end.
+NO_TIME_LIMITS = {"gateway_stall_timeout": "1h", "call_time_limit": "1h"}
 # The testnets that are running, for the report of a failed test.
 RUNNING = []
 
@@ -60,11 +61,6 @@ class Network(testnet.Testnet):
         assert result.returncode == code, result
         return result
 
-    def wait_for(self, what, probe, seconds=TIMEOUT):
-        """Like `wait_for`, but allows nodes to refuse connections, and fails if a process ends."""
-        retry = (NoResponse, ConnectionError, http.client.HTTPException)
-        return wait_for(what, probe, seconds, retry=retry, alive=self.processes)
-
     def wait_until_serving(self, route, gateway=None):
         """Waits until every miner has answered a call through the gateway."""
         pending = {miner.hotkey for miner in self.miners}
@@ -94,12 +90,7 @@ class Network(testnet.Testnet):
         wait_for("all calls to be released", is_idle)
 
     def logs(self):
-        paths = [self.log, *sorted(self.home.glob("nodes/*/log"))]
-        paths += self.home.glob("**/service-*.log")
-        return {path: path.read_text(errors="replace") for path in paths}
-
-    def log_tails(self):
-        return "\n".join(tail(path, 12) for path in self.logs())
+        return {path: path.read_text(errors="replace") for path in logs(self.directory)}
 
 
 @contextlib.contextmanager
@@ -116,7 +107,7 @@ def from_tables(directory, tables, nodes, route=None):
             if route:
                 net.wait_until_serving(route)
         except AssertionError as error:
-            raise AssertionError(f"{error}\n{net.log_tails()}") from None
+            raise AssertionError(f"{error}\n{log_tails(directory)}") from None
         yield net
 
 
@@ -131,7 +122,7 @@ def running(directory, task, params, nodes, *, services=(), settings=None, times
     return from_tables(directory, tables, nodes, route)
 
 
-def chat_network(directory, urls, *, task=None, nodes=(), **options):
+def chat_network(directory, urls, *, task=None, nodes=(), settings=None, **options):
     """Runs a chat subnet with one miner for each URL: `miner-1`, `miner-2` and so on."""
     miners = [{"name": f"miner-{n}", "role": "miner", "url": url} for n, url in enumerate(urls, 1)]
     return running(
@@ -139,6 +130,7 @@ def chat_network(directory, urls, *, task=None, nodes=(), **options):
         {"type": "chat", "scorer": "chat-quiz", **(task or {})},
         {"model": MODEL, "context_length": upstream.CONTEXT_LENGTH, "probes": 0},
         [{"name": "validator", "role": "validator"}, *miners, *nodes],
+        settings=NO_TIME_LIMITS | (settings or {}),
         route=CHAT,
         **options,
     )
@@ -169,12 +161,6 @@ def track_tables(task, params, *, least_score=0, **tracks):
     return tables
 
 
-@contextlib.contextmanager
 def serving(scripts=None):
     """Runs a scripted server in this process, so that a test can control it."""
-    with upstream.Upstream(scripts=scripts) as server:
-        threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True).start()
-        try:
-            yield server
-        finally:
-            server.shutdown()
+    return in_thread(upstream.Upstream(scripts=scripts))

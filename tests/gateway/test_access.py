@@ -98,7 +98,7 @@ def test_usage_is_counted_for_each_key(net, keyed):
         (row,) = [row for row in rows if row["name"] == "counted"]
         return {name: row["usage"][name] for name in expected} == expected
 
-    wait_for("the usage to be listed", is_counted)
+    net.wait_for("the usage to be listed", is_counted)
 
 
 def assert_limited(reply):
@@ -108,8 +108,10 @@ def assert_limited(reply):
 
 def test_rate_limit(net, keyed):
     limited, other = api_key(net, "create", "rate", "--rate", "2"), api_key(net, "create", "free")
-    replies = [keyed.ask(CHAT, headers=bearer(limited)) for _ in range(10)]
-    assert replies[0].text == ANSWER
+    assert keyed.ask(CHAT, headers=bearer(limited)).text == ANSWER
+    # Sent at once, because the allowance grows while a slow call runs.
+    exchanges = [keyed.begin(CHAT, headers=bearer(limited)) for _ in range(9)]
+    replies = [exchange.reply() for exchange in exchanges]
     refused = [reply for reply in replies if reply.error]
     assert len(refused) >= 5
     assert_limited(refused[0])

@@ -127,7 +127,7 @@ def test_chat_prints_no_control_characters_and_fails_with_the_stream(scripted_ne
 
 def test_testnet_up_prints_the_base_url(chat_net):
     url = chat_net.gateway.base_url
-    network.wait_for("the base URL", lambda: url in chat_net.log.read_text())
+    network.wait_for("the base URL", lambda: url in chat_net.output.read_text())
 
 
 def test_a_service_stops_with_its_testnet(tmp_path):
@@ -147,7 +147,7 @@ def test_a_service_that_exits_fails_the_testnet_with_its_log(tmp_path):
     command = [sys.executable, "-c", "raise SystemExit('no such ' + 'model file')", "{port}"]
     services = [{"name": "model", "command": command}]
     with (
-        pytest.raises(AssertionError, match="exited before"),
+        pytest.raises(AssertionError, match="exited with"),
         network.chat_network(tmp_path, ["{model}"], services=services),
     ):
         pass

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 from upstream import ANSWER, vector
-from wire import MODEL
+from wire import MODEL, TIMEOUT
 
 DIRECTORY = os.environ.get("GANGLION_NODE_CLIENT")
 
@@ -34,7 +34,7 @@ def test_node_client(chat_net, embeddings_net, scripted_net, server):
         env={**os.environ, **settings},
         capture_output=True,
         text=True,
-        timeout=300,
+        timeout=TIMEOUT,
     )
     if result.returncode != 0:
         pytest.fail(result.stdout + result.stderr, pytrace=False)

@@ -22,7 +22,6 @@ def three_miners(directory, **settings):
         scripts = []
         servers = [stack.enter_context(network.serving(scripts)) for _ in range(3)]
         urls = [server.url for server in servers]
-        settings["gateway_stall_timeout"] = "10m"
         yield stack.enter_context(network.chat_network(directory, urls, settings=settings)), servers
 
 
@@ -132,7 +131,7 @@ def test_all_miners_busy(tmp_path):
 def test_a_queued_call_gets_the_next_free_slot(tmp_path, server):
     release = threading.Event()
     script = server.script(lambda call: (call.hold(release), answer(call)))
-    settings = {"worker_concurrency": "2", "gateway_queue_time": "60s"}
+    settings = {"worker_concurrency": "2", "gateway_queue_time": "10m"}
     with network.chat_network(tmp_path, [server.url], settings=settings) as net:
         net.wait_until_idle()
         exchanges = [net.gateway.begin(CHAT, script.prompt) for _ in range(3)]

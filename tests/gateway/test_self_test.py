@@ -14,6 +14,7 @@ import pytest
 import upstream
 from wire import TIMEOUT
 
+from tests.harness.api import in_thread
 from tests.harness.processes import find_binary
 
 SYSTEM = "You are a toy model with this default system prompt"
@@ -126,13 +127,11 @@ def serving(toy):
     class Server(ThreadingHTTPServer):
         request_queue_size = 64
 
-    with Server(("127.0.0.1", 0), Handler) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
+    with in_thread(Server(("127.0.0.1", 0), Handler)) as server:
         try:
             yield f"http://127.0.0.1:{server.server_port}"
         finally:
             toy.stopping.set()
-            server.shutdown()
 
 
 @pytest.fixture(scope="module")
@@ -144,7 +143,7 @@ def home(tmp_path_factory):
     entry = "subnet entry --role validator --hotkey v --coldkey c --stake 100"
     (net.directory / "v.toml").write_text(net.cli(*entry.split()).stdout)
     params = [f"--param={key}={json.dumps(value)}" for key, value in PARAMS.items()]
-    for name, time in [("chat", "2m"), ("embeddings", "2m"), ("hasty", "1s")]:
+    for name, time in [("chat", "10m"), ("embeddings", "10m"), ("hasty", "1s")]:
         task = ["--task", name.replace("hasty", "chat"), "--answer-time", time, *params]
         files = ["--participants", net.directory / "v.toml", "--out", net.directory / name]
         net.cli("subnet", "new", "--name", name, *task, *files)

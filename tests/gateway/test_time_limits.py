@@ -42,12 +42,22 @@ def assert_all_time_out(net, server, runs):
         for route in GENERATIONS
         for stream in (False, True)
     ]
-    exchanges = [net.gateway.begin(r, script.prompt, stream=stream) for r, stream, script in cases]
-    for exchange, (_, _, script) in zip(exchanges, cases, strict=True):
-        reply = exchange.reply()
-        assert reply.error and reply.error["code"] == "timeout", reply
-        assert reply.events or reply.status == 504, reply
-        assert script.calls
+
+    def have_all_arrived():
+        """On a slow machine, a call may expire before it reaches its script, and shows nothing."""
+        exchanges = [
+            net.gateway.begin(route, script.prompt, stream=stream)
+            for route, stream, script in cases
+            if not script.calls
+        ]
+        for exchange in exchanges:
+            reply = exchange.reply()
+            assert reply.error and reply.error["code"] == "timeout", reply
+            assert reply.events or reply.status == 504, reply
+        return not exchanges
+
+    wait_for("a call to each script", have_all_arrived)
+    for *_, script in cases:
         wait_for("the model server to stop", lambda s=script: all(c.closed_at for c in s.calls))
     net.wait_until_idle()
     net.wait_until_serving(CHAT)
@@ -101,9 +111,8 @@ def test_a_client_that_never_reads_is_dropped(tmp_path, server):
     limit = 16 << 20
     script = server.script(floods)
     body = json.dumps(request_for(CHAT, script.prompt, stream=True)).encode()
-    options = {"task": {"max_output_bytes": limit}, "settings": {"gateway_stall_timeout": "10m"}}
     with (
-        network.chat_network(tmp_path, [server.url], **options) as net,
+        network.chat_network(tmp_path, [server.url], task={"max_output_bytes": limit}) as net,
         send_head(net.gateway, len(body)) as client,
     ):
         client.sendall(body)
@@ -113,7 +122,7 @@ def test_a_client_that_never_reads_is_dropped(tmp_path, server):
             assert net.gateway.ask(CHAT, stream=True).text == ANSWER
             return call.closed_at
 
-        wait_for("the model server to stop", is_dropped, 2 * TIMEOUT)
+        wait_for("the model server to stop", is_dropped)
         net.wait_until_idle()
         # The size limit would have counted as a failure.
         assert net.gateway.metric("ganglion_gateway_requests_total", result="cancelled") == 1

@@ -8,13 +8,13 @@ import network
 import pytest
 from network import wait_for
 from upstream import answer
-from wire import CHAT, Exchange
+from wire import CHAT, TIMEOUT, Exchange
 
 from tests.harness import REPOSITORY
 
 
 def begin_task(net, value, **fields):
-    task = {"input": value, "timeout_ms": 80_000, **fields}
+    task = {"input": value, "timeout_ms": 1000 * TIMEOUT, **fields}
     return Exchange(net.gateway.port, "POST", "/v1/tasks", task)
 
 
@@ -79,11 +79,11 @@ def test_a_timeout_or_a_disconnect_closes_the_request(net, server):
     (call,) = wait_for("the call to arrive", lambda: script.calls)
     exchange.close()
     # Shorter than the task's own timeout, which would also close it.
-    wait_for("the disconnect to reach the server", lambda: call.closed_at, 60)
+    wait_for("the disconnect to reach the server", lambda: call.closed_at, TIMEOUT / 2)
 
     exchange = begin_task(net, script.prompt, timeout_ms=1000)
     assert not outputs(exchange) and exchange.response.status == 504
-    wait_for("the timeout to reach the server", lambda: all(c.closed_at for c in script.calls))
+    wait_for("the timeout to arrive", lambda: all(c.closed_at for c in script.calls), TIMEOUT / 2)
 
 
 def test_openai_routes_are_refused(net):
@@ -92,4 +92,4 @@ def test_openai_routes_are_refused(net):
 
 def test_round_tasks_reach_the_url(net):
     results = net.nodes["validator"].round_results
-    wait_for("a round with all answers", lambda: any(r["answered"] == 2 for r in results()))
+    net.wait_for("a round with all answers", lambda: any(r["answered"] == 2 for r in results()))

@@ -34,8 +34,8 @@ PROMPT_TOKENS = 7
 DIMENSIONS = 8
 SLOTS = 8
 PROMPT_PREFIX = "private-prompt-"
-# The longest time for which a script waits for its client.
-HOLD_SECONDS = 120.0
+# The longest time for which a script waits for its client. It outlasts a test's watchdog.
+HOLD_SECONDS = 3600.0
 
 
 class Call:

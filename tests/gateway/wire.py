@@ -9,6 +9,8 @@ import struct
 import openai
 from openai_schema import COMPLETION_CHUNK, validate
 
+from tests.harness.checks import WATCHDOG_SECONDS
+
 MODEL = "test-model"
 CHAT = "/v1/chat/completions"
 COMPLETIONS = "/v1/completions"
@@ -18,7 +20,7 @@ MODELS = "/v1/models"
 GENERATIONS = [CHAT, COMPLETIONS, RESPONSES]
 DONE = "[DONE]"
 # Bounds every wait; no passing test depends on it.
-TIMEOUT = 90
+TIMEOUT = WATCHDOG_SECONDS
 
 BODY_SCHEMAS = {
     CHAT: "CreateChatCompletionResponse",

@@ -1,4 +1,4 @@
-"""Helpers for the end-to-end tests and benchmarks. They need only the standard library.
+"""Helpers for the end-to-end tests and benchmarks. They need no installed package.
 
 A script puts the repository's root on `sys.path`, and then imports from `tests.harness`.
 """

@@ -1,29 +1,43 @@
-"""Free ports, and an HTTP client that uses no proxy."""
+"""Free ports, mock servers' threads, and an HTTP client that uses no proxy."""
 
 import http.client
 import json
+import random
 import socket
-from collections.abc import Mapping
-from contextlib import closing
-from typing import Any
+import threading
+from collections.abc import Iterator, Mapping
+from contextlib import closing, contextmanager, suppress
+from socketserver import BaseServer
+from typing import Any, TypeVar
 
 from .checks import NoResponse, RequestError, require
 
 Json = dict[str, Any]
 Headers = Mapping[str, str] | None
+Server = TypeVar("Server", bound=BaseServer)
 
 HOST = "127.0.0.1"
-_returned_ports: set[int] = set()
+# Linux gives out ports up to 60999, and testnets take theirs below 32768. Neither can take one of
+# these before its server listens.
+_untried_ports = random.sample(range(61_000, 65_000), 4_000)
 
 
 def free_port() -> int:
     """Returns an unused loopback port that no earlier call has returned."""
     while True:
-        with socket.create_server((HOST, 0)) as listener:
-            port: int = listener.getsockname()[1]
-        if port not in _returned_ports:
-            _returned_ports.add(port)
+        port = _untried_ports.pop()
+        with suppress(OSError), socket.create_server((HOST, port)):
             return port
+
+
+@contextmanager
+def in_thread(server: Server) -> Iterator[Server]:
+    with server:
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        try:
+            yield server
+        finally:
+            server.shutdown()
 
 
 class Api:

@@ -7,6 +7,9 @@ from typing import Any, Protocol, TypeVar
 
 T = TypeVar("T")
 
+# The limit on anything that should succeed. It only turns a hang into a failure.
+WATCHDOG_SECONDS = 600
+
 
 class CheckError(AssertionError):
     """A check failed. A testnet adds the reports and logs of `nodes` as `details`."""
@@ -56,7 +59,7 @@ def expect_equal(claim: str, found: object, expected: object) -> None:
 def wait_for(
     goal: str,
     probe: Callable[[], T | None],
-    seconds: float,
+    seconds: float = WATCHDOG_SECONDS,
     *nodes: str,
     pause: float = 0.25,
     retry: tuple[type[Exception], ...] = (),

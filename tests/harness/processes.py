@@ -10,10 +10,12 @@ from pathlib import Path
 from typing import Any
 
 from . import REPOSITORY
-from .checks import CheckError, CommandError, RequestError, wait_for
+from .checks import WATCHDOG_SECONDS, CheckError, CommandError, RequestError, wait_for
 
 Word = str | Path
 Completed = subprocess.CompletedProcess[str]
+
+LOG_PATTERNS = ("**/log", "**/neuron.log", "**/service-*.log", "*.log", "*/*.log")
 
 
 def find_binary(name: str | None = None) -> Path:
@@ -48,10 +50,22 @@ def run(*command: Word, **options: Any) -> str:
     return done.stdout
 
 
-def tail(path: Path, lines: int = 25) -> str:
+def printable(text: str) -> str:
+    return "".join(char if char.isprintable() else " " for char in text)
+
+
+def tail(path: Path) -> str:
     """Returns the end of a log, under a heading."""
     text = path.read_text(errors="replace") if path.exists() else ""
-    return "\n".join([f"-- {path}", *(line[:400] for line in text.splitlines()[-lines:])])
+    return "\n".join([f"-- {path}", *(printable(line[:400]) for line in text.splitlines()[-25:])])
+
+
+def logs(root: Path) -> list[Path]:
+    return sorted({log for pattern in LOG_PATTERNS for log in root.glob(pattern) if log.is_file()})
+
+
+def log_tails(root: Path) -> str:
+    return "\n".join(map(tail, logs(root)))
 
 
 class Process(subprocess.Popen[bytes]):
@@ -68,7 +82,8 @@ class Process(subprocess.Popen[bytes]):
 
     def require_running(self, goal: str) -> None:
         if (code := self.poll()) is not None:
-            raise CheckError(f"{self.program} exited before {goal}, with {code}\n{tail(self.log)}")
+            problem = f"{self.program} exited with {code} during the wait for {goal}"
+            raise CheckError(f"{problem}\n{tail(self.log)}")
 
     def wait_until_ready(self, request: Callable[[], object], seconds: float) -> None:
         """Repeats an HTTP request until it succeeds."""
@@ -97,7 +112,7 @@ def stop(*processes: subprocess.Popen[Any], seconds: float = 60) -> bool:
 class Cli:
     """Runs `ganglion` with fixed first words, and fixed `subprocess` options such as `env`."""
 
-    def __init__(self, *command: Word, timeout: float = 360, **options: Any) -> None:
+    def __init__(self, *command: Word, timeout: float = WATCHDOG_SECONDS, **options: Any) -> None:
         self.command, self.timeout, self.options = command, timeout, options
 
     def attempt(self, *words: Word) -> Completed:

@@ -10,9 +10,9 @@ from contextlib import ExitStack, contextmanager
 from pathlib import Path
 
 from .checks import CheckError, progress
-from .processes import tail
+from .processes import log_tails, run
 
-LOG_PATTERNS = ("**/log", "**/neuron.log", "*.log", "*/*.log")
+STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
 
 
 def binary_argument(usage: str | None) -> Path:
@@ -23,9 +23,16 @@ def binary_argument(usage: str | None) -> Path:
 
 
 def interrupt_on_signals() -> None:
-    """Makes every stop signal raise KeyboardInterrupt, so that child processes are stopped."""
-    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
-        signal.signal(number, signal.default_int_handler)
+    """Makes the first stop signal raise KeyboardInterrupt; later ones cannot abort the cleanup."""
+
+    def interrupt(*_: object) -> None:
+        for number in STOP_SIGNALS:
+            # The cleanup's commands would inherit SIG_IGN.
+            signal.signal(number, lambda *_: None)
+        raise KeyboardInterrupt
+
+    for number in STOP_SIGNALS:
+        signal.signal(number, interrupt)
 
 
 @contextmanager
@@ -48,6 +55,16 @@ def enter_namespaces() -> None:
         os.execvp("unshare", ["unshare", *namespaces, sys.executable, *sys.argv, "inside"])
 
 
+def add_host(name: str, address: str) -> None:
+    """Creates a network namespace on the bridge `switch`."""
+    run("ip", "netns", "add", name)
+    run("ip", "link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", name)
+    run("ip", "link", "set", name, "master", "switch", "up")
+    run("ip", "-n", name, "address", "add", f"{address}/24", "dev", "eth0")
+    for device in ("lo", "eth0"):
+        run("ip", "-n", name, "link", "set", device, "up")
+
+
 @contextmanager
 def workspace() -> Iterator[tuple[Path, ExitStack]]:
     """Yields a temporary directory, and a stack for the processes that run in it.
@@ -60,7 +77,6 @@ def workspace() -> Iterator[tuple[Path, ExitStack]]:
         try:
             yield root, stack
         except BaseException:
-            logs = {log for pattern in LOG_PATTERNS for log in root.glob(pattern) if log.is_file()}
-            progress("\n".join([*map(tail, sorted(logs)), f"The logs are in {root}."]))
+            progress(f"{log_tails(root)}\nThe logs are in {root}.")
             raise
     shutil.rmtree(root, ignore_errors=True)

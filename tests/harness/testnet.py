@@ -1,48 +1,66 @@
-"""Runs `ganglion testnet up`, and gives access to its nodes.
-
-Unlike the SDK's `Testnet`, it needs no installed package and does not wait for healthy workers.
-"""
+"""The SDK's `Testnet`, extended for tests and benchmarks."""
 
 import json
+import os
 import subprocess
-from collections.abc import Iterable, Iterator
+import sys
+from collections.abc import Callable, Iterable, Iterator, Mapping
 from contextlib import contextmanager
+from http.client import HTTPException
 from pathlib import Path
 from typing import Any
 
+from . import REPOSITORY
 from .api import Api, Json
-from .checks import CheckError, CommandError, wait_for
+from .checks import WATCHDOG_SECONDS, CheckError, CommandError, NoResponse, T, require, wait_for
+from .node import LocalNode
 from .processes import Process, Word, environment, run, stop, tail
 
+sys.path.insert(0, str(REPOSITORY / "sdk/python"))
+
+import ganglion_sdk
+
+# What a node causes while it starts.
+NOT_LISTENING = (NoResponse, ConnectionError, HTTPException, ganglion_sdk.ApiError)
 # The number of nodes whose reports and logs are shown after a failure.
 DIAGNOSED_NODES = 4
 
 
-def toml(tables: Iterable[tuple[str, Json | None]]) -> str:
-    """Renders (header, table) pairs. JSON strings, numbers, booleans and arrays are valid TOML."""
+def toml_value(value: object) -> str:
+    """Formats a string, path, number, boolean or list of them; TOML writes these as JSON does."""
+    return json.dumps(value, ensure_ascii=False, default=os.fspath)
+
+
+def toml(tables: Iterable[tuple[str, Mapping[str, object] | None]]) -> str:
+    """Renders (header, table) pairs, and leaves out empty tables."""
     lines = []
     for header, table in tables:
         if table:
-            lines += [header, *(f"{key} = {json.dumps(value)}" for key, value in table.items()), ""]
+            lines += [header, *(f"{key} = {toml_value(value)}" for key, value in table.items()), ""]
     return "\n".join(lines)
 
 
-class Node(Api):
+def faults(report: Json) -> list[str]:
+    """Returns a verdict's failures, except for certificates that were only late."""
+    return [text for text in report["failures"] if not text.startswith("missed epoch:")]
+
+
+class Node(LocalNode):
     """A node of a testnet: its API, its command line and its directory."""
 
     def __init__(self, net: "Testnet", record: Json) -> None:
-        super().__init__(record["api_port"])
-        self.name: str = record["name"]
+        directory = net.home / "nodes" / record["name"]
+        port = record["api_port"]
+        super().__init__(net.binary, directory, directory / "log", port, **net.options)
+        self.net = net
         self.role: str = record["role"]
         self.hotkey: str = record["hotkey"]
-        self.port: int = record["api_port"]
-        self.net, self.binary, self.directory = net, net.binary, net.home / "nodes" / self.name
 
     @property
     def pid(self) -> int:
         return int(next(row["pid"] for row in self.net.records() if row["name"] == self.name))
 
-    def cli(self, *words: Word, binary: Path | None = None, limit: float = 90) -> str:
+    def cli(self, *words: Word, binary: Path | None = None, limit: float = WATCHDOG_SECONDS) -> str:
         """Runs a `ganglion` command against this node; it must succeed."""
         command = (binary or self.binary, *words, "--node", self.name)
         try:
@@ -51,23 +69,33 @@ class Node(Api):
             error.nodes = (self.name,)
             raise
 
-    def finished_rounds(self) -> dict[int, Json]:
-        """Returns the node's final reports of recent rounds, by epoch."""
-        return {row["epoch"]: row for row in self.get("/v1/rounds")["rounds"] if row["finished"]}
+    def subtensor(self, *flags: str) -> str:
+        """Runs a subtensor endpoint for as long as the testnet, and returns its URL."""
+        words = ["subtensor", "--json", "--listen=127.0.0.1:0", "--loopback", f"--node={self.name}"]
+        command = [str(self.binary), *words, "--until-stdin-closes", *flags]
+        process = Process(command, self.net.output, stdout=subprocess.PIPE, **self.options)
+        self.net.processes.append(process)
+        assert process.stdout
+        return str(json.loads(process.stdout.readline())["url"])
 
     def diagnostics(self) -> str:
         _, rounds = Api(self.port, timeout=3).request("/v1/rounds?limit=3")
-        return f"-- rounds of {self.name}\n{rounds[:6000]}\n{tail(self.directory / 'log')}"
+        return f"-- rounds of {self.name}\n{rounds[:6000]}\n{tail(self.log)}"
 
 
-class Testnet:
-    """A testnet below `directory`. `options` go to `subprocess.Popen` for each process."""
+class Testnet(ganglion_sdk.Testnet):
+    """A testnet whose files stay in `directory`. `options` go to each `subprocess.Popen`.
+
+    Unlike the SDK's, it does not wait for its workers, which a test may have broken on purpose.
+    """
 
     node_type = Node
 
-    def __init__(self, binary: Path, directory: Path, **options: Any) -> None:
-        self.binary, self.directory, self.home = binary, directory, directory / "net"
-        self.file, self.log = directory / "testnet.toml", directory / "testnet.log"
+    def __init__(self, binary: Path, directory: Path, home: str = "net", **options: Any) -> None:
+        super().__init__(dir=directory / home, binary=binary, timeout=WATCHDOG_SECONDS)
+        self.binary, self.directory, self.home = binary, directory, self.dir
+        self.file, self.output = directory / "testnet.toml", directory / "testnet.log"
+        self.report = directory / "report.json"
         self.environment = environment(GANGLION_HOME=self.home)
         self.options = {"env": self.environment, "stdin": subprocess.PIPE, **options}
         self.processes: list[Process] = []
@@ -75,29 +103,63 @@ class Testnet:
         self.subnet, self.genesis, self.epoch_seconds = "", 0.0, 0.0
 
     @contextmanager
-    def running(self, text: str, genesis_in: int | None) -> Iterator[None]:
-        """Runs the text of a testnet file. Yields once the nodes are set up, not started."""
-        self.file.write_text(text)
-        flags = ["--dir", str(self.home)]
+    def running(self, file: Path | str, genesis_in: int | None, *flags: str) -> Iterator[None]:
+        """Runs a testnet file, or the text of one. Yields once nodes are set up, not started."""
+        self.directory.mkdir(parents=True, exist_ok=True)
+        if isinstance(file, str):
+            self.file.write_text(file, encoding="utf-8")
+            file = self.file
+        self._arguments = [str(file), *flags]
         if genesis_in is not None:
-            flags += ["--genesis-in", f"{genesis_in}s"]
+            self._arguments.append(f"--genesis-in={genesis_in}s")
+        self.subnet = self._state().get("subnet", "")
+
         try:
-            self._spawn(self.log, self.binary, "testnet", "up", self.file, *flags)
-            records = wait_for("the list of nodes", self.records, 240, alive=self.processes)
-            self.nodes = {record["name"]: self.node_type(self, record) for record in records}
-            state = self._state()
-            self.subnet, self.genesis = state["subnet"], state["genesis_ms"] / 1000
-            self.epoch_seconds = state["epoch_ms"] / 1000
+            self.start()
             yield
         except CheckError as error:
             error.details = self.diagnostics(*error.nodes)
             raise
         finally:
-            # The nodes of a killed `testnet up` exit because their standard input closes.
-            stop(*self.processes)
+            self.stop()
 
-    def _spawn(self, log: Path, *command: Word) -> None:
-        self.processes.append(Process(command, log, **self.options))
+    def stop(self) -> None:
+        # The nodes of a killed `testnet up` exit because their standard input closes.
+        stop(*self.processes)
+        super().stop()
+
+    def _spawn(self, command: list[str]) -> Process:
+        with self.report.open("wb") if "--json" in command else self.output.open("ab") as stdout:
+            self.processes.append(Process(command, self.output, stdout=stdout, **self.options))
+        return self.processes[-1]
+
+    def _is_ready(self) -> bool:
+        state = self._state()
+        # The directory may still have the state of an earlier run.
+        if not state.get("nodes") or state["subnet"] == self.subnet:
+            return False
+        self.subnet, self.genesis = state["subnet"], state["genesis_ms"] / 1000
+        self.epoch_seconds, self.nodes = state["epoch_ms"] / 1000, self.read_nodes()
+        self.hotkeys = {name: node.hotkey for name, node in self.nodes.items()}
+        return True
+
+    def _wait(self, condition: Callable[[], bool], timeout: float, goal: str) -> None:
+        self.wait_for(f"the testnet to {goal}", condition, timeout)
+
+    def wait_for(
+        self, goal: str, probe: Callable[[], T | None], seconds: float = WATCHDOG_SECONDS
+    ) -> T:
+        """Like `wait_for`, but allows nodes to refuse connections, and fails if a process ends."""
+        return wait_for(goal, probe, seconds, retry=NOT_LISTENING, alive=self.processes)
+
+    def verdict(self) -> tuple[int, Json]:
+        """Waits for the end of a run with `--epochs` and `--json`: its exit code and report."""
+        up = self.processes[0]
+        # A run needs time for its epochs, however fast the machine is.
+        wait_for("the verdict", lambda: up.poll() is not None, 2 * WATCHDOG_SECONDS)
+        report = self.report.read_text()
+        require(report, f"the testnet exited with {up.returncode} and no report")
+        return up.returncode, json.loads(report)
 
     def _state(self) -> Json:
         path = self.home / "testnet.json"
@@ -106,7 +168,10 @@ class Testnet:
     def records(self) -> list[Json]:
         return list(self._state().get("nodes", []))
 
-    def wait_until_started(self, seconds: float = 90) -> None:
+    def read_nodes(self) -> dict[str, Node]:
+        return {record["name"]: self.node_type(self, record) for record in self.records()}
+
+    def wait_until_started(self, seconds: float = WATCHDOG_SECONDS) -> None:
         """Waits until every node has a process, except those that the file marks as offline."""
 
         def have_started() -> bool:
@@ -114,16 +179,16 @@ class Testnet:
                 row.get("pid") or row["behaviour"]["is"] == "offline" for row in self.records()
             )
 
-        wait_for("the start of the nodes", have_started, seconds, alive=self.processes)
+        self.wait_for("the start of the nodes", have_started, seconds)
 
     def start_manually(self, node: Node, *flags: str) -> None:
         """Starts a node that `testnet up` has set up but does not run."""
-        words = ["run", "--exit-with-stdin", "--data-dir", str(node.directory), *flags]
-        self._spawn(node.directory / "log", node.binary, *words)
+        self.processes.append(node.run(*flags))
 
-    def control(self, *words: str) -> None:
+    def control(self, *words: str) -> str:
         """Runs a `ganglion testnet` command, such as `stop NAME`; it must succeed."""
-        run(self.binary, "testnet", *words, "--dir", self.home, env=self.environment, timeout=90)
+        command = (str(self.binary), "testnet", *words, f"--dir={self.home}")
+        return run(*command, env=self.options["env"], timeout=WATCHDOG_SECONDS)
 
     def role(self, role: str) -> list[Node]:
         return [node for node in self.nodes.values() if node.role == role]
@@ -133,4 +198,4 @@ class Testnet:
         nodes = [self.nodes[name] for name in names if name in self.nodes]
         nodes += self.role("validator")[:1] + self.role("miner")[:1]
         shown = list(dict.fromkeys(nodes))[:DIAGNOSED_NODES]
-        return "\n".join([*(node.diagnostics() for node in shown), tail(self.log)])
+        return "\n".join([*(node.diagnostics() for node in shown), tail(self.output)])

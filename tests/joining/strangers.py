@@ -13,7 +13,6 @@ import re
 import shlex
 import sys
 from collections.abc import Callable
-from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -21,7 +20,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from tests.harness.checks import CheckError, expect, until
 from tests.harness.processes import Cli, Completed, Process, run
-from tests.harness.script import binary_argument, enter_namespaces, workspace
+from tests.harness.script import add_host, binary_argument, enter_namespaces, workspace
 
 WAIT_SECONDS = 120
 UNIT = 10**9
@@ -29,9 +28,6 @@ NAME = "<b>Axon</b> $(id)"
 # Shortens the proofs of work and the wait for a trial.
 QUICK = {"min_difficulty": 100_000, "work": 100_000, "fetch_epochs": 1, "trials": 1}
 HOSTS = ("founder", "miner", "validator")
-
-
-ip = partial(run, "ip")
 
 
 class Host:
@@ -42,12 +38,7 @@ class Host:
         self.address = f"192.0.2.{HOSTS.index(name) + 1}"
         self.running: dict[str, Process] = {}
         self.home.mkdir()
-        ip("netns", "add", name)
-        ip("link", "add", name, "type", "veth", "peer", "name", "eth0", "netns", name)
-        ip("link", "set", name, "master", "switch", "up")
-        ip("-n", name, "address", "add", f"{self.address}/24", "dev", "eth0")
-        for device in ("lo", "eth0"):
-            ip("-n", name, "link", "set", device, "up")
+        add_host(name, self.address)
 
         others = [shlex.quote(str(self.root / other)) for other in HOSTS if other != self.name]
         script = "".join(f"mount -t tmpfs none {other} && " for other in others) + 'exec "$@"'
@@ -194,7 +185,7 @@ def main() -> None:
     enter_namespaces()
     # A private /run makes the named namespaces end with this script, as all its processes do.
     run("mount", "-t", "tmpfs", "none", "/run")
-    ip("link", "add", "switch", "up", "type", "bridge")
+    run("ip", "link", "add", "switch", "up", "type", "bridge")
     with workspace() as (root, _):
         (root / "bin").mkdir()
         (root / "bin/ganglion").symlink_to(binary)

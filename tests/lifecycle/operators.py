@@ -5,9 +5,9 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
-from tests.harness.api import Api, free_port
-from tests.harness.checks import require, until
-from tests.harness.processes import Cli, Process, Word, environment, stop
+from tests.harness.api import free_port
+from tests.harness.node import LocalNode
+from tests.harness.processes import Cli, Word, environment
 from tests.harness.script import workspace
 
 UNIT = 10**9
@@ -20,34 +20,42 @@ class Operator(Cli):
         self.home = root / name
         self.home.mkdir()
         super().__init__(binary, "--home", self.home, cwd=self.home, env=environment())
-        self.process: Process | None = None
+        # It runs elsewhere: a node must not depend on the directory in which it was created.
+        data, log = self.home / "nodes/default", self.home / "log"
+        self.node = LocalNode(binary, data, log, env=environment())
+        self.node.name = name
         self.listen = f"/ip4/127.0.0.1/tcp/{free_port()}"
         for role in ("hotkey", "coldkey"):
             self.call("keys", "new", "--role", role, "--name", role[0], "--no-password")
         shown = [self.json("keys", "show", key)["keys"][0] for key in "hc"]
         self.hotkey, self.coldkey = (key["address"] for key in shown)
 
-    def entry(self, *, is_validator: bool) -> str:
-        role = ("validator", "--stake", "1000") if is_validator else ("miner",)
+    def entry(self, *, is_validator: bool, stake: int = 1000) -> str:
+        role = ("validator", "--stake", str(stake)) if is_validator else ("miner",)
         return self.call("subnet", "entry", "--hotkey", "h", "--coldkey", "c", "--role", *role)
+
+    def found(self, entries: str, *flags: Word) -> Path:
+        """Writes a manifest with these participants beside the home."""
+        manifest, file = self.home.with_name("subnet.toml"), self.home.with_name("entries.toml")
+        file.write_text(entries)
+        self.call("subnet", "new", "--participants", file, "--out", manifest, *flags)
+        return manifest
 
     def init(self, manifest: Word, first: "Operator", *flags: str) -> None:
         """Creates the node, with the node of `first` as its bootnode."""
         settings = ["--hotkey", "h", "--listen", self.listen, "--api", "127.0.0.1:0", *flags]
         if self is not first:
-            until("the first node listens", lambda: first.get("status")["listen"])
-            settings += ["--bootnode", first.get("status")["listen"][0]]
+            settings += ["--bootnode", first.node.wait_until_listening()]
         self.call("init", "--manifest", manifest, *settings)
 
-    def start(self, *words: str) -> None:
-        # A node must not depend on the directory in which it was created.
-        self.process = self.spawn(self.home / "log", *words, cwd=None)
+    def start(self, *words: str, **options: Any) -> None:
+        self.node.start("--home", self.home, *words, **options)
 
     def stop(self) -> None:
-        require(not self.process or stop(self.process), f"{self.home.name} did not stop in time")
+        self.node.stop()
 
     def get(self, path: str) -> Any:
-        return Api((self.home / "nodes/default/api.addr").read_text().strip()).get(f"/v1/{path}")
+        return self.node.get(f"/v1/{path}")
 
     def notices(self) -> dict[str, str]:
         return {notice["code"]: notice["text"] for notice in self.get("status")["notices"]}

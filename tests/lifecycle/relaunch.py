@@ -20,18 +20,13 @@ VALIDATORS = ("v1", "v2", "v3", "v4")
 EPOCH_LENGTH = sys.argv[2] if len(sys.argv) > 2 else "4s"
 
 
-def launch(root: Path, operators: dict[str, Operator]) -> None:
+def launch(operators: dict[str, Operator]) -> None:
     v1, tables = operators["v1"], ""
     for name, one in operators.items():
         tables += one.entry(is_validator=name in VALIDATORS)
         tables += f'[[account]]\ncoldkey = "{one.coldkey}"\nbalance = 100\n'
-    (root / "entries.toml").write_text(tables)
-    manifest = str(root / "parent.toml")
-    v1.call(
-        *("subnet", "new", "--name", "halts", "--participants", str(root / "entries.toml")),
-        *("--batch-size", "8", "--epoch-length", EPOCH_LENGTH),
-        *("--genesis-in", "5s", "--out", manifest),
-    )
+    times = ["--epoch-length", EPOCH_LENGTH, "--genesis-in", "5s"]
+    manifest = v1.found(tables, "--name", "halts", "--batch-size", "8", *times)
     for one in operators.values():
         worker = ("--worker", "digits-knn") if one is operators["miner"] else ()
         one.init(manifest, v1, "--snapshot-every", "2", *worker)
@@ -66,7 +61,7 @@ def is_paid(node: Operator, miner: Operator) -> bool:
 
 def scenario(root: Path, operators: dict[str, Operator]) -> None:
     v1, v2, v3, v4, miner = operators.values()
-    launch(root, operators)
+    launch(operators)
     halt(operators)
     books, supply = v1.books(operators), v1.get("ledger")["supply_rao"]
     expect_equal("the parent's accounts add up to its supply", sum(books.values()), supply)

@@ -21,18 +21,13 @@ def seat(node: Operator, of: Operator) -> Any:
     return next(row for row in node.get("seats")["seats"] if row["hotkey"] == of.hotkey)
 
 
-def launch(root: Path, operators: dict[str, Operator]) -> None:
+def launch(operators: dict[str, Operator]) -> None:
     v1 = operators["v1"]
     tables = "".join(operators[name].entry(is_validator=True) for name in FOUNDERS)
     for name in ("new", "late"):
         tables += f'[[account]]\ncoldkey = "{operators[name].coldkey}"\nbalance = 9000\n'
-    (root / "entries.toml").write_text(tables)
-    manifest = str(root / "subnet.toml")
-    v1.call(
-        *("subnet", "new", "--name", "seats", "--participants", str(root / "entries.toml")),
-        *("--epoch-length", "2s", "--genesis-in", "5s", "--out", manifest),
-        *("--absence-epochs", "8", "--approval"),
-    )
+    times = ["--epoch-length", "2s", "--genesis-in", "5s", "--absence-epochs", "8"]
+    manifest = v1.found(tables, "--name", "seats", "--approval", *times)
     started = [operators[name] for name in (*FOUNDERS, "new")]
     for one in started:
         one.init(manifest, v1)
@@ -112,10 +107,10 @@ def joining(members: list[Operator], late: Operator) -> None:
 
 
 def main() -> None:
-    with homes(binary_argument(__doc__), *FOUNDERS, "new", "late") as (root, operators):
+    with homes(binary_argument(__doc__), *FOUNDERS, "new", "late") as (_, operators):
         *founders, new, late = operators.values()
         v1 = founders[0]
-        launch(root, operators)
+        launch(operators)
         absence(v1, founders[3])
         admission(founders, new)
         print(v1.call("restake", "on", "--hotkey", "h", "--coldkey", "c"))

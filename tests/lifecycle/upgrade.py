@@ -112,21 +112,20 @@ def launch(root: Path, nodes: dict[str, Operator]) -> str:
     v1, tables, project = nodes["v1"], "", write_project(root / "first", 1)
     for name in (*VALIDATORS, *MINERS):
         tables += nodes[name].entry(is_validator=name in VALIDATORS)
-    (root / "entries.toml").write_text(tables)
-    v1.call(
-        *("subnet", "new", "--name", "doubles", "--task", "doubles", "--package", project),
+    manifest = v1.found(
+        tables,
+        *("--name", "doubles", "--task", "doubles", "--package", project),
         *("--param", "factor=2", "--batch-size", "4", "--owner", v1.coldkey),
         *("--answer-time", "2s", "--scoring-time", "1s", "--genesis-in", "10s"),
-        *("--participants", str(root / "entries.toml"), "--out", str(root / "subnet.toml")),
     )
     digest = str(v1.json("package", "pack", project)["digest"])
     for name in (*VALIDATORS, *MINERS):
         one = nodes[name]
         if name == "own":
-            one.init(root / "subnet.toml", v1, "--worker-command", f"python3 {project}/miner.py")
+            one.init(manifest, v1, "--worker-command", f"python3 {project}/miner.py")
         else:
             role = "miner" if name in MINERS else "validator"
-            one.init(root / "subnet.toml", v1, "--package-worker", role)
+            one.init(manifest, v1, "--package-worker", role)
         if name in ("v1", "v2", "follows"):
             one.call("package", "allow", "--all")
         elif name in ("v4", "stays"):

@@ -81,13 +81,8 @@ class Site:
         for name, stake in stakes.items():
             operators.append(one := Operator(self.binary, self.root, name))
             self.stack.callback(one.stop)
-            role = ("validator", "--stake", str(stake)) if stake else ("miner",)
-            entries += one.call("subnet", "entry", "--hotkey=h", "--coldkey=c", "--role", *role)
-        (self.root / "entries.toml").write_text(entries)
-        operators[0].call(
-            *("subnet", "new", "--name", "remote", "--rules", "4", "--genesis-in", "20s"),
-            *(f"--participants={self.root}/entries.toml", f"--out={self.manifest}", *flags),
-        )
+            entries += one.entry(is_validator=stake > 0, stake=stake)
+        operators[0].found(entries, "--name=remote", "--rules=4", "--genesis-in=20s", *flags)
         return operators
 
 

@@ -5,7 +5,6 @@ The first line of a file ends with its number of epochs. The executable is $GANG
 """
 
 import argparse
-import json
 import re
 import shutil
 import sys
@@ -16,11 +15,12 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from tests.harness import REPOSITORY
-from tests.harness.processes import attempt, environment, find_binary
+from tests.harness.checks import CheckError
+from tests.harness.processes import find_binary, tail
+from tests.harness.testnet import Testnet
 
 # An [[event]] up to the next blank line, or a list with one event on each line.
 EVENTS = re.compile(r"^\[\[event\]\]\n(.+\n)+|^event = \[\n(  .+\n)+\]\n", re.MULTILINE)
-SECONDS_MAX = 900
 
 
 def without_events(file: Path, root: Path) -> Path:
@@ -35,25 +35,26 @@ def check(file: Path, has_events: bool) -> bool:
     """Runs a scenario once. If the result is wrong, its directory is kept."""
     root = Path(tempfile.mkdtemp(prefix="scenario-"))
     epochs = file.read_text().splitlines()[0].split()[-1]
-    done = attempt(
-        *(find_binary(), "testnet", "up", file if has_events else without_events(file, root)),
-        *("--epochs", epochs, "--json", "--dir", root / "testnet"),
-        env=environment(GANGLION_HOME=root / "home"),
-        timeout=SECONDS_MAX,
-    )
+    net = Testnet(find_binary(), root)
+    scenario = file if has_events else without_events(file, root)
+    try:
+        with net.running(scenario, None, "--epochs", epochs, "--json"):
+            code, report = net.verdict()
+    except CheckError as error:
+        print(f"FAILED: {scenario}: {error}\nThe logs are in {root}.", flush=True)
+        return False
 
     # An assertion that could not be measured shows nothing about the events.
-    outcomes = json.loads(done.stdout)["assertions"] if done.stdout else []
+    outcomes = report["assertions"]
     broken = [one["name"] for one in outcomes if not one["held"] and one["measured"] is not None]
-    is_right = done.returncode == 0 if has_events else done.returncode == 1 and bool(broken)
+    is_right = code == 0 if has_events else code == 1 and bool(broken)
 
     name = file.stem if has_events else f"{file.stem} without events"
     print(f"{'ok' if is_right else 'FAILED'}: {name}; failed assertions: {broken}", flush=True)
     if is_right:
         shutil.rmtree(root)
     else:
-        (root / "report.json").write_text(done.stdout)
-        print(f"{done.stderr[-6000:]}\nThe report and the logs are in {root}.", flush=True)
+        print(f"{tail(net.output)}\nThe report and the logs are in {root}.", flush=True)
     return is_right
 
 
