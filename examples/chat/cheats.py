@@ -19,6 +19,8 @@ from localnet import Localnet
 from prerequisites import ExampleError, progress
 from scenarios import QUIZ, SCENARIOS, SHARED, Plan, Scenario, plans
 
+from tests.harness.script import interrupt_on_signals
+
 QUIZ_REQUESTS = 20
 
 
@@ -85,7 +87,7 @@ def run(plan: Plan, args: argparse.Namespace) -> list[Result]:
     ganglion, file = prerequisites.ganglion(), plan.render(args.models, args.time_factor)
     began, epoch = time.monotonic(), 0
     with localnet.running(ganglion, file, args.dir and args.dir / name) as net:
-        progress(f"{name}: {epochs} epochs of {net.epoch_seconds:.0f} s; logs in {net.dir}")
+        progress(f"{name}: {epochs} epochs of {net.epoch_seconds:.0f} s; logs in {net.directory}")
         while epoch < epochs:
             epoch, incentives = net.next_epoch(epoch)
             progress(f"  {net.epoch_line(epoch, incentives)}")
@@ -158,7 +160,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> int:
     args = parse_arguments()
-    localnet.interrupt_on_signals()
+    interrupt_on_signals()
     chosen = [SCENARIOS[name] for name in dict.fromkeys(args.scenarios or SCENARIOS)]
     results: list[Result] = []
     errors: list[str] = []
@@ -168,7 +170,7 @@ def main() -> int:
                 results.append(result)
                 if not args.json:
                     show(result)
-    except (ExampleError, *localnet.REQUEST_ERRORS) as error:
+    except (ExampleError, OSError) as error:
         errors.append(str(error))
     except KeyboardInterrupt:
         errors.append("interrupted")

@@ -9,12 +9,17 @@ import json
 import shlex
 import shutil
 import sys
+from functools import partial
 from pathlib import Path
 
 import localnet
 import prerequisites
-from localnet import Localnet, toml_value
+from localnet import Localnet
 from prerequisites import ExampleError, progress
+
+from tests.harness.checks import RequestError, wait_for
+from tests.harness.script import interrupt_on_signals
+from tests.harness.testnet import toml_value
 
 ENVIRONMENT = """environment:
   LLAMA_SERVER     llama.cpp's server (default: llama-server on PATH)
@@ -35,7 +40,7 @@ def render(file: Path, llama_server: Path, models: dict[str, Path]) -> str:
 
 
 def usage(net: Localnet, ganglion: Path, model: str) -> str:
-    url = f"{net.gateway}/v1"
+    url = f"http://{net.gateway.address}/v1"
     messages = [{"role": "user", "content": QUESTION}]
     body = json.dumps({"model": model, "messages": messages, "max_tokens": 64})
     arguments = f'model="{model}", messages={json.dumps(messages)}, max_tokens=64'
@@ -43,7 +48,7 @@ def usage(net: Localnet, ganglion: Path, model: str) -> str:
     return f"""
 OpenAI base URL: {url}
 Model:           {model}
-Logs:            {net.dir}
+Logs:            {net.directory}
 
 curl {url}/chat/completions -H 'Content-Type: application/json' -d {shlex.quote(body)}
 
@@ -55,7 +60,7 @@ print(client.chat.completions.create({arguments}).choices[0].message.content)
 
 In a terminal:
 
-{shlex.quote(command)} chat --api {net.gateway}
+{shlex.quote(command)} chat --api http://{net.gateway.address}
 
 The miners with the most incentive get the requests. An epoch takes {net.epoch_seconds:.0f} s.
 Press Ctrl-C to stop.
@@ -102,7 +107,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> None:
     args = parse_arguments()
-    localnet.interrupt_on_signals()
+    interrupt_on_signals()
     try:
         llama_server, ganglion = prerequisites.llama_server(), prerequisites.ganglion()
         models = prerequisites.models(args.models, "360m", "135m")
@@ -110,7 +115,8 @@ def main() -> None:
         progress(f"Starting the model servers and nodes of {file}")
         with localnet.running(ganglion, render(file, llama_server, models), args.dir) as net:
             progress("Waiting for the first epoch, in which the validator authorises the gateway")
-            answer = net.wait_for(lambda: net.chat("Hello", max_tokens=1), "answer a request")
+            hello = partial(net.chat, "Hello", max_tokens=1)
+            answer = wait_for("an answer", hello, retry=(RequestError,), alive=net.processes)
             print(usage(net, ganglion, answer["model"]), flush=True)
             follow(net, args.quiz)
     except (ExampleError, OSError) as error:

@@ -19,12 +19,13 @@ from dataclasses import asdict, dataclass
 from pathlib import Path
 from typing import Any
 
-import localnet
 import prerequisites
 import servers
 from demo import ENVIRONMENT
-from localnet import printable
 from prerequisites import ExampleError, progress
+
+from tests.harness.processes import printable
+from tests.harness.script import interrupt_on_signals
 
 SETUPS = {
     "ollama": "Ollama with the Modelfile of this directory",
@@ -145,7 +146,7 @@ def parse_arguments() -> argparse.Namespace:
 
 def main() -> int:
     args = parse_arguments()
-    localnet.interrupt_on_signals()
+    interrupt_on_signals()
     seed = secrets.randbits(32) if args.seed is None else args.seed
     setups = list(dict.fromkeys(args.setups or SETUPS))
     results: list[Result] = []

@@ -1,115 +1,46 @@
-"""Runs `ganglion testnet up` in the background and reads its nodes. Standard library only."""
+"""Runs a testnet of language models, and reads its nodes."""
 
 import json
 import os
 import shutil
-import signal
-import subprocess
 import tempfile
-import time
-import urllib.request
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
-from http.client import HTTPException
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 from prerequisites import ExampleError, progress
 
-T = TypeVar("T")
+from tests.harness.api import Api
+from tests.harness.checks import CheckError
+from tests.harness.processes import printable, tail
+from tests.harness.testnet import Testnet
 
-START_SECONDS = 600
-STOP_SECONDS = 30
-POLL_SECONDS = 0.5
 INCENTIVE_MAX = 65535
 THREADS_MAX = 8
-STOP_SIGNALS = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-REQUEST_ERRORS = (OSError, HTTPException)
-
-# The nodes are on loopback, so a configured proxy must not be used.
-_OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def interrupt_on_signals() -> None:
-    """Makes the first stop signal raise KeyboardInterrupt; later ones cannot abort the cleanup."""
+class Localnet(Testnet):
+    """A testnet with one validator and an observer, which is the gateway."""
 
-    def interrupt(*_: object) -> None:
-        for number in STOP_SIGNALS:
-            signal.signal(number, signal.SIG_IGN)
-        raise KeyboardInterrupt
+    @property
+    def gateway(self) -> Api:
+        return Api(self.role("observer")[-1].port, timeout=120)
 
-    for number in STOP_SIGNALS:
-        signal.signal(number, interrupt)
-
-
-def printable(text: str) -> str:
-    return "".join(char if char.isprintable() else " " for char in text)
-
-
-def toml_value(value: object) -> str:
-    """Formats a string, path, number, boolean or list of them; TOML writes these as JSON does."""
-    return json.dumps(value, ensure_ascii=False, default=os.fspath)
-
-
-def request(url: str, body: object = None, timeout: float = 10) -> Any:
-    data = None if body is None else json.dumps(body).encode()
-    headers = {"Content-Type": "application/json"}
-    with _OPENER.open(urllib.request.Request(url, data, headers), timeout=timeout) as response:
-        return json.load(response)
-
-
-class Localnet:
-    """A running testnet with one validator and an observer, which is the gateway."""
-
-    def __init__(self, process: "subprocess.Popen[bytes]", dir: Path) -> None:
-        self.dir, self._process = dir, process
-        state = self.wait_for(self._read_state, "start")
-        self.epoch_seconds: float = state["epoch_ms"] / 1000
-        nodes = state["nodes"]
-        self.miners: dict[str, str] = {
-            node["hotkey"]: node["name"] for node in nodes if node["role"] == "miner"
-        }
-        urls = {node["role"]: f"http://127.0.0.1:{node['api_port']}" for node in nodes}
-        self.gateway, self._validator = urls["observer"], urls["validator"]
-        self._nodes = {node["name"]: f"http://127.0.0.1:{node['api_port']}" for node in nodes}
-
-    def _read_state(self) -> Any:
-        state = json.loads((self.dir / "testnet" / "testnet.json").read_bytes())
-        return state if state["pid"] == self._process.pid and state["nodes"] else None
-
-    def wait_for(self, get: Callable[[], T | None], goal: str, seconds: float = START_SECONDS) -> T:
-        """Calls `get` until it returns a value, as long as the testnet runs."""
-        deadline, last_error = time.monotonic() + seconds, ""
-        while self._process.poll() is None:
-            try:
-                if (value := get()) is not None:
-                    return value
-            except REQUEST_ERRORS as error:
-                last_error = f": {error}"
-            if time.monotonic() > deadline:
-                raise self._failure(f"the testnet did not {goal} in {seconds:.0f} s{last_error}")
-            time.sleep(POLL_SECONDS)
-        raise self._failure(f"the testnet exited with code {self._process.returncode}")
-
-    def _failure(self, message: str) -> ExampleError:
-        lines = (self.dir / "testnet.log").read_text(errors="replace").splitlines()
-        return ExampleError(message + "".join(f"\n  {printable(line)}" for line in lines[-20:]))
+    @property
+    def miners(self) -> dict[str, str]:
+        return {node.hotkey: node.name for node in self.role("miner")}
 
     def next_epoch(self, after: int) -> tuple[int, dict[str, float]]:
         """Waits for a later certified epoch. Returns it, and each miner's incentive by name."""
+        self.wait_for_epoch(after + 1, 60 + 4 * self.epoch_seconds)
+        metagraph = self.wait_for("the metagraph", self.client().metagraph)
+        shares = {row["hotkey"]: row["incentive"] / INCENTIVE_MAX for row in metagraph["rows"]}
+        return metagraph["epoch"], {name: shares[key] for key, name in self.miners.items()}
 
-        def read() -> tuple[int, dict[str, float]] | None:
-            metagraph = request(f"{self.gateway}/v1/metagraph")
-            if metagraph["epoch"] <= after:
-                return None
-            shares = {row["hotkey"]: row["incentive"] / INCENTIVE_MAX for row in metagraph["rows"]}
-            return metagraph["epoch"], {name: shares[key] for key, name in self.miners.items()}
-
-        return self.wait_for(read, f"certify epoch {after + 1}", 60 + 4 * self.epoch_seconds)
-
-    def _rounds(self, node: str | None = None) -> list[Any]:
-        url = f"{self._nodes[node] if node else self._validator}/v1/rounds?limit=32"
-        return list(self.wait_for(lambda: request(url), "report its rounds", 30)["rounds"])
+    def _rounds(self, name: str | None = None) -> list[Any]:
+        node = self.nodes[name] if name else self.role("validator")[-1]
+        return list(self.wait_for("the rounds", lambda: node.get("/v1/rounds?limit=32"))["rounds"])
 
     def epoch_line(self, epoch: int, incentives: dict[str, float]) -> str:
         """Describes an epoch's incentives, and anything that hindered the validator."""
@@ -136,14 +67,11 @@ class Localnet:
 
     def chat(self, prompt: str, max_tokens: int) -> Any:
         body = {
-            "model": self.model(),
+            "model": self.gateway.get("/v1/models")["data"][0]["id"],
             "messages": [{"role": "user", "content": prompt}],
             "max_tokens": max_tokens,
         }
-        return request(f"{self.gateway}/v1/chat/completions", body, timeout=120)
-
-    def model(self) -> str:
-        return str(request(f"{self.gateway}/v1/models")["data"][0]["id"])
+        return json.loads(self.gateway.text("/v1/chat/completions", body))
 
 
 def explain_round(row: dict[str, Any] | None, own_problems: list[str]) -> str:
@@ -180,26 +108,14 @@ def running(ganglion: Path, testnet_file: str, keep: Path | None) -> Iterator[Lo
     dir.mkdir(parents=True, exist_ok=True)
     file = dir / "rendered.toml"
     file.write_text(testnet_file, encoding="utf-8")
-    with (dir / "testnet.log").open("ab") as log:
-        process = subprocess.Popen(
-            [ganglion, "testnet", "up", file, "--dir", dir / "testnet"],
-            stdin=subprocess.DEVNULL,
-            stdout=log,
-            stderr=log,
-            env=_environment(),
-        )
+    net = Localnet(ganglion, dir, "testnet", env=_environment())
     try:
-        yield Localnet(process, dir)
-    except ExampleError:
+        with net.running(file, genesis_in=None):
+            yield net
+    except CheckError as error:
         keep = dir
-        progress(f"The logs are in {dir}")
-        raise
+        progress(f"{tail(net.output)}\nThe logs are in {dir}")
+        raise ExampleError(printable(str(error).partition("\n")[0])) from None
     finally:
-        process.terminate()
-        try:
-            process.wait(STOP_SECONDS)
-        except subprocess.TimeoutExpired:
-            process.kill()
-            process.wait()
         if keep is None:
             shutil.rmtree(dir, ignore_errors=True)

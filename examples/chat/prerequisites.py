@@ -13,6 +13,9 @@ REPOSITORY = HERE.parents[1]
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "ganglion"
 DEFAULT_MODELS = CACHE / "models"
 
+# The modules that import this one start their processes with `tests.harness`.
+sys.path.insert(0, str(REPOSITORY))
+
 NO_LLAMA_SERVER = """cannot find llama-server. Install llama.cpp with one of
   conda install -c conda-forge llama.cpp
   brew install llama.cpp

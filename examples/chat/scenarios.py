@@ -6,7 +6,8 @@ from dataclasses import dataclass
 from pathlib import Path
 
 import prerequisites
-from localnet import toml_value
+
+from tests.harness.testnet import toml
 
 Table = Mapping[str, object]
 
@@ -91,10 +92,7 @@ class Plan:
             *(("[[service]]", service(url.strip("{}"), models)) for url in sorted(urls)),
             *(("[[node]]", node) for node in nodes),
         ]
-        lines = []
-        for header, table in tables:
-            lines += [header, *(f"{key} = {toml_value(value)}" for key, value in table.items()), ""]
-        return "\n".join(lines)
+        return toml(tables)
 
 
 def service(name: str, models: Path) -> Table:

@@ -1,21 +1,17 @@
 """Runs llama-server and Ollama for honest.py and the tests, on loopback with one thread each."""
 
 import os
-import sys
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
-
 import prerequisites
-from localnet import printable
 from prerequisites import ExampleError
 
 from tests.harness.api import Api, free_port
 from tests.harness.checks import CheckError
-from tests.harness.processes import Process, Word, attempt
+from tests.harness.processes import Process, Word, attempt, printable
 
 MODELFILE = prerequisites.HERE / "Modelfile"
 START_SECONDS = 300
