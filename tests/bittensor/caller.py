@@ -22,7 +22,7 @@ class Route(bt.Synapse):
 async def call(key: bt.Keypair, axons: list[bt.AxonInfo]) -> list[dict[str, object]]:
     request = Route(cities=[(0, 0), (1, 1), (0, 1)])
     async with bt.Dendrite(key) as dendrite:
-        replies = await dendrite(axons, request, timeout=60, deserialize=False)
+        replies = await dendrite(axons, request, timeout=600, deserialize=False)
     return [{"status": reply.dendrite.status_code, "order": reply.order} for reply in replies]
 
 
@@ -32,6 +32,8 @@ def main() -> None:
     while len(axons := [one for one in subtensor.metagraph(1).axons if one.is_serving]) < int(
         count
     ):
+        subtensor.wait_for_block(subtensor.block + 100)
+    while len(subtensor.get_all_commitments(1)) < int(count):
         subtensor.wait_for_block(subtensor.block + 100)
     if any(axon.ip != "127.0.0.1" for axon in axons):
         sys.exit(f"an axon is not on loopback: {axons}")

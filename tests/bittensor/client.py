@@ -70,7 +70,8 @@ def check_sdk(bt: Any) -> None:
     assert graph.owner_hotkey == chain.get_subnet_owner_hotkey(NETUID) == graph.hotkeys[255]
     assert chain.get_subnet_hyperparameters(NETUID).tempo == 360
     assert chain.get_stake(graph.coldkeys[0], HOTKEY, NETUID).rao > 0
-    assert abs(chain.get_timestamp().timestamp() - time.time()) < 60
+    asked = time.time()
+    assert asked - 60 < chain.get_timestamp().timestamp() < time.time() + 60
     assert chain.metagraph(NETUID, block=chain.block - 200).validator_permit[0]
     assert chain.get_all_revealed_commitments(NETUID) == {}
     check_substrate(chain.substrate, wallet.hotkey)

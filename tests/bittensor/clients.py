@@ -10,12 +10,15 @@ import os
 import subprocess
 import sys
 import tempfile
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from ganglion_sdk.testnet import Testnet
+sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
+
+from tests.harness.checks import WATCHDOG_SECONDS
+from tests.harness.processes import find_binary
+from tests.harness.testnet import Testnet
 
 FILE = """
 [testnet]
@@ -52,30 +55,25 @@ def endpoint(binary: str, home: Path) -> Iterator[tuple[Testnet, str]]:
     for name in ("hotkeys/default", "coldkey", "coldkeypub.txt"):
         (wallets / "default" / name).write_text(json.dumps(KEY))
         (wallets / "default" / name).chmod(0o600)
-    (home / "testnet.toml").write_text(FILE)
-    with Testnet(home / "testnet.toml", binary=binary) as net:
-        node = [f"--home={net.dir}", "--node=validator"]
-        wallet = [f"--wallet-path={wallets}", "--wallet=default", "--wallet-hotkey=default"]
-        subprocess.run([binary, "link", *node, *wallet], check=True, timeout=120)
-        options = ["--listen=127.0.0.1:0", "--loopback", "--until-stdin-closes", "--json"]
-        with subprocess.Popen(
-            [binary, "subtensor", *node, *options], stdin=subprocess.PIPE, stdout=subprocess.PIPE
-        ) as process:
-            assert process.stdout is not None
-            yield net, json.loads(process.stdout.readline())["url"]
+    net = Testnet(find_binary(binary), home)
+    with net.running(FILE, genesis_in=2):
+        net.wait_for_epoch(1)
+        node = net.nodes["validator"]
+        node.cli("link", f"--wallet-path={wallets}", "--wallet=default", "--wallet-hotkey=default")
+        yield net, node.subtensor()
 
 
 def wait_for_pay(net: Testnet, uid: int) -> None:
     """Waits until `uid` is paid three times as much as the next uid."""
-    node = net.client()
-    last = node.status()["epoch"] + 5
-    while (graph := node.metagraph())["epoch"] <= last:
-        more, less = (int(graph["rows"][one]["paid_rao"]) for one in (uid, uid + 1))
-        if less > 0 and abs(more / less - 3) < 0.01:
-            print(f"uids {uid} and {uid + 1} were paid {more} and {less} rao", flush=True)
-            return
-        time.sleep(0.3)
-    sys.exit(f"the weights for uids {uid} and {uid + 1} were not paid")
+
+    def is_paid() -> bool:
+        net.wait_for_epoch(net.client().status()["epoch"] + 1)
+        rows = net.client().metagraph()["rows"]
+        more, less = (int(rows[one]["paid_rao"]) for one in (uid, uid + 1))
+        print(f"uids {uid} and {uid + 1} were paid {more} and {less} rao", flush=True)
+        return less > 0 and abs(more / less - 3) < 0.01
+
+    net.wait_for("pay that follows the weights", is_paid)
 
 
 def main() -> None:
@@ -94,7 +92,9 @@ def main() -> None:
         for number, python in enumerate(args.python):
             uid = 1 + 2 * number
             words = [python, script, url, str(uid), net.client().metagraph()["rows"][uid]["hotkey"]]
-            said = subprocess.check_output(words, env=environment, timeout=300, text=True)
+            said = subprocess.check_output(
+                words, env=environment, timeout=WATCHDOG_SECONDS, text=True
+            )
             print(said, end="", flush=True)
             if json.loads(said.splitlines()[-1]).get("set_weights"):
                 wait_for_pay(net, uid)

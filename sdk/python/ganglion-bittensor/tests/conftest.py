@@ -1,22 +1,24 @@
-import contextlib
 import os
 import textwrap
 
 import pytest
 
 from ganglion_bittensor._node import find_binary
-from launcher_support import NETUID, NOWHERE, PACKAGE, Net, adapted
+from launcher_support import NETUID, NOWHERE, PACKAGE, TESTNET, Net, adapted
 
 
 @pytest.fixture(scope="session")
 def net(tmp_path_factory):
     binary = find_binary()
     assert binary, "install the ganglion-node wheel, or set GANGLION_BINARY"
-    with contextlib.ExitStack() as stack, pytest.MonkeyPatch.context() as patch:
+    with pytest.MonkeyPatch.context() as patch:
         for name in [name for name in os.environ if name.startswith("GANGLION_")]:
             patch.delenv(name)
         patch.setenv("GANGLION_BINARY", binary)
-        yield Net(binary, tmp_path_factory.mktemp("net"), stack)
+        net = Net(binary, tmp_path_factory.mktemp("net"))
+        with net.running(TESTNET, genesis_in=2):
+            net.prepare()
+            yield net
 
 
 @pytest.fixture(scope="session")
@@ -34,6 +36,15 @@ def subtensor(net, connected):
     """A `Subtensor` under the launcher, which has named its netuid."""
     with adapted(endpoint=net.url):
         yield connected
+
+
+@pytest.fixture
+def s(tmp_path, capsys, monkeypatch):
+    """A scenario of the publisher. It needs the SDK, which some environments lack."""
+    from publisher_support import scripted
+
+    with scripted(tmp_path, capsys, monkeypatch) as scenario:
+        yield scenario
 
 
 @pytest.fixture

@@ -2,17 +2,16 @@
 
 import contextlib
 import json
-import subprocess
 import sys
-import threading
-import time
+from concurrent.futures import ThreadPoolExecutor
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from types import SimpleNamespace
 
 from ganglion_bittensor import _adapt
 from ganglion_bittensor._settings import Settings
-from ganglion_sdk import Client
+from tests.harness.api import in_thread
+from tests.harness.testnet import Testnet
 
 PACKAGE = Path(__file__).resolve().parents[1]
 RUN = [sys.executable, "-m", "ganglion_bittensor", "run"]
@@ -34,60 +33,30 @@ node = [
 """
 
 
-def until(condition):
-    """Returns the first true result of `condition`."""
-    end = time.monotonic() + 90
-    while not (result := condition()):
-        assert time.monotonic() < end, "timed out"
-        time.sleep(0.05)
-    return result
-
-
-class Net:
+class Net(Testnet):
     """Uid 0 validates, uid 1 mines without a node, uid 2 is vacant, and uid 3 has no link."""
 
-    def __init__(self, binary, directory, stack):
-        self.binary, self.home, self._stack = binary, directory / "testnet", stack
+    def prepare(self):
         self.node = [f"--home={self.home}", "--node=validator"]
-        (directory / "testnet.toml").write_text(TESTNET)
-        words = ["testnet", "up", "testnet.toml", "--genesis-in=2s"]
-        up = self._start(*words, cwd=directory, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE)
-        assert any(line.startswith("genesis:") for line in up.stderr), "the testnet did not start"
-        self._wait_for_api()
+        validator = self.nodes["validator"]
+        self.wait_for_epoch(1)
         changes = [["deregister", "--hotkey=gone"]]
         for name in ("validator", "miner"):
-            file = directory / name / "hotkeys/default"
+            file = self.directory / name / "hotkeys/default"
             file.parent.mkdir(parents=True)
             file.touch(0o600)
             file.write_text(json.dumps({"secretSeed": f"0x{seed(name)}"}))
-            link = ["link", f"--hotkey={name}", f"--wallet={name}", f"--wallet-path={directory}"]
-            changes.append(link)
-        for change in [self._start(*words, *self.node) for words in changes]:
-            assert change.wait(90) == 0
+            path = f"--wallet-path={self.directory}"
+            changes.append(["link", f"--hotkey={name}", f"--wallet={name}", path])
+        with ThreadPoolExecutor() as pool:
+            list(pool.map(lambda words: validator.cli(*words), changes))
         self.url = self.endpoint()
 
-    def _wait_for_api(self):
-        """Genesis comes by the clock, even if the node has not written its API token yet."""
-        command = [self.binary, "status", "--live", *self.node]
-        deadline = time.monotonic() + 90
-        while subprocess.run(command, capture_output=True, check=False).returncode != 0:
-            assert time.monotonic() < deadline, "the validator's API does not answer"
-            time.sleep(0.1)
-
-    def _start(self, *words, **options):
-        process = subprocess.Popen([self.binary, *words], text=True, **options)
-        self._stack.enter_context(process)
-        self._stack.callback(process.terminate)
-        return process
-
     def endpoint(self, *options):
-        words = ["subtensor", "--json", "--listen=127.0.0.1:0", "--until-stdin-closes"]
-        words += ["--loopback", f"--tempo={TEMPO}", *self.node, *options]
-        process = self._start(*words, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-        return json.loads(process.stdout.readline())["url"]
+        return self.nodes["validator"].subtensor(f"--tempo={TEMPO}", *options)
 
     def get(self, path):
-        return Client.from_data_dir(self.home / "nodes/validator").get(path)
+        return self.nodes["validator"].get(path)
 
 
 def seed(name):
@@ -149,21 +118,12 @@ def serving(directory):
         def log_message(self, *_):
             pass
 
-    server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
-    threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
-    node.url = f"http://127.0.0.1:{server.server_port}"
     node.token_file = directory / "api.token"
     node.token_file.write_text(TOKEN)
-
-    def stop():
-        server.shutdown()
-        server.server_close()
-
-    node.stop = stop
-    try:
+    with contextlib.ExitStack() as stack:
+        server = stack.enter_context(in_thread(ThreadingHTTPServer(("127.0.0.1", 0), Handler)))
+        node.url, node.stop = f"http://127.0.0.1:{server.server_port}", stack.close
         yield node
-    finally:
-        stop()
 
 
 @contextlib.contextmanager

@@ -6,6 +6,7 @@ from importlib import metadata
 import pytest
 
 from launcher_support import NOWHERE, RUN, TEMPO
+from tests.harness.checks import WATCHDOG_SECONDS
 
 SDK_10 = """
 import multiprocessing
@@ -80,4 +81,4 @@ def test_the_client_is_redirected(net, script, monkeypatch, client):
     monkeypatch.setenv("no_proxy", "other.invalid")
     neuron = script(f"import asyncio, os, sys\nURL = {NOWHERE!r}\n{SCRIPTS[client]}")
     words = [*RUN, *net.node, "--loopback", f"--tempo={TEMPO}", neuron]
-    assert subprocess.check_output(words, text=True, timeout=120) == f"{TEMPO}\n"
+    assert subprocess.check_output(words, text=True, timeout=WATCHDOG_SECONDS) == f"{TEMPO}\n"

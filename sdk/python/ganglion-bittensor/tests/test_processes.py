@@ -14,7 +14,8 @@ from urllib.parse import urlsplit
 
 import pytest
 
-from launcher_support import NOWHERE, RUN, until
+from launcher_support import NOWHERE, RUN
+from tests.harness.checks import WATCHDOG_SECONDS, wait_for
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 HAS_WHEEL = Path(sysconfig.get_path("purelib"), "ganglion_bittensor.pth").exists()
@@ -39,7 +40,7 @@ def is_open(url):
 
 
 def output(*words):
-    return subprocess.check_output([*RUN, *words], text=True, timeout=120).split()
+    return subprocess.check_output([*RUN, *words], text=True, timeout=WATCHDOG_SECONDS).split()
 
 
 @contextlib.contextmanager
@@ -50,7 +51,7 @@ def running(net, *words):
         url = neuron.stdout.readline().strip()
         assert is_open(url)
         yield neuron, url
-    until(lambda: not is_open(url))
+    wait_for("the endpoint to close", lambda: not is_open(url))
 
 
 def test_a_script_runs_as_under_python(net, script, monkeypatch):
@@ -91,7 +92,7 @@ def test_an_endpoint_that_dies_returns_at_its_address(net, script, monkeypatch):
     monkeypatch.setenv("GANGLION_BINARY", "./ganglion")
     with running(net, "--exec", "sh", "-c", "echo $GANGLION_SUBTENSOR_URL; cat") as (_, url):
         os.kill(int(Path("pids").read_text()), signal.SIGKILL)
-        until(lambda: len(Path("pids").read_text().split()) > 1 and is_open(url))
+        wait_for("its return", lambda: len(Path("pids").read_text().split()) > 1 and is_open(url))
 
 
 def test_the_endpoint_serves_a_daemon_that_outlives_the_neuron(net, script):
@@ -101,7 +102,7 @@ def test_the_endpoint_serves_a_daemon_that_outlives_the_neuron(net, script):
         print(os.environ["GANGLION_SUBTENSOR_URL"])
     """
     with running(net, script(source)) as (neuron, url):
-        assert neuron.wait(60) == 0
+        assert neuron.wait(WATCHDOG_SECONDS) == 0
         # By the time that a later endpoint has ended, this one would have too.
         with running(net, "--exec", "sh", "-c", "echo $GANGLION_SUBTENSOR_URL; cat"):
             pass

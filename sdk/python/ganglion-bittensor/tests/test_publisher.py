@@ -2,17 +2,11 @@
 
 import pytest
 
-from publisher_support import ADDRESS, GENESIS, NETUID, change, scripted
+from publisher_support import ADDRESS, GENESIS, NETUID, change
 
 # 0.2 burned through the owner's uid, 0.7 for "a" and 0.1 for "b".
 VECTOR = {0: 18724, 2: 65535, 3: 9362}
 BOTH_PATHS = pytest.mark.parametrize("commit_reveal", [False, True])
-
-
-@pytest.fixture
-def s(tmp_path, capsys, monkeypatch):
-    with scripted(tmp_path, capsys, monkeypatch) as scenario:
-        yield scenario
 
 
 @BOTH_PATHS

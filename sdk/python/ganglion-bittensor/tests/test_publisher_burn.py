@@ -2,7 +2,7 @@
 
 import pytest
 
-from publisher_support import ADDRESS, change, scripted
+from publisher_support import ADDRESS, change
 
 INCENTIVES = ("--on-full-burn", "incentives")
 WHOLE = 10**9
@@ -11,12 +11,6 @@ FULL_BURNS = pytest.mark.parametrize(
     [{}, {"newcomer": WHOLE}, {"owner": WHOLE}, {"a": 1}],
     ids=["no leader", "the leader left", "the owner leads", "dust"],
 )
-
-
-@pytest.fixture
-def s(tmp_path, capsys, monkeypatch):
-    with scripted(tmp_path, capsys, monkeypatch) as scenario:
-        yield scenario
 
 
 def certify(s, shares, burned=0, **incentives):

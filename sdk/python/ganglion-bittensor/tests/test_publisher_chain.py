@@ -7,7 +7,7 @@ from websockets.datastructures import Headers
 from websockets.exceptions import InvalidStatus
 from websockets.http11 import Response
 
-from publisher_support import SDK_9, change, scripted
+from publisher_support import SDK_9, change
 
 OTHER_SHARES = {"c": 800_000_000}
 OTHER_VECTOR = {0: 16384, 4: 65535}
@@ -31,12 +31,6 @@ COMMIT_ERRORS = [
     "CommittingWeightsTooFast",
     "TooManyUnrevealedCommits",
 ]
-
-
-@pytest.fixture
-def s(tmp_path, capsys, monkeypatch):
-    with scripted(tmp_path, capsys, monkeypatch) as scenario:
-        yield scenario
 
 
 @pytest.mark.parametrize(

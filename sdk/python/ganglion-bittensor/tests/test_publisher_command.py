@@ -8,13 +8,7 @@ from http.client import HTTPConnection
 import pytest
 
 from ganglion_bittensor import publisher
-from publisher_support import ADDRESS, KEYS, SDK_11, change, scripted
-
-
-@pytest.fixture
-def s(tmp_path, capsys, monkeypatch):
-    with scripted(tmp_path, capsys, monkeypatch) as scenario:
-        yield scenario
+from publisher_support import ADDRESS, KEYS, SDK_11, change
 
 
 @pytest.mark.parametrize(

@@ -2,16 +2,10 @@
 
 import pytest
 
-from publisher_support import change, scripted
+from publisher_support import change
 
 REPEAT = ("--on-halt", "repeat", "--repeat-for", "600", "--max-age", "120")
 FORKED = (503, {"code": "forked", "message": "the node is frozen", "cure": ""})
-
-
-@pytest.fixture
-def s(tmp_path, capsys, monkeypatch):
-    with scripted(tmp_path, capsys, monkeypatch) as scenario:
-        yield scenario
 
 
 @pytest.mark.parametrize(("age", "code"), [(600, 0), (601, 1)])

@@ -14,7 +14,8 @@ from async_substrate_interface.errors import SubstrateRequestException
 
 from ganglion_bittensor import _reads
 from ganglion_bittensor.errors import NodeError, UnsupportedCall
-from launcher_support import NETUID, NOWHERE, TEMPO, adapted, until, wallet
+from launcher_support import NETUID, NOWHERE, TEMPO, adapted, wallet
+from tests.harness.checks import WATCHDOG_SECONDS, wait_for
 
 HOTKEYS = [wallet("validator").hotkey.ss58_address, wallet("miner").hotkey.ss58_address, "0" * 48]
 # The other reads of release 0.2.0 have tests of their own.
@@ -152,10 +153,10 @@ def test_one_object_serves_threads_forks_and_event_loops(subtensor):
         other, own = pool.submit(read), read()
     with ThreadPoolExecutor(1) as pool:
         assert pool.submit(read).result() is other.result() is not own
-    child.join(60)
+    child.join(WATCHDOG_SECONDS)
     assert (child.exitcode, read()) == (0, own)
     abandoned = bt.Subtensor(NOWHERE).substrate.ws
-    until(lambda: abandoned.close_code)
+    wait_for("the connection to close", lambda: abandoned.close_code)
     subtensor.close()
     read()
     later = bt.AsyncSubtensor(NOWHERE)

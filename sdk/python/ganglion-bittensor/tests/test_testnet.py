@@ -10,7 +10,9 @@ import pytest
 
 from ganglion_bittensor._adapt import FIRST_ADAPTED, sdk_version
 from ganglion_bittensor._node import find_binary
-from launcher_support import NOWHERE, RUN, until
+from launcher_support import NOWHERE, RUN
+from tests.harness.checks import WATCHDOG_SECONDS, CommandError
+from tests.harness.testnet import Testnet, faults
 
 SDK = sdk_version()
 START = f"""
@@ -24,6 +26,7 @@ STRICT = """
 strict = true
 epoch_length = "3s"
 tempo = 10
+worker_startup_timeout = "10m"
 
 [[node]]
 name = "v"
@@ -68,31 +71,21 @@ def test_a_miner_that_joins_a_strict_testnet_is_paid(script, monkeypatch):
     monkeypatch.setenv("PATH", os.path.dirname(sys.executable), prepend=os.pathsep)
     script(START + VALIDATOR, "validator.py")
     script(START + MINER, "miner.py")
-    testnet = [find_binary(), "testnet"]
-    words = ["up", script(STRICT, "testnet.toml"), "--genesis-in=3s", "--epochs=1", "--json"]
-    log = Path("log")
-
-    def add(command):
-        words = [*testnet, "add-miner", "--name=late", "--command", command]
-        return subprocess.run(words, capture_output=True, text=True, timeout=180)
-
-    with log.open("w") as notes:
-        up = subprocess.Popen([*testnet, *words], stdout=subprocess.PIPE, stderr=notes)
-    try:
-        until(lambda: "linking the wallets" in log.read_text() or up.poll() is not None)
+    net = Testnet(find_binary(), Path.cwd())
+    add, log = ["add-miner", "--name=late", "--command"], net.output
+    with net.running(STRICT, 3, "--epochs=1", "--json"):
+        net.wait_for("the wallets", lambda: "linking the wallets" in log.read_text())
         for command, cause in [
             ("absent.py", "there is no file"),
             ("python3 miner.py", "without python3"),
             ("miner.py {node.absent}", "unknown placeholder"),
         ]:
-            assert cause in add(command).stderr, log.read_text()
-        assert "late is live with uid 2" in add("-m miner {node.name}").stdout, log.read_text()
-        report = json.loads(up.communicate(timeout=240)[0])
-    finally:
-        up.terminate()
-        up.wait(60)
+            with pytest.raises(CommandError, match=cause):
+                net.control(*add, command)
+        assert "late is live with uid 2" in net.control(*add, "-m miner {node.name}")
+        _, report = net.verdict()
     paid = [row["name"] for row in report["metagraph"] if row["incentive"]]
-    assert (paid, report["failures"]) == (["late"], []), log.read_text()
+    assert (paid, faults(report)) == (["late"], []), log.read_text()
     assert [one["message"].split()[0] for one in report["problems"]] == ["Proxy.Proxies"]
     assert "1.000 alpha per block" in log.read_text()
     assert "rate limit is 0 and commit-reveal is off" in log.read_text()
@@ -106,7 +99,8 @@ def check_warnings(net, script, start, calls):
     lines.append("print(json.dumps(seen), flush=True); os._exit(0)")
     words = [*RUN, f"--endpoint={net.url}", "--loopback", script("\n".join(lines))]
     env = os.environ | {"GANGLION_WARNINGS_FILE": "warnings"}
-    seen = json.loads(subprocess.check_output(words, env=env, timeout=180).splitlines()[-1])
+    output = subprocess.check_output(words, env=env, timeout=WATCHDOG_SECONDS)
+    seen = json.loads(output.splitlines()[-1])
     wrong = {
         call: text
         for (call, part), text in zip(calls.items(), seen, strict=True)

@@ -10,7 +10,8 @@ import pytest
 
 from ganglion_bittensor import _reads
 from ganglion_bittensor.errors import Rejected, UnsupportedCall
-from launcher_support import NETUID, NOWHERE, adapted, succeeded, until, wallet
+from launcher_support import NETUID, NOWHERE, adapted, succeeded, wallet
+from tests.harness.checks import wait_for
 
 SDK_9 = bt.__version__.startswith("9.")
 VALIDATOR, MINER, STRANGER = wallet("validator"), wallet("miner"), wallet("stranger")
@@ -29,7 +30,7 @@ def test_weights_can_be_set_at_any_rate_and_are_paid(subtensor):
     last = subtensor.block
     assert (result[0], type(result).__name__) == (True, "tuple" if SDK_9 else "ExtrinsicResponse")
     shares = pytest.approx([0, 0.75, 0, 0.25], abs=1e-3)
-    until(lambda: [one.incentive for one in subtensor.neurons_lite(NETUID)] == shares)
+    wait_for("the pay", lambda: [one.incentive for one in subtensor.neurons_lite(NETUID)] == shares)
     graph.sync(lite=False)
     assert graph.W[0].tolist() == shares
     assert subtensor.weights(NETUID) == [(0, [(1, 65535), (3, 21845)])]
