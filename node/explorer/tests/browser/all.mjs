@@ -5,7 +5,7 @@
 // GANGLION_TEST_PROOFS  the proofs that the Rust tests write when this is set
 // EXPLORER_BUNDLE       a directory from `npm run build`, to test in place of the binary's bundle
 // EXPLORER_SCREENSHOTS  a directory in which history.test.mjs and tracks.test.mjs save their pages
-// EXPLORER_SLOWDOWN     a factor for epoch lengths and time limits, on a slow or busy machine (default: 1)
+// EXPLORER_SLOWDOWN     a factor for epoch lengths, on a slow or busy machine (default: 1)
 
 import "./views.test.mjs";
 import "./navigation.test.mjs";

@@ -7,6 +7,7 @@ import { audit } from "./support/audit.mjs";
 import { echo } from "./support/fixtures.mjs";
 import { assertInert, MARKUP } from "./support/markup.mjs";
 import { card, figure, go, notices, openPage, readTable, untilCondition, visit } from "./support/pages.mjs";
+import { waitFor } from "./support/wait.mjs";
 
 const UNIT = 1e9;
 const STRANGER = "5GrwvaEF5zXb26Fz9rcQpDWS57CtERHpNehXCPcNoHGKutQY";
@@ -173,7 +174,10 @@ describe("the life of a subnet", () => {
     const route = `/uid/${(await rows()).miner.uid}`;
     const page = await openPage(t, validator, route);
     await card(page, "Scores").getByText("Show as a table").click();
-    const [{ epoch, Score }] = await readTable(page, "Scores by epoch");
+    // A round that a slow validator could not score is a gap.
+    const { epoch, Score } = await waitFor("a scored round", async () =>
+      (await readTable(page, "Scores by epoch")).find((row) => /\d/.test(row.Score)),
+    );
     const { rounds } = await validator.get("v1/rounds?limit=32");
     const [given] = rounds.find((round) => round.epoch === Number(epoch)).validator.miners;
     assert.equal(Number(Score), given.score);

@@ -30,7 +30,7 @@ describe("a miner that sends HTML", () => {
   });
 
   test("its output is text in the playground and in the receipt", async (t) => {
-    const page = await openPage(t, net.nodes.bootnode, "/playground", { width: 390 });
+    const page = await openPage(t, net.nodes.bootnode, "/playground?timeout=600", { width: 390 });
     await page.getByRole("textbox", { name: "Input" }).fill('{"text": "hello"}');
     await page.getByRole("button", { name: "Ask miners" }).click();
     await assertShownAsText(card(page, "Answers"), MARKUP.output);

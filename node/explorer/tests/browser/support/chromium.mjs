@@ -1,6 +1,7 @@
 import { chromium } from "playwright-core";
 
 import { findProgram } from "./programs.mjs";
+import { TIMEOUT_MS } from "./wait.mjs";
 
 const FLAGS = [
   "--disable-gpu",
@@ -13,5 +14,5 @@ const FLAGS = [
 
 export function launchChromium(flags = []) {
   const executablePath = findProgram("CHROMIUM", ["chromium", "chromium-browser", "google-chrome"]);
-  return chromium.launch({ executablePath, args: [...FLAGS, ...flags] });
+  return chromium.launch({ executablePath, args: [...FLAGS, ...flags], timeout: TIMEOUT_MS });
 }

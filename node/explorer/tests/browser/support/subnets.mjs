@@ -72,7 +72,7 @@ export function startEcho() {
 
 /** The same task, an hour before its first epoch. */
 export function startBeforeGenesis() {
-  return Testnet.start(echoTables, (net) => net.nodes.miner.untilEpoch(0), "1h");
+  return Testnet.start(echoTables, (net) => net.nodes.miner.untilEpoch(0), 3600);
 }
 
 /** The same task with two equal miners, under the leader rule and with a burn. */

@@ -1,32 +1,25 @@
-// Runs `ganglion testnet up` in a temporary directory.
+// Runs a testnet in a temporary directory, with the launcher of tests/harness.
 
 import assert from "node:assert/strict";
-import { execFile, spawn } from "node:child_process";
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { promisify } from "node:util";
 
 import { findProgram } from "./programs.mjs";
 import { TIMEOUT_MS, waitFor } from "./wait.mjs";
 
-const LOG_LINES = 6;
-
-/** Renders [header, table] pairs. JSON strings, integers and arrays are valid TOML. */
-function toml(tables) {
-  const lines = (table) => Object.entries(table).map(([key, value]) => `${key} = ${JSON.stringify(value)}`);
-  return tables.flatMap(([header, table]) => [header, ...lines(table)]).join("\n");
-}
+const LAUNCHER = ["-m", "tests.harness"];
+const REPOSITORY = new URL("../../../../..", import.meta.url);
 
 const hasEnded = (child) => child.exitCode !== null || child.signalCode !== null;
 
 async function end(child) {
-  if (hasEnded(child)) return;
-  const timer = setTimeout(() => child.kill("SIGKILL"), TIMEOUT_MS);
-  child.kill();
-  await once(child, "exit");
-  clearTimeout(timer);
+  child.stdin.destroy();
+  if (!hasEnded(child)) await once(child, "exit");
 }
 
 class Node {
@@ -69,9 +62,7 @@ class Node {
       `GANGLION_${key.toUpperCase()}`,
       value,
     ]);
-    const args = ["run", "--exit-with-stdin", "--data-dir", this.directory];
-    const child = this.net.spawn(args, join(this.directory, "log"), Object.fromEntries(variables));
-    await this.untilEpoch(0);
+    const { child } = await this.net.launch("node", this.name, JSON.stringify(Object.fromEntries(variables)));
     return () => end(child);
   }
 }
@@ -85,14 +76,15 @@ export class Testnet {
   nodes = {};
 
   /** Starts a testnet and awaits `ready(net)`. It is stopped if either fails. */
-  static async start(tables, ready, genesisIn = "2s") {
+  static async start(tables, ready, genesisInSeconds = 2) {
     const net = new Testnet();
     try {
-      await net.#up(tables, genesisIn);
+      const { announced } = await net.launch("up", JSON.stringify(tables), String(genesisInSeconds));
+      for (const record of announced) net.nodes[record.name] = new Node(net, record);
       await ready(net);
       return net;
     } catch (error) {
-      const logs = net.#logs();
+      const logs = execFileSync("python3", [...LAUNCHER, "logs", net.directory], { cwd: REPOSITORY });
       await net.stop();
       throw new Error(`${error.message}\n${logs}`, { cause: error });
     }
@@ -103,39 +95,14 @@ export class Testnet {
     return { ...Object.fromEntries(inherited), GANGLION_HOME: this.home };
   }
 
-  async #up(tables, genesisIn) {
-    const file = join(this.directory, "testnet.toml");
-    writeFileSync(file, toml(tables));
-    const args = ["testnet", "up", file, "--dir", this.home, "--genesis-in", genesisIn];
-    this.spawn(args, join(this.directory, "log"));
-    const state = join(this.home, "testnet.json");
-    const records = await this.waitFor("the nodes to start", () => {
-      const nodes = existsSync(state) ? JSON.parse(readFileSync(state, "utf8")).nodes : [];
-      return nodes.length > 0 && nodes.every((node) => node.pid || node.behaviour.is === "offline") && nodes;
-    });
-    for (const record of records) this.nodes[record.name] = new Node(this, record);
-  }
-
-  #logs() {
-    const paths = [this, ...Object.values(this.nodes)].map(({ directory }) => join(directory, "log"));
-    const tail = (path) => readFileSync(path, "utf8").split("\n").slice(-LOG_LINES).join("\n");
-    return paths
-      .filter(existsSync)
-      .map((path) => `-- ${path}\n${tail(path)}`)
-      .join("\n");
-  }
-
-  spawn(args, log, variables = {}) {
-    const output = openSync(log, "a");
-    const env = { ...this.#environment, ...variables };
-    const child = spawn(this.#binary, args, { env, stdio: ["pipe", output, output] });
-    closeSync(output);
+  /** Starts a command of the launcher, which cannot outlive this process, and awaits its first line. */
+  async launch(command, ...args) {
+    const env = { ...process.env, GANGLION_BINARY: this.#binary };
+    const options = { cwd: REPOSITORY, env, stdio: ["pipe", "pipe", "inherit"] };
+    const child = spawn("python3", [...LAUNCHER, command, this.directory, ...args], options);
     this.#children.push(child);
-    // Also when the tests are interrupted.
-    const kill = () => child.kill();
-    process.once("exit", kill);
-    child.once("exit", () => process.off("exit", kill));
-    return child;
+    for await (const line of createInterface(child.stdout)) return { child, announced: JSON.parse(line) };
+    throw new Error(`the launcher's command "${command}" failed`);
   }
 
   /** Like `waitFor`, but fails at once if the testnet has ended. */

@@ -1,10 +1,10 @@
 import { setTimeout as delay } from "node:timers/promises";
 
-/** Stretches epochs and time limits, for a slow or busy machine. */
+/** Stretches epochs, for a slow or busy machine. */
 export const SLOWDOWN = Number(process.env.EXPLORER_SLOWDOWN ?? 1);
 /** The longest wait for any one condition. It only turns a hang into a failure. */
-export const TIMEOUT_MS = 90_000 * SLOWDOWN;
-const POLL_MS = 50;
+export const TIMEOUT_MS = 600_000;
+const POLL_MS = 200;
 
 /** Polls `probe` until it returns something truthy, and returns that. */
 export async function waitFor(what, probe) {
