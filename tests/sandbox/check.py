@@ -24,6 +24,7 @@ from typing import Any
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 
 from tests.harness import REPOSITORY
+from tests.harness.checks import WATCHDOG_SECONDS
 from tests.harness.processes import Completed, attempt, run
 from tests.harness.script import binary_argument
 
@@ -61,7 +62,7 @@ class Case:
     told: str = ""
     target: str | int = ""
     at_load: bool = False
-    seconds: int = 30
+    seconds: int = WATCHDOG_SECONDS
     cores: int = 0
     # If set, it may stay loaded, and must load this often in ROUNDS rounds.
     loads: int = 0
@@ -76,9 +77,11 @@ class Machine:
         self.root = Path(stack.enter_context(tempfile.TemporaryDirectory()))
         self.root.chmod(0o777)
         self.binary = shutil.copy(binary, self.root)
-        new = f"subnet new --name test --task successor --batch-size {TASKS} --answer-time 5m"
+        new = f"subnet new --name test --task successor --batch-size {TASKS} --answer-time 2h"
         self.manifest = run(self.binary, *new.split(), "--rules", "2", "--out", "-")
         shutil.copytree(REPOSITORY / "sdk/python/ganglion_sdk", self.root / "ganglion_sdk")
+        # Otherwise every worker that cannot write there compiles the SDK again.
+        run("/usr/bin/python3", "-m", "compileall", "-q", self.root / "ganglion_sdk")
         self.project = Path(shutil.copytree(HERE, self.root / "project"))
         self.key = self.project / "home/keys/hotkeys/default.json"
         self.key.parent.mkdir(parents=True)
@@ -151,7 +154,7 @@ class Machine:
         submission.mkdir()
         shutil.copy(HERE / "submission.py", submission / "main.py")
         (submission / "case.json").write_text(json.dumps(vars(case) | LIMITS))
-        loading = 'load_time = "30s"\nkeep_loaded = true' if case.loads else ""
+        loading = 'load_time = "10m"\nkeep_loaded = true' if case.loads else ""
         manifest.write_text(self.manifest + MANIFEST_END.format(**vars(case), **LIMITS) + loading)
         command = [self.binary, "--json", "--home", "home", "worker", "check", *case.flags]
         command += ["--submission", str(submission), "--manifest", str(manifest)]
@@ -166,7 +169,7 @@ class Machine:
             group=user,
             extra_groups=None if user is None else [],
             pass_fds=[self.open_key],
-            timeout=4 * case.seconds + 60,
+            timeout=2 * WATCHDOG_SECONDS,
         )
 
     def problem(self, case: Case, user: int | None) -> str | None:

@@ -222,8 +222,9 @@ def creates_a_namespace() -> None:
 
 
 def loops() -> None:
-    end = time.monotonic() + SECONDS
-    while time.monotonic() < end:
+    # In CPU time, so that a machine that delays the node's timer also delays this one.
+    end = time.process_time() + SECONDS
+    while time.process_time() < end:
         pass
 
 

@@ -7,27 +7,22 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 from collections import defaultdict
 from pathlib import Path
 
+from tests.harness.checks import WATCHDOG_SECONDS, wait_for
+
 SDK = Path(__file__).resolve().parents[1]
 REPOSITORY = SDK.parents[1]
-HANG_GUARD_SECONDS = 120
 SEED = "0b" * 32
 DEEP_JSON = "[" * 200_000 + "]" * 200_000
 
 
 def environment(**extra):
-    inherited = {name: value for name, value in os.environ.items() if name != "PYTHONUNBUFFERED"}
+    # Without bytecode, each of hundreds of workers would compile the SDK.
+    dropped = ("PYTHONUNBUFFERED", "PYTHONDONTWRITEBYTECODE")
+    inherited = {name: value for name, value in os.environ.items() if name not in dropped}
     return {**inherited, "PYTHONPATH": str(SDK), **extra}
-
-
-def wait_until(condition):
-    deadline = time.monotonic() + HANG_GUARD_SECONDS
-    while not condition():
-        assert time.monotonic() < deadline, "the condition never became true"
-        time.sleep(0.01)
 
 
 class WorkerProcess:
@@ -70,7 +65,7 @@ class WorkerProcess:
         self.write(json.dumps({"jsonrpc": "2.0", "method": "cancel", "params": {"id": call_id}}))
 
     def _receive(self):
-        line = self._lines.get(timeout=HANG_GUARD_SECONDS)
+        line = self._lines.get(timeout=WATCHDOG_SECONDS)
         assert line is not None, f"the worker exited:\n{self.log()}"
         message = json.loads(line)
         assert message["jsonrpc"] == "2.0"
@@ -126,12 +121,12 @@ class WorkerProcess:
         return os.pread(self._stderr.fileno(), 1 << 20, 0).decode(errors="replace")
 
     def wait_for_log(self, text):
-        wait_until(lambda: text in self.log())
+        wait_for(f"{text!r} in the log", lambda: text in self.log(), pause=0.01)
 
     def finish(self):
         """Closes the worker's input and returns its exit code."""
         self.process.stdin.close()
-        return self.process.wait(HANG_GUARD_SECONDS)
+        return self.process.wait(WATCHDOG_SECONDS)
 
     def kill(self):
         self.process.kill()

@@ -2,7 +2,6 @@
 
 import json
 import socket
-import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from typing import Any
 
@@ -10,6 +9,7 @@ import pytest
 
 from ganglion_sdk import Answer, ApiError, Client, ReceiptError, Testnet, TestnetError
 from signing import SUBNET, sign
+from tests.harness.api import in_thread
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -32,12 +32,10 @@ class Handler(BaseHTTPRequestHandler):
 
 @pytest.fixture
 def server():
-    with HTTPServer(("127.0.0.1", 0), Handler) as server:
+    with in_thread(HTTPServer(("127.0.0.1", 0), Handler)) as server:
         server.requests, server.routes = [], {"/v1/status": (200, {"task": "t", "subnet": "00"})}
         server.address = f"127.0.0.1:{server.server_port}"
-        threading.Thread(target=server.serve_forever, args=(0.01,), daemon=True).start()
         yield server
-        server.shutdown()
 
 
 def test_the_token_is_sent_only_with_post_and_never_redirected(server):

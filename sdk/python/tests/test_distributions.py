@@ -1,6 +1,7 @@
 """Each Python package builds from its own source package, as `python -m build` does it."""
 
 import os
+import shutil
 import subprocess
 import sys
 import tarfile
@@ -14,6 +15,16 @@ import ganglion_sdk
 SDK = Path(__file__).resolve().parents[1]
 VERSION = ganglion_sdk.__version__
 SOURCE = "https://example.org/tree"
+
+
+@pytest.fixture
+def stub(tmp_path: Path) -> Path:
+    """Stands for the executable, whose debug build is hundreds of megabytes to compress."""
+    if not shutil.which("cc"):
+        pytest.skip("needs a C compiler")
+    source = f'#include <stdio.h>\nint main(void) {{ puts("ganglion {VERSION}"); }}'
+    subprocess.run(["cc", "-xc", "-o", tmp_path / "stub", "-"], input=source.encode(), check=True)
+    return tmp_path / "stub"
 
 
 def build(project: Path, target: str, out: Path, binary: Path) -> Path:
@@ -35,7 +46,7 @@ def build(project: Path, target: str, out: Path, binary: Path) -> Path:
 def test_a_wheel_builds_from_the_source_package(
     request: pytest.FixtureRequest, tmp_path: Path, directory: str, requirement: str
 ) -> None:
-    binary = Path(request.getfixturevalue("binary") if directory == "ganglion-node" else "")
+    binary = Path(request.getfixturevalue("stub") if directory == "ganglion-node" else "")
     with tarfile.open(build(SDK / directory, "sdist", tmp_path / "sdist", binary)) as archive:
         archive.extractall(tmp_path / "source", filter="data")
 

@@ -1,7 +1,6 @@
 """The template with episodes and the two examples, without a node."""
 
 import runpy
-import threading
 from collections.abc import Callable, Iterator
 from http.server import HTTPServer
 from pathlib import Path
@@ -10,6 +9,8 @@ from random import Random
 from typing import Any
 
 import pytest
+
+from tests.harness.api import in_thread
 
 TEMPLATE = REPOSITORY / "node/template/episodes"
 AGENT = REPOSITORY / "examples/agent"
@@ -57,10 +58,8 @@ def statuses() -> list[int]:
 def parcels(launch: Launch, statuses: list[int]) -> Iterator[WorkerProcess]:
     handler = runpy.run_path(str(AGENT / "scripted.py"))["Handler"]
     handler.status = lambda _: statuses.pop(0)
-    with HTTPServer(("127.0.0.1", 0), handler) as server:
-        threading.Thread(target=server.serve_forever, args=[0.01], daemon=True).start()
+    with in_thread(HTTPServer(("127.0.0.1", 0), handler)) as server:
         yield start(launch, AGENT, LLM_URL=f"http://127.0.0.1:{server.server_port}/v1")
-        server.shutdown()
 
 
 def test_the_templates_better_submission_wins_clearly(launch: Launch) -> None:

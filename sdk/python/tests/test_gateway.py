@@ -1,11 +1,10 @@
 """A generator miner behind a real gateway, with the official OpenAI client."""
 
-from pipes import HANG_GUARD_SECONDS, wait_until
-
 import openai
 import pytest
 
 from ganglion_sdk import ApiError, ReceiptError, Testnet, verify_gateway_receipt
+from tests.harness.checks import WATCHDOG_SECONDS, wait_for
 
 MINER = """
 import os
@@ -74,15 +73,9 @@ def net(binary, tmp_path_factory):
     project = tmp_path_factory.mktemp("project")
     (project / "miner.py").write_text(MINER, encoding="utf-8")
     (project / "net.toml").write_text(TESTNET)
-    with Testnet(project / "net.toml", genesis_in="5s", timeout=HANG_GUARD_SECONDS) as net:
-
-        def serves():
-            try:
-                return net.client().post("/v1/chat/completions", chat("hi"))
-            except ApiError:
-                return False
-
-        wait_until(serves)
+    with Testnet(project / "net.toml", genesis_in="2s", timeout=WATCHDOG_SECONDS) as net:
+        post = net.client().post
+        wait_for("an answer", lambda: post("/v1/chat/completions", chat("hi")), retry=(ApiError,))
         yield net
 
 
@@ -150,7 +143,7 @@ def test_a_disconnect_runs_the_finally_block_of_the_generator(net, client):
         texts = filter(None, (chunk.choices[0].delta.content for chunk in stream))
         assert [next(texts), next(texts)] == ["more ", "more "]
         assert "the endless call stopped" not in net.log("miner")
-    wait_until(lambda: "the endless call stopped" in net.log("miner"))
+    wait_for("the generator to stop", lambda: "the endless call stopped" in net.log("miner"))
 
 
 def test_a_task_may_take_ten_minutes(net):

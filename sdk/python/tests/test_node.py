@@ -3,11 +3,12 @@
 import os
 import subprocess
 import sys
-from pipes import HANG_GUARD_SECONDS, REPOSITORY
+from pipes import REPOSITORY
 
 import pytest
 
 from ganglion_sdk import ApiError, Client, ReceiptError, Testnet, TestnetError, verify_receipt
+from tests.harness.checks import WATCHDOG_SECONDS, wait_for
 
 VALIDATOR = """
 import ganglion_sdk as g
@@ -69,19 +70,16 @@ def net(binary, tmp_path_factory):
     files = {"validator.py": VALIDATOR, "miner.py": MINER, "broken.py": BROKEN, "net.toml": TESTNET}
     for name, text in files.items():
         (project / name).write_text(text)
-    with Testnet(project / "net.toml", genesis_in="5s", timeout=HANG_GUARD_SECONDS) as net:
-        # A loaded machine may lose early rounds, so wait for the event and not for a fixed epoch.
-        for epoch in range(2, 30):
-            net.wait_for_epoch(epoch)
-            if net.incentives()["good"]:
-                break
+    with Testnet(project / "net.toml", genesis_in="5s", timeout=WATCHDOG_SECONDS) as net:
+        # A slow machine may lose rounds, so this waits for one that counted.
+        wait_for("pay for the working miner", lambda: net.incentives()["good"])
         yield net
 
 
 @pytest.fixture(scope="module")
 def signed(net):
     """A real answer, and the arguments that verify it."""
-    result = net.client().submit(b"abc", timeout=30)
+    result = net.client().submit(b"abc", timeout=WATCHDOG_SECONDS)
     subnet = net.client().status()["subnet"]
     arguments = {"input_json": result.input_json, "task": "reverse", "subnet": subnet}
     return result.answers[0].raw, arguments
@@ -94,29 +92,31 @@ def test_only_the_working_miner_earns(net):
 
 
 def test_the_broken_miner_finds_its_exception_in_the_round_report(net):
-    rounds = net.client("broken").rounds()["rounds"]
-    problems = [problem for round in rounds for problem in round["problems"]]
-    assert any(p["cause"] == "exception" and "ZeroDivisionError" in p["message"] for p in problems)
+    def exceptions():
+        rounds = net.client("broken").rounds()["rounds"]
+        return [p["message"] for r in rounds for p in r["problems"] if p["cause"] == "exception"]
+
+    assert any("ZeroDivisionError" in text for text in wait_for("an exception", exceptions))
 
 
 def test_submit_returns_verified_answers_and_failures(net):
-    result = net.client().submit(b"abc", miners=2, timeout=30)
+    result = net.client().submit(b"abc", miners=2, timeout=WATCHDOG_SECONDS)
     assert [answer.receipt.hotkey for answer in result.answers] == [net.hotkeys["good"]]
     assert [failure.hotkey for failure in result.failures] == [net.hotkeys["broken"]]
     assert "ZeroDivisionError" not in result.failures[0].reason
-    assert net.client().ask(b"abc", bytes, timeout=30) == b"cbacba"
+    assert net.client().ask(b"abc", bytes, timeout=WATCHDOG_SECONDS) == b"cbacba"
 
 
 def test_a_large_task_passes(net):
     data = os.urandom(300_000)
-    assert net.client().ask(data, bytes, timeout=60) == data[::-1] * 2
+    assert net.client().ask(data, bytes, timeout=WATCHDOG_SECONDS) == data[::-1] * 2
 
 
 def test_bad_input_fails_only_its_own_call(net):
     with pytest.raises(ApiError) as caught:
-        net.client().ask({"not": "bytes"}, timeout=30)
+        net.client().ask({"not": "bytes"}, timeout=WATCHDOG_SECONDS)
     assert caught.value.status is not None
-    assert net.client().ask(b"ab", bytes, timeout=30) == b"baba"
+    assert net.client().ask(b"ab", bytes, timeout=WATCHDOG_SECONDS) == b"baba"
 
 
 def test_a_receipt_verifies_offline_and_yields_the_signed_output(signed):
@@ -143,7 +143,7 @@ def test_every_part_of_a_receipt_is_checked(net, signed):
         with pytest.raises(ReceiptError, match="another request"):
             verify_receipt(answer, **{**arguments, **change})
     with pytest.raises(ReceiptError, match="another subnet"):
-        Client(net.client().url, subnet="00" * 32).ask(b"abc", timeout=30)
+        Client(net.client().url, subnet="00" * 32).ask(b"abc", timeout=WATCHDOG_SECONDS)
 
 
 def test_the_token_comes_from_the_data_directory(net):
@@ -154,7 +154,7 @@ def test_the_token_comes_from_the_data_directory(net):
 
 
 def test_leaving_a_testnet_stops_it_and_removes_its_files(binary):
-    with Testnet(validators=1, miners=0, timeout=HANG_GUARD_SECONDS) as net:
+    with Testnet(validators=1, miners=0, timeout=WATCHDOG_SECONDS) as net:
         client = net.client("validator-1")
         assert client.status()["role"] == "validator"
         with pytest.raises(TestnetError, match="did not certify epoch 1000"):
@@ -172,12 +172,13 @@ def test_an_invalid_testnet_file_is_reported(binary, tmp_path):
 
 def test_worker_check_accepts_the_template(binary):
     validator = f"'{sys.executable}' validator.py"
+    check = [binary, "worker", "check", "--answer-time=10m", "--scoring-time=10m"]
     done = subprocess.run(
-        [binary, "worker", "check", "--validator", validator, "--", sys.executable, "miner.py"],
+        [*check, "--validator", validator, "--", sys.executable, "miner.py"],
         cwd=REPOSITORY / "node/template",
         capture_output=True,
         text=True,
-        timeout=HANG_GUARD_SECONDS,
+        timeout=WATCHDOG_SECONDS,
     )
     assert done.returncode == 0, done.stderr
     assert "trend-32" in done.stdout

@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import re
 import shutil
 import socket
 import subprocess
@@ -91,6 +92,7 @@ def require_landlock(run):
 
 def test_workers_get_the_sdk_unless_they_have_their_own(run, tmp_path):
     check = ["worker", "check", "--rounds", "1", "--validator", "python3 p/validator.py"]
+    check += ["--answer-time=10m", "--scoring-time=10m"]
     run(*check, "--", "python3", "p/miner.py")
     (site_packages(tmp_path) / "ganglion_sdk.py").write_text("raise SystemExit('my own SDK')")
     assert "my own SDK" in run(*check, "--", "python3", "p/miner.py", fails=True)
@@ -144,12 +146,14 @@ def test_a_runner_does_not_get_a_key_by_naming_it(run, tmp_path):
     assert "AssertionError" in run("package", "check", "c", fails=True)
 
 
-def test_a_new_project_with_episodes_needs_no_libraries(run):
+def test_a_new_project_with_episodes_needs_no_libraries(run, tmp_path):
     run("new", "c", "--competition")
     if not run("package", "check", "c", fails=None):
         pytest.skip("the sandbox does not work here")
     run("new", "game", "--episodes")
     run("package", "check", "game")
+    file = tmp_path / "game/testnet.toml"
+    file.write_text(re.sub(r'(time_limit|_time) = "\w+"', r'\1 = "10m"', file.read_text()))
     words = "worker check --json --testnet game/testnet.toml --submission game/better.py"
     report = json.loads(run(*words.split(), "--batch-size=2"))
     assert report["score"] >= 5 / 14

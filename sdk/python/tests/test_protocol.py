@@ -4,9 +4,11 @@ import os
 import pty
 import subprocess
 import sys
-from pipes import HANG_GUARD_SECONDS, environment
+from pipes import environment
 
 import pytest
+
+from tests.harness.checks import WATCHDOG_SECONDS
 
 ECHO = """
 @g.miner
@@ -22,7 +24,7 @@ def run(path, stdin):
         capture_output=True,
         text=True,
         env=environment(),
-        timeout=HANG_GUARD_SECONDS,
+        timeout=WATCHDOG_SECONDS,
     )
 
 

@@ -7,11 +7,12 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from itertools import count
-from pipes import HANG_GUARD_SECONDS, environment
+from pipes import environment
 
 import pytest
 
 from ganglion_sdk import AnswerStore, Context, RegisteredMiner, StoreError
+from tests.harness.checks import WATCHDOG_SECONDS
 
 A, B = RegisteredMiner(1, "a"), RegisteredMiner(2, "b")
 
@@ -149,7 +150,7 @@ def test_a_kill_before_any_statement_loses_no_answer_and_counts_none_twice(tmp_p
             [sys.executable, "-c", CRASHING, directory, str(statement)],
             env=environment(),
             capture_output=True,
-            timeout=HANG_GUARD_SECONDS,
+            timeout=WATCHDOG_SECONDS,
         )
         assert done.returncode in (0, -signal.SIGKILL), done.stderr
         with closing(AnswerStore(directory)) as store:

@@ -3,11 +3,12 @@
 import json
 import subprocess
 import sys
-from pipes import HANG_GUARD_SECONDS, environment
+from pipes import environment
 
 import pytest
 
 import ganglion_sdk
+from tests.harness.checks import WATCHDOG_SECONDS
 
 CANCELLED = -32800
 ECHO = "@g.miner\ndef f(chunks): yield from chunks"
@@ -147,7 +148,7 @@ def test_a_generator_stops_when_the_node_is_gone(script):
                 print(json.dumps(call), file=process.stdin, flush=True)
                 assert process.stdout.readline()
             process.stdout.close()
-            assert process.wait(HANG_GUARD_SECONDS) == 0
+            assert process.wait(WATCHDOG_SECONDS) == 0
             assert "cleaned up" in process.stderr.read()
         finally:
             process.kill()
