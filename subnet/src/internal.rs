@@ -4,6 +4,7 @@ pub use crate::catch_up::guard::Guidance;
 pub use crate::catch_up::vouching::Doubt;
 pub use crate::close::marks::{LOCAL_RESTORED, LOCAL_RESUMED};
 pub use crate::context::Routes;
+pub use crate::draft::{Draft, sign_certificate};
 pub use crate::participant::hosting::{
     LOCAL_MARKS, awaits_guidance, guard_history, is_lean, is_mute, lacks_votes, marks_epoch,
     restore_answers, restore_marks, resume_mark,

@@ -21,6 +21,7 @@ mod catch_up;
 pub mod close;
 mod compat;
 mod context;
+mod draft;
 pub mod effect;
 mod exchange;
 pub mod input;

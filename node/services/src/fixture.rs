@@ -4,12 +4,13 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use ganglion_consensus::ledger::{Assessment, MarkingStatus, Measure, ResultRow, State, execute};
+use ganglion_consensus::ledger::{Assessment, MarkingStatus, Measure, ResultRow, State};
+use ganglion_subnet::internal::Draft;
 use ganglion_subnet::{Certified, Commit};
 use ganglion_types::sign::hotkey_of;
 use ganglion_types::{
-    Certificate, Coldkey, Cut, Digest, EpochBundle, GenesisParticipant, Hotkey, Hyperparameters,
-    Item, Manifest, Phases, Rao, RegistrySource, Role, Round, TaskSpec, Uid, seed,
+    Coldkey, Digest, GenesisParticipant, Hotkey, Hyperparameters, Item, Manifest, Phases, Rao,
+    RegistrySource, Role, TaskSpec, Uid, seed,
 };
 
 pub fn key(number: u8) -> SigningKey {
@@ -98,39 +99,8 @@ fn manifest(with_miner: bool) -> Manifest {
 }
 
 /// Closes the next epoch with these items, twelve seconds after the previous one.
-pub fn close(state: &State, mut items: Vec<Item>) -> Commit {
-    items.sort_by_key(Item::id);
-    let time = state.chain().time + 12_000;
-    let executed = execute(state, time, &items).unwrap();
-
-    let cut = Cut {
-        subnet: *state.subnet(),
-        epoch: state.next_epoch(),
-        prev: state.head(),
-        lists: Vec::new(),
-        items: items.iter().map(Item::id).collect(),
-        time,
-        registry: executed.state().registry_digest(),
-        result_root: executed.roots.result_root,
-        state_root: executed.roots.state_root,
-        next_committee_root: executed.roots.next_committee_root,
-    };
-    let id = cut.id();
-    let certificate =
-        Certificate { epoch: cut.epoch, round: Round::new(0), cut: id, signatures: Vec::new() };
-
-    let result = executed.result.clone();
-    let receipts = executed.receipts.clone();
-    let weights = executed.weights.clone();
-    Commit {
-        bundle: EpochBundle { cut, certificate, items },
-        id,
-        rows: Vec::new(),
-        result,
-        receipts,
-        weights,
-        state: Arc::new(executed.into_state(id)),
-    }
+pub fn close(state: &State, items: Vec<Item>) -> Commit {
+    Draft::new(state.chain().time + 12_000, items).certify(state, []).unwrap()
 }
 
 /// Builds the `Certified` report for `commit`. Without a latency, the epoch counts as synced from

@@ -5,14 +5,14 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use ganglion_consensus::ledger::{ExecuteError, State, execute};
+use ganglion_consensus::ledger::{ExecuteError, State};
 use ganglion_persist::snapshots::{Checkpoint, keep};
 use ganglion_persist::{StoreWriter, stored_answer};
 use ganglion_storage::Store;
+use ganglion_subnet::internal::Draft;
 use ganglion_subnet::{AskId, Commit, Input};
-use ganglion_types::agreement::vote_hash;
 use ganglion_types::proto::{self, request::Request, response::Response};
-use ganglion_types::{Certificate, Cut, EpochBundle, Hotkey, Item, Round, VoteType, sign};
+use ganglion_types::{EpochBundle, Hotkey, Item, sign};
 
 use crate::genesis::hotkey;
 use crate::host::home;
@@ -51,43 +51,15 @@ fn forge(writer: &mut StoreWriter, state: &State, keys: &[SigningKey]) -> Option
 /// Executes the next epoch, which the members among `keys` certify.
 pub(crate) fn certify(
     state: &State,
-    mut items: Vec<Item>,
+    items: Vec<Item>,
     keys: &[SigningKey],
 ) -> Result<Commit, ExecuteError> {
-    items.sort_by_key(Item::id);
-    let epoch = state.next_epoch();
     let time = state.chain().time + crate::plan::EPOCH_MS + 1;
-    let executed = execute(state, time, &items)?;
-    let cut = Cut {
-        subnet: *state.subnet(),
-        epoch,
-        prev: state.head(),
-        lists: Vec::new(),
-        items: items.iter().map(Item::id).collect(),
-        time,
-        registry: executed.state().registry_digest(),
-        result_root: executed.roots.result_root,
-        state_root: executed.roots.state_root,
-        next_committee_root: executed.roots.next_committee_root,
-    };
-    let id = cut.id();
-    let round = Round::new(0);
-    let hash = vote_hash(&cut.subnet, VoteType::Precommit, epoch, round, Some(&id));
     let members = state.committee();
     let signers = keys
         .iter()
         .filter(|key| members.iter().any(|member| member.hotkey == sign::hotkey_of(key)));
-    let mut signatures: Vec<_> =
-        signers.map(|key| (sign::hotkey_of(key), sign::sign(key, &hash))).collect();
-    signatures.sort_unstable();
-    let certificate = Certificate { epoch, round, cut: id, signatures };
-    let result = executed.result.clone();
-    let receipts = executed.receipts.clone();
-    let weights = executed.weights.clone();
-    let next = executed.into_state(id);
-    let rows = next.changed_rows(state);
-    let bundle = EpochBundle { cut, certificate, items };
-    Ok(Commit { bundle, id, rows, result, receipts, weights, state: Arc::new(next) })
+    Draft::new(time, items).certify(state, signers)
 }
 
 impl Simulation {

@@ -1,18 +1,17 @@
 //! A subnet whose validators all commit and reveal a weight for every miner in every epoch.
 
-use std::sync::Arc;
-
 use anyhow::Context as _;
 use ed25519_dalek::SigningKey;
-use ganglion_consensus::ledger::{State, execute};
+use ganglion_consensus::ledger::State;
 use ganglion_subnet::Commit;
+use ganglion_subnet::internal::Draft;
 use ganglion_types::internal::Rules;
 use ganglion_types::op::consent_hash;
 use ganglion_types::sign::{hotkey_of, sign, tagged_hash};
 use ganglion_types::{
-    Body, Certificate, Coldkey, Cut, CutId, Digest, Epoch, EpochBundle, ExtensionOp,
-    GenesisParticipant, Hyperparameters, Item, ItemId, Manifest, Operation, Phases, Rao,
-    RegistryOp, Role, Round, TaskSpec, Vote, VoteType, WeightCommit, WeightReveal, seed,
+    Body, Coldkey, CutId, Digest, Epoch, ExtensionOp, GenesisParticipant, Hyperparameters, Item,
+    ItemId, Manifest, Operation, Phases, Rao, RegistryOp, Role, TaskSpec, WeightCommit,
+    WeightReveal, seed,
 };
 
 /// Epochs after which a validator registers a new seed chain.
@@ -136,56 +135,17 @@ impl Subnet {
                     .filter_map(|validator| validator.owner_item(state, period, count)),
             );
         }
-        items.sort_by_key(Item::id);
         let list = |validator: &Validator| {
             ItemId::new(*derive("list", validator.uid.into(), epoch.get()).as_bytes())
         };
         let mut lists: Vec<ItemId> = self.validators.iter().map(list).collect();
         lists.sort_unstable();
         let time = state.chain().time + state.timing().epoch_ms;
-        let executed = execute(state, time, &items).context("the ledger refused the items")?;
-        let cut = Cut {
-            subnet: *state.subnet(),
-            epoch,
-            prev: state.head(),
-            lists,
-            items: items.iter().map(Item::id).collect(),
-            time,
-            registry: Digest::ZERO,
-            result_root: executed.roots.result_root,
-            state_root: executed.roots.state_root,
-            next_committee_root: executed.roots.next_committee_root,
-        };
-        let id = cut.id();
-        self.cuts.push(id);
-        let certificate = self.certificate(&cut);
-        let result = executed.result.clone();
-        let receipts = executed.receipts.clone();
-        let weights = executed.weights.clone();
-        let next = executed.into_state(id);
-        let rows = next.changed_rows(state);
-        let bundle = EpochBundle { cut, certificate, items };
-        Ok(Commit { bundle, id, rows, result, receipts, weights, state: Arc::new(next) })
-    }
-
-    fn certificate(&self, cut: &Cut) -> Certificate {
-        let epoch = cut.epoch;
-        let round = Round::new(0);
-        let id = cut.id();
-        let sign = |validator: &Validator| {
-            let vote = Vote::sign(
-                &cut.subnet,
-                VoteType::Precommit,
-                epoch,
-                round,
-                Some(id),
-                &validator.key,
-            );
-            (vote.signer, vote.signature)
-        };
-        let mut signatures: Vec<_> = self.validators.iter().map(sign).collect();
-        signatures.sort_unstable_by_key(|(signer, _)| *signer);
-        Certificate { epoch, round, cut: id, signatures }
+        let draft = Draft { lists, ..Draft::new(time, items) };
+        let keys = self.validators.iter().map(|validator| &validator.key);
+        let commit = draft.certify(state, keys).context("the ledger refused the items")?;
+        self.cuts.push(commit.id);
+        Ok(commit)
     }
 }
 

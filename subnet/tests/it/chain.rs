@@ -3,13 +3,12 @@
 use std::sync::Arc;
 
 use ed25519_dalek::SigningKey;
-use ganglion_consensus::ledger::{State, execute};
+use ganglion_consensus::ledger::State;
+use ganglion_subnet::internal::Draft;
 use ganglion_subnet::{Config, Effect, Input, Now, Participant, Recovered, Report};
-use ganglion_types::agreement::vote_hash;
 use ganglion_types::{
-    Body, Canonical as _, Certificate, Coldkey, Cut, CutId, Digest, Epoch, EpochBundle,
-    GenesisParticipant, Hotkey, Hyperparameters, Item, Manifest, Phases, Rao, Role, Round,
-    TaskSpec, VoteType, Weights, proto, seed, sign,
+    Body, Canonical as _, Coldkey, CutId, Digest, Epoch, EpochBundle, GenesisParticipant, Hotkey,
+    Hyperparameters, Item, Manifest, Phases, Rao, Role, TaskSpec, Weights, proto, seed, sign,
 };
 
 const EPOCH_MS: u64 = 10_000;
@@ -78,15 +77,6 @@ fn manifest(validators: u16, miners: u16, tails: &[Digest]) -> Manifest {
     }
 }
 
-fn certificate(cut: &Cut, keys: &[SigningKey]) -> Certificate {
-    let (epoch, round, id) = (cut.epoch, Round::new(0), cut.id());
-    let hash = vote_hash(&cut.subnet, VoteType::Precommit, epoch, round, Some(&id));
-    let mut signatures: Vec<_> =
-        keys.iter().map(|key| (sign::hotkey_of(key), sign::sign(key, &hash))).collect();
-    signatures.sort_unstable_by_key(|(signer, _)| *signer);
-    Certificate { epoch, round, cut: id, signatures }
-}
-
 impl Chain {
     pub(crate) fn new(validators: u16, miners: u16, epochs: u64) -> Self {
         let seeds: Vec<Vec<Digest>> =
@@ -113,25 +103,10 @@ impl Chain {
                 };
                 Item::sign(manifest.subnet_id(), Body::Weights(body), &keys[usize::from(number)])
             });
-            let mut items: Vec<Item> = rows.collect();
-            items.sort_unstable_by_key(Item::id);
             let time = manifest.genesis_time + epoch * EPOCH_MS;
-            let executed = execute(&state, time, &items).unwrap();
-            let cut = Cut {
-                subnet: *state.subnet(),
-                epoch: Epoch::new(epoch),
-                prev: state.head(),
-                lists: Vec::new(),
-                items: items.iter().map(Item::id).collect(),
-                time,
-                registry: Digest::ZERO,
-                result_root: executed.roots.result_root,
-                state_root: executed.roots.state_root,
-                next_committee_root: executed.roots.next_committee_root,
-            };
-            state = executed.into_state(cut.id());
-            let certificate = certificate(&cut, &keys);
-            bundles.push(EpochBundle { cut, certificate, items });
+            let commit = Draft::new(time, rows.collect()).certify(&state, &keys).unwrap();
+            state = Arc::unwrap_or_clone(commit.state);
+            bundles.push(commit.bundle);
         }
         Self { manifest, bundles, end: state }
     }

@@ -7,16 +7,14 @@ use std::task::{Context, Poll, Waker};
 
 use ed25519_dalek::SigningKey;
 use futures::channel::oneshot;
-use ganglion_consensus::ledger::execute;
 use ganglion_storage::Store;
 use ganglion_storage::disk::Disk as _;
 use ganglion_storage::faulty::FaultyDisk;
-use ganglion_subnet::Commit;
-use ganglion_types::agreement::vote_hash;
+use ganglion_subnet::internal::Draft;
 use ganglion_types::snapshot::{ChunkInfo, chunk_digest};
 use ganglion_types::{
-    Certificate, Coldkey, Cut, Digest, EpochBundle, GenesisParticipant, Hyperparameters, Phases,
-    Rao, Role, Round, TaskSpec, VoteType, sign,
+    Coldkey, Cut, Digest, EpochBundle, GenesisParticipant, Hyperparameters, Phases, Rao, Role,
+    TaskSpec, sign,
 };
 
 use super::*;
@@ -180,34 +178,13 @@ pub(crate) fn extend(
     let manifest = Arc::clone(state.manifest());
     for epoch in (state.next_epoch().get()..=last).map(Epoch::new) {
         let time = manifest.genesis_time + epoch.get() * manifest.epoch_ms + offset_ms;
-        let executed = execute(&state, time, &[]).unwrap();
-        let cut = Cut {
-            subnet: manifest.subnet_id(),
-            epoch,
-            prev: state.head(),
-            lists: Vec::new(),
-            items: Vec::new(),
-            time,
-            registry: Digest::ZERO,
-            result_root: executed.roots.result_root,
-            state_root: executed.roots.state_root,
-            next_committee_root: executed.roots.next_committee_root,
-        };
-        let (id, round) = (cut.id(), Round::new(0));
-        let hash = vote_hash(&cut.subnet, VoteType::Precommit, epoch, round, Some(&id));
-        let signatures = vec![(sign::hotkey_of(signer), sign::sign(signer, &hash))];
-        let certificate = Certificate { epoch, round, cut: id, signatures };
-        let (result, receipts) = (executed.result.clone(), executed.receipts.clone());
-        let weights = executed.weights.clone();
-        let next = executed.into_state(id);
+        let commit = Draft::new(time, Vec::new()).certify(&state, [signer]).unwrap();
         if epoch.get().is_multiple_of(SNAPSHOT_EPOCH) {
-            keep(store.reader().snapshots(), &next, &cut, &certificate);
+            let EpochBundle { cut, certificate, .. } = &commit.bundle;
+            keep(store.reader().snapshots(), &commit.state, cut, certificate);
         }
-        let (rows, after) = (next.changed_rows(&state), Arc::new(next.clone()));
-        let bundle = EpochBundle { cut, certificate, items: Vec::new() };
-        let commit = Commit { bundle, id, rows, result, receipts, weights, state: after };
         store.commit_epoch(epoch_commit(&commit)).unwrap();
-        state = next;
+        state = Arc::unwrap_or_clone(commit.state);
     }
     state
 }
