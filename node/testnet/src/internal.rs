@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use crate::control::{ControlError, Order};
 use crate::deployment::{DeploymentBundle, DeploymentError, Handed};
 pub use crate::export::{Export, Exported, Target};
+pub use crate::launched::{Launched, log_to, set_home};
 use crate::layout::Layout;
 use crate::observe::Observation;
 pub use crate::report::file::{Format, ReportFile};

@@ -32,6 +32,7 @@ mod folded;
 mod history;
 #[doc(hidden)]
 pub mod internal;
+mod launched;
 pub mod layout;
 mod live;
 pub mod load;

@@ -10,9 +10,10 @@ use std::path::Path;
 use std::process::{ExitStatus, Stdio};
 use std::time::Duration;
 
-use rustix::process::{Pid, Signal, getpriority_process, kill_process, setpriority_pgrp};
-use tokio::process::{Child, ChildStdin, Command};
+use rustix::process::{Pid, Signal, getpriority_process, setpriority_pgrp};
+use tokio::process::{Child, Command};
 
+use super::launched::{EXIT_POLL, Launched, log_to, set_home};
 use super::layout::Layout;
 
 /// Grace period for a clean shutdown, after which a node is killed.
@@ -26,8 +27,7 @@ const NICENESS: i32 = 5;
 /// A running node.
 #[derive(Debug)]
 pub struct Process {
-    child: Child,
-    stdin: Option<ChildStdin>,
+    node: Launched,
     /// While the node is paused, a shell that resumes it if the testnet is killed.
     waker: Option<Child>,
 }
@@ -66,22 +66,12 @@ impl Process {
         name: &str,
         behaviour: Option<ganglion_subnet::Behaviour>,
     ) -> io::Result<Self> {
-        let log = append_to(&layout.log(name))?;
-        command
-            .args(["run", "--exit-with-stdin", "--data-dir"])
-            .arg(layout.node(name))
-            .stdin(Stdio::piped())
-            .stdout(log.try_clone()?)
-            .stderr(log)
-            // Ctrl-C must reach only the testnet, which then stops its nodes cleanly.
-            .process_group(0)
-            .kill_on_drop(true);
+        command.args(["run", "--data-dir"]).arg(layout.node(name));
         if let Some(behaviour) = behaviour {
             command.args(["--behaviour", &behaviour.to_string()]);
         }
-        let mut child = command.spawn()?;
-        let stdin = child.stdin.take();
-        Ok(Self { child, stdin, waker: None })
+        let node = Launched::node(log_to(command.as_std_mut(), &layout.log(name))?)?;
+        Ok(Self { node, waker: None })
     }
 
     /// Lets other processes go first when the cores are busy. The node's worker inherits that.
@@ -97,15 +87,14 @@ impl Process {
     /// Returns the process id while the node runs.
     #[must_use]
     pub fn pid(&self) -> Option<u32> {
-        self.child.id()
+        (!self.node.is_reaped()).then(|| self.node.id())
     }
 
     /// Freezes or resumes the node.
     pub(crate) fn pause(&mut self, is_paused: bool) -> io::Result<()> {
-        let pid = self.pid().and_then(|pid| Pid::from_raw(pid.try_into().ok()?));
-        let pid = pid.ok_or(io::ErrorKind::NotFound)?;
+        let pid = self.pid().ok_or(io::ErrorKind::NotFound)?;
         if !is_paused {
-            kill_process(pid, Signal::CONT)?;
+            self.node.signal(Signal::CONT)?;
             self.waker = None;
             return Ok(());
         }
@@ -114,15 +103,15 @@ impl Process {
         // parent is in another session, which is not so in many containers. One without a shell
         // ends all processes with the testnet anyway.
         let mut waker = Command::new("/bin/sh");
-        waker.arg("-c").arg(format!("read -r _; kill -CONT {}", pid.as_raw_nonzero()));
+        waker.arg("-c").arg(format!("read -r _; kill -CONT {pid}"));
         waker.stdin(Stdio::piped()).stdout(Stdio::null()).stderr(Stdio::null());
         self.waker = waker.process_group(0).kill_on_drop(true).spawn().ok();
-        Ok(kill_process(pid, Signal::STOP)?)
+        self.node.signal(Signal::STOP)
     }
 
     /// Returns the exit status, if the process has exited.
     pub fn ended(&mut self) -> Option<ExitStatus> {
-        self.child.try_wait().ok().flatten()
+        self.node.ended()
     }
 
     /// Requests a clean shutdown, and kills the node after a timeout. Returns `true` if it exited
@@ -130,8 +119,8 @@ impl Process {
     pub async fn stop(mut self) -> bool {
         // This fails only if the process has already exited.
         let _ = self.pause(false);
-        drop(self.stdin.take());
-        let in_time = tokio::time::timeout(STOP_TIMEOUT, self.child.wait()).await.is_ok();
+        self.node.close_input();
+        let in_time = tokio::time::timeout(STOP_TIMEOUT, self.exit()).await.is_ok();
         if !in_time {
             self.kill().await;
         }
@@ -141,7 +130,15 @@ impl Process {
     /// Kills the node immediately, to simulate a crash or power failure.
     pub async fn kill(mut self) {
         // Killing fails only if the process has already exited.
-        let _ = self.child.kill().await;
+        if self.node.signal(Signal::KILL).is_ok() {
+            self.exit().await;
+        }
+    }
+
+    async fn exit(&mut self) {
+        while self.node.ended().is_none() {
+            tokio::time::sleep(EXIT_POLL).await;
+        }
     }
 }
 
@@ -150,12 +147,7 @@ impl Process {
 #[must_use]
 pub fn command(ganglion: &Path, layout: &Layout) -> Command {
     let mut command = Command::new(ganglion);
-    for (name, _) in std::env::vars_os() {
-        if name.as_encoded_bytes().starts_with(b"GANGLION_") {
-            command.env_remove(name);
-        }
-    }
-    command.env("GANGLION_HOME", layout.dir());
+    set_home(command.as_std_mut(), layout.dir());
     command
 }
 
