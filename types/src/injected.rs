@@ -2,7 +2,7 @@
 //!
 //! Each bug is an `inject!` statement, and the code around it is correct without it. Without the
 //! `planted-bugs` feature the statement is compiled out; no released binary has the feature
-//! (`node/tests/it/layers.rs`). With the feature, it runs if the current thread has selected that
+//! (`node/tests/live/layers.rs`). With the feature, it runs if the current thread has selected that
 //! bug. See `docs/TESTING.md`.
 //!
 //! [`Bug`] is released and exhaustive, so new bugs go into [`RuleBug`], which has the guard [`has`].

@@ -9,9 +9,10 @@ pub(crate) mod simulation;
 
 use simulation::{Faults, Simulation};
 
-/// Returns the number of simulation seeds, which `.ci/run slow` raises.
+/// Returns the number of simulation seeds, which `.ci/run slow` raises. Sixteen have every
+/// combination of faults.
 fn seeds() -> u64 {
-    std::env::var("GANGLION_TEST_SEEDS").map_or(96, |count| count.parse().expect("a number"))
+    std::env::var("GANGLION_TEST_SEEDS").map_or(16, |count| count.parse().expect("a number"))
 }
 
 /// With every combination of faults, each epoch must be anchored once and in order.

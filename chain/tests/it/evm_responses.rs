@@ -10,6 +10,7 @@ use alloy::primitives::{hex, keccak256};
 use ganglion_chain::evm::{Evm, EvmFinality, EvmKey, EvmSettings, is_open};
 use ganglion_chain::{Anchor as _, AnchorError, AnchorPayload, CutHead, Found, Prepared, limits};
 use ganglion_types::{CutId, Digest, Epoch, SubnetId};
+use ganglion_watchdog::WATCHDOG;
 use serde_json::{Value, json};
 
 const KEY: &str = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80";
@@ -315,7 +316,7 @@ async fn silent_endpoint_times_out() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let rpc = format!("http://{}", listener.local_addr().unwrap());
     let evm = Evm::new(settings(&rpc), None).unwrap();
-    let error = tokio::time::timeout(Duration::from_secs(60), evm.survey()).await;
+    let error = tokio::time::timeout(WATCHDOG, evm.survey()).await;
     assert_eq!(error.expect("the request times out").unwrap_err().kind(), "unreachable");
 }
 

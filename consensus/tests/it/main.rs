@@ -18,8 +18,6 @@ mod serving;
 #[path = "../fixture/sheets.rs"]
 mod sheets;
 mod sizes;
-mod small;
-mod unanswered;
 #[path = "../../../types/tests/vectors/mod.rs"]
 mod vectors;
 mod yuma_layouts;

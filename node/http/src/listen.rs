@@ -219,12 +219,13 @@ impl AsyncWrite for TimedStream {
 
 #[cfg(test)]
 mod tests {
+    use ganglion_watchdog::WATCHDOG;
     use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
     use tokio::time::timeout;
 
     use super::*;
 
-    const LONG: Duration = Duration::from_secs(60);
+    const LONG: Duration = WATCHDOG.saturating_mul(2);
 
     /// Echoes each byte.
     async fn echo(mut connection: TimedStream) {
@@ -265,7 +266,7 @@ mod tests {
             silent.push(TcpStream::connect(address).await.unwrap());
         }
         round_trip(&mut TcpStream::connect(address).await.unwrap()).await.unwrap();
-        let ended = timeout(LONG / 2, is_ended(&mut silent[0])).await;
+        let ended = timeout(WATCHDOG, is_ended(&mut silent[0])).await;
         assert_eq!(ended, Ok(true), "the oldest idle connection is evicted");
         round_trip(&mut silent[1]).await.unwrap();
     }
@@ -279,7 +280,7 @@ mod tests {
         round_trip(&mut old).await.unwrap();
         let mut new = TcpStream::connect(address).await.unwrap();
         round_trip(&mut new).await.unwrap();
-        assert_eq!(timeout(LONG / 2, is_ended(&mut idle)).await, Ok(true));
+        assert_eq!(timeout(WATCHDOG, is_ended(&mut idle)).await, Ok(true));
         round_trip(&mut old).await.unwrap();
     }
 

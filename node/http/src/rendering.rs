@@ -70,13 +70,14 @@ mod tests {
         assert_eq!(request().await, "3");
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_cancelled_request_does_not_affect_others() {
         let rendering = SharedRenderer::new(PAUSE);
         let rendered = AtomicUsize::new(0);
         let request =
             || rendering.get(|| (rendered.fetch_add(1, Ordering::SeqCst) + 1).to_string());
         assert_eq!(request().await, "1");
+        tokio::time::advance(PAUSE / 10).await;
         let timed = tokio::time::timeout(PAUSE / 2, request());
         let (cancelled, text) = futures::future::join(timed, request()).await;
         assert!(cancelled.is_err());

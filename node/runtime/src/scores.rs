@@ -138,6 +138,7 @@ mod tests {
     use ganglion_services::rounds::{Round, events};
     use ganglion_subnet::MinerScore;
     use ganglion_types::Role;
+    use ganglion_watchdog::WATCHDOG;
 
     use super::*;
 
@@ -185,7 +186,7 @@ mod tests {
                     assert!(network.peers_changed().await);
                 }
             };
-            timeout(Duration::from_secs(60), connected).await.unwrap();
+            timeout(WATCHDOG, connected).await.unwrap();
             let rows = ask(&network, hotkey(1), Epoch::new(0)).await.unwrap();
             assert_eq!(rows.iter().map(|row| row.mean).collect::<Vec<_>>(), expected);
             if number == 3 {

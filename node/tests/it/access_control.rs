@@ -13,9 +13,10 @@ use ganglion::http::{self, ApiToken};
 use ganglion_gateway::wire::Failure;
 use ganglion_gateway::{Dispatcher, Gateway, GatewaySettings, Link, Node, Subnet, Timeouts, keys};
 use ganglion_types::{Hotkey, SubnetId};
+use ganglion_watchdog::WATCHDOG;
 use tokio::runtime::Runtime;
 
-use crate::world::{World, hotkey};
+use crate::support::world::{World, hotkey};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Class {
@@ -256,7 +257,7 @@ impl Site {
         (context.hosts, context.token) = (names("node.test"), ApiToken::new(API_TOKEN));
         let mut explorer = Explorer::default();
         (explorer.hosts, explorer.playground) = (names("explorer.test"), setup.playground);
-        let [call, queue, stall] = [Duration::from_secs(60); 3];
+        let [call, queue, stall] = [WATCHDOG; 3];
         let miners =
             Dispatcher::new(Arc::new(NoMiners(setup.task)), Timeouts { call, queue, stall });
         let settings = GatewaySettings {
@@ -342,7 +343,7 @@ impl Connection {
     fn write(&mut self, text: &str) {
         let socket = self.socket.get_or_insert_with(|| {
             let socket = TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).unwrap();
-            socket.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+            socket.set_read_timeout(Some(WATCHDOG)).unwrap();
             BufReader::new(socket)
         });
         socket.get_mut().write_all(text.as_bytes()).unwrap();

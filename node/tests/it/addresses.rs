@@ -11,9 +11,9 @@ use ganglion_types::sign::is_sound_key;
 use ganglion_types::{Canonical as _, Coldkey, Operation, Rao};
 use rustix::pty::{OpenptFlags, grantpt, openpt, ptsname, unlockpt};
 
-use crate::api_commands::{home, ok, run_against};
-use crate::run::Ganglion;
-use crate::world::{World, coldkey, hotkey};
+use crate::support::api_commands::{home, ok, run_against};
+use crate::support::run::Ganglion;
+use crate::support::world::{World, coldkey, hotkey};
 
 /// Returns a key that the ledger accepts although it is outside the prime-order group, as 7 in 16
 /// sr25519 keys are.

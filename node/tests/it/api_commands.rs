@@ -2,51 +2,13 @@
 
 use ganglion_base::internal::pause;
 use ganglion_types::{Change, Epoch, Operation, Parameter, Rao};
-use serde_json::Value;
 
-use crate::process::free_port;
-use crate::run::{CommandOutput, Ganglion};
-use crate::world::{World, cold, coldkey, hot, hotkey, secret};
+use crate::support::api_commands::{home, json, ok, run_against};
+use crate::support::process::free_port;
+use crate::support::run::Ganglion;
+use crate::support::world::{World, coldkey, hotkey};
 
 const MAX: u16 = u16::MAX;
-
-/// Creates a home with an unencrypted hotkey `hN` and coldkey `cN` for each number N.
-pub(crate) fn home(numbers: &[u8]) -> Ganglion {
-    let ganglion = Ganglion::new();
-    for number in numbers {
-        for (role, name, key) in [("hotkey", "h", hot(*number)), ("coldkey", "c", cold(*number))] {
-            let name = format!("{name}{number}");
-            let args = [
-                "keys",
-                "import",
-                "--role",
-                role,
-                "--name",
-                &name,
-                "--mnemonic-file",
-                "-",
-                "--no-password",
-            ];
-            let output = ganglion.run_with(&args, &[], &secret(&key));
-            assert_eq!(output.code, 0, "{output:?}");
-        }
-    }
-    ganglion
-}
-
-pub(crate) fn run_against(ganglion: &Ganglion, world: &World, args: &[&str]) -> CommandOutput {
-    ganglion.run_with(args, &[("GANGLION_API_URL", &world.api())], "")
-}
-
-pub(crate) fn ok(ganglion: &Ganglion, world: &World, args: &[&str]) -> String {
-    let output = run_against(ganglion, world, args);
-    assert_eq!(output.code, 0, "{args:?}: {output:?}");
-    output.out
-}
-
-pub(crate) fn json(ganglion: &Ganglion, world: &World, args: &[&str]) -> Value {
-    serde_json::from_str(&ok(ganglion, world, &[args, &["--json"]].concat())).unwrap()
-}
 
 fn eager(stakes: &[u64], miners: u8) -> World {
     World::new(stakes, miners).eager()

@@ -6,8 +6,8 @@ use ganglion_storage::Store;
 use ganglion_types::{Canonical as _, Cut, Digest, Hyperparameters, limits, merkle};
 use serde_json::Value;
 
-use crate::run::{CommandOutput, Ganglion};
-use crate::world::{World, hot, secret, write_history};
+use crate::support::run::{CommandOutput, Ganglion};
+use crate::support::world::{World, hot, secret, write_history};
 
 fn subnet_with_weight(weight: u16) -> World {
     let world = World::new(&[50, 30, 20], 2);
@@ -160,7 +160,7 @@ fn a_frozen_node_shows_both_cuts() {
     let round = ganglion_types::Round::new(0);
     let sign = |cut: &Cut| {
         let kind = ganglion_types::VoteType::Precommit;
-        (cut.clone(), crate::world::certificate(cut, &state, round, kind))
+        (cut.clone(), crate::support::world::certificate(cut, &state, round, kind))
     };
     let fork = ganglion_types::Fork::new(sign(&cut), sign(&other));
     world.view.update(|view| {
@@ -183,7 +183,7 @@ fn stopped_node(corrupt: bool) -> (Ganglion, String) {
     let args = [&import[..], &["--no-password"]].concat();
     let output = ganglion.run_with(&args, &[], &secret(&hot(0)));
     assert_eq!(output.code, 0, "{output:?}");
-    let manifest = crate::world::manifest(&[50], 4, Hyperparameters::default());
+    let manifest = crate::support::world::manifest(&[50], 4, Hyperparameters::default());
     let file = ganglion.file("demo.toml", &ganglion::manifest::render(&manifest), 0o644);
     let dir = ganglion.path("data").display().to_string();
     let (api, listen) = ("127.0.0.1:0", "/ip4/127.0.0.1/tcp/0");

@@ -14,8 +14,8 @@ use tokio::task::block_in_place;
 use crate::leaderboard::{board, sealed, send};
 use crate::marking::{assert_shows, screen};
 use crate::model_server::listen;
-use crate::run::{CommandOutput, Ganglion};
-use crate::world::{World, hot, hotkey, secret};
+use crate::support::run::{CommandOutput, Ganglion};
+use crate::support::world::{World, hot, hotkey, secret};
 
 /// The size of a small file's archive.
 const SIZE: u64 = 2_048;

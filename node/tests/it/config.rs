@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::run::{Ganglion, mode};
+use crate::support::run::{Ganglion, mode};
 
 fn with_manifest() -> Ganglion {
     let ganglion = Ganglion::new();

@@ -4,13 +4,14 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use crate::run::Ganglion;
+use crate::support::run::Ganglion;
+use crate::support::testnet::Testnet;
 
 /// Returns a home with the worker in `project/multiply.sh`.
 fn project() -> Ganglion {
     let ganglion = Ganglion::new();
     fs::create_dir(ganglion.path("project")).unwrap();
-    ganglion.file("project/multiply.sh", include_str!("multiply.sh"), 0o644);
+    ganglion.file("project/multiply.sh", include_str!("../support/multiply.sh"), 0o644);
     ganglion
 }
 
@@ -170,21 +171,32 @@ fn a_testnet_with_a_missing_or_broken_worker_does_not_start() {
     }
 }
 
+/// The one whole testnet of `cargo test`. The others are in the targets `live` and `slow`.
 #[test]
 fn a_testnet_ranks_miners_of_a_custom_task_and_explains_zero_scores() {
     let ganglion = project();
     let miners = [("good", ""), ("half", "half"), ("broken", "raises"), ("wrong", "wrong")];
     let miners = miners.map(|(name, fault)| node(name, "miner", fault)).concat();
     let validator = node("v", "validator", "");
-    let file = format!("[testnet]\nanswer_time = '2s'\n{TASK}{validator}{miners}");
+    let file = format!("[testnet]\nepoch_length = '3s'\n{TASK}{validator}{miners}");
     ganglion.file("project/t.toml", &file, 0o644);
-    let report = ganglion.json(&["testnet", "up", "project/t.toml", "--epochs", "4"]);
-    let incentive = |name: &str| {
-        let mut rows = report["metagraph"].as_array().unwrap().iter();
-        rows.find(|row| row["name"] == name).unwrap()["incentive"].as_u64().unwrap()
-    };
-    let [good, half, broken, wrong] = ["good", "half", "broken", "wrong"].map(incentive);
-    assert!(good > half && half > 0 && broken == 0 && wrong == 0, "{:#}", report["metagraph"]);
+    let mut testnet = Testnet::up(&ganglion, &["project/t.toml", "--genesis-in", "2s"]);
+
+    // A busy machine can spoil any round, so this waits until those that counted show in the pay.
+    testnet.until("pay that follows quality, and the causes of both zeros", |seen| {
+        let incentive = |name: &str| {
+            let hotkey = &seen.node(name)?.record.hotkey;
+            Some(seen.metagraph.as_ref()?.rows.iter().find(|row| row.hotkey == *hotkey)?.incentive)
+        };
+        assert_eq!([incentive("broken")?, incentive("wrong")?], [0, 0]);
+
+        for (name, cause) in [("broken", "exception"), ("wrong", "scored_zero")] {
+            seen.node(name)?.problems.iter().find(|problem| problem.cause == cause)?;
+        }
+        (incentive("good")? > incentive("half")? && incentive("half")? > 0).then_some(())
+    });
+
+    let report = testnet.down();
     let problems = report["problems"].as_array().unwrap();
     let message = |name: &str, cause: &str| {
         let found =

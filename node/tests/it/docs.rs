@@ -3,14 +3,30 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Component, Path, PathBuf};
-use std::process::Command;
+
+use clap::error::ErrorKind;
 
 use crate::repository::{root, texts};
+
+/// Returns what the command prints with `--help`, or why it is refused.
+pub(crate) fn help<'a>(
+    program: &mut clap::Command,
+    words: impl Iterator<Item = &'a str>,
+) -> Result<String, String> {
+    let line = ["ganglion"].into_iter().chain(words).chain(["--help"]);
+    let shown =
+        program.try_get_matches_from_mut(line).err().ok_or("`--help` is taken as a value")?;
+    match shown.kind() {
+        ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => Ok(shown.to_string()),
+        _ => Err(shown.to_string()),
+    }
+}
 
 /// Appending `--help` parses a command line without running it, and still rejects unknown commands
 /// and flags. Everything after `--` or `>` is dropped, because it is not for `ganglion`.
 #[test]
 fn documented_commands_exist() {
+    let mut program = ganglion::cli::program();
     let mut wrong = Vec::new();
     let mut seen = 0;
     for (name, text) in texts().into_iter().filter(|(name, _)| is_markdown(name)) {
@@ -22,13 +38,7 @@ fn documented_commands_exist() {
             seen += 1;
             let ends = |word: &String| word == "--" || word == ">" || word.ends_with("[@]}");
             let words: Vec<String> = words.take_while(|word| !ends(word)).collect();
-            let output = Command::new(env!("CARGO_BIN_EXE_ganglion"))
-                .args(words)
-                .arg("--help")
-                .output()
-                .expect("the program runs");
-            if !output.status.success() {
-                let error = String::from_utf8_lossy(&output.stderr).into_owned();
+            if let Err(error) = help(&mut program, words.iter().map(String::as_str)) {
                 wrong.push(format!("{}: {line}\n{error}", name.display()));
             }
         }

@@ -8,8 +8,8 @@ use serde_json::Value;
 use crate::http::get;
 use crate::leaderboard::{send, send_operation, weigh};
 use crate::marking::assert_shows;
-use crate::run::{CommandOutput, Ganglion};
-use crate::world::{World, coldkey, hot, hotkey};
+use crate::support::run::{CommandOutput, Ganglion};
+use crate::support::world::{World, coldkey, hot, hotkey};
 
 const UNIT: u64 = Rao::PER_UNIT;
 

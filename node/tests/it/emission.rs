@@ -1,7 +1,7 @@
 //! The emission that `subnet new` chooses, and what `subnet show` says of it.
 
-use crate::process::subnet_of_two;
-use crate::run::Ganglion;
+use crate::support::process::subnet_of_two;
+use crate::support::run::Ganglion;
 
 const DAY_MS: u64 = 86_400_000;
 

@@ -3,8 +3,8 @@
 use ganglion::diagnostics::Code;
 use serde_json::{Value, json};
 
-use crate::process::free_port;
-use crate::run::Ganglion;
+use crate::support::process::free_port;
+use crate::support::run::Ganglion;
 
 #[test]
 fn a_failure_with_json_is_one_line_that_a_script_can_read() {

@@ -6,7 +6,7 @@ use ganglion_types::weights::{CommitScope, salt, score_root};
 use ganglion_types::{Body, Epoch, Item, Operation, Rao, WeightCommit, WeightReveal, seed};
 
 use crate::http::{get, subnet_with_history};
-use crate::world::{World, chain, hot, hotkey};
+use crate::support::world::{World, chain, hot, hotkey};
 
 const MAX: u16 = u16::MAX;
 

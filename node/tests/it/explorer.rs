@@ -14,7 +14,7 @@ use ganglion_types::{Operation, Rao};
 
 use crate::http::{get, raw_at, refusal, subnet_with_history};
 use crate::openapi::{document, filled};
-use crate::world::{World, coldkey, hotkey};
+use crate::support::world::{World, coldkey, hotkey};
 
 const UNIT: u64 = Rao::PER_UNIT;
 

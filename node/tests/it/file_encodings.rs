@@ -7,9 +7,9 @@ use ganglion_openai::{Route, canonical};
 use ganglion_types::{Body, Canonical as _, Item, SubnetId};
 use serde_json::json;
 
-use crate::process::subnet_of_two;
-use crate::run::Ganglion;
-use crate::world::{World, hot, hotkey, manifest, write_history};
+use crate::support::process::subnet_of_two;
+use crate::support::run::Ganglion;
+use crate::support::world::{World, hot, hotkey, manifest, write_history};
 
 const PHRASE: &str = "legal winner thank year wave sausage worth useful legal winner thank yellow";
 
@@ -121,7 +121,7 @@ fn tasks_and_receipts() {
 
 #[test]
 fn proofs_and_epoch_exports() {
-    let home = crate::api_commands::home(&[0]);
+    let home = crate::support::api_commands::home(&[0]);
     let manifest = manifest(&[50], 1, ganglion_types::Hyperparameters::default());
     home.file("s.toml", &ganglion::manifest::render(&manifest), 0o600);
     home.ok(&["init", "--manifest", "s.toml", "--hotkey", "h0", "--data-dir", "node"]);
@@ -176,7 +176,7 @@ fn a_file_that_would_give_an_unexpected_key_is_refused() {
 
 #[test]
 fn key_commands_trim_addresses_and_report_typos() {
-    let home = crate::api_commands::home(&[0]);
+    let home = crate::support::api_commands::home(&[0]);
     let address = hotkey(0).to_string();
     for command in ["show", "export", "seed-tail"] {
         let expected = home.ok(&["keys", command, "h0"]);

@@ -4,8 +4,8 @@ use ganglion_types::internal::Rules;
 use ganglion_types::{Digest, RegistrySource, TaskParams};
 use serde_json::json;
 
-use crate::api_commands::{home, json, ok, run_against};
-use crate::world::{World, coldkey, hotkey};
+use crate::support::api_commands::{home, json, ok, run_against};
+use crate::support::world::{World, coldkey, hotkey};
 
 /// Builds a subnet whose first two validators share a coldkey.
 fn subnet(follows: bool, rules: Rules) -> World {

@@ -14,9 +14,10 @@ use ganglion::diagnostics::{Code, Diagnose as _};
 use ganglion::http::{ApiToken, WorkerHealth};
 use ganglion::view::ScoreView;
 use ganglion_types::{Canonical as _, Epoch, Item, Operation, Rao, ids::hex};
+use ganglion_watchdog::WATCHDOG;
 use serde_json::{Value, json};
 
-use crate::world::{World, coldkey, hotkey};
+use crate::support::world::{World, coldkey, hotkey};
 
 const MAX: u16 = u16::MAX;
 
@@ -27,7 +28,7 @@ fn raw(world: &World, request: &str) -> (u16, String, String) {
 
 pub(crate) fn raw_at(address: SocketAddr, request: &str) -> (u16, String, String) {
     let mut stream = TcpStream::connect(address).unwrap();
-    stream.set_read_timeout(Some(Duration::from_secs(20))).unwrap();
+    stream.set_read_timeout(Some(WATCHDOG)).unwrap();
     // The server may refuse, and close, before it has read a large body.
     let _ = stream.write_all(request.as_bytes());
     let mut answer = Vec::new();
@@ -380,7 +381,8 @@ fn an_operation_is_checked_before_it_is_signed_and_nothing_is_sent() {
     assert_eq!(rejection(&transfer(&world, 2, 1)), (true, "gap".into(), None));
     // A signature, if present, must be valid, and the item must be for this subnet.
     let body = good_body(&world);
-    let forged = Item::sign(world.manifest.subnet_id(), body.clone(), &crate::world::cold(2));
+    let forged =
+        Item::sign(world.manifest.subnet_id(), body.clone(), &crate::support::world::cold(2));
     assert_eq!(check(&world, &forged).unwrap_err().status(), Some(422));
     let elsewhere = Item::unsigned(ganglion_types::SubnetId::new([9; 32]), body);
     assert_eq!(check(&world, &elsewhere).unwrap_err().status(), Some(422));
@@ -484,7 +486,7 @@ fn a_bad_operation_is_refused_with_the_rule_it_breaks() {
         ganglion_types::Body::RegistryOp(op) => op.clone(),
         _ => unreachable!(),
     });
-    let forged = Item::sign(world.manifest.subnet_id(), body, &crate::world::cold(2));
+    let forged = Item::sign(world.manifest.subnet_id(), body, &crate::support::world::cold(2));
     assert_eq!(refused(&forged, 422, "signature").0, Code::REFUSED);
     let raw = |item: &str| world.client().post_value("/v1/ops", &json!({"item": item}), None);
     assert_eq!(raw("zz").unwrap_err().status(), Some(400));
@@ -540,7 +542,7 @@ fn excess_task_calls_get_retry_after() {
             // Wait until this call is in flight before starting the next.
             world.block_on(async {
                 let arrived = world.miners.waiting.notified();
-                tokio::time::timeout(Duration::from_secs(20), arrived).await.expect("it arrives");
+                tokio::time::timeout(WATCHDOG, arrived).await.expect("it arrives");
             });
         }
         let (status, head, answer) = post(&world, "/v1/tasks", "application/json", &body);

@@ -1,18 +1,12 @@
 //! `ganglion subnet invite` and `ganglion join`. `tests/joining/strangers.py` has the long runs.
 
-use std::fs::{self, File};
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
+use std::fs::{self};
 
 use ganglion::invitation::{Invitation, PeerAddress};
-use ganglion_base::internal::pause;
 use serde_json::Value;
 
-use crate::process::{Node, free_port, peer_of, subnet_of_two};
-use crate::run::{Ganglion, mode};
-
-/// Ports that the system chooses.
-const PORTS: [&str; 4] = ["--listen", "/ip4/127.0.0.1/tcp/0", "--api", "127.0.0.1:0"];
+use crate::support::process::{free_port, peer_of, subnet_of_two};
+use crate::support::run::{Ganglion, mode};
 
 /// Creates a subnet without starting it, and returns its invitation and its manifest's path.
 fn offline_subnet(founder: &Ganglion) -> (String, String) {
@@ -28,26 +22,20 @@ fn create<'a>((line, manifest): &'a (String, String), more: &[&'a str]) -> Vec<&
     [&["join", line, "--manifest", manifest, "--no-run"], more].concat()
 }
 
-fn assert_rejected(home: &Ganglion, args: &[&str], code: &str) {
-    let output = home.run(args);
-    assert!(output.code != 0 && output.err.contains(&format!("error[{code}]")), "{output:?}");
-}
-
 #[test]
 fn bad_input_creates_nothing() {
     let (founder, home) = (Ganglion::new(), Ganglion::new());
     let subnet = offline_subnet(&founder);
     let other = Ganglion::new();
-    assert_rejected(&home, &["join", &subnet.0.replace("127", "172")], "invitation-form");
-    assert_rejected(
-        &home,
+    home.fails_with(&["join", &subnet.0.replace("127", "172")], "invitation-form");
+    home.fails_with(
         &create(&(subnet.0.clone(), offline_subnet(&other).1), &[]),
         "manifest-mismatch",
     );
-    assert_rejected(&home, &create(&subnet, &["--name", "a\u{1b}[2J"]), "usage");
-    assert_rejected(&home, &create(&subnet, &["--allow-code", "yes"]), "usage");
-    assert_rejected(&home, &create(&subnet, &["--mine"]), "join-conflict");
-    assert_rejected(&home, &create(&subnet, &["--submit", &subnet.1]), "rule-no-competition");
+    home.fails_with(&create(&subnet, &["--name", "a\u{1b}[2J"]), "usage");
+    home.fails_with(&create(&subnet, &["--allow-code", "yes"]), "usage");
+    home.fails_with(&create(&subnet, &["--mine"]), "join-conflict");
+    home.fails_with(&create(&subnet, &["--submit", &subnet.1]), "rule-no-competition");
     assert!(!home.path("home").exists());
 }
 
@@ -56,7 +44,7 @@ fn keys_are_made_once_and_no_secret_is_logged() {
     let (founder, home) = (Ganglion::new(), Ganglion::new());
     let subnet = offline_subnet(&founder);
     let worker = ["--worker-command", "true"];
-    assert_rejected(&home, &create(&subnet, &worker), "no-password");
+    home.fails_with(&create(&subnet, &worker), "no-password");
     let hotkey = fs::read(home.path("home/keys/hotkeys/default.json")).unwrap();
     let output = home.run(&create(&subnet, &[&worker[..], &["--no-password", "--json"]].concat()));
     assert!(output.code == 0 && !output.err.contains("phrase"), "{output:?}");
@@ -84,8 +72,7 @@ fn two_subnets_share_a_home_and_a_coldkey_but_no_hotkey_or_port() {
         let line = |text: &str| text.lines().find(|line| line.starts_with(key)).unwrap().to_owned();
         assert_ne!(line(&first), line(&second));
     }
-    assert_rejected(
-        &home,
+    home.fails_with(
         &create(&subnets[0], &["--node", "twin", "--hotkey", "default"]),
         "join-conflict",
     );
@@ -174,47 +161,4 @@ fn only_one_concurrent_join_gets_a_hotkey() {
         runs.map(|run| run.join().unwrap())
     });
     assert_eq!(outputs.iter().filter(|output| output.code == 0).count(), 1, "{outputs:?}");
-}
-
-struct Joining(Child);
-
-impl Drop for Joining {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-#[test]
-fn join_registers_only_after_confirmation() {
-    let (founder, home) = (Ganglion::new(), Ganglion::new());
-    subnet_of_two(&founder, "2s");
-    let manifest = fs::read_to_string(founder.path("s.toml")).unwrap();
-    let easy = manifest.replace("min_difficulty = 10000000", "min_difficulty = 1000");
-    founder.file("s.toml", &easy, 0o600);
-    let (_, api) = Node::init(&founder, "v", "default", &[]);
-    let node = Node::run(&founder, "default", &api, &[]);
-    node.until_epoch(1);
-    let invited = founder.run(&["subnet", "invite"]);
-    assert!(invited.err.contains("works only on this machine"), "{invited:?}");
-    let public = founder.run(&["subnet", "invite", "--address", "node.example.org:7800"]);
-    assert!(public.err.is_empty() && public.out.contains("/dns/node.example.org/"), "{public:?}");
-
-    let miner = ["join", invited.out.trim(), "--worker", "digits-majority", "--no-password"];
-    let command = [&miner[..], &PORTS].concat();
-    assert_rejected(&home, &command, "join-unconfirmed");
-    let rows = || node.get("/v1/metagraph").unwrap()["rows"].as_array().unwrap().len();
-    assert_eq!(rows(), 2);
-    let child = Command::new(env!("CARGO_BIN_EXE_ganglion"))
-        .args(command.iter().chain(&["--yes", "--threads", "1"]))
-        .env("GANGLION_HOME", home.path("home"))
-        .stdin(Stdio::null())
-        .stdout(Stdio::null())
-        .stderr(File::create(home.path("log")).unwrap())
-        .spawn();
-    let (_joining, end) = (Joining(child.unwrap()), Instant::now() + Duration::from_secs(120));
-    while rows() < 3 {
-        assert!(Instant::now() < end, "{}", fs::read_to_string(home.path("log")).unwrap());
-        pause(Duration::from_millis(100));
-    }
 }

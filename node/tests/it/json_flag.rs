@@ -4,18 +4,17 @@
 //! front, it must fail with a JSON error instead.
 
 use std::collections::BTreeSet;
-use std::io::Read as _;
-use std::process::{Child, Command, Stdio};
-use std::time::{Duration, Instant};
 
-use ganglion_base::internal::pause;
 use serde_json::Value;
 
-use crate::api_commands;
 use crate::file_encodings::signed_exchange;
-use crate::process::{Node, subnet_of_two};
-use crate::run::Ganglion;
-use crate::world::World;
+use crate::support::api_commands;
+use crate::support::json_commands::{
+    RUNNING_NODE, SNAPSHOT, STOPPED_NODE, TESTNET, TESTNET_UP, cases, play, saved,
+};
+use crate::support::process::subnet_of_two;
+use crate::support::run::Ganglion;
+use crate::support::world::World;
 
 const OFFLINE: &str = "
     new project
@@ -122,71 +121,6 @@ const MODEL_SERVER: &str = "
     subnet new --name t --task chat --participants v.toml --out chat.toml
     worker self-test --manifest chat.toml --url URL --quick";
 
-const RUNNING_NODE: &str = "
-    status
-    status --live
-    subnet invite
-    rounds
-    metagraph
-    leaderboard
-    peers
-    seats
-    review
-    earnings --from genesis --pool 100
-    gateway list
-    weights
-    epoch list
-    epoch show 1
-    epoch show 1 --explain
-    epoch prove 1 v > proof.json
-    epoch replay 1
-    epoch export 1 > epoch.json
-    epoch diff 1 --with epoch.json
-    verify proof.json --genesis s.toml
-    anchor status
-    anchor list
-    anchor retry
-    anchor find 1
-    anchor witnesses
-    ! anchor accuse proof.json";
-
-const STOPPED_NODE: &str = "
-    db info
-    db verify
-    db compact
-    db export --out node.archive
-    backup --out node.backup
-    restore node.backup --node restored --wait-for-peer
-    keys use v --node restored
-    snapshot list
-    snapshot export --out state.snapshot > snapshot.json
-    recover --dry-run
-    keys history export > v.history
-    keys history reinstate --yes
-    init --manifest s.toml --hotkey v --node copy
-    db import --node copy node.archive
-    keys history import --node copy v.history
-    ! keys history resume --node copy
-    keys history resume --node copy --yes
-    init --manifest s.toml --hotkey v --node joined";
-
-/// Runs after [`STOPPED_NODE`], with `CHECKPOINT` replaced by that of its snapshot.
-const SNAPSHOT: &str = "snapshot import --node joined state.snapshot --checkpoint CHECKPOINT";
-
-const TESTNET_UP: &str =
-    "testnet up --validators 1 --miners 1 --epoch-length 2s --genesis-in 3s --epochs 1000";
-
-/// Only the failures of `add-miner` and `load` are tested, because success takes several epochs.
-const TESTNET: &str = "
-    testnet status
-    testnet logs --lines 1 validator-1
-    testnet stop miner-1
-    testnet start miner-1
-    testnet restart miner-1
-    ! testnet add-miner --command 'x
-    ! testnet load --dir absent
-    testnet down";
-
 /// Returns the full name of every command without subcommands.
 fn leaves(command: &clap::Command, path: &str) -> Vec<String> {
     if !command.has_subcommands() {
@@ -194,10 +128,6 @@ fn leaves(command: &clap::Command, path: &str) -> Vec<String> {
     }
     let below = |inner: &clap::Command| leaves(inner, &format!("{path}{} ", inner.get_name()));
     command.get_subcommands().flat_map(below).collect()
-}
-
-fn cases(script: &str) -> impl Iterator<Item = &str> {
-    script.lines().map(str::trim).filter(|line| !line.is_empty())
 }
 
 #[test]
@@ -220,34 +150,6 @@ fn every_command_has_a_case() {
     assert!(missing.len() > 60, "{missing:?}");
     missing.retain(|leaf| !all.iter().any(|line| line.starts_with(leaf)));
     assert!(missing.is_empty(), "these commands have no --json case: {missing:?}");
-}
-
-/// Runs a whole script, then fails with every line whose output was not the expected JSON.
-#[track_caller]
-fn play(home: &Ganglion, env: &[(&str, &str)], script: &str) {
-    let mut broken = Vec::new();
-    for line in cases(script) {
-        let (command, file) = line.split_once(" > ").unwrap_or((line, "output"));
-        let args: Vec<&str> = command.trim_start_matches("! ").split(' ').collect();
-        let output = home.run_with(&[&args[..], &["--json"]].concat(), env, "");
-        home.file(file, &output.out, 0o600);
-        let holds = if line.starts_with('!') {
-            let error: Value = output.err.parse().unwrap_or_default();
-            output.out.is_empty() && error["exit"] == output.code && error["errors"][0].is_object()
-        } else {
-            output.code == 0 && output.out.parse::<Value>().is_ok()
-        };
-        if !holds {
-            broken.push(format!("{line}: {output:?}"));
-        }
-    }
-    assert!(broken.is_empty(), "{}", broken.join("\n"));
-}
-
-/// Returns a string from the output that a script saved.
-fn saved(home: &Ganglion, file: &str, field: &str) -> String {
-    let output: Value = std::fs::read_to_string(home.path(file)).unwrap().parse().unwrap();
-    output[field].as_str().unwrap().to_owned()
 }
 
 #[test]
@@ -281,50 +183,4 @@ fn model_commands_print_json() {
     let conversation = home.run_with(&["chat", "--api", &url, "--json"], &[], "one\ntwo\n");
     let answers = conversation.out.lines().map(|line| line.parse::<Value>().unwrap());
     assert_eq!(answers.count(), 2, "{conversation:?}");
-}
-
-#[test]
-fn node_commands_print_json() {
-    let home = Ganglion::new();
-    subnet_of_two(&home, "2s");
-    let (_, api) = Node::init(&home, "v", "default", &["--snapshot-every", "1"]);
-    let node = Node::run(&home, "default", &api, &[]);
-    node.until_epoch(2);
-    play(&home, &[], RUNNING_NODE);
-    drop(node);
-    play(&home, &[], STOPPED_NODE);
-    play(&home, &[], &SNAPSHOT.replace("CHECKPOINT", &saved(&home, "snapshot.json", "checkpoint")));
-}
-
-/// Ends the testnet if a test fails before it does so.
-struct Testnet<'a>(&'a Ganglion, Child);
-
-impl Drop for Testnet<'_> {
-    fn drop(&mut self) {
-        self.0.run(&["testnet", "down"]);
-        let _ = self.1.kill();
-        let _ = self.1.wait();
-    }
-}
-
-#[test]
-fn testnet_commands_print_json() {
-    let home = Ganglion::new();
-    let up = Command::new(env!("CARGO_BIN_EXE_ganglion"))
-        .args(TESTNET_UP.split(' ').chain(["--json"]))
-        .current_dir(home.path(""))
-        .env("GANGLION_HOME", home.path("home"))
-        .stdout(Stdio::piped())
-        .stderr(Stdio::null())
-        .spawn();
-    let mut testnet = Testnet(&home, up.unwrap());
-    let end = Instant::now() + Duration::from_secs(120);
-    while !home.run(&["testnet", "logs", "validator-1"]).out.contains("certified") {
-        assert!(Instant::now() < end, "the testnet certified no epoch");
-        pause(Duration::from_millis(250));
-    }
-    play(&home, &[], TESTNET);
-    let mut report = String::new();
-    testnet.1.stdout.take().unwrap().read_to_string(&mut report).unwrap();
-    assert!(report.parse::<Value>().is_ok(), "{report}");
 }

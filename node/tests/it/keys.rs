@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::run::{Ganglion, mode};
+use crate::support::run::{Ganglion, mode};
 
 const ALICE: &str = "5FA9nQDVg267DEd8m1ZypXLBnvN7SFxYwV7ndqSYGiN9TTpu";
 const DEVELOPMENT: &str = "bottom drive obey lake curtain smoke basket hold race lonely fit walk";

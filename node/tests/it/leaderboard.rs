@@ -10,7 +10,7 @@ use ganglion_types::{
 };
 
 use crate::marking::{assert_shows, screen};
-use crate::world::{World, chain, coldkey, hot, hotkey};
+use crate::support::world::{World, chain, coldkey, hot, hotkey};
 
 /// Weights with uid 2 ahead (`FIRST`), and with uid 3 ahead by 25 % (`SECOND`). Uids 0 and 1 are
 /// validators.

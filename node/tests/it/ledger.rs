@@ -3,7 +3,7 @@
 use ganglion::api::Ledger;
 use ganglion::api::types::{Amount, EpochDetail};
 
-use crate::world::World;
+use crate::support::world::World;
 
 #[test]
 fn supply_equals_genesis_plus_emission() {

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use crate::run::Ganglion;
+use crate::support::run::Ganglion;
 
 /// Writes a manifest with validators of 28, 26, 24 and 22 units, two miners and an account.
 fn subnet() -> (Ganglion, String) {

@@ -15,9 +15,9 @@ use ganglion_types::{
 };
 use serde_json::Value;
 
-use crate::run::Ganglion;
+use crate::support::run::Ganglion;
+use crate::support::world::{World, chain, hot, hotkey};
 use crate::verifiers::python_verdicts;
-use crate::world::{World, chain, hot, hotkey};
 
 const TASKS: usize = 8;
 const MINERS: [u8; 3] = [4, 5, 6];

@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
-use std::time::Duration;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
@@ -18,12 +17,12 @@ use ganglion_services::rounds::Round;
 use ganglion_services::rounds::events::on_event;
 use ganglion_subnet::{Input, Job, JobId, Response, RoundEvent, VoidReason};
 use ganglion_types::{Digest, Hyperparameters, Marking, Payload, Role, Uid};
+use ganglion_watchdog::{WATCHDOG_MS, pace_clock};
 use tokio::sync::mpsc;
 
-use crate::world;
+use crate::job_support::{idle_network, next_input};
+use crate::support::world;
 
-/// A timeout that is ample even on a busy machine.
-const TIMEOUT_MS: u64 = 60_000;
 const OWN: JobId = JobId(1);
 const REDRAWN: JobId = JobId(2);
 const SEED: Digest = Digest::new([5; 32]);
@@ -73,8 +72,7 @@ impl Validator {
         manifest.phases.weights = manifest.phases.commit_deadline + manifest.phases.margin + 2;
         manifest.task.max_output_bytes = uses_bundles.then_some(1_024);
         let config = p2p::Config::new(world::hot(0), manifest.subnet_id());
-        let (network, mut events) = p2p::start(config).await.expect("the network starts");
-        tokio::spawn(async move { while events.recv().await.is_some() {} });
+        let network = idle_network(config).await;
         let dir = tempfile::tempdir().expect("a directory");
         let (program, role) = (Path::new(env!("CARGO_BIN_EXE_ganglion")), Some(Role::Validator));
         let workers =
@@ -97,11 +95,7 @@ impl Validator {
 
     async fn run(&self, job: Job) -> Input {
         self.work.send(job).await.expect("the job is queued");
-        let timeout = Duration::from_millis(TIMEOUT_MS);
-        match tokio::task::block_in_place(|| self.inputs.recv_timeout(timeout)) {
-            Ok(DriverMessage::Input(input)) => input,
-            other => panic!("{other:?}"),
-        }
+        next_input(&self.inputs).await
     }
 
     async fn make(&self, count: u32) -> Vec<Payload> {
@@ -112,7 +106,7 @@ impl Validator {
     }
 
     async fn redraw(&self, seed: Digest, count: u32, as_bundle: bool) -> Vec<Digest> {
-        let (job, deadline_ms) = (REDRAWN, TIMEOUT_MS);
+        let (job, deadline_ms) = (REDRAWN, WATCHDOG_MS);
         match self.run(Job::Redraw { job, seed, round: 0, count, as_bundle, deadline_ms }).await {
             Input::Redrawn { inputs, .. } => digests(&inputs),
             other => panic!("{other:?}"),
@@ -125,7 +119,7 @@ impl Validator {
     }
 
     async fn mark(&self, tasks: &[usize], responses: Vec<Response>) -> Vec<Vec<Option<i64>>> {
-        let (job, tasks, deadline_ms) = (JobId(3), tasks.to_vec(), TIMEOUT_MS);
+        let (job, tasks, deadline_ms) = (JobId(3), tasks.to_vec(), WATCHDOG_MS);
         self.scores(Job::Mark { job, made: REDRAWN, tasks, responses, deadline_ms }).await
     }
 
@@ -166,7 +160,7 @@ async fn marks_equal_the_scores_of_the_selected_tasks_only() {
     validator.redraw(SEED, 8, false).await;
     let responses = || (0..10).map(|digit| response(digit, 8)).collect();
     let own =
-        Job::Score { job: JobId(4), made: OWN, responses: responses(), deadline_ms: TIMEOUT_MS };
+        Job::Score { job: JobId(4), made: OWN, responses: responses(), deadline_ms: WATCHDOG_MS };
     let mut expected = validator.scores(own).await;
     for row in &mut expected {
         (0..8).filter(|task| ![2, 5].contains(task)).for_each(|task| row[task] = None);
@@ -176,8 +170,9 @@ async fn marks_equal_the_scores_of_the_selected_tasks_only() {
     assert_eq!(marks.iter().flatten().flatten().sum::<i64>(), 2_000_000, "one right digit each");
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn an_answer_that_cannot_be_fetched_gets_no_mark() {
+    pace_clock();
     let validator = Validator::start(Worker::Auto, false).await;
     validator.make(1).await;
     validator.redraw(SEED, 1, false).await;
@@ -203,8 +198,9 @@ async fn void_marks_are_not_reported_as_a_void_round() {
     assert_eq!(validator.causes(), ["not_marked"]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn an_answer_that_stalls_the_scorer_is_found_after_its_round() {
+    pace_clock();
     let command = ["/bin/sh", "-c", STALLING_SCORER].map(str::to_owned);
     let validator = Validator::start(Worker::Command(command.into()), false).await;
     validator.make(2).await;
@@ -217,12 +213,13 @@ async fn an_answer_that_stalls_the_scorer_is_found_after_its_round() {
     let full = [Some(1_000_000); 2];
     // A round that starts before the search has a suspect stalls too.
     score(12_000).await;
-    assert_eq!(score(TIMEOUT_MS).await, [full, full, [None; 2]]);
+    assert_eq!(score(WATCHDOG_MS).await, [full, full, [None; 2]]);
     assert_eq!(validator.causes(), ["scorer_slow"]);
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn an_answer_that_crashes_the_marker_bars_its_miner_from_the_markers_own_tasks() {
+    pace_clock();
     let scorer = STALLING_SCORER.replace("while read -r line; do :; done; ", "");
     let command = ["/bin/sh", "-c", &scorer].map(str::to_owned);
     let validator = Validator::start(Worker::Command(command.into()), false).await;
@@ -233,7 +230,7 @@ async fn an_answer_that_crashes_the_marker_bars_its_miner_from_the_markers_own_t
     assert_eq!(validator.mark(&[0, 1], responses.clone()).await, [full, full, [None; 2]]);
 
     responses[2].outputs = response(1, 2).outputs;
-    let own = Job::Score { job: JobId(4), made: OWN, responses, deadline_ms: TIMEOUT_MS };
+    let own = Job::Score { job: JobId(4), made: OWN, responses, deadline_ms: WATCHDOG_MS };
     assert_eq!(validator.scores(own).await, [full, full, [None; 2]]);
     let problem = validator.view.rounds().reports(1).remove(0).problems.remove(0).message;
     assert!(problem.starts_with("uid 4 is not scored before epoch 17"), "{problem}");
@@ -242,7 +239,7 @@ async fn an_answer_that_crashes_the_marker_bars_its_miner_from_the_markers_own_t
     let view = &validator.view;
     view.rounds().open(Round::new(&view.state(), Some(Role::Validator)));
     let responses = vec![response(3, 2)];
-    let alone = Job::Score { job: JobId(5), made: OWN, responses, deadline_ms: TIMEOUT_MS };
+    let alone = Job::Score { job: JobId(5), made: OWN, responses, deadline_ms: WATCHDOG_MS };
     assert_eq!(validator.scores(alone).await, [[None; 2]]);
     on_event(view, Clock::start(), RoundEvent::Void(VoidReason::NoScores));
     assert_eq!(validator.causes(), ["no_answers"]);

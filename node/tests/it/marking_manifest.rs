@@ -3,9 +3,9 @@
 use ganglion::manifest;
 use ganglion_types::{Hyperparameters, Manifest, Marking, Rao};
 
-use crate::api_commands::{home, json, ok, run_against};
-use crate::run::Ganglion;
-use crate::world::{self, World};
+use crate::support::api_commands::{home, json, ok, run_against};
+use crate::support::run::Ganglion;
+use crate::support::world::{self, World};
 
 /// Returns a manifest with four validators and four miners, without `[marking]`.
 fn plain() -> Manifest {

@@ -5,19 +5,18 @@
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
-use std::time::Duration;
 
 use axum::extract::{Json, State};
 use axum::http::{StatusCode, Uri};
 use ganglion::models::{ServerOptions, default_task_with};
 use ganglion::worker::{Answer, MadeTask, Role, Scored, WorkerHandle, WorkerState};
 use ganglion::workers::worker_spec;
+use ganglion_watchdog::WATCHDOG;
 use serde_json::{Value, json};
 use tokio::time::Instant;
 
-use crate::run::Ganglion;
+use crate::support::run::Ganglion;
 
-const TIMEOUT: Duration = Duration::from_secs(60);
 const ALPHABET: &str = "abcdefghijklmnopqrstuvwxyz";
 /// The only token of every prompt.
 const START: u8 = b'a' - 1;
@@ -128,14 +127,14 @@ async fn score(scorer: &WorkerHandle, task: &MadeTask, outputs: Vec<Vec<u8>>) ->
         .score_until(
             task.clone(),
             (0..).zip(outputs).map(answer).collect(),
-            Instant::now() + TIMEOUT,
+            Instant::now() + WATCHDOG,
         )
         .await
         .unwrap()
 }
 
 async fn mine(miner: &WorkerHandle, task: &MadeTask) -> Vec<u8> {
-    miner.forward_until(task.input.clone(), None, Instant::now() + TIMEOUT).await.unwrap()
+    miner.forward_until(task.input.clone(), None, Instant::now() + WATCHDOG).await.unwrap()
 }
 
 #[tokio::test]
@@ -219,7 +218,7 @@ async fn a_reference_that_is_not_the_pinned_model_is_refused() {
     scorer.configure(Some(json!({"parameters": 27})));
     let mut state = scorer.state();
     let down = tokio::time::timeout(
-        TIMEOUT,
+        WATCHDOG,
         state.wait_for(|state| matches!(state, WorkerState::BackOff { .. })),
     );
     let reason = format!("{:?}", *down.await.unwrap().unwrap());
@@ -232,7 +231,7 @@ async fn a_reference_that_is_not_the_pinned_model_is_refused() {
 #[tokio::test]
 async fn other_tasks_are_posted_to_the_url() {
     let miner = worker(&format!("{}/double", serve(false).await.0), Role::Miner, "pairs", "0");
-    assert_eq!(miner.forward(b"3".into(), None, TIMEOUT).await.unwrap(), b"[3,3]");
+    assert_eq!(miner.forward(b"3".into(), None, WATCHDOG).await.unwrap(), b"[3,3]");
 }
 
 #[tokio::test]

@@ -3,10 +3,10 @@
 use ganglion::manifest;
 use ganglion_types::{Extensions, Hyperparameters, Manifest, PayoutRules};
 
-use crate::api_commands::{home, json, ok, run_against};
 use crate::marking::assert_shows;
-use crate::run::Ganglion;
-use crate::world::{self, World, coldkey};
+use crate::support::api_commands::{home, json, ok, run_against};
+use crate::support::run::Ganglion;
+use crate::support::world::{self, World, coldkey};
 
 /// Returns a manifest with four validators, and epochs long enough for the default competition.
 fn plain() -> Manifest {

@@ -3,10 +3,10 @@
 use ganglion::manifest;
 use ganglion_types::{Hyperparameters, PayoutRules, Uid};
 
-use crate::api_commands::{home, json, run_against};
 use crate::marking::assert_shows;
-use crate::run::{CommandOutput, Ganglion};
-use crate::world::{self, World, coldkey};
+use crate::support::api_commands::{home, json, run_against};
+use crate::support::run::{CommandOutput, Ganglion};
+use crate::support::world::{self, World, coldkey};
 
 fn new(ganglion: &Ganglion, flags: &str) -> CommandOutput {
     let participants = world::manifest(&[25; 4], 1, Hyperparameters::default()).participants;

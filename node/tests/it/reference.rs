@@ -3,7 +3,7 @@
 use std::fs;
 use std::path::Path;
 
-use crate::run::Ganglion;
+use crate::support::run::Ganglion;
 
 /// `GANGLION_REFERENCE=1 cargo test -p ganglion --test it reference` regenerates the pages.
 #[test]

@@ -16,40 +16,9 @@ use ganglion_types::{
     RegistrySource, Role, TaskParams, Uid,
 };
 
-use crate::process::{Node, free_port};
-use crate::run::Ganglion;
-use crate::world::{self, coldkey, hot, hotkey, secret, write_history, write_history_with};
-
-fn parent() -> Manifest {
-    let manifest = world::manifest(&[50, 30, 20], 2, Hyperparameters::default());
-    Manifest { genesis_time: 1_700_000_000_000, ..manifest }
-}
-
-/// Returns a stopped node of validator 0 that has certified some epochs.
-fn node(home: &Ganglion, name: &str, manifest: &Manifest, epochs: u64) -> PathBuf {
-    let dir = empty_node(home, name, manifest);
-    write_history(&dir, manifest, epochs, false);
-    dir
-}
-
-fn empty_node(home: &Ganglion, name: &str, manifest: &Manifest) -> PathBuf {
-    let file = home.file("parent.toml", &manifest::render(manifest), 0o600);
-    let seed = home.file("seed", &secret(&hot(0)), 0o600);
-    let import = ["keys", "import", "--name", "h0", "--mnemonic-file", &seed];
-    home.ok(&[&import[..], &["--no-password", "--force"]].concat());
-    let ports = ["--listen", "/ip4/127.0.0.1/tcp/0", "--api", "127.0.0.1:0"];
-    let init = ["init", "--manifest", &file, "--hotkey", "h0", "--node", name];
-    home.ok(&[&init[..], &ports].concat());
-    home.path(&format!("home/nodes/{name}"))
-}
-
-/// Writes the successor without uid 1, and returns its path and id.
-fn relaunch(home: &Ganglion, name: &str) -> (String, String) {
-    let file = home.path(&format!("{name}.toml")).display().to_string();
-    let written =
-        home.json(&["subnet", "relaunch", "--without", "1", "--node", name, "--out", &file]);
-    (file, written["subnet"].as_str().unwrap().to_owned())
-}
+use crate::support::relaunch::{empty_node, node, parent, relaunch};
+use crate::support::run::Ganglion;
+use crate::support::world::{self, coldkey, hotkey, write_history_with};
 
 fn assert_fails(home: &Ganglion, args: &[&str], code: i32, parts: &[&str]) {
     let output = home.run(args);
@@ -221,35 +190,6 @@ fn a_restored_validator_keeps_waiting_in_the_successor() {
         assert_eq!(home.ok(&["db", "info", "--node", name]).contains("waits until a peer"), waits);
     }
     assert_fails(&home, &["keys", "history", "resume", "--node", "b"], 2, &["forks the subnet"]);
-}
-
-#[test]
-fn a_node_that_was_left_behind_follows_the_invitation_in_its_notice() {
-    let (home, other) = (Ganglion::new(), Ganglion::new());
-    node(&home, "a", &parent(), 3);
-    node(&other, "b", &parent(), 3);
-    other.ok(&["keys", "new", "--name", "observer", "--no-password"]);
-    let (file, id) = relaunch(&home, "a");
-    home.ok(&["subnet", "switch", &file, "--node", "a", "--no-run"]);
-    let [first, second] = [(); 2].map(|()| format!("127.0.0.1:{}", free_port()));
-    let moved = Node::run(&home, "a", &first, &["--api", &first]);
-    moved.until_epoch(0);
-    let address = moved.get("/v1/status").unwrap()["listen"][0].take();
-    let flags = ["--api", &second, "--hotkey", "observer", "--bootnode", address.as_str().unwrap()];
-    let left = Node::run(&other, "b", &second, &flags);
-    let notice = |node: &Node, code: &str| {
-        let all = node.get("/v1/status")?["notices"].take();
-        Some(
-            all.as_array()?.iter().find(|notice| notice["code"] == code)?["text"]
-                .as_str()?
-                .to_owned(),
-        )
-    };
-    left.until("only the right notice", |node| {
-        notice(node, "successor").is_some() && notice(node, "other_subnet").is_none()
-    });
-    let text = notice(&left, "successor").unwrap();
-    assert_eq!(other.json(&["join", &text, "--node", "b", "--yes"])["subnet"], id);
 }
 
 #[test]

@@ -2,8 +2,8 @@
 
 use std::process::{Command, Stdio};
 
-use crate::process::{Node, subnet_of_two};
-use crate::run::Ganglion;
+use crate::support::process::{Node, subnet_of_two};
+use crate::support::run::Ganglion;
 
 #[test]
 fn startup_names_exhausted_file_limit() {

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::Duration;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
@@ -15,13 +14,13 @@ use ganglion_p2p as p2p;
 use ganglion_services::rounds::Round;
 use ganglion_subnet::{Job, JobId, Response};
 use ganglion_types::{Digest, Hyperparameters, Payload, Role, Uid};
+use ganglion_watchdog::WATCHDOG_MS;
 use tokio::sync::mpsc;
 
-use crate::run::Ganglion;
-use crate::world::{self, hotkey};
+use crate::job_support::{idle_network, next_input};
+use crate::support::run::Ganglion;
+use crate::support::world::{self, hotkey};
 
-/// Generous enough for a busy machine. Reaching this timeout fails the test.
-const TIMEOUT_MS: u64 = 60_000;
 const WORKER: &str = include_str!("score_reasons.sh");
 
 /// Returns the worker's reason after sanitising and truncation.
@@ -34,7 +33,7 @@ async fn each_miner_gets_its_own_reason_and_none_quotes_the_scorers_error() {
     let mut manifest = world::manifest(&[10], 6, Hyperparameters::default());
     (manifest.epoch_ms, manifest.task.equal_answers_expected) = (600_000, false);
     let config = p2p::Config::new(world::hot(0), manifest.subnet_id());
-    let (network, _events) = p2p::start(config).await.expect("the network starts");
+    let network = idle_network(config).await;
     let dir = tempfile::tempdir().expect("a directory");
     let worker = Worker::Command(["/bin/sh", "-c", WORKER].map(str::to_owned).into());
     let (program, role) = (Path::new(env!("CARGO_BIN_EXE_ganglion")), Some(Role::Validator));
@@ -55,11 +54,10 @@ async fn each_miner_gets_its_own_reason_and_none_quotes_the_scorers_error() {
     let responses = (1..).zip(["1", "1", "0", "7", "", "{"]).map(response).collect();
     for job in [
         Job::MakeTasks { job: JobId(1), seed: Digest::new([5; 32]), round: 0, count: 1 },
-        Job::Score { job: JobId(2), made: JobId(1), responses, deadline_ms: TIMEOUT_MS },
+        Job::Score { job: JobId(2), made: JobId(1), responses, deadline_ms: WATCHDOG_MS },
     ] {
         work.send(job).await.expect("the job is queued");
-        let timeout = Duration::from_millis(TIMEOUT_MS);
-        tokio::task::block_in_place(|| inputs.recv_timeout(timeout)).expect("the job ends");
+        next_input(&inputs).await;
     }
 
     let round = view.rounds().reports_with_scores(1).remove(0);

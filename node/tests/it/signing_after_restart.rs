@@ -13,7 +13,7 @@ use ganglion_storage::{Position, SigningStatus, Store, StoreError};
 use ganglion_subnet::{Effect, Input, Now, Participant, Timer};
 use ganglion_types::{Epoch, Hyperparameters, Manifest};
 
-use crate::world::{self, write_history};
+use crate::support::world::{self, write_history};
 
 /// Number of certified epochs in the store.
 const EPOCHS: u64 = 3;

@@ -3,8 +3,8 @@
 use ganglion::manifest::params;
 use serde_json::json;
 
-use crate::api_commands::{home, json, ok, run_against};
-use crate::world::{World, coldkey};
+use crate::support::api_commands::{home, json, ok, run_against};
+use crate::support::world::{World, coldkey};
 
 /// Builds a subnet with stakes of 50, 30 and 20 units, owned by the miner's coldkey (number 3).
 fn subnet(task_params: Option<&str>) -> World {

@@ -1,6 +1,6 @@
 //! Tests of the input validation of `ganglion testnet`.
 
-use crate::run::Ganglion;
+use crate::support::run::Ganglion;
 
 #[test]
 fn invalid_input_creates_no_directory() {
@@ -52,7 +52,8 @@ fn marking_cheats_require_marking() {
     let ganglion = Ganglion::new();
     std::fs::create_dir(ganglion.path("node")).unwrap();
     ganglion.file("node/testnet-node", "", 0o644);
-    let manifest = crate::world::manifest(&[10], 1, ganglion_types::Hyperparameters::default());
+    let manifest =
+        crate::support::world::manifest(&[10], 1, ganglion_types::Hyperparameters::default());
     let manifest = ganglion.file("m.toml", &ganglion::manifest::render(&manifest), 0o644);
     ganglion.refused(
         &["run", "--data-dir", "node", "--manifest", &manifest, "--behaviour", "framer@0"],

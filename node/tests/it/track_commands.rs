@@ -6,9 +6,9 @@ use ganglion_types::manifest::{CarriedMember, Succession};
 use ganglion_types::{CutId, Hyperparameters, Manifest, Uid};
 use serde_json::json;
 
-use crate::api_commands::{home, json, ok, run_against};
-use crate::run::Ganglion;
-use crate::world::{self, World, coldkey, hotkey};
+use crate::support::api_commands::{home, json, ok, run_against};
+use crate::support::run::Ganglion;
+use crate::support::world::{self, World, coldkey, hotkey};
 
 const TRACKS: &str = "
 [tracks.old]

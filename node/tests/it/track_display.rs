@@ -11,8 +11,8 @@ use ganglion_types::{Epoch, ExtensionOp, Manifest, Operation, ParamValue, Payout
 
 use crate::leaderboard::{send, weigh};
 use crate::marking::{assert_shows, screen};
-use crate::run::Ganglion;
-use crate::world::{World, hotkey};
+use crate::support::run::Ganglion;
+use crate::support::world::{World, hotkey};
 
 /// Track `small` gets as much weight as `large`, which must not change its share.
 const WEIGHTS: [(u16, u16); 4] = [(2, 65_535), (3, 21_845), (4, 21_845), (5, 65_535)];

@@ -3,7 +3,6 @@
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
-use std::time::Duration;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
@@ -20,13 +19,14 @@ use ganglion_types::internal::{Track, TrackId, Tracks};
 use ganglion_types::{
     Digest, Hyperparameters, Manifest, ParamValue, Payload, Role, TaskParams, Uid,
 };
+use ganglion_watchdog::{WATCHDOG_MS, pace_clock};
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use crate::run::Ganglion;
-use crate::world::{self, hotkey};
+use crate::job_support::{idle_network, next_input};
+use crate::support::run::Ganglion;
+use crate::support::world::{self, hotkey};
 
-const TIMEOUT_MS: u64 = 60_000;
 const WORKER: &str = include_str!("track_jobs.sh");
 const SEED: Digest = Digest::new([5; 32]);
 const OWN: JobId = JobId(1);
@@ -61,8 +61,7 @@ struct Node {
 impl Node {
     async fn start(manifest: Manifest, uid: u8) -> Self {
         let config = p2p::Config::new(world::hot(uid), manifest.subnet_id());
-        let (network, mut events) = p2p::start(config).await.unwrap();
-        tokio::spawn(async move { while events.recv().await.is_some() {} });
+        let network = idle_network(config).await;
 
         let dir = tempfile::tempdir().unwrap();
         let worker = Worker::Command(["/bin/sh", "-c", WORKER].map(str::to_owned).into());
@@ -82,12 +81,10 @@ impl Node {
 
     async fn run(&mut self, job: Job) -> Input {
         self.work.send(job).await.unwrap();
-        let timeout = Duration::from_millis(2 * TIMEOUT_MS);
         loop {
-            match tokio::task::block_in_place(|| self.inputs.recv_timeout(timeout)) {
-                Ok(DriverMessage::Input(Input::Extension(input))) => self.extensions.push(input),
-                Ok(DriverMessage::Input(input)) => return input,
-                other => panic!("{other:?}"),
+            match next_input(&self.inputs).await {
+                Input::Extension(input) => self.extensions.push(input),
+                input => return input,
             }
         }
     }
@@ -111,7 +108,7 @@ impl Node {
     async fn answer(&mut self, inputs: Vec<Payload>) -> Vec<Payload> {
         let caller = Caller { hotkey: hotkey(0), uid: Uid::new(0), stake: 10, permit: true };
         let done =
-            self.run(Job::Forward { job: OWN, caller, inputs, deadline_ms: TIMEOUT_MS }).await;
+            self.run(Job::Forward { job: OWN, caller, inputs, deadline_ms: WATCHDOG_MS }).await;
         let Input::Forwarded { outputs, .. } = done else { panic!("{done:?}") };
         outputs
     }
@@ -137,8 +134,9 @@ fn parsed(payloads: &[Payload]) -> Value {
     serde_json::from_slice(bytes).unwrap()
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn each_track_is_drawn_answered_scored_and_marked_with_its_own_params() {
+    pace_clock();
     for uses_bundles in [false, true] {
         let mut manifest = manifest("full");
         manifest.task.max_output_bytes = uses_bundles.then_some(1_024);
@@ -151,9 +149,9 @@ async fn each_track_is_drawn_answered_scored_and_marked_with_its_own_params() {
             let mut miner = Node::start(manifest.clone(), uid).await;
             assert_eq!(parsed(&miner.answer(published.clone()).await), json!([task[track], mode]));
         }
-        assert_eq!(validator.score(["ok"; 4], TIMEOUT_MS).await, [FULL, FULL, HALF, HALF]);
+        assert_eq!(validator.score(["ok"; 4], WATCHDOG_MS).await, [FULL, FULL, HALF, HALF]);
 
-        let (job, deadline_ms) = (JobId(3), TIMEOUT_MS);
+        let (job, deadline_ms) = (JobId(3), WATCHDOG_MS);
         let redraw =
             Job::Redraw { job, seed: SEED, round: 0, count: 1, as_bundle: false, deadline_ms };
         let Input::Redrawn { inputs, .. } = validator.run(redraw).await else {
@@ -167,8 +165,9 @@ async fn each_track_is_drawn_answered_scored_and_marked_with_its_own_params() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_track_without_tasks_is_skipped_and_the_other_has_its_round() {
+    pace_clock();
     for (mode, reason) in [
         ("fail", "make_task failed"),
         ("hang", "make_task was too slow"),
@@ -179,7 +178,7 @@ async fn a_track_without_tasks_is_skipped_and_the_other_has_its_round() {
         let mut validator = Node::start(manifest(mode), 0).await;
         let published = validator.make().await;
         assert!(parsed(&published).as_object().unwrap().keys().eq(["b"]), "{mode}");
-        assert_eq!(validator.score(["ok"; 4], TIMEOUT_MS).await, [None, None, HALF, HALF]);
+        assert_eq!(validator.score(["ok"; 4], WATCHDOG_MS).await, [None, None, HALF, HALF]);
 
         let problems = validator.problems();
         assert!(problems.starts_with("track a: ") && problems.contains(reason), "{problems}");
@@ -194,17 +193,19 @@ async fn a_track_without_tasks_is_skipped_and_the_other_has_its_round() {
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_culprit_is_found_by_replays_on_its_own_track() {
+    pace_clock();
     let mut validator = Node::start(manifest("full"), 0).await;
     validator.make().await;
-    let scores = validator.score(["ok", "ok", "ok", "crash"], TIMEOUT_MS).await;
+    let scores = validator.score(["ok", "ok", "ok", "crash"], WATCHDOG_MS).await;
     assert_eq!(scores, [FULL, FULL, HALF, None]);
     assert!(validator.problems().starts_with("uid 4 is not scored before"));
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_scorer_that_fails_on_a_whole_track_voids_only_that_and_bars_nobody() {
+    pace_clock();
     for bad in ["crash", "hang"] {
         let mut validator = Node::start(manifest("full"), 0).await;
         validator.make().await;
@@ -220,15 +221,16 @@ async fn a_scorer_that_fails_on_a_whole_track_voids_only_that_and_bars_nobody() 
     }
 }
 
-#[tokio::test(flavor = "multi_thread")]
+#[tokio::test]
 async fn a_track_has_service_factors_while_the_default_tracks_scorer_is_down() {
+    pace_clock();
     let mut manifest = manifest("dead");
     let params = &mut manifest.extensions.tracks.tracks.0[1].params;
     params.0.insert("mode".into(), ParamValue::Text("probes".into()));
 
     let mut validator = Node::start(manifest, 0).await;
     validator.make().await;
-    validator.score(["ok"; 4], TIMEOUT_MS).await;
+    validator.score(["ok"; 4], WATCHDOG_MS).await;
     let report = json!(validator.view.rounds().reports(1));
     let miners = report[0]["validator"]["miners"].as_array().unwrap();
     let miner = miners.iter().find(|miner| miner["uid"] == 3).unwrap();

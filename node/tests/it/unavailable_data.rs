@@ -9,8 +9,8 @@ use ganglion_types::op::consent_hash;
 use ganglion_types::{Body, Epoch, ExtensionOp, Item, Operation, Rao, RegistryOp, Role, sign};
 
 use crate::http::{get, refusal, subnet_with_history};
-use crate::run::{CommandOutput, Ganglion};
-use crate::world::{World, coldkey, hot, hotkey};
+use crate::support::run::{CommandOutput, Ganglion};
+use crate::support::world::{World, coldkey, hot, hotkey};
 
 const UNIT: u64 = Rao::PER_UNIT;
 

@@ -7,9 +7,9 @@ use serde_json::{Value, json};
 use tokio::runtime::Runtime;
 
 use crate::model_server::listen;
-use crate::process::{Node, add_settings, free_port, subnet_of_two};
-use crate::run::{CommandOutput, Ganglion};
-use crate::world::World;
+use crate::support::process::{Node, add_settings, free_port, subnet_of_two};
+use crate::support::run::{CommandOutput, Ganglion};
+use crate::support::world::World;
 
 const HOSTILE: &str = "é👩\u{200d}💻\nFORGED\r\u{1b}[31m\u{9b}2J\u{202e}\u{2028}\u{7f}";
 

@@ -12,8 +12,8 @@ use ganglion_types::{ConsensusMode, CutId, Hyperparameters, Manifest, Marking, R
 use serde_json::Value;
 
 use crate::proof::{LAST, proof, subnet_with_history};
-use crate::run::Ganglion;
-use crate::world::{World, coldkey};
+use crate::support::run::Ganglion;
+use crate::support::world::{World, coldkey};
 
 /// Returns the path of a Python example, or `None` if its dependencies are missing.
 fn example(name: &str) -> Option<PathBuf> {
@@ -101,7 +101,8 @@ fn both_verifiers_derive_one_genesis_from_a_manifest() {
         },
     ];
     for (number, change) in changes.into_iter().enumerate() {
-        let mut manifest = crate::world::manifest(&[50, 30, 20], 2, Hyperparameters::default());
+        let mut manifest =
+            crate::support::world::manifest(&[50, 30, 20], 2, Hyperparameters::default());
         change(&mut manifest);
         let text = ganglion::manifest::render(&manifest);
         let file = ganglion.file(&format!("{number}.toml"), &text, 0o644);
@@ -180,7 +181,7 @@ fn python_verifier_applies_marking_defaults() {
 #[test]
 fn both_verifiers_show_the_same_standings() {
     let (world, ganglion) = (crate::leaderboard::challenged(), Ganglion::new());
-    let miner = crate::world::hotkey(3).to_string();
+    let miner = crate::support::world::hotkey(3).to_string();
     let proof = ganglion.ok(&["epoch", "prove", "5", &miner, "--api", &world.api()]);
     let file = ganglion.file("proof.json", &proof, 0o644);
     let manifest = ganglion.file("m.toml", &ganglion::manifest::render(&world.manifest), 0o644);
@@ -207,7 +208,7 @@ fn both_verifiers_show_the_same_standings() {
 fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
     let Some(derive) = example("genesis.py") else { return };
     let ganglion = Ganglion::new();
-    let mut plain = crate::world::manifest(&[50, 50], 1, Hyperparameters::default());
+    let mut plain = crate::support::world::manifest(&[50, 50], 1, Hyperparameters::default());
     (plain.epoch_ms, plain.hyperparameters) = (120_000, Hyperparameters::default());
     for tables in [
         "[records]",
@@ -232,7 +233,7 @@ fn both_verifiers_give_omitted_payout_fields_the_same_defaults() {
 fn both_verifiers_derive_the_same_genesis_with_tracks_and_task_params() {
     let Some(derive) = example("genesis.py") else { return };
     let ganglion = Ganglion::new();
-    let mut plain = crate::world::manifest(&[50, 50], 3, Hyperparameters::default());
+    let mut plain = crate::support::world::manifest(&[50, 50], 3, Hyperparameters::default());
     plain.hyperparameters = Hyperparameters::default();
     let plain = ganglion::manifest::render(&plain)
         .replacen("\n[[miner]]", "\n[[miner]]\ntrack = \"a\"", 2)
@@ -258,7 +259,7 @@ fn both_verifiers_derive_the_same_genesis_with_tracks_and_task_params() {
 fn the_python_verifier_encodes_every_declared_parameter() {
     let Some(derive) = example("genesis.py") else { return };
     let ganglion = Ganglion::new();
-    let mut manifest = crate::world::manifest(&[50, 50], 1, Hyperparameters::default());
+    let mut manifest = crate::support::world::manifest(&[50, 50], 1, Hyperparameters::default());
     manifest.hyperparameters = Hyperparameters::default();
     let mut values = ganglion_types::Parameters::of(&manifest);
     // The second pass sets the parameters that depend on later ones.

@@ -4,9 +4,9 @@
 use ganglion_types::{Hyperparameters, Parameter, Rao, Role};
 use serde_json::Value;
 
-use crate::api_commands::{home, json, ok, run_against};
-use crate::run::Ganglion;
-use crate::world::{World, cold, coldkey, hotkey, secret};
+use crate::support::api_commands::{home, json, ok, run_against};
+use crate::support::run::Ganglion;
+use crate::support::world::{World, cold, coldkey, hotkey, secret};
 
 fn units(text: &str) -> Rao {
     text.parse().unwrap()

@@ -4,7 +4,7 @@ use std::process::Command;
 
 #[test]
 fn json_flag_may_precede_worker_subcommand() {
-    let listed = crate::run::Ganglion::new().ok(&["worker", "--json", "list"]);
+    let listed = crate::support::run::Ganglion::new().ok(&["worker", "--json", "list"]);
     assert!(listed.contains("ganglion/workers/1"), "{listed}");
 }
 

@@ -4,7 +4,6 @@ use std::fs;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::mpsc::Receiver;
-use std::time::Duration;
 
 use ganglion::blobs::Blobs;
 use ganglion::config::Worker;
@@ -19,14 +18,14 @@ use ganglion_services::rounds::Round;
 use ganglion_subnet::supplied::VALUE_MAX;
 use ganglion_subnet::{Caller, Input, InputExtension, Job, JobId, Response};
 use ganglion_types::{Digest, Hotkey, Hyperparameters, Marking, Payload, PayoutRules, Role, Uid};
+use ganglion_watchdog::WATCHDOG_MS;
 use serde_json::{Value, json};
 use tokio::sync::mpsc;
 
-use crate::run::Ganglion;
-use crate::world::{self, hotkey};
+use crate::job_support::{idle_network, next_input};
+use crate::support::run::Ganglion;
+use crate::support::world::{self, hotkey};
 
-/// A timeout that is ample even on a busy machine.
-const TIMEOUT_MS: u64 = 60_000;
 const WORKER: &str = include_str!("weigh.sh");
 const MADE: JobId = JobId(1);
 const SCORED: JobId = JobId(2);
@@ -45,8 +44,7 @@ impl Validator {
         let mut manifest = world::manifest(&[10, 10], 3, Hyperparameters::default());
         (manifest.hyperparameters, manifest.epoch_ms) = (rules, 600_000);
         let config = p2p::Config::new(world::hot(0), manifest.subnet_id());
-        let (network, mut events) = p2p::start(config).await.expect("the network starts");
-        tokio::spawn(async move { while events.recv().await.is_some() {} });
+        let network = idle_network(config).await;
         let dir = tempfile::tempdir().expect("a directory");
         let [calls, result] = ["calls", "result"].map(|name| dir.path().join(name));
         let [calls, result] = [&calls, &result].map(|path| path.to_str().expect("UTF-8"));
@@ -63,17 +61,13 @@ impl Validator {
         Self { work, inputs, view, dir }
     }
 
-    fn next(&self) -> Input {
-        let timeout = Duration::from_millis(TIMEOUT_MS);
-        match tokio::task::block_in_place(|| self.inputs.recv_timeout(timeout)) {
-            Ok(DriverMessage::Input(input)) => input,
-            other => panic!("{other:?}"),
-        }
+    async fn next(&self) -> Input {
+        next_input(&self.inputs).await
     }
 
     async fn run(&self, job: Job) -> Input {
         self.work.send(job).await.expect("the job is queued");
-        self.next()
+        self.next().await
     }
 
     async fn make(&self) -> usize {
@@ -95,7 +89,7 @@ impl Validator {
             latency_ms: 1,
         };
         let responses = answers.iter().map(response).collect();
-        self.run(Job::Score { job: SCORED, made: MADE, responses, deadline_ms: TIMEOUT_MS }).await
+        self.run(Job::Score { job: SCORED, made: MADE, responses, deadline_ms: WATCHDOG_MS }).await
     }
 
     async fn weighed(&self, answers: &[(u8, &str)], result: &Value) -> Option<Vec<(Hotkey, u64)>> {
@@ -103,7 +97,7 @@ impl Validator {
         let Input::Extension(InputExtension::Weighed { job: SCORED, values }) = first else {
             panic!("{first:?}")
         };
-        assert!(matches!(self.next(), Input::Scored { job: SCORED, .. }));
+        assert!(matches!(self.next().await, Input::Scored { job: SCORED, .. }));
         values
     }
 
@@ -183,7 +177,7 @@ async fn a_refused_result_sets_no_weights_and_the_report_names_the_cause() {
         let validator = Validator::start(r#"["weigh"]"#, rules).await;
         let first = validator.round(&[], &format!(r#"{{"weights":{{"{good}":1{entry}}}}}"#)).await;
         assert!(matches!(first, Input::Extension(InputExtension::WeighFailed { job: SCORED })));
-        assert!(matches!(validator.next(), Input::Scored { job: SCORED, .. }));
+        assert!(matches!(validator.next().await, Input::Scored { job: SCORED, .. }));
         validator.assert_scorer_failed(cause);
     }
 }
@@ -192,7 +186,7 @@ async fn a_refused_result_sets_no_weights_and_the_report_names_the_cause() {
 async fn every_call_of_a_round_has_its_epoch_and_weigh_needs_the_feature() {
     let validator = Validator::start("[]", marking()).await;
     assert!(matches!(validator.round(&[(2, "0.5")], "").await, Input::Scored { .. }));
-    let (job, deadline_ms) = (JobId(3), TIMEOUT_MS);
+    let (job, deadline_ms) = (JobId(3), WATCHDOG_MS);
     let redraw = Job::Redraw { job, seed: SEED, round: 0, count: 1, as_bundle: false, deadline_ms };
     validator.run(redraw).await;
     let caller = Caller { hotkey: hotkey(1), uid: Uid::new(1), stake: 1, permit: true };

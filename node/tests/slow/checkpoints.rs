@@ -1,7 +1,7 @@
 //! A node that has followed one history, and gets a checkpoint of another.
 
-use crate::process::{Node, peer_of, subnet_of_two};
-use crate::run::Ganglion;
+use crate::support::process::{Node, peer_of, subnet_of_two};
+use crate::support::run::Ganglion;
 
 #[test]
 fn a_node_drops_the_history_that_contradicts_its_checkpoint() {

@@ -10,8 +10,8 @@ use std::path::Path;
 use std::process::{Command, Output};
 
 use crate::key_moves::two_validators;
-use crate::process::{Node, peer_of};
-use crate::run::Ganglion;
+use crate::support::process::{Node, peer_of};
+use crate::support::run::Ganglion;
 
 const INSIDE: &str = "GANGLION_TEST_INSIDE_NAMESPACE";
 const NAME: &str = "full_disk::node_pauses_on_unwritable_disk_and_resumes";

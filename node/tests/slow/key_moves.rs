@@ -6,8 +6,8 @@ use std::time::{Duration, Instant};
 use ganglion_base::internal::pause;
 use serde_json::Value;
 
-use crate::process::{Node, peer_of};
-use crate::run::{CommandOutput, Ganglion};
+use crate::support::process::{Node, peer_of};
+use crate::support::run::{CommandOutput, Ganglion};
 
 const EPOCH: Duration = Duration::from_secs(3);
 

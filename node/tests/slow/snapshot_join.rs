@@ -14,10 +14,10 @@ use ganglion_types::{
 };
 use tokio::runtime::Runtime;
 
-use crate::epoch_generator::{HistoryOptions, generate_epochs};
-use crate::process::{Node, free_port, peer_of};
-use crate::run::Ganglion;
-use crate::world::{hot, hotkey, manifest, secret};
+use crate::support::epoch_generator::{HistoryOptions, generate_epochs};
+use crate::support::process::{Node, free_port, peer_of};
+use crate::support::run::Ganglion;
+use crate::support::world::{hot, hotkey, manifest, secret};
 
 const LAST: u64 = 4;
 

@@ -2,9 +2,9 @@
 
 use std::time::Instant;
 
-use crate::epoch_generator::{HistoryOptions, generate_epochs, log_bytes};
-use crate::idle_subnet::{data_dir, home, init_node, slow_subnet};
-use crate::process::Node;
+use crate::support::epoch_generator::{HistoryOptions, generate_epochs, log_bytes};
+use crate::support::idle_subnet::{data_dir, home, init_node, slow_subnet};
+use crate::support::process::Node;
 
 /// Prints the synchronisation measurements for docs/spec/epoch.md and docs/spec/storage.md.
 #[test]

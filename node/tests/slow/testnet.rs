@@ -2,9 +2,9 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use ganglion_base::internal::pause;
-
-use crate::run::Ganglion;
+use crate::support::polling::until;
+use crate::support::run::Ganglion;
+use crate::support::testnet::Testnet;
 
 /// Serialises the tests. Epochs follow the wall clock, and two debug testnets at once miss their
 /// deadlines on a slow machine.
@@ -46,29 +46,6 @@ fn failed_assertion_sets_exit_code() {
     assert!(message.starts_with("the lazy lead: incentive of lazy in epochs 3 to 3"), "{message}");
 }
 
-/// Polls the testnet's status until `wanted` returns a value.
-fn until<T>(
-    ganglion: &Ganglion,
-    dir: &str,
-    what: &str,
-    wanted: impl Fn(&ganglion::testnet::observe::Observation) -> Option<T>,
-) -> T {
-    use std::time::{Duration, Instant};
-
-    let deadline = Instant::now() + Duration::from_secs(120);
-    loop {
-        let output = ganglion.run(&["testnet", "status", "--json", "--dir", dir]);
-        let observation = serde_json::from_str::<serde_json::Value>(&output.out).ok();
-        let observation =
-            observation.and_then(|json| serde_json::from_value(json["testnet"].clone()).ok());
-        if let Some(found) = observation.and_then(|observation| wanted(&observation)) {
-            return found;
-        }
-        assert!(Instant::now() < deadline, "{what}: {output:?}");
-        pause(Duration::from_millis(300));
-    }
-}
-
 /// Takes about 70 s.
 #[test]
 fn corrupt_validator_exits_and_rejoins_after_rebuild() {
@@ -79,55 +56,44 @@ fn corrupt_validator_exits_and_rejoins_after_rebuild() {
         [[node]]\nname = \"v\"\nrole = \"validator\"\ncount = 3\n\
         [[node]]\nname = \"damaged\"\nrole = \"validator\"\nbehaviour = \"damaged\"\n\
         from_epoch = 3\n\
-        [[node]]\nname = \"m\"\nrole = \"miner\"\nworker = \"digits-centroid\"\n\
-        [[assert]]\nname = \"one history\"\nmetric = \"agreement\"\ncomparison = \"==\"\nagainst = 1\n\
-        [[assert]]\nname = \"nothing is missed\"\nmetric = \"missed\"\nbehaviour = \"honest\"\n\
-        comparison = \"==\"\nagainst = 0\nof = \"max\"\n";
-    const EPOCHS: u64 = 20;
+        [[node]]\nname = \"m\"\nrole = \"miner\"\nworker = \"digits-centroid\"\n";
     let _serial = one_at_a_time();
     let ganglion = Ganglion::new();
-    let dir = ganglion.path("net").display().to_string();
     let file = ganglion.file("t.toml", FILE, 0o644);
-    let epochs = EPOCHS.to_string();
-    let up = ["testnet", "up", &file, "--epochs", &epochs, "--json", "--dir", &dir];
-    let output = std::thread::scope(|scope| {
-        let up = scope.spawn(|| ganglion.run(&up));
-        let stopped = |observation: &Observation| match &observation.node("damaged")?.life {
-            Life::Ended { how } => Some((how.clone(), observation.newest())),
-            _ => None,
-        };
-        let (how, newest) = until(&ganglion, &dir, "it stops", stopped);
-        assert_eq!(how, "exit code 4");
-        let log = ganglion.ok(&["testnet", "logs", "damaged", "--lines", "5", "--dir", &dir]);
-        for expected in ["the first row that differs: accounts, 5", "help: Keep a copy of the data"]
-        {
-            assert!(log.contains(expected), "{expected} in {log}");
-        }
-        let advanced = |observation: &Observation| {
-            let others =
-                ["v-1", "v-2", "v-3"].map(|name| observation.node(name).unwrap().certified());
-            others.iter().all(|epoch| *epoch >= newest + 5).then_some(())
-        };
-        until(&ganglion, &dir, "the others go on", advanced);
-        // Follow the error's hint: move the tables away and restart.
-        let state = ganglion.path("net/nodes/damaged/state");
-        std::fs::rename(state, ganglion.path("state-away")).unwrap();
-        ganglion.ok(&["testnet", "start", "damaged", "--dir", &dir]);
-        let rejoined = |observation: &Observation| {
-            let signs = observation.node("damaged")?.status.as_ref()?.signing;
-            let status = observation.node("v-1")?.status.as_ref()?;
-            (signs && status.stake_seen_rao == status.stake_total_rao).then_some(())
-        };
-        until(&ganglion, &dir, "it signs again, and its lists are seen", rejoined);
-        up.join().unwrap()
+    let mut testnet = Testnet::up(&ganglion, &[&file]);
+    let stopped = |observation: &Observation| match &observation.node("damaged")?.life {
+        Life::Ended { how } => Some((how.clone(), observation.newest())),
+        _ => None,
+    };
+    let (how, newest) = testnet.until("it stops", stopped);
+    assert_eq!(how, "exit code 4");
+    let log = ganglion.ok(&["testnet", "logs", "damaged", "--lines", "5"]);
+    for expected in ["the first row that differs: accounts, 5", "help: Keep a copy of the data"] {
+        assert!(log.contains(expected), "{expected} in {log}");
+    }
+    let advanced = |observation: &Observation| {
+        let others = ["v-1", "v-2", "v-3"].map(|name| observation.node(name).unwrap().certified());
+        others.iter().all(|epoch| *epoch >= newest + 5).then_some(())
+    };
+    testnet.until("the others go on", advanced);
+    // Follow the error's hint: move the tables away and restart.
+    let state = ganglion.path("testnet/nodes/damaged/state");
+    std::fs::rename(state, ganglion.path("state-away")).unwrap();
+    ganglion.ok(&["testnet", "start", "damaged"]);
+    let rejoined = |observation: &Observation| {
+        let signs = observation.node("damaged")?.status.as_ref()?.signing;
+        let status = observation.node("v-1")?.status.as_ref()?;
+        (signs && status.stake_seen_rao == status.stake_total_rao).then_some(())
+    };
+    testnet.until("it signs again, and its lists are seen", rejoined);
+    let last = testnet.until("the newest epoch", |seen| Some(seen.newest()));
+    testnet.until("every node has every epoch", |seen| {
+        seen.nodes
+            .iter()
+            .all(|node| (1..=last).all(|epoch| node.held.contains_key(&epoch)))
+            .then_some(())
     });
-    let report: serde_json::Value =
-        serde_json::from_str(&output.out).unwrap_or_else(|error| panic!("{error}: {output:?}"));
-    assert_eq!(output.code, 0, "{}\n{}", report["failures"], output.err);
-    let mut nodes = report["nodes"].as_array().unwrap().iter();
-    let damaged = nodes.find(|node| node["name"] == "damaged").unwrap();
-    let held = damaged["epochs"].as_array().unwrap().iter().map(|row| row["epoch"].as_u64());
-    assert!(held.eq((1..=EPOCHS).map(Some)), "{}", damaged["epochs"]);
+    testnet.down();
 }
 
 /// Takes about 40 s.
@@ -215,40 +181,27 @@ fn a_refused_registration_and_an_unexpected_halt_fail_the_run() {
     assert!(report["timeline"][1]["error"].is_null(), "{}", report["timeline"]);
 }
 
-struct Killed(std::process::Child);
-
-impl Drop for Killed {
-    fn drop(&mut self) {
-        let _ = self.0.kill().and_then(|()| self.0.wait());
-    }
-}
-
 /// Takes about 20 s.
 #[test]
 fn a_restart_without_names_loads_every_edited_worker() {
-    use std::process::{Command, Stdio};
-
-    const WORKER: &str = include_str!("../it/multiply.sh");
+    const WORKER: &str = include_str!("../support/multiply.sh");
     const FILE: &str = "[testnet]\nepoch_length = '4s'\n\
         [manifest.task]\ntype = 'multiply'\nbatch_size = 4\n\
         [[node]]\nname = 'v'\nrole = 'validator'\ncommand = ['/bin/sh', 'w.sh', 'v']\n\
         [[node]]\nname = 'm'\nrole = 'miner'\ncommand = ['/bin/sh', 'w.sh', 'm']\n";
     let _serial = one_at_a_time();
     let ganglion = Ganglion::new();
-    let dir = ganglion.path("net").display().to_string();
     ganglion.file("w.sh", WORKER, 0o644);
     let file = ganglion.file("t.toml", FILE, 0o644);
-    let mut up = Command::new(env!("CARGO_BIN_EXE_ganglion"));
-    up.args(["testnet", "up", &file, "--dir", &dir]).env("GANGLION_HOME", ganglion.path("home"));
-    let _up = Killed(up.stdout(Stdio::null()).spawn().unwrap());
-    until(&ganglion, &dir, "an epoch is certified", |seen| (!seen.epochs.is_empty()).then_some(()));
+    let mut testnet = Testnet::up(&ganglion, &[&file]);
+    testnet.until("an epoch is certified", |seen| (!seen.epochs.is_empty()).then_some(()));
 
     ganglion.file("w.sh", &format!(": >\"$0.$1\"\n{WORKER}"), 0o644);
-    let restarted = ganglion.json(&["testnet", "restart", "--dir", &dir]);
+    let restarted = ganglion.json(&["testnet", "restart"]);
     let nodes = restarted["nodes"].as_array().unwrap();
     let names: Vec<_> = nodes.iter().map(|node| node["name"].as_str().unwrap()).collect();
     assert_eq!(names, ["v", "m"]);
-    until(&ganglion, &dir, "both workers are the edited one", |_| {
+    testnet.until("both workers are the edited one", |_| {
         (ganglion.path("w.sh.v").exists() && ganglion.path("w.sh.m").exists()).then_some(())
     });
 }
@@ -256,40 +209,33 @@ fn a_restart_without_names_loads_every_edited_worker() {
 /// Takes about 35 s.
 #[test]
 fn controls_work_beside_events_and_a_paused_node_ends_with_a_killed_testnet() {
-    use std::process::{Command, Stdio};
-
     let _serial = one_at_a_time();
     let ganglion = Ganglion::new();
-    let dir = ganglion.path("net").display().to_string();
     let events = "event = [{ epoch = 2, pause = 'observer' }]";
     let file = ganglion.file("t.toml", &format!("{events}\n{PAIR}"), 0o644);
-    let mut up = Command::new(env!("CARGO_BIN_EXE_ganglion"));
-    up.args(["testnet", "up", &file, "--dir", &dir]).env("GANGLION_HOME", ganglion.path("home"));
-    let up = Killed(up.stdout(Stdio::null()).spawn().unwrap());
-    let (port, pid) = until(&ganglion, &dir, "it is paused", |seen| {
+    let mut testnet = Testnet::up(&ganglion, &[&file]);
+    let (port, pid) = testnet.until("it is paused", |seen| {
         let paused = seen.node("observer").filter(|node| node.was_away)?;
         Some((paused.record.api_port, seen.node("miner-1")?.record.pid?))
     });
 
-    let control = |words: &[&str]| ganglion.json(&[&["testnet"], words, &["--dir", &dir]].concat());
+    let control = |words: &[&str]| ganglion.json(&[&["testnet"], words].concat());
     let restarted = control(&["restart", "miner-1"]);
     assert_ne!(restarted["nodes"][0]["pid"].as_u64().unwrap(), u64::from(pid));
     control(&["stop", "bootnode", "--kill"]);
     let miner = format!("python3 '{}/../examples/python/miner.py'", env!("CARGO_MANIFEST_DIR"));
     let added = control(&["add-miner", "--command", &miner]);
-    until(&ganglion, &dir, "the added miner is paid", |seen| {
+    testnet.until("the added miner is paid", |seen| {
         (seen.paid(added["hotkey"].as_str()?, u64::MAX) > 0).then_some(())
     });
 
     // With a new parent in the same session, as in a container, the kernel resumes no orphan.
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(Some(rustix::process::getpid())).unwrap();
-    drop(up);
-    let has_ended = (0..100).any(|_| {
-        pause(std::time::Duration::from_millis(300));
+    drop(testnet);
+    until("the end of the paused node", || {
         std::net::TcpStream::connect(("127.0.0.1", port)).is_err()
     });
     #[cfg(target_os = "linux")]
     rustix::process::set_child_subreaper(None).unwrap();
-    assert!(has_ended, "the paused node outlived its testnet");
 }

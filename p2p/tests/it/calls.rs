@@ -1,10 +1,11 @@
 //! Calls between nodes.
 
 use ganglion_p2p::{CallError, IncomingCall};
+use ganglion_watchdog::WATCHDOG;
 use tokio::task::JoinSet;
 use tokio::time::timeout;
 
-use crate::support::{Node, WAIT_TIMEOUT, config, hotkey};
+use crate::support::{Node, config, hotkey};
 
 /// Starts a caller and a server that echoes every message.
 async fn pair() -> (Node, Node) {
@@ -39,12 +40,11 @@ async fn a_thousand_calls_are_open_at_once_and_end_with_the_connection() {
             call
         }
     };
-    let calls = timeout(WAIT_TIMEOUT, (0..1_000).map(call).collect::<JoinSet<_>>().join_all())
-        .await
-        .unwrap();
+    let calls =
+        timeout(WATCHDOG, (0..1_000).map(call).collect::<JoinSet<_>>().join_all()).await.unwrap();
     server.stop().await;
     for call in calls {
-        assert_eq!(timeout(WAIT_TIMEOUT, call.receive(1)).await, Ok(Err(CallError::Closed)));
+        assert_eq!(timeout(WATCHDOG, call.receive(1)).await, Ok(Err(CallError::Closed)));
     }
 }
 
@@ -54,7 +54,7 @@ async fn self_call_works_and_unknown_or_non_serving_peers_fail() {
     server.wait_connected(1).await;
     let own = server.handle.call(hotkey(2), hotkey(2).as_bytes()).await.unwrap();
     own.send(b"x").await.unwrap();
-    assert_eq!(timeout(WAIT_TIMEOUT, own.receive(1)).await, Ok(Ok("x".into())));
+    assert_eq!(timeout(WATCHDOG, own.receive(1)).await, Ok(Ok("x".into())));
     assert_eq!(server.handle.call(hotkey(1), b"").await.err(), Some(CallError::Unsupported));
     assert_eq!(server.handle.call(hotkey(3), b"").await.err(), Some(CallError::Unreachable));
 }

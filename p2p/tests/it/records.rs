@@ -9,7 +9,7 @@ use ganglion_types::{Body, Canonical as _, Item, PeerRecord, SubnetId, limits, p
 use libp2p::gossipsub::IdentTopic;
 use libp2p::swarm::SwarmEvent;
 
-use crate::raw_client::{Client, ClientOptions, ProtocolsEvent};
+use crate::support::raw_client::{Client, ClientOptions, ProtocolsEvent};
 use crate::support::{Node, SUBNET, config, hotkey, key};
 
 fn now() -> u64 {

@@ -2,43 +2,14 @@
 
 use std::time::Duration;
 
-use ganglion_p2p::{Event, RequestError, limits, refused};
+use ganglion_p2p::{Event, RequestError, limits};
+use ganglion_types::proto;
 use ganglion_types::proto::request::Request;
 use ganglion_types::proto::response::Response;
-use ganglion_types::{Hotkey, proto};
+use ganglion_watchdog::WATCHDOG;
 
-use crate::support::{Node, WAIT_TIMEOUT, config, hotkey};
-
-async fn pair() -> (Node, Node) {
-    let b = Node::start(config(2, &[])).await;
-    let a = Node::start(config(1, &[b.address()])).await;
-    a.wait_connected(1).await;
-    b.wait_connected(1).await;
-    (a, b)
-}
-
-fn request(request: Request) -> proto::Request {
-    proto::Request { request: Some(request) }
-}
-
-fn response(response: Response) -> proto::Response {
-    proto::Response { response: Some(response) }
-}
-
-fn blob(offset: u64) -> proto::Request {
-    request(Request::Blob(proto::BlobRequest { digest: vec![1; 32], offset }))
-}
-
-async fn answer(node: &mut Node, with: proto::Response) -> (Hotkey, proto::Request) {
-    let (from, request, token) = node
-        .event("a request", |event| match event {
-            Event::Request { from, request, token } => Some((from, request, token)),
-            _ => None,
-        })
-        .await;
-    node.handle.respond(token, with);
-    (from, request)
-}
+use crate::support::requests::{answer, blob, pair, request, response};
+use crate::support::{Node, config, hotkey};
 
 /// Returns anti-entropy requests and responses with the maximum element counts.
 fn anti_entropy_cases(
@@ -111,7 +82,7 @@ async fn every_request_kind_round_trips() {
     ];
     for (sent, expected) in kinds.into_iter().chain(anti_entropy_cases) {
         let (sent, expected) = (request(sent), response(expected));
-        let pending = a.handle.ask(b.hotkey(), sent.clone(), WAIT_TIMEOUT);
+        let pending = a.handle.ask(b.hotkey(), sent.clone(), WATCHDOG);
         let (got, (from, received)) = tokio::join!(pending, answer(&mut b, expected.clone()));
         assert_eq!((from, received), (a.hotkey(), sent));
         assert_eq!(got, Ok(expected));
@@ -119,7 +90,7 @@ async fn every_request_kind_round_trips() {
     // The network layer answers requests for peer records itself.
     let peers = request(Request::Peers(proto::PeersRequest { mine: Vec::new() }));
     let Some(Response::Peers(peers)) =
-        a.handle.ask(b.hotkey(), peers, WAIT_TIMEOUT).await.unwrap().response
+        a.handle.ask(b.hotkey(), peers, WATCHDOG).await.unwrap().response
     else {
         panic!("expected a Peers response")
     };
@@ -156,12 +127,12 @@ async fn refusals_and_mismatched_responses_are_errors() {
     let (a, mut b) = pair().await;
     let refusal =
         response(Response::Refused(proto::Refused { code: 16, reason: "not held".into() }));
-    let pending = a.handle.ask(b.hotkey(), blob(0), WAIT_TIMEOUT);
+    let pending = a.handle.ask(b.hotkey(), blob(0), WATCHDOG);
     let (got, _) = tokio::join!(pending, answer(&mut b, refusal));
     assert_eq!(got, Err(RequestError::Refused { code: 16, reason: "not held".into() }));
 
     let other = response(Response::Pushed(proto::Pushed::default()));
-    let pending = a.handle.ask(b.hotkey(), blob(0), WAIT_TIMEOUT);
+    let pending = a.handle.ask(b.hotkey(), blob(0), WATCHDOG);
     let (got, _) = tokio::join!(pending, answer(&mut b, other));
     assert_eq!(got, Err(RequestError::Malformed));
     a.wait_for_peers("a lower score", |peers| peers.iter().any(|p| p.score < -5.0)).await;
@@ -170,9 +141,9 @@ async fn refusals_and_mismatched_responses_are_errors() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn invalid_or_unroutable_requests_fail_at_once() {
     let (a, b) = pair().await;
-    let unknown = a.handle.ask(hotkey(99), blob(0), WAIT_TIMEOUT).await;
+    let unknown = a.handle.ask(hotkey(99), blob(0), WATCHDOG).await;
     assert_eq!(unknown, Err(RequestError::Unreachable));
-    let own = a.handle.ask(a.hotkey(), blob(0), WAIT_TIMEOUT).await;
+    let own = a.handle.ask(a.hotkey(), blob(0), WATCHDOG).await;
     assert_eq!(own, Err(RequestError::Unreachable));
     let empty = a.handle.request(b.hotkey(), proto::Request::default());
     assert_eq!(empty, Err(RequestError::Empty));
@@ -184,45 +155,6 @@ async fn invalid_or_unroutable_requests_fail_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn requests_in_flight_are_bounded_and_unanswered_ones_are_refused() {
-    let (mut a, mut b) = pair().await;
-    let count = limits::OUTBOUND_PEER_MAX + 8;
-    for number in 0..count {
-        a.handle.request(b.hotkey(), blob(u64::try_from(number).unwrap())).unwrap();
-    }
-    let (mut busy, mut late) = (0, 0);
-    for _ in 0..count {
-        let result = a
-            .event("a response", |event| match event {
-                Event::Response { result, .. } => Some(result),
-                _ => None,
-            })
-            .await;
-        match result {
-            Err(RequestError::Busy) => busy += 1,
-            Err(RequestError::Refused { code: refused::UNANSWERED, .. }) => late += 1,
-            other => panic!("{other:?}"),
-        }
-    }
-    // The exchange of peer records may have used one of the request slots.
-    assert!([8, 9].contains(&busy) && late == count - busy, "{busy} busy, {late} late");
-    // The expired requests still reached the node, but responding now has no effect.
-    answer(&mut b, response(Response::Blob(proto::BlobPart::default()))).await;
-    let pending = a.handle.ask(b.hotkey(), blob(1000), WAIT_TIMEOUT);
-    let serve = async {
-        loop {
-            let part = response(Response::Blob(proto::BlobPart::default()));
-            let (_, request) = answer(&mut b, part).await;
-            if request == blob(1000) {
-                return;
-            }
-        }
-    };
-    let (got, ()) = tokio::join!(pending, serve);
-    assert!(got.is_ok(), "{got:?}");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn request_dials_a_disconnected_peer() {
     let b = Node::start(config(2, &[])).await;
     let fixed = ganglion_p2p::Config { discover: false, ..config(1, &[b.address()]) };
@@ -231,7 +163,7 @@ async fn request_dials_a_disconnected_peer() {
     let mut c = Node::start(config(3, &[b.address()])).await;
     a.wait_for_peers("a record of the third", |peers| peers.iter().any(|p| p.hotkey == hotkey(3)))
         .await;
-    let pending = a.handle.ask(c.hotkey(), blob(0), WAIT_TIMEOUT);
+    let pending = a.handle.ask(c.hotkey(), blob(0), WATCHDOG);
     let part = response(Response::Blob(proto::BlobPart::default()));
     let (got, _) = tokio::join!(pending, answer(&mut c, part));
     assert!(got.is_ok(), "{got:?}");

@@ -29,7 +29,9 @@ fn has_only_a_copier(plan: &Plan) -> bool {
 #[test]
 fn a_copier_is_penalised_and_no_honest_validator_is() {
     crate::remember();
-    for plan in (0..100_000).map(without_faults).filter(has_only_a_copier).take(3) {
+    // `.ci/run slow` asks for further seeds.
+    let count = if std::env::var_os("GANGLION_TEST_SEEDS").is_some() { 3 } else { 1 };
+    for plan in (0..100_000).map(without_faults).filter(has_only_a_copier).take(count) {
         let mut events = Contests::default();
         let outcome = crate::run_counting(plan.clone(), false, &mut events);
         assert!(outcome.violations.is_empty(), "{plan}\n{:?}", outcome.violations);

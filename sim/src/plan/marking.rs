@@ -159,6 +159,7 @@ mod tests {
 
     #[test]
     fn a_fifth_of_the_seeds_have_marking_with_a_valid_manifest_and_with_the_other_rules() {
+        crate::remember();
         let plans = (0..1_000).map(|seed| Plan::draw(seed, Mode::Bounded, EPOCHS));
         let plans: Vec<Plan> = plans.filter(Plan::has_marking).collect();
         assert!((160..240).contains(&plans.len()), "{}", plans.len());

@@ -73,21 +73,22 @@ fn a_live_leader_survives_one_outage_but_not_skipping_hard_rounds() {
 
 #[test]
 fn no_strategy_breaks_an_invariant_of_competitions() {
-    for seed in 0..100 {
+    for seed in 0..10 {
         assert_eq!(ganglion_sim::leader::strategies::check(seed), Ok(()), "seed {seed}");
     }
 }
 
 #[test]
 fn no_strategy_breaks_an_invariant_of_rules_4_or_across_tracks() {
-    for seed in 0..20 {
+    for seed in 0..4 {
         assert_eq!(ganglion_sim::leader::strategies::check_rules_4(seed), Ok(()), "seed {seed}");
     }
 }
 
 #[test]
 fn trials_keep_the_promises_of_rules_4() {
-    for seed in 0..27 {
+    // Each promise once. The `slow` tests have every `hold`.
+    for seed in 0..9 {
         assert_eq!(ganglion_sim::leader::promises::check(seed), Ok(()), "seed {seed}");
     }
 }

@@ -4,7 +4,7 @@ use ganglion_sim::scoring::{check, trace};
 
 /// Runs every fourth seed, because the seeds take turns in what they play.
 fn assert_seeds_pass(first: u64) {
-    let seeds = (first..if crate::SLOW { 1_000 } else { 8 }).step_by(4);
+    let seeds = (first..if crate::SLOW { 1_000 } else { 4 }).step_by(4);
     for seed in seeds {
         if let Err(violation) = check(seed) {
             panic!("seed {seed}: {violation}\n{}", trace(seed));

@@ -3,7 +3,7 @@
 use std::num::NonZero;
 
 use clap::Parser as _;
-use ganglion_sim::leader::{Figures, Options, measure, strategies};
+use ganglion_sim::leader::{Figures, Options, measure, promises, strategies};
 
 /// Returns the wins in 1,000 trials, and their median length.
 fn duel(flags: &str) -> (u64, u64) {
@@ -44,4 +44,11 @@ fn no_strategy_of_many_breaks_an_invariant() {
 fn no_strategy_of_many_breaks_an_invariant_of_rules_4_or_across_tracks() {
     let broken = (0..1_000).filter_map(|seed| Some((seed, strategies::check_rules_4(seed).err()?)));
     assert_eq!(broken.take(10).collect::<Vec<_>>(), []);
+}
+
+#[test]
+fn trials_keep_the_promises_of_rules_4_with_every_hold() {
+    for seed in 0..27 {
+        assert_eq!(promises::check(seed), Ok(()), "seed {seed}");
+    }
 }

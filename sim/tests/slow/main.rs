@@ -1,5 +1,7 @@
 //! More simulation runs of each kind: `cargo test --workspace --test slow`.
 
+#[path = "../live/chosen_seeds.rs"]
+mod chosen_seeds;
 mod competitions;
 #[path = "../it/scoring.rs"]
 mod scoring;
@@ -9,15 +11,15 @@ mod seeds;
 #[test]
 fn live_miners_take_the_lead_from_each_other() {
     use ganglion_sim::plan::Plan;
-    let contests = seeds::contests_of(Plan::pinned(113));
+    let contests = chosen_seeds::contests_of(Plan::pinned(113));
     assert!(contests.get("leads won by a streak") > 0, "{contests}");
 }
 
 #[test]
 fn runs_with_faults_unseat_a_validator_and_limit_a_newcomer() {
     use ganglion_sim::plan::Plan;
-    let mut contests = seeds::contests_of(Plan::pinned(35));
-    contests.add(&seeds::contests_of(Plan::pinned(5)));
+    let mut contests = chosen_seeds::contests_of(Plan::pinned(35));
+    contests.add(&chosen_seeds::contests_of(Plan::pinned(5)));
     for event in ["validators unseated", "validators seated", "newcomers at the limit"] {
         assert!(contests.get(event) > 0, "no {event}: {contests}");
     }
@@ -26,8 +28,8 @@ fn runs_with_faults_unseat_a_validator_and_limit_a_newcomer() {
 #[test]
 fn runs_with_faults_exercise_links_serving_external_weights_and_admission() {
     use ganglion_sim::plan::Plan;
-    let mut contests = seeds::contests_of(Plan::pinned(66));
-    contests.add(&seeds::contests_of(Plan::pinned(12)));
+    let mut contests = chosen_seeds::contests_of(Plan::pinned(66));
+    contests.add(&chosen_seeds::contests_of(Plan::pinned(12)));
     for event in [
         "links made",
         "gateways served",

@@ -2,8 +2,6 @@
 //! a real one.
 
 mod bundled;
-mod crash;
-mod file_system;
 mod frozen;
 mod history;
 mod lifecycle;
@@ -14,6 +12,3 @@ mod rewrite;
 #[path = "../../../types/tests/vectors/mod.rs"]
 mod vectors;
 mod write_failures;
-
-/// Whether this is the slow test binary, which runs many more trials.
-const SLOW: bool = false;

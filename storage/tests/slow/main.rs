@@ -1,8 +1,8 @@
 //! Thousands of crash and corruption trials: `cargo test --workspace --test slow`.
 
-#[path = "../it/crash.rs"]
+#[path = "../live/crash.rs"]
 mod crash;
-#[path = "../it/file_system.rs"]
+#[path = "../live/file_system.rs"]
 mod file_system;
 #[path = "../it/model.rs"]
 mod model;

@@ -290,7 +290,7 @@ fn check_payments(chain: &Chain<'_>, violated: &mut BTreeSet<&'static str>) {
 
 #[test]
 fn every_epoch_is_paid_for_once_and_known_to_all() {
-    let failures: Vec<String> = (0..super::seeds().div_ceil(8))
+    let failures: Vec<String> = (0..super::seeds().div_ceil(8).max(12))
         .map(Scenario::new)
         .filter_map(|scenario| {
             let violated = run(&scenario);

@@ -180,7 +180,7 @@ async fn wait_for_turn(permits: &Semaphore, deadline: Instant) -> Option<Semapho
 mod tests {
     use super::*;
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_request_keeps_most_of_its_time_while_others_hold_all_permits() {
         let permits = Semaphore::new(1);
         let start = Instant::now();

@@ -1,9 +1,8 @@
-use std::time::Duration;
-
 use ed25519_dalek::SigningKey;
 use ganglion_config::invitation::{Invitation, PeerAddress};
 use ganglion_persist::snapshots::serve::PRUNED;
 use ganglion_types::{Coldkey, Manifest, Rao, SubnetId};
+use ganglion_watchdog::WATCHDOG;
 
 use super::*;
 
@@ -44,7 +43,7 @@ async fn peer(
 async fn fetch_from(subnet: SubnetId, peers: Vec<PeerAddress>) -> Result<Fetched, FetchError> {
     let (invitation, key) =
         (Invitation::new(subnet, peers, None), SigningKey::from_bytes(&[9; 32]));
-    fetch(&invitation.unwrap(), key, Duration::from_secs(60), |_| {}).await
+    fetch(&invitation.unwrap(), key, WATCHDOG, |_| {}).await
 }
 
 #[tokio::test]

@@ -15,14 +15,12 @@ use ganglion_sandbox::archive;
 use ganglion_services::fixture::{self, hotkey, key};
 use ganglion_types::package::BYTES_MAX;
 use ganglion_types::{Manifest, proto};
+use ganglion_watchdog::WATCHDOG;
 use ganglion_worker::WorkerState;
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 
 use super::*;
-
-/// Timeout for test conditions, with ample margin for a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 struct Subnet {
     state: State,
@@ -104,7 +102,7 @@ async fn until(mut condition: impl FnMut() -> bool) {
             ticks.tick().await;
         }
     };
-    tokio::time::timeout(TIMEOUT, wait).await.expect("the condition never held");
+    tokio::time::timeout(WATCHDOG, wait).await.expect("the condition never held");
 }
 
 impl Node {

@@ -16,6 +16,7 @@ use ganglion_types::{
     Body, Competition, Digest, ExtensionOp, GenesisParticipant, Item, Manifest, Operation,
     PayoutRules, Rao, RegistryOp,
 };
+use ganglion_watchdog::WATCHDOG;
 use tempfile::TempDir;
 use tokio::task::JoinSet;
 
@@ -26,8 +27,6 @@ mod reporting;
 mod tracks;
 
 const PART: usize = PART_BYTES as usize;
-/// Timeout for test conditions, with ample margin for a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A test subnet with validators 1 and 2, and miners 3 to 6.
 struct Subnet {
@@ -181,7 +180,7 @@ impl Node {
 
 async fn until(what: &str, condition: impl Fn() -> bool) {
     let (end, mut ticks) =
-        (Instant::now() + TIMEOUT, tokio::time::interval(Duration::from_millis(10)));
+        (Instant::now() + WATCHDOG, tokio::time::interval(Duration::from_millis(10)));
     while !condition() {
         assert!(Instant::now() < end, "timed out waiting for {what}");
         ticks.tick().await;

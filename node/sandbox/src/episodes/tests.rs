@@ -1,5 +1,6 @@
 //! Tests of episodes between two shell scripts, with `env` in place of a sandbox.
 
+use ganglion_watchdog::{WATCHDOG, skip, until};
 use ganglion_worker::{Role, WorkerHandle, WorkerSpec};
 
 use super::*;
@@ -30,8 +31,7 @@ while read -r line; do
     step=${line#*\"step\":}; step=${step%%[!0-9]*}
     id=$((id + 1)); line=${line#*\"input\":\"}; eval "${line%%\"*}"
 done"#;
-const LONG: Duration = Duration::from_secs(60);
-const SHORT: Duration = Duration::from_secs(3);
+const LONG: Duration = WATCHDOG.saturating_mul(3);
 /// A policy that wins on the last step that `max_steps` allows.
 const WIN: &str = "[ $step = 2 ] && act win || act more";
 const ONE: Option<i64> = Some(1_000_000);
@@ -81,9 +81,19 @@ async fn a_bad_action_costs_only_its_episode() {
 
 #[tokio::test]
 async fn an_exhausted_budget_ends_the_later_episodes_only() {
-    let (own, other) =
-        tokio::join!(play("sleep 99", SHORT, LONG), play("act sleep 99", LONG, SHORT));
-    for ((played, run), code) in [(own, "timeout"), (other, "environment_slow")] {
+    for (prefix, time, budget, code) in
+        [("", WATCHDOG, LONG, "timeout"), ("act", LONG, WATCHDOG, "environment_slow")]
+    {
+        let dir = tempfile::tempdir().expect("dir");
+        let script = dir.path().join("stall");
+        std::fs::write(&script, "rm $0; exec sleep 3600").expect("writes");
+        let policy = format!("{prefix} /bin/sh {}", script.display());
+        let expire = async {
+            until("the stall", || !script.exists()).await;
+            skip(WATCHDOG).await;
+        };
+
+        let ((played, run), ()) = tokio::join!(play(&policy, time, budget), expire);
         assert_eq!(played.problem.map(|(code, _)| code), Some(code));
         assert_eq!((played.scores, run.failure), (vec![ONE, None], None));
     }

@@ -1,6 +1,8 @@
 //! Tests of the protocol and of fault attribution, with `env` in place of a sandbox.
 //! `tests/sandbox` tests bubblewrap.
 
+use ganglion_watchdog::WATCHDOG;
+
 use super::*;
 use crate::Reason;
 
@@ -14,8 +16,7 @@ read -r line; id=1; reply result '{"name":"test","tasks":["test"]}'
 while read -r line; do
     id=$((id + 1)); line=${line#*\"input\":\"}; eval "${line%%\"*}"
 done"#;
-const LIMITS: Limits =
-    Limits { time: Duration::from_secs(60), memory_bytes: 1, processes: 1, scratch_bytes: 1 };
+const LIMITS: Limits = Limits { time: WATCHDOG, memory_bytes: 1, processes: 1, scratch_bytes: 1 };
 
 struct Tasks<'a>(&'a [&'a str], Vec<Result<Vec<u8>, String>>);
 

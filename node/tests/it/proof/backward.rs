@@ -4,7 +4,7 @@ use ganglion_services::internal::Claim;
 use ganglion_types::internal::Rules;
 
 use super::*;
-use crate::world::coldkey;
+use crate::support::world::coldkey;
 
 /// Eleven epochs in eras of four.
 fn subnet_with_eras() -> World {

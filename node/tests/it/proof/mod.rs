@@ -18,9 +18,9 @@ use ganglion_types::{
 use serde_json::{Value, json};
 
 use self::tampering::{resign, tampered};
-use crate::run::Ganglion;
+use crate::support::run::Ganglion;
+use crate::support::world::{World, hotkey};
 use crate::verifiers::python_verdicts;
-use crate::world::{World, hotkey};
 
 pub(crate) const LAST: u64 = 8;
 

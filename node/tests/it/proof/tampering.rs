@@ -8,7 +8,7 @@ use ganglion_types::{
 use serde_json::{Value, json};
 
 use super::{Files, LAST, proof};
-use crate::world::{World, hot};
+use crate::support::world::{World, hot};
 
 /// Derives tampered files from a valid proof by changing its text, JSON, bytes or contents.
 struct Forge {

@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::process::{Command, Stdio};
 
-use ganglion::config::SETTINGS;
+use ganglion::config::all_settings;
 use ganglion::metrics::table::{self, Label, Metric, Values};
 use serde_json::{Value, json};
 
-use super::compare::differences;
-use super::{FIRST, Files, RELEASES, Release, assert_none, step_differences, test_each_release};
-use crate::run::Ganglion;
+use crate::docs::help;
+use crate::support::release::{Release, assert_none, differences, test_since};
+use crate::support::run::Ganglion;
 
-test_each_release!(
+test_since!(FIRST:
     commands_keep_their_flags_variables_and_values,
     settings_keep_their_names_and_variables,
     defaults_error_codes_and_worker_checks_are_unchanged,
@@ -32,13 +32,13 @@ fn offered(help: &str) -> BTreeSet<&str> {
 }
 
 fn commands_keep_their_flags_variables_and_values(release: Release) {
-    let home = Ganglion::new();
+    let mut program = ganglion::cli::program();
     let commands = release.recorded("flags.json");
     let commands = commands.as_object().unwrap();
     assert!(commands.len() > 70);
     let mut missing = Vec::new();
     for (command, words) in commands {
-        let help = home.ok(&command.split_whitespace().chain(["--help"]).collect::<Vec<_>>());
+        let help = help(&mut program, command.split_whitespace()).unwrap();
         let offered = offered(&help);
         let lost = words.as_str().unwrap().split(' ').filter(|word| !offered.contains(word));
         missing.extend(lost.map(|word| format!("ganglion {command} lacks {word}")));
@@ -47,30 +47,13 @@ fn commands_keep_their_flags_variables_and_values(release: Release) {
 }
 
 fn settings_keep_their_names_and_variables(release: Release) {
-    let today: Value = SETTINGS.iter().map(|setting| (setting.field.key, setting.env)).collect();
+    let today: Value =
+        all_settings().iter().map(|setting| (setting.field.key, setting.env)).collect();
     assert_none(&differences("settings", &release.recorded("settings.json"), &today));
 }
 
 fn defaults_error_codes_and_worker_checks_are_unchanged(release: Release) {
     release.replay("tools");
-}
-
-#[test]
-fn the_testnet_report_keeps_its_fields() {
-    // The verdict is not compared. A run that a busy machine cuts short reports less: repeat it.
-    let steps = RELEASES.map(|release| release.steps("testnet").remove(0));
-    for step in &steps {
-        assert_eq!(step["command"], steps[0]["command"], "one run serves all releases");
-    }
-    let mut found = Vec::new();
-    for _ in 0..3 {
-        let output = Files::unpack(FIRST).run(steps[0]["command"].as_str().unwrap());
-        found = steps.iter().flat_map(|step| step_differences(step, &output)).collect();
-        if found.is_empty() {
-            break;
-        }
-    }
-    assert_none(&found);
 }
 
 fn metrics_keep_their_kinds_and_labels(release: Release) {

@@ -3,53 +3,16 @@
 
 use std::fs;
 
-use serde_json::{Value, json};
+use crate::support::release::{
+    FOURTH, Files, Release, assert_recorded_answers, follower, has_notice, open, rules, start,
+    test_since,
+};
 
-use super::extensions::{assert_recorded_answers, open};
-use super::features::start;
-use super::{FIFTH, FOURTH, Files, Release};
-use crate::process::{Node, free_port, peer_of};
-
-/// Makes a test for each release since 244c934f out of functions that take a [`Release`].
-macro_rules! test_since_fourth {
-    ($($name:ident),+ $(,)?) => {$(
-        mod $name {
-            #[test]
-            fn release_244c934f() {
-                super::$name(super::FOURTH);
-            }
-
-            #[test]
-            fn release_db92085a() {
-                super::$name(super::FIFTH);
-            }
-        }
-    )+};
-}
-
-test_since_fourth!(
+test_since!(FOURTH:
     a_private_submission_is_served_only_with_the_token,
-    a_log_of_format_3_serves_both_sides_of_its_gap_and_continues,
     lost_tables_are_rebuilt_after_a_jump_and_a_withdrawn_revision,
     a_node_that_could_not_jump_still_asks_for_a_checkpoint,
 );
-
-/// Starts a node other than the validator.
-pub(super) fn follower(files: &Files, name: &str, more: &[&str]) -> Node {
-    let api = format!("127.0.0.1:{}", free_port());
-    let node = Node::run(&files.home, name, &api, &[&["--api", &api], more].concat());
-    node.until("the API", |node| node.epoch().is_some());
-    node
-}
-
-fn has_notice(node: &Node, code: &str) -> bool {
-    let status = node.get("/v1/status").unwrap_or_default();
-    status["notices"].as_array().into_iter().flatten().any(|notice| notice["code"] == code)
-}
-
-pub(super) fn rules(files: &Files, manifest: &str) -> Value {
-    files.home.json(&["subnet", "show", manifest])["rules"].clone()
-}
 
 #[test]
 fn every_subnet_has_rules_2_and_the_successor_has_them_from_a_revision() {
@@ -74,33 +37,6 @@ fn a_private_submission_is_served_only_with_the_token(release: Release) {
     let output = files.run("submission download leader --output got --node v");
     assert_eq!(output.code, 0, "{output:?}");
     assert_eq!(fs::read(files.home.path("got/submission")).unwrap(), b"0.75");
-}
-
-fn a_log_of_format_3_serves_both_sides_of_its_gap_and_continues(release: Release) {
-    let (files, facts) = open(release, "jump");
-    // Bytes 8 to 16 of a segment are its format and the number of jumps.
-    let segment = fs::read(files.home.path("home/nodes/idle/certificates-00000001.log")).unwrap();
-    assert_eq!(segment[8..16], [0, 0, 0, 3, 0, 0, 0, 1]);
-    let info = files.home.json(&["db", "info", "--node", "idle"]);
-    assert_eq!(info["epochs"]["skipped"], json!([facts["skipped"]]));
-    assert!(files.home.ok(&["recover", "--node", "idle"]).contains("Nothing is wrong"));
-
-    let listen = format!("/ip4/127.0.0.1/tcp/{}", free_port());
-    let bootnode = format!("{listen}/p2p/{}", peer_of(&files.home, "v"));
-    let node = follower(&files, "idle", &["--bootnode", &bootnode]);
-    // The notice expires as soon as the validator certifies an epoch with today's time.
-    node.until("the notice", |node| has_notice(node, "jumped"));
-    assert_recorded_answers(&node, &facts);
-    let [first, last] = ["first", "last"].map(|end| facts["skipped"][end].as_u64().unwrap());
-    assert_eq!(node.page(&format!("/v1/epochs/{first}")).unwrap().0, 410);
-
-    let validator = start(&files, &["--listen", &listen]);
-    let next = facts["epoch"].as_u64().unwrap() + 3;
-    node.until_epoch(next);
-    validator.until_epoch(next);
-    for epoch in [first - 1, last + 1, next] {
-        assert_eq!(node.cut(epoch).expect("a cut"), validator.cut(epoch).expect("a cut"));
-    }
 }
 
 fn lost_tables_are_rebuilt_after_a_jump_and_a_withdrawn_revision(release: Release) {

@@ -1,8 +1,8 @@
 //! Files that a release wrote give the recorded ids, roots and keys.
 
-use super::{Release, test_each_release};
+use crate::support::release::{Release, test_since};
 
-test_each_release!(
+test_since!(FIRST:
     key_files_and_the_manifest_open,
     data_directories_verify_and_replay_to_the_recorded_roots,
     the_proof_archive_snapshot_and_signing_history_are_accepted,

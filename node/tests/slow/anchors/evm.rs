@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::kills::rpc;
 use super::proxy::{Certificate, Proxy};
-use crate::process::{Node, add_settings, subnet_of_two};
-use crate::run::Ganglion;
+use crate::support::process::{Node, add_settings, subnet_of_two};
+use crate::support::run::Ganglion;
 
 /// An Anvil development chain with one block per second. The key of its first account is public.
 pub(super) struct Anvil(Child, pub(super) String);

@@ -10,8 +10,8 @@ use super::evm::{Anvil, KEY};
 use super::kills::rpc;
 use super::provider::{API_KEY, Call, Provider, Reply};
 use super::substrate::{Chain, GENESIS};
-use crate::process::{Node, add_settings, pair, subnet_of_two};
-use crate::run::Ganglion;
+use crate::support::process::{Node, add_settings, pair, subnet_of_two};
+use crate::support::run::Ganglion;
 
 /// Maximum number of requests before the node submits its first transaction. The targets are 2
 /// minutes after a first start and 30 s after a restart, including the time for inclusion.

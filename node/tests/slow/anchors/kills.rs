@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 
 use super::evm::{Anvil, KEY};
 use super::proxy::{Proxy, ProxyEvent, Stage};
-use crate::process::{Node, add_settings, subnet_of_two};
-use crate::run::Ganglion;
+use crate::support::process::{Node, add_settings, subnet_of_two};
+use crate::support::run::Ganglion;
 
 /// Default number of kills. `GANGLION_TEST_KILLS` overrides it.
 const KILLS: usize = 20;

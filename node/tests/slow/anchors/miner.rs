@@ -7,8 +7,8 @@ use serde_json::{Value, json};
 
 use super::evm::{Anvil, KEY};
 use super::old_payout::{OTHER, PUBLISHER};
-use crate::process::{Node, add_settings, subnet_of_two_with};
-use crate::run::Ganglion;
+use crate::support::process::{Node, add_settings, subnet_of_two_with};
+use crate::support::run::Ganglion;
 
 /// The well-known key of the development account [`OTHER`].
 const OTHER_KEY: &str = "59c6995e998f97a5a0044966f0945389dc9e86dae88c7a8412f4603b6b78690d";

@@ -3,8 +3,8 @@
 use serde_json::Value;
 
 use super::evm::{Anvil, KEY};
-use crate::process::{Node, add_settings, subnet_of_two_with};
-use crate::run::Ganglion;
+use crate::support::process::{Node, add_settings, subnet_of_two_with};
+use crate::support::run::Ganglion;
 
 /// The account of [`KEY`], and the next one of the development chain.
 pub(super) const PUBLISHER: &str = "0xf39Fd6e51aad88F6F4ce6aB8827279cffFb92266";

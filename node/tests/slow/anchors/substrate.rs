@@ -6,8 +6,8 @@ use std::process::{Child, Command, Stdio};
 
 use serde_json::{Value, json};
 
-use crate::process::{Node, pair, subnet_of_two};
-use crate::run::Ganglion;
+use crate::support::process::{Node, pair, subnet_of_two};
+use crate::support::run::Ganglion;
 
 /// The genesis hash of every Chopsticks test chain.
 pub(super) const GENESIS: &str =

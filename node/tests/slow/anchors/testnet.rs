@@ -5,7 +5,7 @@ use std::path::Path;
 use serde_json::Value;
 
 use super::evm::Anvil;
-use crate::run::Ganglion;
+use crate::support::run::Ganglion;
 
 const FILE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../deploy/testnet/anchored.toml");
 

@@ -24,7 +24,7 @@ fn watched(on_health: &str) -> WorkerHandle {
     let command = ["/bin/sh", "-c", SCRIPT, "sh", on_health].map(str::to_owned);
     let mut spec = WorkerSpec { command: command.into(), ..spec(1, "") };
     spec.limits.hung = Duration::from_millis(100);
-    spec.limits.hello = TIMEOUT * 10;
+    spec.limits.hello = WATCHDOG * 10;
     let worker = WorkerHandle::spawn(spec);
     worker.watch_health(CHECK_INTERVAL);
     worker
@@ -36,7 +36,7 @@ async fn until(what: &str, condition: impl AsyncFn() -> bool) {
             sleep(Duration::from_millis(2)).await;
         }
     };
-    timeout(TIMEOUT, waiting).await.expect(what);
+    timeout(WATCHDOG, waiting).await.expect(what);
 }
 
 async fn wait_for_checks(worker: &WorkerHandle, times: u32) {
@@ -46,6 +46,7 @@ async fn wait_for_checks(worker: &WorkerHandle, times: u32) {
 
 #[tokio::test]
 async fn an_unhealthy_worker_is_restarted_and_a_repeat_offender_is_throttled() {
+    pace_clock();
     let worker = watched(HONEST);
     for _ in 0..2 {
         wait_for_checks(&worker, 1).await;
@@ -62,6 +63,7 @@ async fn an_unhealthy_worker_is_restarted_and_a_repeat_offender_is_throttled() {
 
 #[tokio::test]
 async fn a_worker_that_is_still_loading_is_reported_and_not_restarted() {
+    pace_clock();
     let worker = watched(&format!("ok=false; {HONEST}"));
     let process = ask(&worker, "pid").await;
     until("a fault", async || worker.fault().is_some()).await;

@@ -6,6 +6,7 @@ mod tracks;
 use std::sync::Arc;
 use std::time::Duration;
 
+use ganglion_watchdog::{WATCHDOG, pace_clock};
 use ganglion_worker::{
     Caller, Launch, NextRound, PayloadLimits, Program, Role, WorkerError, WorkerHandle, WorkerSpec,
     WorkerState,
@@ -13,9 +14,6 @@ use ganglion_worker::{
 use serde_json::{Value, json};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, sleep, timeout};
-
-/// Timeout for every wait; long enough for a busy machine.
-const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// A worker that handles calls sequentially, whatever concurrency it claims. The input selects its
 /// behaviour.
@@ -33,7 +31,7 @@ while read -r line; do
         for n in 1 2; do printf '{"method":"chunk","params":{"id":%s,"output":%s}}\n' "$id" $n; done;;
     *'"input":"last_config"'*) reply "{\"output\":$last_config}";;
     *'"input":"crash"'*) echo 'my secret' >&2; exit 3;;
-    *'"input":"hang"'*) echo hanging >&2; sleep 600;;
+    *'"input":"hang"'*) echo hanging >&2; sleep 3600;;
     *'"input":"slow"'*) sleep 1; reply "{\"output\":$$}";;
     *'"input":"huge"'*) reply "{\"output\":\"$(head -c 3000000 /dev/zero | tr '\0' x)\"}";;
     *) reply "{\"output\":$$}";;
@@ -43,12 +41,13 @@ done"#;
 fn spec(concurrency: u32, features: &str) -> WorkerSpec {
     let command = ["/bin/sh", "-c", SCRIPT, "sh", &concurrency.to_string(), features];
     let mut spec = WorkerSpec::new(command.map(str::to_owned).into(), Role::Miner, "00", "t");
+    spec.limits.hello = WATCHDOG;
     spec.limits.back_off_min = Duration::from_millis(10);
     spec
 }
 
 async fn round_task(worker: WorkerHandle, input: Value) -> Result<Value, WorkerError> {
-    let output = worker.forward_until(input.to_string().into(), None, Instant::now() + TIMEOUT);
+    let output = worker.forward_until(input.to_string().into(), None, Instant::now() + WATCHDOG);
     Ok(serde_json::from_slice(&output.await?).expect("JSON"))
 }
 
@@ -62,7 +61,7 @@ async fn external_call(
     input: &str,
 ) -> Result<(), WorkerError> {
     let caller = Caller { hotkey: format!("{uid:?}"), uid, stake: 0, permit: false };
-    worker.forward_outside(json!(input).to_string().into(), Some(caller), TIMEOUT).await.map(drop)
+    worker.forward_outside(json!(input).to_string().into(), Some(caller), WATCHDOG).await.map(drop)
 }
 
 async fn wait_for_line(worker: &WorkerHandle, line: &str) {
@@ -71,7 +70,7 @@ async fn wait_for_line(worker: &WorkerHandle, line: &str) {
             sleep(Duration::from_millis(5)).await;
         }
     };
-    timeout(TIMEOUT, logged).await.expect("the worker logs the line");
+    timeout(WATCHDOG, logged).await.expect("the worker logs the line");
 }
 
 #[tokio::test]
@@ -107,9 +106,10 @@ async fn a_task_that_crashes_the_worker_fails_alone() {
 
 #[tokio::test]
 async fn a_crash_on_an_external_call_throttles_the_caller_without_backoff() {
+    pace_clock();
     let mut spec = spec(1, "");
-    spec.limits.back_off_min = TIMEOUT * 10;
-    spec.limits.back_off_max = TIMEOUT * 10;
+    spec.limits.back_off_min = WATCHDOG * 10;
+    spec.limits.back_off_max = WATCHDOG * 10;
     let worker = WorkerHandle::spawn(spec);
     let crashed = external_call(worker.clone(), None, "crash").await;
     assert!(matches!(crashed, Err(WorkerError::WentDown { .. })), "{crashed:?}");
@@ -120,6 +120,7 @@ async fn a_crash_on_an_external_call_throttles_the_caller_without_backoff() {
 
 #[tokio::test]
 async fn a_serial_worker_blocked_by_an_external_call_is_restarted_for_the_round() {
+    pace_clock();
     let worker = WorkerHandle::spawn(spec(4, ""));
     let process = ask(&worker, "pid").await;
     let hostile = tokio::spawn(external_call(worker.clone(), None, "hang"));
@@ -135,7 +136,7 @@ async fn a_short_external_timeout_does_not_kill_a_healthy_worker() {
     let mut spec = spec(1, "");
     spec.limits.hung = Duration::from_millis(100);
     let worker = WorkerHandle::spawn(spec);
-    worker.ready(TIMEOUT).await.expect("starts");
+    worker.ready(WATCHDOG).await.expect("starts");
     let call = worker.forward_outside(br#""slow""#.to_vec(), None, Duration::from_millis(100));
     assert!(matches!(call.await, Err(WorkerError::Timeout { .. })));
     assert_eq!(external_call(worker.clone(), None, "fine").await, Ok(()));
@@ -144,6 +145,7 @@ async fn a_short_external_timeout_does_not_kill_a_healthy_worker() {
 
 #[tokio::test]
 async fn new_params_do_not_wait_for_a_hung_external_call() {
+    pace_clock();
     let worker = WorkerHandle::spawn(spec(1, r#""configure""#));
     let _hostile = tokio::spawn(external_call(worker.clone(), None, "hang"));
     wait_for_line(&worker, "hanging").await;
@@ -154,14 +156,14 @@ async fn new_params_do_not_wait_for_a_hung_external_call() {
 #[tokio::test]
 async fn a_single_slot_worker_defers_external_calls_during_a_round() {
     let worker = WorkerHandle::spawn(spec(1, ""));
-    let round = |epoch, opens| NextRound { epoch, opens, due: opens + TIMEOUT, period: TIMEOUT };
+    let round = |epoch, opens| NextRound { epoch, opens, due: opens + WATCHDOG, period: WATCHDOG };
     worker.reserve(round(1, Instant::now()));
     let waiting = tokio::spawn(external_call(worker.clone(), None, "fine"));
     for _ in 0..5 {
         ask(&worker, "pid").await;
     }
     assert!(!waiting.is_finished());
-    worker.reserve(round(2, Instant::now() + TIMEOUT));
+    worker.reserve(round(2, Instant::now() + WATCHDOG));
     assert_eq!(waiting.await.expect("ends"), Ok(()));
 }
 
@@ -199,13 +201,13 @@ async fn a_preloaded_program_takes_over_without_a_new_start_and_a_refusal_stops_
             }
         }
     };
-    let loaded = timeout(TIMEOUT, loaded).await.expect("the program starts");
+    let loaded = timeout(WATCHDOG, loaded).await.expect("the program starts");
     assert_eq!(ask(&worker, "pid").await, old);
     worker.set_launch(Launch::Run(next));
     worker.preload(None);
     assert_eq!(format!("loaded {}", ask(&worker, "pid").await), loaded);
     worker.set_launch(Launch::Refuse("no consent".into()));
-    let refused = worker.ready(TIMEOUT).await.expect_err("refused");
+    let refused = worker.ready(WATCHDOG).await.expect_err("refused");
     assert!(refused.to_string().contains("no consent"), "{refused}");
 }
 
@@ -242,7 +244,7 @@ async fn a_streamed_call_is_cancelled_when_its_caller_leaves_or_does_not_read() 
         let (sender, mut chunks) = tokio::sync::mpsc::channel(capacity);
         let handle = worker.clone();
         let call = tokio::spawn(async move {
-            handle.forward_streamed(br#""stream""#.into(), None, TIMEOUT, Some(sender)).await
+            handle.forward_streamed(br#""stream""#.into(), None, WATCHDOG, Some(sender)).await
         });
         if capacity == 1 {
             assert!(matches!(call.await, Ok(Err(WorkerError::TooLarge { .. }))));

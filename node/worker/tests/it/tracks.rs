@@ -12,7 +12,7 @@ fn track(name: &str, level: u32) -> TrackSetup {
 async fn stopped(worker: &WorkerHandle) {
     let mut state = worker.state();
     let ended = state.wait_for(|state| *state == WorkerState::Stopped);
-    timeout(TIMEOUT, ended).await.expect("it stops").expect("it says so");
+    timeout(WATCHDOG, ended).await.expect("it stops").expect("it says so");
 }
 
 #[tokio::test]

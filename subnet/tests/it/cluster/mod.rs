@@ -220,6 +220,9 @@ impl Cluster {
         observers: usize,
         behaviours: &[(usize, Behaviour)],
     ) -> Self {
+        // The nodes share a thread, so each signature and seed chain need be computed only once.
+        ganglion_types::memo::begin();
+
         let manifest = Arc::new(manifest);
         let many = manifest.participants.len() + observers;
         let validators = manifest.participants.len() - skills.len();

@@ -172,7 +172,7 @@ async fn winners_become_public_after_the_private_period_or_replacement_but_loser
     host.submissions.demand(&first);
     assert!(host.submissions.plan().is_empty(), "a private submission must not be requested");
     for wanted in [Wanted::Index(true), Wanted::Part(0)] {
-        let answer = host.submissions.ask(hotkey(3), &first, wanted, TIMEOUT).await;
+        let answer = host.submissions.ask(hotkey(3), &first, wanted, WATCHDOG).await;
         assert_eq!(answer.unwrap().content, None);
     }
     lock(&host.submissions.0.demands).clear();

@@ -156,7 +156,7 @@ async fn many_readers_share_a_survey_that_includes_former_leaders() {
     let observer = contest.subnet.honest(9, &dir).await;
     let read = || observer.submissions.reported();
     while futures::future::join_all((0..100).map(|_| read())).await[0].len() < 3 {
-        assert!(started.elapsed() < TIMEOUT);
+        assert!(started.elapsed() < WATCHDOG);
     }
     let reported = read().await;
     assert_eq!(reported[&EntryId::Won(first, old)].trial, (10_000, 0));

@@ -69,7 +69,7 @@ impl Subnet {
 }
 
 fn finish(scheduler: &mut Scheduler, miner: u16, score: u32) {
-    scheduler.start(uid(miner), TIMEOUT, TIMEOUT).unwrap();
+    scheduler.start(uid(miner), WATCHDOG, WATCHDOG).unwrap();
     scheduler.finish(uid(miner), score, false);
 }
 

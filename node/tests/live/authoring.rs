@@ -1,0 +1,290 @@
+//! `create`, `dev`, `founder`, `launch`, `propose` and `review`, with workers that need only a shell.
+//! `tests/authoring` runs the Python templates, with several founders.
+
+use std::fs;
+use std::io::{BufRead as _, BufReader};
+use std::process::Stdio;
+
+use ganglion::invitation::Invitation;
+use ganglion::testnet::internal::Launched;
+use ganglion_storage::internal::read_local;
+use ganglion_subnet::internal::{Doubt, LOCAL_RESTORED};
+use ganglion_watchdog::WATCHDOG;
+use serde_json::{Value, json};
+
+use crate::support::process::{Node, free_port};
+use crate::support::run::{CommandOutput, Ganglion};
+
+const PACKAGE: &str =
+    "validator = '/bin/sh multiply.sh'\nminer = '/bin/sh multiply.sh'\nconfined = true\n";
+const TESTNET: &str = "
+rules = 4
+package = '.'
+[testnet]
+answer_time = '1m'
+scoring_time = '1m'
+[manifest.task]
+type = 'multiply'
+batch_size = 4
+score_power = 2
+params.factor = 3
+";
+
+fn node(name: &str, role: &str, fault: &str) -> String {
+    let fault = if fault.is_empty() { String::new() } else { format!(", '{fault}'") };
+    format!(
+        "[[node]]\nname = '{name}'\nrole = '{role}'\ncommand = ['/bin/sh', 'multiply.sh'{fault}]\n"
+    )
+}
+
+/// Returns a home whose directory `wine` has a perfect, a half right and a useless miner.
+fn project() -> Ganglion {
+    let home = Ganglion::new();
+    fs::create_dir(home.path("wine")).unwrap();
+    home.file("wine/multiply.sh", include_str!("../support/multiply.sh"), 0o644);
+    home.file("wine/ganglion.toml", &format!("include = ['multiply.sh']\n{PACKAGE}"), 0o644);
+    let miners = [("strong", ""), ("medium", "half"), ("useless", "wrong")];
+    let miners = miners.map(|(name, fault)| node(name, "miner", fault)).concat();
+    let nodes = node("validator", "validator", "") + &miners;
+    home.file("wine/testnet.toml", &format!("{TESTNET}{nodes}"), 0o644);
+    home
+}
+
+#[track_caller]
+fn edit(home: &Ganglion, file: &str, from: &str, to: &str) {
+    let text = fs::read_to_string(home.path(file)).unwrap();
+    assert!(text.contains(from), "{file} lacks {from}");
+    home.file(file, &text.replace(from, to), 0o644);
+}
+
+fn run(home: &Ganglion, line: &str) -> CommandOutput {
+    home.run(&line.split_whitespace().collect::<Vec<_>>())
+}
+
+fn json_of(home: &Ganglion, line: &str) -> Value {
+    home.json(&line.split_whitespace().collect::<Vec<_>>())
+}
+
+#[track_caller]
+fn assert_fails(home: &Ganglion, line: &str, text: &str) {
+    let output = run(home, line);
+    assert!(output.code != 0 && output.err.contains(text), "{line}: {output:?}");
+}
+
+const LAUNCH: &str = "launch --project wine --no-password --no-run";
+
+fn percentages(play: &Value) -> Vec<(&str, f64)> {
+    let miners = play["tracks"][0]["miners"].as_array().unwrap().iter();
+    let percent = |miner: &Value| (miner["share"].as_f64().unwrap() * 100.0).round();
+    miners.map(|miner| (miner["name"].as_str().unwrap(), percent(miner))).collect()
+}
+
+#[test]
+fn every_template_has_the_newest_rules_and_keeps_the_notes_private() {
+    let home = Ganglion::new();
+    for (name, flag) in [("a", ""), ("b", "--competition"), ("c", "--episodes"), ("d", "--chat")] {
+        let created = run(&home, &format!("create {name} {flag}"));
+        assert!(created.code == 0 && created.err.contains("fit for strangers"), "{created:?}");
+        for file in ["testnet.toml", "launch.toml", "README.md", "NOTES.md", "useless.py"] {
+            let text = fs::read_to_string(home.path(&format!("{name}/{file}"))).unwrap();
+            assert!(!text.contains("__NAME__"), "{name}/{file}");
+        }
+
+        let testnet = fs::read_to_string(home.path(&format!("{name}/testnet.toml"))).unwrap();
+        assert!(testnet.contains("rules = 4") && testnet.contains("[[assert]]"), "{testnet}");
+        let packed = json_of(&home, &format!("package pack {name}"))["files"].to_string();
+        assert!(packed.contains("README.md") && !packed.contains("NOTES.md"), "{packed}");
+    }
+}
+
+#[test]
+fn dev_shows_shares_and_warns_when_pay_does_not_follow_quality() {
+    let home = project();
+    let play = json_of(&home, "dev wine --once --strict");
+    assert_eq!(percentages(&play), [("strong", 80.0), ("medium", 20.0), ("useless", 0.0)]);
+    assert!(play["tracks"][0]["miners"][1]["worst_task"].is_object(), "{play}");
+
+    let flat = run(&home, "dev wine --once --strict --score-power 1");
+    let cure =
+        "three hotkeys of medium would earn 1.5 times as much as strong. Set score_power = 2";
+    assert!(flat.code == 1 && flat.out.contains(cure), "{flat:?}");
+
+    edit(&home, "wine/testnet.toml", "'wrong'", "'half', 'again'");
+    let lax = run(&home, "dev wine --once");
+    assert!(lax.code == 0 && lax.out.contains("useless answers earn 17 %"), "{lax:?}");
+
+    edit(&home, "wine/multiply.sh", "fault=$1", "echo 'File x, line 3' >&2; fault=missing");
+    assert_fails(&home, "dev wine --once", "  File x, line 3\n");
+    edit(&home, "wine/multiply.sh", "fault=missing", "fault=unseeded");
+    assert_fails(&home, "dev wine --once", "make_task is not deterministic");
+}
+
+#[test]
+fn dev_plays_again_after_each_edit_and_survives_a_bad_one() {
+    let home = project();
+    let mut dev = home.command(&["dev", "--json"]);
+    dev.current_dir(home.path("wine")).stdout(Stdio::piped()).stderr(Stdio::null());
+    let mut watcher = Launched::spawn(&mut dev).unwrap();
+    let lines = BufReader::new(watcher.stdout().unwrap()).lines();
+    let (sender, plays) = std::sync::mpsc::sync_channel(16);
+    std::thread::spawn(move || lines.map_while(Result::ok).try_for_each(|it| sender.send(it)));
+    let next = || -> Value { plays.recv_timeout(WATCHDOG).unwrap().parse().unwrap() };
+
+    assert_eq!(percentages(&next())[0], ("strong", 80.0));
+    edit(&home, "wine/testnet.toml", "score_power = 2", "score_power = two");
+    assert_eq!(next()["ok"], false);
+    edit(&home, "wine/testnet.toml", "score_power = two", "score_power = 3");
+    let play = std::iter::repeat_with(next).find(|play| play["ok"] == true).unwrap();
+    assert_eq!(percentages(&play)[0], ("strong", 89.0));
+}
+
+fn founder_line() -> String {
+    json_of(&Ganglion::new(), "founder --no-password")["line"].as_str().unwrap().into()
+}
+
+#[test]
+fn launch_writes_the_tested_task_with_public_values_and_can_be_repeated() {
+    let (home, second, third) = (project(), founder_line(), founder_line());
+    let launch = format!("{LAUNCH} --address wine.example.org {second} {third}");
+    assert_fails(&home, &launch, "--yes");
+    assert!(!home.path("wine/subnet.toml").exists());
+
+    let first = run(&home, &format!("{launch} --yes"));
+    for part in ["fit for strangers", "GB a year", "need 3 of 3 founders, and take 2d"] {
+        assert!(first.code == 0 && first.err.contains(part), "{first:?}\nlacks {part}");
+    }
+    let shown = json_of(&home, "subnet show wine/subnet.toml");
+    assert_eq!(shown["task"]["params"]["factor"], 3);
+    assert_eq!(shown["task"]["score_power"], 2);
+    let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
+    assert!(settings.contains("archive = \"true") && settings.contains("wait_if_empty = \"true"));
+
+    let again = run(&home, &format!("{launch} --yes"));
+    assert_eq!((again.code, &again.out), (0, &first.out), "{again:?}");
+    assert_fails(&home, &format!("{LAUNCH} --yes {second}"), "a launch with other founders");
+    assert_fails(&home, &format!("{LAUNCH} --yes --name beer"), "another name");
+
+    json_of(&home, "keys new --name fresh --no-password");
+    json_of(&home, "keys use fresh");
+    json_of(&home, &format!("{LAUNCH} --yes"));
+    let settings = fs::read_to_string(home.path("home/nodes/default/node.toml")).unwrap();
+    assert!(settings.contains("hotkey = \"fresh\""), "{settings}");
+}
+
+#[test]
+fn a_founder_refuses_a_launch_that_gives_its_stake_away() {
+    let (home, other) = (project(), Ganglion::new());
+    let cold = json_of(&Ganglion::new(), "founder --no-password");
+    let own = json_of(&other, &format!("founder --coldkey {}", cold["coldkey"].as_str().unwrap()));
+    let launch = format!("{LAUNCH} --yes --address 127.0.0.1 {}", own["line"].as_str().unwrap());
+    let found = |home: &Ganglion, flags: &str| {
+        let invitation = run(home, &launch.replace(own["line"].as_str().unwrap(), flags)).out;
+        let invitation = invitation.split_whitespace().find(|it| it.starts_with("ganglion:"));
+        let file = home.path("wine/subnet.toml");
+        format!("founder {} --manifest {} --yes --no-run", invitation.unwrap(), file.display())
+    };
+    assert_eq!(run(&home, &launch).code, 0);
+    let honest = fs::read_to_string(home.path("wine/subnet.toml")).unwrap();
+
+    let thief = json_of(&Ganglion::new(), "founder --no-password");
+    let [from, to] = [&own, &thief].map(|keys| keys["coldkey"].as_str().unwrap());
+    edit(&home, "wine/subnet.toml", from, to);
+
+    let ports = "--listen /ip4/127.0.0.1/tcp/0 --api 127.0.0.1:0";
+    let stolen = json_of(&home, &format!("{LAUNCH} --yes --address 127.0.0.1 --node s {ports}"));
+    assert_fails(&other, &found(&home, "--node s"), "gives your stake to another coldkey");
+
+    // Anybody can write a successor, so that must not turn the check off.
+    json_of(&home, "run --node s --exit-with-stdin");
+    json_of(&home, "subnet relaunch --node s --force");
+    let file = home.path("successor.toml");
+    let peers = stolen["invitation"].as_str().unwrap().parse::<Invitation>().unwrap().addresses;
+    let id = ganglion::manifest::load(&file).unwrap().subnet_id();
+    let invitation = Invitation::new(id, peers, None).unwrap();
+    let line = format!("founder {invitation} --manifest {} --yes --no-run", file.display());
+    assert_fails(&other, &line, "gives your stake to another coldkey");
+
+    home.file("wine/subnet.toml", &honest, 0o644);
+    fs::create_dir(other.path("volume")).unwrap();
+    let joined = run(&other, &format!("{} --data-dir volume", found(&home, "")));
+    assert!(joined.code == 0 && joined.err.contains("(you)"), "{joined:?}");
+
+    let subnet = ganglion::manifest::load(&home.path("wine/subnet.toml")).unwrap().subnet_id();
+    let doubt = read_local(&other.path("volume"), *subnet.as_bytes(), LOCAL_RESTORED).unwrap();
+    assert_eq!(Doubt::from_bytes(&doubt.unwrap()), Some(Doubt::Accepted));
+
+    fs::remove_file(home.path("wine/subnet.toml")).unwrap();
+    json_of(&home, &format!("{LAUNCH} --yes --address 127.0.0.1 --node v"));
+    fs::remove_file(home.path("wine/subnet.toml")).unwrap();
+    assert_fails(&home, &format!("{launch} --node v"), "belongs to another subnet");
+}
+
+#[test]
+fn launch_signs_nothing_that_is_broken_or_mistyped() {
+    let (home, line) = (project(), founder_line());
+    let launch = format!("{LAUNCH} --yes --address 127.0.0.1");
+    assert_fails(&home, &format!("{launch} {line} {line}"), "is that of founder 1");
+    assert_fails(&home, &format!("{launch} {}", &line[..line.len() - 2]), "founder 1");
+
+    home.file("wine/launch.toml", "notise = '2d'\n", 0o644);
+    assert_fails(&home, &launch, "notise");
+    fs::remove_file(home.path("wine/launch.toml")).unwrap();
+
+    edit(&home, "wine/testnet.toml", "rules = 4", "rules = 3");
+    assert_fails(&home, &launch, "--allow-old-rules");
+    edit(&home, "wine/multiply.sh", "fault=$1", "fault=missing");
+    assert_fails(&home, &format!("{launch} --allow-old-rules"), "No module named");
+    assert!(!home.path("wine/subnet.toml").exists() && !home.path("home/nodes/default").exists());
+}
+
+#[test]
+fn a_node_in_the_environment_does_not_replace_the_project() {
+    let home = project();
+    let output = home.run_with(&["dev", "wine", "--once"], &[("GANGLION_NODE", "other")], "");
+    assert!(output.code == 0 && output.out.contains("useless"), "{output:?}");
+    assert_fails(&home, "dev wine --once --node default", "node");
+
+    let check = run(&home, "worker check --node default digits-majority --draws 1");
+    assert!(check.code == 0 && check.err.contains("ignores the node"), "{check:?}");
+}
+
+#[test]
+fn an_upgrade_is_played_before_it_is_signed_and_can_be_cancelled() {
+    let home = project();
+    edit(&home, "wine/testnet.toml", "'1m'", "'2s'");
+    let api = format!("127.0.0.1:{}", free_port());
+    let flags = format!("--address 127.0.0.1:{} --api {api} --allow-code all", free_port());
+    json_of(&home, &format!("{LAUNCH} --yes {flags}"));
+    // The only founder has no peer to wait for, because its key is new.
+    let node = Node::run(&home, "default", &api, &[]);
+    node.until_epoch(1);
+    assert_fails(&home, "propose wine --yes", "nothing to propose");
+
+    edit(&home, "wine/multiply.sh", "fault=$1", "fault=missing");
+    assert_fails(&home, "propose wine --yes", "nothing was signed");
+    assert_eq!(json_of(&home, "review")["revisions"], json!([]));
+
+    edit(&home, "wine/multiply.sh", "fault=missing", "fault=$1 # \u{1b}[2J");
+    edit(&home, "wine/testnet.toml", "factor = 3", "factor = 5");
+    json_of(&home, "propose wine --yes");
+    let shown = run(&home, "review").out;
+    for part in ["Revision 1 is decided", "factor", "+fault=$1 #", "review --undo 1"] {
+        assert!(shown.contains(part) && !shown.contains('\u{1b}'), "{shown}\nlacks {part}");
+    }
+
+    assert_eq!(json_of(&home, "review --try 1")["outcome"], "tried");
+    json_of(&home, "review --undo 1");
+    assert_eq!(json_of(&home, "review")["revisions"], json!([]));
+    assert_fails(&home, "review --undo 1", "cannot be undone");
+
+    // The testnet file of a package would start commands without consent.
+    edit(&home, "wine/ganglion.toml", "'multiply.sh'", "'*.sh', 'testnet.toml'");
+    edit(&home, "wine/ganglion.toml", "confined = true", "");
+    json_of(&home, "propose wine --yes");
+    let pending = &json_of(&home, "review")["revisions"][0];
+    assert_eq!(pending["diff"][0], "=== ganglion.toml (changed)");
+    assert_eq!(pending["confinement"], "unconfined");
+    json_of(&home, &format!("package download {} -o got", pending["package"].as_str().unwrap()));
+    let played = json_of(&home, "dev got --once").to_string();
+    assert!(played.contains("yours") && !played.contains("useless"), "{played}");
+}

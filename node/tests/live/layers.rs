@@ -1,0 +1,221 @@
+//! Checks the crate layering in `docs/ARCHITECTURE.md` against `cargo metadata`.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::Command;
+
+/// Each crate, from the bottom up, with those of ours that it imports. Names omit `ganglion-`.
+const LAYERS: &str = "
+    watchdog:
+    types:
+    consensus: types
+    subnet: consensus types
+    storage: types
+    persist: consensus storage subnet types
+    p2p: types
+    chain: types
+    base: types
+    worker: base
+    sandbox: base worker
+    openai:
+    packs: base openai types worker
+    config: base openai p2p persist subnet types
+    api: base chain consensus types
+    gateway: base openai types
+    services: api base chain config consensus gateway p2p persist storage subnet types worker
+    explorer:
+    http: api base config consensus explorer gateway persist services storage subnet types worker
+    runtime: api base chain config consensus gateway http openai p2p packs persist sandbox services storage subnet types worker
+    testnet: api base chain config openai packs runtime sandbox services storage subnet types worker
+    subtensor: api base types
+    sim: consensus persist storage subnet types
+    ganglion: api base chain config consensus gateway http openai p2p packs persist runtime sandbox services storage subnet subtensor testnet types worker
+    soak: ganglion consensus p2p persist storage subnet types
+    fuzz: ganglion chain consensus gateway openai p2p persist sandbox services storage subnet subtensor types
+    dev: fuzz services sim";
+
+/// All other libraries of the deterministic crates. The BFT core pulls in tokio and an older
+/// libp2p-identity, which we do not use.
+const DETERMINISTIC: &str = "
+    types: blake2 blake3 bs58 curve25519-dalek ed25519-dalek hex prost schnorrkel sha2 thiserror prost-build protox
+    consensus: arc-malachitebft-core-consensus arc-malachitebft-core-types ed25519-dalek fearless_simd prost thiserror
+    subnet: ed25519-dalek serde thiserror";
+
+/// Dependencies for IO, entropy and models, each with the only crates that may use it.
+const RESTRICTED: &str = "
+    tokio: ganglion chain fuzz gateway http openai p2p packs runtime sandbox services soak subtensor testnet worker dev watchdog
+    subxt: chain
+    libp2p: p2p
+    sled: storage
+    smartcore: packs
+    serde_json: ganglion api base chain config fuzz gateway http openai packs runtime sandbox services sim soak subtensor testnet worker
+    getrandom: ganglion api config gateway runtime services testnet";
+
+fn rows(table: &str) -> impl Iterator<Item = (&str, BTreeSet<&str>)> {
+    let rows = table.trim().lines().map(|line| line.trim().split_once(':').unwrap());
+    rows.map(|(key, names)| (key, names.split_whitespace().collect()))
+}
+
+fn short(name: &str) -> &str {
+    name.strip_prefix("ganglion-").unwrap_or(name)
+}
+
+fn ours(names: &BTreeSet<String>) -> BTreeSet<&str> {
+    names.iter().filter(|name| is_ours(name)).map(|name| short(name)).collect()
+}
+
+/// The direct dependencies of one crate, by package name.
+#[derive(Default)]
+struct Dependencies {
+    normal: BTreeSet<String>,
+    build: BTreeSet<String>,
+    dev: BTreeSet<String>,
+}
+
+fn cargo(line: &str) -> String {
+    let mut cargo = Command::new(env!("CARGO"));
+    let output = cargo
+        .args(line.split_whitespace())
+        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/.."))
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).into_owned()
+}
+
+/// Reads the direct dependencies of every workspace crate. `--no-deps` avoids network access.
+fn workspace() -> BTreeMap<String, Dependencies> {
+    let metadata = cargo("metadata --offline --no-deps --format-version 1");
+    let metadata: serde_json::Value = metadata.parse().expect("JSON");
+    let mut crates = BTreeMap::new();
+    for package in metadata["packages"].as_array().expect("packages") {
+        let mut found = Dependencies::default();
+        for dependency in package["dependencies"].as_array().expect("dependencies") {
+            let name = dependency["name"].as_str().expect("a name").to_owned();
+            match dependency["kind"].as_str() {
+                None => found.normal.insert(name),
+                Some("build") => found.build.insert(name),
+                Some("dev") => found.dev.insert(name),
+                Some(kind) => panic!("{name} is a dependency of the unknown kind {kind}"),
+            };
+        }
+        crates.insert(short(package["name"].as_str().expect("a name")).to_owned(), found);
+    }
+    crates
+}
+
+fn is_ours(name: &str) -> bool {
+    name == "ganglion" || name.starts_with("ganglion-")
+}
+
+/// Returns the `cargo tree` output that shows a crate's enabled features and what enables them.
+fn features(of: &str, arguments: &[&str]) -> String {
+    // Not offline: optional features need crates that the default build has not downloaded.
+    cargo(&format!("tree --locked --edges features --invert {of} {}", arguments.join(" ")))
+}
+
+/// Cargo unifies features across a build, so the whole workspace is checked.
+#[test]
+fn default_builds_exclude_planted_bugs() {
+    let planted = "planted-bugs";
+    let features = |arguments: &[&str]| features("ganglion-types", arguments);
+    assert!(!features(&["--workspace"]).contains(planted));
+    assert!(!features(&["--package", "ganglion", "--all-features"]).contains(planted));
+    let on = features(&["--package", "ganglion-sim", "--features", planted]);
+    assert!(on.contains(planted), "otherwise the checks above are vacuous");
+}
+
+/// Both chain stacks and QUIC take long to build, so only `.ci/run full` tests them.
+#[test]
+fn chains_and_quic_are_tested_only_on_request() {
+    for (of, feature) in
+        [("ganglion-p2p", "quic"), ("ganglion-chain", "evm"), ("ganglion-chain", "substrate")]
+    {
+        let feature = format!("feature \"{feature}\"");
+        let full = features(of, &["--workspace", "--features", "ganglion-fuzz/full"]);
+        assert!(full.contains(&feature), "{of} without {feature}");
+        assert!(
+            !features(of, &["--workspace"]).contains(&feature),
+            "{of} has {feature} by default"
+        );
+    }
+}
+
+/// Without `--package`, Cargo unifies the default members' features.
+#[test]
+fn default_builds_exclude_the_features_of_tests() {
+    for (of, feature) in [("ganglion-p2p", "fuzzing"), ("tokio", "test-util")] {
+        let feature = format!("feature \"{feature}\"");
+        assert!(!features(of, &["--edges", "no-dev"]).contains(&feature));
+        let on = features(of, &["--edges", "no-dev", "--features", "dev"]);
+        assert!(on.contains(&feature), "otherwise the check above is vacuous");
+    }
+}
+
+/// A package with other features is compiled again, and so is everything that depends on it.
+#[test]
+fn the_feature_dev_gives_every_package_the_features_of_the_tests() {
+    let packages = |arguments: &str| -> BTreeSet<String> {
+        let tree = cargo(&format!("tree --offline --prefix none --format {{p}}:{{f}} {arguments}"));
+        tree.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+    };
+    let tests = packages("--workspace");
+    for arguments in ["--features dev --edges no-dev", "--package ganglion-dev"] {
+        let different = &packages(arguments) - &tests;
+        assert!(different.is_empty(), "tests/dev/Cargo.toml lacks features of {different:#?}");
+    }
+}
+
+#[test]
+fn crates_import_only_earlier_layers_as_the_table_says() {
+    let found = workspace();
+    let mut earlier = BTreeSet::new();
+    for (name, imports) in rows(LAYERS) {
+        let crates = &found[name];
+        assert_eq!(ours(&crates.normal), imports, "{name} imports other crates of ours");
+        assert!(ours(&crates.build).is_empty(), "{name} builds with crates of ours");
+
+        // Cargo allows a cycle through dev-dependencies; the table's order allows none.
+        earlier.insert(name);
+        let later = &(&imports | &ours(&crates.dev)) - &earlier;
+        assert!(later.is_empty(), "{name} depends on the later crates {later:?}");
+    }
+    assert_eq!(earlier, found.keys().map(String::as_str).collect());
+}
+
+#[test]
+fn restricted_dependencies_stay_in_their_crates() {
+    let found = workspace();
+    for (dependency, owners) in rows(RESTRICTED) {
+        let users = found.iter().filter(|(_, crates)| {
+            crates.normal.contains(dependency) || crates.build.contains(dependency)
+        });
+        assert_eq!(owners, users.map(|(name, _)| name.as_str()).collect(), "{dependency}");
+    }
+}
+
+#[test]
+fn deterministic_crates_and_their_tests_need_no_io_or_entropy() {
+    let found = workspace();
+    for (name, allowed) in rows(DETERMINISTIC) {
+        let crates = &found[name];
+        let others = crates.normal.union(&crates.build).filter(|name| !is_ours(name));
+        assert_eq!(allowed, others.map(String::as_str).collect(), "dependencies of {name}");
+        for dependency in ["tokio", "libp2p", "sled", "getrandom", "rand"] {
+            assert!(!crates.dev.contains(dependency), "tests of {name} use {dependency}");
+        }
+    }
+}
+
+/// A worker or an API client builds without the node.
+#[test]
+fn workers_packs_api_and_gateway_need_neither_network_nor_store_nor_bft_core() {
+    let tree =
+        |package| cargo(&format!("tree --offline --edges normal --prefix none -p {package}"));
+    let node = tree("ganglion-runtime");
+    let light = ["ganglion-worker", "ganglion-packs", "ganglion-api", "ganglion-gateway"]
+        .map(tree)
+        .concat();
+    for heavy in ["libp2p ", "sled ", "arc-malachitebft-core-consensus "] {
+        assert!(node.contains(heavy) && !light.contains(heavy), "{heavy}");
+    }
+}

@@ -1,0 +1,60 @@
+//! A testnet that runs until a test has seen enough, however many epochs that takes.
+
+use std::fs::{self, File};
+
+use ganglion::testnet::internal::Launched;
+use ganglion::testnet::observe::Observation;
+use ganglion_watchdog::WATCHDOG;
+use serde_json::Value;
+
+use super::polling::until;
+use super::run::Ganglion;
+
+/// `testnet up` in its default directory. Dropping this kills it, which stops its nodes.
+pub(crate) struct Testnet<'a> {
+    home: &'a Ganglion,
+    up: Launched,
+}
+
+impl<'a> Testnet<'a> {
+    pub(crate) fn up(home: &'a Ganglion, args: &[&str]) -> Self {
+        // Only a run with `--epochs` has a report.
+        let mut up = home.command(&["testnet", "up", "--epochs", "1000", "--json"]);
+        up.args(args).stdout(File::create(home.path("report.json")).unwrap());
+        up.stderr(File::create(home.path("up.log")).unwrap());
+        Self { home, up: Launched::spawn(&mut up).unwrap() }
+    }
+
+    /// Polls the status until `wanted` returns a value.
+    pub(crate) fn until<T>(&mut self, what: &str, wanted: impl Fn(&Observation) -> Option<T>) -> T {
+        let mut found = None;
+        until(what, || {
+            let log = || fs::read_to_string(self.home.path("up.log")).unwrap();
+            assert_eq!(self.up.ended(), None, "the testnet ended before {what}: {}", log());
+
+            let status = self.home.run(&["testnet", "status", "--json"]).out;
+            let seen = status.parse::<Value>().unwrap_or_default()["testnet"].take();
+            found = serde_json::from_value(seen).ok().as_ref().and_then(&wanted);
+            found.is_some()
+        });
+        found.unwrap()
+    }
+
+    /// Ends the run, and returns its report. Asserts all checks of the verdict but those of time.
+    pub(crate) fn down(mut self) -> Value {
+        self.home.ok(&["testnet", "down"]);
+        self.up.wait(WATCHDOG).expect("the testnet ends");
+        let report: Value =
+            fs::read_to_string(self.home.path("report.json")).unwrap().parse().unwrap();
+
+        for failure in report["failures"].as_array().unwrap() {
+            let text = failure.as_str().unwrap();
+            assert!(TIMING.iter().any(|start| text.starts_with(start)), "{text}");
+        }
+        report
+    }
+}
+
+/// The failures of a run that was slow, or ended early. A report has no codes for them.
+const TIMING: [&str; 4] =
+    ["the run was stopped early", "epochs are missing", "missed epoch", "too few tasks"];
