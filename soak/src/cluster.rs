@@ -1,16 +1,15 @@
 //! A subnet of real processes on this machine.
 
 use std::fmt;
-use std::fs::File;
 use std::net::Ipv4Addr;
-use std::os::unix::process::CommandExt as _;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::ExitStatus;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, bail};
 use ganglion::api::Client;
 use ganglion::api::types::{Ready, Status};
+use ganglion::testnet::internal::{Launched, log_to};
 use ganglion::testnet::layout::Layout;
 use ganglion::testnet::ports::Ports;
 use ganglion::testnet::process;
@@ -19,6 +18,7 @@ use ganglion::testnet::spec::{Flags, Role, Spec};
 use ganglion::{config, files, manifest, units};
 use ganglion_types::Manifest;
 use ganglion_types::internal::Rules;
+use rustix::process::Signal;
 
 use crate::routers::{self, Position};
 use crate::{Options, namespaces};
@@ -54,7 +54,7 @@ enum Net {
 #[derive(Debug)]
 pub(crate) struct Node {
     pub(crate) record: NodeRecord,
-    process: Option<Child>,
+    process: Option<Launched>,
     /// The time of the node's latest start.
     started: Option<Instant>,
 }
@@ -162,7 +162,7 @@ impl Cluster {
     }
 
     /// Adds a node, with its process if it runs, and returns its index.
-    pub(crate) fn add(&mut self, record: NodeRecord, process: Option<Child>) -> usize {
+    pub(crate) fn add(&mut self, record: NodeRecord, process: Option<Launched>) -> usize {
         let started = process.is_some().then(Instant::now);
         self.nodes.push(Node { record, process, started });
         self.nodes.len() - 1
@@ -302,16 +302,15 @@ impl Cluster {
         change: impl FnOnce(&mut std::process::Command),
     ) -> anyhow::Result<()> {
         let name = &self.nodes[at].record.name;
-        let log = File::options().create(true).append(true).open(self.log(name))?;
         let mut command = process::command(&self.binary, &self.layout).into_std();
-        command.args(["run", "--exit-with-stdin", "--data-dir"]).arg(self.layout.node(name));
+        command.args(["run", "--data-dir"]).arg(self.layout.node(name));
         change(&mut command);
         let mut command = match self.net {
             Net::Loopback(_) => command,
             Net::Bridge | Net::Routers(_) => namespaces::inside(at, &command),
         };
-        command.stdin(Stdio::piped()).stdout(log.try_clone()?).stderr(log).process_group(0);
-        let child = command.spawn().with_context(|| format!("cannot start {name}"))?;
+        log_to(&mut command, &self.log(name))?;
+        let child = Launched::node(&mut command).with_context(|| format!("cannot start {name}"))?;
         self.nodes[at].process = Some(child);
         self.nodes[at].started = Some(Instant::now());
         Ok(())
@@ -321,7 +320,6 @@ impl Cluster {
     pub(crate) fn kill(&mut self, at: usize) -> anyhow::Result<()> {
         if let Some(mut child) = self.nodes[at].process.take() {
             child.kill()?;
-            child.wait()?;
         }
         Ok(())
     }
@@ -331,26 +329,16 @@ impl Cluster {
     pub(crate) fn stop(&mut self, at: usize) -> anyhow::Result<(Duration, ExitStatus)> {
         let mut child = self.nodes[at].process.take().context("the node is not running")?;
         let asked = Instant::now();
-        let sent = Command::new("kill").args(["-TERM", &child.id().to_string()]).status()?;
-        if !sent.success() {
-            bail!("cannot signal process {} to stop: {sent}", child.id());
-        }
-        loop {
-            if let Some(status) = child.try_wait()? {
-                return Ok((asked.elapsed(), status));
-            }
-            if asked.elapsed() > Duration::from_secs(30) {
-                child.kill()?;
-            }
-            pause(Duration::from_millis(2));
-        }
+        child.signal(Signal::TERM)?;
+        let status = child.wait(Duration::from_secs(30)).map_or_else(|| child.kill(), Ok)?;
+        Ok((asked.elapsed(), status))
     }
 
     /// Kills several nodes at once, signalling all before waiting for any.
     pub(crate) fn kill_all(&mut self, which: &[usize]) -> anyhow::Result<()> {
         for at in which {
-            if let Some(child) = self.nodes[*at].process.as_mut() {
-                child.kill()?;
+            if let Some(child) = self.nodes[*at].process.as_ref() {
+                child.signal(Signal::KILL)?;
             }
         }
         which.iter().try_for_each(|at| self.kill(*at))
@@ -358,13 +346,12 @@ impl Cluster {
 
     /// Returns the process id of a running node.
     pub(crate) fn pid(&self, at: usize) -> Option<u32> {
-        self.nodes[at].process.as_ref().map(Child::id)
+        self.nodes[at].process.as_ref().map(Launched::id)
     }
 
     /// Returns the exit status if a node has exited by itself.
     pub(crate) fn exit_status(&mut self, at: usize) -> Option<Exit> {
-        let status = self.nodes[at].process.as_mut()?.try_wait().ok().flatten()?;
-        Some(Exit(status))
+        self.nodes[at].process.as_mut()?.ended().map(Exit)
     }
 
     /// Returns a node's `/readyz` response, or `None` if the request fails.
@@ -440,22 +427,11 @@ impl Cluster {
 
 impl Drop for Cluster {
     fn drop(&mut self) {
-        for node in &mut self.nodes {
-            if let Some(child) = node.process.as_mut() {
-                drop(child.stdin.take());
-            }
-        }
-        for node in &mut self.nodes {
-            if let Some(mut child) = node.process.take() {
-                let until = Instant::now() + Duration::from_secs(10);
-                while Instant::now() < until && child.try_wait().is_ok_and(|ended| ended.is_none())
-                {
-                    pause(POLL_INTERVAL);
-                }
-                // These fail only if the process has already exited.
-                let _ = child.kill();
-                let _ = child.wait();
-            }
+        let mut running: Vec<Launched> =
+            self.nodes.iter_mut().filter_map(|node| node.process.take()).collect();
+        running.iter_mut().for_each(Launched::close_input);
+        for mut child in running {
+            child.wait(Duration::from_secs(10));
         }
     }
 }

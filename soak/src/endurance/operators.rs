@@ -1,10 +1,11 @@
 //! The commands with which operators launch the subnet, join it and upgrade it.
 
-use std::fs::{self, File};
+use std::fs::{self};
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};
 use ganglion::testnet::behaviour::Behaviour;
+use ganglion::testnet::internal::{Launched, log_to};
 use ganglion::testnet::layout::Layout;
 use ganglion::testnet::ports::Ports;
 use ganglion::testnet::process;
@@ -119,9 +120,9 @@ pub(super) fn join(cluster: &mut Cluster) -> anyhow::Result<usize> {
          --coldkey {name} --listen /ip4/127.0.0.1/tcp/{} --api 127.0.0.1:{}",
         record.p2p_port, record.api_port
     );
-    let log = File::create(cluster.layout.log(&name))?;
+    let log = cluster.layout.log(&name);
     // `join` does not watch its standard input. It stays in this process group, so Ctrl-C ends it.
-    let child = command(cluster, &home, &line).stdout(log.try_clone()?).stderr(log).spawn()?;
+    let child = Launched::spawn(log_to(&mut command(cluster, &home, &line), &log)?)?;
     Ok(cluster.add(record, Some(child)))
 }
 

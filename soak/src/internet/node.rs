@@ -1,10 +1,10 @@
 //! One operator of the trial, who uses only the commands of the guides.
 
-use std::fs::File;
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, bail};
+use ganglion::testnet::internal::{Launched, log_to};
 use ganglion::testnet::spec::Role;
 use serde::de::DeserializeOwned;
 
@@ -22,7 +22,7 @@ pub(super) struct Node {
     pub(super) hotkey: String,
     pub(super) binary: PathBuf,
     pub(super) home: PathBuf,
-    pub(super) process: Option<Child>,
+    pub(super) process: Option<Launched>,
 }
 
 impl Node {
@@ -78,26 +78,21 @@ impl Node {
     }
 
     pub(super) fn start(&mut self, arguments: &[&str]) -> anyhow::Result<()> {
-        let log = File::options().create(true).append(true).open(self.log())?;
         let mut command = self.command(arguments);
         if let Some(filter) = std::env::var_os("GANGLION_LOG") {
             command.env("GANGLION_LOG", filter);
         }
-        self.process = Some(command.stdout(log.try_clone()?).stderr(log).spawn()?);
+        self.process = Some(Launched::spawn(log_to(&mut command, &self.log())?)?);
         Ok(())
     }
 
     pub(super) fn kill(&mut self) {
-        if let Some(mut process) = self.process.take() {
-            // These fail only if the process has already exited.
-            let _ = process.kill();
-            let _ = process.wait();
-        }
+        self.process = None;
     }
 
     /// Fails if the node has exited by itself.
     pub(super) fn check_alive(&mut self) -> anyhow::Result<()> {
-        if let Some(status) = self.process.as_mut().and_then(|process| process.try_wait().ok()?) {
+        if let Some(status) = self.process.as_mut().and_then(Launched::ended) {
             let tail = ganglion::testnet::process::tail(&self.log(), 10).join("\n");
             bail!("{} exited unexpectedly: {status}\n{tail}", self.name);
         }
@@ -112,11 +107,5 @@ impl Node {
 
     fn log(&self) -> PathBuf {
         Path::with_extension(&self.home, "log")
-    }
-}
-
-impl Drop for Node {
-    fn drop(&mut self) {
-        self.kill();
     }
 }
