@@ -103,6 +103,9 @@ impl Service {
         }
         let Link { id, since, .. } = link;
         if let Some(connected) = self.connected_mut(&peer) {
+            if connected.links().next().is_some() {
+                connected.outdated_since = Some(since);
+            }
             connected.add(link);
         }
         self.ping(peer, id, since);
@@ -110,9 +113,10 @@ impl Service {
     }
 
     /// Removes a connection of a peer that has others.
-    pub(crate) fn on_link_closed(&mut self, peer: PeerId, id: ConnectionId) {
+    pub(crate) fn on_link_closed(&mut self, peer: PeerId, id: ConnectionId, now: Instant) {
         let Some(connected) = self.connected_mut(&peer) else { return };
         connected.remove(id);
+        connected.outdated_since = Some(now);
         let is_relayed = connected.links().any(|link| link.transport == TransportKind::Relay);
         self.dial_policy.set_relayed(peer, is_relayed);
         self.stale = true;

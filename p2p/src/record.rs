@@ -199,7 +199,7 @@ pub(crate) mod tests {
         Item::sign(SUBNET, Body::PeerRecord(record), &key(seed))
     }
 
-    fn context() -> RecordContext<'static> {
+    pub(crate) fn context() -> RecordContext<'static> {
         RecordContext { subnet: &SUBNET, now: NOW, stored_seq: None, allow_expired: false }
     }
 

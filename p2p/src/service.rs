@@ -519,6 +519,7 @@ impl Service {
         }
 
         self.maintain_nat(now);
+        self.repeat_subscriptions(now);
         for (id, score) in scores {
             self.swarm.behaviour_mut().gossip.set_application_score(&id, score);
         }
@@ -611,7 +612,7 @@ impl Service {
                 if num_established == 0 {
                     self.on_disconnected(peer_id, now);
                 } else {
-                    self.on_link_closed(peer_id, connection_id);
+                    self.on_link_closed(peer_id, connection_id, now);
                 }
             }
             SwarmEvent::OutgoingConnectionError { connection_id, peer_id, error } => {

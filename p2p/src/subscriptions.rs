@@ -3,10 +3,18 @@
 //! Besides choosing messages, subscriptions announce which committee members a node is connected
 //! to. Gossipsub sends each change to every peer once, and older releases ignore those that they
 //! do not know.
+//!
+//! All connections to a peer take their messages from one queue. With two of them, a change can
+//! overtake an earlier one, or be lost when its connection closes. Such a peer gets all
+//! subscriptions again.
 
 use std::collections::BTreeSet;
+use std::time::{Duration, Instant};
 
-use libp2p::PeerId;
+use libp2p::core::ConnectedPoint;
+use libp2p::swarm::behaviour::ConnectionEstablished;
+use libp2p::swarm::{FromSwarm, NetworkBehaviour as _};
+use libp2p::{Multiaddr, PeerId};
 
 use ganglion_types::Hotkey;
 
@@ -21,6 +29,8 @@ pub(crate) const SUBSCRIPTIONS_MAX: usize = 16;
 /// A node may name this many missing members, or a third of the committee. One that lacks more
 /// announces nothing, and counts as connected to none.
 const LACKS_FEW: usize = 8;
+/// Wait before subscriptions are repeated, in which the messages under way can arrive.
+pub(crate) const REPEAT_AFTER: Duration = Duration::from_secs(2);
 /// The topics that a lean miner leaves.
 const SKIPPED: [Topic; 3] = [Topic::Outputs, Topic::Weights, Topic::Agreement];
 
@@ -120,6 +130,10 @@ impl Service {
         let lacked =
             (!self.preferred.is_empty() && lacked.len() <= most).then_some(lacked.as_slice());
         let wanted = Subscriptions::of(self.position.needs, lacked);
+        if wanted == self.subscriptions {
+            return;
+        }
+
         let gossip = &mut self.swarm.behaviour_mut().gossip;
         for new in wanted.0.difference(&self.subscriptions.0) {
             // This cannot fail, because the filter allows every `Subscription`.
@@ -129,6 +143,38 @@ impl Service {
             gossip.unsubscribe(&self.topics.ident(old));
         }
         self.subscriptions = wanted;
+
+        for (_, connected) in self.peers.connected_mut() {
+            if connected.links().count() > 1 {
+                connected.outdated_since = Some(Instant::now());
+            }
+        }
+    }
+
+    /// Sends all subscriptions again to the peers that may have missed a change.
+    pub(crate) fn repeat_subscriptions(&mut self, now: Instant) {
+        for (id, connected) in self.peers.connected_mut() {
+            if connected.outdated_since.take_if(|since| *since + REPEAT_AFTER <= now).is_none() {
+                continue;
+            }
+            let Some(link) = connected.links().next() else { continue };
+
+            // Gossipsub has no call for this, but does it for a first connection. Leaving and joining
+            // a topic would take two messages to every peer, which could be reordered too. The
+            // addresses are empty, so that the peer's score gains none.
+            let endpoint = ConnectedPoint::Listener {
+                local_addr: Multiaddr::empty(),
+                send_back_addr: Multiaddr::empty(),
+            };
+            let first = FromSwarm::ConnectionEstablished(ConnectionEstablished {
+                peer_id: *id,
+                connection_id: link.id,
+                endpoint: &endpoint,
+                failed_addresses: &[],
+                other_established: 0,
+            });
+            self.swarm.behaviour_mut().gossip.on_swarm_event(first);
+        }
     }
 }
 

@@ -104,6 +104,10 @@ impl PeerTable {
         self.peers.iter().filter_map(|(id, peer)| Some((id, peer, peer.connected.as_ref()?)))
     }
 
+    pub(crate) fn connected_mut(&mut self) -> impl Iterator<Item = (&PeerId, &mut Connected)> {
+        self.peers.iter_mut().filter_map(|(id, peer)| Some((id, peer.connected.as_mut()?)))
+    }
+
     pub(crate) fn connected_count(&self) -> usize {
         self.connected().count()
     }

@@ -99,6 +99,8 @@ pub(crate) struct Connected {
     /// When a bundle was last requested by or received from the peer.
     pub(crate) last_transfer: Option<Instant>,
     pub(crate) subscriptions: Subscriptions,
+    /// Since when the peer may have an outdated view of this node's subscriptions.
+    pub(crate) outdated_since: Option<Instant>,
     /// The dials that tried to replace a circuit with a direct connection. Each doubles the wait
     /// for the next, which bounds their number.
     pub(crate) upgrades: Vec<ConnectionId>,
@@ -117,6 +119,7 @@ impl Connected {
             slow: 0,
             last_transfer: None,
             subscriptions: Subscriptions::none(),
+            outdated_since: None,
             upgrades: Vec::new(),
         }
     }

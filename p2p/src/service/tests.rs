@@ -1,3 +1,4 @@
+mod carriers;
 mod forwarding;
 mod gossip_budgets;
 mod liveness;

@@ -1,10 +1,13 @@
 //! Pings and duplicates on real connections, with a clock that the test sets.
 
+use ganglion_watchdog::WATCHDOG;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 
 use super::*;
 use crate::connections::SETTLED_AFTER;
+use crate::subscriptions::REPEAT_AFTER;
 use crate::ticks::PING_INTERVAL;
+use crate::topics::Subscription;
 
 /// Two connected services. The first has the lower id, and so closes duplicates.
 struct Pair {
@@ -59,7 +62,31 @@ impl Pair {
                 }
             }
         };
-        tokio::time::timeout(Duration::from_secs(20), run).await.unwrap();
+        tokio::time::timeout(WATCHDOG, run).await.unwrap();
+    }
+
+    /// Runs until the second swarm receives the announcement that the first reaches every member.
+    async fn run_until_announced(&mut self) {
+        let direct = self.first.topics.ident(&Subscription::DIRECT).hash();
+        let run = async {
+            loop {
+                tokio::select! {
+                    event = self.first.swarm.select_next_some() => drop(self.first.on_swarm(event)),
+                    event = self.second.swarm.select_next_some() => {
+                        if let SwarmEvent::Behaviour(BehaviourEvent::Gossip(event)) = event
+                            && matches!(event, gossipsub::Event::Subscribed { topic, .. } if topic == direct)
+                        {
+                            return;
+                        }
+                    }
+                }
+            }
+        };
+        tokio::time::timeout(WATCHDOG, run).await.expect("the announcement arrives");
+    }
+
+    fn owes_repeat(&self) -> bool {
+        self.first.peers.connected().any(|(.., peer)| peer.outdated_since.is_some())
     }
 }
 
@@ -92,4 +119,28 @@ async fn a_duplicate_stays_while_its_peer_has_a_relay_slot() {
     pair.first.check_liveness(later + PING_INTERVAL);
     pair.run_until(|pair| pair.links().len() == 1).await;
     assert!(!pair.links()[0].pings.is_closing);
+}
+
+#[tokio::test]
+async fn an_announcement_is_repeated_once_beside_a_duplicate_and_once_after_it_closes() {
+    let mut pair = Box::pin(Pair::new(2)).await;
+    assert!(pair.owes_repeat(), "the duplicate may have taken the first subscriptions");
+    pair.first.run_maintenance(Instant::now() + REPEAT_AFTER);
+
+    let changed = Instant::now();
+    pair.first.prefer(&[pair.first.hotkey]);
+    pair.run_until_announced().await;
+    pair.first.run_maintenance(changed);
+    assert!(pair.owes_repeat(), "earlier messages may still be under way");
+    pair.first.run_maintenance(Instant::now() + REPEAT_AFTER);
+    pair.run_until_announced().await;
+    assert!(!pair.owes_repeat());
+
+    pair.first.swarm.close_connection(pair.links()[1].id);
+    pair.run_until(|pair| pair.links().len() == 1).await;
+    pair.first.run_maintenance(Instant::now() + REPEAT_AFTER);
+    pair.run_until_announced().await;
+
+    pair.first.prefer(&[]);
+    assert!(!pair.owes_repeat(), "one connection keeps the order");
 }
