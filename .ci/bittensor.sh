@@ -29,7 +29,7 @@ bittensor_env() {
 
 # bittensor_tests NAME PATH...: runs the package's tests in that environment.
 bittensor_tests() {
-    limited 600 "${offline[@]}" env GANGLION_BINARY="$binary" "$OUT/python-$1/bin/pytest" -q "${@:2}"
+    limited 1800 "${offline[@]}" env GANGLION_BINARY="$binary" "$OUT/python-$1/bin/pytest" -q "${@:2}"
 }
 
 # The launcher, the publisher and the endpoint with the official SDK, then unmodified neurons on a
@@ -46,7 +46,7 @@ step_bittensor() {
             --python-executable "$bin/python" --cache-dir "$OUT/mypy-bittensor" "$dir"
     done
     # The check and the tests mostly wait for epochs, so they run in parallel.
-    timeout --kill-after=30 600 "${offline[@]}" "$bin/python" tests/bittensor/check.py "$binary" \
+    timeout --kill-after=30 1800 "${offline[@]}" "$bin/python" tests/bittensor/check.py "$binary" \
         >"$OUT/bittensor-check.log" 2>&1 </dev/null &
     background=$!
     bittensor_tests bittensor "$BITTENSOR_TESTS"
@@ -55,7 +55,7 @@ step_bittensor() {
     background=""
     cat "$OUT/bittensor-check.log"
     ((code == 0)) || fail "tests/bittensor/check.py exited with $code"
-    limited 600 "${offline[@]}" "$bin/python" tests/bittensor/clients.py "$binary" "$bin/python"
+    limited 1800 "${offline[@]}" "$bin/python" tests/bittensor/clients.py "$binary" "$bin/python"
 }
 
 # Tests the other clients, with and without the launcher. Each needs its own environment, because

@@ -22,6 +22,7 @@ skipped=()
 current=""
 began=0
 background=""
+lanes=()
 scratch=""
 binary=""
 apt_updated=""
@@ -60,12 +61,69 @@ step() {
     current=""
 }
 
+# lane FILE STEPS: runs steps in a subshell, and leaves their times and skipped checks beside FILE.
+lane() {
+    lane_file=$1
+    timings=() skipped=() lanes=() background="" scratch=""
+    trap 'clean_up
+        printf "%s\n" "${timings[@]}" >"$lane_file.timings"
+        printf "%s\n" "${skipped[@]}" >"$lane_file.skipped"' EXIT
+    stage "$2"
+}
+
+# stage "STEP... | STEP...": runs each lane's steps in order, and the lanes at the same time.
+stage() {
+    local names name at note failed=()
+    if [[ $1 != *"|"* ]]; then
+        for name in $1; do
+            step "$name"
+        done
+        return
+    fi
+
+    printf '\n== %s (output in %s)\n' "$1" "$OUT/lane-*.log"
+    IFS="|" read -ra names <<<"$1"
+    rm -f "$OUT"/lane-*
+    # Each in its own process group, so that it can be ended and does not ignore SIGINT.
+    set -m
+    for at in "${!names[@]}"; do
+        (lane "$OUT/lane-$at" "${names[at]}") >"$OUT/lane-$at.log" 2>&1 </dev/null &
+        lanes[at]=$!
+    done
+    set +m
+
+    for at in "${!names[@]}"; do
+        if wait "${lanes[at]}"; then
+            cat "$OUT/lane-$at.log"
+        else
+            failed+=("$OUT/lane-$at.log")
+        fi
+        unset "lanes[at]"
+        mapfile -t -O "${#timings[@]}" timings <"$OUT/lane-$at.timings"
+        while read -r note; do
+            [[ -z $note ]] || skipped+=("$note")
+        done <"$OUT/lane-$at.skipped"
+    done
+    # Failures come last, where a reader looks first.
+    if ((${#failed[@]} > 0)); then
+        cat "${failed[@]}"
+        exit 1
+    fi
+}
+
+clean_up() {
+    local group
+    for group in $background "${lanes[@]}"; do
+        kill -- "-$group" 2>/dev/null || true
+    done
+    [[ -z $scratch ]] || rm -rf "$scratch"
+    [[ -z $current ]] || timings+=("$(timing $((SECONDS - began)) "$current (failed)")")
+}
+
 # Runs at exit: cleans up and prints the time of each step and the skipped checks.
 finish() {
     local code=$?
-    [[ -z $background ]] || kill -- "-$background" 2>/dev/null || true
-    [[ -z $scratch ]] || rm -rf "$scratch"
-    [[ -z $current ]] || timings+=("$(timing $((SECONDS - began)) "$current (failed)")")
+    clean_up
     printf '%s\n' '' 'minutes  step' "${timings[@]}" "$(timing "$SECONDS" total)"
     printf '%7s  in the target directory\n' "$(du -sh "$CARGO_TARGET_DIR" 2>/dev/null | cut -f1)"
     if ((${#skipped[@]} > 0)); then
@@ -77,9 +135,11 @@ finish() {
 }
 
 apt_install() {
-    [[ -n $apt_updated ]] || run apt-get -o Acquire::Retries=3 update
+    # Apt fails instead of waiting for another lane.
+    local apt=(flock "$OUT/apt.lock" apt-get -o Acquire::Retries=3)
+    [[ -n $apt_updated ]] || run "${apt[@]}" update
     apt_updated=yes
-    run env DEBIAN_FRONTEND=noninteractive apt-get -o Acquire::Retries=3 install --yes --no-install-recommends "$@"
+    run env DEBIAN_FRONTEND=noninteractive "${apt[@]}" install --yes --no-install-recommends "$@"
 }
 
 # need PROGRAM PACKAGE: installs a Debian package if the program is missing.
@@ -120,8 +180,7 @@ need_binary() {
         binary=$(realpath "$GANGLION_BINARY")
         [[ -x $binary ]] || fail "GANGLION_BINARY is not an executable: $GANGLION_BINARY"
     elif [[ ${tier:-} == quick ]]; then
-        # Built as the tests build it: alone, it would rebuild dependencies with other features.
-        run cargo build --workspace --all-targets "${CLIPPY[@]}"
+        run cargo build --features dev --bin ganglion "${CLIPPY[@]}"
         binary=$CARGO_TARGET_DIR/debug/ganglion
     else
         run cargo build --release --locked --bin ganglion
@@ -145,12 +204,7 @@ limited() {
 
 # Prints the end of each node's log in a testnet directory, and fails.
 testnet_failed() {
-    local log
-    for log in "$1"/nodes/*/log; do
-        [[ -e $log ]] || continue
-        printf -- '-- %s\n' "$log" >&2
-        tail -n 40 "$log" >&2
-    done
+    python3 -m tests.harness logs "$1" >&2
     fail "the testnet in $1 failed"
 }
 
@@ -165,11 +219,8 @@ require_verdict() {
 
 # testnet NAME ARGUMENT...: runs a testnet to its end and checks its verdict.
 testnet() {
-    local dir="$OUT/$1" code=0
-    shift
-    rm -rf "$dir"
-    limited 900 "$binary" testnet up "$@" --json --dir "$dir" >"$dir.json" || code=$?
-    require_verdict "$dir" "$code"
+    rm -rf "${OUT:?}/$1"
+    run env GANGLION_BINARY="$binary" python3 -m tests.harness check "$OUT/$1" "${@:2}"
 }
 
 # ranking EXAMPLE ENVIRONMENT: runs an example subnet with the Python of an environment and checks

@@ -37,7 +37,7 @@ browser_tests() {
     [[ -e $GANGLION_TEST_PROOFS/index.json && -e $GANGLION_TEST_PROOFS/leader/index.json &&
         -e $GANGLION_TEST_PROOFS/backward/index.json && -e $GANGLION_TEST_PROOFS/tracks/index.json ]] ||
         run cargo test --workspace "${CLIPPY[@]}" --test it proof::both_verifiers_take_good_files
-    limited 1200 env GANGLION="$binary" npm --prefix "$EXPLORER" run "$1"
+    limited 1800 env GANGLION="$binary" npm --prefix "$EXPLORER" run "$1"
 }
 
 step_explorer() { browser_tests test:browser:quick; }

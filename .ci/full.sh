@@ -36,6 +36,7 @@ step_chains() {
     document "${FEATURES[@]}"
     need_test_tools
     run cargo test --workspace "${FEATURES[@]}" "${CLIPPY[@]}"
+    step_live "${FEATURES[@]}"
 }
 
 # Runs the slow tests that match the arguments. Fails if a filter has stopped matching.
@@ -69,7 +70,7 @@ step_slow() {
     done
     GANGLION_TEST_MOUNT=required slow "${skip[@]}"
     GANGLION_TEST_SEEDS=400 run cargo test --workspace --lib "${FEATURES[@]}" "${CLIPPY[@]}" -- \
-        outbox::tests::every_epoch outbox::tests::committee
+        outbox::tests::every_epoch outbox::tests::committee markers::tests::a_copier
 }
 
 # 50 random operations in each of 9 epochs, and 3 more epochs to decide the last ones.
@@ -99,8 +100,7 @@ step_sim() {
     # A seed gives the same trace with and without optimisation and the injected bugs' code.
     local optimised plain
     optimised=$(cargo run --quiet "${SIM[@]}" -- --seed 3 --trace)
-    # Built as the tests build it: alone, it would rebuild dependencies with other features.
-    run cargo test --workspace --no-run --quiet "${CLIPPY[@]}"
+    run cargo build --features dev --bin ganglion-sim --quiet "${CLIPPY[@]}"
     plain=$("$CARGO_TARGET_DIR/debug/ganglion-sim" --seed 3 --trace)
     if [[ $optimised != "$plain" ]]; then
         diff <(echo "$optimised") <(echo "$plain") | head -n 20 >&2 || true
@@ -179,7 +179,7 @@ step_operators() {
     need yamllint yamllint
     need caddy caddy
     need shellcheck shellcheck
-    run shellcheck .ci/run .ci/rustdoc .ci/rustc-1.94 .ci/*.sh examples/run_competition.sh examples/agent/run
+    run shellcheck .ci/run .ci/rustdoc .ci/timed .ci/rustc-1.94 .ci/*.sh examples/run_competition.sh examples/agent/run
     run shellcheck scripts/build-dist.sh scripts/publish/*.sh
     need_binary
     run scripts/operators.sh "$binary" "$OUT/deploy-tools"
@@ -476,7 +476,7 @@ need_release() {
     run env --chdir "$source" CARGO_TARGET_DIR="$source/target" GANGLION_COMMIT="$commit" \
         cargo build --release --locked --bin ganglion
     cp "$source/target/release/ganglion" "$built"
-    # Each build takes gigabytes, and "mixed" makes five.
+    # Each build takes gigabytes, and "mixed" makes six.
     rm -rf "$source"
 }
 
@@ -484,7 +484,7 @@ need_release() {
 step_mixed() {
     local -A variables=([64a8e2b]=GANGLION_RELEASE [3beb3b8f]=GANGLION_RELEASE_3BEB3B8F
         [aa083e49]=GANGLION_RELEASE_AA083E49 [244c934f]=GANGLION_RELEASE_244C934F
-        [db92085a]=GANGLION_RELEASE_DB92085A)
+        [db92085a]=GANGLION_RELEASE_DB92085A [df9ba83b]=GANGLION_RELEASE_DF9BA83B)
     local commit variable chosen=()
     for commit in ${GANGLION_CI_RELEASES:-${!variables[*]}}; do
         variable=${variables[$commit]:-}

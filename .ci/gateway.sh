@@ -66,7 +66,7 @@ step_gateway() {
     # Only linted here; `gateway_slow` runs it.
     cp tests/gateway/clients/*.mjs "$client"
     run env --chdir "$client" node_modules/.bin/eslint --max-warnings 0 .
-    GANGLION_NODE_CLIENT=$client gateway_tests 1200
+    GANGLION_NODE_CLIENT=$client gateway_tests 1800
 }
 
 # Time limits, health, relays, the audit of users' calls, tracks, and large client libraries.

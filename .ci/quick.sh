@@ -64,7 +64,7 @@ step_mypy() {
 lint() {
     run cargo build --workspace --all-targets "${CLIPPY[@]}" "$@"
     # `--all-targets` leaves out targets with `test = false`.
-    run cargo build --workspace --test slow "${CLIPPY[@]}" "$@"
+    run cargo build --workspace --test api --test live --test slow "${CLIPPY[@]}" "$@"
 }
 
 # Runs rustdoc, including private items. `cargo doc` would check all dependencies a second time.
@@ -95,10 +95,25 @@ need_test_tools() {
     fi
 }
 
+# timed ARGUMENT...: runs `cargo test`, and lists the slowest tests. $OUT/STEP.times has all.
+timed() {
+    local -x GANGLION_TEST_TIMES="$OUT/$current.times"
+    : >"$GANGLION_TEST_TIMES"
+    run cargo test "${CLIPPY[@]}" --config "target.'cfg(all())'.runner=['$PWD/.ci/timed']" "$@"
+    printf '\n seconds  slowest tests\n'
+    LC_ALL=C sort --numeric-sort --reverse "$GANGLION_TEST_TIMES" | sed -n 1,20p
+}
+
+# The tests that mostly wait for real epochs and timers. Arguments are passed to cargo.
+step_live() {
+    need_test_tools
+    timed --workspace --test live "$@" -- --test-threads 8
+}
+
 # The example of docs/guides/embed.md certifies epochs and exits.
 step_embed() {
-    run cargo build --workspace --all-targets "${CLIPPY[@]}"
-    limited 300 "$CARGO_TARGET_DIR/debug/examples/embed"
+    run cargo build --workspace --example embed "${CLIPPY[@]}"
+    limited 600 "$CARGO_TARGET_DIR/debug/examples/embed"
 }
 
 step_sandbox() {
@@ -106,7 +121,7 @@ step_sandbox() {
     need bwrap bubblewrap
     # An ordinary user may be unable to read the Python on root's PATH.
     [[ -x /usr/bin/python3 ]] || apt_install python3
-    limited 600 python3 tests/sandbox/check.py "$binary"
+    limited 1800 python3 tests/sandbox/check.py "$binary"
 }
 
 wheels_built=""
@@ -128,6 +143,11 @@ path_without_rust() {
     echo "${kept#:}"
 }
 
+# `dev` and `worker check` fail a worker that is slow, which on a busy machine is any worker.
+without_deadlines() {
+    sed -Ei 's/^(answer_time|scoring_time|time_limit) = "[^"]*"/\1 = "10m"/' "$scratch/empty/$1/testnet.toml"
+}
+
 # A new user's first commands: in an empty directory and a new environment, without Rust.
 step_quickstart() {
     [[ -n $wheels_built ]] || step_wheels
@@ -139,20 +159,22 @@ step_quickstart() {
     limited 600 "${user[@]}" pip install --quiet "$OUT"/wheels/*.whl
     require_in_readme ganglion create demo
     require_in_readme ganglion dev
-    limited 60 "${user[@]}" ganglion create demo
-    limited 300 "${user[@]}" env --chdir demo ganglion dev --once
+    limited 600 "${user[@]}" ganglion create demo
+    without_deadlines demo
+    limited 600 "${user[@]}" env --chdir demo ganglion dev --once
     # The same workers without the scenario of `create`, which needs more epochs: step "authoring" runs it.
-    limited 60 "${user[@]}" ganglion new --rules 4 plain
+    limited 600 "${user[@]}" ganglion new --rules 4 plain
     limited 600 "${user[@]}" ganglion testnet up plain/testnet.toml --epochs 3 ||
         testnet_failed "$scratch/empty/testnet"
     need bwrap bubblewrap
-    limited 60 "${user[@]}" ganglion new --competition contest
-    limited 300 "${user[@]}" ganglion worker check --testnet contest/testnet.toml \
+    limited 600 "${user[@]}" ganglion new --competition contest
+    without_deadlines contest
+    limited 600 "${user[@]}" ganglion worker check --testnet contest/testnet.toml \
         --validator 'python3 contest/validator.py' --submission contest/better.py -- python3 contest/runner.py
 }
 
 step_sdk() {
     need_binary
     venv "$TOOLS"
-    limited 1200 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" test
+    limited 1800 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" test
 }
