@@ -114,6 +114,8 @@ stage() {
 clean_up() {
     local group
     for group in $background "${lanes[@]}"; do
+        # A lane's `timeout` has a group of its own, and passes the signal on to it.
+        pkill --parent "$group" 2>/dev/null || true
         kill -- "-$group" 2>/dev/null || true
     done
     [[ -z $scratch ]] || rm -rf "$scratch"

@@ -175,6 +175,8 @@ step_quickstart() {
 
 step_sdk() {
     need_binary
+    # Without it, the tests of competitions are skipped.
+    need bwrap bubblewrap
     venv "$TOOLS"
     limited 1800 env GANGLION="$binary" GANGLION_TEST_BINARY=required sdk/python/check.sh "$TOOLS" test
 }

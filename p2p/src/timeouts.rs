@@ -121,6 +121,38 @@ mod tests {
     use futures::future::poll_fn;
     use std::time::Instant;
 
+    /// A connection whose peer reads nothing.
+    struct Stuck;
+
+    impl StreamMuxer for Stuck {
+        type Substream = Stream;
+        type Error = io::Error;
+
+        fn poll_inbound(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<Stream>> {
+            Poll::Pending
+        }
+
+        fn poll_outbound(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<Stream>> {
+            Poll::Pending
+        }
+
+        fn poll_close(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<()>> {
+            Poll::Pending
+        }
+
+        fn poll(self: Pin<&mut Self>, _: &mut Context<'_>) -> Poll<io::Result<StreamMuxerEvent>> {
+            Poll::Pending
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn closing_a_stuck_connection_times_out() {
+        let mut connection = Connection::new(StreamMuxerBox::new(Stuck));
+        let close = poll_fn(|cx| Pin::new(&mut connection).poll_close(cx));
+        let closed = tokio::time::timeout(CLOSE_TIME * 2, close).await.unwrap();
+        assert_eq!(closed.unwrap_err().kind(), io::ErrorKind::TimedOut);
+    }
+
     #[tokio::test]
     async fn stall_times_out_and_progress_resets_the_timer() {
         const TIMEOUT: Duration = Duration::from_millis(40);

@@ -1,6 +1,5 @@
 //! Integration tests that use only the crate's public API.
 
-mod agreement;
 mod commit_reveal;
 mod contest;
 #[path = "../fixture/mod.rs"]

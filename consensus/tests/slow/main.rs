@@ -1,12 +1,12 @@
 //! Tests that take minutes. Run them with `cargo test --workspace --test slow`.
 
 mod agreement;
-#[path = "../it/agreement/chain.rs"]
+#[path = "../live/agreement/chain.rs"]
 #[allow(dead_code, reason = "shared with the other binary")]
 mod chain;
-#[path = "../it/agreement/checker.rs"]
+#[path = "../live/agreement/checker.rs"]
 #[allow(dead_code, reason = "shared with the other binary")]
 mod checker;
-#[path = "../it/agreement/cluster.rs"]
+#[path = "../live/agreement/cluster.rs"]
 #[allow(dead_code, reason = "shared with the other binary")]
 mod cluster;

@@ -13,6 +13,8 @@ use crate::process::append_to;
 
 /// Time between two checks of whether a process has exited.
 pub(crate) const EXIT_POLL: Duration = Duration::from_millis(2);
+/// How long a drop waits for a killed process, which may be stuck on a disk.
+const KILL_TIME: Duration = Duration::from_secs(5);
 
 /// Gives a command this home, and none of this process's `GANGLION_*` variables.
 pub fn set_home(command: &mut Command, home: &Path) {
@@ -117,7 +119,8 @@ impl Launched {
 
 impl Drop for Launched {
     fn drop(&mut self) {
-        // Nothing more can be done about a process that cannot be killed.
-        let _ = self.kill();
+        if self.signal(Signal::KILL).is_ok() {
+            self.wait(KILL_TIME);
+        }
     }
 }

@@ -183,18 +183,32 @@ fn a_testnet_ranks_miners_of_a_custom_task_and_explains_zero_scores() {
     let mut testnet = Testnet::up(&ganglion, &["project/t.toml", "--genesis-in", "2s"]);
 
     // A busy machine can spoil any round, so this waits until those that counted show in the pay.
-    testnet.until("pay that follows quality, and the causes of both zeros", |seen| {
-        let incentive = |name: &str| {
-            let hotkey = &seen.node(name)?.record.hotkey;
-            Some(seen.metagraph.as_ref()?.rows.iter().find(|row| row.hotkey == *hotkey)?.incentive)
-        };
-        assert_eq!([incentive("broken")?, incentive("wrong")?], [0, 0]);
+    let mut ranked_since = None;
+    testnet.until(
+        "pay that follows quality for three epochs, and the causes of both zeros",
+        |seen| {
+            let incentive = |name: &str| {
+                let hotkey = &seen.node(name)?.record.hotkey;
+                Some(
+                    seen.metagraph
+                        .as_ref()?
+                        .rows
+                        .iter()
+                        .find(|row| row.hotkey == *hotkey)?
+                        .incentive,
+                )
+            };
+            assert_eq!([incentive("broken")?, incentive("wrong")?], [0, 0]);
 
-        for (name, cause) in [("broken", "exception"), ("wrong", "scored_zero")] {
-            seen.node(name)?.problems.iter().find(|problem| problem.cause == cause)?;
-        }
-        (incentive("good")? > incentive("half")? && incentive("half")? > 0).then_some(())
-    });
+            for (name, cause) in [("broken", "exception"), ("wrong", "scored_zero")] {
+                seen.node(name)?.problems.iter().find(|problem| problem.cause == cause)?;
+            }
+            let epoch = seen.metagraph.as_ref()?.epoch;
+            let is_ranked = incentive("good")? > incentive("half")? && incentive("half")? > 0;
+            ranked_since = is_ranked.then_some(ranked_since.unwrap_or(epoch));
+            (epoch >= ranked_since? + 2).then_some(())
+        },
+    );
 
     let report = testnet.down();
     let problems = report["problems"].as_array().unwrap();

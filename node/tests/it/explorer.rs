@@ -11,6 +11,7 @@ use ganglion::api::types::{Amount, EpochDetail, Metagraph, Status};
 use ganglion::config::Explorer;
 use ganglion::http::WorkerHealth;
 use ganglion_types::{Operation, Rao};
+use ganglion_watchdog::WATCHDOG;
 
 use crate::http::{get, raw_at, refusal, subnet_with_history};
 use crate::openapi::{document, filled};
@@ -161,7 +162,7 @@ impl Stream {
     /// Opens the event stream over HTTP/1.0, which avoids chunked encoding.
     fn open(address: SocketAddr) -> (u16, Self) {
         let mut socket = TcpStream::connect(address).unwrap();
-        socket.set_read_timeout(Some(Duration::from_secs(60))).unwrap();
+        socket.set_read_timeout(Some(WATCHDOG)).unwrap();
         socket.write_all(b"GET /v1/events HTTP/1.0\r\nhost: localhost\r\n\r\n").unwrap();
         let (mut reader, mut line) = (BufReader::new(socket), String::new());
         reader.read_line(&mut line).unwrap();

@@ -590,7 +590,8 @@ fn an_open_connection_does_not_keep_the_server_from_ending() {
     let mut idle = TcpStream::connect(world.address).unwrap();
     idle.write_all(b"GET /v1/status HTTP/1.1\r\nhost: local").unwrap();
     assert_eq!(get(&world, "/healthz").0, 200);
-    world.stop(Duration::from_secs(10));
+    // Not the watchdog: after 75 s, the idle connection would be closed anyway.
+    world.stop(Duration::from_secs(70));
 }
 
 #[test]

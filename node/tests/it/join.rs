@@ -1,6 +1,6 @@
 //! `ganglion subnet invite` and `ganglion join`. `tests/joining/strangers.py` has the long runs.
 
-use std::fs::{self};
+use std::fs;
 
 use ganglion::invitation::{Invitation, PeerAddress};
 use serde_json::Value;

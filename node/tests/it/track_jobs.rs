@@ -241,7 +241,9 @@ async fn a_track_has_service_factors_while_the_default_tracks_scorer_is_down() {
 fn a_check_plays_one_track_without_warnings() {
     let ganglion = Ganglion::new();
     ganglion.file("worker.sh", WORKER, 0o644);
-    ganglion.file("subnet.toml", &ganglion::manifest::render(&manifest("weigh")), 0o644);
+    // The check fails a worker that is too slow for the epoch.
+    let patient = Manifest { epoch_ms: 3_600_000, ..manifest("weigh") };
+    ganglion.file("subnet.toml", &ganglion::manifest::render(&patient), 0o644);
     let check = |flags: &str| {
         let mut args = vec!["worker", "check", "--validator", "/bin/sh worker.sh"];
         args.extend(flags.split_whitespace());
@@ -255,7 +257,7 @@ fn a_check_plays_one_track_without_warnings() {
     assert!(!passed.err.contains("arning"), "{}", passed.err);
     assert!(!passed.out.contains("least_score"), "{}", passed.out);
 
-    let mut strict = manifest("weigh");
+    let mut strict = patient;
     strict.extensions.tracks.tracks.0[1].least_score = 600_000;
     ganglion.file("subnet.toml", &ganglion::manifest::render(&strict), 0o644);
     assert!(check("--track b").out.contains("below the track's least_score of 0.6"));

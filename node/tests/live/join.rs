@@ -1,6 +1,6 @@
 //! `join` against a running subnet.
 
-use std::fs::{self};
+use std::fs;
 use std::process::Stdio;
 
 use ganglion::testnet::internal::{Launched, log_to};

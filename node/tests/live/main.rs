@@ -39,4 +39,5 @@ mod submissions;
 #[path = "../support/mod.rs"]
 mod support;
 mod syncing;
+mod wallet_commands;
 mod worker;

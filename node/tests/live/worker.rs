@@ -17,7 +17,7 @@ use ganglion::worker::{
 };
 use ganglion::workers::Workers;
 use ganglion_types::Hyperparameters;
-use ganglion_watchdog::{WATCHDOG, skip, until};
+use ganglion_watchdog::{WATCHDOG, WATCHDOG_MS, skip, until};
 use tokio::time::timeout;
 
 use crate::support::world;
@@ -216,8 +216,7 @@ async fn the_worker_sees_the_call_as_specified() {
     let handle = WorkerHandle::spawn(script(1, body));
     let caller = Caller { hotkey: "5F".into(), uid: Some(3), stake: u64::MAX, permit: true };
     let input = br#"{"a": 1.50, "b":[1e3]}"#.to_vec();
-    let limit = Duration::from_secs(50);
-    let seen = handle.forward(input, Some(caller), limit).await.expect("answers");
+    let seen = handle.forward(input, Some(caller), WATCHDOG).await.expect("answers");
     let seen = String::from_utf8(seen).expect("UTF-8");
     assert!(seen.contains(r#""input":{"a": 1.50, "b":[1e3]},"#), "bytes are kept: {seen}");
     let seen: serde_json::Value = serde_json::from_str(&seen).expect("JSON");
@@ -227,7 +226,7 @@ async fn the_worker_sees_the_call_as_specified() {
     assert_eq!(seen["params"]["caller"]["uid"], 3);
     assert_eq!(seen["params"]["caller"]["stake"], u64::MAX);
     let deadline = seen["params"]["deadline_ms"].as_u64().expect("a number");
-    assert!((1..=50_000).contains(&deadline), "remaining time: {deadline}");
+    assert!((1..=WATCHDOG_MS).contains(&deadline), "remaining time: {deadline}");
 }
 
 #[tokio::test]

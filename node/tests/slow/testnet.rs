@@ -86,13 +86,6 @@ fn corrupt_validator_exits_and_rejoins_after_rebuild() {
         (signs && status.stake_seen_rao == status.stake_total_rao).then_some(())
     };
     testnet.until("it signs again, and its lists are seen", rejoined);
-    let last = testnet.until("the newest epoch", |seen| Some(seen.newest()));
-    testnet.until("every node has every epoch", |seen| {
-        seen.nodes
-            .iter()
-            .all(|node| (1..=last).all(|epoch| node.held.contains_key(&epoch)))
-            .then_some(())
-    });
     testnet.down();
 }
 

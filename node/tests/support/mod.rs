@@ -2,14 +2,12 @@
 #![allow(dead_code, reason = "each target uses a part")]
 
 pub(crate) mod api_commands;
-pub(crate) mod doctor;
 pub(crate) mod epoch_generator;
 pub(crate) mod idle_subnet;
 pub(crate) mod json_commands;
 pub(crate) mod openapi;
 pub(crate) mod polling;
 pub(crate) mod process;
-pub(crate) mod relaunch;
 pub(crate) mod release;
 pub(crate) mod run;
 pub(crate) mod testnet;

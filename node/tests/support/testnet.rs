@@ -26,7 +26,11 @@ impl<'a> Testnet<'a> {
     }
 
     /// Polls the status until `wanted` returns a value.
-    pub(crate) fn until<T>(&mut self, what: &str, wanted: impl Fn(&Observation) -> Option<T>) -> T {
+    pub(crate) fn until<T>(
+        &mut self,
+        what: &str,
+        mut wanted: impl FnMut(&Observation) -> Option<T>,
+    ) -> T {
         let mut found = None;
         until(what, || {
             let log = || fs::read_to_string(self.home.path("up.log")).unwrap();
@@ -34,14 +38,23 @@ impl<'a> Testnet<'a> {
 
             let status = self.home.run(&["testnet", "status", "--json"]).out;
             let seen = status.parse::<Value>().unwrap_or_default()["testnet"].take();
-            found = serde_json::from_value(seen).ok().as_ref().and_then(&wanted);
+            found = serde_json::from_value(seen).ok().as_ref().and_then(&mut wanted);
             found.is_some()
         });
         found.unwrap()
     }
 
-    /// Ends the run, and returns its report. Asserts all checks of the verdict but those of time.
+    /// Ends the run once every node has every epoch so far, and returns its report. Asserts all checks
+    /// of the verdict but those of time.
     pub(crate) fn down(mut self) -> Value {
+        let last = self.until("the newest epoch", |seen| Some(seen.newest()));
+        self.until("every node has every epoch", |seen| {
+            seen.nodes
+                .iter()
+                .all(|node| (1..=last).all(|epoch| node.held.contains_key(&epoch)))
+                .then_some(())
+        });
+
         self.home.ok(&["testnet", "down"]);
         self.up.wait(WATCHDOG).expect("the testnet ends");
         let report: Value =

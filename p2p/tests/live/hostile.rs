@@ -53,12 +53,11 @@ async fn broken_requests_are_refused_with_a_code_and_end_in_a_ban() {
     let response = client.ask(proto::Request::default()).await;
     assert_eq!(code(&response), Some(refused::UNKNOWN));
 
-    node.wait_for_peers("a penalty", |peers| {
-        peers
-            .iter()
-            .any(|peer| peer.hotkey == hotkey(HOSTILE) && peer.score <= -55.0 && peer.score > -65.0)
-    })
-    .await;
+    let is_below = |score: f64| {
+        node.handle.peers().iter().any(|peer| peer.hotkey == hotkey(HOSTILE) && peer.score <= score)
+    };
+    node.wait_for_peers("a penalty", |_| is_below(-55.0)).await;
+    assert!(!is_below(-65.0));
 
     // Three more faults exceed 100 points despite decay. The peer is banned and cannot reconnect.
     for _ in 0..3 {

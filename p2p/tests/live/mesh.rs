@@ -50,18 +50,14 @@ async fn full_node_admits_a_preferred_peer_and_evicts_others() {
         );
     }
     let _returned = Node::start(config(2, &[hub.address()])).await;
-    let mut admitted = false;
-    // By the fourth eviction, the preferred peer's grace period has ended.
-    for _ in 0..4 {
-        let evicted = hub.event("a disconnect", |event| match event {
-            Event::Disconnected { peer } => Some(peer),
-            Event::Connected { peer } => {
-                admitted |= peer == hotkey(2);
-                None
-            }
-            _ => None,
-        });
-        assert_ne!(evicted.await, hotkey(2));
-        assert!(admitted, "the preferred peer is admitted before any eviction");
+    let is_admitted = |event| matches!(event, Event::Connected { peer } if peer == hotkey(2));
+    hub.event("the preferred peer", |event| is_admitted(event).then_some(())).await;
+
+    let is_alone = |peers: &[ganglion_p2p::PeerInfo]| {
+        peers.iter().filter(|peer| peer.connected).map(|peer| peer.hotkey).eq([hotkey(2)])
+    };
+    hub.wait_for_peers("the eviction of all others", is_alone).await;
+    while let Ok(event) = hub.events.try_recv() {
+        assert!(!matches!(event, Event::Disconnected { peer } if peer == hotkey(2)));
     }
 }

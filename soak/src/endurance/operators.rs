@@ -1,6 +1,6 @@
 //! The commands with which operators launch the subnet, join it and upgrade it.
 
-use std::fs::{self};
+use std::fs;
 use std::process::{Command, Stdio};
 
 use anyhow::{Context as _, ensure};

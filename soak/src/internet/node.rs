@@ -87,7 +87,10 @@ impl Node {
     }
 
     pub(super) fn kill(&mut self) {
-        self.process = None;
+        if let Some(mut process) = self.process.take() {
+            // This fails only if the process has already exited.
+            let _ = process.kill();
+        }
     }
 
     /// Fails if the node has exited by itself.

@@ -12,4 +12,7 @@ fn the_testnet_report_keeps_its_fields() {
     let output = Files::unpack(FIRST).run(steps[0]["command"].as_str().unwrap());
     let found: Vec<_> = steps.iter().flat_map(|step| step_differences(step, &output)).collect();
     assert_none(&found);
+
+    let report: serde_json::Value = output.out.parse().unwrap();
+    assert_eq!(output.code == 0, report["failures"].as_array().unwrap().is_empty(), "{report}");
 }

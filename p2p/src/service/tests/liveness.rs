@@ -1,4 +1,4 @@
-//! Pings and duplicates on real connections, with a clock that the test sets.
+//! Pings, duplicates and limits on real connections. No tick runs unless the test calls it.
 
 use ganglion_watchdog::WATCHDOG;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
@@ -143,4 +143,41 @@ async fn an_announcement_is_repeated_once_beside_a_duplicate_and_once_after_it_c
 
     pair.first.prefer(&[]);
     assert!(!pair.owes_repeat(), "one connection keeps the order");
+}
+
+#[tokio::test]
+async fn a_ban_closes_the_connection() {
+    let mut pair = Box::pin(Pair::new(1)).await;
+    for _ in 0..6 {
+        pair.first.penalize(pair.second.peer_id, Fault::Malformed);
+    }
+    pair.run_until(|pair| pair.links().is_empty()).await;
+}
+
+#[tokio::test]
+async fn round_trips_are_measured_after_a_change_of_faults() {
+    let mut pair = Box::pin(Pair::new(1)).await;
+    let due = Due { maintenance: true, ..Due::default() };
+    pair.first.on_tick(due);
+    assert!(pair.is_answered());
+
+    pair.first.injected = Some(Injected::new(Instant::now()));
+    pair.first.set_faults(&NetworkFaults::default(), Instant::now() + WATCHDOG);
+    pair.first.on_tick(due);
+    assert!(!pair.is_answered());
+}
+
+#[tokio::test]
+async fn a_preferred_peer_needs_no_eviction_when_every_slot_is_taken() {
+    let mut pair = Box::pin(Pair::new(1)).await;
+    pair.first.max_peers = 1;
+    pair.first.prefer(&[sign::hotkey_of(&SigningKey::from_bytes(&[9; 32]))]);
+
+    for seed in (100..).take(behaviour::SPARE_CONNECTIONS).chain([9]) {
+        let (mut peer, _) = listening(seed).await;
+        peer.swarm.dial(pair.first.listening[0].clone()).unwrap();
+        tokio::spawn(peer.swarm.count());
+        pair.run_until(|pair| pair.first.swarm.is_connected(&peer.peer_id)).await;
+    }
+    assert_eq!(pair.first.peers.connected_count(), behaviour::SPARE_CONNECTIONS + 2);
 }
