@@ -17,7 +17,7 @@ from rust_tokens import Group, ScanError, Tokens, tokenize
 
 LIST = "node/tests/it/release/new_items.txt"
 RELEASED = "node/tests/fixtures/release/*/public_items.txt"
-TEST_TOOLS = ("soak", "fuzz")
+TEST_TOOLS = ("soak", "fuzz", "tests/dev", "tests/watchdog")
 SUPPORTED, UNSUPPORTED = SECTIONS = ("[supported]", "[unsupported]")
 
 
