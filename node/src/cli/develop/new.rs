@@ -156,7 +156,6 @@ fn write(
     for (path, file) in paths.iter().zip(&template.0) {
         let text = file.text.replace("__NAME__", &task);
         let text = text.replace("\nrules = 2 ", &format!("\nrules = {rules} "));
-        let text = text.replace("--public --rules 2", &format!("--public --rules {rules}"));
         files::write_atomic(path, text.as_bytes(), Access::Shared, false)?;
     }
 

@@ -58,7 +58,7 @@ impl Template {
                 "" "miner.py" "answers tasks: put your model here"
                 "" "ganglion.toml" "what other nodes fetch and run"
                 "" "testnet.toml" "the nodes and rules of a local subnet"
-                "" "README.md" "from here to a deployment on several hosts"
+                "" "README.md" "how to run it"
             },
             Kind::Competition => files! {
                 "" "validator.py" "makes tasks and scores answers"
@@ -67,7 +67,7 @@ impl Template {
                 "competition/" "better.py" "a submission that beats it: put your model here"
                 "competition/" "ganglion.toml" "what other nodes fetch and run"
                 "competition/" "testnet.toml" "the nodes and rules of a local competition"
-                "competition/" "README.md" "from here to a deployment on several hosts"
+                "competition/" "README.md" "how to run it"
             },
             Kind::Episodes => files! {
                 "episodes/" "validator.py" "the environment: yields observations and scores each episode"
@@ -76,7 +76,7 @@ impl Template {
                 "episodes/" "better.py" "a submission that beats it: put your agent here"
                 "episodes/" "ganglion.toml" "what other nodes fetch and run"
                 "episodes/" "testnet.toml" "the nodes and rules of a local competition"
-                "episodes/" "README.md" "from here to a deployment on several hosts"
+                "episodes/" "README.md" "how to run it"
             },
             Kind::Bittensor => files! {
                 "neurons/" "protocol.py" "the Synapse that validators send to miners"
