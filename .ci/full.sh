@@ -178,6 +178,7 @@ step_operators() {
     need docker-compose docker-compose
     need yamllint yamllint
     need caddy caddy
+    need bwrap bubblewrap
     need shellcheck shellcheck
     run shellcheck .ci/run .ci/rustdoc .ci/timed .ci/rustc-1.94 .ci/*.sh examples/run_competition.sh examples/agent/run
     run shellcheck scripts/build-dist.sh scripts/publish/*.sh
@@ -258,7 +259,8 @@ step_remote() {
     need shellcheck shellcheck
     [[ -x /usr/bin/python3 ]] || apt_install python3
     need_binary
-    run shellcheck deploy/sandbox/ssh.sh node/config/src/settings/remote.sh
+    run shellcheck deploy/sandbox/ssh.sh
+    limited 900 python3 tests/remote/transport.py
     run scripts/deploy/debian.sh "$OUT/deploy-tools/debian"
     limited 1800 env DEBIAN_ROOT="$OUT/deploy-tools/debian" python3 tests/remote/acceptance.py "$binary"
 }

@@ -73,6 +73,7 @@ class Site:
     def __init__(self, binary: Path, machine: Machine, root: Path, stack: ExitStack) -> None:
         self.binary, self.machine, self.root, self.stack = binary, machine, root, stack
         self.box = Box(root, stack)
+        self.box.write(".bashrc", f"cd /usr; printf 'Welcome to {NAME}'")
         self.manifest = root / "subnet.toml"
 
     def found(self, stakes: dict[str, int], *flags: str) -> list[Operator]:

@@ -17,6 +17,7 @@ USER = 4242
 UPLOAD_BYTES = 400_000
 SERVER = """
 ListenAddress {host}:{port}
+ListenAddress [::1]:{port}
 HostKey /etc/host_key
 PidFile none
 PasswordAuthentication no
@@ -80,7 +81,7 @@ class Box:
         etc.mkdir()
         (etc / "sshd_config").write_text(SERVER.format(host=HOST, port=port))
         accounts = ["root:*:0:0::/:", "sshd:*:99:99::/:", f"me:*:{USER}:{USER}::/srv/me:"]
-        (etc / "passwd").write_text("".join(f"{account}/bin/sh\n" for account in accounts))
+        (etc / "passwd").write_text("".join(f"{account}/bin/bash\n" for account in accounts))
         run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", etc / "host_key")
 
         # The key with which the provider lets its customer in.
@@ -97,6 +98,7 @@ class Box:
         server = stack.enter_context(Process(words, root / "sshd.log"))
         until("the SSH server listens", lambda: "listening" in server.log.read_text(), 30)
 
+        self.port = port
         self.link = Link(port, stack)
         self.address = f"me@{NAME}:{self.link.port}"
 

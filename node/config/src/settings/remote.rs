@@ -11,7 +11,8 @@ use crate::paths;
 
 /// The directory, in the data directory, of the SSH key and of the host's public key.
 const SSH_DIR: &str = "ssh";
-const SCRIPT: &str = include_str!("remote.sh");
+/// Runs a worker, and not a sandbox, when its `$0` is `worker_host`.
+const SCRIPT: &str = include_str!("../../../../deploy/sandbox/ssh.sh");
 
 pub(super) const WORKER_HOST: Setting = setting!(
     "worker_host",
