@@ -2,7 +2,7 @@
 # Runs static checks on everything in deploy/. scripts/operators.sh also starts the deployments.
 #
 # Usage: scripts/check-deploy.sh [FOLDER FOR TOOLS]    needs promtool (Debian: prometheus), kubectl, docker-compose,
-#                                                      systemd-analyze, yamllint, shellcheck, python3-venv;
+#                                                      systemd-analyze, yamllint, shellcheck, bubblewrap, python3-venv;
 #                                                      caddy is optional
 # Runs all checks, then exits with code 1 if any failed.
 set -uo pipefail
@@ -44,6 +44,11 @@ compose() {
 
 compose_llm() {
     "$@" --env-file deploy/llm/example.env -f deploy/llm/compose.yaml config -q
+}
+
+compose_amd() {
+    GANGLION_INVITATION=line GANGLION_ROLE=miner RENDER_GID=109 \
+        "$@" -f deploy/join/compose.yaml -f deploy/join/gpu-amd.yaml config -q
 }
 
 caddyfile() {
@@ -127,6 +132,7 @@ check 'dashboards, rules and documents are consistent' "$tools/bin/python3" scri
 check 'LLM deployment: isolation, limits and setting names' "$tools/bin/python3" scripts/deploy/lint_llm.py
 check 'compose 1.29' compose docker-compose
 check 'compose 1.29: LLM deployment' compose_llm docker-compose
+check 'compose 1.29: AMD GPUs' compose_amd docker-compose
 if docker compose version >/dev/null 2>&1; then
     check 'docker compose' compose docker compose
     check 'docker compose: LLM deployment' compose_llm docker compose
@@ -137,6 +143,7 @@ else
     echo 'skipped Caddyfile: caddy is not installed'
 fi
 check 'Dockerfile' "$tools/bin/hadolint" --no-color deploy/Dockerfile deploy/join/Dockerfile
+check 'files for GPUs' python3 tests/deploy/gpu_files.py
 cp -r deploy/kustomize "$work/kustomize"
 for overlay in testnet single; do
     rm -rf "$work/kustomize/overlays/$overlay/net"
@@ -148,7 +155,7 @@ for overlay in testnet single; do
 done
 check 'unit: verify' unit_verify ganglion@v1.service
 check 'unit: exposure at most 1.5' unit_security ganglion@.service 15
-for role in miner gateway; do
+for role in miner gateway model render; do
     check "unit with $role.conf: verify" unit_verify "ganglion@$role.service" "$role.conf"
 done
 check 'llama-server unit: verify' unit_verify llama-server.service

@@ -3,16 +3,18 @@
 #   cp "$(command -v ganglion)" deploy/join/
 #   docker build -t ganglion:python deploy/join
 #
-# RUNTIME can be any Debian or Ubuntu image with python3 and its venv module.
+# RUNTIME can be any Debian or Ubuntu image with python3 and its venv module. If it has bubblewrap and tini,
+# nothing is installed, so the build needs no network.
 ARG RUNTIME=docker.io/library/python:3.12-slim-trixie
 
 FROM ${RUNTIME}
 USER 0:0
 # The data directory is group-writable, so that the container also runs under another user id.
+# Triton and torch.compile run a C or C++ compiler when a model loads.
 # hadolint ignore=DL3008
 RUN if ! { command -v bwrap && command -v tini; }; then \
         apt-get update \
-        && apt-get install --yes --no-install-recommends bubblewrap tini \
+        && apt-get install --yes --no-install-recommends bubblewrap g++ tini \
         && rm -rf /var/lib/apt/lists/*; \
     fi \
  && install -d -m 0770 -o 65532 -g 65532 /var/lib/ganglion

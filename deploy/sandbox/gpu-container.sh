@@ -7,7 +7,7 @@
 set -euo pipefail
 
 usage() {
-    echo "usage: $0 [--engine PROGRAM] [--gpus all|none|device=N] IMAGE RUNNER..." >&2
+    echo "usage: $0 [--engine PROGRAM] [--gpus all|none|device=N|amd] IMAGE RUNNER..." >&2
     exit 2
 }
 
@@ -37,7 +37,12 @@ options=(
     --tmpfs "/tmp:exec,uid=65534,size=$scratch" --shm-size "$scratch"
     --env HOME=/tmp --env USER=sandbox --workdir /tmp --entrypoint "$program"
 )
-[[ $gpus == none ]] || options+=(--gpus "$gpus")
+case $gpus in
+    none) ;;
+    # The group is usually `render`, but Docker would look up a name in the image.
+    amd) options+=(--device /dev/kfd --device /dev/dri --group-add "$(stat -c %g /dev/kfd)") ;;
+    *) options+=(--gpus "$gpus") ;;
+esac
 for variable in GANGLION_WORKER_PROTOCOL LANG PYTHONDONTWRITEBYTECODE PYTHONHASHSEED GOMAXPROCS \
     TOKENIZERS_PARALLELISM JAVA_TOOL_OPTIONS {OMP,OPENBLAS,MKL,NUMEXPR,RAYON}_NUM_THREADS; do
     options+=(--env "$variable")

@@ -14,12 +14,16 @@ spec:
             - {name: GANGLION_EXTERNAL, $patch: delete}
           envFrom:
             - secretRef: {name: ganglion-join}
-          # Set these for the subnet's worker. For a GPU, add the limit nvidia.com/gpu.
+          # Set these for the subnet's worker. For a GPU, add the limit nvidia.com/gpu or amd.com/gpu.
           resources:
             limits: {memory: 4Gi}
           volumeMounts:
             - {mountPath: /etc/ganglion, $patch: delete}
             - {mountPath: /run/secrets/hotkey.json, $patch: delete}
+            - {mountPath: /dev/shm, name: shm}
       volumes:
+        # PyTorch's processes share tensors here, and the default is 64 MiB. What they use counts as the pod's memory.
+        - name: shm
+          emptyDir: {medium: Memory, sizeLimit: 2Gi}
         - {name: manifest, $patch: delete}
         - {name: keys, $patch: delete}
