@@ -1,7 +1,15 @@
 """Write Ganglion miners and validators as Python functions, and talk to nodes."""
 
+import sys
 from importlib import import_module
 from typing import TYPE_CHECKING
+
+# A node gives its copy of the SDK to any interpreter, so pip's check of the version is not enough.
+if sys.version_info < (3, 10):  # noqa: UP036
+    raise ImportError(
+        "ganglion_sdk needs Python 3.10 or later, "
+        f"but {sys.executable} is Python {sys.version.split()[0]}"
+    )
 
 from . import _stdio
 from ._agent import Agent
