@@ -4,9 +4,9 @@ import base64
 import contextlib
 import dataclasses
 import enum
-import functools
 import json
 import operator
+import os
 import re
 from collections.abc import Callable, Mapping, Sequence, Set
 from typing import Any
@@ -23,6 +23,14 @@ _Scalar = str | int | float | None
 _Default = Callable[[Any], Any]
 
 _STRUCTURE = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"|[\[{]+|[\]}]+')
+
+# From this length on, text and bytes bypass the JSON encoder, which is slow for each character.
+_LONG = 4096
+# Marks the place of long bytes. It is random and never sent, so no payload contains it.
+_PLACEHOLDER = os.urandom(16).hex()
+# The backslash is first, because the other escapes add backslashes.
+_ESCAPES = {bytes([code]): json.dumps(chr(code))[1:-1].encode() for code in (*b'\\"', *range(32))}
+_UNESCAPED = bytes(code for code in range(256) if bytes([code]) not in _ESCAPES)
 
 
 def plain(value: Any) -> Any:
@@ -72,30 +80,50 @@ def _with_plain_keys(value: Any, default: _Default) -> Any:
     return result
 
 
-@functools.cache
-def _encoder(default: _Default) -> json.JSONEncoder:
-    return json.JSONEncoder(
-        default=default, allow_nan=False, ensure_ascii=False, separators=(",", ":")
-    )
+def _quoted(text: bytes) -> bytes:
+    special = text.translate(None, _UNESCAPED)
+    for character, escape in _ESCAPES.items():
+        if character in special:
+            text = text.replace(character, escape)
+    return b'"%b"' % text
 
 
 def encode(value: object, default: _Default = plain) -> bytes:
     """Returns `value` as compact JSON on one line."""
     if type(value) is int:
         return b"%d" % value
+    if type(value) is str and len(value) >= _LONG:
+        with contextlib.suppress(UnicodeEncodeError):
+            return _quoted(value.encode())
+    held: list[bytes] = []
+
+    def hold(item: Any) -> Any:
+        if type(item) in (bytes, bytearray) and len(item) >= _LONG:
+            held.append(base64.b64encode(item))
+            return _PLACEHOLDER
+        return default(item)
+
+    encoder = json.JSONEncoder(
+        default=hold, allow_nan=False, ensure_ascii=False, separators=(",", ":")
+    )
     try:
         try:
-            text = _encoder(default).encode(value)
+            text = encoder.encode(value)
         except TypeError:
             text = None
         if text is None:
-            text = _encoder(default).encode(_with_plain_keys(value, default))
+            held.clear()
+            text = encoder.encode(_with_plain_keys(value, hold))
     except ValueError as error:
         if "Out of range float" in str(error):
             raise ValueError("NaN and infinity cannot be sent as JSON") from None
         raise
     # backslashreplace turns a lone surrogate into its JSON escape.
-    return text.encode("utf-8", "backslashreplace")
+    encoded = text.encode("utf-8", "backslashreplace")
+    if not held:
+        return encoded
+    pairs = zip(encoded.split(_PLACEHOLDER.encode()), [*held, b""], strict=True)
+    return b"".join(part for pair in pairs for part in pair)
 
 
 def parse_call(line: bytes) -> Any:
